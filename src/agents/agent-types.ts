@@ -121,7 +121,7 @@ export interface AgentExit {
 export interface AgentSettings
   extends Pick<
     SupervisorSettings,
-    "info" | "ip" | "hostInterface" | "architecture" | "port" | "sandboxMount"
+    "info" | "ip" | "hostInterface" | "architecture" | "emulates" | "port" | "sandboxMount"
   > {
   /** The machine's identity; unknown if omitted. */
   readonly machineIdentity?: MachineIdentity;
@@ -241,6 +241,7 @@ export function toSupervisorSettings(options: SettingsSource): SupervisorSetting
     ip: settings.ip,
     hostInterface: settings.hostInterface,
     architecture: settings.architecture,
+    emulates: settings.emulates,
     port: settings.port,
     sandboxMount: settings.sandboxMount,
     gpus: settings.gpus?.length

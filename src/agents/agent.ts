@@ -152,7 +152,7 @@ class AgentDriver implements Agent {
         ? {}
         : { backoffMsMax: options.settings.masterBackoffMsMax }),
       launchProblem: () => this.#launchHealth.problem(),
-      gpuProblem: () => this.#gpus?.problem(),
+      gpuReport: () => this.#gpus?.report(),
       onRefused: () => this.#gpus?.onRefused() === true,
       namespaceUsage: () => [
         ...this.#diskWatch.usage(),

@@ -51,7 +51,7 @@ export interface MasterLinkOptions {
   /** Reported with every pong. */
   readonly launchProblem?: () => string | undefined;
   /** Reported with every pong. */
-  readonly gpuProblem?: () => string | undefined;
+  readonly gpuReport?: () => { readonly gpuProblem: string; readonly usableGpus: number } | undefined;
   /** The master refused the registration. Returns true if the next one will differ, so that it is sent at once. */
   readonly onRefused?: () => boolean;
   /** Reported with every pong. */
@@ -303,14 +303,13 @@ export class MasterLink {
     const disk = this.#options.diskStatus?.()?.pressure ?? "none";
     const dns = this.#options.isDnsBlocked?.() === true ? ({ isDnsBlocked: true } as const) : {};
     const launchProblem = this.#options.launchProblem?.();
-    const gpuProblem = this.#options.gpuProblem?.();
     const namespaceUsage = this.#options.namespaceUsage?.() ?? [];
     this.#write({
       kind: "pong",
       ...(disk === "none" ? {} : { disk }),
       ...dns,
       ...(launchProblem !== undefined && { launchProblem }),
-      ...(gpuProblem !== undefined && { gpuProblem }),
+      ...this.#options.gpuReport?.(),
       ...(namespaceUsage.length > 0 && { namespaceUsage }),
     });
   }

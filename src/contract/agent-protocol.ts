@@ -83,6 +83,8 @@ export type FromAgent =
       readonly launchProblem?: string;
       /** Which GPUs the agent does not offer, and why. */
       readonly gpuProblem?: string;
+      /** With `gpuProblem`: how many GPUs are not withdrawn. */
+      readonly usableGpus?: number;
       readonly namespaceUsage?: readonly NamespaceAgentUsage[];
     }
   | UsageReport
@@ -142,6 +144,8 @@ export interface RegisterAgent {
   readonly takesNetworkChanges?: boolean;
   /** Of the agent's CPU, such as `amd64`. */
   readonly architecture?: string;
+  /** The architectures for which the machine has an emulator. */
+  readonly emulates?: readonly string[];
   /** The agent supports `drain` frames. */
   readonly drains?: boolean;
   /** The agent supports `run-group` frames. Older agents close the connection on one. */

@@ -100,7 +100,7 @@ export function remedyOf({ refusal, isPermanent, site }: Obstacle): string {
     case "constraint":
       return "change the constraint, or add an agent that satisfies it";
     case "architecture":
-      return `use an image for ${refusal.architecture}, or let the task run on other agents`;
+      return `use an image for ${refusal.architecture}, let the task run on other agents, or install an emulator and restart the agent`;
     case "network":
       return "tepui network ls shows why";
     case "resource":

@@ -336,7 +336,7 @@ export interface AgentReregistered {
   /** An older connection of the same agent, which must be closed. */
   readonly replacedConnectionId: string | null;
   readonly wasUnreachable: boolean;
-  /** The attributes changed. Filters on the agent are cleared, because frameworks may now want it. */
+  /** The attributes or the emulators changed. Filters on the agent are cleared, because frameworks may now want it. */
   readonly attributesChanged?: true;
   /** Executors that the cluster knew but the agent did not report. They are removed and their resources freed. */
   readonly lostExecutors: readonly ExecutorRef[];

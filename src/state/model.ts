@@ -392,6 +392,8 @@ export interface AgentSpec {
   readonly version: string;
   /** Of its CPU, such as `amd64`. Older agents do not report it, and older masters store it without reading it. */
   readonly architecture?: string;
+  /** The architectures for which the machine has an emulator. */
+  readonly emulates?: readonly string[];
   /** The agent supports draining. Missing for agents in logs of older versions. */
   readonly drains?: boolean;
   /** The agent supports task groups. */

@@ -7,7 +7,10 @@ import type { AgentSpec } from "./types.ts";
 
 /** The resources, attributes and speed of one agent. */
 export interface Hardware
-  extends Pick<AgentMachineOptions, "info" | "gpus" | "architecture" | "clusterNetwork"> {
+  extends Pick<
+    AgentMachineOptions,
+    "info" | "gpus" | "gpuProblem" | "architecture" | "emulates" | "clusterNetwork"
+  > {
   readonly slowness: number;
   /** The hostname. Default: `a` and the agent's number. */
   readonly name?: string;

@@ -175,6 +175,8 @@ export type FaultName =
   | "zone lost"
   /** An agent's named volumes are moved, and the agent is drained and later reactivated. */
   | "agent drained"
+  /** One of an agent's GPUs fails and later works again. A task that has it keeps running. */
+  | "gpu lost"
   /** The active services process, which runs the services and the jobs, is killed and later restarted. */
   | "services process dies"
   /** Each operation on a master's disk takes 20 to 400 ms. */

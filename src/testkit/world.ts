@@ -240,7 +240,7 @@ export class ClusterWorld {
   #agentOptions(
     name: string,
     number: number,
-    { info, gpus = [], slowness, clusterNetwork, architecture }: Hardware,
+    { info, gpus = [], slowness, clusterNetwork, architecture, emulates, gpuProblem }: Hardware,
   ): AgentMachineOptions {
     const { probes, trace } = this;
     const machine = (): AgentMachine => this.agents[number] as AgentMachine;
@@ -253,6 +253,8 @@ export class ClusterWorld {
       },
       name: "containerd",
       architecture,
+      emulates,
+      gpuProblem,
       info,
       gpus,
       ...(clusterNetwork && { clusterNetwork }),

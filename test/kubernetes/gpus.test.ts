@@ -74,7 +74,7 @@ test("a GPU without its node, or one that an operator withdraws, is a problem an
   await site.run(`kubectl run idle --image busybox -- sh -c '${SLEEP}'`);
   await server?.run("rm /etc/gpus/nvidia1");
   await kim.run(`tepui job run late --detach --image busybox --gpus 1 -- '${LIST}'`);
-  const cause = "does not offer all of its GPUs: GPU 1: the device node /etc/gpus/nvidia1 does not exist";
+  const cause = "has a problem with its GPUs: GPU 1: the device node /etc/gpus/nvidia1 does not exist";
   await expect.poll(() => why("late"), POLL).toContain(cause);
   expect(await asAdmin("tepui doctor cluster || true")).toContain(cause);
   await expect.poll(allocatable, POLL).toBe("1");

@@ -59,8 +59,12 @@ export class GpuInventory {
     return listGpus(this.#core, this.#config.offersAll);
   }
 
-  problem(): string | undefined {
-    return describeProblem(this.list());
+  /** For the masters. Undefined if there is no problem. */
+  report(): { readonly gpuProblem: string; readonly usableGpus: number } | undefined {
+    const listing = this.list();
+    const gpuProblem = describeProblem(listing);
+    if (gpuProblem === undefined) return undefined;
+    return { gpuProblem, usableGpus: listing.gpus.filter(({ withdrawn }) => withdrawn === null).length };
   }
 
   /** Scans the machine. @throws RuntimeFailure if one of the container's GPUs has become unusable */
@@ -139,9 +143,9 @@ export class GpuInventory {
       this.#retryAtMs = Number.POSITIVE_INFINITY;
       onChange();
     }
-    const problem = this.problem();
+    const problem = this.report()?.gpuProblem;
     if (problem !== undefined && problem !== this.#problem)
-      logger.warn("not all GPUs are offered", { problem });
+      logger.warn("the agent has a problem with its GPUs", { problem });
     this.#problem = problem;
     await this.#publish();
     this.#schedule();

@@ -48,7 +48,7 @@ export interface GpuRecord {
 }
 
 export interface GpuState {
-  /** Null if the agent has a fixed list, as in simulations. */
+  /** Null if the agent has a fixed list, as in a simulation in which no GPU fails. */
   scan: GpuScan | null;
   /** The GPUs that the agent manages. None with `--resources gpus:0`. */
   all: readonly Gpu[];

@@ -20,14 +20,23 @@ export function ownAddresses(): readonly string[] {
   return listAddresses().map(({ address }) => address);
 }
 
+/** A link-local address (fe80::) is unusable without an interface name. */
+function externalAddresses() {
+  return listAddresses().filter(({ internal, address }) => !internal && !address.startsWith("fe80:"));
+}
+
+/** The address that agents advertised up to log format 12. Undefined if other machines cannot use it. */
+export function firstAddress(): string | undefined {
+  const external = externalAddresses();
+  const first = external.find(({ family }) => family === "IPv4") ?? external[0];
+  return first === undefined || LOCAL_DEVICE.test(first.name) ? undefined : first.address;
+}
+
 /** Prefers real interfaces to local bridges, then IPv4, then the interface of the default route. */
 export async function defaultAddress(): Promise<string> {
   const routes = await readRoutes().catch(() => []);
   const device = routes.find(({ prefix }) => prefix === 0)?.device;
-  // A link-local address (fe80::) is unusable without an interface name.
-  const external = listAddresses().filter(
-    ({ internal, address }) => !internal && !address.startsWith("fe80:"),
-  );
+  const external = externalAddresses();
   const real = external.filter(({ name }) => name === device || !LOCAL_DEVICE.test(name));
   const ipv4 = real.filter(({ family }) => family === "IPv4");
   return (

@@ -53,6 +53,8 @@ export interface SupervisorSettings {
     | undefined;
   /** Of the CPU, such as `amd64`. */
   readonly architecture?: string | undefined;
+  /** The architectures for which the machine has an emulator. */
+  readonly emulates?: readonly string[] | undefined;
   /** Port of the agent's HTTP server. */
   readonly port: number;
   /** Where a sandbox appears in a container with an image. */

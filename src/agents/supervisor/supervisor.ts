@@ -350,6 +350,7 @@ export function buildRegistration(core: Core, version: string): RegisterAgent {
     info: infoWithFormerIds(core),
     ip: core.settings.ip,
     ...(core.settings.architecture && { architecture: core.settings.architecture }),
+    ...(core.settings.emulates?.length ? { emulates: core.settings.emulates } : {}),
     version,
     tasksPerRunMax: TASKS_PER_RUN_MAX,
     takesVolumes: true,

@@ -38,7 +38,7 @@ import { MoveGate } from "../admission/moves.ts";
 import type { BackupAgents } from "../backups/agents.ts";
 import type { BaseContext } from "../base-context.ts";
 import { registerCommand, reportCommand } from "../convert/agents.ts";
-import type { HealthMonitor } from "../health/monitor.ts";
+import type { AgentHealth } from "../health/monitor.ts";
 import { imageRefusalsIn, withArchitectures } from "../images/architectures.ts";
 import type { ImageHolders } from "../images/holders.ts";
 import { withImages } from "../images/lookup.ts";
@@ -114,7 +114,7 @@ export class AgentSessions {
   private readonly secrets: SecretBox | null;
   private readonly links: AgentLinks;
   private readonly images: ImageHolders | undefined;
-  private readonly health: HealthMonitor | undefined;
+  private readonly health: AgentHealth | undefined;
   private readonly usage: UsageAgents | undefined;
   private readonly backups: BackupAgents | undefined;
   private readonly moveGate: MoveGate;
@@ -136,7 +136,7 @@ export class AgentSessions {
       readonly usageAgents?: UsageAgents;
       readonly volumeBackups?: { readonly agents: BackupAgents };
     },
-    health?: HealthMonitor,
+    health?: AgentHealth,
   ) {
     this.health = health;
     this.links = context.agentLinks ?? new AgentLinks();
@@ -469,12 +469,14 @@ export class AgentSessions {
       isDnsBlocked,
       launchProblem,
       gpuProblem,
+      usableGpus,
       namespaceUsage,
     }: {
       disk?: unknown;
       isDnsBlocked?: unknown;
       launchProblem?: unknown;
       gpuProblem?: unknown;
+      usableGpus?: unknown;
       namespaceUsage?: unknown;
     },
   ): void {
@@ -483,7 +485,7 @@ export class AgentSessions {
       this.health?.reportDisk("agent", session.agentId, disk);
       this.health?.reportDns(session.agentId, isDnsBlocked === true);
       this.health?.reportProblem("cannot-launch", session.agentId, launchProblem);
-      this.health?.reportProblem("gpus-withdrawn", session.agentId, gpuProblem);
+      this.health?.reportProblem("gpus-withdrawn", session.agentId, gpuProblem, usableGpus);
       this.context.namespaceReports?.report(session.agentId, namespaceUsage);
     }
     const { registration } = session;

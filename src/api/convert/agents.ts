@@ -4,6 +4,7 @@ import type { RegisterAgent as RegisterFrame } from "../../contract/agent-protoc
 import type { EncodedStatus, StatusSummary } from "../../contract/codec/encoded-status.ts";
 import type { ReceivedReport } from "../../contract/codec/status-reports.ts";
 import type { AgentInfo, Attribute } from "../../contract/types.ts";
+import { knownArchitectures } from "../../kernel/agents/architecture.ts";
 import {
   type AgentId,
   asId,
@@ -115,6 +116,7 @@ function executorOf(frame: { readonly frameworkId: string; readonly executorId: 
 
 function agentSpec({
   architecture,
+  emulates,
   takesNamedVolumes,
   takesVolumeOptions,
   movesVolumes,
@@ -137,6 +139,7 @@ function agentSpec({
     resources: resources.value,
     attributes: Object.fromEntries(attributes),
     ...(typeof architecture === "string" && /^\w{1,16}$/.test(architecture) ? { architecture } : {}),
+    ...(Array.isArray(emulates) ? { emulates: knownArchitectures(emulates) } : {}),
     ...(drains === true ? { drains } : {}),
     ...(takesGroups === true ? { takesGroups } : {}),
     ...(takesNamedVolumes === true ? { takesNamedVolumes } : {}),

@@ -26,6 +26,8 @@ export interface HealthMonitorOptions extends Pick<BaseContext, "master" | "cloc
   mastersLackingKeys(): Promise<readonly string[]>;
 }
 
+export type AgentHealth = Pick<HealthMonitor, "reportDisk" | "reportDns" | "reportProblem">;
+
 export class HealthMonitor {
   readonly #options: HealthMonitorOptions;
   readonly #timers: TimerGroup;
@@ -35,7 +37,7 @@ export class HealthMonitor {
   /** The agents that cannot bind the port of their containers' name server. */
   readonly #dnsBlocked = new Set<string>();
   /** The reasons, by agent id. */
-  readonly #problems: Record<ProblemType, Map<string, string>> = {
+  readonly #problems: Record<ProblemType, Map<string, Pick<Condition, "reason" | "usableGpus">>> = {
     "cannot-launch": new Map(),
     "gpus-withdrawn": new Map(),
   };
@@ -51,11 +53,12 @@ export class HealthMonitor {
   start(): void {
     this.stop();
     // A disk counts as unchanged until its master or agent has reported to this leader.
-    for (const { subject, id, type, reason } of this.#options.master.state().conditions.values())
+    for (const { subject, id, type, reason, usableGpus } of this.#options.master.state().conditions.values())
       if (type === "disk-full" || (type === "disk-low" && !this.#disks[subject].has(id)))
         this.reportDisk(subject, id, type === "disk-full" ? "full" : "low");
       else if (type === "dns-blocked") this.#dnsBlocked.add(id);
-      else if (type === "cannot-launch" || type === "gpus-withdrawn") this.reportProblem(type, id, reason);
+      else if (type === "cannot-launch" || type === "gpus-withdrawn")
+        this.reportProblem(type, id, reason, usableGpus);
     this.#lackingKeys = [...this.#options.master.state().conditions.values()]
       .filter(({ type }) => type === "store-key-missing")
       .map(({ id }) => id);
@@ -72,13 +75,13 @@ export class HealthMonitor {
     for (const problems of Object.values(this.#problems)) problems.clear();
   }
 
-  reportProblem(type: ProblemType, agentId: string, problem: unknown): void {
+  reportProblem(type: ProblemType, agentId: string, problem: unknown, usableGpus?: unknown): void {
     if (typeof problem !== "string") this.#problems[type].delete(agentId);
     else
-      this.#problems[type].set(
-        agentId,
-        problem.slice(0, CONDITION_REASON_CHARACTERS_MAX).replace(/\p{Surrogate}$/u, ""),
-      );
+      this.#problems[type].set(agentId, {
+        reason: problem.slice(0, CONDITION_REASON_CHARACTERS_MAX).replace(/\p{Surrogate}$/u, ""),
+        ...(Number.isSafeInteger(usableGpus) && { usableGpus: Number(usableGpus) }),
+      });
   }
 
   reportDns(agentId: string, isBlocked: boolean): void {
@@ -134,7 +137,7 @@ export class HealthMonitor {
   #problemConditions(type: ProblemType, agents: ReadonlyMap<string, unknown>): readonly Condition[] {
     const problems = this.#problems[type];
     for (const id of problems.keys()) if (!agents.has(id)) problems.delete(id);
-    return [...problems].map(([id, reason]) => ({ subject: "agent", id, type, reason }));
+    return [...problems].map(([id, problem]) => ({ subject: "agent", id, type, ...problem }));
   }
 
   /** A full disk is also low, so that a change between the two levels never reads as a recovery. */

@@ -2,6 +2,7 @@
 // because a table can have hundreds of thousands of rows. src/history/debugger adds the web UI's lists.
 import { type Resources, scalarOf } from "../../allocator/index.ts";
 import { formatAddress } from "../../kernel/address.ts";
+import { gpuConditionOf } from "../../state/health/gpus.ts";
 import type { Agent, ClusterState, Framework, Offer, Task } from "../../state/model.ts";
 import { digest } from "../../state/snapshot.ts";
 import { isTerminal } from "../../state/statuses.ts";
@@ -156,6 +157,7 @@ const agents = defineTable<Agent>({
     disk: ({ spec }) => scalarAmount(spec.resources, "disk"),
     gpus: ({ spec }) => scalarAmount(spec.resources, "gpus"),
     gpus_used: (agent, state) => agentUsage(state, agent, "gpus"),
+    gpu_problem: ({ id }, state) => gpuConditionOf(state, id)?.reason ?? null,
   },
 });
 

@@ -74,7 +74,7 @@ const KINDS = {
   "volume-drained": ["volumes", "volumes are on a drained agent"],
   "agent-disconnected": ["agents", "agents are disconnected"],
   "dns-blocked": ["agents", "agents cannot serve DNS to their containers"],
-  "gpus-withdrawn": ["agents", "agents do not offer all of their GPUs"],
+  "gpus-withdrawn": ["agents", "agents have a problem with their GPUs"],
   "deployment-stuck": ["services", "services have a stuck deployment"],
   "not-spread": ["services", "services run all their instances on one agent"],
   "grant-unused": ["queue", "workloads did not use the resources that they were granted"],

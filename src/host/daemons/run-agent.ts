@@ -26,6 +26,7 @@ import { createUsageMeters } from "../../agents/runtimes/cgroups/usage-meter.ts"
 import { createCompositeRuntime } from "../../agents/runtimes/composite-runtime.ts";
 import { DEFAULT_CDI_DIRS } from "../../agents/runtimes/containerd/default-paths.ts";
 import type { Isolation } from "../../agents/runtimes/containerd/spec/isolation.ts";
+import { emulatedArchitectures } from "../../agents/runtimes/emulators.ts";
 import { probeLaunch } from "../../agents/runtimes/launch-probe.ts";
 import { createProcessRuntime } from "../../agents/runtimes/process/process-runtime.ts";
 import { createHostSandboxes, listAgentIds } from "../../agents/sandboxes/host-sandboxes.ts";
@@ -57,6 +58,7 @@ import { listeningSockets } from "../doctor/sockets.ts";
 import { EXIT } from "../exit-codes.ts";
 import { launcherCommand } from "../launcher.ts";
 import { lockDir, warnIfNoFlock } from "../lock/dir-lock.ts";
+import { markIfNew } from "../net/agent-address.ts";
 import { isLoopback } from "../net/host-ip.ts";
 import { createUpgradeDialer } from "../net/upgrade-dialer.ts";
 import { nodeClock } from "../node/clock.ts";
@@ -147,6 +149,7 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
   const workDirectory = resolve(config.workDirectory);
   const tls = await openApiTls(config.tls, config.logger, isExecutorRequest);
   const meta = join(workDirectory, "meta");
+  await markIfNew(workDirectory);
   await mkdir(meta, { recursive: true });
   // The checkpoints contain the tasks' secrets.
   await chmod(meta, 0o700);
@@ -194,6 +197,7 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
     images: clusterImages.images,
     logs,
     machine,
+    emulates: await emulatedArchitectures(),
     workDirectory,
     runtime,
     machineIdentity: identity,
@@ -303,6 +307,7 @@ interface AgentParts
   readonly clusterNetwork: ClusterNetwork;
   readonly logs: TaskLogs;
   readonly machine: DetectedMachine;
+  readonly emulates: readonly string[];
   readonly workDirectory: string;
   readonly machineIdentity: MachineIdentity;
   readonly knownIds: readonly string[] | undefined;
@@ -313,7 +318,16 @@ interface AgentParts
 
 function buildAgent(
   config: AgentConfig,
-  { machine, workDirectory, machineIdentity: identity, knownIds, steadyMs, onLeft, ...parts }: AgentParts,
+  {
+    machine,
+    workDirectory,
+    machineIdentity: identity,
+    knownIds,
+    steadyMs,
+    onLeft,
+    emulates,
+    ...parts
+  }: AgentParts,
 ): Agent {
   const resources = agentResources(machine, config.resources);
   const attributes = config.attributes;
@@ -364,6 +378,7 @@ function buildAgent(
       ip: config.ip ?? machine.ip,
       hostInterface: () => interfaceOf(config.ip ?? machine.ip, machine.ip),
       architecture: ociArchitecture(process.arch),
+      emulates,
       port: config.port,
       machineIdentity: identity,
       knownIds,

@@ -1,5 +1,6 @@
 // Resolves a host name to the IP address that a master or agent advertises.
 import { lookup } from "node:dns/promises";
+import { hostname } from "node:os";
 import { defaultAddress, ownAddresses } from "../../agents/networks/host-interfaces.ts";
 import { sourceAddressFor } from "../../http/outgoing/source-address.ts";
 import { ipVersionOf, parseAddress } from "../../kernel/address.ts";
@@ -64,6 +65,15 @@ export async function resolveHostIp(host: string): Promise<{ readonly ip?: strin
 export async function resolveLoopbackAlias(host: string): Promise<string | undefined> {
   const found = await lookupWithTimeout(host);
   return found !== null && isLoopbackAlias(host, found.address) ? found.address : undefined;
+}
+
+/** Returns a warning if programs that listen on this machine's name are unreachable from other machines. */
+export async function describeLoopbackHostname(name = hostname()): Promise<string | undefined> {
+  const alias = await resolveLoopbackAlias(name);
+  return (
+    alias &&
+    `${name} resolves to ${alias} on this machine, so other machines cannot connect to programs that listen on the hostname, such as Spark 3's executors. To run those on several agents, give each agent's name its real address in /etc/hosts`
+  );
 }
 
 function lookupWithTimeout(host: string): Promise<{ readonly address: string } | null> {

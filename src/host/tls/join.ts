@@ -6,7 +6,7 @@ import { type DetectedMachine, detectMachine } from "../../agents/detect-machine
 import { authorizationHeaders, formatAuthorization } from "../../contract/auth/authorization-header.ts";
 import { certificateInfo } from "../../contract/auth/certificate-info.ts";
 import { errorMessage } from "../../kernel/errors.ts";
-import { detectAddress } from "../net/host-ip.ts";
+import { detectAgentAddress } from "../net/agent-address.ts";
 import {
   AUTHORITY_PATH,
   fetchText,
@@ -39,7 +39,7 @@ export async function joinWithInvitation(
   await mkdir(workDirectory, { recursive: true });
   const machine = {
     ...(await detectMachine(workDirectory)),
-    ip: await detectAddress(parseInvitation(invitation).masters),
+    ip: await detectAgentAddress(workDirectory, parseInvitation(invitation).masters),
   };
   const self = { name: hostname ?? machine.hostname, hosts: hostsOf(machine, { hostname, ip }) };
   return await joinCluster(invitation, join(workDirectory, "tls"), self);

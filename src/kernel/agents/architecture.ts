@@ -14,6 +14,15 @@ export function ociArchitecture(name: string): string {
   return ALIASES.get(name) ?? name;
 }
 
+/** A 64-bit CPU usually runs the 32-bit programs of its family. */
+export function runnableArchitectures(own: string, emulated: readonly string[] = []): readonly string[] {
+  return [own, ...(own === "amd64" ? ["386"] : own === "arm64" ? ["arm"] : []), ...emulated];
+}
+
+export function knownArchitectures(names: readonly unknown[]): readonly string[] {
+  return ARCHITECTURES.filter((each) => names.includes(each));
+}
+
 /** The constraint names the unwanted architectures, so that an agent without the attribute satisfies it. */
 export function architectureConstraint(isWanted: (architecture: string) => boolean) {
   return {

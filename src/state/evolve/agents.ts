@@ -20,7 +20,7 @@ import { agentOf, frameworkOf, taskOf } from "../lookups.ts";
 import { findMaintenance } from "../machines.ts";
 import type { Agent, AgentSpec, ClusterState } from "../model.ts";
 import { evictOldest, firstPairs } from "../pairs.ts";
-import { invalidateArchitectures } from "../placement/architectures.ts";
+import { hasSameEmulators, invalidateArchitectures } from "../placement/architectures.ts";
 import { volumesAfter } from "../volumes.ts";
 import { isOfferable } from "./availability.ts";
 import { reallocateExecutors, releaseExecutors, removeExecutor } from "./executors.ts";
@@ -56,6 +56,7 @@ export function agentReregistered(state: ClusterState, event: AgentReregistered,
   const agent = agentOf(state, event.agentId);
   removeLostExecutors(state, agent, event.lostExecutors);
   const before = agentTotal(agent);
+  if (agent.refusedImages && !hasSameEmulators(agent.spec, event.spec)) agent.refusedImages = [];
   agent.spec = event.spec;
   invalidateArchitectures(state);
   if (!equal(before, agentTotal(agent))) updateAgent(state.allocator, agent.id, agentTotal(agent));

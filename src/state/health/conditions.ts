@@ -15,6 +15,7 @@ export function conditionKey({ subject, id, type }: Condition): string {
 export function isRecorded({ conditions }: Pick<ClusterState, "conditions">, condition: Condition): boolean {
   const recorded = conditions.get(conditionKey(condition));
   if (condition.type === "gpus-withdrawn" && recorded?.reason !== condition.reason) return false;
+  if (recorded?.usableGpus !== condition.usableGpus) return false;
   return recorded !== undefined && recorded.voters?.join() === condition.voters?.join();
 }
 
@@ -70,8 +71,8 @@ export const CONDITION_PREDICATES: Readonly<
   },
   "cannot-launch": { ConditionRaised: "cannot launch tasks", ConditionCleared: "can launch tasks again" },
   "gpus-withdrawn": {
-    ConditionRaised: "does not offer all of its GPUs",
-    ConditionCleared: "offers all of its GPUs again",
+    ConditionRaised: "has a problem with its GPUs",
+    ConditionCleared: "no longer has a problem with its GPUs",
   },
   "store-key-missing": {
     ConditionRaised: "lacks a store key that secrets are encrypted with",

@@ -1,6 +1,7 @@
-// The agents that do not offer all of their GPUs.
+// The agents that have a problem with their GPUs.
 import { asId } from "../../kernel/ids.ts";
 import type { ClusterState } from "../model.ts";
+import { conditionKey } from "./conditions.ts";
 
 /** `text` follows the word "agent". */
 export function gpuConditions({ conditions, agents }: ClusterState) {
@@ -8,6 +9,10 @@ export function gpuConditions({ conditions, agents }: ClusterState) {
     const agent = type === "gpus-withdrawn" ? agents.get(asId(id)) : undefined;
     if (agent === undefined || agent.connection.kind === "unreachable") return [];
     const host = agent.spec.hostname;
-    return [{ id, host, since, text: `${host} does not offer all of its GPUs: ${reason}` }];
+    return [{ id, host, since, text: `${host} has a problem with its GPUs: ${reason}` }];
   });
+}
+
+export function gpuConditionOf({ conditions }: ClusterState, id: string) {
+  return conditions.get(conditionKey({ subject: "agent", type: "gpus-withdrawn", id }));
 }

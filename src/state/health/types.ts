@@ -25,6 +25,8 @@ export interface Condition {
     | "cannot-launch";
   /** For `cannot-launch`: the cause that the agent reported first. For `gpus-withdrawn`: the current causes. */
   readonly reason?: string;
+  /** For `gpus-withdrawn`. The agent's resources also count a withdrawn GPU while a task has it. */
+  readonly usableGpus?: number;
   /** For a master that is down or lagging: the voters of the Raft group, which the state does not have otherwise. */
   readonly voters?: readonly string[];
 }

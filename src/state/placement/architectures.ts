@@ -1,18 +1,25 @@
 // What the masters know about CPU architectures: those of the agents, those of cluster images, and the images that agents
 // have refused. None of it has an effect while all agents that report an architecture have the same one.
 import { namespaceNameOf } from "../../access/namespaces.ts";
-import { ARCHITECTURE_ATTRIBUTE } from "../../kernel/agents/architecture.ts";
+import { ARCHITECTURE_ATTRIBUTE, runnableArchitectures } from "../../kernel/agents/architecture.ts";
 import type { FrameworkId } from "../../kernel/ids.ts";
 import { foreignImagesAttribute } from "../../placement/architecture.ts";
 import type { TextAttribute } from "../../placement/attributes.ts";
 import { digestsOf, ownerOfTask } from "../images/catalog.ts";
 import { OFFERED_FOREIGN_IMAGES_MAX } from "../images/limits.ts";
 import type { ClusterImage, ImageCatalog, RefusedImage } from "../images/types.ts";
-import type { Agent, ClusterState } from "../model.ts";
+import type { Agent, AgentSpec, ClusterState } from "../model.ts";
 
 /** The agents of one architecture. */
 interface Group {
   agents: number;
+  /** By the list of emulated architectures. */
+  readonly variants: Map<string, Variant>;
+}
+
+/** The agents of a group that have the same emulators. */
+interface Variant {
+  readonly runnable: readonly string[];
   readonly refused: RefusedImage[];
   readonly byOwner: Map<string, ForeignImages>;
 }
@@ -38,13 +45,24 @@ function groupsOf({ agents }: ClusterState): ReadonlyMap<string, Group> {
   const groups = new Map<string, Group>();
   for (const { spec, refusedImages = [] } of agents.values()) {
     if (spec.architecture === undefined) continue;
-    const group: Group = groups.get(spec.architecture) ?? { agents: 0, refused: [], byOwner: new Map() };
+    const group: Group = groups.get(spec.architecture) ?? { agents: 0, variants: new Map() };
     groups.set(spec.architecture, group);
     group.agents++;
-    for (const image of refusedImages) group.refused.push(image);
+    const { architecture, emulates = [] } = spec;
+    const variant: Variant = group.variants.get(emulates.join()) ?? {
+      runnable: runnableArchitectures(architecture, emulates),
+      refused: [],
+      byOwner: new Map(),
+    };
+    group.variants.set(emulates.join(), variant);
+    for (const image of refusedImages) variant.refused.push(image);
   }
   GROUPS.set(agents, groups);
   return groups;
+}
+
+export function hasSameEmulators(a: AgentSpec, b: AgentSpec): boolean {
+  return a.emulates?.join() === b.emulates?.join();
 }
 
 export function hasMixedArchitectures(state: ClusterState): boolean {
@@ -74,27 +92,31 @@ export function imageOwnerOf(state: ClusterState, role: string, frameworkId?: Fr
 /** Lists the images that the role's tasks cannot run on the agent. */
 export function imageAttributesOf(
   state: ClusterState,
-  { spec: { architecture } }: Agent,
+  { spec: { architecture, emulates } }: Agent,
   role: string,
   frameworkId?: FrameworkId,
 ): readonly TextAttribute[] {
   if (architecture === undefined || !hasMixedArchitectures(state)) return [];
-  const [group, owner] = [groupsOf(state).get(architecture), imageOwnerOf(state, role, frameworkId)];
-  if (group === undefined || owner === null) return [];
-  const known = group.byOwner.get(owner);
+  const variant = groupsOf(state)
+    .get(architecture)
+    ?.variants.get(emulates?.join() ?? "");
+  const owner = imageOwnerOf(state, role, frameworkId);
+  if (variant === undefined || owner === null) return [];
+  const known = variant.byOwner.get(owner);
   const isValid =
     known !== undefined && known.catalog === state.images.get(owner) && state.time < known.until;
-  const found = isValid ? known : findForeignImages(state, group, owner);
-  group.byOwner.set(owner, found);
+  const found = isValid ? known : findForeignImages(state, variant, owner);
+  variant.byOwner.set(owner, found);
   return found.attributes;
 }
 
 /** An image for an architecture that no agent has may run anywhere, since an agent may have an emulator. */
-function findForeignImages(state: ClusterState, group: Group, owner: string): ForeignImages {
+function findForeignImages(state: ClusterState, variant: Variant, owner: string): ForeignImages {
   const catalog = state.images.get(owner);
-  const refused = group.refused.filter((each) => each.owner === owner && each.until > state.time);
+  const isForeign = (each: string) => groupsOf(state).has(each) && !variant.runnable.includes(each);
+  const refused = variant.refused.filter((each) => each.owner === owner && each.until > state.time);
   const stored = (catalog?.images ?? [])
-    .filter((image) => (groupsOf(state).get(architectureOfImage(image)) ?? group) !== group)
+    .filter((image) => isForeign(architectureOfImage(image)))
     .flatMap((image) => [image.id, ...digestsOf(image), ...image.tags.map(({ name }) => name)]);
   const newestLast = refused.sort((a, b) => a.until - b.until).map(({ name }) => name);
   const references = [...stored, ...newestLast].slice(-OFFERED_FOREIGN_IMAGES_MAX);

@@ -58,6 +58,13 @@ const INJECTORS: Readonly<Record<FaultKind, Injector>> = {
     const ends = on.map((name) => drainAgent(injection.cluster.world, name));
     return { on, end: () => ends.forEach((end) => void end()) };
   },
+  "gpu lost": (injection) => {
+    const agents = injection.cluster.world.agents.filter(({ hasGpus }) => hasGpus);
+    if (agents.length === 0) throw new Error('"gpu lost" requires agents that have GPUs');
+    const machines = pickTargets(injection, agents);
+    const repairs = machines.map((machine) => machine.loseGpu());
+    return { on: namesOf(machines), end: () => repairs.forEach((repair) => void repair()) };
+  },
   "services process dies": (injection) => {
     const { machines, active } = injection.cluster.world.builtIns;
     if (machines.length === 0)
@@ -182,7 +189,10 @@ function takeDown(machines: readonly Machine[], end: (machine: Machine) => void)
 }
 
 /** Returns the named machines, or a random one. @throws Error if there is no machine or a name is unknown */
-function pickTargets({ on, random }: Injection, machines: readonly Machine[]): readonly Machine[] {
+function pickTargets<Target extends Machine>(
+  { on, random }: Injection,
+  machines: readonly Target[],
+): readonly Target[] {
   if (machines.length === 0) throw new Error("there is no machine for this fault");
   if (on.length === 0) return [pick(random, machines)];
   checkNames(on, namesOf(machines));

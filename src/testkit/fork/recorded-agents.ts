@@ -5,8 +5,10 @@ import { resourcesToWire } from "../../api/convert/resources.ts";
 import type { AgentInfo } from "../../contract/types.ts";
 import type { AgentId } from "../../kernel/ids.ts";
 import { scalarOf } from "../../placement/resources/resources.ts";
+import { gpuConditionOf } from "../../state/health/gpus.ts";
 import type { Agent, ClusterState } from "../../state/model.ts";
 import { pairsOf } from "../../state/pairs.ts";
+import { usesOf } from "../../state/usage.ts";
 import { gpuNames, type Hardware } from "../agent-specs.ts";
 import { fakeClusterNetwork } from "../machines/agent-fakes.ts";
 import { type AgentContents, agentSettings, WORK_DIRECTORY } from "../machines/agent-machine.ts";
@@ -84,8 +86,9 @@ function returnsEmpty({ tasks }: Agent, at: number, lives: ReadonlyMap<string, T
   });
 }
 
-function hardwareOf(state: ClusterState, { id, spec }: Agent): Hardware {
-  const { hostname, resources, wire, architecture } = spec;
+function hardwareOf(state: ClusterState, agent: Agent): Hardware {
+  const { id, spec } = agent;
+  const { hostname, resources, wire, architecture, emulates } = spec;
   const info = {
     ...(wire as Partial<AgentInfo>),
     hostname,
@@ -93,7 +96,24 @@ function hardwareOf(state: ClusterState, { id, spec }: Agent): Hardware {
   };
   const clusterNetwork = clusterNetworkOf(state, id);
   const gpus = gpuNames(Math.ceil(scalarOf(resources, "gpus") / 1_000));
-  return { slowness: 1, info, architecture, gpus, ...(clusterNetwork && { clusterNetwork }) };
+  const gpuProblem = gpuProblemOf(state, agent, gpus.length);
+  return {
+    slowness: 1,
+    info,
+    architecture,
+    gpus,
+    emulates,
+    gpuProblem,
+    ...(clusterNetwork && { clusterNetwork }),
+  };
+}
+
+function gpuProblemOf(state: ClusterState, agent: Agent, count: number): Hardware["gpuProblem"] {
+  const condition = gpuConditionOf(state, agent.id);
+  if (condition === undefined) return undefined;
+  const { reason = "", usableGpus = count } = condition;
+  const used = [...usesOf(state, agent)].reduce((sum, each) => sum + scalarOf(each, "gpus") / 1_000, 0);
+  return { reason, inUse: Math.min(used, Math.max(0, count - usableGpus)) };
 }
 
 /** The agent reports what it had reported, so it keeps its subnet. The network carries no traffic. */

@@ -11,6 +11,7 @@ import { seededRandom } from "../../kernel/random.ts";
 import type { Incarnation } from "../virtual/event-loop.ts";
 import { steadyMs } from "../virtual/sim-clock.ts";
 import type { DiskImage } from "../virtual/sim-disk.ts";
+import { type GpuProblem, SimGpus } from "../virtual/sim-gpus.ts";
 import { SimRuntime, type SimRuntimeOptions } from "../virtual/sim-runtime.ts";
 import type { SimTransfers } from "../virtual/sim-transfers.ts";
 import { SimVolumes } from "../virtual/sim-volumes.ts";
@@ -38,10 +39,12 @@ export interface AgentMachineOptions
   /** The agent's resources, attributes and domain. */
   readonly info: Omit<AgentSettings["info"], "hostname" | "port" | "id">;
   readonly architecture?: string | undefined;
+  readonly emulates?: readonly string[] | undefined;
   /** The advertised HTTP port. A simulated agent does not listen on it. */
   readonly port?: number;
   /** GPU device names. */
   readonly gpus?: readonly string[];
+  readonly gpuProblem?: GpuProblem | undefined;
   /** If omitted, the agent moves no volumes. */
   readonly transfers?: SimTransfers;
 }
@@ -57,11 +60,14 @@ export class AgentMachine extends Machine {
   readonly runtime: SimRuntime;
   readonly volumes: SimVolumes;
   #deps: AgentMachineOptions;
+  /** Unset until a GPU fails, because the inventory's timers and writes would change the runs of existing seeds. */
+  #gpus: SimGpus | undefined;
 
   constructor(name: string, world: ClusterEnvironment, deps: AgentMachineOptions) {
     super(name, world);
     const { options, loop } = world;
     this.#deps = deps;
+    this.#gpus = deps.gpuProblem && new SimGpus(deps.gpus ?? [], deps.gpuProblem);
     this.volumes = new SimVolumes(loop, seededRandom(`${options.seed} volumes ${name}`));
     this.runtime = new SimRuntime({
       machine: name,
@@ -79,6 +85,21 @@ export class AgentMachine extends Machine {
     const { domain, attributes } = this.#deps.info;
     const attribute = attributes?.find(({ name }) => name === "zone");
     return domain?.fault_domain?.zone.name ?? attribute?.text?.value ?? attribute?.scalar?.value.toString();
+  }
+
+  get hasGpus(): boolean {
+    return (this.#deps.gpus ?? []).length > 0;
+  }
+
+  /** The first call restarts the agent process, to give it an inventory. @returns a function that repairs the GPU */
+  loseGpu(): () => void {
+    const needsRestart = this.#gpus === undefined && this.isUp;
+    this.#gpus ??= new SimGpus(this.#deps.gpus ?? []);
+    if (needsRestart) {
+      this.kill();
+      this.start();
+    }
+    return this.#gpus.lose();
   }
 
   /** Takes effect at the next start of the agent process. */
@@ -119,6 +140,7 @@ export class AgentMachine extends Machine {
       },
       volumes: this.volumes.mount(life),
       transfers: this.#deps.transfers?.mount(life, this.volumes),
+      gpus: this.#gpus,
       fetcher,
       networks,
       probes,
@@ -161,14 +183,16 @@ export function agentSettings(
     info,
     gpus = [],
     port = HTTP_PORT,
+    emulates,
     architecture,
-  }: Pick<AgentMachineOptions, "info" | "architecture" | "gpus" | "port">,
+  }: Pick<AgentMachineOptions, "info" | "emulates" | "architecture" | "gpus" | "port">,
 ): AgentSettings {
   return {
     info: { hostname, port, ...info },
     ip: AGENT_IP,
     port,
     architecture,
+    emulates,
     gpus,
     sandboxMount: "/mnt/mesos/sandbox",
   };

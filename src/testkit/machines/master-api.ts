@@ -7,6 +7,7 @@ import type { BaseContext } from "../../api/base-context.ts";
 import type { MemberId } from "../../kernel/ids.ts";
 import type { EffectSink } from "../../master/types.ts";
 import type { Effect } from "../../state/effects.ts";
+import { createGpuHealth } from "./gpu-health.ts";
 import { AGENT_PORT } from "./ports.ts";
 import { SchedulerServer } from "./scheduler-server.ts";
 import { PLAINTEXT, StoreServer } from "./store-server.ts";
@@ -17,6 +18,7 @@ export class SimMasterApi implements EffectSink {
   readonly frameworks: SchedulerServer;
   readonly stores: StoreServer;
   readonly #backupScheduler: BackupScheduler | undefined;
+  readonly #health: ReturnType<typeof createGpuHealth>;
   #leading = false;
 
   constructor(
@@ -39,11 +41,15 @@ export class SimMasterApi implements EffectSink {
     };
     const volumeBackups = backups(context);
     this.#backupScheduler = volumeBackups?.scheduler;
-    this.agents = new AgentSessions({
-      ...context,
-      secrets: PLAINTEXT,
-      ...(volumeBackups && { volumeBackups }),
-    });
+    this.#health = createGpuHealth(context);
+    this.agents = new AgentSessions(
+      {
+        ...context,
+        secrets: PLAINTEXT,
+        ...(volumeBackups && { volumeBackups }),
+      },
+      this.#health,
+    );
     this.frameworks = new SchedulerServer(context);
     this.stores = new StoreServer(context);
   }
@@ -65,6 +71,7 @@ export class SimMasterApi implements EffectSink {
   onNotLeading(leader: MemberId | null): void {
     this.#leading = false;
     this.#backupScheduler?.stop();
+    this.#health.stop();
     this.frameworks.endAll();
     this.stores.endAll();
     this.agents.redirectAll(leader);

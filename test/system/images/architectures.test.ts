@@ -1,5 +1,5 @@
 // Agents of two CPU architectures. Both run on this machine's CPU: the agent a2 only believes that it has another.
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -64,7 +64,13 @@ test("a cluster image runs only on its architecture, and why says so", async () 
   await cli("job run stored --image both:1 -n 2 --cpus 3 -- true");
   expect(await tasksOf("stored")).toEqual(["a1 TASK_FINISHED"]);
   const container = { type: "DOCKER", docker: { image: "both:1" } };
-  const app = { id: "/pinned", cmd: "sleep 600", container, constraints: [["hostname", "IS", "a2"]] };
+  const app = {
+    id: "/pinned",
+    cmd: "sleep 600",
+    cpus: 0.1,
+    container,
+    constraints: [["hostname", "IS", "a2"]],
+  };
   await writeFile(join(dir, "app.json"), JSON.stringify(app));
   await cli(`service apply -d ${dir}/app.json`);
   await expect.poll(() => cli("why pinned --json"), { timeout: 20_000 }).toMatch(/"kind": ?"architecture"/);
@@ -87,4 +93,20 @@ test("a service waits for its architecture after an agent has refused a single m
   await expect
     .poll(() => cli("why single"), { timeout: 20_000 })
     .toContain("a2 is unable to run the image single:1");
+});
+
+test("the pinned service runs on its agent if that has an emulator", async () => {
+  const agent = site.agents[1] ?? expect.unreachable();
+  const magic = `7f454c460201010000000000000000000200${GO_ARCH === "amd64" ? "3e00" : "b700"}`;
+  await mkdir(agent.emulators);
+  await writeFile(join(agent.emulators, "status"), "enabled\n");
+  await writeFile(
+    join(agent.emulators, "qemu"),
+    `enabled\ninterpreter /usr/bin/qemu\nflags: POF\noffset 0\nmagic ${magic}\n`,
+  );
+  await agent.stop("SIGTERM");
+  agent.restart();
+  await expect.poll(() => tasksOf("pinned"), { timeout: 30_000 }).toEqual(["a2 TASK_RUNNING"]);
+  // Its earlier refusal no longer applies.
+  await expect.poll(() => tasksOf("single"), { timeout: 30_000 }).toContain("a2 TASK_RUNNING");
 });

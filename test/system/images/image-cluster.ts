@@ -83,8 +83,12 @@ async function startAgent(
   const directory = join(dataDirectory, `containerd-${name}`);
   const containerd = await startContainerd({ directory, logger: silentLogger, clock: nodeClock });
   const workDirectory = join(dataDirectory, name);
-  const preload = `--import=data:text/javascript,Object.defineProperty(process,'arch',{value:'${architecture}'})`;
-  const options = architecture === undefined ? {} : { env: { NODE_OPTIONS: preload } };
+  const emulators = join(dataDirectory, `emulators-${name}`);
+  const env = {
+    NODE_OPTIONS: `--import=${new URL("./other-cpu.ts", import.meta.url)}`,
+    TEST_EMULATORS: emulators,
+  };
+  const options = architecture === undefined ? {} : { env: { ...env, TEST_ARCHITECTURE: architecture } };
   const start = () =>
     startTepui(
       [
@@ -101,6 +105,7 @@ async function startAgent(
   const blobs = join(directory, "root/io.containerd.content.v1.content/blobs/sha256");
   return {
     name,
+    emulators,
     workDirectory,
     stop,
     address: `127.0.0.1:${port}`,

@@ -15,11 +15,16 @@ let invitation: string;
 const host = (number: number) => site.servers[number - 1] ?? expect.unreachable();
 const run = (script: string) => site.workstation.run(`. production/admin/env; ${script}`);
 
-async function expectToJoin(machine: Machine): Promise<void> {
+function startAgent(machine: Machine) {
   const flags = `--listen 0.0.0.0 --runtime containerd --work-dir ${workDirectory(site, machine)}`;
-  machine.start("agent", ["tepui", "agent", "--join", invitation, ...flags.split(" ")]);
+  return machine.start("agent", ["tepui", "agent", "--join", invitation, ...flags.split(" ")]);
+}
+
+async function expectToJoin(machine: Machine) {
+  const agent = startAgent(machine);
   await expect.poll(() => run("tepui agents list --json"), POLL).toContain(`@${machine.address}:5051`);
   await run(`curl -fsS --cacert $TEPUI_CA https://${machine.address}:5051/health`);
+  return agent;
 }
 
 beforeAll(async () => {
@@ -60,8 +65,14 @@ test("a namespace's container there resolves the cluster's names, and cannot lis
   expect(output.match(/Connection refused/g)).toHaveLength(urls.length);
 });
 
-test("an agent on another machine advertises its address on the route to the master", async () => {
-  await expectToJoin(host(2));
+test("an agent on another machine advertises its address on the route to the master, unless it was upgraded", async () => {
+  const agent = await expectToJoin(host(2));
+  expect(agent.log()).toMatch(/resolves to 127.0.1.1 .* Spark/);
+  await agent.stop();
+  await host(2).run(`rm ${workDirectory(site, host(2))}/address-by-route`);
+  startAgent(host(2));
+  await expect.poll(() => run("tepui agents list --json"), POLL).toContain(`@${otherAddresses(2)[0]}:5051`);
+  expect(agent.log()).toContain("keeps its first interface's address");
 });
 
 test("Docker's host-gateway is the address on the route to the agents", async () => {

@@ -14,7 +14,8 @@ import {
 import type { LogLevel } from "../../../host/logging/levels.ts";
 import { createLogger } from "../../../host/logging/pino-logger.ts";
 import { createVerbosity } from "../../../host/logging/verbosity.ts";
-import { advertisedIp, detectAddress } from "../../../host/net/host-ip.ts";
+import { detectAgentAddress } from "../../../host/net/agent-address.ts";
+import { advertisedIp, describeLoopbackHostname, isLoopback } from "../../../host/net/host-ip.ts";
 import { rememberMasters } from "../../../host/net/saved-masters.ts";
 import { nodeClock } from "../../../host/node/clock.ts";
 import { withRenewal } from "../../../host/tls/agent-renewal.ts";
@@ -255,7 +256,12 @@ async function run(flags: AgentFlags): Promise<void> {
   const joined = flags.join === undefined ? null : await joinWithRetries(flags.join, flags, logger, shutdown);
   const masters = joined?.masters ?? flags.master;
   rememberMasters(masters, flags.workDir);
-  const ip = (await advertisedIp(flags.ip, flags.listen)) ?? (await detectAddress(masters));
+  const ip =
+    (await advertisedIp(flags.ip, flags.listen)) ??
+    (await detectAgentAddress(flags.workDir, masters, logger));
+  // A slow lookup must not delay the start.
+  if (!isLoopback(ip))
+    void describeLoopbackHostname(flags.hostname).then((text) => text && logger.warn(text));
   const tls = { ...toApiTls(flags), ...(joined && { paths: joined.tls }) };
   const agent = await runAgent({
     masters,

@@ -1,7 +1,8 @@
 // `tepui spark`: replaces the native Mesos driver of an Apache Spark installation with Tepui's.
 import { Command } from "commander";
 import { findJavaDriver } from "../../../host/java-driver.ts";
-import { print } from "../../output/terminal.ts";
+import { describeLoopbackHostname } from "../../../host/net/host-ip.ts";
+import { print, printNotice } from "../../output/terminal.ts";
 import { findSpark, restoreSpark, setUpSpark } from "./spark-home.ts";
 
 export function sparkCommand(): Command {
@@ -26,4 +27,6 @@ async function setup(dir: string | undefined, flags: { readonly undo?: boolean }
     `Installed ${jar}${replaced === undefined ? "" : ` in place of ${replaced}`}. ${home} now runs on Tepui.`,
     `Try it: ${home}/bin/spark-submit --master mesos://127.0.0.1:5050 ${home}/examples/src/main/python/pi.py 10`,
   ]);
+  const warning = await describeLoopbackHostname();
+  if (warning !== undefined) printNotice(warning);
 }

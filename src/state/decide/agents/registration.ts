@@ -13,6 +13,7 @@ import type { Agent, AgentSpec, ClusterState } from "../../model.ts";
 import { RECLAIM_SINCE } from "../../named-volumes/model.ts";
 import { fenceAgent } from "../../network/fences.ts";
 import { pairsOf, setPair } from "../../pairs.ts";
+import { hasSameEmulators } from "../../placement/architectures.ts";
 import { decideAdoption } from "../../restore/adopt.ts";
 import { needsInventory } from "../../restore/model.ts";
 import { isTerminal, orLost, sentState, statusOfTask, taskRef } from "../../statuses.ts";
@@ -155,7 +156,9 @@ function reregister(state: ClusterState, command: RegisterAgent, agent: Agent, c
     connectionId,
     replacedConnectionId: replacedConnectionId === connectionId ? null : replacedConnectionId,
     wasUnreachable,
-    ...(hasSameAttributes(agent.spec, spec) ? {} : { attributesChanged: true }),
+    ...(hasSameAttributes(agent.spec, spec) && hasSameEmulators(agent.spec, spec)
+      ? {}
+      : { attributesChanged: true }),
     ...first,
   };
   return acceptWithCorrections(

@@ -35,6 +35,7 @@ function setUp(format = FORMAT_VERSION) {
     resources = "cpus:1",
     attributes: readonly Attribute[] = [],
     architecture?: string,
+    emulates?: readonly string[],
   ) => {
     const facts = {
       hostname,
@@ -46,7 +47,7 @@ function setUp(format = FORMAT_VERSION) {
     cluster.do({
       kind: "register-agent",
       agentId: null,
-      spec: { ...spec, ...(architecture && { architecture }) },
+      spec: { ...spec, ...(architecture && { architecture }), ...(emulates && { emulates }) },
       connectionId: hostname,
       tasks: [],
       executors: [],
@@ -135,6 +136,22 @@ describe.each([ROLLBACK_FORMAT, FORMAT_VERSION])("at format %i", (format) => {
     expect(demand?.containerImages !== undefined).toBe(
       format === FORMAT_VERSION && (second ?? first) !== first,
     );
+  });
+
+  it("an agent with an emulator runs the images that others of its architecture cannot", () => {
+    const { cluster, frameworkId, addAgent } = setUp(format);
+    const agentId = addAgent("plain", "cpus:1", [], "arm64");
+    addAgent("emulating", "cpus:1", [], "arm64", ["amd64"]);
+    addAgent("native", "cpus:1", [], "amd64");
+    const owner = frameworkOf(cluster.state, frameworkId).spec.principal ?? "";
+    const images = [newImage(1, ["web:1"], { config: '{"architecture":"amd64"}' })];
+    cluster.do({ kind: "add-images", owner, images });
+    if (format === FORMAT_VERSION) cluster.do({ kind: "refuse-image", agentId, owner, name: tagOf("web:1") });
+    const needs = needsOf({ role: "a", resources: {}, containerImages: ["web:1"] });
+    const refusals = [...cluster.state.agents.values()].map((agent) =>
+      checkAgentFor(cluster.state, frameworkId, needs, agent, { wallMs: 0, matches: () => null }),
+    );
+    expect(refusals).toMatchObject([{ kind: "architecture" }, null, null]);
   });
 
   it("records only the fields of its format", () => {

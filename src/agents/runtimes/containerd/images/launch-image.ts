@@ -2,13 +2,15 @@
 // agent's own or the registry's.
 import { isArchivePath } from "../../../../contract/container-options/image-reference.ts";
 import type { NamespacePolicy } from "../../../../contract/workload-policy/violation.ts";
+import { ociArchitecture, runnableArchitectures } from "../../../../kernel/agents/architecture.ts";
 import { resolveHostPath } from "../../../policy/host-checks.ts";
 import { type ContainerSpec, RuntimeFailure, type WantedImage, type WithoutSlot } from "../../../runtime.ts";
+import { emulatedArchitectures } from "../../emulators.ts";
 import { MissingPlatform } from "./documents.ts";
 import type { ImageStore, ReadyImage } from "./image-store.ts";
 import type { ProgressListener } from "./pull-progress.ts";
 
-/** Refuses an image that is built for other agents of the cluster. An archive's path means another file on each agent. */
+/** Refuses an image that only other agents of the cluster can run. An archive's path means another file on each agent. */
 export async function ensureLaunchImage(...args: Parameters<typeof ensureAnyImage>): Promise<ReadyImage> {
   const [, , { name, architectures = [] }] = args;
   function refuseIfForOthers(builtFor: readonly unknown[]): void {
@@ -24,8 +26,15 @@ export async function ensureLaunchImage(...args: Parameters<typeof ensureAnyImag
       refuseIfForOthers(error.cause.builtFor);
     throw error;
   });
-  refuseIfForOthers([image.settings.builtFor]);
+  const { builtFor } = image.settings;
+  if (builtFor !== undefined && !(await canRun(builtFor))) refuseIfForOthers([builtFor]);
   return image;
+}
+
+async function canRun(architecture: string): Promise<boolean> {
+  return runnableArchitectures(ociArchitecture(process.arch), await emulatedArchitectures()).includes(
+    architecture,
+  );
 }
 
 async function ensureAnyImage(
