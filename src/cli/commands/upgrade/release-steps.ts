@@ -121,6 +121,43 @@ export const RELEASE_STEPS: readonly ReleaseStep[] = [
   },
   {
     since: 13,
+    when: "before",
+    text: "Tell the users of jobs that the queue will follow recent usage, and that tepui job stop needs --all-users to stop colleagues' runs along with their own. After the finalization, fair share spares tasks that end within seven days; the masters' --fair-share-protection 0 turns that off.",
+    find: async ({ jobs }) => (await jobs()).length > 0,
+  },
+  {
+    since: 13,
+    when: "before",
+    text: "If these gangs have retries, an image and no writable mount, they will start again as soon as an agent is unreachable. After the finalization, unreachableStrategy makes them wait.",
+    find: (survey) => workloads(survey, ({ run }) => run?.gang === true),
+  },
+  {
+    since: 13,
+    when: "before",
+    text: 'Read "GPUs" in docs/guides/upgrading.md: MIG slices get their own type, CUDA_VISIBLE_DEVICES has UUIDs, and containers no longer share a GPU by naming it. After upgrading each of these agents, check tepui agents gpus HOST.',
+    find: async ({ agents }) =>
+      (await agents()).flatMap(({ hostname, resources }) => (resources.gpus ? hostname : [])),
+  },
+  {
+    since: 13,
+    when: "before",
+    text: "If your machines have several interfaces, check the scripts that add agents: without --ip, a new agent advertises its address on the route to the masters. Existing agents keep theirs.",
+    find: hasRemoteAgents,
+  },
+  {
+    since: 13,
+    when: "before",
+    text: "If an agent emulates the CPU architecture of other agents, make sure that the emulator is in /proc/sys/fs/binfmt_misc before the agent starts. Otherwise it will get no tasks with such images.",
+    find: hasRemoteAgents,
+  },
+  {
+    since: 13,
+    when: "before",
+    text: "If your own frameworks raise the limit rtprio for plain processes in these namespaces, allow the rule privileged there. Otherwise those launches will be refused.",
+    find: ({ namespaces }) => names(namespaces),
+  },
+  {
+    since: 13,
     when: "after",
     text: "Users of Docker's bind mounts: upgrade the CLI and run tepui docker proxy. Only .tepuiignore keeps files out of a mount, so copy to it the lines of .dockerignore for files that must stay local.",
     find: async ({ volumes }) => (await names(volumes)).filter((name) => UPLOAD_VOLUME.test(name)),
@@ -128,7 +165,7 @@ export const RELEASE_STEPS: readonly ReleaseStep[] = [
   {
     since: 13,
     when: "after",
-    text: "Run tepui kubernetes upgrade NAME once for these clusters, which replaces their API servers and nodes. An older API server that is cut off accepts revoked kubeconfigs.",
+    text: "Run tepui kubernetes upgrade NAME once for these clusters, which replaces their API servers and nodes. An older API server that is cut off accepts revoked kubeconfigs, and an older node does not follow changes of its GPUs.",
     find: ({ kubernetes }) => names(kubernetes),
   },
   {
@@ -151,6 +188,10 @@ async function workloads(
   isAffected: (workload: Workload) => boolean,
 ): Promise<readonly string[]> {
   return [...(await apps()), ...(await jobs())].filter(isAffected).map(({ id }) => id);
+}
+
+async function hasRemoteAgents({ agents }: Survey): Promise<boolean> {
+  return (await agents()).some(({ pid }) => !/@(127\.|\[::1\])/.test(pid));
 }
 
 function mountsOf({ container, run }: Workload): NonNullable<Mounts["volumes"]> {

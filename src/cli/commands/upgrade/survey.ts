@@ -28,7 +28,7 @@ export interface Workload {
   readonly env?: Readonly<Record<string, unknown>>;
   readonly autoscaling?: object;
   readonly container?: Mounts;
-  readonly run?: Mounts & { readonly maxLaunchDelay?: number };
+  readonly run?: Mounts & { readonly maxLaunchDelay?: number; readonly gang?: boolean };
   readonly schedules?: readonly {
     readonly concurrencyPolicy?: string;
     readonly startingDeadlineSeconds?: number;
@@ -38,6 +38,11 @@ export interface Workload {
 type List<Item> = () => Promise<readonly Item[]>;
 
 export interface Survey {
+  readonly agents: List<{
+    readonly hostname: string;
+    readonly pid: string;
+    readonly resources: { readonly gpus?: number };
+  }>;
   readonly apps: List<Workload>;
   readonly jobs: List<Workload>;
   readonly secrets: List<Named>;
@@ -65,6 +70,7 @@ export function surveyCluster(flags: OperatorFlags): Survey {
     });
   };
   return {
+    agents: list(fromLeader, "/slaves", "slaves"),
     apps: list(fromServices, "/v2/apps", "apps"),
     jobs: once(async () => (await fromServices<readonly Workload[]>("/v1/jobs?embed=schedules")) ?? []),
     secrets: list(fromServices, "/v2/secrets", "secrets"),
