@@ -1,4 +1,5 @@
 // The wording of a refusal. Every message that says why a task does not fit comes from here.
+import { GPU_TYPE_ATTRIBUTE, gpuTypeOfPattern } from "../kernel/agents/gpu-type.ts";
 import { familiarName } from "../kernel/images/short-names.ts";
 import { formatTimestamp } from "../kernel/timestamps.ts";
 import { TOO_OLD_FOR_VOLUME_OPTIONS } from "../kernel/volumes/older-agents.ts";
@@ -98,7 +99,9 @@ export function remedyOf({ refusal, isPermanent, site }: Obstacle): string {
       return "change the volume, or add such a disk to an agent";
     case "peers":
     case "constraint":
-      return "change the constraint, or add an agent that satisfies it";
+      return lacksGpuType(refusal)
+        ? `request a type that tepui agents list shows, or ask a cluster operator to set an agent's attribute ${GPU_TYPE_ATTRIBUTE}`
+        : "change the constraint, or add an agent that satisfies it";
     case "architecture":
       return `use an image for ${refusal.architecture}, let the task run on other agents, or install an emulator and restart the agent`;
     case "network":
@@ -189,9 +192,26 @@ const OPERATORS = {
 } as const;
 
 /** In the notation of services and jobs. */
-function constraintText({ selector, predicate }: AttributeConstraint): string {
+function constraintText(constraint: AttributeConstraint): string {
+  const gpuType = requestedGpuType(constraint);
+  if (gpuType !== undefined) return `GPU type ${gpuType}`;
+  const { selector, predicate } = constraint;
   const value = "value" in predicate ? predicate.value : "regex" in predicate ? predicate.regex : "";
   return `${fieldText(selector)} ${OPERATORS[predicate.kind]} ${value}`.trim();
+}
+
+/** The pattern of a GPU type is generated, so the user would not recognize it. */
+function requestedGpuType({ selector, predicate }: AttributeConstraint): string | undefined {
+  return fieldText(selector) === GPU_TYPE_ATTRIBUTE && predicate.kind === "text-matches"
+    ? gpuTypeOfPattern(predicate.regex)
+    : undefined;
+}
+
+function lacksGpuType(refusal: Refusal): boolean {
+  return (
+    refusal.kind === "constraint" &&
+    refusal.failures.some(({ constraint }) => requestedGpuType(constraint) !== undefined)
+  );
 }
 
 export function ruleText({ selector, operator, limit }: PeerRule): string {

@@ -85,7 +85,7 @@ test("a GPU without its node, or one that an operator withdraws, is a problem an
   await server?.run(MAKE_NODES);
   await expect.poll(() => why("late"), POLL).toContain("GPU 1: withdrawn by an operator (ECC errors)");
   expect(await site.workstation.run("tepui agents gpus S0", operator)).toMatch(
-    /GPU-0a +in use.*GPU-1a +not offered/s,
+    /GPU-0a +- +in use.*GPU-1a +- +not offered/s,
   );
   await site.workstation.run("tepui agents return-gpu S0 GPU-1a", operator);
   await expect.poll(() => kim.run("tepui job logs late"), POLL).toContain("/dev/nvidia1");

@@ -3,12 +3,15 @@ import type { RLimitInfo, RLimitInfoRLimitType } from "../types.ts";
 import type { OptionsDraft } from "./draft.ts";
 import type { ResourceLimit } from "./types.ts";
 
-const TYPES: ReadonlySet<string> = new Set(
-  [
-    ..."AS CORE CPU DATA FSIZE LOCKS MEMLOCK MSGQUEUE".split(" "),
-    ..."NICE NOFILE NPROC RSS RTPRIO RTTIME SIGPENDING STACK".split(" "),
-  ].map((name) => `RLIMIT_${name}`),
-);
+const NAMES = [
+  ..."as core cpu data fsize locks memlock msgqueue".split(" "),
+  ..."nice nofile nproc rss rtprio rttime sigpending stack".split(" "),
+];
+
+/** Follows "must be". */
+export const EXPECTED_ULIMIT = `a limit such as "nofile=1024:4096", or "memlock=-1" for unlimited, with the soft limit at most the hard limit (names: ${NAMES.join(", ")})`;
+
+const TYPES: ReadonlySet<string> = new Set(NAMES.map((name) => `RLIMIT_${name.toUpperCase()}`));
 
 /** RLIM_INFINITY. A larger value is this number after floating-point rounding. */
 const UNLIMITED = 2n ** 64n - 1n;

@@ -6,7 +6,7 @@ import { parseCapability } from "./capabilities.ts";
 import { parseBytes } from "./docker-values.ts";
 import type { OptionsDraft } from "./draft.ts";
 import { normalizeTarget } from "./paths.ts";
-import { parseRlimit } from "./rlimits.ts";
+import { EXPECTED_ULIMIT, parseRlimit } from "./rlimits.ts";
 import type { DeviceMapping, HostMount } from "./types.ts";
 
 export type Expected = string | undefined;
@@ -104,7 +104,7 @@ export function setPidsLimit(count: number, { limits }: OptionsDraft): Expected 
 
 export function setUlimit(name: string, soft: string, hard: string, { linux }: OptionsDraft): Expected {
   const limit = parseRlimit(name, soft, hard);
-  if (limit === undefined) return 'a limit such as "nofile=1024:4096"';
+  if (limit === undefined) return EXPECTED_ULIMIT;
   linux.rlimits = [...(linux.rlimits ?? []).filter(({ type }) => type !== limit.type), limit];
   return undefined;
 }

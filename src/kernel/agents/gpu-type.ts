@@ -28,6 +28,12 @@ export function gpuTypePattern(type: string): string {
   return `(?i)${wordsPattern(type)}`;
 }
 
+/** The inverse of `gpuTypePattern`. Undefined for any other pattern. */
+export function gpuTypeOfPattern(pattern: string): string | undefined {
+  const type = [...pattern.matchAll(/\\b(\w+)\\b/g)].map(([, word]) => word).join("-");
+  return gpuTypePattern(type) === pattern ? type : undefined;
+}
+
 /** Evaluates a `gpuTypePattern` without RE2, which the standalone SDK does not include. */
 export function matchesGpuType(pattern: string, text: string): boolean {
   return new RegExp(`^${pattern.replace("(?i)", "")}$`, "i").test(text);

@@ -1,10 +1,17 @@
 // `tepui agents gpus`, `withdraw-gpu` and `return-gpu`. Each agent has its own inventory, so the commands ask the agents.
 import { GPU_PATHS, type GpuListing, type ListedGpu } from "../../../contract/devices/gpu-api.ts";
 import { credentialsFor, queryAgent } from "../../client/agents.ts";
-import { expectOk, request } from "../../client/http.ts";
+import { AccessDeniedError, expectOk, RejectedError, request } from "../../client/http.ts";
 import type { OperatorFlags } from "../../flags/client-settings.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson } from "../../output/terminal.ts";
+
+const MEMBER_HINT =
+  "tepui agents list shows the number and type of GPUs, and tepui why NAME shows the withdrawn GPUs that a workload waits for";
+const NO_GPUS = [
+  "The agent has no GPUs.",
+  "An agent with containerd finds them in CDI specs. For NVIDIA, run on its machine: nvidia-ctk cdi generate --output=/var/run/cdi/nvidia.yaml",
+];
 
 export interface GpuFlags extends OperatorFlags {
   readonly reason?: string;
@@ -25,7 +32,7 @@ export async function changeGpu(
   const listing = await queryAgent(agent, `${GPU_PATHS[action]}?${query}`, {}).catch(
     async (error: unknown) => {
       // An older agent also responds with 404.
-      await fetchListing(agent);
+      if (error instanceof RejectedError) await fetchListing(agent);
       throw error;
     },
   );
@@ -37,13 +44,14 @@ async function fetchListing(agent: string): Promise<GpuListing> {
     credentials: await credentialsFor(agent),
   });
   if (response.status === 404) throw new Error("the agent's release has no GPU inventory; upgrade the agent");
+  if (response.status === 403) throw new AccessDeniedError(`${response.text.trim()}. ${MEMBER_HINT}`);
   return JSON.parse(expectOk(response));
 }
 
 function printListing(listing: GpuListing, { json }: GpuFlags): void {
   const { gpus, notices } = listing;
-  const rows = gpus.map((gpu) => [gpu.name ?? "(absent)", gpu.id, gpu.type ?? "", stateOf(gpu)]);
-  const lines = rows.length === 0 ? ["The agent has no GPUs."] : table(["GPU", "ID", "TYPE", "STATE"], rows);
+  const rows = gpus.map((gpu) => [gpu.name ?? "(absent)", gpu.id, gpu.type ?? "-", stateOf(gpu)]);
+  const lines = rows.length === 0 ? NO_GPUS : table(["GPU", "ID", "DETECTED TYPE", "STATE"], rows);
   if (json === true) printJson(listing);
   else print([...lines, ...notices.map((notice) => `Warning: ${notice}`)]);
 }

@@ -1,7 +1,7 @@
 // Cross-field validation rules for jobs and schedules.
 
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
-import { parseUlimitText } from "../../../contract/container-options/rlimits.ts";
+import { EXPECTED_ULIMIT, parseUlimitText } from "../../../contract/container-options/rlimits.ts";
 import { validateRole } from "../../../contract/role-names.ts";
 import { BACKFILL_GRACE_SECONDS_MAX, GANG_TASKS_MAX } from "../../sdk/pure.ts";
 import { detailsOf } from "../../shared/definitions/combinators.ts";
@@ -45,7 +45,7 @@ const RUN_SPEC_RULES: readonly Rule<RunSpec>[] = [
   [
     "/ulimits",
     ({ ulimits = [] }) => ulimits.some((text) => parseUlimitText(text) === undefined),
-    "each must be a limit such as nofile=1024:4096, or memlock=-1 for unlimited",
+    `each must be ${EXPECTED_ULIMIT}`,
   ],
   ["/ucr/image/kind", ({ ucr }) => ucr?.image.kind === "appc", "appc is not supported"],
   ["/ucr/privileged", ({ ucr }) => ucr?.privileged === true, "is not supported: use docker.privileged"],
