@@ -29,7 +29,7 @@ import { checkNamespaceLimits } from "./namespaces.ts";
 import { checkProduction } from "./production.ts";
 import { collectProduction } from "./production-report.ts";
 import { checkQuorum } from "./quorum.ts";
-import { read } from "./read.ts";
+import { CANNOT_CONNECT, read, readProcessFlags } from "./read.ts";
 import { checkStoreKeys } from "./store-keys.ts";
 import { checkTokenPrincipals } from "./tokens.ts";
 import { checkFinalization } from "./upgrade.ts";
@@ -106,7 +106,7 @@ export async function checkCluster(
     ),
     ...(leaderApi === undefined
       ? []
-      : await adviseOnLimits(leaderApi, agents.probed, production !== undefined)),
+      : await adviseOnLimits(leaderApi, agents.probed, reports, production !== undefined)),
     ...(leaderApi === undefined ? [] : checkTokenPrincipals(await read(leaderApi, "/tepui/v1/tokens"))),
     ...checkProcesses(reports, Date.now(), versions.ok ? versions.value.processes : []),
     ...checkFinalization(versions),
@@ -133,6 +133,7 @@ async function listVersions(leader: string | undefined): Promise<Result<ClusterV
 async function adviseOnLimits(
   leader: string,
   agents: readonly Agent[],
+  reports: readonly ProcessReport[],
   isProduction: boolean,
 ): Promise<readonly Finding[]> {
   const body = await read(leader, "/tepui/v1/namespaces");
@@ -143,8 +144,9 @@ async function adviseOnLimits(
   if (!body.ok) return [finding("limits", "skipped", `cannot list the namespaces: ${body.error}`)];
   const credentials = await credentialsFor(null).catch(() => undefined);
   const flags = agents.map(async ({ hostname, pid }) => {
-    const response = await read(pid.replace(/^.*@/, ""), "/flags", credentials);
-    return response.ok ? [[hostname, response.value] as const] : [];
+    const report = reports.find(({ address }) => pid.endsWith(`@${address}`));
+    const response = report && (await readProcessFlags(report, credentials));
+    return response?.ok ? [[hostname, response.value] as const] : [];
   });
   return checkNamespaceLimits(namespaces, new Map((await Promise.all(flags)).flat()));
 }
@@ -236,7 +238,7 @@ async function collect(target: Target, reachabilityPath: string): Promise<Proces
     metrics: err(reason),
     connections: err(reason),
   });
-  if (probe.kind !== "up") return unavailable("this machine cannot connect");
+  if (probe.kind !== "up") return unavailable(CANNOT_CONNECT);
   try {
     const credentials = target.kind === "agent" ? await credentialsFor(null) : undefined;
     const [metrics, body] = await Promise.all([

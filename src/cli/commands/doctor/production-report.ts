@@ -4,12 +4,12 @@ import { CONNECT_TIMEOUT_MS } from "../../../host/doctor/limits.ts";
 import { parseAddressOrThrow } from "../../../host/net/tcp-network.ts";
 import { formatAddress } from "../../../kernel/address.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
-import { err, ok, type Result } from "../../../kernel/result.ts";
+import { err, ok } from "../../../kernel/result.ts";
 import { credentialsFor } from "../../client/agents.ts";
 import { type HttpHeaders, request } from "../../client/http.ts";
 import { discoverAddress } from "../../client/services.ts";
 import type { ProcessFlags, ProductionReport } from "./production.ts";
-import { read } from "./read.ts";
+import { readProcessFlags } from "./read.ts";
 import { collectRepository } from "./repository.ts";
 
 /** @param standbys addresses of services processes, in addition to those on the masters' machines */
@@ -27,21 +27,12 @@ export async function collectProduction(
   return { processes, services, ...repository };
 }
 
-async function readJson<T>(
-  address: string,
-  path: string,
-  credentials?: HttpHeaders,
-): Promise<Result<T, string>> {
-  const body = await read(address, path, credentials);
-  return body.ok ? ok(JSON.parse(body.value) as T) : body;
-}
-
-async function readFlags(
-  { name, kind, address }: ProcessReport,
-  credentials?: HttpHeaders,
-): Promise<ProcessFlags> {
-  const body = await readJson<{ readonly flags: Record<string, string> }>(address, "/flags", credentials);
-  return { name, kind, flags: body.ok ? ok(body.value.flags) : body };
+async function readFlags(report: ProcessReport, credentials?: HttpHeaders): Promise<ProcessFlags> {
+  const { name, kind } = report;
+  const body = await readProcessFlags(report, credentials);
+  if (!body.ok) return { name, kind, flags: body };
+  const { flags } = JSON.parse(body.value) as { readonly flags: Record<string, string> };
+  return { name, kind, flags: ok(flags) };
 }
 
 /** Standbys do not register anywhere, so this probes the active process's port on each master's machine. */

@@ -1,8 +1,19 @@
 // Reads one endpoint for a check. An error is the reason why the check is skipped.
+import type { ProcessReport } from "../../../host/doctor/cluster.ts";
 import { REQUEST_TIMEOUT_MS } from "../../../host/doctor/limits.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { err, ok, type Result } from "../../../kernel/result.ts";
 import { type HttpHeaders, isAccessDenied, request } from "../../client/http.ts";
+
+export const CANNOT_CONNECT = "this machine cannot connect";
+
+/** Skips a process whose probe has failed, because the request would wait for its whole timeout. */
+export async function readProcessFlags(
+  { address, probe }: Pick<ProcessReport, "address" | "probe">,
+  credentials?: HttpHeaders,
+): Promise<Result<string, string>> {
+  return probe.kind === "up" ? await read(address, "/flags", credentials) : err(CANNOT_CONNECT);
+}
 
 export async function read(
   address: string,
