@@ -138,7 +138,9 @@ function validateDeviceRequest(
       'HostConfig.DeviceRequests is supported only with the capability "gpu" or the driver "cdi"',
     );
   if (DeviceIDs !== undefined)
-    throw invalid("HostConfig.DeviceRequests.DeviceIDs is not supported: agents choose the GPUs. Set Count");
+    throw invalid(
+      "HostConfig.DeviceRequests.DeviceIDs is not supported: agents choose the GPUs. Request a number instead, with --gpus 1 or count in Compose",
+    );
   if (Count < -1) throw invalid("HostConfig.DeviceRequests.Count must be a number of GPUs, or -1");
   if (Count === -1) warn("A request for all GPUs gets one GPU. Set a count to get more");
 }

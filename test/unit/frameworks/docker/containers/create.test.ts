@@ -77,6 +77,11 @@ describe("the fields of HostConfig", () => {
     expect(container.definition.hostConfig).not.toHaveProperty(field);
   });
 
+  test("the refusal of --gpus device=1 says how to request a GPU", async () => {
+    const DeviceRequests = [{ Capabilities: [["gpu"]], DeviceIDs: ["1"] }];
+    await expect(createWith({ DeviceRequests })).rejects.toThrow("--gpus 1");
+  });
+
   test("the refusal of the runtime nvidia says how to request a GPU", async () => {
     await expect(createWith({ Runtime: "nvidia" })).rejects.toThrow(/--gpus.*deploy\.resources/);
   });
