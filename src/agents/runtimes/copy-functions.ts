@@ -1,11 +1,15 @@
 // The shell functions with which both runtimes copy a task's output from a pipe to a file in its sandbox.
 import { OUTPUT_BLOCK_BYTES, OUTPUT_RETRY_S } from "./limits.ts";
 
+/** A format for printf. */
+export const DISK_FULL_NOTICE =
+  "\\n[tepui: the disk was full: at least %s bytes of output are missing here]\\n";
+
 /**
  * `copy N` copies stdin to stdout, which must be the same file as descriptor N. It keeps reading when the disk is full,
  * reports how much output was dropped, and returns only on EOF.
  */
-export const COPY_FUNCTIONS = `note() { printf '\\n[tepui: the disk was full: at least %s bytes of output are missing here]\\n' "$missing"; }
+export const COPY_FUNCTIONS = `note() { printf '${DISK_FULL_NOTICE}' "$missing"; }
 
 # If the notice does not fit either, it overwrites the last bytes of the file.
 note_at_end() {

@@ -39,6 +39,8 @@ export const MOVE_PROCESSES_ROUNDS = 10;
 export const SYSTEMD_TIMEOUT_MS = 60_000;
 /** Block size for copying container output. */
 export const OUTPUT_BLOCK_BYTES = 65_536;
+/** The most blocks that a shim copies between the exit of its command and its report. More than a pipe can hold. */
+export const OUTPUT_DRAIN_BLOCKS_MAX = 256;
 /** After a failed write, output is discarded for this long before the write is retried. */
 export const OUTPUT_RETRY_S = 1;
 /** How long the exit of a plain process waits for the end of its output before the agent inspects the copiers. */

@@ -14,9 +14,16 @@ export interface HelperShell {
   readonly status: Readable;
 }
 
-/** @param onLine called for each status line */
-export function openShell(onLine: (line: string) => void): HelperShell {
-  const child = spawn("/bin/sh", ["-s"], {
+/**
+ * @param onLine called for each status line
+ * @param command another interpreter, with its arguments
+ */
+export function openShell(
+  onLine: (line: string) => void,
+  command: readonly string[] = ["/bin/sh", "-s"],
+): HelperShell {
+  const [program = "", ...args] = command;
+  const child = spawn(program, args, {
     cwd: "/",
     detached: true,
     env: {},

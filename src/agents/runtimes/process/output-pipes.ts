@@ -1,6 +1,6 @@
-// A plain process writes to pipes, which its shim's children copy to the sandbox's files. If it had the files themselves,
+// A plain process writes to pipes, which the children of a shell shim copy to the sandbox's files. If it had the files themselves,
 // `echo >/dev/stderr` would reopen and truncate one. The copiers outlive the agent and the shim, and exit on EOF.
-import { closeSync, constants, openSync } from "node:fs";
+import { closeSync, constants, existsSync, openSync } from "node:fs";
 import { join } from "node:path";
 import type { Clock } from "../../../kernel/ports.ts";
 import { COPY_FUNCTIONS } from "../copy-functions.ts";
@@ -9,7 +9,7 @@ import { pause } from "../pause.ts";
 import type { ProcessStat } from "../proc.ts";
 
 /** The FIFOs in a task's state directory. A search for the sandboxes' files must not find them: a reader would take output. */
-export const OUTPUT_PIPES = ["out.fifo", "err.fifo"];
+const OUTPUT_PIPES = ["out.fifo", "err.fifo"];
 
 /**
  * Returns the lines that replace a shell's stdout and stderr with pipes that lead to them. The FIFOs' mode lets any user
@@ -69,8 +69,9 @@ export async function waitUntilCopied(
   }
 }
 
-/** False for a task without the FIFO, such as one that an earlier release started. */
+/** False for a task without the FIFO, such as one with a Perl shim. An existence check is cheaper than an exception. */
 function hasReader(fifo: string): boolean {
+  if (!existsSync(fifo)) return false;
   try {
     closeSync(openSync(fifo, constants.O_WRONLY | constants.O_NONBLOCK));
     return true;

@@ -70,7 +70,7 @@ import {
 import { ResizeQueue } from "./resize-queue.ts";
 import { ShimLauncher } from "./shim-launcher.ts";
 import { startShim } from "./shim-process.ts";
-import { type CommandOptions, shimScript } from "./shim-script.ts";
+import { type CommandOptions, type ShimOptions, shimScript } from "./shim-script.ts";
 import { killTask, type TaskProcesses, terminateTask } from "./signal-processes.ts";
 import { killStrayTasks, removeTaskCgroups } from "./task-cgroups.ts";
 import { findIdentity, findTools, type Identity, rlimitPrefixOf, type Tools } from "./tools.ts";
@@ -171,7 +171,7 @@ class ProcessRuntime implements Runtime {
     });
     await execs.start();
     const onExit = (id: string) => this.#watches.get(asId<ContainerId>(id))?.inspect();
-    const shimLauncher = new ShimLauncher({ setsid: tools.setsid, clock: this.#clock, onExit });
+    const shimLauncher = new ShimLauncher({ ...tools, clock: this.#clock, onExit });
     const bootId = await readBootId();
     this.#state = {
       tools,
@@ -218,15 +218,17 @@ class ProcessRuntime implements Runtime {
     const command = this.#command(withVariables, state, program, identity, network);
     const dir = state.records.dirOf(spec.id);
     const pipesOutput = spec.terminal === undefined && spec.io?.terminal == null;
-    const script = shimScript({
+    const shim: ShimOptions = {
       id: spec.id,
       dir,
       cgroups: ownCgroups(launch),
       pipesOutput,
       sandboxOwner: sandboxOwnerOf(spec, identity),
       ...command,
-    });
-    if (!(await state.records.create(spec.id, launch, script))) {
+    };
+    const needsScript =
+      state.tools.perl === undefined || spec.terminal !== undefined || spec.io !== undefined;
+    if (!(await state.records.create(spec.id, launch, needsScript ? shimScript(shim) : undefined))) {
       throw new RuntimeFailure("launch-failed", `container ${spec.id} already exists`);
     }
     try {
@@ -236,9 +238,7 @@ class ProcessRuntime implements Runtime {
       await this.#linkVolumes(spec, identity);
       await linkMounts(spec, identity?.account);
       await this.#prepareExecutor(spec, dir, command);
-      return await withWorkingDir(spec, (sandbox) =>
-        this.#run({ ...spec, sandbox }, state, launch, identity),
-      );
+      return await withWorkingDir(spec, (sandbox) => this.#run({ ...spec, sandbox }, state, launch, shim));
     } catch (error) {
       await this.remove(spec.id);
       throw error;
@@ -277,7 +277,7 @@ class ProcessRuntime implements Runtime {
     await assertHostPaths(spec.policy);
     const { records, bootId } = this.#started();
     // Create the record first, so that orphan cleanup can find the pod's resources.
-    await records.create(spec.id, { version: 1, bootId, cgroups: this.#cgroups.podDirs(spec.id) }, "");
+    await records.create(spec.id, { version: 1, bootId, cgroups: this.#cgroups.podDirs(spec.id) });
     await withLimits(() => this.#cgroups.createPod(spec.id, spec.limits));
     const identity = await this.#identityFor(spec.user);
     await this.#linkVolumes(spec, identity);
@@ -458,18 +458,18 @@ class ProcessRuntime implements Runtime {
     spec: ContainerSpec,
     state: RuntimeState,
     launch: LaunchRecord,
-    identity: Identity | undefined,
+    shim: ShimOptions,
   ): Promise<ContainerStarted> {
     const attached: { pipes?: AttachedPipes } = {};
     const onSpawned = (child: ChildProcess): void => {
       attached.pipes = attachPipes(child);
     };
-    const shim = await startShim(
+    const child = await startShim(
       {
-        id: spec.id,
+        shim,
         script: scriptOf(spec.id, state),
         sandbox: spec.sandbox,
-        owner: identity?.account,
+        owner: shim.runAs?.account,
         ...(spec.terminal === undefined
           ? {}
           : { terminal: await createTerminalFiles(state.records.dirOf(spec.id)) }),
@@ -484,7 +484,7 @@ class ProcessRuntime implements Runtime {
       const hasTerminal = spec.io?.terminal != null;
       this.#streams.add(spec.id, attachedStreams(attached.pipes, started.command.pid, hasTerminal));
     }
-    this.#watch(spec.id, { launch, started }, state, shim ?? state.shimLauncher);
+    this.#watch(spec.id, { launch, started }, state, child ?? state.shimLauncher);
     return { id: spec.id, pid: started.command.pid };
   }
 

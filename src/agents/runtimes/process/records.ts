@@ -1,13 +1,12 @@
 // The process runtime's on-disk state, one directory per container: `launch.json` (written before anything runs),
-// `run.sh` (the shim), and `started` and `exit` (written by the shim). The agent reads it during recovery. `exit` is
+// `run.sh` (a shell shim), and `started` and `exit` (written by the shim). The agent reads it during recovery. `exit` is
 // preallocated, so that the exit code can be recorded on a full disk.
-import { existsSync, mkdirSync, readFileSync, unlinkSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, unlinkSync, writeFileSync } from "node:fs";
 import { mkdir, readdir, rm, rmdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { ContainerId } from "../../../kernel/ids.ts";
 import { asId } from "../../../kernel/ids.ts";
 import { type ProcessIdentity, parseStat, readStat } from "../proc.ts";
-import { OUTPUT_PIPES } from "./output-pipes.ts";
 
 export interface LaunchRecord {
   readonly version: 1;
@@ -29,7 +28,7 @@ export interface StartedRecord {
 export interface RecordStore {
   dirOf(id: ContainerId): string;
   /** Creates the container's directory. Returns false if it already exists. */
-  create(id: ContainerId, record: LaunchRecord, script: string): Promise<boolean>;
+  create(id: ContainerId, record: LaunchRecord, script?: string): Promise<boolean>;
   readLaunch(id: ContainerId): Promise<LaunchRecord | undefined>;
   readStarted(id: ContainerId): Promise<StartedRecord | undefined>;
   /** The exit code written by the shim, 0 to 255. */
@@ -42,8 +41,6 @@ export interface RecordStore {
 const NO_EXIT_YET = "---\n";
 /** The directory for exec commands, next to the containers' directories. */
 export const EXEC_DIR = "inside";
-/** The files of a container without a terminal. */
-const FILES = ["launch.json", "run.sh", "started", "exit", ...OUTPUT_PIPES];
 const REMOVE_RETRIES = 5;
 const REMOVE_RETRY_MS = 20;
 
@@ -64,7 +61,7 @@ export async function openRecordStore(directory: string): Promise<RecordStore> {
 }
 
 /** Synchronous: the files are small and not fsynced, and writing them in the thread pool costs 10 times as much. */
-async function createDir(dir: string, record: LaunchRecord, script: string): Promise<boolean> {
+async function createDir(dir: string, record: LaunchRecord, script?: string): Promise<boolean> {
   try {
     mkdirSync(dir, { mode: 0o700 });
   } catch (error) {
@@ -73,13 +70,13 @@ async function createDir(dir: string, record: LaunchRecord, script: string): Pro
   }
   const contents = { exit: NO_EXIT_YET, "run.sh": script, "launch.json": JSON.stringify(record) };
   for (const [name, text] of Object.entries(contents)) {
-    writeFileSync(join(dir, name), text, { mode: 0o600 });
+    if (text !== undefined) writeFileSync(join(dir, name), text, { mode: 0o600 });
   }
   return true;
 }
 
 async function removeDir(dir: string): Promise<void> {
-  if (!existsSync(dir) || (await tryRemoveKnownFiles(dir))) return;
+  if (!existsSync(dir) || (await tryRemoveFlatDir(dir))) return;
   await rm(dir, {
     recursive: true,
     force: true,
@@ -88,10 +85,10 @@ async function removeDir(dir: string): Promise<void> {
   });
 }
 
-/** Fast path: removes the usual files by name without listing the directory. */
-async function tryRemoveKnownFiles(dir: string): Promise<boolean> {
+/** Fast path: a recursive removal makes several trips to the thread pool for each file. */
+async function tryRemoveFlatDir(dir: string): Promise<boolean> {
   try {
-    for (const name of FILES) unlinkSync(join(dir, name));
+    for (const name of readdirSync(dir)) unlinkSync(join(dir, name));
     // Freeing the directory's block waits for the disk on a file system that is mounted with `discard`.
     await rmdir(dir);
     return true;

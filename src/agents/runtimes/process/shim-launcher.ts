@@ -1,22 +1,24 @@
-// Starts shims through a helper shell. The shell exits with the agent, but the shims keep running.
-import type { ContainerId } from "../../../kernel/ids.ts";
+// Starts shims through a helper, which is Perl or a shell. The helper exits with the agent, but the shims keep running.
 import type { Clock, Timer } from "../../../kernel/ports.ts";
 import { RuntimeFailure } from "../../runtime.ts";
 import { SHIM_RECOVERY_GRACE_MS, SHIM_START_TIMEOUT_MS } from "../limits.ts";
 import { sendSignal } from "../proc.ts";
 import { type HelperShell, openShell } from "./helper-shell.ts";
-import { quote, SHIM_STATUS_FD } from "./shim-script.ts";
+import { perlHelperCommand, perlRequest } from "./perl-shim.ts";
+import { quote, SHIM_STATUS_FD, type ShimOptions } from "./shim-script.ts";
 
 export interface ShimLauncherOptions {
   /** Absolute path of setsid(1). */
   readonly setsid: string;
+  /** From `findShimPerl`. With it, a launch needs no script file. */
+  readonly perl?: string | undefined;
   readonly clock: Clock;
   /** Called when a shim reports that its command has exited. Not called for killed shims. */
   readonly onExit: (id: string) => void;
 }
 
 export interface ShimLaunch {
-  readonly id: ContainerId;
+  readonly shim: ShimOptions;
   readonly script: string;
   /** The working directory, which contains the `stdout` and `stderr` files. */
   readonly sandbox: string;
@@ -50,7 +52,8 @@ export class ShimLauncher {
 
   /** Resolves when the command is about to run. Rejects with a RuntimeFailure if the shim exits first. */
   launch(launch: ShimLaunch): Promise<void> {
-    const { id } = launch;
+    const { id } = launch.shim;
+    const request = this.#request(launch);
     const { input, process: shell } = this.#open();
     return new Promise((resolve, reject) => {
       const settle = (then: () => void) => () => {
@@ -66,7 +69,7 @@ export class ShimLauncher {
         failed("it did not start in time");
       });
       this.#pending.set(id, { timer, started: settle(resolve), failed });
-      input.write(this.#line(launch));
+      input.write(request);
     });
   }
 
@@ -75,29 +78,33 @@ export class ShimLauncher {
     this.#shell = null;
   }
 
-  #line({ id, script, sandbox, output = [] }: ShimLaunch): string {
+  #request({ shim, script, sandbox, output = [] }: ShimLaunch): string {
     const [out = "stdout", err = "stderr"] = output;
+    if (this.#options.perl !== undefined) return perlRequest(shim, [script, sandbox, out, err]);
     const command = `cd ${quote(sandbox)} && apart /bin/sh ${quote(script)} </dev/null >>${out} 2>>${err}`;
     // Skip launches that were queued when the agent crashed, because the restarted agent may have abandoned them.
-    return `kill -0 ${process.pid} && { (${command}) || echo "ended ${id} $?" >&${SHIM_STATUS_FD}; }\n`;
+    return `kill -0 ${process.pid} && { (${command}) || echo "ended ${shim.id} $?" >&${SHIM_STATUS_FD}; }\n`;
   }
 
   #open(): HelperShell {
     if (this.#shell !== null) return this.#shell;
-    const shell = openShell((line) => this.#onStatusLine(line));
+    const { perl, setsid } = this.#options;
+    const command = perl === undefined ? undefined : perlHelperCommand(perl);
+    const shell = openShell((line) => this.#onStatusLine(line), command);
     this.#shell = shell;
     shell.process.once("error", () => this.#onShellLost(shell));
     shell.process.once("exit", () => this.#onShellLost(shell));
-    shell.input.write(detachFunction(this.#options.setsid));
+    if (perl === undefined) shell.input.write(detachFunction(setsid));
     for (const part of [shell.process, shell.input, shell.status]) (part as { unref?: () => void }).unref?.();
     return shell;
   }
 
   #onStatusLine(line: string): void {
-    const [event, id = "", code = ""] = line.split(" ");
+    const [event, id = "", ...details] = line.split(" ");
     const pending = this.#pending.get(id);
     if (event === "ready") pending?.started();
-    else if (pending !== undefined) pending.failed(`it exited with ${code}, see the task's stderr`);
+    else if (event === "failed") pending?.failed(details.join(" "));
+    else if (pending !== undefined) pending.failed(`it exited with ${details[0]}, see the task's stderr`);
     else this.#options.onExit(id);
   }
 

@@ -5,7 +5,6 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, fchownSync, openSync } from "node:fs";
 import { join } from "node:path";
 import type { Readable } from "node:stream";
-import type { ContainerId } from "../../../kernel/ids.ts";
 import type { Clock } from "../../../kernel/ports.ts";
 import { APPEND_FLAGS } from "../../fetcher/sandbox-files.ts";
 import { RuntimeFailure, type TerminalSize } from "../../runtime.ts";
@@ -14,13 +13,10 @@ import type { Account } from "../accounts.ts";
 import { SHIM_START_TIMEOUT_MS } from "../limits.ts";
 import type { SpawnThrottle } from "../spawn-throttle.ts";
 import type { TerminalFiles } from "../terminals.ts";
-import type { ShimLauncher } from "./shim-launcher.ts";
+import type { ShimLaunch, ShimLauncher } from "./shim-launcher.ts";
 import { quote, SHIM_STATUS_FD } from "./shim-script.ts";
 
-export interface ShimStart {
-  readonly id: ContainerId;
-  readonly script: string;
-  readonly sandbox: string;
+export interface ShimStart extends ShimLaunch {
   /** Owner of the output files. */
   readonly owner: Account | undefined;
   /** Attaches the streams to the agent instead of the sandbox files. */

@@ -1,7 +1,7 @@
 // Generates the shim, a small /bin/sh script per task that outlives the agent. It forks a child that joins the task's
 // cgroups, starts a new session and execs the command. The shim then waits and writes the exit code to a file. It stays
 // outside the cgroups, so the task's memory limit does not apply to it, and it keeps the agent's user, so the task
-// cannot kill it.
+// cannot kill it. Most tasks get the cheaper shim of perl-shim.ts instead, if the host has Perl.
 import type { TerminalSize } from "../../runtime.ts";
 import type { Account } from "../accounts.ts";
 import { pipeLines } from "./output-pipes.ts";
@@ -101,8 +101,17 @@ export function confinementLines({
   return [
     // Some sandboxes reject the write, which must not fail the launch.
     `{ echo ${oomScoreAdj} >/proc/self/oom_score_adj; } 2>/dev/null`,
-    ...cgroups.map((path) => `echo 0 >${quote(`${path}/cgroup.procs`)} || exit ${SHIM_FAILED_CODE}`),
+    ...cgroups.map(joinLine),
   ];
+}
+
+/**
+ * Moving a process takes a global lock, which waits for an RCU grace period and meanwhile blocks all changes of cgroups. A
+ * thread that moves itself needs no such lock. Only cgroup v1 allows that, through `tasks`.
+ */
+function joinLine(cgroup: string): string {
+  const [threads, processes] = [quote(`${cgroup}/tasks`), quote(`${cgroup}/cgroup.procs`)];
+  return `if [ -f ${threads} ]; then echo 0 >${threads}; else echo 0 >${processes}; fi || exit ${SHIM_FAILED_CODE}`;
 }
 
 /**
@@ -110,11 +119,16 @@ export function confinementLines({
  * @param before unquoted shell words to prepend to the command
  */
 export function commandLines(options: CommandOptions, before: readonly string[] = []): readonly string[] {
-  const exported = Object.entries(options.environment).filter(([name]) => isPlain(name));
+  const setsid = options.terminal === undefined ? [options.setsid] : [options.setsid, "--ctty"];
   return [
-    ...exported.map(([name, value]) => `export ${name}=${quote(value)}`),
-    ["exec", ...before, ...commandLine(options).map(quote)].join(" "),
+    ...exportedVariables(options).map(([name, value]) => `export ${name}=${quote(value)}`),
+    ["exec", ...before, ...[...setsid, ...execChain(options)].map(quote)].join(" "),
   ];
+}
+
+/** The variables that the exec chain inherits. It sets the others itself. */
+export function exportedVariables({ environment }: CommandOptions): readonly (readonly [string, string])[] {
+  return Object.entries(environment).filter(([name]) => isPlain(name));
 }
 
 /** Some programs reopen the terminal by its path, which only its owner may do. */
@@ -125,7 +139,7 @@ function terminalLines({ terminal, runAs }: Pick<ShimOptions, "terminal" | "runA
 }
 
 /** The exec chain: each helper program applies one setting and execs the next, ending with the command. */
-function commandLine(options: CommandOptions): string[] {
+export function execChain(options: CommandOptions): string[] {
   const runAs =
     options.runAs === undefined
       ? []
@@ -134,8 +148,7 @@ function commandLine(options: CommandOptions): string[] {
   const env =
     reserved.length === 0 ? [] : [options.env, ...reserved.map(([name, value]) => `${name}=${value}`)];
   const prefix = [...(options.network ?? []), ...(options.rlimitPrefix ?? [])];
-  const terminal = options.terminal === undefined ? [] : ["--ctty"];
-  return [options.setsid, ...terminal, ...prefix, ...runAs, ...env, ...options.argv];
+  return [...prefix, ...runAs, ...env, ...options.argv];
 }
 
 function setprivLine(setpriv: string, account: Account, noNewPrivileges = false): string[] {

@@ -5,6 +5,7 @@ import { RuntimeFailure } from "../../runtime.ts";
 import { type Account, currentUserName } from "../accounts.ts";
 import { findHostUser } from "../host-users.ts";
 import { findProgram } from "../programs.ts";
+import { findShimPerl } from "./perl-shim.ts";
 
 export interface Tools {
   readonly setsid: string;
@@ -13,6 +14,8 @@ export interface Tools {
   readonly setpriv: string | undefined;
   /** Undefined without util-linux. Tasks then cannot set rlimits. */
   readonly prlimit: string | undefined;
+  /** Undefined if Perl cannot run shims here. Shells then run them. */
+  readonly perl: string | undefined;
   /** The name of the agent's user, if it has one. */
   readonly agentUser: string | undefined;
 }
@@ -20,12 +23,13 @@ export interface Tools {
 /** Rejects with a RuntimeFailure if a required program is missing. */
 export async function findTools(): Promise<Tools> {
   const find = (name: string) => findProgram(name, undefined, "/", undefined);
-  const [shell, setsid, env, setpriv, prlimit] = await Promise.all([
+  const [shell, setsid, env, setpriv, prlimit, perl] = await Promise.all([
     find("/bin/sh"),
     find("setsid"),
     find("env"),
     find("setpriv"),
     find("prlimit"),
+    findShimPerl(),
   ]);
   if (shell === undefined || setsid === undefined || env === undefined) {
     throw new RuntimeFailure(
@@ -33,7 +37,7 @@ export async function findTools(): Promise<Tools> {
       "the process runtime needs /bin/sh, setsid and env: install the packages dash, util-linux and coreutils",
     );
   }
-  return { setsid, env, setpriv, prlimit, agentUser: currentUserName() };
+  return { setsid, env, setpriv, prlimit, perl, agentUser: currentUserName() };
 }
 
 /** Returns the prlimit command prefix that sets the rlimits. */

@@ -11,21 +11,22 @@ import { quote, shimScript } from "../../../../../src/agents/runtimes/process/sh
 import { SpawnThrottle } from "../../../../../src/agents/runtimes/spawn-throttle.ts";
 import { assertValidSpec } from "../../../../../src/agents/runtimes/validate-spec.ts";
 import { nodeClock } from "../../../../../src/host/node/clock.ts";
-import { asId, type ContainerId } from "../../../../../src/kernel/ids.ts";
+import { asId } from "../../../../../src/kernel/ids.ts";
 import { fc } from "../../../../support/seeded.ts";
 
+const options = {
+  id: "c1",
+  dir: "/records/it's",
+  oomScoreAdj: 100,
+  pipesOutput: true,
+  cgroups: ["/sys/fs/cgroup/cpu/tepui/a"],
+  setsid: "/usr/bin/setsid",
+  env: "/usr/bin/env",
+  environment: { PATH: "/bin", "a.b": "c", PWD: "/x" },
+  argv: ["/bin/echo", "hi there"],
+};
+
 describe("shimScript", () => {
-  const options = {
-    id: "c1",
-    dir: "/records/it's",
-    oomScoreAdj: 100,
-    pipesOutput: true,
-    cgroups: ["/sys/fs/cgroup/cpu/tepui/a"],
-    setsid: "/usr/bin/setsid",
-    env: "/usr/bin/env",
-    environment: { PATH: "/bin", "a.b": "c", PWD: "/x" },
-    argv: ["/bin/echo", "hi there"],
-  };
   test("is valid shell syntax", () => {
     expect(() => execFileSync("/bin/sh", ["-n", "-c", shimScript(options)])).not.toThrow();
   });
@@ -57,7 +58,7 @@ test("writes a task's output to its own files and does not follow symlinks", asy
   const sandbox = await mkdtemp(join(tmpdir(), "output-"));
   await symlink(join(sandbox, "other"), join(sandbox, "stdout"));
   const shimLauncher = new ShimLauncher({ setsid: "setsid", clock: nodeClock, onExit: () => undefined });
-  const start = { id: asId<ContainerId>("c1"), script: "true", sandbox, owner: undefined };
+  const start = { shim: options, script: "true", sandbox, owner: undefined };
   const context = { clock: nodeClock, spawnThrottle: new SpawnThrottle(), shimLauncher };
   await expect(startShim(start, context)).rejects.toThrow(`cannot write ${sandbox}/stdout`);
   expect(await readdir(sandbox)).toEqual(["stdout"]);
@@ -76,7 +77,7 @@ test("a launch succeeds even if the helper shell is killed while starting the sh
       script,
       `read -r shell <shell; while kill -0 "$shell"; do :; done; echo ready ${id} >&3\n`,
     );
-    await shimLauncher.launch({ id: asId(id), script, sandbox });
+    await shimLauncher.launch({ shim: { ...options, id }, script, sandbox });
   }
   shimLauncher.stop();
   await rm(sandbox, { recursive: true });
