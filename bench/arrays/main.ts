@@ -5,13 +5,16 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { ensurePrograms } from "../../test/support/programs.ts";
 import { parseOptions, report, selectParts } from "../suite/benchmark.ts";
-import { type Cell, cost, rate, reference, type Target } from "../suite/table.ts";
+import { type Cell, cost, type Headline, rate, reference, type Target } from "../suite/table.ts";
 import { measureSyncMs } from "./disk.ts";
+import type { MachineUsage } from "./machine.ts";
 import type { SlurmOptions } from "./slurm.ts";
 import { runOnTepui } from "./tepui.ts";
-import { CPUS } from "./workload.ts";
+import type { ArraySize } from "./workload.ts";
 
-const TARGET_TASKS_PER_SECOND = 180;
+/** With few CPUs, Slurm only waits for its next round of scheduling. */
+const HEADLINE_CPUS = 128;
+const TARGET_RATIO = 3;
 const UNSHARE = ["--net", "--mount", "--pid", "--uts", "--kill-child", "--mount-proc"];
 const INIT = [
   "ip link set lo up",
@@ -23,16 +26,17 @@ const INIT = [
   '"$@"',
 ].join(" && ");
 
-const options = parseOptions(
-  `Runs an array of short tasks on ${CPUS} declared CPUs, against Slurm. Needs root.`,
-  {
-    only: ["", "the systems to run: tepui, slurm"],
-    tasks: [3_000, "tasks of Tepui's array"],
-    slurmTasks: [160, "tasks of Slurm's array"],
-    schedulerParameters: ["batch_sched_delay=0,sched_min_interval=0", "Slurm's SchedulerParameters"],
-    profiles: ["", "write the CPU profiles of Tepui's processes to this directory"],
-  },
-);
+const options = parseOptions("Runs an array of short tasks, against Slurm. Needs root.", {
+  only: ["", "the systems to run: tepui, slurm"],
+  cpus: [`${HEADLINE_CPUS},8`, "the numbers of CPUs that the machine declares"],
+  tasks: [3_000, "tasks of an array"],
+  slurmRounds: [24, "the most tasks of Slurm's array for each CPU"],
+  schedulerParameters: [
+    "batch_sched_delay=0,sched_min_interval=0,default_queue_depth=1000",
+    "Slurm's SchedulerParameters",
+  ],
+  profiles: ["", "write the CPU profiles of Tepui's processes to this directory"],
+});
 const parts = selectParts(options.only, ["tepui", "slurm"]);
 if (process.getuid?.() !== 0) throw new Error("this benchmark needs root to create cgroups and namespaces");
 if (parts.has("slurm")) await ensurePrograms(["ip", "mount", "munged", "sbatch", "slurmctld", "slurmd"]);
@@ -40,32 +44,76 @@ const interrupted = new AbortController();
 const { signal } = interrupted;
 for (const name of ["SIGINT", "SIGTERM"]) process.on(name, () => interrupted.abort());
 
-/** The network has only loopback, and the kernel ends every process when slurm.ts exits. @returns seconds */
-async function runOnSlurm(slurm: SlurmOptions): Promise<number> {
+/** The network has only loopback, and the kernel ends every process when slurm.ts exits. */
+async function runOnSlurm(slurm: SlurmOptions): Promise<MachineUsage> {
   const script = [process.execPath, ...process.execArgv, join(import.meta.dirname, "slurm.ts")];
   const args = [...UNSHARE, "sh", "-c", INIT, "sh", ...script, JSON.stringify(slurm)];
-  return Number((await promisify(execFile)("unshare", args, { signal, killSignal: "SIGKILL" })).stdout);
+  return JSON.parse((await promisify(execFile)("unshare", args, { signal, killSignal: "SIGKILL" })).stdout);
 }
 
 console.error(`load average: ${loadavg()[0]}`);
 const sync = reference(await measureSyncMs(), "ms");
 const rows: (readonly Cell[])[] = [];
-const targets: Target[] = [];
-if (parts.has("tepui")) {
-  const { seconds, cpuMs } = await runOnTepui(options.tasks, options.profiles, signal);
-  const figure = rate(options.tasks / seconds);
-  const perTask = cpuMs.map((ms) => cost(ms / options.tasks, "ms"));
-  rows.push(["Tepui", reference(options.tasks), sync, figure, ...perTask]);
-  targets.push({ name: "short tasks per second", figure, bound: TARGET_TASKS_PER_SECOND });
+
+/** @returns tasks per second */
+function addRow(system: string, size: ArraySize, usage: MachineUsage, cpuMs?: readonly number[]): number {
+  const { seconds, busyMs, idleMs } = usage;
+  const [speed, time] = cpuMs === undefined ? [reference, reference] : [rate, cost];
+  rows.push([
+    `${system}, ${size.cpus} CPUs`,
+    reference(size.tasks),
+    sync,
+    speed(size.tasks / seconds),
+    reference((100 * busyMs) / (busyMs + idleMs), "%"),
+    time(busyMs / size.tasks, "ms"),
+    ...(cpuMs?.map((ms) => cost(ms / size.tasks, "ms")) ?? ["", "", ""]),
+  ]);
+  return size.tasks / seconds;
 }
-if (parts.has("slurm")) {
-  const { slurmTasks: tasks, schedulerParameters } = options;
-  const seconds = await runOnSlurm({ tasks, schedulerParameters });
-  rows.push(["Slurm", reference(tasks), sync, reference(tasks / seconds), "", "", ""]);
+
+async function measureTepui(cpus: number): Promise<number> {
+  const size = { cpus, tasks: options.tasks };
+  const usage = await runOnTepui(size, options.profiles, signal);
+  return addRow("Tepui", size, usage, usage.cpuMs);
+}
+
+async function measureSlurm(cpus: number): Promise<number> {
+  const size = { cpus, tasks: Math.min(options.tasks, options.slurmRounds * cpus) };
+  return addRow(
+    "Slurm",
+    size,
+    await runOnSlurm({ ...size, schedulerParameters: options.schedulerParameters }),
+  );
+}
+
+const targets: Target[] = [];
+const headlines: Headline[] = [];
+for (const cpus of options.cpus.split(",").map(Number)) {
+  const ours = parts.has("tepui") ? await measureTepui(cpus) : null;
+  const theirs = parts.has("slurm") ? await measureSlurm(cpus) : null;
+  if (cpus !== HEADLINE_CPUS || ours === null || theirs === null) continue;
+  const name = `Short tasks per second on ${cpus} declared CPUs`;
+  headlines.push({ name, figure: rate(ours), peer: { name: "Slurm 22.05", value: theirs } });
+  targets.push({
+    name: "short tasks, relative to Slurm",
+    figure: rate(ours / theirs, "×"),
+    bound: TARGET_RATIO,
+  });
 }
 report({
   id: "arrays",
-  columns: ["System", "Tasks", "Disk sync", "Tasks/s", "Master's CPU per task", "Agent's", "Framework's"],
+  columns: [
+    "System",
+    "Tasks",
+    "Disk sync",
+    "Tasks/s",
+    "Cores busy",
+    "Machine's CPU per task",
+    "Master's",
+    "Agent's",
+    "Framework's",
+  ],
   rows,
   targets,
+  headlines,
 });

@@ -1,10 +1,11 @@
-// Runs the array on Slurm and prints the seconds. main.ts starts it in closed namespaces. Slurm runs as an unprivileged
+// Runs the array on Slurm and prints its usage. main.ts starts it in closed namespaces. Slurm runs as an unprivileged
 // user, so it cannot create a cgroup or change a setting of the machine.
 import { execFile, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import {
   chmodSync,
   existsSync,
+  mkdirSync,
   mkdtempSync,
   readdirSync,
   readFileSync,
@@ -17,15 +18,15 @@ import { promisify } from "node:util";
 import { DEFAULT_PATH } from "../../src/agents/runtimes/programs.ts";
 import { assert } from "../../src/kernel/assert.ts";
 import { NOBODY, waitUntil } from "../nomad/side.ts";
-import { COMMAND, CPUS, WARM_UP_TASKS } from "./workload.ts";
+import { type MachineUsage, measureMachine } from "./machine.ts";
+import { type ArraySize, COMMAND, WARM_UP_ROUNDS } from "./workload.ts";
 
-export interface SlurmOptions {
-  readonly tasks: number;
+export interface SlurmOptions extends ArraySize {
   readonly schedulerParameters: string;
 }
 
 assert(Object.keys(networkInterfaces()).join() === "lo", "Slurm may run only in a closed network namespace");
-const { tasks, schedulerParameters } = JSON.parse(process.argv[2] ?? "") as SlurmOptions;
+const { cpus, tasks, schedulerParameters } = JSON.parse(process.argv[2] ?? "") as SlurmOptions;
 process.setgroups?.([]);
 process.setgid?.(NOBODY);
 process.setuid?.(NOBODY);
@@ -53,8 +54,8 @@ TaskPlugin=task/none
 SelectType=select/cons_tres
 SelectTypeParameters=CR_CPU
 SlurmdParameters=config_overrides
-MaxArraySize=${tasks + WARM_UP_TASKS}
-NodeName=localhost NodeAddr=127.0.0.1 CPUs=${CPUS}
+MaxArraySize=${tasks + WARM_UP_ROUNDS * cpus}
+NodeName=localhost NodeAddr=127.0.0.1 CPUs=${cpus}
 PartitionName=all Nodes=localhost Default=YES
 `;
 /** From Slurm's High Throughput Computing Administration Guide. */
@@ -82,18 +83,21 @@ async function output(program: string, args: readonly string[]): Promise<string>
   return (await promisify(execFile)(program, args, context)).stdout.trim();
 }
 
-/** Counts the output files, because polling the controller would slow it down. @returns seconds */
-async function runArray(count: number): Promise<number> {
-  const [outputs, startedAt] = [mkdtempSync(path("output-")), performance.now()];
-  await output("sbatch", [`--array=1-${count}`, `--output=${outputs}/%a`, `--wrap=${COMMAND}`]);
-  await waitUntil(`${count} tasks`, async () => readdirSync(outputs).length === count);
-  await waitUntil("an empty queue", async () => (await output("squeue", ["--noheader"])) === "");
-  const seconds = (performance.now() - startedAt) / 1_000;
+/** Counts the output files, because polling the controller would slow it down. */
+async function runArray(count: number): Promise<MachineUsage> {
+  const outputs = mkdtempSync(path("output-"));
+  const usage = await measureMachine(async () => {
+    await output("sbatch", [`--array=1-${count}`, `--output=${outputs}/%a`, `--wrap=${COMMAND}`]);
+    await waitUntil(`${count} tasks`, async () => readdirSync(outputs).length === count);
+    await waitUntil("an empty queue", async () => (await output("squeue", ["--noheader"])) === "");
+  });
   for (const name of readdirSync(outputs))
     assert(readFileSync(join(outputs, name), "utf8") === "done\n", "a task failed", { name });
-  return seconds;
+  return usage;
 }
 
+// Without the directory, slurmd cannot save the machine's topology for its tasks.
+mkdirSync(path("spool"));
 writeFileSync(path("slurm.conf"), CLUSTER + TUNING);
 writeFileSync(path("munge.key"), randomBytes(128), { mode: 0o600 });
 const files = ["key", "log", "pid", "seed"].map((name) => `--${name}-file=${path(`munge.${name}`)}`);
@@ -105,6 +109,6 @@ await waitUntil(
   "Slurm's node",
   async () => (await output("sinfo", ["--noheader", "--format=%t"])) === "idle",
 );
-await runArray(WARM_UP_TASKS);
-console.log(await runArray(tasks));
+await runArray(WARM_UP_ROUNDS * cpus);
+console.log(JSON.stringify(await runArray(tasks)));
 process.exit();

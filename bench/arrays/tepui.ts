@@ -6,12 +6,13 @@ import { startLocalCluster } from "../../src/host/daemons/local-cluster.ts";
 import { getJson, waitUntil } from "../nomad/side.ts";
 import { benchCommand, cpuMicros, freePort } from "../pipeline/cluster.ts";
 import { ServicesProcess } from "../services/process.ts";
-import { COMMAND, CPUS, WARM_UP_TASKS } from "./workload.ts";
+import { measureMachine } from "./machine.ts";
+import { type ArraySize, COMMAND, WARM_UP_ROUNDS } from "./workload.ts";
 
 const SERVICES_PORT_OFFSET = 20;
 
-/** @returns the duration, and the CPU time of the master, the agent and the services process */
-export async function runOnTepui(tasks: number, profiles: string, signal: AbortSignal) {
+/** @returns the machine's usage, and the CPU time of the master, the agent and the services process */
+export async function runOnTepui({ cpus, tasks }: ArraySize, profiles: string, signal: AbortSignal) {
   const [port, dataDirectory] = [await freePort(), await mkdtemp(join(tmpdir(), "tepui-bench-arrays-"))];
   const cluster = await startLocalCluster({
     command: benchCommand(profiles === "" ? [] : ["--cpu-prof", `--cpu-prof-dir=${profiles}`]),
@@ -21,8 +22,8 @@ export async function runOnTepui(tasks: number, profiles: string, signal: AbortS
     dataDirectory,
     masterFlags: [],
     agentFlags: [],
-    cpus: CPUS,
-    mem: 1_024 * CPUS,
+    cpus,
+    mem: 1_024 * cpus,
     logsToTerminal: false,
   });
   const services = new ServicesProcess({
@@ -34,11 +35,11 @@ export async function runOnTepui(tasks: number, profiles: string, signal: AbortS
   try {
     await services.ready();
     await waitUntil("the jobs framework", async () => (await getJson(`${services.api}/v1/jobs`)) !== null);
-    await runArray(services, WARM_UP_TASKS, signal);
+    await runArray(services, WARM_UP_ROUNDS * cpus, signal);
     const before = await cpuOfAll();
-    const seconds = await runArray(services, tasks, signal);
+    const usage = await measureMachine(() => runArray(services, tasks, signal));
     const cpuMs = (await cpuOfAll()).map((micros, i) => (micros - (before[i] ?? 0)) / 1_000);
-    return { seconds, cpuMs };
+    return { ...usage, cpuMs };
   } finally {
     await services.kill("SIGTERM");
     await cluster.stop({ keepTasks: false });
@@ -46,9 +47,9 @@ export async function runOnTepui(tasks: number, profiles: string, signal: AbortS
   }
 }
 
-/** @returns the seconds from the submission until the client sees that all tasks have succeeded */
-async function runArray(services: ServicesProcess, instances: number, signal: AbortSignal): Promise<number> {
-  const [id, startedAt] = [`array-${performance.now().toFixed()}`, performance.now()];
+/** Resolves when the client sees that all tasks have succeeded */
+async function runArray(services: ServicesProcess, instances: number, signal: AbortSignal): Promise<void> {
+  const id = `array-${performance.now().toFixed()}`;
   await services.call("POST", "/v1/jobs", {
     id,
     run: { cmd: COMMAND, cpus: 1, mem: 128, disk: 0, instances },
@@ -61,5 +62,4 @@ async function runArray(services: ServicesProcess, instances: number, signal: Ab
     if (historySummary.failureCount > 0) throw new Error(`a task of ${id} failed`);
     return historySummary.successCount > 0;
   });
-  return (performance.now() - startedAt) / 1_000;
 }
