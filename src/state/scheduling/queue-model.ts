@@ -47,7 +47,7 @@ export interface QueueHold {
   readonly isOpenEnded: boolean;
   /**
    * The role is at its limit, or the free resources are needed for other roles' guarantees. Until that changes, the hold
-   * keeps only quota, and leaves the agents to other roles.
+   * keeps only quota, and leaves the agents to other roles. At a limit, the two fields above refer only to the quota.
    */
   readonly awaitsQuota: boolean;
   /** It waits for a task without a time limit that has run for IDLE_HOLD_MS_MAX. This and the next exist since format 13. */

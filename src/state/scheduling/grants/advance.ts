@@ -13,7 +13,7 @@ import {
 } from "../../../allocator/index.ts";
 import type { AgentId, FrameworkId, OfferId } from "../../../kernel/ids.ts";
 import { groupBy, pushAll } from "../../../kernel/lists.ts";
-import { isInWindow } from "../../../placement/feasible.ts";
+import { allowsAgent, isInWindow } from "../../../placement/feasible.ts";
 import type { Context } from "../../commands.ts";
 import { accepted, type Decision } from "../../decide/decision.ts";
 import type { Effect } from "../../effects.ts";
@@ -22,7 +22,7 @@ import type { Event } from "../../events.ts";
 import { after, frameworkOf, isConnected } from "../../lookups.ts";
 import type { ClusterState } from "../../model.ts";
 import { imminentMaintenance, siteOf } from "../../placement/sites.ts";
-import { assignPreemptions, backoffOf } from "../demand/demands.ts";
+import { assignPreemptions, backoffOf, coversScalars, isRun } from "../demand/demands.ts";
 import { isEviction, killPolicyOf } from "../demand/terms.ts";
 import {
   DISCONNECTED_HOLD_MS,
@@ -78,12 +78,14 @@ class AdvancePass {
   readonly #context: Context;
   /** The demand of each preemption that still has a waiting task, by id. */
   readonly #demanded: ReadonlyMap<number, Demand>;
+  readonly #assigned: ReadonlyMap<Demand, readonly Preemption[]>;
   readonly #budgets = new Map<FrameworkId, Budgets>();
 
   constructor(state: ClusterState, context: Context) {
     this.#state = state;
     this.#context = context;
-    const assigned = [...assignPreemptions(state.preemption)].filter(
+    this.#assigned = assignPreemptions(state.preemption);
+    const assigned = [...this.#assigned].filter(
       // A gang that has grown would not start in the room that its victims leave.
       ([{ gang, count }, own]) => gang === undefined || own.length === count || own[0]?.phase !== "notice",
     );
@@ -166,9 +168,29 @@ class AdvancePass {
     const isWanted =
       demandKey === null ? isSilent(this.#state, frameworkId, role) : this.#demanded.has(preemption.id);
     if (!isWanted) return "withdrawn";
-    return this.#isKillDue(preemption) && !remaining.every((each) => this.#keepsBudgets(each))
+    if (!this.#isKillDue(preemption)) return null;
+    return this.#isOutranked(preemption) || !remaining.every((each) => this.#keepsBudgets(each))
       ? "obsolete"
       : null;
+  }
+
+  /**
+   * A framework gives an offer that names no demand to its most urgent task. If such a task has arrived during the notice,
+   * the next pass decides again. Otherwise the grant would count as unused, against a demand that never got it.
+   */
+  #isOutranked({ id, frameworkId, role, agentId, held, deadline, victims }: Preemption): boolean {
+    const { policy, preemption } = this.#state;
+    const own = this.#demanded.get(id);
+    if (own === undefined || isRun(own) || victims.length === 0) return false;
+    return (preemption.statements.get(frameworkId)?.demands ?? []).some(
+      (other) =>
+        other.priority > own.priority &&
+        other.role === role &&
+        (other.wait?.statedAt ?? 0) > deadline - policy.preemptionNoticeMs &&
+        (this.#assigned.get(other)?.length ?? 0) < other.count &&
+        allowsAgent(other, agentId) &&
+        coversScalars(held, other.resources),
+    );
   }
 
   #outcomeAfterKill(preemption: Preemption, remaining: readonly Remaining[]): Outcome | null {

@@ -170,6 +170,7 @@ export class Holds {
   renew(waiting: Waiting, cursor: PlanCursor): void {
     const { key, framework, demand, standing } = waiting;
     if (this.#shares.ledger.state.format < QUEUE_SINCE || demand.wait === undefined) return;
+    this.#releaseIfOvertaken(waiting);
     const previous = this.of(waiting);
     const plan = this.#hasRoomFor(waiting) ? this.plan(waiting, cursor, this.#excludedFor(waiting)) : null;
     if (plan === "undecided") return;
@@ -246,6 +247,18 @@ export class Holds {
     };
     this.work += this.#rivals.length / AGENTS_PER_WORK;
     return this.#rivals.filter(goesFirst).slice(0, RIVALS_MAX);
+  }
+
+  /**
+   * Runs bind each other in the queue's order, and all other holds by age. If a younger run overtakes this one across such
+   * a hold, the three would wait for each other, so this hold goes to the back.
+   */
+  #releaseIfOvertaken(waiting: Waiting): void {
+    const own = this.of(waiting);
+    if (own === undefined || !this.order.ranks(waiting)) return;
+    const lastId = maxOf(this.seniorsOf(waiting).map(({ id }) => id));
+    const isBetween = (hold: QueueHold) => own.id < hold.id && hold.id < lastId && !this.order.ranks(hold);
+    if ([...this.#byKey.values()].some(isBetween)) this.#release(own);
   }
 
   #excludedFor(waiting: Waiting): ReadonlySet<AgentId> {

@@ -109,7 +109,9 @@ export class Planner {
     if (!paid.every((moment) => moment !== null) || !this.#fitsBesideGuarantees()) return null;
     const slots = this.#choose(this.#findSlots());
     if (slots === null) return null;
-    const moments = [...paid, ...slots];
+    const awaitsLimit = this.#awaitsLimit();
+    // Other roles refill the agents meanwhile. If their tasks counted, the role's own could pass the hold for ever.
+    const moments = awaitsLimit ? paid : [...paid, ...slots];
     const startAt = maxOf(moments.map(({ knownAt }) => knownAt));
     const parts = [...groupBy(slots, ({ agentId }) => agentId)]
       .map(([agentId, own]) => ({ agentId, resources: sum(own.map(({ resources }) => resources)) }))
@@ -119,11 +121,15 @@ export class Planner {
       parts,
       startAt: startAt === NO_TIME ? null : (startAt as Millis),
       isOpenEnded: moments.some(({ isOpenEnded }) => isOpenEnded),
-      awaitsQuota:
-        claimant.debts.some(({ cause }) => cause === "limit") ||
-        withholdsGuarantee(shares, claimant, parts, seniors),
+      awaitsQuota: awaitsLimit || withholdsGuarantee(shares, claimant, parts, seniors),
       ...this.#idleness(moments, parts),
     };
+  }
+
+  /** A hold that has had its quota keeps its agents, or each task that it lets pass would make it start over. */
+  #awaitsLimit(): boolean {
+    const { claimant, previous } = this.#request;
+    return previous?.awaitsQuota !== false && claimant.debts.some(({ cause }) => cause === "limit");
   }
 
   #idleness(

@@ -193,3 +193,42 @@ describe("a gang that has waited a day, and is then blocked by a new task withou
     expect(lab.starts("gang")).toHaveLength(4);
   });
 });
+
+it.each([
+  { kind: "short tasks", seconds: 30, others: {} },
+  { kind: "tasks that fit before the other team's limits", seconds: 30, others: { timeLimitSeconds: HOUR } },
+])("starts a job that needs its team's whole quota beside the team's $kind", async ({ seconds, others }) => {
+  const lab = new Lab({ cpus: [6], roles: { a: { limits: { cpus: 3 } } }, idlePassMs: seconds * 100 });
+  const uneven = (taskId: string) => ({ runMs: seconds * (500 + 97 * (Number(taskId.split(".")[1]) % 5)) });
+  await lab.job("own", 0, { instances: 500, timeLimitSeconds: seconds }, uneven);
+  await lab.job("other", 0, { role: "b", instances: 500, ...others }, uneven);
+  await lab.job("large", 1, { cpus: 3 });
+  await lab.run(10 * seconds);
+  expect(lab.starts("large")).toHaveLength(1);
+});
+
+it("keeps holds in one order when a run overtakes another across a service's hold", async () => {
+  const lab = slowLab([1, 1]);
+  const on = (value: string) => ({
+    placement: { constraints: [{ attribute: "hostname", operator: "IS", value }] },
+  });
+  await lab.job("filler", 100, { instances: 2, timeLimitSeconds: 100 });
+  await lab.job("heavy", 10, { ...on("a0"), timeLimitSeconds: 10 });
+  await lab.service("/c/web", { role: "c", cpus: 1, constraints: [["hostname", "IS", "a0"]] });
+  await lab.run(5);
+  expect(lab.holders()).toEqual(["heavy", "/c/web"]);
+  await lab.job("light", 10, { ...on("a1"), role: "b" });
+  await lab.run(2);
+  // By age, "heavy" would go before the service and that before "light", which goes before "heavy" by usage.
+  expect(lab.holders().slice(0, 2)).toEqual(["/c/web", "light"]);
+});
+
+it("preempts for a more urgent service instead, if that arrives during the notice and would take the offer", async () => {
+  const lab = new Lab({ cpus: [2], preemption: true, preemptionNoticeMs: 3_000 });
+  await lab.job("filler", FOREVER, { role: "b", instances: 2 });
+  await lab.service("/a/low", { cpus: 1 });
+  await lab.service("/a/high", { cpus: 1, labels: { TEPUI_PRIORITY: "1" } });
+  await lab.run(10);
+  const outcomes = lab.events.flatMap((each) => (each.kind === "PreemptionEnded" ? each.outcome : []));
+  expect([outcomes, lab.victims]).toEqual([["obsolete", "launched"], ["filler fair-share"]]);
+});

@@ -15,6 +15,7 @@ interface LabOptions {
   /** The CPUs of each agent. Agents are in the racks r0 and r1 by turns. */
   readonly cpus: readonly number[];
   readonly preemption?: boolean;
+  readonly preemptionNoticeMs?: number;
   readonly fairShareProtectionMs?: number;
   readonly roles?: Readonly<Record<string, RoleSpec>>;
   readonly latencyMs?: number;
