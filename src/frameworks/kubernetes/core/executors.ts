@@ -1,7 +1,7 @@
 // What control plane replicas and nodes have in common: launch, storage, status updates, backoff and stop.
 
 import { CLUSTER_NETWORK } from "../../../contract/cluster-network.ts";
-import type { TaskStatus } from "../../../contract/types.ts";
+import type { Offer, TaskStatus } from "../../../contract/types.ts";
 import { formatAddress } from "../../../kernel/address.ts";
 import type { KillCause } from "../../../kernel/declarations/kill-cause.ts";
 import { matchRegex } from "../../../placement/constraints/regex.ts";
@@ -149,7 +149,19 @@ export function onExecutorStatus(step: Step, executor: Executor, status: TaskSta
   if (status.reason !== "REASON_RECONCILIATION") executor.message = status.message;
 
   const isLeaving = status.reason === "REASON_AGENT_DRAINING" || status.state === "TASK_KILLING";
+  executor.isBeingStopped ||= isLeaving;
   if (isLeaving && record.goal === "running") setGoal(step, executor, "leaving");
+}
+
+/** A replica that still waits for its replacement stays, if an offer shows that its agent's maintenance was canceled. */
+export function keepReplicasOn(step: Step, offers: readonly Offer[]): void {
+  if (step.state.replicaWantedSince === undefined) return;
+  for (const replica of executorsOf(step.state, "control-plane")) {
+    const { goal, agentId } = replica.record;
+    if (goal !== "leaving" || !replica.isConfirmed || replica.isBeingStopped) continue;
+    if (!isMaintenanceNear(step, agentId) && offers.some(({ agent_id }) => agent_id.value === agentId))
+      setGoal(step, replica, "running");
+  }
 }
 
 export function onExecutorTerminated({ state }: Step, agentId: string, executorId: string): void {

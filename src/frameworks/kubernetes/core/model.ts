@@ -113,6 +113,8 @@ export interface Executor extends Observed {
   /** The launch, or the start of this term. */
   readonly knownSince: number;
   isHealthy: boolean;
+  /** Its agent has announced that it will stop the task. */
+  isBeingStopped?: boolean;
   hasTerminated?: boolean;
   /** It was started after the backup from which the store was restored. */
   isAdopted?: boolean;

@@ -3,7 +3,7 @@
 import type { TaskStatus } from "../../../contract/types.ts";
 import type { TaskRef } from "../../runtime/core.ts";
 import { adopt } from "./adoption.ts";
-import { onExecutorStatus, onExecutorTerminated, superviseExecutors } from "./executors.ts";
+import { keepReplicasOn, onExecutorStatus, onExecutorTerminated, superviseExecutors } from "./executors.ts";
 import { filterDeadline, lingersUntil, serveExtender } from "./extender.ts";
 import { BIND_OFFER_TIMEOUT_MS, OFFER_HOLD_MS, REPEAT_MS, TICK_MS } from "./limits.ts";
 import { heldOffers, requestOffers } from "./lookups.ts";
@@ -70,7 +70,8 @@ function apply(step: Step, input: Input): unknown {
       state.isSubscribed = false;
       return state.offers.clear();
     case "offers":
-      return onOffers(step, input.offers);
+      onOffers(step, input.offers);
+      return keepReplicasOn(step, input.offers);
     case "rescinded":
       return onRescinded(step, input.offerId);
     case "inverse-offers":

@@ -226,6 +226,16 @@ describe("nodes", () => {
     const { size } = rig.cluster.inverseOffers;
     expect([size > 0, rig.count("accept-inverse-offers")]).toEqual([cause === "maintenance", size]);
   });
+
+  test("return after canceled maintenance, and a replica that had nowhere to go stays", async () => {
+    const rig = await withPod({ a: 8 });
+    const { replicas } = rig.status;
+    for (const agents of [["a"], []]) {
+      rig.cluster.scheduleMaintenance(agents);
+      await rig.run(10_000);
+    }
+    expect(rig.status).toMatchObject({ replicas, isUpToDate: true, nodes: [{ state: "ready" }] });
+  });
 });
 
 describe("pods", () => {
