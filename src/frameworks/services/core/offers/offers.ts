@@ -11,7 +11,7 @@ import { matchRegex } from "../../../../placement/constraints/regex.ts";
 import type { Peers } from "../../../../placement/peers.ts";
 import type { Attempt } from "../../../../placement/rank.ts";
 import { shortlistOf } from "../../../../placement/rank.ts";
-import type { Resources } from "../../../../placement/resources/resources.ts";
+import { type Resources, scalarOf } from "../../../../placement/resources/resources.ts";
 import { fitsInto, mayFitAny } from "../../../../placement/room.ts";
 import { checkOffer, type OpenOffer, openOffer, refuseSecondsFor } from "../../../sdk/placement/offer.ts";
 import { isHeldForOther } from "../../../sdk/pure.ts";
@@ -117,16 +117,17 @@ export function handleOffers(core: Core, offers: readonly Offer[], listing?: Vol
 }
 
 /**
- * A role's limit, such as a namespace's share, cuts the last offers of a batch. An offer that is too small for the queued
- * instances therefore says nothing about an agent that had room for them, and the spread may wait for that agent.
+ * An offer may show only a part of its agent's room: a role's limit cuts the last offers of a batch, and holds cut those of
+ * any role. Such an offer says nothing about an agent that had room, and the spread may wait for that agent.
  */
 function withoutCutOffers(core: Core, plans: readonly OfferPlan[]): readonly OfferPlan[] {
-  if (core.launchQueue.size === 0 || plans.every(({ role }) => role === "*")) return plans;
-  const mayFit = mayFitAnyOf(core, [...core.launchQueue.keys()]);
-  return plans.filter(
-    ({ role, place, remaining: { room } }) =>
-      role === "*" || mayFit(room) || !mayFit(core.agents.roomOf(place) ?? room),
-  );
+  const mayFit = core.launchQueue.size === 0 ? undefined : mayFitAnyOf(core, [...core.launchQueue.keys()]);
+  return plans.filter(({ place, remaining: { offer, room } }) => {
+    if (offer.held_for !== undefined) return false;
+    const known = core.agents.roomOf(place) ?? room;
+    if (mayFit !== undefined) return mayFit(room) || !mayFit(known);
+    return ["cpus", "mem", "gpus"].every((name) => scalarOf(room, name) >= scalarOf(known, name));
+  });
 }
 
 /** Returns a test that is false for a room which fits none of the run specs. */

@@ -109,6 +109,19 @@ describe("offers that arrive one at a time", () => {
     expect(unfiltered).toEqual(["a"]);
   });
 
+  test.each([
+    { kind: "lacks the held CPUs", isEarly: false, fields: { resources: [scalar("mem", 9_000)] } },
+    { kind: "lacked them before", isEarly: true, fields: { resources: [scalar("mem", 9_000)] } },
+    { kind: "is held for another service", isEarly: false, fields: { held_for: "/db" } },
+  ])("wait for an agent whose offer $kind", ({ isEarly, fields }) => {
+    const { core, deploy, offer, offerOf } = scripted(listing(["a", "b"]));
+    const cut = { ...offerOf("b", "*"), ...fields };
+    if (isEarly) handleInput(core, { kind: "offers", offers: [cut] });
+    deploy({ instances: 2 });
+    handleInput(core, { kind: "offers", offers: [offerOf("a", "*"), cut] });
+    expect(offer(["b"])).toBe("a b");
+  });
+
   test.each<[string, number, Partial<AppDefinition>]>([
     ["is full", 4, {}],
     ["fails a constraint", 0, { constraints: [["hostname", "IS", "host-a"]] }],
