@@ -5,5 +5,6 @@ export type { WorkloadPolicy } from "../../access/workload-policy.ts";
 
 /** A task refers to the secret `shop/token` of a namespace as `secret:shop/token`. */
 export const NAMESPACE_SECRET_PREFIX = "secret:";
+export { TIME_LIMIT_SECONDS_MAX } from "../../access/limits.ts";
 export { highestLimit, type Limit, limitMessage, storeLimitMessage } from "../../access/maxima.ts";
-export { defaultTimeLimit } from "../../access/time-limits.ts";
+export { defaultTimeLimit, formatTimeLimit } from "../../access/time-limits.ts";

@@ -43,6 +43,18 @@ test("work without a time limit gets the default", async () => {
   expect(await shop.run("tepui run --time-limit 1m -- 'sleep 2; echo done'")).toBe("done\n");
 });
 
+test("docker run warns of the default, which spares a server", async () => {
+  const start = (flags: string) => shop.run(`docker run -d --stop-timeout 0 ${flags} busybox sleep 600 2>&1`);
+  expect(await start("--name server --restart unless-stopped")).not.toContain("time limit");
+  expect(await start("--name batch")).toContain("will be stopped after 1s");
+  await shop.run("docker wait batch");
+  expect(await shop.run("docker inspect -f '{{.State.Status}} {{.RestartCount}}' server")).toBe(
+    "running 0\n",
+  );
+  expect(await shop.run("docker update --restart no server 2>&1")).toContain("will be stopped after 1s");
+  await shop.run("docker rm -f server");
+});
+
 test.each([
   "tepui run --time-limit 4d -- true",
   "tepui job run long --time-limit 4d -- true",

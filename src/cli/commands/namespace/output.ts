@@ -48,7 +48,11 @@ export function printNamespace(namespace: NamespaceInfo): void {
   });
   print(table(["LIMIT", "MAXIMUM", "USED"], limitRows));
   if (defaultTimeLimit(policy) !== undefined)
-    print(["", `Time limit of batch tasks: ${describeTimeLimits(policy)}`]);
+    print([
+      "",
+      `Time limit of batch tasks: ${describeTimeLimits(policy)}`,
+      "It does not apply to services, Compose services, or containers and pods that always restart.",
+    ]);
   print("");
   print(
     table(

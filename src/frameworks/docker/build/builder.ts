@@ -1,5 +1,6 @@
 // The container in which buildah carries out one build. It belongs to the user's namespace, so the namespace's
 // network, quota and workload policy apply to the build's commands.
+
 import type { Readable } from "node:stream";
 import type { ReadEntry } from "tar";
 import { USER_NAMESPACES_PROFILE } from "../../../contract/container-options/types.ts";
@@ -7,6 +8,7 @@ import type { PathStat } from "../../../contract/layers/api.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { readArchive, statPath, writeArchive } from "../../sdk/agent/index.ts";
 import { createContainer } from "../containers/create.ts";
+import { builderLimitLabels } from "../containers/time-limits.ts";
 import type { Engine } from "../engine.ts";
 import type { Caller } from "../http/caller.ts";
 import { EngineError } from "../http/errors.ts";
@@ -59,7 +61,15 @@ export function createBuilderContainer(
   request: { readonly HostConfig: object; readonly [field: string]: unknown },
 ) {
   const HostConfig = { ...request.HostConfig, SecurityOpt: [`seccomp=${USER_NAMESPACES_PROFILE}`] };
-  const body = { ...request, Image: image, User: "0", Entrypoint: ["/bin/sh"], StopTimeout: 0, HostConfig };
+  const body = {
+    ...request,
+    Image: image,
+    User: "0",
+    Entrypoint: ["/bin/sh"],
+    StopTimeout: 0,
+    Labels: builderLimitLabels(engine, caller.namespace),
+    HostConfig,
+  };
   // The agent pulls the image, so it does not appear among the user's.
   const resolved = { id: "", reference: image, config: {}, platform: "linux" };
   const name = `tepui-builder-${randomId(engine.random).slice(0, 12)}`;

@@ -26,6 +26,7 @@ import { completeHostConfig, type RequestedHostConfig, validateRunOptions } from
 import { mountsOf } from "./request/mounts.ts";
 import { HOST_GATEWAY } from "./run-options.ts";
 import { volumeRequestsOf } from "./task.ts";
+import { defaultLimitWarning } from "./time-limits.ts";
 
 interface CreateRequest extends Partial<ContainerConfig> {
   readonly HostConfig?: RequestedHostConfig;
@@ -88,6 +89,8 @@ export async function createContainer(
   for (const { name } of volumeRequestsOf({ namespace, definition })) checkClusterName(name);
   const launchable = { id, namespace, name: name ?? id, createdBy, definition, endpoints };
   await authorizeCreate(engine, caller, launchable, warn);
+  const limitWarning = defaultLimitWarning(engine, launchable);
+  if (limitWarning !== undefined) warn(limitWarning);
   if (caller.address === null) await checkBindSources(definition);
   const container = await engine.containers.create(caller, {
     id,

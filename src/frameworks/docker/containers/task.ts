@@ -159,7 +159,7 @@ function terminalOf({ config, hostConfig }: ContainerDefinition): Pick<Container
 }
 
 /** Compose's services have no restart policy by default either, but they do not end by themselves. */
-function isOneOff({ definition: { config, hostConfig } }: Launchable): boolean {
+export function isOneOff({ definition: { config, hostConfig } }: Launchable): boolean {
   const isRestarted = ["always", "unless-stopped"].includes(hostConfig.RestartPolicy.Name);
   return !isRestarted && config.Labels["com.docker.compose.oneoff"] !== "False";
 }

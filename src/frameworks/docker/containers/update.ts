@@ -1,4 +1,5 @@
 // `POST /containers/ID/update`: changes a container's limits and restart policy.
+
 import { resizeContainer } from "../../sdk/agent/index.ts";
 import { containerEvent } from "../core/events.ts";
 import type { Engine } from "../engine.ts";
@@ -16,6 +17,7 @@ import {
   validateRunOptions,
 } from "./request/host-config.ts";
 import { resourceLimits } from "./resources.ts";
+import { defaultLimitWarning } from "./time-limits.ts";
 
 export async function updateContainer({ engine, caller, params, json }: Call): Promise<Reply> {
   const Warnings: string[] = [];
@@ -29,6 +31,15 @@ export async function updateContainer({ engine, caller, params, json }: Call): P
   const definition = { ...container.definition, hostConfig };
   validateRunOptions(definition);
   await resize(engine, container, hostConfig, change, warn);
+  const [before, after] = [container, { ...container, definition }].map((each) =>
+    defaultLimitWarning(engine, each),
+  );
+  if (before !== after)
+    warn(
+      after === undefined
+        ? "The namespace's default time limit applies until the container starts again"
+        : `From its next start: ${after}`,
+    );
   const audit = userRequestOf(caller, "updated container", container.name);
   await engine.containers.update(container.id, { definition }, audit);
   engine.events.emit(containerEvent(container, "update"));
