@@ -92,10 +92,12 @@ test("a restore kills nothing, and orphans can be adopted or removed", async () 
       `tepui job run --name later --detach ${SMALL} -- 'trap exit TERM; sleep 3600 & wait'`,
     ].map(run),
   );
+  const submit = `tepui job submit --name once --upload input ${SMALL} -- 'trap exit TERM; sleep 3600 & wait'`;
+  const submission = (await run(`mkdir input; echo kept > input/data; ${submit}`)).trim();
   const index = async () =>
     Number(await run("docker service inspect wiki_page --format '{{.Version.Index}}'"));
   const seenIndex = await index();
-  await expect.poll(runningTasks, POLL).toEqual(Array(9).fill(expect.stringContaining("RUNNING")));
+  await expect.poll(runningTasks, POLL).toEqual(Array(10).fill(expect.stringContaining("RUNNING")));
   const before = await runningTasks();
 
   const each = (work: (server: (typeof servers)[number]) => Promise<unknown>) =>
@@ -117,10 +119,18 @@ test("a restore kills nothing, and orphans can be adopted or removed", async () 
       "task /shop/api changed",
       "task /shop/db orphan",
       "task shop.later orphan",
+      "task shop.once orphan",
       "task shop/news-web-1 orphan",
       "volume /shop/db orphan",
     ]);
   await expect.poll(() => Promise.all([8081, 8083].map(visit)), POLL).toEqual(["blog\n", "wiki\n"]);
+  const failure = (command: string) => run(`! ${command} 2>&1`);
+  const lostTask = `shop.once_${submission}.0.1`;
+  expect.soft(await failure(`tepui job wait ${submission}`)).toContain("restored from a backup");
+  expect.soft(await failure(`tepui why ${submission}`)).toContain("tepui orphans");
+  for (const command of ["tepui orphans", `tepui why ${lostTask}`])
+    expect.soft(await run(command)).toContain("submission /shop/once is not in the backup\n  to remove it");
+  expect(await run(`tepui logs ${lostTask} && tepui cp ${lostTask}:data copy && cat copy`)).toContain("kept");
   expect(await index()).toBeGreaterThan(seenIndex);
   expect(await run("docker exec blog-web-1 hostname")).not.toBe("");
   expect(await run("tepui service ls")).toMatch(/web +2\/2/);

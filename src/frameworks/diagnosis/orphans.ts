@@ -1,5 +1,6 @@
 // The history view `orphans`, which `tepui orphans` prints.
-import type { Finding } from "../runtime/survivors.ts";
+import { jobName } from "../../kernel/built-in/task-ids.ts";
+import { type Finding, SUBMISSION_KIND } from "../runtime/survivors.ts";
 
 export interface Orphan {
   readonly type: "task" | "volume" | "framework" | "layer";
@@ -22,4 +23,22 @@ export interface OrphansView {
   readonly pending: readonly string[];
   /** The ids of all Docker containers, which are those of their layers. Null if the reader may not view all. */
   readonly containers: readonly string[] | null;
+}
+
+export function orphanLines({
+  type,
+  id,
+  state,
+  kind,
+  owner,
+  hostname,
+  adopt,
+  remove,
+}: Orphan): readonly string[] {
+  const cause = state === "orphan" ? "is not in the backup" : "was changed after the backup";
+  return [
+    `${type} ${id}${hostname === "" ? "" : ` on ${hostname}`}: ${kind} ${kind === "job" || kind === SUBMISSION_KIND ? jobName(owner) : owner} ${cause}`,
+    ...(adopt === null ? [] : [`  to adopt it:  ${adopt}`]),
+    `  to remove it: ${remove}`,
+  ];
 }

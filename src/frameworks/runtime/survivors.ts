@@ -42,6 +42,9 @@ export interface Finding {
   readonly owner: string;
 }
 
+/** The kind of owner that cannot be defined again, so that its orphans are never adopted. */
+export const SUBMISSION_KIND = "submission";
+
 export interface Adopter {
   /** Must be cheap: it is repeated for each orphan until its owner exists. */
   classify(task: Survivor, live: Survivors["live"]): Finding;

@@ -2,7 +2,7 @@
 
 import type { Orphan, OrphansView } from "../../frameworks/diagnosis/orphans.ts";
 import { STATE_PREFIX } from "../../frameworks/docker/core/store-entries.ts";
-import { FINDING_PREFIX, RESTORE_KEY } from "../../frameworks/runtime/survivors.ts";
+import { FINDING_PREFIX, RESTORE_KEY, SUBMISSION_KIND } from "../../frameworks/runtime/survivors.ts";
 import { isKubernetes, kubernetesClusterOf } from "../../kernel/built-in/frameworks.ts";
 import { asId, type TaskId } from "../../kernel/ids.ts";
 import { findBuiltInStore } from "../../state/built-in/principal.ts";
@@ -57,7 +57,10 @@ function tasksOf(state: ClusterState, { spec, tasks }: Framework, inflate: Infla
       kind,
       owner,
       hostname: state.agents.get(task.agentId)?.spec.hostname ?? "",
-      adopt: `${finding.state === "orphan" ? "create" : "update"} the ${kind} again`,
+      adopt:
+        kind === SUBMISSION_KIND
+          ? null
+          : `${finding.state === "orphan" ? "create" : "update"} the ${kind} again`,
       remove: `tepui stop ${id}`,
     };
   });

@@ -1,7 +1,6 @@
 // `tepui orphans`: lists what a restore has kept although the backup lacks its definition.
 import { Command } from "commander";
-import type { Orphan, OrphansView } from "../../../frameworks/diagnosis/orphans.ts";
-import { jobName } from "../../../kernel/built-in/task-ids.ts";
+import { type Orphan, type OrphansView, orphanLines } from "../../../frameworks/diagnosis/orphans.ts";
 import { clusterTarget, queryLeader } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
@@ -21,7 +20,7 @@ async function list(flags: OperatorFlags): Promise<void> {
   const orphans = [...view.orphans, ...(await orphanedLayers(view, flags))];
   if (flags.json === true) return printJson({ orphans, pending });
   if (pending.length === 0 && orphans.length === 0) return print("No orphans.");
-  print([...orphans.flatMap(describe), ...(pending.length > 0 ? describePending(pending) : [])]);
+  print([...orphans.flatMap(orphanLines), ...(pending.length > 0 ? describePending(pending) : [])]);
 }
 
 function describePending(frameworks: readonly string[]): readonly string[] {
@@ -49,13 +48,4 @@ async function orphanedLayers({ containers }: OrphansView, flags: OperatorFlags)
       adopt: null,
       remove: `tepui layer rm ${id}`,
     }));
-}
-
-function describe({ type, id, state, kind, owner, hostname, adopt, remove }: Orphan): readonly string[] {
-  const cause = state === "orphan" ? "is not in the backup" : "was changed after the backup";
-  return [
-    `${type} ${id}${hostname === "" ? "" : ` on ${hostname}`}: ${kind} ${kind === "job" ? jobName(owner) : owner} ${cause}`,
-    ...(adopt === null ? [] : [`  to adopt it:  ${adopt}`]),
-    `  to remove it: ${remove}`,
-  ];
 }

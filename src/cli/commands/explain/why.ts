@@ -3,6 +3,7 @@
 
 import { Command } from "commander";
 import { type DiagnosisReport, reportLines } from "../../../frameworks/diagnosis/format.ts";
+import { type Orphan, type OrphansView, orphanLines } from "../../../frameworks/diagnosis/orphans.ts";
 import { pendingReason } from "../../../host/format/pending-reason.ts";
 import {
   BUILT_IN_FRAMEWORKS,
@@ -108,10 +109,12 @@ async function explain(name: string, flags: WhyFlags, history: HistoryClient): P
     if (flags.json === true)
       return printJson(reports.map((report) => ({ ...report, ...queued, ...changed })));
     const selected = await promptForMatch(subject, preferActive(reports));
+    const orphans = selected.some(({ task }) => task !== null) ? await source.orphans() : [];
     const texts = selected.map((each) => [
       ...waitingLines(subject, each, pods),
       ...formatWhyReport(each).flatMap(messageLines),
       ...podLines(subject, each),
+      ...orphans.filter(({ id }) => id === each.task?.id).flatMap(orphanLines),
     ]);
     return print([
       ...podReasonLines(unstated),
@@ -231,6 +234,7 @@ interface Source {
   diagnoses(name: string): Promise<readonly DiagnosisReport[]>;
   /** Returns null if nothing with this name is pending, or if that cannot be determined. */
   pendingWorkload(name: string): Promise<PendingWorkload | null>;
+  orphans(): Promise<readonly Orphan[]>;
   queue(filter: QueueFilter): Promise<QueuePage | undefined>;
 }
 
@@ -300,6 +304,7 @@ function createSource(history: HistoryClient, flags: WhyFlags): Source {
       const query = { search, now: `${history.now}` };
       return (await tryGet<{ diagnoses: readonly DiagnosisReport[] }>("diagnoses", query))?.diagnoses ?? [];
     },
+    orphans: async () => (await tryGet<OrphansView>("orphans"))?.orphans ?? [],
     queue: (filter) => tryGet<QueuePage>("queue", { ...filter, limit: `${QUEUE_ROWS_MAX}` }),
     pendingWorkload: async (name) =>
       (await tryGet<PendingWorkload>(`waiting/${encodeURIComponent(name)}`)) ?? null,

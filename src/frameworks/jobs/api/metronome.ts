@@ -5,6 +5,7 @@ import { ok, type Result } from "../../../kernel/result.ts";
 import { errorReply, json, message, type Reply } from "../../shared/api/reply.ts";
 import { type ApiRequest, bodyOf, queryFlag } from "../../shared/api/request.ts";
 import type { Rejection } from "../../shared/definitions/rejection.ts";
+import { lostRunMessage } from "../core/adoption.ts";
 import type { Job } from "../core/model.ts";
 import type { JobRejection, RunningJobs } from "../core/ports.ts";
 import { activeRuns } from "../core/runs.ts";
@@ -203,7 +204,8 @@ export async function stopRun(jobs: RunningJobs, request: ApiRequest): Promise<R
 function runReply(jobs: RunningJobs, request: ApiRequest, runId: string, status: number): Reply {
   const { runs, frameworkId } = jobs.state();
   const runState = runs.get(runId);
-  if (runState?.run.jobId !== idOf(request)) return runNotFound(request);
+  if (runState?.run.jobId !== idOf(request))
+    return runNotFound(request, runState ? undefined : lostRunMessage(jobs.restore, runId));
   return json({ ...renderRun(runState, hasTasks(request)), frameworkId }, status);
 }
 
@@ -249,8 +251,8 @@ function scheduleNotFound({ params }: ApiRequest): Reply {
   return json({ id: params.schedule, message: "Schedule not found" }, 404);
 }
 
-function runNotFound(request: ApiRequest): Reply {
-  return json({ jobSpec: idOf(request), id: request.params.run, message: "Job Run not found" }, 404);
+function runNotFound(request: ApiRequest, text = "Job Run not found"): Reply {
+  return json({ jobSpec: idOf(request), id: request.params.run, message: text }, 404);
 }
 
 function validationError(path: string, error: string): Reply {

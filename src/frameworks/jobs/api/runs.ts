@@ -1,9 +1,11 @@
 // `/v1/runs`, which Metronome does not have: submits one-off runs, and reads and changes many runs by their ids.
+
 import type { Result } from "../../../kernel/result.ts";
 import { errorReply, json, type Reply } from "../../shared/api/reply.ts";
 import { type ApiRequest, bodyOf } from "../../shared/api/request.ts";
 import type { RequestScope } from "../../shared/api/route.ts";
 import type { Rejection } from "../../shared/definitions/rejection.ts";
+import { lostRunMessage } from "../core/adoption.ts";
 import type { Run, RunState } from "../core/model.ts";
 import type { JobRejection, RunningJobs } from "../core/ports.ts";
 import { parseRunIds, parseRunUpdate, parseSubmission, type RunIds } from "../definitions/run-requests.ts";
@@ -50,7 +52,7 @@ export function getRuns(jobs: RunningJobs, { query }: ApiRequest, scope: Request
   const names = query.getAll("name");
   const ids = new Set(query.getAll("id").flatMap((text) => text.split(",").filter(Boolean)));
   const selected = query.has("id")
-    ? [...ids].map((id) => runs.get(id) ?? notFound(id))
+    ? [...ids].map((id) => runs.get(id) ?? notFound(id, jobs))
     : [...runs.values()].filter(({ run }) => names.length === 0 || names.includes(run.jobId));
   return runsReply(selected, scope);
 }
@@ -78,7 +80,7 @@ function forEachRun<Body extends RunIds>(
     const results = [...new Set(parsed.value.ids)].map(async (id) => {
       const runState = runs.get(id);
       return runState === undefined
-        ? notFound(id)
+        ? notFound(id, jobs)
         : await resultOf(runState, act(jobs, runState.run, parsed.value));
     });
     return runsReply(await Promise.all(results), scope);
@@ -101,8 +103,8 @@ async function resultOf(
 }
 
 /** A run that the client may not view gets the same error. */
-function notFound(id: string): RunError {
-  return { id, status: 404, message: `run ${id} not found` };
+function notFound(id: string, jobs?: RunningJobs): RunError {
+  return { id, status: 404, message: lostRunMessage(jobs?.restore, id) ?? `run ${id} not found` };
 }
 
 function runsReply(results: readonly (RunState | RunError)[], { rights }: RequestScope): Reply {

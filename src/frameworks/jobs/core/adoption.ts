@@ -6,7 +6,14 @@ import { CREATOR_LABEL } from "../../../kernel/declarations/workload.ts";
 import { groupBy } from "../../../kernel/lists.ts";
 import { parseTimestamp } from "../../../kernel/timestamps.ts";
 import { withSkew } from "../../runtime/steady-time.ts";
-import { type Finding, type Survivor, type Survivors, variableOf } from "../../runtime/survivors.ts";
+import {
+  type Finding,
+  type Restore,
+  SUBMISSION_KIND,
+  type Survivor,
+  type Survivors,
+  variableOf,
+} from "../../runtime/survivors.ts";
 import type { Job, JobsState, Run, RunCause, RunState, Task } from "./model.ts";
 import { PARAMETERS_VARIABLE, parametersIn, withParameters } from "./parameters.ts";
 import { addRun, refreshWaiting } from "./runs.ts";
@@ -49,7 +56,8 @@ export function classify(state: JobsState, task: Survivor): Finding {
   const run = state.runs.get(parseTaskId(info.task_id.value)?.runId ?? "")?.run;
   // A run can end before the agent of one of its tasks has returned.
   const hasOwner = run === undefined ? jobOfSurvivor(state, task) !== undefined : run.end === undefined;
-  return { state: hasOwner ? "adopted" : "orphan", kind: "job", owner: info.name };
+  const kind = variableOf(task, SUBMISSION_VARIABLE) === undefined ? "job" : SUBMISSION_KIND;
+  return { state: hasOwner ? "adopted" : "orphan", kind, owner: info.name };
 }
 
 function jobOfSurvivor({ jobs }: JobsState, task: Survivor): Job | undefined {
@@ -79,12 +87,28 @@ export function adopt(step: Step, { tasks, finished = [] }: Survivors, idBase: n
   }
 }
 
+/** Wall-clock milliseconds, rounded down to a second. 0 if the text is not a run's id. */
+function timeOfRunId(id: string): number {
+  const [, ...date] = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)/.exec(id) ?? [];
+  return parseTimestamp(`${date.slice(0, 3).join("-")}T${date.slice(3).join(":")}.000Z`);
+}
+
+/** Explains why a run is unknown, if its id dates from between the backup and the restore. */
+export function lostRunMessage(restore: Restore | undefined, id: string): string | undefined {
+  const createdAt = timeOfRunId(id);
+  if (restore === undefined || createdAt + 1_000 <= restore.backupAt || createdAt > restore.at)
+    return undefined;
+  return (
+    `run ${id} not found: the cluster was restored from a backup that is older than the run. ` +
+    "Its upload, if it had one, is lost too. Before you submit it again, see tepui orphans for its tasks that still run"
+  );
+}
+
 type Attempt = Survivor & ParsedTaskId;
 
 function adoptRun(step: Step, { definition, progress }: Job, task: Attempt, idBase: number): RunState {
   const instances = Number(variableOf(task, "TEPUI_INSTANCES")) || definition.run.instances;
-  const [, ...date] = /^(\d{4})(\d\d)(\d\d)(\d\d)(\d\d)(\d\d)/.exec(task.runId) ?? [];
-  const createdAt = parseTimestamp(`${date.slice(0, 3).join("-")}T${date.slice(3).join(":")}.000Z`);
+  const createdAt = timeOfRunId(task.runId);
   const scheduledAt = variableOf(task, "TEPUI_SCHEDULED_AT");
   const cause: RunCause =
     scheduledAt === undefined

@@ -8,7 +8,7 @@ import type { Result } from "../../../kernel/result.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
 import type { RuntimePorts, SchedulerAction } from "../../runtime/core.ts";
 import type { Quarantine } from "../../runtime/records/quarantine.ts";
-import type { Adopter } from "../../runtime/survivors.ts";
+import type { Adopter, Restore } from "../../runtime/survivors.ts";
 import type { OpenOffer } from "../../sdk/placement/offer.ts";
 import type { Demand } from "../../sdk/pure.ts";
 import type { Namespaces } from "../../shared/definitions/namespaces.ts";
@@ -89,6 +89,7 @@ export type JobsInput =
 export interface RunningJobs {
   /** The jobs that `state` lacks although they exist. */
   readonly quarantine?: Quarantine | undefined;
+  readonly restore?: Restore | undefined;
   /** Callers must not modify the result. */
   state(): JobsState;
   handle(input: JobsInput): Promise<void>;

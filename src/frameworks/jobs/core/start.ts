@@ -68,6 +68,7 @@ export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): 
   return {
     state: () => state,
     quarantine: ports.quarantine,
+    restore: ports.restore,
     adopter: {
       classify: (task) => classify(state, task),
       adopt: (survivors) => driver.run((step) => adopt(step, survivors, counterBase)),

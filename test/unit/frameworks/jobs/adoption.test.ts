@@ -1,5 +1,7 @@
 // The jobs core after its store was restored from a backup.
+
 import { expect, test } from "vitest";
+import { lostRunMessage } from "../../../../src/frameworks/jobs/core/adoption.ts";
 import { RESTORE, replaceAll, survivorOf } from "../runtime/survivors.ts";
 import { JobsWorld, job, RESTART_ON_FAILURE, schedule } from "./world.ts";
 
@@ -105,4 +107,10 @@ test("a lost submission is not adopted by a job of the same name", async () => {
   void world.jobs?.submit({ definition: job("a"), after: [], held: false });
   await world.advance(10);
   expect(restore(world, backup)).toEqual(["orphan"]);
+});
+
+test("a restore explains only the absence of runs from between the backup and the restore", () => {
+  const ids = ["nonsense", ...[4, 5, 8, 9].map((second) => `1970010100000${second}abcde`)];
+  const lost = ids.filter((id) => lostRunMessage({ ...RESTORE, backupAt: 5_500, at: 8_500 }, id));
+  expect(lost).toEqual(["19700101000005abcde", "19700101000008abcde"]);
 });
