@@ -71,8 +71,10 @@ export async function bundle(libraries, dist, daemons) {
   return modules.flat();
 }
 
+/** With a subcommand, as in `tepui agent ls`, a daemon's name means a group, which the daemon's bundle lacks. */
 function dispatcher(daemons) {
-  const name = `${JSON.stringify(daemons)}.includes(process.argv[2]) ? process.argv[2] : "commands"`;
+  const isDaemon = `${JSON.stringify(daemons)}.includes(process.argv[2]) && (process.argv[3] ?? "-").startsWith("-")`;
+  const name = `${isDaemon} ? process.argv[2] : "commands"`;
   return `await import("./" + (${name}) + ".js");\n`;
 }
 

@@ -52,14 +52,11 @@ function sharedOptionRows(program: Command): ReadonlySet<string> {
 
 function commandSection(command: Command, shared: ReadonlySet<string>, heading: string): string[] {
   const path = commandPath(command);
-  const aliases = [
-    ...command.aliases(),
-    ...COMMANDS.flatMap(({ name, formerName }) => (name === path ? (formerName ?? []) : [])),
-  ];
+  const aliases = command.aliases();
   const intro = [
     `${heading} tepui ${path}`,
     sentence(command.description()),
-    aliases.length === 0 ? "" : `Alias: ${aliases.map(code).join(", ")}.`,
+    aliases.length === 0 ? "" : `Synonyms: ${aliases.map(code).join(", ")}.`,
   ];
   if (command.commands.length > 0)
     return [...intro, ...command.commands.flatMap((child) => commandSection(child, shared, `${heading}#`))];

@@ -1,9 +1,10 @@
 // Builds the `tepui` command, runs it, and maps errors to exit codes.
-import { Command, CommanderError } from "commander";
+import { DAEMON_GROUPS, removalHint, resolveCommand, withSynonyms } from "./commands/synonyms.ts";
+import { Command, CommanderError, Help } from "commander";
 import { EXIT, exitCodeOf } from "../host/exit-codes.ts";
 import { errorLines } from "../host/format/multi-error.ts";
 import { packageVersion } from "../host/version.ts";
-import { examplesFor, formatExamples } from "./commands/examples.ts";
+import { commandPath, examplesFor, formatExamples } from "./commands/examples.ts";
 import { COMMAND_GROUPS, COMMANDS, type CommandEntry } from "./commands/registry.ts";
 import { redact } from "./output/redact.ts";
 import { print, printNotice } from "./output/terminal.ts";
@@ -14,7 +15,11 @@ const DESCRIPTION =
   "Settings can also come from environment variables (TEPUI_DATA_DIR for --data-dir) or from a JSON file " +
   "(--config FILE or TEPUI_CONFIG).";
 
-const LIST_NAMES = ["ls", "list"];
+/** Commander would print only the first synonym, as in `show|inspect`. */
+const HELP_WITHOUT_SYNONYMS: Partial<Help> = {
+  commandUsage: (command) => new Help().commandUsage(command).replace(`|${command.alias()}`, ""),
+  subcommandTerm: (command) => new Help().subcommandTerm(command).replace(`|${command.alias()}`, ""),
+};
 
 /** @param toLoad the other commands are placeholders, which suffice for the help and for "Did you mean" */
 export async function createProgram(toLoad: readonly CommandEntry[]): Promise<Command> {
@@ -26,7 +31,7 @@ export async function createProgram(toLoad: readonly CommandEntry[]): Promise<Co
   if (toLoad.some(({ isPrefix }) => isPrefix)) program.enablePositionalOptions();
   for (const { title, commands } of COMMAND_GROUPS) {
     for (const entry of commands) {
-      const command = toLoad.includes(entry) ? await entry.load() : new Command(entry.name);
+      const command = toLoad.includes(entry) ? withSynonyms(await entry.load()) : new Command(entry.name);
       program.addCommand(command.summary(entry.summary).helpGroup(`${title}:`));
     }
   }
@@ -39,11 +44,8 @@ export async function createProgram(toLoad: readonly CommandEntry[]): Promise<Co
 
 /** @param args the arguments after `tepui` */
 export async function runProgram(args: readonly string[]): Promise<void> {
-  const at = commandIndex(args);
-  const entry = COMMANDS.find(({ name, formerName = name }) => args[at] === name || args[at] === formerName);
-  const program = await createProgram(entry === undefined ? [] : [entry]);
   try {
-    const resolved = entry === undefined ? args : resolveListAlias(program, args.with(at, entry.name));
+    const { program, resolved } = await loadProgram(args);
     await program.parseAsync(resolved, { from: "user" });
   } catch (error) {
     if (error instanceof CommanderError) process.exitCode = error.exitCode === 0 ? EXIT.done : EXIT.usage;
@@ -55,13 +57,15 @@ export async function runProgram(args: readonly string[]): Promise<void> {
   }
 }
 
-/** Accepts `ls` for a `list` subcommand and vice versa. Commander's own aliases would appear in the help. */
-export function resolveListAlias(program: Command, args: readonly string[]): readonly string[] {
+/** Loads only the command that the arguments name. @throws CommanderError */
+export async function loadProgram(args: readonly string[]) {
   const at = commandIndex(args);
-  if (!LIST_NAMES.includes(args[at + 1] ?? "")) return args;
-  const parent = program.commands.find((command) => command.name() === args[at]);
-  const listing = parent?.commands.find((command) => LIST_NAMES.includes(command.name()));
-  return listing === undefined ? args : args.with(at + 1, listing.name());
+  const resolved = at < 0 ? args : [...args.slice(0, at), ...resolveCommand(args.slice(at))];
+  const program = await createProgram(COMMANDS.filter(({ name }) => name === resolved[at]));
+  const command = program.commands.find((each) => each.name() === resolved[at]);
+  const hint = command && removalHint(command.name(), resolved[at + 1]);
+  if (hint !== undefined) command?.error(`error: ${hint}`);
+  return { program, resolved };
 }
 
 /** The position of the command name: the first argument that is not a flag, or the one after `help`. */
@@ -78,6 +82,15 @@ function configure(command: Command, path: string): void {
   });
   command.showHelpAfterError(`(see "${path} --help")`);
   if (command.parent !== null)
-    command.addHelpText("after", () => `\nExamples:\n${formatExamples(examplesFor(command), "  ")}`);
+    command.configureHelp(HELP_WITHOUT_SYNONYMS).addHelpText("after", () => helpFooter(command));
   for (const child of command.commands) configure(child, `${path} ${child.name()}`);
+}
+
+function helpFooter(command: Command): string {
+  const group = DAEMON_GROUPS.get(commandPath(command));
+  return [
+    ...(command.aliases().length === 0 ? [] : [`\nSynonyms: ${command.aliases().join(", ")}`]),
+    ...(group === undefined ? [] : [`\nFor subcommands such as ls, see "tepui ${group} --help".`]),
+    `\nExamples:\n${formatExamples(examplesFor(command), "  ")}`,
+  ].join("\n");
 }

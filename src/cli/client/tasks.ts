@@ -209,7 +209,7 @@ function portsOf({ resources, container, statuses = [] }: LegacyTask): readonly 
 }
 
 /** The path of the service that a task belongs to. A task's id starts with it, with underscores for slashes. */
-function servicePathOf(id: string, framework: string): string | undefined {
+export function servicePathOf(id: string, framework: string): string | undefined {
   const prefix = framework === "marathon" ? /^(.+)\.instance-/.exec(id)?.[1] : undefined;
   return prefix === undefined ? undefined : `/${prefix.replaceAll("_", "/")}`;
 }
@@ -240,11 +240,9 @@ export function matchesAll(terms: readonly string[], task: ClusterTask): boolean
 /** The most candidates to list in the error for an ambiguous name. */
 const CANDIDATES_MAX = 5;
 
-/**
- * Finds a task by ID, then by name, then by a substring of either. Running tasks take precedence over terminated ones.
- * @throws Error if no task matches, or several do
- */
-export function findTask(query: string, tasks: readonly ClusterTask[]): ClusterTask {
+/** Finds tasks by ID, then by name, then by a substring of either. Running tasks take precedence over terminated ones. */
+export function matchTasks(query: string, tasks: readonly ClusterTask[]): readonly ClusterTask[] {
+  if (query === "") return [];
   const segments = query.split("/").filter(Boolean);
   const matchers: readonly ((task: ClusterTask) => boolean)[] = [
     ({ id }) => id === query,
@@ -263,9 +261,14 @@ export function findTask(query: string, tasks: readonly ClusterTask[]): ClusterT
   ];
   const matches = matchers.map((matcher) => tasks.filter(matcher)).find((found) => found.length > 0) ?? [];
   const live = matches.filter(({ isOver }) => !isOver);
-  const candidates = live.length > 0 ? live : matches;
+  return live.length > 0 ? live : matches;
+}
+
+/** @throws Error unless `matchTasks` finds exactly one task */
+export function findTask(query: string, tasks: readonly ClusterTask[]): ClusterTask {
+  const candidates = matchTasks(query, tasks);
   const [only, another] = candidates;
-  if (only === undefined || query === "") throw new Error(`task "${query}" not found; see tepui ps -a`);
+  if (only === undefined) throw new Error(`task "${query}" not found; see tepui ps -a`);
   if (another === undefined) return only;
   const names = candidates.slice(0, CANDIDATES_MAX).map(({ id, framework }) => `${id} (${framework.name})`);
   const more = candidates.length - names.length;

@@ -57,6 +57,10 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
       "tepui service update shop/db --image postgres:17 -e TZ=UTC",
     ],
   ],
+  apply: [
+    ["Deploy the services and jobs defined in two files", "tepui apply -f shop.yaml -f nightly.yaml"],
+    ["Preview the changes", "tepui apply --dry-run shop.yaml"],
+  ],
   "service apply": [
     ["Deploy the services defined in a file", "tepui service apply shop.yaml"],
     ["Preview the changes", "tepui service apply --dry-run web.json"],
@@ -153,6 +157,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ["Print the full state as JSON", "tepui state --json --master 10.0.0.1:5050"],
   ],
   "members list": [["List the masters", "tepui members list"]],
+  "members show": [["Show a master", "tepui members show m2"]],
   "members add": [
     [
       "Add a master and promote it once it has caught up",
@@ -163,6 +168,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   "members remove": [["Remove a master", "tepui members remove m1"]],
   "members transfer": [["Make m2 the leader", "tepui members transfer m2"]],
   "agents list": [["List the agents", "tepui agents list"]],
+  "agents show": [["Show an agent", "tepui agents show node3"]],
   "agents gpus": [["List an agent's GPUs", "tepui agents gpus gpu-host-1"]],
   "agents withdraw-gpu": [
     ["Stop offering a faulty GPU", "tepui agents withdraw-gpu gpu-host-1 2 --reason overheats"],
@@ -180,6 +186,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   "agents mark-gone": [["Mark an agent as permanently gone", "tepui agents mark-gone host-7"]],
   "agents release": [["Let a reinstalled host reuse its agent ID", "tepui agents release host-7"]],
   "frameworks list": [["List the frameworks", "tepui frameworks list"]],
+  "frameworks show": [["Show a framework", "tepui frameworks show marathon"]],
   "frameworks teardown": [["Remove a framework and kill its tasks", "tepui frameworks teardown my-service"]],
   "dns ls": [['List the DNS names that contain "marathon"', "tepui dns ls marathon"]],
   "dns lookup": [["Resolve the name of a service", "tepui dns lookup web.marathon"]],
@@ -189,6 +196,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ["Export a month for a spreadsheet", "tepui usage --since 2026-11 --until 2026-12 --by job --csv"],
   ],
   "quota list": [["List the quotas and their usage", "tepui quota list"]],
+  "quota show": [["Show a role's quota", "tepui quota show eng"]],
   "quota set": [
     ["Guarantee resources to a role", 'tepui quota set web --guarantee "cpus:10;mem:4096"'],
     ["Limit a role's CPUs but not its memory", "tepui quota set batch --limit cpus:20"],
@@ -196,6 +204,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   ],
   "quota remove": [["Remove a role's quota", "tepui quota remove batch"]],
   "weights list": [["List the role weights", "tepui weights list"]],
+  "weights show": [["Show a role's weight", "tepui weights show eng"]],
   "weights set": [
     ["Give web four times the share of batch", "tepui weights set web=2 batch=0.5"],
     ["Restore the default weight", "tepui weights set web=1"],
@@ -236,6 +245,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ["Read the value from a file", "tepui secret set shop/tls-key --from-file key.pem"],
   ],
   "secret ls": [["List the names of all secrets", "tepui secret ls"]],
+  "secret show": [["Show a secret's version", "tepui secret show shop/db-password"]],
   "secret rm": [["Delete a secret", "tepui secret rm shop/db-password"]],
   "store ls": [
     ["List the stores", "tepui store ls"],
@@ -285,8 +295,10 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   "namespace release": [["Undo the confinement of a framework's principal", "tepui namespace release spark"]],
   "namespace rm": [["Delete an empty namespace", "tepui namespace rm shop"]],
   "tokens list": [["List the valid tokens", "tepui tokens list"]],
+  "tokens show": [["Show a principal's token", "tepui tokens show ci"]],
   "tokens revoke": [["Revoke a token by its ID", "tepui tokens revoke 3f9a1c07"]],
   "network ls": [["List the networks and see which agents have joined", "tepui network ls"]],
+  "network show": [["Show a network", "tepui network show backend"]],
   "network create": [
     ["Create an isolated network for services and jobs", "tepui network create backend"],
     ["Let two namespaces share a network", "tepui network create payments --share shop,bank"],
@@ -312,8 +324,10 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   "image prune": [["Delete all unused images", "tepui image prune --all"]],
   orphans: [["List what needs attention after a restore", "tepui orphans"]],
   "layer ls": [["List the writable layers with their sizes", "tepui layer ls"]],
+  "layer show": [["Show a layer", "tepui layer show 3f9a"]],
   "layer rm": [["Delete a layer whose framework is gone", "tepui layer rm 3f9c01d2ab47"]],
   "volume ls": [["List the named volumes", "tepui volume ls"]],
+  "volume show": [["Show a volume", "tepui volume show shop/pgdata"]],
   "volume create": [
     ["Reserve 20 GB on an agent for /shop", "tepui volume create shop/pgdata --size 20G --agent a2"],
   ],
@@ -344,6 +358,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   "certificates list": [
     ["List the client certificates that the masters have seen", "tepui certificates list"],
   ],
+  "certificates show": [["Show a certificate", "tepui certificates show kim"]],
   "certificates revoke": [["Revoke an agent's certificate", "tepui certificates revoke agent:a3"]],
   "log ls": [["List snapshots and segments", "tepui log ls /var/lib/tepui/master"]],
   "log cat": [["Print the events of the last ten minutes", "tepui log cat /var/lib/tepui/master --from 10m"]],
@@ -418,6 +433,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
       "tepui whatif --log /var/lib/tepui/master --apply shop.yaml --without rack=r2",
     ],
   ],
+  version: [["Print the version", "tepui version"]],
   completion: [
     ["Enable completion in bash (add this line to ~/.bashrc)", "source <(tepui completion bash)"],
     ["Enable completion in zsh (add this line to ~/.zshrc)", "source <(tepui completion zsh)"],

@@ -4,8 +4,6 @@ import type { Command } from "commander";
 
 export interface CommandEntry {
   readonly name: string;
-  /** The name in earlier releases. It still works but is not listed. */
-  readonly formerName?: string;
   /** One line for the list of commands. The command's own `--help` has the full description. */
   readonly summary: string;
   /** Everything after the first argument is another program's command line, including flags. */
@@ -42,6 +40,11 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
   {
     title: "Services and jobs",
     commands: [
+      {
+        name: "apply",
+        summary: "create or update the services and jobs defined in files",
+        load: async () => (await import("./apply.ts")).applyCommand(),
+      },
       {
         name: "service",
         summary: "deploy, scale, update and roll back services",
@@ -99,7 +102,6 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
       },
       {
         name: "dns",
-        formerName: "names",
         summary: "list and resolve the DNS names of tasks",
         load: async () => (await import("./cluster/dns.ts")).dnsCommand(),
       },
@@ -348,6 +350,11 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
         name: "completion",
         summary: "print a completion script for bash, zsh or fish",
         load: async () => (await import("./completion/completion.ts")).completionCommand(COMMANDS),
+      },
+      {
+        name: "version",
+        summary: "print the version",
+        load: async () => (await import("./version.ts")).versionCommand(),
       },
     ],
   },

@@ -13,6 +13,7 @@ export interface OfferHolder {
 export interface OfferDifference {
   readonly at: number;
   readonly agentId: AgentId;
+  readonly hostname: string;
   readonly before: readonly OfferHolder[];
   readonly after: readonly OfferHolder[];
 }
@@ -30,6 +31,7 @@ export interface OfferDifferences {
 interface OfferSlot {
   readonly at: number;
   readonly agentId: AgentId;
+  readonly hostname: string;
   readonly before: OfferHolder[];
   readonly after: OfferHolder[];
 }
@@ -48,9 +50,9 @@ export function diffOffers(before: readonly OfferRecord[], after: readonly Offer
   };
 }
 
-function slotFor(slots: Map<string, OfferSlot>, { at, agentId }: OfferRecord): OfferSlot {
+function slotFor(slots: Map<string, OfferSlot>, { at, agentId, hostname }: OfferRecord): OfferSlot {
   const key = `${at} ${agentId}`;
-  const slot = slots.get(key) ?? { at, agentId, before: [], after: [] };
+  const slot = slots.get(key) ?? { at, agentId, hostname, before: [], after: [] };
   slots.set(key, slot);
   return slot;
 }

@@ -46,6 +46,7 @@ export interface StatsRow extends TaskStats {
 export interface OfferRecord {
   readonly at: number;
   readonly agentId: AgentId;
+  readonly hostname: string;
   readonly frameworkId: FrameworkId;
   readonly role: RoleName;
 }
@@ -108,8 +109,8 @@ export class StatsCollector {
     this.#until = until;
   }
 
-  offered({ madeAt: at, agentId, frameworkId, role }: Offer): void {
-    if (this.#offers.length < OFFERS_COMPARED_MAX) this.#offers.push({ at, agentId, frameworkId, role });
+  offered({ madeAt: at, agentId, frameworkId, role }: Offer, hostname: string): void {
+    if (this.#offers.length < OFFERS_COMPARED_MAX) this.#offers.push({ at, agentId, hostname, frameworkId, role });
     for (const counts of this.#roleAndFrameworkCounts({ frameworkId, role })) counts.offers += 1;
   }
 

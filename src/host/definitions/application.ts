@@ -1,4 +1,4 @@
-// Applies a file as `tepui service apply` or `tepui job apply` does, without a terminal. Simulations use it.
+// Applies a file as `tepui apply` does, without a terminal. Simulations use it.
 import { fileURLToPath } from "node:url";
 import type { RunSpec } from "../../frameworks/services/model.ts";
 import { isObject } from "../../kernel/is-object.ts";
@@ -15,24 +15,24 @@ export type Application =
   | { readonly kind: "jobs"; readonly jobs: readonly DesiredJob[] };
 
 /** @param source a file, or its parsed contents @throws Error with the file and the cause */
-export async function readApplication(
+export async function readApplications(
   source: string | URL | object,
   scope: NamespaceFlags = {},
-): Promise<Application> {
+): Promise<readonly Application[]> {
   const file = source instanceof URL ? fileURLToPath(source) : source;
   const items =
     typeof file === "string" ? await readDefinitions(file) : toDefinitionItems([file], "the definition", ".");
-  const [job, service] = [items.find(isJob), items.find((item) => !isJob(item))];
-  if (job === undefined)
-    return { kind: "services", items: items.map((item) => qualifyDefinition(item, scope)) };
-  if (service !== undefined)
-    throw new Error(
-      `${job.place} is a job, but ${service.place} is a service; tepui job apply and tepui service apply need separate files`,
-    );
-  return {
-    kind: "jobs",
-    jobs: items.map(({ body, place }) => toDesiredJob(qualifyJobDefinition(body, scope), place)),
-  };
+  return toApplications(items, scope);
+}
+
+/** The services come before the jobs, which may use them. @throws Error if a job is invalid */
+export function toApplications(all: readonly DefinitionItem[], scope: NamespaceFlags): readonly Application[] {
+  const items = all.filter((item) => !isJob(item)).map((item) => qualifyDefinition(item, scope));
+  const jobs = all.filter(isJob).map(({ body, place }) => toDesiredJob(qualifyJobDefinition(body, scope), place));
+  return [
+    ...(items.length === 0 ? [] : [{ kind: "services", items } as const]),
+    ...(jobs.length === 0 ? [] : [{ kind: "jobs", jobs } as const]),
+  ];
 }
 
 /** A Metronome job has `run`, and a Chronos job has a name instead of an id. */

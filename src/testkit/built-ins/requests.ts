@@ -2,7 +2,7 @@
 import { RequestError } from "../../frameworks/runtime/errors.ts";
 import type { RunSpec } from "../../frameworks/services/model.ts";
 import { hasCustomExecutor } from "../../frameworks/services/placement/resources/requests.ts";
-import { applyApplication, readApplication } from "../../host/definitions/application.ts";
+import { applyApplication, readApplications } from "../../host/definitions/application.ts";
 import type { ServicesClient } from "../../host/definitions/client.ts";
 import { formatIgnored } from "../../host/definitions/preview.ts";
 import { jobIdIn, jobName } from "../../kernel/built-in/task-ids.ts";
@@ -62,21 +62,25 @@ export async function applyFile(
       `namespace "${namespace}" does not exist${suggest(namespace, known) || '; create it with the option "namespaces"'}`,
     );
   const reading = outsideSimulation(() =>
-    readApplication(source, namespace === undefined ? {} : { namespace }),
+    readApplications(source, namespace === undefined ? {} : { namespace }),
   );
-  const application = await world.realIo.track("files", reading);
+  const applications = await world.realIo.track("files", reading);
   // If a request is applied but its response is lost, the retry finds no changes.
   const changed = new Set<string>();
   const check = (spec: RunSpec): void => {
     checkSimulated(spec);
     changed.add(spec.definition.id);
   };
-  const { changes, ignored } = await withRetries(world, (client) =>
-    applyApplication(client, application, { force, check }),
-  );
-  for (const { id } of changes) changed.add(application.kind === "jobs" ? jobName(id) : id);
-  if (wait && application.kind === "services") await waitForDeployments(world, [...changed], withinMs);
-  return { changed: [...changed], warnings: ignored.map((each) => formatIgnored(each).slice(2)) };
+  const warnings: string[] = [];
+  for (const application of applications) {
+    const { changes, ignored } = await withRetries(world, (client) =>
+      applyApplication(client, application, { force, check }),
+    );
+    for (const { id } of changes) changed.add(application.kind === "jobs" ? jobName(id) : id);
+    for (const each of ignored) warnings.push(formatIgnored(each).slice(2));
+    if (wait && application.kind === "services") await waitForDeployments(world, [...changed], withinMs);
+  }
+  return { changed: [...changed], warnings };
 }
 
 /** Is not retried, because that could start two runs. @returns the id of the run */

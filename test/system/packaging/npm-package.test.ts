@@ -110,6 +110,7 @@ describe("installed from the packed archive", () => {
     expect(version).toMatch(/^\d+\.\d+\.\d+\n$/);
     const { stdout: help } = await inUser("npx", "tepui", "master", "--help");
     expect(help).toContain("--data-dir");
+    expect((await inUser("npx", "tepui", "agent", "ls", "--help")).stdout).toContain("tepui agents list");
     const port = String(await freePorts());
     const args = ["--once", "--port", port, "--runtime", "process"];
     const { stdout } = await inUser("npx", "tepui", "up", ...args);

@@ -1,4 +1,5 @@
 // `tepui certificates`: lists and revokes the certificates of clients and agents.
+import { addShow } from "../show.ts";
 import { readFile } from "node:fs/promises";
 import { Command } from "commander";
 import { pushAll } from "../../../kernel/lists.ts";
@@ -30,6 +31,7 @@ export function certificatesCommand(): Command {
       .action(list),
     operatorSettings,
   );
+  withSettings(showCommand(command), operatorSettings);
   withSettings(
     command
       .command("revoke")
@@ -41,10 +43,23 @@ export function certificatesCommand(): Command {
   return command;
 }
 
+function showCommand(group: Command): Command {
+  return addShow(group, {
+noun: "certificate",
+description: "show a client certificate's role and expiry",
+argument: ["<certificate>", "an ID or name from `tepui certificates list`"],
+fetch: fetchCertificates,
+namesOf: ({ id, name }) => [id, name],
+  });
+}
+
+async function fetchCertificates(flags: OperatorFlags): Promise<readonly CertificateView[]> {
+  const listing = await queryLeader("/tepui/v1/certificates", clusterTarget(flags));
+  return (listing as { readonly certificates: readonly CertificateView[] }).certificates;
+}
+
 async function list(flags: OperatorFlags): Promise<void> {
-  const { certificates } = (await queryLeader("/tepui/v1/certificates", clusterTarget(flags))) as {
-    readonly certificates: readonly CertificateView[];
-  };
+  const certificates = await fetchCertificates(flags);
   if (flags.json === true) printJson(certificates);
   else if (certificates.length === 0) print("No client has presented a certificate yet.");
   else print(table(["ID", "NAME", "ROLE", "AGENT", "EXPIRES", "STATE"], certificates.map(toRow)));

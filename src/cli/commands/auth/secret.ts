@@ -1,5 +1,7 @@
 // `tepui secret`: manages the secrets of services and jobs. Values are write-only.
 
+import { absolutePath } from "../../../frameworks/shared/definitions/paths.ts";
+import { addShow } from "../show.ts";
 import { isUtf8 } from "node:buffer";
 import { readFile } from "node:fs/promises";
 import { Command } from "commander";
@@ -35,6 +37,7 @@ export function secretCommand(): Command {
     ],
   );
   withSettings(command.command("ls").description("list the names of secrets").action(list), settings);
+  withSettings(showCommand(command), settings);
   withSettings(
     command
       .command("rm")
@@ -45,6 +48,17 @@ export function secretCommand(): Command {
   );
   for (const subcommand of command.commands) withNamespace(subcommand, qualifyPath);
   return command;
+}
+
+function showCommand(group: Command): Command {
+  return addShow(group, {
+noun: "secret",
+description: "show a secret's version, but not its value",
+argument: ["<name>", "name of the secret"],
+fetch: fetchSecrets,
+namesOf: ({ name }) => [absolutePath(name)],
+resolve: (name) => absolutePath(name),
+  });
 }
 
 async function set(
@@ -66,10 +80,13 @@ async function set(
   else print(`Secret ${secret.name} is set. Running tasks keep their value until they are restarted.`);
 }
 
-async function list(flags: ServiceFlags): Promise<void> {
+async function fetchSecrets(flags: ServiceFlags): Promise<readonly SecretView[]> {
   const client = await createServicesClient(flags);
-  const listing = await client.get<{ readonly secrets: readonly SecretView[] }>(PATH);
-  const secrets = listing.secrets.filter(({ name }) => isInScope(name, flags));
+  return (await client.get<{ readonly secrets: readonly SecretView[] }>(PATH)).secrets;
+}
+
+async function list(flags: ServiceFlags): Promise<void> {
+  const secrets = (await fetchSecrets(flags)).filter(({ name }) => isInScope(name, flags));
   if (flags.json === true) printJson(secrets);
   else if (secrets.length === 0) print(await describeEmptyList(flags));
   else

@@ -1,5 +1,6 @@
 // `tepui tokens`: manages API tokens. The cluster stores only their hashes, so a token is printed only when it is
 // created.
+import { addShow } from "../show.ts";
 import { Command } from "commander";
 import { PRINCIPAL_ROLES } from "../../../access/principal.ts";
 import { isScoped, requireNamespace } from "../../../host/definitions/namespace-scope.ts";
@@ -78,6 +79,7 @@ export function tokensCommand(): Command {
     watchSetting,
     ...operatorSettings,
   ]);
+  withSettings(showCommand(command), operatorSettings);
   withSettings(
     command
       .command("revoke")
@@ -87,6 +89,17 @@ export function tokensCommand(): Command {
     operatorSettings,
   );
   return command;
+}
+
+function showCommand(group: Command): Command {
+  return addShow(group, {
+noun: "token",
+description: "show a token's principal, role and expiry, but not the token itself",
+argument: ["<token>", "a token id from `tepui tokens list`, or a principal with one token"],
+fetch: fetchTokens,
+namesOf: ({ id, principal }) => [id, principal],
+fieldsOf: (token) => ({ ...token, expiresInMs: undefined, expires: formatExpiry(token) }),
+  });
 }
 
 async function create(principal: string, flags: CreateFlags): Promise<void> {
@@ -113,10 +126,13 @@ async function create(principal: string, flags: CreateFlags): Promise<void> {
     );
 }
 
+async function fetchTokens(flags: OperatorFlags): Promise<readonly TokenView[]> {
+  const listing = await queryLeader(PATH, clusterTarget(flags));
+  return (listing as { readonly tokens: readonly TokenView[] }).tokens;
+}
+
 async function list(flags: OperatorFlags): Promise<void> {
-  const { tokens } = (await queryLeader(PATH, clusterTarget(flags))) as {
-    readonly tokens: readonly TokenView[];
-  };
+  const tokens = await fetchTokens(flags);
   if (flags.json === true) printJson(tokens);
   else if (tokens.length === 0) print("No tokens. Create one with: tepui tokens create PRINCIPAL");
   else {

@@ -1,5 +1,7 @@
 // `tepui agents`: lists agents and takes them out of service (deactivate, drain, mark gone).
 
+import { groupBy } from "../../../kernel/lists.ts";
+import { addShow } from "../show.ts";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command, InvalidArgumentError } from "commander";
 import type { MaintenanceSchedule } from "../../../contract/types.ts";
@@ -43,6 +45,7 @@ export interface AgentRow extends DrainedAgent {
   readonly resources?: { readonly gpus?: number };
   readonly used_resources?: { readonly gpus?: number };
   readonly attributes?: Readonly<Record<string, string | number>>;
+  readonly domain?: { readonly fault_domain?: Readonly<Record<"region" | "zone", { readonly name: string }>> };
   /** Mesos omits unreachable agents from `/state`; `list` adds them. */
   readonly unreachable?: true;
   readonly drain_info?: {
@@ -97,6 +100,7 @@ export function agentsCommand(): Command {
     watchSetting,
     ...operatorSettings,
   ]).action(withWatch(list));
+  withSettings(showCommand(command), operatorSettings);
   withSettings(
     command
       .command("invite")
@@ -128,7 +132,6 @@ export function agentsCommand(): Command {
     "mark-gone",
     "mark an agent as permanently gone; its tasks become TASK_GONE_BY_OPERATOR, and it is shut down if still connected",
   )
-    .alias("gone")
     .argument(AGENT_ARGUMENT, AGENT_ARGUMENT_HELP)
     .action((agentName: string, flags: OperatorFlags) =>
       updateAndList("MARK_AGENT_GONE", agentName, {}, flags, true),
@@ -142,6 +145,34 @@ export function agentsCommand(): Command {
     .action(release);
   addGpuCommands(command);
   return command;
+}
+
+function showCommand(group: Command): Command {
+  return addShow(group, {
+noun: "agent",
+description: "show an agent's state, resources, attributes and tasks",
+argument: [AGENT_ARGUMENT, AGENT_ARGUMENT_HELP],
+fetch: fetchWithTasks,
+namesOf: ({ id, hostname }) => [id, hostname],
+resolve: (name, slaves) => resolveAgentId(name, { slaves, frameworks: [] }),
+fieldsOf: (agent) => ({
+id: agent.id,
+address: formatAddress({ host: agent.hostname, port: agent.port }),
+state: formatAgentState(agent, Date.now()),
+region: agent.domain?.fault_domain?.region.name,
+zone: agent.domain?.fault_domain?.zone.name,
+resources: agent.resources,
+allocated: agent.used_resources,
+attributes: agent.attributes,
+tasks: agent.tasks.length === 0 ? "none" : agent.tasks,
+}),
+  });
+}
+
+async function fetchWithTasks(flags: OperatorFlags) {
+  const { slaves, frameworks } = await withUnreachable(await fetchAgentsState(flags), flags);
+  const byAgent = groupBy(frameworks.flatMap(({ tasks }) => tasks), ({ slave_id }) => slave_id);
+  return slaves.map((agent) => ({ ...agent, tasks: (byAgent.get(agent.id) ?? []).map(({ name }) => name) }));
 }
 
 function addGpuCommands(command: Command): void {

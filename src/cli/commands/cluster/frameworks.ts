@@ -1,5 +1,6 @@
 // `tepui frameworks`: lists frameworks, and tears down an abandoned framework, for example after its scheduler lost its
 // ID.
+import { addShow } from "../show.ts";
 import { Command } from "commander";
 import { EXIT } from "../../../host/exit-codes.ts";
 import { RejectedError } from "../../client/http.ts";
@@ -46,6 +47,7 @@ export function frameworksCommand(): Command {
       .action(withWatch(list)),
     [watchSetting, ...operatorSettings],
   );
+  withSettings(showCommand(command), operatorSettings);
   withSettings(
     command
       .command("teardown")
@@ -55,6 +57,24 @@ export function frameworksCommand(): Command {
     [{ flags: "--yes", description: "do not ask for confirmation" }, ...operatorSettings],
   );
   return command;
+}
+
+function showCommand(group: Command): Command {
+  return addShow(group, {
+noun: "framework",
+description: "show a framework's roles, connection state and number of tasks",
+argument: ["<framework>", "framework ID, or a unique name"],
+fetch: async (flags: OperatorFlags) => (await fetchFrameworksState(flags)).frameworks,
+namesOf: ({ id, name }) => [id, name],
+fieldsOf: (framework) => ({
+id: framework.id,
+name: framework.name,
+roles: framework.roles ?? framework.role,
+state: framework.connected ? "connected" : "disconnected",
+subscribedAt: framework.registered_time * 1_000,
+tasks: tasksOf(framework).length,
+}),
+  });
 }
 
 async function list(flags: OperatorFlags): Promise<void> {

@@ -52,7 +52,7 @@ export function imageCommand(): Command {
       "namespace that owns the images",
     );
   };
-  add("ls", "list images with the agents that hold them", list).alias("list");
+  add("ls", "list images with the agents that hold them", list);
   add("inspect", "print an image and its configuration as JSON", inspect).argument("<image>", IMAGE_HELP);
   add("pull", "pull an image from its registry into the cluster", pull)
     .argument("<reference>", "NAME[:TAG] or NAME@DIGEST")
@@ -70,7 +70,6 @@ export function imageCommand(): Command {
     .argument("<image>", IMAGE_HELP)
     .argument("<tag>", "NAME[:TAG]");
   add("rm", "remove tags, and delete an image with its last tag or by its ID", remove)
-    .alias("remove")
     .argument("<image...>", IMAGE_HELP)
     .option("--force", "also delete an image that a task runs");
   add("prune", "delete untagged images that no task runs and no service version is pinned to", prune).option(

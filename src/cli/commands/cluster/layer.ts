@@ -1,5 +1,6 @@
 // `tepui layer`: lists and removes the writable layers that agents keep for frameworks.
 
+import { addShow } from "../show.ts";
 import { Command } from "commander";
 import type { LayerInfo } from "../../../contract/layers/api.ts";
 import { AgentError } from "../../../frameworks/sdk/agent/client.ts";
@@ -26,18 +27,28 @@ export function layerCommand(): Command {
   const subcommands = [
     command
       .command("ls")
-      .alias("list")
       .description("list writable layers; a layer is orphaned if its framework is gone")
       .action(list),
+    showCommand(command),
     command
       .command("rm")
-      .alias("remove")
       .description("delete layers and their files; fails while a task uses them")
       .argument("<id...>", "a layer's ID, or a unique prefix")
       .action(remove),
   ];
   for (const subcommand of subcommands) withSettings(subcommand, operatorSettings);
   return command;
+}
+
+function showCommand(group: Command): Command {
+  return addShow(group, {
+noun: "layer",
+description: "show a layer",
+argument: ["<layer>", "a layer's ID, or a unique prefix"],
+fetch: (flags: OperatorFlags) => fetchLayers(flags, true),
+namesOf: ({ id }) => [id],
+resolve: (name, layers) => findLayer(layers, name).id,
+  });
 }
 
 async function list(flags: OperatorFlags): Promise<void> {

@@ -1,4 +1,5 @@
 // `tepui members`: lists the masters and changes the membership, one member at a time.
+import { addShow } from "../show.ts";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command } from "commander";
 import { trustFromEnvironment } from "../../../http/client.ts";
@@ -59,6 +60,7 @@ export function membersCommand(): Command {
       .action(withWatch(list)),
     [watchSetting, ...settings],
   );
+  withSettings(showCommand(command), settings);
   withSettings(
     command
       .command("add")
@@ -100,6 +102,19 @@ export function membersCommand(): Command {
     settings,
   );
   return command;
+}
+
+function showCommand(group: Command): Command {
+  return addShow(group, {
+noun: "master",
+description: "show a master's addresses and role",
+argument: ["<id>", "id of the master"],
+fetch: async (flags: Flags) => {
+const { members, leader } = await fetchMembers(clusterTarget(flags));
+return members.map((member) => ({ ...member, isLeader: member.id === leader }));
+},
+namesOf: ({ id }) => [id],
+  });
 }
 
 async function list(flags: Flags): Promise<void> {

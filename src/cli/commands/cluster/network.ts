@@ -1,5 +1,6 @@
 // `tepui network`: shows the cluster network, and manages named networks and virtual addresses.
 
+import { addShow } from "../show.ts";
 import { Command, Option } from "commander";
 import { CLUSTER_NETWORK } from "../../../contract/cluster-network.ts";
 import type { NetworkListing, VirtualAddressInfo } from "../../../contract/network-listing.ts";
@@ -23,9 +24,9 @@ export function networkCommand(): Command {
   const subcommands = [
     command
       .command("ls")
-      .alias("list")
       .description("list the networks, and each agent's subnet or the reason why it has not joined")
       .action(list),
+    showCommand(command),
     command
       .command("create")
       .description("create a network whose containers can reach only each other")
@@ -43,7 +44,6 @@ export function networkCommand(): Command {
       .action(create),
     command
       .command("rm")
-      .alias("remove")
       .description("delete named networks; fails while a task is on them")
       .argument("<name...>", "the networks' names")
       .action((names: readonly string[], flags: OperatorFlags) =>
@@ -59,9 +59,19 @@ export function networkCommand(): Command {
       ),
   ];
   for (const subcommand of subcommands) withSettings(subcommand, operatorSettings);
-  for (const subcommand of subcommands.filter((each) => ["create", "rm"].includes(each.name())))
+  for (const subcommand of subcommands.filter((each) => ["show", "create", "rm"].includes(each.name())))
     withNamespace(subcommand, qualifyScopedName);
   return command.addCommand(encryptionCommand());
+}
+
+function showCommand(group: Command): Command {
+  return addShow(group, {
+noun: "network",
+description: "show a network",
+argument: ["<name>", "name of the network"],
+fetch: async (flags: OperatorFlags) => (await fetchNetworks(flags)).networks,
+namesOf: ({ name }) => [name],
+  });
 }
 
 export async function fetchNetworks(flags: OperatorFlags): Promise<NetworkListing> {

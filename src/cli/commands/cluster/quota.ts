@@ -1,4 +1,5 @@
 // `tepui quota`: manages the resource guarantees and limits of roles.
+import { addShow } from "../show.ts";
 import { Command } from "commander";
 import { FORCE_HINT, INVALID_QUOTA_CONFIG } from "../../../kernel/quota-messages.ts";
 import { RejectedError } from "../../client/http.ts";
@@ -54,6 +55,7 @@ export function quotaCommand(): Command {
     command.command("list").description("list quotas and their consumption").action(withWatch(list)),
     [watchSetting, ...operatorSettings],
   );
+  withSettings(showCommand(command), operatorSettings);
   withSettings(
     command
       .command("set")
@@ -71,6 +73,16 @@ export function quotaCommand(): Command {
     operatorSettings,
   );
   return command;
+}
+
+function showCommand(group: Command): Command {
+  return addShow(group, {
+noun: "quota",
+description: "show a role's guarantees, limits and consumption",
+argument: ["<role>", "name of the role"],
+fetch: fetchQuotas,
+namesOf: ({ role }) => [role],
+  });
 }
 
 async function list(flags: OperatorFlags): Promise<void> {

@@ -1,5 +1,6 @@
 // `tepui volume`: lists, creates, resizes and removes named volumes.
 
+import { addShow } from "../show.ts";
 import { Command } from "commander";
 import type { SharedStorageInfo, VolumeInfo } from "../../../contract/named-volumes.ts";
 import { qualifyScopedName } from "../../../host/definitions/namespace-scope.ts";
@@ -45,11 +46,11 @@ export function volumeCommand(): Command {
   const subcommands = [
     command
       .command("ls")
-      .alias("list")
       .description("list named volumes with their agents and the tasks that use them")
       .option("--owner <principal>", "only the volumes of this principal")
       .option("--shared", "only the shared storage that tasks mount; without it, --json leaves that out")
       .action(list),
+    showCommand(command).option("--owner <principal>", "the owner, if several have a volume of this name"),
     command
       .command("create")
       .description("create a volume ahead of its first use, to choose its size or agent")
@@ -78,7 +79,6 @@ export function volumeCommand(): Command {
       .action(move),
     command
       .command("rm")
-      .alias("remove")
       .description("delete volumes and their data; fails while a task uses them")
       .argument("<name...>", NAME_HELP)
       .option("--owner <principal>", OWNER_HELP)
@@ -89,6 +89,33 @@ export function volumeCommand(): Command {
   for (const subcommand of subcommands)
     withNamespace(withSettings(subcommand, operatorSettings), qualifyScopedName);
   return command;
+}
+
+function showCommand(group: Command): Command {
+  return addShow(group, {
+noun: "volume",
+description: "show a volume's size, agent and status, and the tasks that use it",
+argument: ["<name>", NAME_HELP],
+fetch: async (flags: VolumeFlags) => {
+const { volumes, shared = [] } = await fetchListing(flags, true);
+return [...volumes, ...shared];
+},
+namesOf: ({ name }) => [name],
+resolve: normalize,
+advice: (matches) => `choose one with --owner (${matches.map(({ owner }) => `"${owner}"`).join(", ")})`,
+fieldsOf: (volume) => ({
+name: volume.name,
+owner: volume.owner,
+...("device" in volume ? { status: "shared", type: volume.type, device: volume.device } : localFields(volume)),
+usedBy: volume.users.length === 0 ? "no task" : volume.users.map(({ taskId }) => taskId),
+}),
+  });
+}
+
+function localFields(volume: VolumeInfo): object {
+  const { status, reason, sizeMb, isLimited, hostname, path, createdAt, moveFailure } = volume;
+  const size = isLimited ? `${sizeMb} MB` : `no limit, ${sizeMb} MB reserved`;
+  return { status, reason, size, agent: hostname, path, createdAt, move: describeMove(volume), moveFailure };
 }
 
 async function list(flags: VolumeFlags & { readonly shared?: true }): Promise<void> {

@@ -1,4 +1,5 @@
 // `tepui weights`: manages the fair-share weights of roles.
+import { addShow } from "../show.ts";
 import { Command, InvalidArgumentError } from "commander";
 import { clusterTarget, operatorQuery, operatorUpdate } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
@@ -21,6 +22,7 @@ export function weightsCommand(): Command {
       .action(withWatch(list)),
     [watchSetting, ...operatorSettings],
   );
+  withSettings(showCommand(command), operatorSettings);
   withSettings(
     command
       .command("set")
@@ -36,6 +38,16 @@ export function weightsCommand(): Command {
     operatorSettings,
   );
   return command;
+}
+
+function showCommand(group: Command): Command {
+  return addShow(group, {
+noun: "weight",
+description: "show the configured weight of a role",
+argument: ["<role>", "name of the role"],
+fetch: fetchWeights,
+namesOf: ({ role }) => [role],
+  });
 }
 
 /** @throws InvalidArgumentError */

@@ -1,11 +1,11 @@
 // Computes shell completions: commands and flags from the command definitions, and names from the cluster.
+import { resolveCommand, withSynonyms } from "../synonyms.ts";
 import type { Command, Option } from "commander";
 import { type Candidate, fetchNames } from "./cluster-names.ts";
 
 /** An entry in the list of top-level commands. */
 export interface ListedCommand {
   readonly name: string;
-  readonly formerName?: string;
   readonly summary: string;
   load(): Promise<Command>;
 }
@@ -28,9 +28,10 @@ async function allCandidates(
   const name = before.find((word) => !word.startsWith("-"));
   if (name === undefined || (name === "help" && before.length === 1))
     return [...commands.map((each) => ({ word: each.name, description: each.summary })), HELP];
-  const entry = commands.find((each) => each.name === name || each.formerName === name);
+  const [resolved] = resolveCommand([...before.slice(before.indexOf(name)), prefix]);
+  const entry = commands.find((each) => each.name === resolved);
   if (entry === undefined || before.includes("--")) return [];
-  const { command, rest } = resolveSubcommand(await entry.load(), before.slice(before.indexOf(name) + 1));
+  const { command, rest } = resolveSubcommand(withSynonyms(await entry.load()), before.slice(before.indexOf(name) + 1));
   const options = command.options.filter(({ hidden }) => !hidden);
   const pendingOption = options.find((option) => matchesOption(option, rest.at(-1)) && !option.isBoolean());
   if (pendingOption !== undefined) return await optionValues(pendingOption, before);

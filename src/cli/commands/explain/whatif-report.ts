@@ -212,9 +212,9 @@ function formatOfferChanges(report: WhatifReport): readonly string[] {
     holders.length === 0
       ? "none"
       : holders.map(({ frameworkId, role }) => `${names.get(frameworkId)} in ${role}`).join(", ");
-  const lines = first.slice(0, OFFERS_LISTED_MAX).map(({ at, agentId, before, after }) => {
+  const lines = first.slice(0, OFFERS_LISTED_MAX).map(({ at, hostname, before, after }) => {
     const seconds = ((at - report.from) / 1_000).toFixed(3);
-    return `  after ${seconds} s, agent ${shortId(agentId)}: ${formatHolders(before)} → ${formatHolders(after)}`;
+    return `  after ${seconds} s, agent ${hostname}: ${formatHolders(before)} → ${formatHolders(after)}`;
   });
   const head = `${differing} of ${moments} allocations went to different frameworks. The first differences:`;
   return [head, ...lines];

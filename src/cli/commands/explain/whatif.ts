@@ -4,7 +4,7 @@ import { Command } from "commander";
 import { parseResources } from "../../../allocator/index.ts";
 import { renderSharesSvg, type WhatifReport } from "../../../debugger/index.ts";
 import { parseInitialWeights } from "../../../host/config/initial-weights.ts";
-import { readApplication } from "../../../host/definitions/application.ts";
+import { readApplications } from "../../../host/definitions/application.ts";
 import { EXIT } from "../../../host/exit-codes.ts";
 import { locateRange } from "../../../host/log-source/locate.ts";
 import { withLogSource } from "../../../host/log-source/open.ts";
@@ -165,8 +165,12 @@ async function toQuestion(flags: WhatifFlags): Promise<Question> {
     quotas: quota.map(parseQuota),
     addAgents: addAgents.map(parseAddedAgents),
     without,
-    files: await Promise.all(apply.map(async (file) => appliedFile(file, await readApplication(file)))),
+    files: (await Promise.all(apply.map(readAppliedFile))).flat(),
   };
+}
+
+async function readAppliedFile(file: string) {
+  return (await readApplications(file)).map((application) => appliedFile(file, application));
 }
 
 function parseAddedAgents(text: string): { like: string; count: number } {

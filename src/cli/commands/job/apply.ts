@@ -1,9 +1,11 @@
 // `tepui job apply`: creates or updates jobs from Tepui, Metronome or Chronos files. All jobs are validated before any
 // is sent.
 
+import { readFiles, withFiles } from "../../flags/definition-files.ts";
+import { type CommandResult, printResult } from "../../output/result.ts";
 import type { Command } from "commander";
 import { describeRun } from "../../../frameworks/jobs/definitions/demand.ts";
-import { type Fields, readDefinitions } from "../../../host/definitions/definition-files.ts";
+import type { Fields } from "../../../host/definitions/definition-files.ts";
 import { type DesiredJob, planJobs, sendJob, toDesiredJob } from "../../../host/definitions/job-plan.ts";
 import { type Preview, previewLines, type SpecChange } from "../../../host/definitions/preview.ts";
 import { qualifyJobDefinition } from "../../../host/definitions/relative-names.ts";
@@ -12,7 +14,7 @@ import { fetchJobs, type JobView } from "../../client/jobs.ts";
 import { createServicesClient, type ServicesClient } from "../../client/services.ts";
 import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
-import { print, printJson, printNotice } from "../../output/terminal.ts";
+import { printNotice } from "../../output/terminal.ts";
 import { warnOfNeverFitting } from "../explain/never-fits.ts";
 import { requireNewFields } from "../service/new-fields.ts";
 import { nextRunLines } from "./next-runs.ts";
@@ -25,22 +27,29 @@ interface ApplyFlags extends ServiceFlags {
 export function addApply(parent: Command): void {
   const command = parent
     .command("apply")
-    .description("create or update jobs from JSON or YAML files, including Metronome and Chronos files")
-    .argument("<file...>", "job file, or - for standard input");
-  withSettings(command, [
+    .description("create or update jobs from JSON or YAML files, including Metronome and Chronos files");
+  withSettings(withFiles(command), [
     { flags: "--dry-run", description: "print the changes without applying them" },
     ...serviceSettings,
     jsonSetting,
   ]).action(async (files: readonly string[], flags: ApplyFlags) => {
-    const items = (await Promise.all(files.map(readDefinitions))).flat();
-    await applyJobs(
-      items.map(({ body, place: location }) => toDesiredJob(qualifyJobDefinition(body, flags), location)),
-      flags,
-    );
+    const items = await readFiles(files);
+    const jobs = items.map(({ body, place }) => toDesiredJob(qualifyJobDefinition(body, flags), place));
+    printResult(await applyJobs(jobs, flags), flags);
   });
 }
 
-async function applyJobs(desired: readonly DesiredJob[], flags: ApplyFlags): Promise<void> {
+/** Changes nothing. @throws Error if the jobs violate a rule of their namespace, or need a newer release */
+export async function checkJobs(desired: readonly DesiredJob[], flags: ServiceFlags): Promise<void> {
+  const client = await createServicesClient(flags);
+  await requireJobFields(client, (await planJobs(client, desired, await fetchJobs(client))).toSend);
+}
+
+function requireJobFields(client: ServicesClient, jobs: readonly DesiredJob[]): Promise<void> {
+  return requireNewFields(client, jobs.flatMap(({ body, chronos }) => (chronos === undefined ? body : [])));
+}
+
+export async function applyJobs(desired: readonly DesiredJob[], flags: ApplyFlags): Promise<CommandResult> {
   const client = await createServicesClient(flags);
   const existing = await fetchJobs(client);
   const { jobs, changes, toSend } = await planJobs(client, desired, existing);
@@ -52,17 +61,13 @@ async function applyJobs(desired: readonly DesiredJob[], flags: ApplyFlags): Pro
     flags.dryRun,
   );
   if (flags.dryRun !== true) {
-    await requireNewFields(
-      client,
-      toSend.flatMap(({ body, chronos }) => (chronos === undefined ? body : [])),
-    );
+    await requireJobFields(client, toSend);
     for (const job of toSend) await sendJob(client, job);
   }
   const replaced = existing.filter(({ id }) => changed.has(id));
   await reportDefiners(client, flags.dryRun === true ? "would replace" : "replaced", replaced);
   for (const { definition } of toSend) reportEarlierSuccesses(definition, existing);
   for (const notice of activeRunNotices(existing, changes)) printNotice(notice);
-  if (flags.json === true) return printJson({ ...preview, ...warnings });
   const lines =
     flags.dryRun === true
       ? previewLines({ ...preview, changes: changes.map((each) => ({ ...each, id: jobName(each.id) })) })
@@ -72,7 +77,7 @@ async function applyJobs(desired: readonly DesiredJob[], flags: ApplyFlags): Pro
     .flatMap(({ definition: { id, schedules } }) =>
       nextRunLines(schedules, Date.now()).map((line) => `${jobName(id)}: ${line}`),
     );
-  print([...lines, ...nextRuns]);
+  return { json: { ...preview, ...warnings }, lines: [...lines, ...nextRuns] };
 }
 
 /** A run keeps the definition with which it was started, even while it waits. */

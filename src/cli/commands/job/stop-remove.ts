@@ -42,7 +42,6 @@ export function addStopAndRemove(parent: Command): void {
   withSettings(
     parent
       .command("stop")
-      .alias("cancel")
       .description("stop runs and wait for them to exit; a job's schedules stay enabled")
       .argument("<name...>", TARGETS)
       .action(stop),

@@ -26,7 +26,7 @@ export function kubernetesCommand(): Command {
   add("create", "create a cluster, wait for its API, and add it to your kubeconfig", createSettings).action(
     create,
   );
-  add("ls", "list the clusters").alias("list").action(list);
+  add("ls", "list the clusters").action(list);
   add("show", "show a cluster's control plane, its nodes and what it waits for").action(show);
   add("kubeconfig", "print an administrator's kubeconfig", [
     serverSetting,
@@ -44,7 +44,6 @@ export function kubernetesCommand(): Command {
     },
     timeoutSetting,
   ])
-    .alias("rm")
     .action(remove);
   return command;
 }

@@ -142,7 +142,6 @@ export function namespaceCommand(): Command {
     .argument("<name>", "name of the namespace, of its role and of its service group")
     .action(create);
   add("ls", "list the namespaces that you may see", [watchSetting, ...operatorSettings])
-    .alias("list")
     .action(withWatch(list));
   withNamespace(
     add("show", "show a namespace's quota, usage, members and policy"),
@@ -179,7 +178,6 @@ export function namespaceCommand(): Command {
     .argument("<member>", "a principal or token:ID")
     .action(release);
   add("rm", "delete a namespace with its quotas and tokens, and list what remains", removeSettings)
-    .alias("remove")
     .argument("<name>", NAME_HELP)
     .action(removeNamespace);
   return command;

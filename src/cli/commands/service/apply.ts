@@ -1,19 +1,21 @@
 // `tepui service apply`. Other commands also change the desired state through `applyItems`. Definitions are validated
 // before anything is sent.
 
+import { readFiles, withFiles } from "../../flags/definition-files.ts";
+import { type CommandResult, printResult } from "../../output/result.ts";
 import type { Command } from "commander";
 import { instanceCountOf } from "../../../frameworks/services/core/run-spec.ts";
 import type { DesiredState, RunSpec } from "../../../frameworks/services/model.ts";
 import { describeInstance } from "../../../frameworks/services/placement/demand.ts";
 import { absolutePath } from "../../../frameworks/shared/definitions/paths.ts";
-import { type DefinitionItem, readDefinitions } from "../../../host/definitions/definition-files.ts";
+import type { DefinitionItem } from "../../../host/definitions/definition-files.ts";
 import { checkClaims, formatIgnored, type Preview, previewLines } from "../../../host/definitions/preview.ts";
 import { qualifyDefinition } from "../../../host/definitions/relative-names.ts";
 import { planServices, sendServices } from "../../../host/definitions/service-plan.ts";
 import { createServicesClient } from "../../client/services.ts";
 import { jsonSetting, serviceSettings } from "../../flags/client-settings.ts";
-import { withSettings } from "../../flags/settings.ts";
-import { print, printJson, printNotice } from "../../output/terminal.ts";
+import { type Setting, withSettings } from "../../flags/settings.ts";
+import { printNotice } from "../../output/terminal.ts";
 import { fetchDiagnoses } from "../explain/diagnosis.ts";
 import { warnOfNeverFitting } from "../explain/never-fits.ts";
 import { type FollowFlags, followDeployment, followSettings } from "./follow-deployment.ts";
@@ -22,33 +24,35 @@ import { requireNewFields } from "./new-fields.ts";
 import { confirmWriters, type WriterFlags, yesSetting } from "./second-writer.ts";
 import { covers, namedVolumeNotices, reportRetainedVolumes, requireVolumeRetention } from "./volumes.ts";
 
-interface ApplyFlags extends FollowFlags, WriterFlags {
+export interface ApplyFlags extends FollowFlags, WriterFlags {
   readonly dryRun?: boolean;
   /** Only for apps: restart them with the images that their tags point to now. */
   readonly pull?: boolean;
 }
 
+export const applySettings: readonly Setting[] = [
+  { flags: "--dry-run", description: "show the changes and the ignored fields without applying anything" },
+  yesSetting,
+  ...followSettings,
+  ...serviceSettings,
+  jsonSetting,
+];
+
 export function addApply(parent: Command): void {
   const command = parent
     .command("apply")
-    .description("create or update the apps, pods and groups defined in JSON or YAML files")
-    .argument("<file...>", "a file, or - for standard input");
-  withSettings(command, [
-    { flags: "--dry-run", description: "show the changes and the ignored fields without applying anything" },
-    yesSetting,
-    ...followSettings,
-    ...serviceSettings,
-    jsonSetting,
-  ]).action(async (files: readonly string[], flags: ApplyFlags) => {
-    const items = await Promise.all(files.map(readDefinitions));
-    await applyItems(
-      items.flat().map((item) => qualifyDefinition(item, flags)),
-      flags,
-    );
+    .description("create or update the apps, pods and groups defined in JSON or YAML files");
+  withSettings(withFiles(command), applySettings).action(async (files: readonly string[], flags: ApplyFlags) => {
+    const items = (await readFiles(files)).map((item) => qualifyDefinition(item, flags));
+    await applyItems(items, flags);
   });
 }
 
 export async function applyItems(items: readonly DefinitionItem[], flags: ApplyFlags): Promise<void> {
+  printResult(await applyServices(items, flags), flags);
+}
+
+export async function applyServices(items: readonly DefinitionItem[], flags: ApplyFlags): Promise<CommandResult> {
   const client = await createServicesClient(flags);
   const { current, resolved, preview, changed } = await planServices(client, items);
   const warnings = await warnOfNeverFitting(
@@ -62,9 +66,7 @@ export async function applyItems(items: readonly DefinitionItem[], flags: ApplyF
     await confirmWriters(current.desired.specs.get(spec.definition.id), spec, flags);
   if (flags.dryRun === true) {
     await checkClaims(client, resolved, current);
-    if (flags.json === true) printJson({ ...preview, ...warnings });
-    else print(previewLines(preview));
-    return;
+    return { json: { ...preview, ...warnings }, lines: previewLines(preview) };
   }
   for (const each of preview.ignored) printNotice(formatIgnored(each).slice(2));
   const deleted = preview.changes.flatMap(({ id, kind }) => (kind === "deleted" ? id : []));
@@ -84,9 +86,11 @@ export async function applyItems(items: readonly DefinitionItem[], flags: ApplyF
     const diagnoses = await fetchDiagnoses(flags.master);
     for (const notice of await healthNotices(client, unchanged, diagnoses)) printNotice(notice);
   }
-  if (flags.json === true) printJson({ ...preview, ...warnings, deployments });
-  else if (flags.detach === true) print(deployments.map(({ deploymentId }) => deploymentId));
-  else print(resultLines(preview, deployments.length > 0));
+  const ids = deployments.map(({ deploymentId }) => deploymentId);
+  return {
+    json: { ...preview, ...warnings, deployments },
+    lines: flags.detach === true ? ids : resultLines(preview, deployments.length > 0),
+  };
 }
 
 /** Returns the services that the items define and do not change. */

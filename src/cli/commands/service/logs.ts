@@ -6,7 +6,7 @@ import { errorMessage } from "../../../kernel/errors.ts";
 import { AccessDeniedError } from "../../client/http.ts";
 import { clusterTarget } from "../../client/masters.ts";
 import { SERVICES_FRAMEWORK } from "../../client/services.ts";
-import { AgentTooOldError, TaskLogReader } from "../../client/task-log.ts";
+import { AgentTooOldError, type LogSelection, TaskLogReader } from "../../client/task-log.ts";
 import { type ClusterTask, fetchTasks } from "../../client/tasks.ts";
 import { type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
 import { type LogFlags, timeSettings } from "../../flags/log-flags.ts";
@@ -67,7 +67,7 @@ async function logs(name: string, flags: LogsFlags): Promise<void> {
   await copyLogs(select, `no ${which} of ${id} found; see tepui service ls`, flags);
 }
 
-export interface CopyFlags extends Pick<LogsFlags, "master">, LogFlags {
+export interface CopyFlags extends Pick<LogsFlags, "master">, LogFlags, LogSelection {
   /** Keeps streaming while this is, or returns, true. */
   readonly follow?: boolean | (() => boolean);
 }
@@ -90,12 +90,19 @@ export async function copyLogs(
     for (const task of tasks) {
       const log = logs.get(task.id) ?? new InstanceLog(selection, () => printHeader(task.id));
       logs.set(task.id, log);
-      // A crashed instance's agent may be gone, which must not hide the output of the others.
-      await log.copy(task, isFollowing || (task.isOver && tasks.some(({ isOver }) => !isOver)));
+      // An unreachable agent must not hide the output of the tasks on other agents.
+      await log.copy(task, isFollowing || tasks.length > 1);
     }
-    if (!isFollowing) return;
+    if (!isFollowing) return assertComplete(tasks, logs);
     await sleep(POLL_MS);
   }
+}
+
+/** Beside running tasks, a crashed one does not count, because its agent may be gone. */
+function assertComplete(tasks: readonly ClusterTask[], logs: ReadonlyMap<string, InstanceLog>): void {
+  const live = tasks.filter(({ isOver }) => !isOver);
+  const missing = (live.length > 0 ? live : tasks).filter(({ id }) => logs.get(id)?.isFailing);
+  if (missing.length > 0) throw new Error(`the output of ${missing.length} of ${tasks.length} tasks is missing`);
 }
 
 /** Running instances first, then newest first. */
@@ -156,7 +163,7 @@ function headerPrinter(): (taskId: string) => void {
 class InstanceLog {
   readonly #reader: TaskLogReader;
   #finalReads = 0;
-  #isFailing = false;
+  isFailing = false;
 
   constructor(flags: LogFlags, beforeWrite: () => void) {
     this.#reader = new TaskLogReader(flags, new LogPrinter({ ...flags, beforeWrite }));
@@ -170,12 +177,12 @@ class InstanceLog {
     if (agent.address === null || this.#finalReads >= FINAL_READS) return;
     try {
       await this.#reader.copy({ agent: agent.address, path: sandbox });
-      this.#isFailing = false;
+      this.isFailing = false;
       if (isOver) this.#finalReads += 1;
     } catch (error) {
       if (!mayFail || error instanceof AgentTooOldError || error instanceof AccessDeniedError) throw error;
-      if (!this.#isFailing) printNotice(`cannot read the output of ${id}: ${errorMessage(error)}`);
-      this.#isFailing = true;
+      if (!this.isFailing) printNotice(`cannot read the output of ${id}: ${errorMessage(error)}`);
+      this.isFailing = true;
     }
   }
 }

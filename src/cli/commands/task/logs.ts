@@ -10,7 +10,7 @@ import { AccessDeniedError } from "../../client/http.ts";
 import { clusterTarget } from "../../client/masters.ts";
 import { assertNotPod } from "../../client/pod-tasks.ts";
 import { AgentTooOldError, TaskLogReader } from "../../client/task-log.ts";
-import { type ClusterTask, displayName, fetchTasks, findTask } from "../../client/tasks.ts";
+import { type ClusterTask, displayName, fetchTasks, findTask, matchTasks } from "../../client/tasks.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { type LogFlags, timeSettings } from "../../flags/log-flags.ts";
 import { withNamespace } from "../../flags/namespace-scope.ts";
@@ -30,11 +30,11 @@ interface LogsFlags extends OperatorFlags, LogFlags {
 
 export function logsCommand(): Command {
   const command = new Command("logs")
-    .description("Print a task's standard output and standard error.")
-    .argument("<task>", "task ID or name, or a unique part of either");
+    .description("Print the standard output and standard error of a task, or of all tasks of a service or job.")
+    .argument("<task>", "task ID or name, a unique part of either, or the name of a service or job");
   return withNamespace(
     withSettings(command, [
-      { flags: "-f, --follow", description: "keep printing new output until the task exits" },
+      { flags: "-f, --follow", description: "keep printing new output until the tasks exit" },
       {
         flags: "-n, --tail <lines>",
         description: "print only this many lines from the end of each stream",
@@ -55,16 +55,20 @@ export function logsCommand(): Command {
 
 async function logs(taskName: string, flags: LogsFlags): Promise<void> {
   const tasks = await fetchTasks(clusterTarget(flags));
+  const selection = { ...flags, stream: flags.stderr === true ? ("stderr" as const) : undefined };
+  const matches = matchTasks(taskName, tasks);
+  if (flags.previous !== true && matches.length > 1) {
+    // It loads much of the jobs framework, which the output of one task does not need.
+    const { copyWorkloadLogs } = await import("./workload-logs.ts");
+    if (await copyWorkloadLogs(taskName, matches, selection)) return;
+  }
   const task = flags.previous === true ? findPreviousTask(taskName, tasks) : findTask(taskName, tasks);
   assertNotPod(task, "logs");
   const { address } = task.agent;
   if (address === null)
     throw new Error(`the output of task ${task.id} is unavailable because its agent has left the cluster`);
   const printer = new LogPrinter(flags);
-  const reader = new TaskLogReader(
-    { ...flags, stream: flags.stderr === true ? "stderr" : undefined },
-    printer,
-  );
+  const reader = new TaskLogReader(selection, printer);
   const sandbox = { agent: address, path: task.sandbox };
   if (flags.follow === true) await follow(sandbox, reader, task.id);
   else if (!(await reader.copy(sandbox)))

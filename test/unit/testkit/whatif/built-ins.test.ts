@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import { QueueWorld, type RecordedLog } from "../../../../simulations/worlds/queue/world.ts";
 import { formatWhatifReport } from "../../../../src/cli/commands/explain/whatif-report.ts";
 import type { WhatifReport } from "../../../../src/debugger/index.ts";
-import { readApplication } from "../../../../src/host/definitions/application.ts";
+import { readApplications } from "../../../../src/host/definitions/application.ts";
 import { assertDefined } from "../../../../src/kernel/assert.ts";
 import { asId } from "../../../../src/kernel/ids.ts";
 import { PARALLEL_TASKS_MIN } from "../../../../src/testkit/whatif/limits.ts";
@@ -29,7 +29,7 @@ async function ask({ snapshot, entries }: RecordedLog, question: Question = {}):
 }
 
 async function file(definition: object): Promise<Question> {
-  return { files: [appliedFile("my.yaml", await readApplication(definition))] };
+  return { files: (await readApplications(definition)).map((each) => appliedFile("my.yaml", each)) };
 }
 
 const rowOf = ({ workloads }: WhatifReport["other"], name: string) =>
