@@ -1,11 +1,12 @@
 // Builds the `tepui` command, runs it, and maps errors to exit codes.
-import { DAEMON_GROUPS, removalHint, resolveCommand, withSynonyms } from "./commands/synonyms.ts";
+
 import { Command, CommanderError, Help } from "commander";
 import { EXIT, exitCodeOf } from "../host/exit-codes.ts";
 import { errorLines } from "../host/format/multi-error.ts";
 import { packageVersion } from "../host/version.ts";
 import { commandPath, examplesFor, formatExamples } from "./commands/examples.ts";
 import { COMMAND_GROUPS, COMMANDS, type CommandEntry } from "./commands/registry.ts";
+import { DAEMON_GROUPS, removalHint, resolveCommand, withSynonyms } from "./commands/synonyms.ts";
 import { redact } from "./output/redact.ts";
 import { print, printNotice } from "./output/terminal.ts";
 

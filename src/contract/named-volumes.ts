@@ -49,6 +49,8 @@ export interface VolumeInfo {
   readonly createdAt: number;
   /** `unavailable`: the agent is disconnected or deactivated, or a move is ending. `lost`: the agent was removed from the cluster. */
   readonly status: "available" | "unavailable" | "lost";
+  /** The code for `reason`. Older masters omit it. */
+  readonly cause?: "restore" | "agent" | "moving";
   /** Why the volume is not available, and what to do about it. */
   readonly reason?: string;
   /** The tasks that mount the volume. */

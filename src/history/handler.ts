@@ -5,6 +5,7 @@ import { reportLines } from "../frameworks/diagnosis/format.ts";
 import { parsePlannedTask } from "../frameworks/shared/placement/planned-task.ts";
 import type { Millis } from "../kernel/ids.ts";
 import { formatTimestamp } from "../kernel/timestamps.ts";
+import { similarNameHint } from "../state/declarations/similar-name.ts";
 import type { Event } from "../state/events.ts";
 import type { ClusterState, Task } from "../state/model.ts";
 import { createReadFilter, type Reader, type ReadFilter } from "../state/read-filter.ts";
@@ -514,9 +515,12 @@ async function explainAt(
     return withDiagnoses(rendered, diagnoses);
   });
   if (result === null) return beforeStart(historyReader);
-  return result.length === 0
-    ? { status: 404, value: `No framework, task or role named '${subject}' at this point in time` }
-    : { status: 200, value: result };
+  if (result.length > 0) return { status: 200, value: result };
+  const hint = await historyReader.readState(at, ({ state }) => similarNameHint(state, subject));
+  return {
+    status: 404,
+    value: `No framework, task or role named '${subject}' at this point in time${hint ?? ""}`,
+  };
 }
 
 /** For a service or job, the diagnosis replaces the text of its task reports. Their other fields are unchanged. */

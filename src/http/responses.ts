@@ -19,6 +19,8 @@ export interface TextResponse {
   readonly allow?: string;
   /** The WWW-Authenticate header of a 401. */
   readonly challenge?: string;
+  /** Sent in a header, because the body of an error in Mesos' APIs is plain text. */
+  readonly errorCode?: string;
 }
 
 /** A 200 without a body. */
@@ -39,6 +41,7 @@ export function sendTextNow(response: ServerResponse, rejection: TextResponse): 
   writeResponseHead(response, rejection.status, {
     ...(rejection.allow === undefined ? {} : { Allow: rejection.allow }),
     ...(rejection.challenge === undefined ? {} : { "WWW-Authenticate": rejection.challenge }),
+    ...(rejection.errorCode === undefined ? {} : { "Tepui-Error-Code": rejection.errorCode }),
     ...(body.length === 0 && rejection.status < 400 ? {} : { "Content-Type": "text/plain; charset=utf-8" }),
     "Content-Length": body.length,
   });

@@ -5,7 +5,9 @@ const EDIT_DISTANCE_MAX = 2;
 
 /** Returns the closest known word, or null if none is close enough. */
 export function closestMatch(word: string, known: readonly string[]): string | null {
-  const distances = known.map((candidate) => [editDistance(word, candidate), candidate] as const);
+  const distances = known
+    .filter(({ length }) => Math.abs(length - word.length) <= EDIT_DISTANCE_MAX)
+    .map((candidate) => [editDistance(word, candidate), candidate] as const);
   const [distance, nearest] = distances.reduce(
     (best, candidate) => (candidate[0] < best[0] ? candidate : best),
     [EDIT_DISTANCE_MAX + 1, ""] as const,

@@ -11,6 +11,12 @@ import {
   legacyReadiness,
 } from "./legacy/entries.ts";
 
+export {
+  claimReasonInMessage,
+  execFailureInMessage,
+  imageFailureInMessage,
+  volumeCauseInMessage,
+} from "./legacy/errors.ts";
 export { causeInMessage, exitCodeInMessage, launchFailureInMessage } from "./legacy/failures.ts";
 export type { Inflate };
 

@@ -3,6 +3,7 @@
 
 import type { MemberRole } from "../access/namespaces.ts";
 import type { ConstraintCache, ConversionType, SlicedCycles } from "../allocator/index.ts";
+import type { ClaimRefusal } from "../kernel/declarations/claims.ts";
 import type { KillReason } from "../kernel/declarations/kill-cause.ts";
 import type { EndCause } from "../kernel/declarations/launch-failure.ts";
 import type { EncodedMessage, StoredTaskInfo } from "../kernel/encoded-message.ts";
@@ -560,6 +561,7 @@ export interface Rejection {
     | "store-unknown";
   readonly message: string;
   readonly keys?: readonly string[];
+  readonly reason?: ClaimRefusal["reason"];
 }
 
 export interface StatusUpdate {

@@ -205,3 +205,8 @@ export const CHUNK_UNITS_MAX = 256;
 
 /** A snapshot chunk larger than this makes the next chunk smaller. Must be the same on every replica. */
 export const CHUNK_BYTES_TARGET = 256 * 1024;
+
+/** The longest name for which `tepui why` suggests a similar one. The leader compares the names on its main thread. */
+export const SUGGESTED_NAME_CHARACTERS_MAX = 64;
+/** The number of names that `tepui why` compares with a name that it does not find. */
+export const SUGGESTION_CANDIDATES_MAX = 4_000;

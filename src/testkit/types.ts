@@ -241,7 +241,7 @@ export interface Cluster {
   readonly seed: string;
 
   /**
-   * Deploys a file of services or of jobs, like `tepui service apply` or `tepui job apply`, and advances virtual time until the
+   * Deploys a file of services and jobs, like `tepui apply`, and advances virtual time until the
    * deployment has completed. If the services processes are not running yet, it starts them, and restarts the masters and the
    * agents with the settings of `tepui setup`.
    * @param file a path, a file URL, or the definition itself

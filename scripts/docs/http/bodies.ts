@@ -214,7 +214,12 @@ export interface Bodies {
   StoreListing: StoreListing;
   StoreTransaction: Omit<StoreChange, "useReserve"> & { id?: string; frameworkId?: string };
   StoreRevision: StoreChanged;
-  StoreError: { kind: "conflict" | "claim-refused" | "too-large"; message: string; keys?: string[] };
+  StoreError: {
+    kind: "conflict" | "claim-refused" | "too-large";
+    reason?: "in-use" | "not-allowed";
+    message: string;
+    keys?: string[];
+  };
 
   HistorySpan: { first: Position; last: Position };
   HistoryOverview: AtPosition<Returned<typeof overview>>;

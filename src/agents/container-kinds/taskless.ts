@@ -14,7 +14,11 @@ export const tasklessHooks: LifecycleHooks = {
   },
   onTerminated(core, container, outcome) {
     container.exit = toExitRecord(container, outcome);
-    respondToLaunch(core, container.containerId, { status: 400, text: container.exit.message ?? "" });
+    respondToLaunch(core, container.containerId, {
+      status: 400,
+      text: container.exit.message ?? "",
+      ...(outcome.kind === "not-launched" && { errorCode: outcome.code }),
+    });
     respondToWaits(core, container);
     if (container.isForgotten === true) delete container.exit;
   },

@@ -49,8 +49,9 @@ export async function serveImages(
       ticket,
     );
   } catch (error) {
-    const status = error instanceof ImageRefusal ? error.status : 500;
-    if (response.headersSent) response.end(lineOf({ error: { status, message: errorMessage(error) } }));
+    const { status, code } =
+      error instanceof ImageRefusal ? error : ({ status: 500, code: "failed" } as const);
+    if (response.headersSent) response.end(lineOf({ error: { status, code, message: errorMessage(error) } }));
     else await refuse(response, status, errorMessage(error), ticket === undefined ? undefined : body);
   }
 }

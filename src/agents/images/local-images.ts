@@ -1,5 +1,10 @@
 // The interface between an agent's cluster images and its container runtime. An image is known by its manifest's digest.
-import type { ImageProgress, RegistryImage, SavedImage } from "../../contract/images/api.ts";
+import type {
+  ImageProgress,
+  RegistryImage,
+  SavedImage,
+  TransferErrorCode,
+} from "../../contract/images/api.ts";
 import type { NewImage, StoredImage } from "../../kernel/images/stored-image.ts";
 
 /** What the runtime does for the cluster. Only a launch that the master has resolved can run these images. */
@@ -69,9 +74,11 @@ export interface Intake {
 /** A failure that the client has caused, with its HTTP status. */
 export class ImageRefusal extends Error {
   readonly status: number;
+  readonly code: TransferErrorCode;
 
-  constructor(status: number, message: string) {
+  constructor(status: number, message: string, code: TransferErrorCode = "failed") {
     super(message);
+    this.code = code;
     this.status = status;
   }
 }

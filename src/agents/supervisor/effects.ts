@@ -145,6 +145,8 @@ export type Effect =
 export interface CallReply {
   readonly status: 200 | 202 | 400 | 403 | 404 | 501 | 503;
   readonly text: string;
+  /** Why a launch failed. */
+  readonly errorCode?: string;
   /** In the response to a launch call. */
   readonly pid?: number;
   /** The container's exit information, in the response to a wait call. */

@@ -93,11 +93,11 @@ function replyAboutClaims(
   if (state.format < DECLARATIONS_SINCE && (change.dryRun ?? change.forceClaims))
     return badRequest("The cluster has a master of an older version: upgrade all masters to use claims");
   if (change.dryRun !== true) return null;
-  const message = checkClaims(state, { store, put: change.put });
+  const refusal = checkClaims(state, { store, put: change.put });
   const reply =
-    message === null
+    refusal === null
       ? json({ revision: state.eventCount })
-      : errorJson(409, { kind: "claim-refused", message });
+      : errorJson(409, { kind: "claim-refused", ...refusal });
   return confirmReply(context, reply, target);
 }
 
@@ -117,11 +117,11 @@ function replyToChange(
       ),
     );
   if (outcome.kind === "rejected") {
-    const { code, message, keys } = outcome.rejection;
+    const { code, message, keys, reason } = outcome.rejection;
     if (code === "store-conflict")
       return confirmReply(context, errorJson(409, { kind: "conflict", keys, message }), target);
     if (code === "claim-refused")
-      return confirmReply(context, errorJson(409, { kind: code, message }), target);
+      return confirmReply(context, errorJson(409, { kind: code, reason, message }), target);
     if (code === "store-full")
       return confirmReply(context, errorJson(413, { kind: "too-large", message }), target);
   }

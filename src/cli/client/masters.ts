@@ -8,6 +8,7 @@ import {
   expectOk,
   type HttpResponse,
   isAccessDenied,
+  isConnectionRefused,
   RejectedError,
   type RequestOptions,
   Retry,
@@ -54,6 +55,7 @@ export class UnverifiedError extends Error {}
 export async function fetchAnyStatus(masters: readonly string[]): Promise<MasterStatus> {
   const known = knownMasters(masters);
   const mastersByFailure = new Map<string, string[]>();
+  const errors: Error[] = [];
   const done = new AbortController();
   const pending = new Set<Promise<MasterStatus | undefined>>();
   const attempt = (master: string): void => {
@@ -65,6 +67,7 @@ export async function fetchAnyStatus(masters: readonly string[]): Promise<Master
       },
       (error: Error) => {
         if (error instanceof AccessDeniedError) throw error;
+        errors.push(error);
         // Without the address, masters that fail in the same way share one entry.
         const reason = error.message
           .replace(`${displayUrl(`http://${master}${STATUS_PATH}`)}: `, "")
@@ -89,10 +92,8 @@ export async function fetchAnyStatus(masters: readonly string[]): Promise<Master
     done.abort();
   }
   const reasons = [...mastersByFailure].map(([reason, failed]) => `${failed.join(", ")}: ${reason}`);
-  if (reasons.some((reason) => reason.includes("HTTP 503"))) throw new UnverifiedError(reasons.join("; "));
-  const hint = reasons.some((reason) => reason.includes("ECONNREFUSED"))
-    ? "check that one has started, or "
-    : "";
+  if (errors.some((error) => error instanceof UnverifiedError)) throw new UnverifiedError(reasons.join("; "));
+  const hint = errors.some(isConnectionRefused) ? "check that one has started, or " : "";
   throw new Error(
     `cannot reach a master (${reasons.join("; ")}); ${hint}set its address with --master host:port`,
   );
@@ -109,6 +110,7 @@ export function fetchMemberStatus(
 async function fetchStatus(master: string, options: RequestOptions): Promise<MasterStatus> {
   const { status, text } = await request(`http://${master}${STATUS_PATH}`, options);
   if (status === 200) return JSON.parse(text) as MasterStatus;
+  if (status === 503) throw new UnverifiedError(`HTTP ${status} ${text}`);
   throw isAccessDenied(status) ? new AccessDeniedError(text) : new Error(`HTTP ${status} ${text}`);
 }
 

@@ -1,6 +1,8 @@
 // Starts the move of a named volume and follows it to its end.
+
 import { setTimeout as sleep } from "node:timers/promises";
 import type { VolumeInfo, VolumeListing, VolumeMovePlan } from "../../contract/named-volumes.ts";
+import { volumeCauseInMessage } from "../../kernel/upgrade.ts";
 import { printNotice } from "../output/terminal.ts";
 import { clusterTarget, queryLeader } from "./masters.ts";
 
@@ -83,14 +85,15 @@ export async function followMove(plan: VolumeMovePlan, flags: Flags, deadlineMs 
 }
 
 /** Empty if the volume is not moving. */
-export function describeMove({ move, users, reason }: VolumeInfo): string {
+export function describeMove({ move, users, reason, cause }: VolumeInfo): string {
   if (move === undefined) return "";
   const { phase, hostname, progress: { pass = 1, bytes = 0, waitsFor } = {} } = move;
   if (phase === "switched") return `switching to ${hostname}`;
   if (waitsFor !== undefined) return `checking ${hostname}. ${waitsFor}`;
   if (phase === "stopping" && users.length > 0)
     return `stopping ${users.map(({ taskId }) => taskId).join(", ")}`;
-  const detail = reason?.includes(" is moving ") === false ? `. ${reason}` : "";
+  const detail =
+    reason === undefined || (cause ?? volumeCauseInMessage(reason)) === "moving" ? "" : `. ${reason}`;
   const what =
     phase === "copying" ? `copying to ${hostname}, pass ${pass}` : `copying the difference to ${hostname}`;
   const megabytes = Math.round(bytes / BYTES_PER_MB);

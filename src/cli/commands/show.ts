@@ -27,7 +27,7 @@ export function addShow<Item extends object, Flags extends { readonly json?: boo
   return group
     .command("show")
     .description(listing.description)
-    .argument(...listing.argument)
+    .argument(listing.argument[0], listing.argument[1])
     .action(async (name: string, flags: Flags) => {
       const item = findItem(name.trim(), await listing.fetch(flags), listing, `see tepui ${group.name()} ls`);
       if (flags.json === true) printJson(item);
@@ -35,7 +35,12 @@ export function addShow<Item extends object, Flags extends { readonly json?: boo
     });
 }
 
-function findItem<Item>(given: string, items: readonly Item[], listing: Listing<Item, never>, hint: string): Item {
+function findItem<Item>(
+  given: string,
+  items: readonly Item[],
+  listing: Listing<Item, never>,
+  hint: string,
+): Item {
   const name = listing.resolve?.(given, items) ?? given;
   const matches = items.filter((item) => listing.namesOf(item).includes(name));
   if (matches.length > 1) {
@@ -44,7 +49,9 @@ function findItem<Item>(given: string, items: readonly Item[], listing: Listing<
   }
   if (matches[0] !== undefined) return matches[0];
   const nearest = closestMatch(name, items.flatMap(listing.namesOf));
-  throw new Error(`${listing.noun} "${name}" not found; ${nearest === null ? hint : `did you mean ${nearest}?`}`);
+  throw new Error(
+    `${listing.noun} "${name}" not found; ${nearest === null ? hint : `did you mean ${nearest}?`}`,
+  );
 }
 
 /** Omits empty fields. A field such as `createdAt` is a time. */
@@ -52,7 +59,8 @@ function fieldLines(fields: object): readonly string[] {
   const rows = Object.entries(fields)
     .map(([name, value]) => ({
       label: `${name.replace(/[A-Z]/g, " $&").toLowerCase()}:`,
-      text: name.endsWith("At") && typeof value === "number" ? new Date(value).toISOString() : formatValue(value),
+      text:
+        name.endsWith("At") && typeof value === "number" ? new Date(value).toISOString() : formatValue(value),
     }))
     .filter(({ text }) => text !== "");
   const width = rows.reduce((widest, { label }) => Math.max(widest, label.length), 0);

@@ -1,9 +1,11 @@
 // Reads the `--config` file: lenient JSON with the settings' long names as keys. Errors include the line number.
+
 import { InvalidArgumentError } from "commander";
 import { fieldLineNumbers, parseLenientJson } from "../../host/config/lenient-json.ts";
 import { readText, toFilePath } from "../../host/config/text-files.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import { closestMatch } from "../../kernel/suggest.ts";
+import { describeInvisible, indexOfInvisible } from "../../kernel/text/invisible.ts";
 import { isPlainList, resolveFileValue } from "./file-values.ts";
 import { longName, parseBoolean, type Setting, toOption } from "./setting-values.ts";
 
@@ -48,6 +50,8 @@ function findSetting(name: string, settings: readonly Setting[]): Setting {
     .toLowerCase();
   const setting = settings.find((each) => longName(each) === normalized || each.formerName === normalized);
   if (setting !== undefined) return setting;
+  const at = indexOfInvisible(name);
+  if (at >= 0) throw new Error(`unknown setting "${name}": its name has an ${describeInvisible(name, at)}`);
   const known = settings.map(longName);
   const near = closestMatch(normalized, known);
   const hint = near === null ? "" : `did you mean "${near}"? `;

@@ -95,18 +95,20 @@ const parsers: ReadonlyMap<string, Parser> = new Map<string, Parser>([
 export const DOCKER_PARAMETERS: readonly string[] = [...parsers.keys(), "net", "network"];
 
 export function parseDockerParameters(parameters: readonly Parameter[], draft: OptionsDraft): void {
-  for (const { key, value } of parameters.filter((parameter) => !isNetworkParameter(parameter.key))) {
-    // `claimVolumes` mounts named volumes.
-    if (parameterVolume({ key, value }) !== null) continue;
-    const parser = parsers.get(key.trim());
-    const name = `DockerInfo.parameters "${key}"`;
-    if (parser === undefined) draft.unsupported.push(name);
-    else {
-      const expected = parser(value, draft);
-      if (expected !== undefined)
-        draft.unsupported.push(`${name} with "${value}", where ${expected} is expected`);
-    }
+  for (const { key, value } of parameters) {
+    const expected = parseDockerParameter({ key, value }, draft);
+    if (expected !== undefined)
+      draft.unsupported.push(`DockerInfo.parameters "${key}" with "${value}", where ${expected} is expected`);
   }
+}
+
+/** Returns what is expected instead of an invalid value. */
+export function parseDockerParameter({ key, value }: Parameter, draft: OptionsDraft): string | undefined {
+  // `claimVolumes` mounts named volumes.
+  if (isNetworkParameter(key) || parameterVolume({ key, value }) !== null) return undefined;
+  const parser = parsers.get(key.trim());
+  if (parser === undefined) draft.unsupported.push(`DockerInfo.parameters "${key}"`);
+  return parser?.(value, draft);
 }
 
 function validateBoolean(value: string): string | undefined {

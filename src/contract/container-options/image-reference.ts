@@ -41,6 +41,15 @@ const TAG = /^[A-Za-z0-9_][A-Za-z0-9_.-]{0,127}$/;
 const DIGEST = /^sha256:[0-9a-f]{64}$/;
 const REPOSITORY_CHARACTERS_MAX = 255;
 
+export class UppercaseRepositoryError extends Error {
+  readonly repository: string;
+
+  constructor(repository: string) {
+    super(`"${repository}" is not a valid repository name (it must be lowercase)`);
+    this.repository = repository;
+  }
+}
+
 /**
  * @param name a result of `normalizeReference`
  * @throws Error that names the invalid part
@@ -55,10 +64,9 @@ export function parseReference(name: string): Reference {
   const repository = colon < 0 ? path : path.slice(0, colon);
   const tag = colon < 0 ? null : path.slice(colon + 1);
   if (!REGISTRY.test(registry)) throw new Error(`"${registry}" is not a valid registry address`);
-  if (!REPOSITORY.test(repository) || repository.length > REPOSITORY_CHARACTERS_MAX) {
-    const hint = repository === repository.toLowerCase() ? "" : " (it must be lowercase)";
-    throw new Error(`"${repository}" is not a valid repository name${hint}`);
-  }
+  if (repository !== repository.toLowerCase()) throw new UppercaseRepositoryError(repository);
+  if (!REPOSITORY.test(repository) || repository.length > REPOSITORY_CHARACTERS_MAX)
+    throw new Error(`"${repository}" is not a valid repository name`);
   if (tag !== null && !TAG.test(tag)) throw new Error(`"${tag}" is not a valid tag`);
   if (digest !== null && !DIGEST.test(digest)) throw new Error(`"${digest}" is not a sha256 digest`);
   return { registry, repository, tag: digest === null ? tag : null, digest };

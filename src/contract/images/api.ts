@@ -102,7 +102,8 @@ export interface TransferLine {
   readonly progress?: ImageProgress;
   readonly receipt?: string;
   readonly found?: RegistryImage;
-  readonly error?: { readonly status: number; readonly message: string };
+  /** Older agents send no `code`. */
+  readonly error?: { readonly status: number; readonly code?: TransferErrorCode; readonly message: string };
 }
 
 /** An image that was pulled, loaded or imported. */
@@ -119,3 +120,5 @@ export interface AddedImage {
 
 export const AGENT_IMAGES_PATH = "/tepui/v1/images";
 export const TICKET_HEADER = "tepui-image-ticket";
+
+export type TransferErrorCode = "credentials-rejected" | "failed";

@@ -110,7 +110,8 @@ export class StatsCollector {
   }
 
   offered({ madeAt: at, agentId, frameworkId, role }: Offer, hostname: string): void {
-    if (this.#offers.length < OFFERS_COMPARED_MAX) this.#offers.push({ at, agentId, hostname, frameworkId, role });
+    if (this.#offers.length < OFFERS_COMPARED_MAX)
+      this.#offers.push({ at, agentId, hostname, frameworkId, role });
     for (const counts of this.#roleAndFrameworkCounts({ frameworkId, role })) counts.offers += 1;
   }
 

@@ -1,6 +1,7 @@
 // Keeps a framework's published ports and host names in the masters' registry, as one store entry per workload. A request
 // takes its claims before it changes anything, so the masters decide every race.
 
+import type { ClaimRefusal } from "../../kernel/declarations/claims.ts";
 import { withinLimits } from "../../kernel/declarations/entry.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import type { Clock, Logger, Timer } from "../../kernel/ports.ts";
@@ -68,11 +69,11 @@ export class Claims implements ClaimRegistry {
     }).catch((error: unknown) => logger.warn("cannot update the claims", { error: errorMessage(error) }));
   }
 
-  check(claims: readonly WorkloadClaims[]): Promise<string | undefined> {
+  check(claims: readonly WorkloadClaims[]): Promise<ClaimRefusal | undefined> {
     return this.#enqueue(() => this.#request(claims, { dryRun: true }));
   }
 
-  take(claims: readonly WorkloadClaims[]): Promise<string | undefined> {
+  take(claims: readonly WorkloadClaims[]): Promise<ClaimRefusal | undefined> {
     return this.#enqueue(async () => {
       const refusal = await this.#request(claims, {});
       if (refusal === undefined) this.#pending.add(claims);
@@ -94,7 +95,7 @@ export class Claims implements ClaimRegistry {
   async #request(
     claims: readonly WorkloadClaims[],
     flags: Pick<StoreChange, "dryRun">,
-  ): Promise<string | undefined> {
+  ): Promise<ClaimRefusal | undefined> {
     if (!this.#options.hasNamespaces()) return undefined;
     await this.#sync();
     return await this.#write(this.#with(claims), flags);
@@ -124,7 +125,7 @@ export class Claims implements ClaimRegistry {
   async #write(
     entries: readonly (readonly [key: string, value: string | undefined])[],
     flags: Pick<StoreChange, "dryRun" | "forceClaims">,
-  ): Promise<string | undefined> {
+  ): Promise<ClaimRefusal | undefined> {
     const put = entries.flatMap(([key, value]) => {
       const paths = [key.slice(KEY_PREFIX.length)];
       return value === undefined
@@ -144,7 +145,7 @@ export class Claims implements ClaimRegistry {
     });
     if (result?.ok === false) {
       const { error } = result;
-      if (error.kind === "claim-refused") return error.message;
+      if (error.kind === "claim-refused") return error;
       throw error.kind === "conflict"
         ? new RequestError(503, "the leader has changed")
         : new RequestError(507, error.message);

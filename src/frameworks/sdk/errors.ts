@@ -13,12 +13,14 @@ export type FrameworkErrorCode =
   /** `stop()` was called, or the call's signal was aborted. */
   | "stopped";
 
-/** Why the master ended or rejected a subscription permanently. */
+/** Why the master ended or rejected a subscription permanently, or why a call was refused. */
 export type FrameworkErrorReason =
   /** The framework was torn down or its failover timeout expired. Its id cannot be used again. */
   | "framework-removed"
   /** Another scheduler has subscribed with the same framework id. */
-  | "failed-over";
+  | "failed-over"
+  /** A registry rejected the credentials of a request for an image. */
+  | "credentials-rejected";
 
 /** The Mesos scheduler API has no error codes. Its fixed messages are translated here, and only here. */
 const REASONS: readonly (readonly [message: string, reason: FrameworkErrorReason])[] = [
@@ -35,11 +37,11 @@ export class FrameworkError extends Error {
   /** The HTTP status code, if the master responded. */
   readonly status: number | undefined;
 
-  constructor(code: FrameworkErrorCode, message: string, status?: number) {
+  constructor(code: FrameworkErrorCode, message: string, status?: number, reason?: FrameworkErrorReason) {
     super(message);
     this.name = "FrameworkError";
     this.code = code;
-    this.reason = REASONS.find(([text]) => message.includes(text))?.[1];
+    this.reason = reason ?? REASONS.find(([text]) => message.includes(text))?.[1];
     this.status = status;
   }
 }

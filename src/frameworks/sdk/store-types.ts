@@ -107,7 +107,12 @@ export type StoreRejection =
   /** A precondition failed: `keys` do not have the expected versions. */
   | { readonly kind: "conflict"; readonly keys: readonly string[] }
   /** A port or host name that one of `keys` declares belongs to another namespace, or exceeds the limit `published-ports`. */
-  | { readonly kind: "claim-refused"; readonly keys: readonly string[]; readonly message: string }
+  | {
+      readonly kind: "claim-refused";
+      readonly reason: "in-use" | "not-allowed";
+      readonly keys: readonly string[];
+      readonly message: string;
+    }
   /** A value, the change or the owner's total exceeds a size limit. `message` names the limit. */
   | { readonly kind: "too-large"; readonly message: string };
 

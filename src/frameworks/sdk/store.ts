@@ -1,7 +1,9 @@
 // The client of the masters' key-value store. It does not need a subscribed framework.
 
+import type { ClaimRefusal } from "../../kernel/declarations/claims.ts";
 import { compareText } from "../../kernel/ids.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
+import { claimReasonInMessage } from "../../kernel/upgrade.ts";
 import { USER_REQUEST_PATHS_MAX, USER_REQUESTS_MAX } from "../../kernel/user-request.ts";
 import { resolvePlatform } from "./default-platform.ts";
 import { FrameworkError } from "./errors.ts";
@@ -144,10 +146,15 @@ export class Store implements KeyStore {
     // An older master rejects `onBehalfOf`, and the change matters more than its audit record.
     if (status === 400 && requests.length > 0) return await this.change(change);
     if (status === 409) {
-      const { keys, message } = JSON.parse(text) as { readonly keys?: string[]; readonly message: string };
+      const { keys, reason, message = "" } = JSON.parse(text) as Partial<ClaimRefusal & { keys: string[] }>;
       return err(
         keys === undefined
-          ? { kind: "claim-refused", keys: Object.keys(put ?? {}), message }
+          ? {
+              kind: "claim-refused",
+              reason: reason ?? claimReasonInMessage(message),
+              keys: Object.keys(put ?? {}),
+              message,
+            }
           : { kind: "conflict", keys },
       );
     }

@@ -1,4 +1,5 @@
 // Parses hand-written JSON, allowing comments, trailing commas, single quotes and unquoted keys (JSON5).
+import { describeInvisible, indexOfInvisible, lineAt } from "../../kernel/text/invisible.ts";
 
 /**
  * @param name the file or flag, for error messages
@@ -23,9 +24,19 @@ export function fieldLineNumbers(text: string): ReadonlyMap<string, number> {
     if (/^[[{]$/.test(token)) depth++;
     else if (/^[\]}]$/.test(token)) depth--;
     else if (depth === 1 && !/^\/[/*]/.test(token) && /^\s*:/.test(text.slice(index + token.length)))
-      lines.set(token.replace(/^(["'])(.*)\1$/s, "$2"), text.slice(0, index).split("\n").length);
+      lines.set(token.replace(/^(["'])(.*)\1$/s, "$2"), lineAt(text, index));
   }
   return lines;
+}
+
+/** A field with an invisible character in its name looks like a known one. @param text must be parseable */
+export function assertVisibleKeys(text: string, name: string): void {
+  if (indexOfInvisible(text) < 0) return;
+  for (const { 0: token, index } of text.matchAll(TOKENS)) {
+    const at = /^["']/.test(token) ? indexOfInvisible(token) : -1;
+    if (at >= 0 && /^\s*:/.test(text.slice(index + token.length)))
+      throw new Error(`${name}:${lineAt(text, index)}: ${describeInvisible(text, index + at)}`);
+  }
 }
 
 /** Comments, strings, identifiers and brackets. */
@@ -38,8 +49,15 @@ async function parseJson5(text: string, name: string): Promise<unknown> {
   try {
     return json5.parse(text);
   } catch (error) {
-    const { message, lineNumber = 1 } = error as Error & { readonly lineNumber?: number };
+    const {
+      message,
+      lineNumber = 1,
+      columnNumber = 1,
+    } = error as Error & Partial<Record<"lineNumber" | "columnNumber", number>>;
     const location = text.trim().includes("\n") ? `${name}:${lineNumber}` : name;
+    const line = text.split("\n")[lineNumber - 1] ?? "";
+    if (indexOfInvisible(line.charAt(columnNumber - 1)) === 0)
+      throw new Error(`${location}: invalid JSON: ${describeInvisible(line, columnNumber - 1)}`);
     throw new Error(
       `${location}: invalid JSON: ${message.replace(/^JSON5: /, "").replace(/ at [\d:]+$/, "")}`,
     );

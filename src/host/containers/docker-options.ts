@@ -1,5 +1,8 @@
 // Exposes the agent's parser of Docker options to clients, so that invalid options are reported before a launch.
-import { parseDockerParameters } from "../../contract/container-options/docker-parameters.ts";
+import {
+  parseDockerParameter,
+  parseDockerParameters,
+} from "../../contract/container-options/docker-parameters.ts";
 import { newDraft, type OptionsDraft } from "../../contract/container-options/draft.ts";
 import type { Parameter, Volume } from "../../contract/types.ts";
 
@@ -7,8 +10,7 @@ export { parseBytes } from "../../contract/container-options/docker-values.ts";
 
 /** Returns what the agent expects instead of an invalid value, or null if the value is valid. */
 export function expectedOptionValue(option: Parameter): string | null {
-  const [error = ""] = draftOf([option]).unsupported;
-  return /where (.*) is expected$/s.exec(error)?.[1]?.replace(/,$/, "") ?? null;
+  return parseDockerParameter(option, newDraft())?.replace(/,$/, "") ?? null;
 }
 
 /** Converts `volume` options to Mesos Volume messages. */

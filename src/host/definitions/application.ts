@@ -26,9 +26,14 @@ export async function readApplications(
 }
 
 /** The services come before the jobs, which may use them. @throws Error if a job is invalid */
-export function toApplications(all: readonly DefinitionItem[], scope: NamespaceFlags): readonly Application[] {
+export function toApplications(
+  all: readonly DefinitionItem[],
+  scope: NamespaceFlags,
+): readonly Application[] {
   const items = all.filter((item) => !isJob(item)).map((item) => qualifyDefinition(item, scope));
-  const jobs = all.filter(isJob).map(({ body, place }) => toDesiredJob(qualifyJobDefinition(body, scope), place));
+  const jobs = all
+    .filter(isJob)
+    .map(({ body, place }) => toDesiredJob(qualifyJobDefinition(body, scope), place));
   return [
     ...(items.length === 0 ? [] : [{ kind: "services", items } as const]),
     ...(jobs.length === 0 ? [] : [{ kind: "jobs", jobs } as const]),

@@ -1,11 +1,17 @@
 // Reads app, pod and group definitions from files in lenient JSON or YAML.
+
 import { dirname } from "node:path";
 import { text as textOf } from "node:stream/consumers";
 import { parseAllDocuments } from "yaml";
-import { keepStrings, STRING_MAPS } from "../../frameworks/services/definitions/input/yaml.ts";
+import {
+  findMisplacedInvisible,
+  keepStrings,
+  STRING_MAPS,
+} from "../../frameworks/services/definitions/input/yaml.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import { isObject } from "../../kernel/is-object.ts";
-import { parseLenientJson } from "../config/lenient-json.ts";
+import { describeInvisible, lineAt } from "../../kernel/text/invisible.ts";
+import { assertVisibleKeys, parseLenientJson } from "../config/lenient-json.ts";
 import { readText, toFilePath } from "../config/text-files.ts";
 import { withConfigContents } from "./config-files.ts";
 
@@ -70,12 +76,17 @@ async function readFileText(file: string): Promise<string> {
 
 async function parseDocuments(text: string, name: string): Promise<readonly unknown[]> {
   const isJson = /\.json5?$/i.test(name) || (!/\.ya?ml$/i.test(name) && /^\s*([{[]|\/[/*])/.test(text));
-  return isJson ? [await parseLenientJson(text, name)] : parseYaml(text, name);
+  if (!isJson) return parseYaml(text, name);
+  const document = await parseLenientJson(text, name);
+  assertVisibleKeys(text, name);
+  return [document];
 }
 
 function parseYaml(text: string, name: string): readonly unknown[] {
   const documents = [...parseAllDocuments(text, { merge: true })];
   return documents.flatMap((document) => {
+    const at = findMisplacedInvisible(document, text);
+    if (at !== undefined) throw new Error(`${name}:${lineAt(text, at)}: ${describeInvisible(text, at)}`);
     const [error] = document.errors;
     if (error !== undefined) {
       const [{ line } = { line: 1 }] = error.linePos ?? [];

@@ -3,6 +3,12 @@
 /** Declared by a workload that accepts requests for any host name. It reserves none. */
 export const ANY_HOST_NAME = "*";
 
+export interface ClaimRefusal {
+  /** `in-use`: another port or host name may be free. `not-allowed`: the namespace's rules or limits forbid the claim. */
+  readonly reason: "in-use" | "not-allowed";
+  readonly message: string;
+}
+
 /** A wildcard needs two further labels, so that nobody claims a top-level domain. */
 const HOST_NAME = /^(\*\.[\w-]+\.)?[\w:-]+(\.[\w-]+)*$/;
 

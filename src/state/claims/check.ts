@@ -3,7 +3,7 @@
 import { limitMessage } from "../../access/maxima.ts";
 import { namespaceNameOf } from "../../access/namespaces.ts";
 import type { Resources } from "../../allocator/index.ts";
-import { ANY_HOST_NAME, parsePorts } from "../../kernel/declarations/claims.ts";
+import { ANY_HOST_NAME, type ClaimRefusal, parsePorts } from "../../kernel/declarations/claims.ts";
 import { withoutRanges } from "../../placement/resources/ranges.ts";
 import { portRangesOf } from "../../placement/room.ts";
 import { agentTotal } from "../agent-resources.ts";
@@ -25,8 +25,11 @@ import { claimsIn, isRange } from "./index-claims.ts";
 /** Tasks get arbitrary ports of this range, so a claim in it must not fail a launch, and a task must not fail a claim. */
 const DYNAMIC_PORTS = { begin: 31_000, end: 32_000 };
 
-/** Checks only what an entry adds, so a workload with an existing conflict can still change. Returns an error message or null. */
-export function checkClaims(state: ClusterState, change: Pick<ChangeStore, "store" | "put">): string | null {
+/** Checks only what an entry adds, so a workload with an existing conflict can still change. */
+export function checkClaims(
+  state: ClusterState,
+  change: Pick<ChangeStore, "store" | "put">,
+): ClaimRefusal | null {
   if (state.namespaces.size === 0 || state.format < DECLARATIONS_SINCE) return null;
   const added = addedClaims(state, change);
   for (const claim of added) {
@@ -49,29 +52,37 @@ function addedClaims(state: ClusterState, change: Pick<ChangeStore, "store" | "p
   });
 }
 
-function checkClaim(state: ClusterState, claim: HeldClaim): string | null {
+function checkClaim(state: ClusterState, claim: HeldClaim): ClaimRefusal | null {
   const { name, namespace } = claim;
   const policy = namespace === undefined ? undefined : state.namespaces.get(namespace)?.policy;
-  if (policy !== undefined && name === ANY_HOST_NAME) return "a namespace cannot claim all host names";
+  if (policy !== undefined && name === ANY_HOST_NAME)
+    return { reason: "not-allowed", message: "a namespace cannot claim all host names" };
   if (policy?.privileged === false && isRange(claim))
-    return `namespace '${namespace}' needs the rule privileged to claim the port range ${name}`;
+    return {
+      reason: "not-allowed",
+      message: `namespace '${namespace}' needs the rule privileged to claim the port range ${name}`,
+    };
   const rival = rivalsOf(state, claim).find((each) => each.name !== ANY_HOST_NAME);
   const conflict = rival ?? (claim.kind === "port" ? findForeignTask(state, claim) : undefined);
-  return conflict === undefined ? null : `${describeConflict(claim, conflict)}; choose another`;
+  return conflict === undefined ? null : inUse(claim, conflict);
+}
+
+function inUse(claim: HeldClaim, rival: Partial<HeldClaim>): ClaimRefusal {
+  return { reason: "in-use", message: `${describeConflict(claim, rival)}; choose another` };
 }
 
 /** One change can have workloads of several namespaces. */
-function checkEachOther(added: readonly HeldClaim[]): string | null {
+function checkEachOther(added: readonly HeldClaim[]): ClaimRefusal | null {
   const first = new Map<string, HeldClaim>();
   for (const claim of added) {
     const rival = first.get(`${claim.kind} ${claim.name}`) ?? claim;
-    if (rival.namespace !== claim.namespace) return `${describeConflict(claim, rival)}; choose another`;
+    if (rival.namespace !== claim.namespace) return inUse(claim, rival);
     first.set(`${claim.kind} ${claim.name}`, rival);
   }
   return null;
 }
 
-function checkLimits(state: ClusterState, added: readonly HeldClaim[]): string | null {
+function checkLimits(state: ClusterState, added: readonly HeldClaim[]): ClaimRefusal | null {
   const ports = added.filter(({ kind }) => kind === "port");
   for (const namespace of new Set(ports.flatMap((each) => each.namespace ?? []))) {
     const maximum = state.namespaces.get(namespace)?.policy.max?.publishedPorts;
@@ -80,7 +91,10 @@ function checkLimits(state: ClusterState, added: readonly HeldClaim[]): string |
     const before = all.size;
     for (const each of ports) if (each.namespace === namespace) all.add(each.name);
     if (all.size > Math.max(maximum, before))
-      return limitMessage(namespace, "publishedPorts", maximum, "Publish fewer ports");
+      return {
+        reason: "not-allowed",
+        message: limitMessage(namespace, "publishedPorts", maximum, "Publish fewer ports"),
+      };
   }
   return null;
 }

@@ -42,7 +42,7 @@ export function decideChangeStore(state: ClusterState, command: ChangeStore): De
   const tooOld = checkOlderLease(state, command);
   if (tooOld !== null) return rejected("operation-invalid", tooOld);
   const refusal = command.forceClaims === true ? null : checkClaims(state, command);
-  if (refusal !== null) return rejected("claim-refused", refusal);
+  if (refusal !== null) return { kind: "rejected", rejection: { code: "claim-refused", ...refusal } };
   if (frameworkId !== undefined && !state.frameworks.has(frameworkId))
     return rejected("framework-unknown", "Framework cannot be found");
   const deleted = command.deleted.filter((key) => store?.entries.has(key) === true);

@@ -53,7 +53,11 @@ export function dataPathOf({ persistenceId }: VolumePlace): string {
 
 export type VolumeStatus =
   | { readonly status: "available" }
-  | { readonly status: "unavailable" | "lost"; readonly reason: string };
+  | {
+      readonly status: "unavailable" | "lost";
+      readonly cause: "restore" | "agent" | "moving";
+      readonly reason: string;
+    };
 
 /** The connected agent at the address of an absent one. An agent gets a new ID when it loses its work directory. */
 export function successorOf({ agents }: ClusterState, { spec, connection }: Agent): Agent | undefined {
@@ -102,21 +106,27 @@ export function volumeStatus(state: ClusterState, volume: NamedVolume, wallMs?: 
   const restore = () => backupAdvice(state, volume, wallMs);
   const startOver = () =>
     `${restore()}. To start again with an empty volume, run \`tepui volume rm ${name}\``;
-  if (isBeingRestored(volume)) return { status: "unavailable", reason: beingRestoredText(volume) };
+  if (isBeingRestored(volume))
+    return { status: "unavailable", cause: "restore", reason: beingRestoredText(volume) };
   if (isPlaceholder(volume)) {
     const cause = `Volume "${name}" has no data, because its restore failed: ${volume.restore?.error}`;
-    return { status: "lost", reason: `${cause}. Restore it again. ${startOver()}` };
+    return { status: "lost", cause: "restore", reason: `${cause}. Restore it again. ${startOver()}` };
   }
   const agent = state.agents.get(agentId);
   if (agent === undefined || persistentVolumeOf(state, volume) === undefined) {
     const data = `Its data may still be in ${dataPathOf(volume)} in that agent's work directory`;
     if (state.goneAgents.get(agentId)?.cause === "unregistered") {
       const remedy = `Start the agent again with that directory, and the volume returns. If the directory is gone: ${startOver()}`;
-      return { status: "lost", reason: `${where}, which was removed from the cluster. ${data}. ${remedy}` };
+      return {
+        status: "lost",
+        cause: "agent",
+        reason: `${where}, which was removed from the cluster. ${data}. ${remedy}`,
+      };
     }
     const tasks = agent === undefined ? ", and its tasks may still run there" : "";
     return {
       status: "lost",
+      cause: "agent",
       reason: `${where}, which was removed from the cluster. ${data}${tasks}. ${startOver()}`,
     };
   }
@@ -124,17 +134,18 @@ export function volumeStatus(state: ClusterState, volume: NamedVolume, wallMs?: 
   if (successorOf(state, agent) !== undefined) {
     const cause = `which is ${kind}: it has lost its work directory and registered under a new ID`;
     const remedy = `Restore that directory, or give the data up: run \`tepui agents mark-gone ${agentId}\` and \`tepui volume rm ${name}\``;
-    return { status: "unavailable", reason: `${where}, ${cause}. ${remedy}. ${restore()}` };
+    return { status: "unavailable", cause: "agent", reason: `${where}, ${cause}. ${remedy}. ${restore()}` };
   }
   if (kind !== "connected") {
     const reason = `${where}, which is ${kind}. Its tasks may still run there. Bring the agent back. If it will not return, make sure that they have stopped, and have an operator of the cluster mark it gone with \`tepui agents mark-gone ${agentId}\`. ${startOver()}`;
-    return { status: "unavailable", reason };
+    return { status: "unavailable", cause: "agent", reason };
   }
   const { move } = volume;
   if (move !== undefined && (move.phase !== "copying" || agent.deactivation !== undefined)) {
     const target = move.phase === "switched" ? hostname : move.other.hostname;
     return {
       status: "unavailable",
+      cause: "moving",
       reason: `Volume "${name}" is moving to agent ${target}. Its tasks start there afterwards`,
     };
   }
@@ -142,6 +153,7 @@ export function volumeStatus(state: ClusterState, volume: NamedVolume, wallMs?: 
     ? { status: "available" }
     : {
         status: "unavailable",
+        cause: "agent",
         reason: `${where}, which is deactivated or drained. Reactivate the agent, or run \`tepui volume move ${name}\``,
       };
 }

@@ -124,10 +124,10 @@ export class StoreServer {
     const change = parseStoreChange(body);
     if (!change.ok) return [change.error.kind === "malformed" ? 400 : 413, JSON.stringify(change.error)];
     if (change.value.dryRun === true) {
-      const message = checkClaims(master.state(), { store, put: change.value.put });
-      return message === null
+      const refusal = checkClaims(master.state(), { store, put: change.value.put });
+      return refusal === null
         ? [200, JSON.stringify({ revision: master.state().eventCount })]
-        : [409, JSON.stringify({ kind: "claim-refused", message })];
+        : [409, JSON.stringify({ kind: "claim-refused", ...refusal })];
     }
     const outcome = await master.submit({
       kind: "change-store",
@@ -142,8 +142,8 @@ export class StoreServer {
     if (outcome.kind !== "rejected") return [503, outcome.kind];
     // A deposed leader may reject a change that is valid in the current state.
     if (!(await master.confirmRead())) return this.#redirect();
-    const { code, keys, message } = outcome.rejection;
-    if (code === "claim-refused") return [409, JSON.stringify({ kind: code, message })];
+    const { code, keys, message, reason } = outcome.rejection;
+    if (code === "claim-refused") return [409, JSON.stringify({ kind: code, reason, message })];
     if (code === "store-full") return [413, JSON.stringify({ kind: "too-large", message })];
     return code === "store-conflict"
       ? [409, JSON.stringify({ kind: "conflict", keys, message })]

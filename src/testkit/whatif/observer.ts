@@ -56,7 +56,9 @@ export class Observer {
   /** @param state the state before the event */
   readEvent(state: ClusterState, event: Event, at: number): void {
     this.stats.advance(state, at);
-    if (event.kind === "OffersMade") for (const offer of event.offers) this.stats.offered(offer, state.agents.get(offer.agentId)?.spec.hostname ?? offer.agentId);
+    if (event.kind === "OffersMade")
+      for (const offer of event.offers)
+        this.stats.offered(offer, state.agents.get(offer.agentId)?.spec.hostname ?? offer.agentId);
     else if (event.kind === "DemandStated" && this.#builtIns.kinds.get(event.frameworkId) === "services")
       this.services.readDemand(event.demands, at);
     else if (event.kind === "TaskStatusUpdated") this.#readStatus(state, event, at);

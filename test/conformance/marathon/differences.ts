@@ -27,3 +27,6 @@ export const EXPECTED: readonly ExpectedDifference[] = [
     isIntermittent: true,
   },
 ];
+
+/** Marathon refuses this app and Tepui creates it, so all later lists would differ. */
+export const NOT_REPLAYED = /, half an upgrade strategy$/;

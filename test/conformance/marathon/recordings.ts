@@ -1,6 +1,8 @@
 // Loads the exchanges recorded from Marathon, by area, in recording order.
+
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { NOT_REPLAYED } from "./differences.ts";
 
 const dir = join(import.meta.dirname, "..", "..", "recorded", "marathon");
 
@@ -35,7 +37,7 @@ export function exchangesOf(area: string): readonly Exchange[] {
     .replaceAll(PYTHON_SERVER, () => JSON.stringify(NODE_SERVER).slice(1, -1))
     .trim()
     .split("\n");
-  return lines.map((line) => JSON.parse(line) as Exchange);
+  return lines.map((line) => JSON.parse(line) as Exchange).filter(({ name }) => !NOT_REPLAYED.test(name));
 }
 
 export function isEventStream({ response }: Exchange): boolean {

@@ -103,3 +103,24 @@ test("purging the namespace deletes its submissions", async () => {
   await admin("tepui namespace rm lab --purge");
   expect(JSON.parse(await admin("tepui job runs --json"))).toEqual([]);
 });
+
+test("a member's guessed commands work within the namespace", async () => {
+  const site =
+    "{id: 'site', instances: 2, cpus: 0.1, cmd: 'echo up; sleep 900', upgradeStrategy: {minimumHealthCapacity: 0}}";
+  const apply = (run: string) =>
+    `echo "[${site}, {id: 'sitemap', run: {cmd: 'true', ${run}}}]" | tepui apply -f -`;
+  expect(await kim(`! ${apply("volumes: [{containerPath: 'x', hostPath: '/srv'}]")}`)).toContain(
+    "host-mounts",
+  );
+  expect(await kim("tepui services ls")).not.toContain("site");
+  expect(await kim(apply("restart: {retries: 1}"))).toMatch(/lab\/site is running.*lab\/sitemap created/s);
+  await expect.poll(() => kim("tepui logs site 2>/dev/null"), POLL).toBe("up\nup");
+  expect(await kim("tepui volume create data; tepui volume show data")).toMatch(/^name: +lab\/data$/m);
+  expect(await kim("echo x | tepui secret set key; tepui secret show key")).toMatch(/^version: +\d+$/m);
+  expect(await kim("tepui network create net; tepui network show net")).toMatch(/^name: +lab\/net$/m);
+  expect(await admin("tepui token show lab:kim")).toMatch(/^namespace: +lab$/m);
+  expect(await kim("! tepui why stie")).toContain("did you mean /lab/site?");
+  await admin(`echo "{id: '/payroll', cmd: 'true', instances: 0}" | tepui apply -`);
+  expect(await admin("! tepui why payrol --at 0s")).toContain("did you mean /payroll?");
+  expect(await kim("! tepui why payrol; ! tepui why payrol --at 0s")).not.toContain("payroll");
+});

@@ -11,7 +11,7 @@ import { afterEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { cliReference } from "../../../scripts/docs/cli-reference.ts";
 import { commandPath, EXAMPLES } from "../../../src/cli/commands/examples.ts";
 import { COMMAND_GROUPS, COMMANDS } from "../../../src/cli/commands/registry.ts";
-import { createProgram, resolveListAlias } from "../../../src/cli/program.ts";
+import { createProgram, loadProgram } from "../../../src/cli/program.ts";
 
 const BIN = fileURLToPath(new URL("../../../bin/tepui.mjs", import.meta.url));
 const program = await createProgram(COMMANDS);
@@ -85,15 +85,91 @@ describe("examples", () => {
   });
 });
 
-test("every listing subcommand accepts both ls and list", async () => {
-  const listings = leaves.filter((path) => / (ls|list)$/.test(path)).map((path) => path.split(" "));
-  expect(listings).toContainEqual(["service", "ls"]);
-  for (const path of listings)
-    for (const name of ["ls", "list"])
-      expect(resolveListAlias(program, [...path.with(-1, name), "ls"])).toEqual([...path, "ls"]);
-  expect(resolveListAlias(program, ["run", "list"])).toEqual(["run", "list"]);
-  const { stdout } = await promisify(execFile)(process.execPath, [BIN, "members", "ls", "--help"]);
-  expect(stdout).toContain("Usage: tepui members list [options]");
+/** The command whose action a command line would run. Reads no settings and contacts no cluster. */
+async function selected(line: string): Promise<string | undefined> {
+  const { program: fresh, resolved } = await loadProgram(line.split(" "));
+  let path: string | undefined;
+  for (const command of descendants(fresh))
+    command.configureOutput({
+      writeOut: () => {
+        path = commandPath(command);
+      },
+    });
+  await fresh.parseAsync([...resolved, "--help"], { from: "user" }).catch(() => undefined);
+  return path;
+}
+
+describe("synonyms", () => {
+  const LIST = ["ls", "list"];
+  const SHOW = ["show", "inspect", "describe", "get", "info", "status"];
+  const REMOVE = ["rm", "remove", "delete"];
+  const WITHOUT_PLURAL = ["docker", "kubernetes", "dns", "log", "upgrade", "rotate", "spark"];
+  const namesOf = (command: Command) => [command.name(), ...command.aliases()];
+  const groups = commands.filter((command) => command.commands.length > 0);
+
+  test.each(leaves.filter((path) => path.includes(" ")))(
+    "%s, in the singular and plural and by each synonym",
+    async (path) => {
+      const words = path.split(" ");
+      const [group = "", verb = ""] = [words[0], words.at(-1)];
+      const other = group.endsWith("s") ? group.slice(0, -1) : `${group}s`;
+      for (const noun of WITHOUT_PLURAL.includes(group) ? [group] : [group, other])
+        for (const synonym of [LIST, SHOW, REMOVE].find((each) => each.includes(verb)) ?? [verb])
+          expect(await selected(words.with(0, noun).with(-1, synonym).join(" "))).toBe(path);
+    },
+  );
+
+  test("no name has two meanings, and every group that lists objects can show one", () => {
+    for (const group of [program, ...groups]) {
+      const names = group.commands.flatMap(namesOf);
+      expect(names).toEqual([...new Set(names)]);
+      if (names.includes("ls")) expect(names, group.name()).toContain("show");
+    }
+  });
+
+  test("only a command that is called rm, remove or delete has these names, and it needs a target", () => {
+    for (const command of commands.filter((each) => namesOf(each).some((name) => REMOVE.includes(name)))) {
+      expect(namesOf(command).sort()).toEqual(REMOVE.toSorted());
+      expect(command.registeredArguments[0]?.required).toBe(true);
+    }
+  });
+
+  test.each([
+    ["agent rm a1", "tepui agents drain or tepui agents mark-gone"],
+    ["framework delete f", "tepui frameworks teardown"],
+    ["tokens remove t", "tepui tokens revoke"],
+  ])("%s only names the command", async (line, hint) => {
+    await expect(selected(line)).rejects.toThrow(hint);
+  });
+
+  test.each([
+    ["services", "services"],
+    ["services --config ls", "services"],
+    ["agent", "agent"],
+    ["agent --hostname ls", "agent"],
+    ["master --data-dir rm", "master"],
+    ["master ls", "members list"],
+    ["logs ls", "logs"],
+    ["run list", "run"],
+    ["job cancel", "job stop"],
+    ["agents gone", "agents mark-gone"],
+    ["volume del", "volume"],
+  ])("%s is %s", async (line, path) => {
+    expect(await selected(line)).toBe(path);
+  });
+
+  test("only the command that is meant is loaded, and its arguments are unchanged", async () => {
+    const { program: fresh, resolved } = await loadProgram(["services", "rm", "jobs"]);
+    expect(fresh.commands.filter((each) => each.description() !== "").map(commandPath)).toEqual(["service"]);
+    expect(resolved).toEqual(["service", "rm", "jobs"]);
+    expect((await loadProgram(["role", "ls", "--json"])).resolved).toEqual(["roles", "--json"]);
+    expect((await loadProgram(["ps", "ls"])).resolved).toEqual(["ps", "ls"]);
+  });
+
+  test("the help has the command's own name", async () => {
+    const { stdout } = await promisify(execFile)(process.execPath, [BIN, "members", "ls", "--help"]);
+    expect(stdout).toContain("Usage: tepui members list [options]");
+  });
 });
 
 describe("former names", () => {

@@ -226,7 +226,6 @@ test("refuses what a real cluster refuses, and what cannot be simulated", async 
       '/web has a custom "executor"',
     );
     await expect(cluster.apply({ services: { web: {} } })).rejects.toThrow("a Docker Compose file");
-    await expect(cluster.apply([WEB, { id: "job", run: RUN }])).rejects.toThrow("need separate files");
     await expect(cluster.apply(join(dir, "missing.yaml"))).rejects.toThrow("missing.yaml");
     await expect(cluster.apply(WEB, { namespace: "shop" })).rejects.toThrow(
       'namespace "shop" does not exist',
@@ -304,5 +303,14 @@ test.each([
     await cluster.run("1m");
     expect(cluster.tasks().map(({ state }) => state)).toEqual(["TASK_RUNNING", "TASK_RUNNING"]);
     expect(why).toContain(reason);
+  });
+});
+
+test("applies a file with a service and a job", async () => {
+  await run({}, async (cluster) => {
+    expect((await cluster.apply([{ id: "job", run: { ...RUN, cmd: "true" } }, WEB])).changed).toEqual([
+      "/web",
+      "/job",
+    ]);
   });
 });

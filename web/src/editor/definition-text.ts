@@ -1,8 +1,13 @@
 // Parses the editor's text as `tepui service apply` does, locates fields in it, and merges concurrent changes into it.
+
 import { type Document, isMap, isNode, isSeq, parseDocument } from "yaml";
-import { keepStrings } from "../../../src/frameworks/services/definitions/input/yaml.ts";
+import {
+  findMisplacedInvisible,
+  keepStrings,
+} from "../../../src/frameworks/services/definitions/input/yaml.ts";
 import { isDeepEqual } from "../../../src/kernel/deep-equal.ts";
 import { isObject } from "../../../src/kernel/is-object.ts";
+import { describeInvisible } from "../../../src/kernel/text/invisible.ts";
 
 export interface Problem {
   /** Offsets in the text. */
@@ -26,6 +31,8 @@ export function parseText(text: string): ParsedText {
     fields: null,
     problems: [{ from, to, message, severity: "error" }],
   });
+  const at = findMisplacedInvisible(document, text);
+  if (at !== undefined) return invalid(`Invalid YAML: ${describeInvisible(text, at)}`, [at, at + 1]);
   // Later errors are mostly consequences of the first.
   const [error] = document.errors;
   if (error?.code === "MULTIPLE_DOCS")

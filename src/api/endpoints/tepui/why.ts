@@ -7,6 +7,7 @@ import { validateRole } from "../../../contract/role-names.ts";
 import { isBuiltIn } from "../../../kernel/built-in/frameworks.ts";
 import { asId, type FrameworkId } from "../../../kernel/ids.ts";
 import { identifyStore } from "../../../state/built-in/principal.ts";
+import { similarNameHint } from "../../../state/declarations/similar-name.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import { topLevelRole } from "../../../state/namespaces/held.ts";
 import { visibleState } from "../../../state/read-filter.ts";
@@ -86,7 +87,7 @@ function notFoundMessage(state: ClusterState, subject: string): string {
     return `Framework '${owner}' has the workload ${path}, but neither runs nor waits for a task of it. Its own API shows the workload's state and error`;
   return state.allocator.roles.has(asId(subject)) && canViewRole(state, subject)
     ? `No framework is in role '${subject}'`
-    : `No service, job, waiting pod, framework, task or role is called '${subject}'${state.restore === undefined ? "" : ORPHANS_HINT}`;
+    : `No service, job, waiting pod, framework, task or role is called '${subject}'${similarNameHint(state, subject)}${state.restore === undefined ? "" : ORPHANS_HINT}`;
 }
 
 function frameworkDeclaring(state: ClusterState, path: string): string | undefined {

@@ -1,5 +1,5 @@
 // `tepui certificates`: lists and revokes the certificates of clients and agents.
-import { addShow } from "../show.ts";
+
 import { readFile } from "node:fs/promises";
 import { Command } from "commander";
 import { pushAll } from "../../../kernel/lists.ts";
@@ -8,6 +8,7 @@ import { type OperatorFlags, operatorSettings } from "../../flags/client-setting
 import { withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson } from "../../output/terminal.ts";
+import { addShow } from "../show.ts";
 
 const DAY_MS = 86_400_000;
 
@@ -45,11 +46,11 @@ export function certificatesCommand(): Command {
 
 function showCommand(group: Command): Command {
   return addShow(group, {
-noun: "certificate",
-description: "show a client certificate's role and expiry",
-argument: ["<certificate>", "an ID or name from `tepui certificates list`"],
-fetch: fetchCertificates,
-namesOf: ({ id, name }) => [id, name],
+    noun: "certificate",
+    description: "show a client certificate's role and expiry",
+    argument: ["<certificate>", "an ID or name from `tepui certificates list`"],
+    fetch: fetchCertificates,
+    namesOf: ({ id, name }) => [id, name],
   });
 }
 

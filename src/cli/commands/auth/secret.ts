@@ -1,10 +1,9 @@
 // `tepui secret`: manages the secrets of services and jobs. Values are write-only.
 
-import { absolutePath } from "../../../frameworks/shared/definitions/paths.ts";
-import { addShow } from "../show.ts";
 import { isUtf8 } from "node:buffer";
 import { readFile } from "node:fs/promises";
 import { Command } from "commander";
+import { absolutePath } from "../../../frameworks/shared/definitions/paths.ts";
 import { qualifyPath } from "../../../host/definitions/namespace-scope.ts";
 import { createServicesClient } from "../../client/services.ts";
 import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
@@ -12,6 +11,7 @@ import { fetchNamespaces, isInScope, withNamespace } from "../../flags/namespace
 import { withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson } from "../../output/terminal.ts";
+import { addShow } from "../show.ts";
 import { readSecret } from "./secret-input.ts";
 
 const PATH = "/v2/secrets";
@@ -52,12 +52,12 @@ export function secretCommand(): Command {
 
 function showCommand(group: Command): Command {
   return addShow(group, {
-noun: "secret",
-description: "show a secret's version, but not its value",
-argument: ["<name>", "name of the secret"],
-fetch: fetchSecrets,
-namesOf: ({ name }) => [absolutePath(name)],
-resolve: (name) => absolutePath(name),
+    noun: "secret",
+    description: "show a secret's version, but not its value",
+    argument: ["<name>", "name of the secret"],
+    fetch: fetchSecrets,
+    namesOf: ({ name }) => [absolutePath(name)],
+    resolve: (name) => absolutePath(name),
   });
 }
 

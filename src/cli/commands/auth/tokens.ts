@@ -1,6 +1,6 @@
 // `tepui tokens`: manages API tokens. The cluster stores only their hashes, so a token is printed only when it is
 // created.
-import { addShow } from "../show.ts";
+
 import { Command } from "commander";
 import { PRINCIPAL_ROLES } from "../../../access/principal.ts";
 import { isScoped, requireNamespace } from "../../../host/definitions/namespace-scope.ts";
@@ -11,6 +11,7 @@ import { wholeNumber, withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
+import { addShow } from "../show.ts";
 
 const PATH = "/tepui/v1/tokens";
 const HOUR_SECONDS = 3_600;
@@ -93,12 +94,12 @@ export function tokensCommand(): Command {
 
 function showCommand(group: Command): Command {
   return addShow(group, {
-noun: "token",
-description: "show a token's principal, role and expiry, but not the token itself",
-argument: ["<token>", "a token id from `tepui tokens list`, or a principal with one token"],
-fetch: fetchTokens,
-namesOf: ({ id, principal }) => [id, principal],
-fieldsOf: (token) => ({ ...token, expiresInMs: undefined, expires: formatExpiry(token) }),
+    noun: "token",
+    description: "show a token's principal, role and expiry, but not the token itself",
+    argument: ["<token>", "a token id from `tepui tokens list`, or a principal with one token"],
+    fetch: fetchTokens,
+    namesOf: ({ id, principal }) => [id, principal],
+    fieldsOf: (token) => ({ ...token, expiresInMs: undefined, expires: formatExpiry(token) }),
   });
 }
 

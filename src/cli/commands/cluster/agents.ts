@@ -1,12 +1,11 @@
 // `tepui agents`: lists agents and takes them out of service (deactivate, drain, mark gone).
 
-import { groupBy } from "../../../kernel/lists.ts";
-import { addShow } from "../show.ts";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command, InvalidArgumentError } from "commander";
 import type { MaintenanceSchedule } from "../../../contract/types.ts";
 import { formatAddress } from "../../../kernel/address.ts";
 import { GPU_TYPE_ATTRIBUTE } from "../../../kernel/agents/gpu-type.ts";
+import { groupBy } from "../../../kernel/lists.ts";
 import { RejectedError } from "../../client/http.ts";
 import { clusterTarget, operatorUpdate, queryLeader, sendToLeader } from "../../client/masters.ts";
 import { namesOf } from "../../client/volume-moves.ts";
@@ -15,6 +14,7 @@ import { type Setting, withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
 import { type Line, print, printJson, printNotice } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
+import { addShow } from "../show.ts";
 import { delayedRemovalsNotice } from "./delayed-removals.ts";
 import { batchPlanLines, batchTasksOn, type TasksState, waitForBatchTasks } from "./drain-batch.ts";
 import {
@@ -45,7 +45,9 @@ export interface AgentRow extends DrainedAgent {
   readonly resources?: { readonly gpus?: number };
   readonly used_resources?: { readonly gpus?: number };
   readonly attributes?: Readonly<Record<string, string | number>>;
-  readonly domain?: { readonly fault_domain?: Readonly<Record<"region" | "zone", { readonly name: string }>> };
+  readonly domain?: {
+    readonly fault_domain?: Readonly<Record<"region" | "zone", { readonly name: string }>>;
+  };
   /** Mesos omits unreachable agents from `/state`; `list` adds them. */
   readonly unreachable?: true;
   readonly drain_info?: {
@@ -149,29 +151,32 @@ export function agentsCommand(): Command {
 
 function showCommand(group: Command): Command {
   return addShow(group, {
-noun: "agent",
-description: "show an agent's state, resources, attributes and tasks",
-argument: [AGENT_ARGUMENT, AGENT_ARGUMENT_HELP],
-fetch: fetchWithTasks,
-namesOf: ({ id, hostname }) => [id, hostname],
-resolve: (name, slaves) => resolveAgentId(name, { slaves, frameworks: [] }),
-fieldsOf: (agent) => ({
-id: agent.id,
-address: formatAddress({ host: agent.hostname, port: agent.port }),
-state: formatAgentState(agent, Date.now()),
-region: agent.domain?.fault_domain?.region.name,
-zone: agent.domain?.fault_domain?.zone.name,
-resources: agent.resources,
-allocated: agent.used_resources,
-attributes: agent.attributes,
-tasks: agent.tasks.length === 0 ? "none" : agent.tasks,
-}),
+    noun: "agent",
+    description: "show an agent's state, resources, attributes and tasks",
+    argument: [AGENT_ARGUMENT, AGENT_ARGUMENT_HELP],
+    fetch: fetchWithTasks,
+    namesOf: ({ id, hostname }) => [id, hostname],
+    resolve: (name, slaves) => resolveAgentId(name, { slaves, frameworks: [] }),
+    fieldsOf: (agent) => ({
+      id: agent.id,
+      address: formatAddress({ host: agent.hostname, port: agent.port }),
+      state: formatAgentState(agent, Date.now()),
+      region: agent.domain?.fault_domain?.region.name,
+      zone: agent.domain?.fault_domain?.zone.name,
+      resources: agent.resources,
+      allocated: agent.used_resources,
+      attributes: agent.attributes,
+      tasks: agent.tasks.length === 0 ? "none" : agent.tasks,
+    }),
   });
 }
 
 async function fetchWithTasks(flags: OperatorFlags) {
   const { slaves, frameworks } = await withUnreachable(await fetchAgentsState(flags), flags);
-  const byAgent = groupBy(frameworks.flatMap(({ tasks }) => tasks), ({ slave_id }) => slave_id);
+  const byAgent = groupBy(
+    frameworks.flatMap(({ tasks }) => tasks),
+    ({ slave_id }) => slave_id,
+  );
   return slaves.map((agent) => ({ ...agent, tasks: (byAgent.get(agent.id) ?? []).map(({ name }) => name) }));
 }
 

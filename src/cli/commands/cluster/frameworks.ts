@@ -1,6 +1,6 @@
 // `tepui frameworks`: lists frameworks, and tears down an abandoned framework, for example after its scheduler lost its
 // ID.
-import { addShow } from "../show.ts";
+
 import { Command } from "commander";
 import { EXIT } from "../../../host/exit-codes.ts";
 import { RejectedError } from "../../client/http.ts";
@@ -11,6 +11,7 @@ import { confirm } from "../../output/confirm.ts";
 import { table } from "../../output/table.ts";
 import { type Line, print, printJson } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
+import { addShow } from "../show.ts";
 
 const LIST_COMMAND = "tepui frameworks list";
 /** The most tasks to list in the confirmation prompt. */
@@ -61,19 +62,19 @@ export function frameworksCommand(): Command {
 
 function showCommand(group: Command): Command {
   return addShow(group, {
-noun: "framework",
-description: "show a framework's roles, connection state and number of tasks",
-argument: ["<framework>", "framework ID, or a unique name"],
-fetch: async (flags: OperatorFlags) => (await fetchFrameworksState(flags)).frameworks,
-namesOf: ({ id, name }) => [id, name],
-fieldsOf: (framework) => ({
-id: framework.id,
-name: framework.name,
-roles: framework.roles ?? framework.role,
-state: framework.connected ? "connected" : "disconnected",
-subscribedAt: framework.registered_time * 1_000,
-tasks: tasksOf(framework).length,
-}),
+    noun: "framework",
+    description: "show a framework's roles, connection state and number of tasks",
+    argument: ["<framework>", "framework ID, or a unique name"],
+    fetch: async (flags: OperatorFlags) => (await fetchFrameworksState(flags)).frameworks,
+    namesOf: ({ id, name }) => [id, name],
+    fieldsOf: (framework) => ({
+      id: framework.id,
+      name: framework.name,
+      roles: framework.roles ?? framework.role,
+      state: framework.connected ? "connected" : "disconnected",
+      subscribedAt: framework.registered_time * 1_000,
+      tasks: tasksOf(framework).length,
+    }),
   });
 }
 

@@ -1,6 +1,5 @@
 // `tepui layer`: lists and removes the writable layers that agents keep for frameworks.
 
-import { addShow } from "../show.ts";
 import { Command } from "commander";
 import type { LayerInfo } from "../../../contract/layers/api.ts";
 import { AgentError } from "../../../frameworks/sdk/agent/client.ts";
@@ -12,6 +11,7 @@ import { type OperatorFlags, operatorSettings } from "../../flags/client-setting
 import { withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
+import { addShow } from "../show.ts";
 
 const SHOWN_ID_CHARACTERS = 12;
 
@@ -42,12 +42,12 @@ export function layerCommand(): Command {
 
 function showCommand(group: Command): Command {
   return addShow(group, {
-noun: "layer",
-description: "show a layer",
-argument: ["<layer>", "a layer's ID, or a unique prefix"],
-fetch: (flags: OperatorFlags) => fetchLayers(flags, true),
-namesOf: ({ id }) => [id],
-resolve: (name, layers) => findLayer(layers, name).id,
+    noun: "layer",
+    description: "show a layer",
+    argument: ["<layer>", "a layer's ID, or a unique prefix"],
+    fetch: (flags: OperatorFlags) => fetchLayers(flags, true),
+    namesOf: ({ id }) => [id],
+    resolve: (name, layers) => findLayer(layers, name).id,
   });
 }
 

@@ -1,5 +1,5 @@
 // `tepui members`: lists the masters and changes the membership, one member at a time.
-import { addShow } from "../show.ts";
+
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command } from "commander";
 import { trustFromEnvironment } from "../../../http/client.ts";
@@ -18,6 +18,7 @@ import { createProgressBar } from "../../output/progress-bar.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
+import { addShow } from "../show.ts";
 
 const TIMEOUT_SECONDS = 600;
 /** Listing the members uses a shorter timeout than changing them. */
@@ -106,14 +107,14 @@ export function membersCommand(): Command {
 
 function showCommand(group: Command): Command {
   return addShow(group, {
-noun: "master",
-description: "show a master's addresses and role",
-argument: ["<id>", "id of the master"],
-fetch: async (flags: Flags) => {
-const { members, leader } = await fetchMembers(clusterTarget(flags));
-return members.map((member) => ({ ...member, isLeader: member.id === leader }));
-},
-namesOf: ({ id }) => [id],
+    noun: "master",
+    description: "show a master's addresses and role",
+    argument: ["<id>", "id of the master"],
+    fetch: async (flags: Flags) => {
+      const { members, leader } = await fetchMembers(clusterTarget(flags));
+      return members.map((member) => ({ ...member, isLeader: member.id === leader }));
+    },
+    namesOf: ({ id }) => [id],
   });
 }
 

@@ -1,6 +1,5 @@
 // `tepui network`: shows the cluster network, and manages named networks and virtual addresses.
 
-import { addShow } from "../show.ts";
 import { Command, Option } from "commander";
 import { CLUSTER_NETWORK } from "../../../contract/cluster-network.ts";
 import type { NetworkListing, VirtualAddressInfo } from "../../../contract/network-listing.ts";
@@ -13,6 +12,7 @@ import { withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
+import { addShow } from "../show.ts";
 import { encryptionCommand } from "./network-encryption.ts";
 
 const NETWORKS = "/tepui/v1/networks";
@@ -66,11 +66,11 @@ export function networkCommand(): Command {
 
 function showCommand(group: Command): Command {
   return addShow(group, {
-noun: "network",
-description: "show a network",
-argument: ["<name>", "name of the network"],
-fetch: async (flags: OperatorFlags) => (await fetchNetworks(flags)).networks,
-namesOf: ({ name }) => [name],
+    noun: "network",
+    description: "show a network",
+    argument: ["<name>", "name of the network"],
+    fetch: async (flags: OperatorFlags) => (await fetchNetworks(flags)).networks,
+    namesOf: ({ name }) => [name],
   });
 }
 

@@ -1,5 +1,5 @@
 // `tepui quota`: manages the resource guarantees and limits of roles.
-import { addShow } from "../show.ts";
+
 import { Command } from "commander";
 import { FORCE_HINT, INVALID_QUOTA_CONFIG } from "../../../kernel/quota-messages.ts";
 import { RejectedError } from "../../client/http.ts";
@@ -10,6 +10,7 @@ import { type Setting, withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
 import { type Line, print, printJson } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
+import { addShow } from "../show.ts";
 
 const LIST_COMMAND = "tepui quota list";
 
@@ -77,11 +78,11 @@ export function quotaCommand(): Command {
 
 function showCommand(group: Command): Command {
   return addShow(group, {
-noun: "quota",
-description: "show a role's guarantees, limits and consumption",
-argument: ["<role>", "name of the role"],
-fetch: fetchQuotas,
-namesOf: ({ role }) => [role],
+    noun: "quota",
+    description: "show a role's guarantees, limits and consumption",
+    argument: ["<role>", "name of the role"],
+    fetch: fetchQuotas,
+    namesOf: ({ role }) => [role],
   });
 }
 

@@ -1,6 +1,5 @@
 // `tepui volume`: lists, creates, resizes and removes named volumes.
 
-import { addShow } from "../show.ts";
 import { Command } from "commander";
 import type { SharedStorageInfo, VolumeInfo } from "../../../contract/named-volumes.ts";
 import { qualifyScopedName } from "../../../host/definitions/namespace-scope.ts";
@@ -18,6 +17,7 @@ import { isInScope, withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
+import { addShow } from "../show.ts";
 import { addBackupCommands } from "../volume-backups/commands.ts";
 import { addRepositoryCommand } from "../volume-backups/repository.ts";
 import {
@@ -93,22 +93,24 @@ export function volumeCommand(): Command {
 
 function showCommand(group: Command): Command {
   return addShow(group, {
-noun: "volume",
-description: "show a volume's size, agent and status, and the tasks that use it",
-argument: ["<name>", NAME_HELP],
-fetch: async (flags: VolumeFlags) => {
-const { volumes, shared = [] } = await fetchListing(flags, true);
-return [...volumes, ...shared];
-},
-namesOf: ({ name }) => [name],
-resolve: normalize,
-advice: (matches) => `choose one with --owner (${matches.map(({ owner }) => `"${owner}"`).join(", ")})`,
-fieldsOf: (volume) => ({
-name: volume.name,
-owner: volume.owner,
-...("device" in volume ? { status: "shared", type: volume.type, device: volume.device } : localFields(volume)),
-usedBy: volume.users.length === 0 ? "no task" : volume.users.map(({ taskId }) => taskId),
-}),
+    noun: "volume",
+    description: "show a volume's size, agent and status, and the tasks that use it",
+    argument: ["<name>", NAME_HELP],
+    fetch: async (flags: VolumeFlags) => {
+      const { volumes, shared = [] } = await fetchListing(flags, true);
+      return [...volumes, ...shared];
+    },
+    namesOf: ({ name }) => [name],
+    resolve: normalize,
+    advice: (matches) => `choose one with --owner (${matches.map(({ owner }) => `"${owner}"`).join(", ")})`,
+    fieldsOf: (volume) => ({
+      name: volume.name,
+      owner: volume.owner,
+      ...("device" in volume
+        ? { status: "shared", type: volume.type, device: volume.device }
+        : localFields(volume)),
+      usedBy: volume.users.length === 0 ? "no task" : volume.users.map(({ taskId }) => taskId),
+    }),
   });
 }
 

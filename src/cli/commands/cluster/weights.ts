@@ -1,5 +1,5 @@
 // `tepui weights`: manages the fair-share weights of roles.
-import { addShow } from "../show.ts";
+
 import { Command, InvalidArgumentError } from "commander";
 import { clusterTarget, operatorQuery, operatorUpdate } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
@@ -7,6 +7,7 @@ import { withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
+import { addShow } from "../show.ts";
 
 export interface WeightView {
   readonly role: string;
@@ -42,11 +43,11 @@ export function weightsCommand(): Command {
 
 function showCommand(group: Command): Command {
   return addShow(group, {
-noun: "weight",
-description: "show the configured weight of a role",
-argument: ["<role>", "name of the role"],
-fetch: fetchWeights,
-namesOf: ({ role }) => [role],
+    noun: "weight",
+    description: "show the configured weight of a role",
+    argument: ["<role>", "name of the role"],
+    fetch: fetchWeights,
+    namesOf: ({ role }) => [role],
   });
 }
 

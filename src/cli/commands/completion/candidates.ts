@@ -1,6 +1,7 @@
 // Computes shell completions: commands and flags from the command definitions, and names from the cluster.
-import { resolveCommand, withSynonyms } from "../synonyms.ts";
+
 import type { Command, Option } from "commander";
+import { resolveCommand, withSynonyms } from "../synonyms.ts";
 import { type Candidate, fetchNames } from "./cluster-names.ts";
 
 /** An entry in the list of top-level commands. */
@@ -31,7 +32,10 @@ async function allCandidates(
   const [resolved] = resolveCommand([...before.slice(before.indexOf(name)), prefix]);
   const entry = commands.find((each) => each.name === resolved);
   if (entry === undefined || before.includes("--")) return [];
-  const { command, rest } = resolveSubcommand(withSynonyms(await entry.load()), before.slice(before.indexOf(name) + 1));
+  const { command, rest } = resolveSubcommand(
+    withSynonyms(await entry.load()),
+    before.slice(before.indexOf(name) + 1),
+  );
   const options = command.options.filter(({ hidden }) => !hidden);
   const pendingOption = options.find((option) => matchesOption(option, rest.at(-1)) && !option.isBoolean());
   if (pendingOption !== undefined) return await optionValues(pendingOption, before);

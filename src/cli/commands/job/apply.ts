@@ -1,8 +1,6 @@
 // `tepui job apply`: creates or updates jobs from Tepui, Metronome or Chronos files. All jobs are validated before any
 // is sent.
 
-import { readFiles, withFiles } from "../../flags/definition-files.ts";
-import { type CommandResult, printResult } from "../../output/result.ts";
 import type { Command } from "commander";
 import { describeRun } from "../../../frameworks/jobs/definitions/demand.ts";
 import type { Fields } from "../../../host/definitions/definition-files.ts";
@@ -13,7 +11,9 @@ import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import { fetchJobs, type JobView } from "../../client/jobs.ts";
 import { createServicesClient, type ServicesClient } from "../../client/services.ts";
 import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
+import { readFiles, withFiles } from "../../flags/definition-files.ts";
 import { withSettings } from "../../flags/settings.ts";
+import { type CommandResult, printResult } from "../../output/result.ts";
 import { printNotice } from "../../output/terminal.ts";
 import { warnOfNeverFitting } from "../explain/never-fits.ts";
 import { requireNewFields } from "../service/new-fields.ts";
@@ -46,7 +46,10 @@ export async function checkJobs(desired: readonly DesiredJob[], flags: ServiceFl
 }
 
 function requireJobFields(client: ServicesClient, jobs: readonly DesiredJob[]): Promise<void> {
-  return requireNewFields(client, jobs.flatMap(({ body, chronos }) => (chronos === undefined ? body : [])));
+  return requireNewFields(
+    client,
+    jobs.flatMap(({ body, chronos }) => (chronos === undefined ? body : [])),
+  );
 }
 
 export async function applyJobs(desired: readonly DesiredJob[], flags: ApplyFlags): Promise<CommandResult> {

@@ -43,8 +43,7 @@ export function kubernetesCommand(): Command {
       variable: "TEPUI_KUBERNETES_VOLUMES",
     },
     timeoutSetting,
-  ])
-    .action(remove);
+  ]).action(remove);
   return command;
 }
 

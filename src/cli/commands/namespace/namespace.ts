@@ -141,8 +141,9 @@ export function namespaceCommand(): Command {
   ])
     .argument("<name>", "name of the namespace, of its role and of its service group")
     .action(create);
-  add("ls", "list the namespaces that you may see", [watchSetting, ...operatorSettings])
-    .action(withWatch(list));
+  add("ls", "list the namespaces that you may see", [watchSetting, ...operatorSettings]).action(
+    withWatch(list),
+  );
   withNamespace(
     add("show", "show a namespace's quota, usage, members and policy"),
     undefined,

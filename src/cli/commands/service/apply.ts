@@ -1,8 +1,6 @@
 // `tepui service apply`. Other commands also change the desired state through `applyItems`. Definitions are validated
 // before anything is sent.
 
-import { readFiles, withFiles } from "../../flags/definition-files.ts";
-import { type CommandResult, printResult } from "../../output/result.ts";
 import type { Command } from "commander";
 import { instanceCountOf } from "../../../frameworks/services/core/run-spec.ts";
 import type { DesiredState, RunSpec } from "../../../frameworks/services/model.ts";
@@ -14,7 +12,9 @@ import { qualifyDefinition } from "../../../host/definitions/relative-names.ts";
 import { planServices, sendServices } from "../../../host/definitions/service-plan.ts";
 import { createServicesClient } from "../../client/services.ts";
 import { jsonSetting, serviceSettings } from "../../flags/client-settings.ts";
+import { readFiles, withFiles } from "../../flags/definition-files.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
+import { type CommandResult, printResult } from "../../output/result.ts";
 import { printNotice } from "../../output/terminal.ts";
 import { fetchDiagnoses } from "../explain/diagnosis.ts";
 import { warnOfNeverFitting } from "../explain/never-fits.ts";
@@ -42,17 +42,22 @@ export function addApply(parent: Command): void {
   const command = parent
     .command("apply")
     .description("create or update the apps, pods and groups defined in JSON or YAML files");
-  withSettings(withFiles(command), applySettings).action(async (files: readonly string[], flags: ApplyFlags) => {
-    const items = (await readFiles(files)).map((item) => qualifyDefinition(item, flags));
-    await applyItems(items, flags);
-  });
+  withSettings(withFiles(command), applySettings).action(
+    async (files: readonly string[], flags: ApplyFlags) => {
+      const items = (await readFiles(files)).map((item) => qualifyDefinition(item, flags));
+      await applyItems(items, flags);
+    },
+  );
 }
 
 export async function applyItems(items: readonly DefinitionItem[], flags: ApplyFlags): Promise<void> {
   printResult(await applyServices(items, flags), flags);
 }
 
-export async function applyServices(items: readonly DefinitionItem[], flags: ApplyFlags): Promise<CommandResult> {
+export async function applyServices(
+  items: readonly DefinitionItem[],
+  flags: ApplyFlags,
+): Promise<CommandResult> {
   const client = await createServicesClient(flags);
   const { current, resolved, preview, changed } = await planServices(client, items);
   const warnings = await warnOfNeverFitting(

@@ -102,7 +102,8 @@ export async function copyLogs(
 function assertComplete(tasks: readonly ClusterTask[], logs: ReadonlyMap<string, InstanceLog>): void {
   const live = tasks.filter(({ isOver }) => !isOver);
   const missing = (live.length > 0 ? live : tasks).filter(({ id }) => logs.get(id)?.isFailing);
-  if (missing.length > 0) throw new Error(`the output of ${missing.length} of ${tasks.length} tasks is missing`);
+  if (missing.length > 0)
+    throw new Error(`the output of ${missing.length} of ${tasks.length} tasks is missing`);
 }
 
 /** Running instances first, then newest first. */

@@ -30,7 +30,9 @@ interface LogsFlags extends OperatorFlags, LogFlags {
 
 export function logsCommand(): Command {
   const command = new Command("logs")
-    .description("Print the standard output and standard error of a task, or of all tasks of a service or job.")
+    .description(
+      "Print the standard output and standard error of a task, or of all tasks of a service or job.",
+    )
     .argument("<task>", "task ID or name, a unique part of either, or the name of a service or job");
   return withNamespace(
     withSettings(command, [

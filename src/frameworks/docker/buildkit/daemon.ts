@@ -1,5 +1,6 @@
 // Starts buildkitd in a container of the user's namespace, so that the namespace's network, limits and workload policy
 // apply to every build. The namespace's other containers can reach its port, so it accepts only the engine's certificate.
+
 import { once } from "node:events";
 import { connect as connectTls, createSecureContext } from "node:tls";
 import { HIDE_PROCESSES_VARIABLE } from "../../../contract/container-options/types.ts";
@@ -9,6 +10,7 @@ import { createBuilderContainer, removeBuilder } from "../build/builder.ts";
 import type { Engine } from "../engine.ts";
 import type { Caller } from "../http/caller.ts";
 import { EngineError } from "../http/errors.ts";
+import { hasStatus } from "../images/catalog.ts";
 import { createDialer } from "../ports/dialer.ts";
 import { readLines } from "../streams/log-lines.ts";
 import { sourceOf } from "../streams/output.ts";
@@ -72,12 +74,13 @@ export async function startDaemon(engine: Engine, caller: Caller, image: string)
   } catch (error) {
     await removeBuilder(engine, caller, id);
     const message = errorMessage(error);
-    throw new EngineError(500, `cannot start the builder: ${message}. ${adviceFor(message, volume)}`);
+    throw new EngineError(500, `cannot start the builder: ${message}. ${adviceFor(error, volume)}`);
   }
 }
 
-function adviceFor(message: string, volume: string): string {
-  return /no image|no such image|buildkitd.*(?:not found|no such file)/i.test(message)
+/** The pattern matches the shell's error in an image without BuildKit. */
+function adviceFor(error: unknown, volume: string): string {
+  return hasStatus(error, 404) || /buildkitd.*(?:not found|no such file)/i.test(errorMessage(error))
     ? "An operator can select an image that the agents can pull with `tepui services --docker-buildkit-image`"
     : `To start on any agent with an empty cache, run: docker volume rm ${volume}`;
 }

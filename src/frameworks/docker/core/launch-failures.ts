@@ -19,10 +19,7 @@ export function launchFailureOf(container: Container, status: TaskStatus): Start
     const isDenied = /permission denied|is a directory/.test(detail);
     return {
       status: 400,
-      message: detail.replace(
-        /^cannot run (".*?") in the image:/s,
-        "unable to start container process: exec: $1:",
-      ),
+      message: dockerExecMessage(detail),
       exitCode: isDenied ? CANNOT_EXECUTE_EXIT_CODE : NOT_FOUND_EXIT_CODE,
     };
   }
@@ -33,4 +30,12 @@ export function launchFailureOf(container: Container, status: TaskStatus): Start
   if (state === "TASK_ERROR") return { ...failure, status: 400 };
   if (code === "image-not-found") return { ...failure, status: 404, isTransient: true };
   return { ...failure, status: 500, isTransient: code !== "unknown-user" && code !== "layer-missing" };
+}
+
+/** Rewords the message of a `command-not-found` failure. */
+export function dockerExecMessage(message: string): string {
+  return message.replace(
+    /^.*?cannot run (".*?") in the image:/s,
+    "unable to start container process: exec: $1:",
+  );
 }

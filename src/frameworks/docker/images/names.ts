@@ -1,5 +1,9 @@
 // Converts between the short image names of Docker's clients and the fully qualified ones of the catalog.
-import { normalizeReference, parseReference } from "../../../contract/container-options/image-reference.ts";
+import {
+  normalizeReference,
+  parseReference,
+  UppercaseRepositoryError,
+} from "../../../contract/container-options/image-reference.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { EngineError } from "../http/errors.ts";
 
@@ -12,9 +16,10 @@ export function qualifiedName(name: string): string {
     parseReference(qualified);
     return qualified;
   } catch (error) {
-    const [, repository] = /^"(.*)" .*must be lowercase/.exec(errorMessage(error)) ?? [];
     const cause =
-      repository === undefined ? errorMessage(error) : `repository name (${repository}) must be lowercase`;
+      error instanceof UppercaseRepositoryError
+        ? `repository name (${error.repository}) must be lowercase`
+        : errorMessage(error);
     throw new EngineError(400, `invalid reference format: ${cause}`);
   }
 }

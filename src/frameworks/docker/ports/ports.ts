@@ -1,6 +1,7 @@
 // Allocates host ports. All namespaces share them, since they are ports of the API's hosts.
 
 import { isDeepStrictEqual } from "node:util";
+import type { ClaimRefusal } from "../../../kernel/declarations/claims.ts";
 import { errorMessage, hasCode } from "../../../kernel/errors.ts";
 import { containsPort, type PortRange } from "../../../placement/resources/ports.ts";
 import type { WorkloadClaims } from "../../runtime/claim-registry.ts";
@@ -27,7 +28,7 @@ interface Allocation {
   readonly previous: readonly PublishedPort[];
   readonly own: readonly number[];
   /** Takes ports in the masters' registry, and returns their refusal. */
-  readonly claim: (ports: readonly number[]) => Promise<string | undefined>;
+  readonly claim: (ports: readonly number[]) => Promise<ClaimRefusal | undefined>;
 }
 
 /** Creates the term's client of the masters' registry. */
@@ -163,8 +164,8 @@ export class PublishedPorts implements Ports {
       const refusal = this.#check(port, allocation);
       if (refusal !== null) throw refusal;
     }
-    const message = await allocation.claim(ports.map(({ hostPort }) => hostPort));
-    if (message !== undefined) throw new EngineError(500, message);
+    const refused = await allocation.claim(ports.map(({ hostPort }) => hostPort));
+    if (refused !== undefined) throw new EngineError(500, refused.message);
   }
 
   async #choose(request: PublishedPort, allocation: Allocation): Promise<PublishedPort> {
@@ -181,11 +182,11 @@ export class PublishedPorts implements Ports {
         if (isFixed(request)) throw refusal;
         continue;
       }
-      const message = isFixed(request) ? undefined : await allocation.claim([hostPort]);
-      if (message !== undefined) {
-        failure = new EngineError(500, message);
+      const refused = isFixed(request) ? undefined : await allocation.claim([hostPort]);
+      if (refused !== undefined) {
+        failure = new EngineError(500, refused.message);
         // Another port helps with a conflict, but not with the namespace's limit.
-        if (!message.startsWith("port ") || ++attempts >= DYNAMIC_PORT_ATTEMPTS_MAX) break;
+        if (refused.reason !== "in-use" || ++attempts >= DYNAMIC_PORT_ATTEMPTS_MAX) break;
         continue;
       }
       try {

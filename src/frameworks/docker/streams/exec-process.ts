@@ -1,6 +1,8 @@
 // Runs the process of an exec on the container's agent.
+
 import type { CommandInfo, ContainerInfo } from "../../../contract/types.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
+import { execFailureInMessage } from "../../../kernel/upgrade.ts";
 import {
   AgentError,
   agentCall,
@@ -11,6 +13,7 @@ import {
   readProcessOutput,
   waitForExitStatus,
 } from "../../sdk/agent/index.ts";
+import { dockerExecMessage } from "../core/launch-failures.ts";
 import type { EngineBase } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";
 import type { ExecProcess, ProcessConfig } from "./model.ts";
@@ -34,7 +37,9 @@ export async function startSession(
   const id = containerId([parent, execId]);
   const launch = { container_id: id, ...launchOf(config) };
   const call = { type: "LAUNCH_NESTED_CONTAINER_SESSION", launch_nested_container_session: launch } as const;
-  const response = await openAgentCall(agentClient, agent, call, signal).catch(rethrowLaunchError);
+  const response = await openAgentCall(agentClient, agent, call, signal).catch((error: unknown) =>
+    rethrowLaunchError(error, config),
+  );
   const exitCode = waitForExitStatus(agentClient, agent, id).then(exitCodeOf);
   const process = {
     pid: Number(response.headers["tepui-pid"] ?? 0),
@@ -67,7 +72,7 @@ export async function startDetached(
   const remove = (): void => void agentCall(agentClient, agent, removal).catch(() => undefined);
   await agentCall(agentClient, agent, launch).catch((error: unknown) => {
     remove();
-    rethrowLaunchError(error);
+    rethrowLaunchError(error, config);
   });
   const exitCode = waitForExitStatus(agentClient, agent, container_id, signal)
     .then(exitCodeOf)
@@ -110,15 +115,20 @@ function exitCodeOf(waitStatus: number | null): number {
   return signal === 0 ? waitStatus >> 8 : 128 + signal;
 }
 
-/** Uses Docker's messages, which clients match. */
-function rethrowLaunchError(error: unknown): never {
+function rethrowLaunchError(error: unknown, config: ProcessConfig): never {
   if (!(error instanceof AgentError) || error.status === 503)
     throw new EngineError(503, `the container's agent is unavailable: ${errorMessage(error)}`);
-  const [, program, reason] = /cannot run "(.*)" in the image: (.*)/s.exec(error.message) ?? [];
-  const user = /has no user "(.*?)"/.exec(error.message)?.[1];
-  let message = /OCI runtime exec failed.*/s.exec(error.message)?.[0] ?? error.message;
-  if (program !== undefined)
-    message = `${RUNC_PREFIX}unable to start container process: exec: "${program}": ${reason}: unknown`;
-  if (user !== undefined) message = `unable to find user ${user}: no matching entries in passwd file`;
-  throw new EngineError(error.status === 403 ? 403 : 400, message);
+  throw new EngineError(error.status === 403 ? 403 : 400, launchMessage(error, config));
+}
+
+/** Uses Docker's messages, which clients match. */
+function launchMessage(
+  { message, reason = execFailureInMessage(message) }: AgentError,
+  { user }: ProcessConfig,
+): string {
+  if (reason === "command-not-found") return `${RUNC_PREFIX}${dockerExecMessage(message)}: unknown`;
+  // With USER:GROUP, only the agent's message says which of the two is missing.
+  if (reason === "unknown-user" && user)
+    return `unable to find user ${user}: ${user.includes(":") ? message : "no matching entries in passwd file"}`;
+  return /OCI runtime exec failed.*/s.exec(message)?.[0] ?? message;
 }

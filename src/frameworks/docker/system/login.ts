@@ -1,5 +1,7 @@
 // POST /auth, with which `docker login` checks registry credentials before it stores them on the client's machine.
+
 import { errorMessage } from "../../../kernel/errors.ts";
+import { FrameworkError } from "../../sdk/index.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Call, Reply } from "../http/route.ts";
 import { hasStatus, scopeOf } from "../images/catalog.ts";
@@ -24,8 +26,8 @@ export async function login(call: Call): Promise<Reply> {
     await call.engine.images.client.lookUp(reference, options);
   } catch (error) {
     const reason = errorMessage(error).trim();
-    const rejection = /rejected the credentials.*/.exec(reason)?.[0];
-    if (rejection !== undefined) throw new EngineError(401, `login failed: ${registry} ${rejection}`);
+    if (error instanceof FrameworkError && error.reason === "credentials-rejected")
+      throw new EngineError(401, `login failed: ${reason}`);
     if (!hasStatus(error, 404)) Status = `Saved the credentials, but could not verify them: ${reason}`;
   }
   return { status: 200, body: { Status, IdentityToken: "" } };

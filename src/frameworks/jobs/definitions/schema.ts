@@ -1,5 +1,6 @@
 // The schema of a job: Metronome's fields with their limits and defaults, and Tepui's extensions.
 
+import { isObject } from "../../../kernel/is-object.ts";
 import { DEMAND_NAME_CHARACTERS_MAX } from "../../sdk/pure.ts";
 import {
   bool,
@@ -90,14 +91,22 @@ export const DEFAULT_RESTART = {
   maxBackoffSeconds: 300,
 } as const;
 
-const restart = object<RestartSpec>({
-  policy: required(oneOf("NEVER", "ON_FAILURE")),
+const restartFields = object<RestartSpec>({
+  policy: withDefault(oneOf("NEVER", "ON_FAILURE"), DEFAULT_RESTART.policy),
   activeDeadlineSeconds: optional(integer({ min: 0 })),
   retries: optional(integer({ min: 0 })),
   backoffSeconds: withDefault(seconds, DEFAULT_RESTART.backoffSeconds),
   backoffFactor: withDefault(double({ min: 1 }), DEFAULT_RESTART.backoffFactor),
   maxBackoffSeconds: withDefault(seconds, DEFAULT_RESTART.maxBackoffSeconds),
 });
+
+/** The other fields describe retries, so without a policy they mean `ON_FAILURE`, as `--retries` does. */
+const restart: Schema<RestartSpec> = {
+  read(json, path, issues) {
+    const hasFields = isObject(json) && Object.keys(json).length > 0;
+    return restartFields.read(hasFields ? { policy: "ON_FAILURE", ...json } : json, path, issues);
+  },
+};
 
 const artifact = object<JobArtifact>({
   uri: required(nonEmptyText),

@@ -186,10 +186,10 @@ class ControlPlanePrograms {
     return this.#context.supervisor.run({ name, path: this.#context.programs[name], args });
   }
 
-  #onExit({ name, reason, output, failures }: ProgramExit): void {
+  #onExit({ name, reason, isSignaled, output, failures }: ProgramExit): void {
     if (name !== "kube-apiserver") return;
     // The last line of output has the cause, unless a signal ended the program.
-    const cause = reason.includes("SIG") ? "" : `: ${output.split("\n").at(-1)}`;
+    const cause = isSignaled ? "" : `: ${output.split("\n").at(-1)}`;
     const message = `${name} ${reason}${cause}`;
     if (!this.#wasReady && failures >= START_FAILURES_MAX) this.#context.fail(message);
     else if (!this.#wasReady) this.#context.report("TASK_STARTING", { message });

@@ -29,6 +29,7 @@ export interface ProgramExit {
   readonly name: string;
   /** Such as `exited with status 1`. */
   readonly reason: string;
+  readonly isSignaled: boolean;
   /** The end of its output. */
   readonly output: string;
   /** The number of exits in quick succession, including this one. */
@@ -139,6 +140,7 @@ export class Supervisor {
   }
 
   #onExit(entry: Entry, reason: string, output: string, ranMs: number): void {
+    const isSignaled = Boolean(entry.process?.child.signalCode);
     entry.process = undefined;
     if (entry.isStopping || this.#isStopped) return;
     entry.failures = ranMs >= PROGRAM_RESTART_MS_MAX ? 1 : entry.failures + 1;
@@ -146,7 +148,7 @@ export class Supervisor {
     const exit = { name: entry.program.name, reason, output, failures: entry.failures };
     this.#options.logger.warn("program ended", { ...exit, restartInMs: delayMs });
     entry.restart = this.#options.clock.after(delayMs, () => void this.#spawn(entry));
-    for (const listener of this.#listeners) listener(exit);
+    for (const listener of this.#listeners) listener({ ...exit, isSignaled });
   }
 
   async #terminate(entry: Entry | undefined): Promise<void> {

@@ -143,7 +143,7 @@ export class Clusters implements KubernetesClusters, GatewayRoutes, LeaderTask {
       if (conflict !== undefined) return conflict;
       const [claims, nodePorts] = [await this.#openClaims(), [nodePortsOf(spec)]];
       const refusal = await claims.take(nodePorts);
-      if (refusal !== undefined) return `The NodePort range is not available: ${refusal}`;
+      if (refusal !== undefined) return `The NodePort range is not available: ${refusal.message}`;
       return await this.#put({ spec }, audit).finally(() => claims.release(nodePorts));
     });
   }

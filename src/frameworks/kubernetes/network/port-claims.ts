@@ -37,7 +37,7 @@ export class PortClaims {
     const claims = [{ path: this.#path, ports: added.map(String), hostNames: [] }];
     // A refused holder asks again and again, and only the check adds nothing to the log.
     const refusal = (await this.#claims.check(claims)) ?? (await this.#claims.take(claims));
-    if (refusal !== undefined) return refusal;
+    if (refusal !== undefined) return refusal.message;
     this.#ports.set(holder, [...this.#of(holder), ...added.map(String)]);
     await this.#claims.release(claims);
     return undefined;

@@ -20,9 +20,12 @@ import type { AgentCredentials, HttpHeaders } from "./tickets.ts";
 /** An agent's error response. The message is its body. */
 export class AgentError extends Error {
   readonly status: number;
+  /** Why a container could not be launched, such as `command-not-found`. Older agents send none. */
+  readonly reason: string | undefined;
 
-  constructor(status: number, message: string) {
+  constructor(status: number, message: string, reason?: string) {
     super(message);
+    this.reason = reason;
     this.name = "AgentError";
     this.status = status;
   }
@@ -135,7 +138,11 @@ export async function responseTo(outgoing: ClientRequest): Promise<IncomingMessa
   if (statusCode >= 200 && statusCode < 300) return response;
   const text = await readResponse(response).then(String, errorMessage);
   if (!outgoing.writableEnded) outgoing.destroy();
-  throw new AgentError(statusCode, text.trimEnd() || `agent ${outgoing.host}: HTTP ${statusCode}`);
+  throw new AgentError(
+    statusCode,
+    text.trimEnd() || `agent ${outgoing.host}: HTTP ${statusCode}`,
+    response.headers["tepui-error-code"]?.toString(),
+  );
 }
 
 export async function readResponse(response: IncomingMessage): Promise<Buffer> {

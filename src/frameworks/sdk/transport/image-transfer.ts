@@ -1,4 +1,5 @@
 // Redeems an image ticket at its agent. The ticket is the only credential that the agent receives.
+
 import type { IncomingMessage } from "node:http";
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
@@ -11,6 +12,7 @@ import {
   type TransferOptions,
 } from "../../../contract/images/api.ts";
 import { requestCluster, type Trust } from "../../../http/client.ts";
+import { imageFailureInMessage } from "../../../kernel/upgrade.ts";
 import { FrameworkError } from "../errors.ts";
 
 /** Resolves to a response with status 200. The archive is not destroyed, so that its sender can still get an error. */
@@ -57,6 +59,7 @@ export async function readResult(
     if (response.errored === null) throw error;
   }
   if (last === undefined) throw new FrameworkError("connection-lost", "the agent closed the connection");
-  if (last.error !== undefined) throw new FrameworkError("refused", last.error.message, last.error.status);
-  return last;
+  if (last.error === undefined) return last;
+  const { status, message, code = imageFailureInMessage(message) } = last.error;
+  throw new FrameworkError("refused", message, status, code === "credentials-rejected" ? code : undefined);
 }

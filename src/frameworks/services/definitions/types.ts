@@ -82,7 +82,7 @@ export interface App {
   readonly requirePorts?: boolean;
   readonly secrets?: Secrets;
   readonly taskKillGracePeriodSeconds?: number;
-  readonly upgradeStrategy?: UpgradeStrategy;
+  readonly upgradeStrategy?: Partial<UpgradeStrategy>;
   readonly uris?: readonly Uri[];
   readonly user?: string;
   readonly version?: string;

@@ -1,7 +1,9 @@
 // Parses request bodies. Syntax errors use the messages of Marathon's JSON parser (Jackson) where possible.
+
 import { endOfString } from "../../../contract/codec/json-parse.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { err, ok, type Result } from "../../../kernel/result.ts";
+import { describeInvisible, INVISIBLE, lineAt } from "../../../kernel/text/invisible.ts";
 import { BODY_DEPTH_MAX } from "./limits.ts";
 import { createRejection, type Rejection } from "./rejection.ts";
 
@@ -81,6 +83,9 @@ const JACKSON_MESSAGES = [
 
 /** Falls back to Node's message if there is no simple Jackson equivalent. */
 function syntaxErrorMessage(text: string, cause: unknown): string {
+  const [invisible] = matchOutsideStrings(text, new RegExp(`"|${INVISIBLE}`, "gu"));
+  if (invisible !== undefined)
+    return `Line ${lineAt(text, invisible.index)}: ${describeInvisible(text, invisible.index)}`;
   const reason = errorMessage(cause);
   const missing = JACKSON_MESSAGES.find(([start]) => reason.includes(start))?.[1];
   const character = text[Number(/at position (\d+)/.exec(reason)?.[1])];

@@ -88,6 +88,7 @@ test("rejects a launch whose parent is missing or not running", async () => {
   expect(await call({ do: "launch", request: lost })).toMatchObject({ status: 400 });
   expect(await call({ do: "launch", request: launchRequest("c", "fail:launch-failed") })).toMatchObject({
     status: 400,
+    errorCode: "launch-failed",
   });
   expect(await call({ do: "signal", path: ["nobody"], signal: "SIGTERM" })).toMatchObject({ status: 404 });
 });

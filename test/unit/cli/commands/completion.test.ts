@@ -35,6 +35,9 @@ const complete = async (...args: string[]): Promise<readonly string[]> =>
 test("completes commands, subcommands, flags and flag values", async () => {
   expect(await complete("serv")).toEqual(["service", "services"]);
   expect(await complete("agents", "dr")).toEqual(["drain"]);
+  expect(await complete("agent", "dr")).toEqual(["drain"]);
+  expect(await complete("agent", "--hostn")).toContain("--hostname");
+  expect(await complete("volumes", "list", "--sh")).toEqual(["--shared"]);
   expect(await complete("ps", "--wa")).toEqual(["--watch"]);
   expect(await complete("up", "--example", "")).toEqual(["pi", "none"]);
   expect(await complete("exec", "web", "--", "")).toEqual([]);

@@ -1,8 +1,10 @@
 // Parsing of service definition files.
+
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { parseBody } from "../../../../src/frameworks/shared/definitions/parse-body.ts";
 import { readDefinitions } from "../../../../src/host/definitions/definition-files.ts";
 
 let dir: string;
@@ -69,4 +71,44 @@ test("points from a Compose file to the guide that converts it", async () => {
   await expect(itemsIn("compose.yaml", "services:\n  web:\n    image: nginx\n")).rejects.toThrow(
     /is a Docker Compose file.*deploying-an-application\.md/,
   );
+});
+
+test.each([
+  "id:~a",
+  "id:~a\ncmd: x",
+  "id: a\ncmd:~x\nmem: 1",
+  "id: a\r\ncmd:~x\r\n",
+  "id: a\nmem~: 1",
+  "id: a\nmem: ~1",
+  "id: a\nmem: 1~",
+  "id: a\nmem: 1~# MB",
+  "id: a\nenv:~\n  A: b",
+  "id: a\nenv:\n  A:~b",
+  "id: a\nenv:\n~ A: b",
+  "id: a\nenv: { A:~b }",
+  "id: a\nargs:\n  -~b",
+  'id: a\ncmd: "x"~',
+  'id: a\n"cmd":~x',
+  "id: a\n~\ncmd: x",
+  "id: a\n---\nid:~b",
+  '{"id": "a",\n"mem~": 1}',
+])("names the no-break space at ~ in %j", async (text) => {
+  const lines = text.slice(0, text.indexOf("~") + 1).split("\n");
+  await expect(itemsIn("pasted", text.replace("~", "\u00a0"))).rejects.toThrow(
+    `pasted:${lines.length}: unexpected no-break space (U+00A0) in column ${lines.at(-1)?.length};`,
+  );
+});
+
+test("names an invisible character in the syntax of a JSON file or request", async () => {
+  const [text, message] = ['{"id":\u200b"a"}', "zero-width space (U+200B) in column 7"];
+  await expect(itemsIn("a.json", text)).rejects.toThrow(message);
+  expect(JSON.stringify(parseBody(text))).toContain(message);
+});
+
+test("keeps the invisible characters within values, in quotes and in blocks", async () => {
+  const pasted = (text: string) => text.replaceAll("~", "\u00a0");
+  const text = '\ufeffid: a #~\nenv:\n  A: Note:~5~km\n  B: "~"\n  C: |\n    ~x:~y\n';
+  expect(await itemsIn("a.yaml", pasted(text))).toMatchObject([
+    { id: "a", env: { A: pasted("Note:~5~km"), B: pasted("~"), C: pasted("~x:~y\n") } },
+  ]);
 });

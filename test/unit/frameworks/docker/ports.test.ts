@@ -12,7 +12,7 @@ import { createDialer } from "../../../../src/frameworks/docker/ports/dialer.ts"
 import { type ForwarderOptions, PortForwarder } from "../../../../src/frameworks/docker/ports/forwarder.ts";
 import { NAMESPACE_PUBLISHED_PORTS_MAX } from "../../../../src/frameworks/docker/ports/limits.ts";
 import { PORTS_TABLE } from "../../../../src/frameworks/docker/ports/model.ts";
-import { PublishedPorts } from "../../../../src/frameworks/docker/ports/ports.ts";
+import { type OpenClaims, PublishedPorts } from "../../../../src/frameworks/docker/ports/ports.ts";
 import { parsePortRanges } from "../../../../src/frameworks/docker/ports/ranges.ts";
 import { TABLE_RECORDS } from "../../../../src/frameworks/docker/records/tables.ts";
 import { openTables } from "../../../../src/frameworks/docker/state/tables.ts";
@@ -49,7 +49,7 @@ function startProcess(store: MemoryStore, spare?: ForwarderOptions["spare"]) {
   const forwarder = new PortForwarder({ dial, clock: fastClock, logger: silentLogger, spare });
   void forwarder.follow(store, stopped.signal);
   onTestFinished(() => stopped.abort());
-  async function lead(allowed = "1024-65535"): Promise<PublishedPorts> {
+  async function lead(allowed = "1024-65535", claims?: OpenClaims): Promise<PublishedPorts> {
     const table = openTables(TABLE_RECORDS, (await store.list()).entries, async ([key, value]) => {
       await store.change(value === undefined ? { delete: [key] } : { put: { [key]: JSON.stringify(value) } });
     });
@@ -58,7 +58,7 @@ function startProcess(store: MemoryStore, spare?: ForwarderOptions["spare"]) {
       allowed: parsePortRanges(allowed) ?? [],
       ownPorts: async () => [OWN_PORT],
     };
-    return new PublishedPorts({ table, random: nodeRandom(), signal: stopped.signal }, publishing);
+    return new PublishedPorts({ table, random: nodeRandom(), signal: stopped.signal }, publishing, claims);
   }
   return { lead, stop: () => stopped.abort() };
 }
@@ -285,4 +285,15 @@ test("a standby gives its spare port up too, and so does a process whose service
     await expect.poll(isApi).toBe(false);
     await store.change({ delete: [key] });
   }
+});
+
+test.each([
+  ["in-use", "fulfilled"],
+  ["not-allowed", "rejected"],
+] as const)("a request for any port whose first claim is %s is %s", async (reason, status) => {
+  const refusals = [{ reason, message: "any text" }];
+  const done = async () => undefined;
+  const claims = { take: async () => refusals.pop(), release: done, sync: done };
+  const ports = await startProcess(new MemoryStore()).lead(undefined, () => claims);
+  expect(await Promise.allSettled([ports.reserve("shop", "a", [request()])])).toMatchObject([{ status }]);
 });

@@ -55,7 +55,10 @@ test("one change cannot give a port to two namespaces", () => {
     change("apps", "/bank/a", { ports: ["80"] }),
   ];
   expect(cluster.try({ ...shop, put: [...shop.put, ...bank.put] }).decision).toMatchObject({
-    rejection: { code: "claim-refused" },
+    rejection: { code: "claim-refused", reason: "in-use" },
+  });
+  expect(cluster.try(change("apps", "/shop/a", { ports: ["1", "2", "3"] })).decision).toMatchObject({
+    rejection: { code: "claim-refused", reason: "not-allowed" },
   });
 });
 

@@ -1,6 +1,7 @@
 // Tests what-if simulation on a history with two roles, in which the role with the higher weight starves the other.
 
 import { describe, expect, it } from "vitest";
+import { formatWhatifReport } from "../../../../src/cli/commands/explain/whatif-report.ts";
 import { type PolicyOverride, renderSharesSvg, type WhatifReport } from "../../../../src/debugger/index.ts";
 import { type AgentId, asId, type FrameworkId, type RoleName } from "../../../../src/kernel/ids.ts";
 import type { Entry } from "../../../../src/state/codec.ts";
@@ -123,8 +124,11 @@ describe("whatif", () => {
   });
 
   it("lists the first offers that differ, with their recipients in each run", async () => {
-    const { offers, from } = await run(history, equal);
+    const report = await run(history, equal);
+    const { offers, from } = report;
     const [first] = offers.first;
+    expect(first?.hostname).not.toBe(first?.agentId);
+    expect(formatWhatifReport(report).join("\n")).toContain(` s, agent ${first?.hostname}: `);
     expect(first?.at).toBeGreaterThanOrEqual(from);
     expect(first?.before.map(({ role }) => role)).toEqual([RICH]);
     expect(first?.after.map(({ role }) => role)).toEqual([POOR]);

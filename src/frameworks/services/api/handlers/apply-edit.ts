@@ -1,5 +1,6 @@
 // The common path of all requests that change the desired state.
 
+import type { ClaimRefusal } from "../../../../kernel/declarations/claims.ts";
 import { isDeepEqual } from "../../../../kernel/deep-equal.ts";
 import { err, type Result } from "../../../../kernel/result.ts";
 import type { WorkloadClaims } from "../../../runtime/claim-registry.ts";
@@ -96,7 +97,7 @@ const UNCLAIMED = createRejection(409, "The change needs claims");
 export async function rejectionOfClaims(
   { rights }: ApiContext,
   needed: readonly WorkloadClaims[],
-  ask: () => Promise<string | undefined> | undefined,
+  ask: () => Promise<ClaimRefusal | undefined> | undefined,
 ): Promise<Rejection | undefined> {
   if (needed.length === 0) return undefined;
   const denial = needed.map(({ path }) => rights?.checkChange(path)).find((each) => each !== undefined);
@@ -104,7 +105,7 @@ export async function rejectionOfClaims(
   const refusal = await ask();
   return refusal === undefined
     ? undefined
-    : createRejection(422, "Object is not valid", [{ path: "/", errors: [refusal] }]);
+    : createRejection(422, "Object is not valid", [{ path: "/", errors: [refusal.message] }]);
 }
 
 /** The checks that every change must pass. @param next the result of a change to `desired` */

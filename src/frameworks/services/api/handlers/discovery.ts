@@ -48,7 +48,9 @@ export async function checkClaims({ services, rights }: ApiContext, request: Api
   if (!Array.isArray(claims) || !claims.every(isClaims))
     return message(400, 'Expecting a list such as [{"path": "/shop/web", "ports": ["80"], "hostNames": []}]');
   const denial = claims.map(({ path }) => rights?.checkChange(path)).find((each) => each !== undefined);
-  return denial === undefined ? json({ refusal: await services.claims?.check(claims) }) : errorReply(denial);
+  return denial === undefined
+    ? json({ refusal: (await services.claims?.check(claims))?.message })
+    : errorReply(denial);
 }
 
 function isClaims(value: unknown): value is WorkloadClaims {

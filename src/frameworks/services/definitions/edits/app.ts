@@ -177,9 +177,13 @@ function updatedApp(
   if (conflict !== undefined) return err(createRejection(500, conflict));
   const { healthChecks, ...others } = partial;
   const changes = isDeepEqual(healthChecks, current.healthChecks) ? others : partial;
+  const kept = withoutOutdatedDefaults(current, changes);
   const merged: App = {
-    ...withoutOutdatedDefaults(current, changes),
+    ...kept,
     ...migratePartialApp(changes, settings),
+    ...(changes.upgradeStrategy && {
+      upgradeStrategy: { ...kept.upgradeStrategy, ...changes.upgradeStrategy },
+    }),
     id,
   };
   return normalizeApp(merged, { ...context, isUpdate: true });

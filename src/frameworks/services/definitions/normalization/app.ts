@@ -30,12 +30,7 @@ import {
 } from "../validation/app.ts";
 import type { Roles } from "../validation/roles.ts";
 import { diskType } from "../validation/volumes.ts";
-import {
-  defaultUnreachableStrategy,
-  defaultUpgradeStrategy,
-  residentUpgradeStrategy,
-  withDefaultNetworkName,
-} from "./defaults.ts";
+import { completeUpgradeStrategy, defaultUnreachableStrategy, withDefaultNetworkName } from "./defaults.ts";
 import {
   defaultMapping,
   findLegacyConflict,
@@ -118,7 +113,7 @@ function withAppDefaults(app: App, { roles, settings, version }: AppContext): Ap
       ? [{ mode: "host" }]
       : (app.networks ?? []).map((each) => withDefaultNetworkName(each, settings)),
     requirePorts: isOnHost && app.requirePorts === true,
-    upgradeStrategy: app.upgradeStrategy ?? (hasVolumes ? residentUpgradeStrategy : defaultUpgradeStrategy),
+    upgradeStrategy: completeUpgradeStrategy(app, hasVolumes),
     unreachableStrategy,
     role: app.role ?? roles.default,
     version,

@@ -17,6 +17,16 @@ export const residentUpgradeStrategy: UpgradeStrategy = {
   minimumHealthCapacity: 0.5,
 };
 
+export function completeUpgradeStrategy(
+  { labels, upgradeStrategy }: App,
+  hasVolumes: boolean,
+): UpgradeStrategy {
+  // Validation allows such an app no other values.
+  if (upgradeStrategy !== undefined && labels?.MARATHON_SINGLE_INSTANCE_APP === "true")
+    return { maximumOverCapacity: 0, minimumHealthCapacity: 0, ...upgradeStrategy };
+  return { ...(hasVolumes ? residentUpgradeStrategy : defaultUpgradeStrategy), ...upgradeStrategy };
+}
+
 export function withDefaultNetworkName(
   network: Network,
   { defaultNetworkName }: DefinitionSettings,

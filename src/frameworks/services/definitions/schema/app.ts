@@ -128,18 +128,18 @@ const marathonVolume: Schema<AppVolume> = union(
   object<AppPersistentVolume>({
     containerPath: required(nonEmptyText),
     persistent: required(persistentVolume),
-    mode: required(readMode),
+    mode: withDefault(readMode, "RW"),
   }),
   object<AppExternalVolume>({
     containerPath: required(nonEmptyText),
     external: required(externalVolume),
-    mode: required(readMode),
+    mode: withDefault(readMode, "RW"),
   }),
   object<AppSecretVolume>({ containerPath: required(nonEmptyText), secret: required(nonEmptyText) }),
   object<AppHostVolume>({
     containerPath: required(nonEmptyText),
     hostPath: required(nonEmptyText),
-    mode: required(readMode),
+    mode: withDefault(readMode, "RW"),
   }),
 );
 
@@ -262,6 +262,7 @@ const portDefinition = object<PortDefinition>({
 });
 
 const fraction = double({ min: 0, max: 1 });
+const upgradeFields = { maximumOverCapacity: required(fraction), minimumHealthCapacity: required(fraction) };
 
 const fields: Fields<App> = {
   id: required(pathId),
@@ -302,12 +303,7 @@ const fields: Fields<App> = {
   requirePorts: withDefault(bool, false),
   secrets: omitIfEmpty(secrets),
   taskKillGracePeriodSeconds: optional(count),
-  upgradeStrategy: optional(
-    object<UpgradeStrategy>({
-      maximumOverCapacity: required(fraction),
-      minimumHealthCapacity: required(fraction),
-    }),
-  ),
+  upgradeStrategy: optional(object<Partial<UpgradeStrategy>>(upgradeFields, { partial: true })),
   uris: optional(list(text())),
   user: optional(text()),
   version: optional(timestamp),
@@ -327,6 +323,9 @@ const fields: Fields<App> = {
 
 export const appSchema = object<App>(fields);
 /** A stored app, in which all defaults are filled in. */
-export const storedAppSchema: Schema<AppDefinition> = object<AppDefinition>(fields);
+export const storedAppSchema: Schema<AppDefinition> = object<AppDefinition>({
+  ...fields,
+  upgradeStrategy: optional(object<UpgradeStrategy>(upgradeFields)),
+});
 /** A partial update: no field is required and no defaults are applied. */
 export const partialAppSchema: Schema<Partial<App>> = object<Partial<App>>(fields, { partial: true });

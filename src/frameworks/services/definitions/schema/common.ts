@@ -1,5 +1,6 @@
 // Schemas shared by apps and pods, with each field's limits and default. Fields are listed in output order.
 
+import { isObject } from "../../../../kernel/is-object.ts";
 import {
   bool,
   double,
@@ -100,7 +101,10 @@ export const linuxInfo = object<LinuxInfo>(
     ),
     ipcInfo: optional(
       object<IPCInfo>(
-        { mode: required(oneOf("PRIVATE", "SHARE_PARENT")), shmSize: optional(megabytes(integer())) },
+        {
+          mode: withDefault(oneOf("PRIVATE", "SHARE_PARENT"), "PRIVATE"),
+          shmSize: optional(megabytes(integer())),
+        },
         { terseErrors: true },
       ),
     ),
@@ -116,8 +120,13 @@ const unreachableTimes = object<UnreachableEnabled>({
 });
 /** Any string disables the strategy, even `"on"`. */
 export const unreachableStrategy: Schema<UnreachableStrategy> = {
-  read: (json, at, issues) =>
-    typeof json === "string" ? "disabled" : unreachableTimes.read(json, at, issues),
+  read(json, at, issues) {
+    if (typeof json === "string") return "disabled";
+    const times = unreachableTimes.read(json, at, issues);
+    if (times === undefined || !isObject(json) || json.expungeAfterSeconds !== undefined) return times;
+    // An instance cannot be expunged before it is inactive.
+    return { ...times, expungeAfterSeconds: times.inactiveAfterSeconds ?? 0 };
+  },
 };
 
 export const killSelection = oneOf("YOUNGEST_FIRST", "OLDEST_FIRST");

@@ -117,7 +117,7 @@ const checks = {
 };
 
 const image = object<Image>({
-  kind: required(oneOf("DOCKER")),
+  kind: withDefault(oneOf("DOCKER"), "DOCKER"),
   id: required(path),
   pullConfig: optional(pullConfig),
   forcePull: optional(bool),
@@ -165,13 +165,13 @@ const container = object<PodContainer>({
 });
 
 const fixedScaling = object<PodScalingPolicy>({
-  kind: required(oneOf("fixed")),
+  kind: withDefault(oneOf("fixed"), "fixed"),
   instances: withDefault(integer(), 1),
 });
 /** An unknown `kind` is reported at the policy's path, as in Marathon. */
 const scaling: Schema<PodScalingPolicy> = {
   read(json, at, issues) {
-    if (isObject(json) && json.kind === "fixed") return fixedScaling.read(json, at, issues);
+    if (isObject(json) && (json.kind ?? "fixed") === "fixed") return fixedScaling.read(json, at, issues);
     issues.violations.push({ path: at, error: "error.expected.jsstring" });
     return undefined;
   },

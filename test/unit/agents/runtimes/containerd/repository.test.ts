@@ -314,3 +314,10 @@ test("the error for an unreachable registry states the host and the cause", asyn
     new RegExp(`cannot connect to ${registry}: .*ECONNREFUSED`),
   );
 });
+
+test("reports that the token server rejected the credentials", async () => {
+  const tokens = await serve((_, response) => response.writeHead(401).end());
+  const challenge = { "www-authenticate": `Bearer realm="http://${tokens}/token"` };
+  const registry = await serve((_, response) => response.writeHead(401, challenge).end());
+  await expect((await open(registry)).resolve()).rejects.toMatchObject({ isLoginRejected: true });
+});

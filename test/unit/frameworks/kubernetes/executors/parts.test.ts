@@ -44,7 +44,13 @@ test("a program that exits is restarted with growing delays", async () => {
     await clock.advance(1);
   }
   await supervisor.stopAll();
-  expect(exits[1]).toEqual({ name: "a", reason: "exited with status 3", output: "broken", failures: 2 });
+  expect(exits[1]).toEqual({
+    name: "a",
+    reason: "exited with status 3",
+    isSignaled: false,
+    output: "broken",
+    failures: 2,
+  });
 });
 
 test("a program is replaced only if its definition changes, or on request", async () => {

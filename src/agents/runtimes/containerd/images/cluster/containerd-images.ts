@@ -275,6 +275,6 @@ function isCausedByArchive(error: unknown): boolean {
 
 /** As in Docker, an image that the registry denies is reported like a missing one. */
 function refuseRegistryFailure(error: unknown): never {
-  const isMissing = error instanceof RegistryFailure && !error.isTransient;
-  throw isMissing ? new ImageRefusal(404, error.message) : error;
+  if (!(error instanceof RegistryFailure) || error.isTransient) throw error;
+  throw new ImageRefusal(404, error.message, error.isLoginRejected ? "credentials-rejected" : "failed");
 }

@@ -79,7 +79,7 @@ async function readToken(request: Parameters<typeof sendRequest>[0]): Promise<st
   const { status, body } = response;
   const detail = status === 200 ? "" : await readErrorDetail(response);
   if (status === 401 || status === 403)
-    throw new RegistryFailure(`${host} rejected the credentials${detail}`, false);
+    throw new RegistryFailure(`${host} rejected the credentials${detail}`, false, { isLoginRejected: true });
   const text = status === 200 ? await body.readAll(REGISTRY_TEXT_BYTES_MAX) : null;
   if (text === null) throw statusFailure(`${host} returned no token (status ${status})${detail}`, response);
   const { token, access_token: accessToken } = JSON.parse(text.toString("utf8"));

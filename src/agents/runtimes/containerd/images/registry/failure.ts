@@ -6,6 +6,8 @@ interface FailureDetails {
   readonly status?: number;
   /** The delay from the Retry-After header. */
   readonly retryAfterMs?: number;
+  /** The credentials are wrong, whichever image is requested. */
+  readonly isLoginRejected?: boolean;
 }
 
 export class RegistryFailure extends Error {
@@ -13,6 +15,7 @@ export class RegistryFailure extends Error {
   readonly isTransient: boolean;
   readonly status: number | null;
   readonly retryAfterMs: number;
+  readonly isLoginRejected: boolean;
 
   constructor(message: string, isTransient: boolean, details: FailureDetails = {}) {
     super(message, details);
@@ -20,5 +23,6 @@ export class RegistryFailure extends Error {
     this.isTransient = isTransient;
     this.status = details.status ?? null;
     this.retryAfterMs = details.retryAfterMs ?? 0;
+    this.isLoginRejected = details.isLoginRejected ?? false;
   }
 }

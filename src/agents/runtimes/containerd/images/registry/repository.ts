@@ -109,7 +109,10 @@ async function firstSuccess<T>(
     throw new RegistryFailure("no host in the registry's hosts.toml has the required capability", false);
   const isTransient = failures.some((failure) => failure.isTransient);
   const retryAfterMs = failures.reduce((longest, failure) => Math.max(longest, failure.retryAfterMs), 0);
-  throw new RegistryFailure(failures.map(({ message }) => message).join("; "), isTransient, { retryAfterMs });
+  throw new RegistryFailure(failures.map(({ message }) => message).join("; "), isTransient, {
+    retryAfterMs,
+    isLoginRejected: failures.some((failure) => failure.isLoginRejected),
+  });
 }
 
 /** Tries HEAD first, because Docker Hub's rate limit counts every GET of a manifest. `bytes` is null if HEAD sufficed. */
