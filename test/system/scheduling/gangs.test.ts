@@ -24,7 +24,7 @@ const GREET = `mkdir www; echo $TEPUI_JOB-$RANK > www/index.html; busybox httpd 
     until busybox wget -qO- http://$peer 2> /dev/null; do sleep 0.2; done
   done | xargs; trap exit TERM; sleep 600 & wait`;
 
-const [train = "", dask = "", spark = ""] = examplesIn(
+const [, train = "", dask = "", spark = ""] = examplesIn(
   GUIDE,
   await readFile(join(ROOT, GUIDE), "utf8"),
 ).flatMap(({ commands }) => commands);
