@@ -59,7 +59,7 @@ export function forecastStarts(
   const stepWork = state.agents.size / AGENTS_PER_WORK + DEMAND_WORK;
   const covered = queue.slice(0, Math.ceil(FORECAST_WORK_MAX / FORECAST_STEPS_MIN / stepWork));
   if (covered.length === 0 || tasks / TASKS_PER_WORK >= FORECAST_WORK_MAX) return new Map();
-  return new Forecast(scratchCopy(state), now, covered, tasks / TASKS_PER_WORK).run();
+  return new Forecast(state, now, covered, tasks / TASKS_PER_WORK).run();
 }
 
 interface End {
@@ -82,10 +82,11 @@ class Forecast {
   #work: number;
   #launches = 0;
 
-  constructor(state: ClusterState, now: Millis, covered: readonly Waiting[], work: number) {
+  constructor(real: ClusterState, now: Millis, covered: readonly Waiting[], work: number) {
+    const state = scratchCopy(real);
     this.#state = state;
     this.#now = Math.max(now, state.time) as Millis;
-    this.#usage = new RecentUsage(state, now);
+    this.#usage = new RecentUsage(real, now);
     this.#work = work;
     this.#pending = new Set(covered.map(({ key }) => key));
     const demands = new Set(covered.map(({ demand }) => demand));
@@ -235,7 +236,7 @@ class Forecast {
           this.#launch(frameworkId, demand, agentId, held, grant?.backfillOf ?? null);
   }
 
-  /** `evolve` would also change parts of the state that the copy shares, such as the accounting. */
+  /** `evolve` would also change parts of the state that the copy shares. */
   #launch(
     frameworkId: FrameworkId,
     demand: Demand,

@@ -5,8 +5,8 @@ import { copyClient, copyFrameworkEntry, copyRole } from "../../checkpoint/copy.
 import { removeOffers } from "../../evolve/offers.ts";
 import type { ClusterState } from "../../model.ts";
 
-/** The copy has no offers and no filters. */
-export function scratchCopy(state: ClusterState): ClusterState {
+/** The copy has no offers and no filters. It has no accounting either, because any event would advance the real ledger. */
+export function scratchCopy({ ledger: _, ...state }: ClusterState): ClusterState {
   const { statements, active, launchBackoffs, holds } = state.preemption;
   const copy: ClusterState = {
     ...state,

@@ -232,3 +232,11 @@ it("preempts for a more urgent service instead, if that arrives during the notic
   const outcomes = lab.events.flatMap((each) => (each.kind === "PreemptionEnded" ? each.outcome : []));
   expect([outcomes, lab.victims]).toEqual([["obsolete", "launched"], ["filler fair-share"]]);
 });
+
+it("lists the queue without charging the estimated future to recent usage", async () => {
+  const lab = slowLab([1]);
+  for (const role of ["a", "b"]) await submit(lab, role, 2, DAY, { role, timeLimitSeconds: DAY });
+  const before = structuredClone(lab.cluster.state);
+  expect(lab.queue().at(-1)?.expectedStart).toBeGreaterThan(0);
+  expect(structuredClone(lab.cluster.state)).toEqual(before);
+});
