@@ -3,7 +3,7 @@ import { CHECKOUT } from "../test/support/old-version.ts";
 import { runAgainst } from "./suite/against.ts";
 import { parseOptions, selectParts } from "./suite/benchmark.ts";
 import { BENCHMARKS, type Benchmark } from "./suite/catalog.ts";
-import { problemOf, writePages } from "./suite/pages.ts";
+import { PAGES, PUBLISHED, problemOf, writePages } from "./suite/pages.ts";
 import { currentOrigin, loadResults, saveResult } from "./suite/results.ts";
 import { type RunOptions, runAlone, runBenchmark } from "./suite/run.ts";
 
@@ -24,11 +24,8 @@ To run one with its own options, which saves nothing: npm run bench -- NAME --he
 Durations on two cores, about ${Math.round(BENCHMARKS.reduce((sum, { seconds }) => sum + seconds, 0) / 60)} minutes in all:
 ${BENCHMARKS.map(describe).join("\n")}`,
   {
-    only: ["", "the benchmarks to run, separated by commas; the documentation is written once all have run"],
-    render: [
-      false,
-      "write the documentation from the newest saved results; erases the tables that have none",
-    ],
+    only: ["", "the benchmarks to run, separated by commas; the others keep their figures and dates"],
+    render: [false, "write the documentation from the newest saved results, without measuring"],
     against: ["", "alternate with this commit and report what became worse; saves this checkout's results"],
     rounds: [3, "rounds per commit for --against; one round cannot tell a change from noise"],
     tolerance: [10, "the smallest change that --against reports, in percent"],
@@ -61,16 +58,13 @@ async function measure(run: RunOptions): Promise<void> {
 
 /** @returns whether the selected benchmarks have complete results */
 function publish(): boolean {
-  const results = loadResults(CHECKOUT);
+  const results = new Map([...loadResults(CHECKOUT)].filter(([name]) => names.has(name)));
   if (results.size === 0) throw new Error("there are no saved results");
-  const notRun = BENCHMARKS.filter(({ name }) => !results.has(name)).map(({ name }) => name);
-  if (options.render || notRun.length === 0) writePages(CHECKOUT, BENCHMARKS, results);
-  else
-    console.log(`The documentation is unchanged, because some benchmarks have not run on these sources and this machine.
-Run them with --only ${notRun.join(",")}, or leave their tables empty with --render.`);
+  writePages(CHECKOUT, BENCHMARKS, results);
+  console.log(`Wrote ${[...PAGES, PUBLISHED].join(", ")} and the chart`);
   const failed = selected.filter((benchmark) => problemOf(benchmark, results) !== null);
   for (const benchmark of failed)
-    console.log(`No figures: ${benchmark.name} ${problemOf(benchmark, results)}`);
+    console.log(`No new figures: ${benchmark.name} ${problemOf(benchmark, results)}`);
   return failed.length === 0;
 }
 

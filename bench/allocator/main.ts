@@ -1,12 +1,11 @@
 // Benchmarks the allocator on Mesos' published grid and compares it with Mesos. Each cell runs in its own process.
 import { parseOptions, report, selectParts } from "../suite/benchmark.ts";
-import { cost, type Headline, reference, type Cell as Value } from "../suite/table.ts";
+import { cost, reference, type Cell as Value } from "../suite/table.ts";
 import type { CellResults } from "./cases.ts";
 import { CellProcess } from "./cell-process.ts";
 import type { Cell } from "./clusters.ts";
 import { mesosResults } from "./mesos.ts";
 
-const HEADLINE_CELL = { agents: 10_000, frameworks: 200 };
 const CYCLES = ["addAll", "allFree", "declined", "full"] as const;
 
 const options = parseOptions("Measures allocation cycles in CPU time, beside Mesos' recorded times.", {
@@ -45,14 +44,6 @@ function mesosRows(cell: Cell): readonly (readonly Value[])[] {
   return [[nameOf(cell), "Mesos", ...times, "", "", recorded(mesos.memoryGiB, "GiB")]];
 }
 
-function headlinesOf(cell: Cell, { allFree }: CellResults): readonly Headline[] {
-  const value = mesosResults(cell)?.allFree;
-  const isHeadline = cell.agents === HEADLINE_CELL.agents && cell.frameworks === HEADLINE_CELL.frameworks;
-  if (!isHeadline || value === undefined) return [];
-  const name = "Allocation cycle, 10,000 free agents and 200 frameworks";
-  return [{ name, figure: cost(allFree, "ms"), peer: { name: "Mesos (recorded)", value } }];
-}
-
 const running = new CellProcess();
 for (const signal of ["SIGINT", "SIGTERM"])
   process.on(signal, () => {
@@ -76,5 +67,4 @@ report({
     ...["One task ends", "Longest slice", "Memory, all declined"],
   ],
   rows: measured.flatMap(([cell, results]) => [tepuiRow(cell, results), ...mesosRows(cell)]),
-  headlines: measured.flatMap(([cell, results]) => headlinesOf(cell, results)),
 });

@@ -68,11 +68,9 @@ function reportAll(results: readonly (Workload & Measurement)[]): void {
     reference(agents * tasksPerAgent),
   ];
   const sizeColumns = ["Connections", "Agents", "Tasks"];
-  const subject = `Failover with ${largest.agents.toLocaleString("en")} agents`;
-  const targets = [
-    { name: `${subject}: first launch`, figure: seconds(largest.firstLaunchMs), bound: 1 },
-    { name: `${subject}: all agents back`, figure: seconds(largest.allBackMs), bound: 10 },
-  ];
+  const subject = `Leader killed with ${largest.agents.toLocaleString("en")} emulated agents`;
+  const firstLaunch = { name: `${subject}: first launch`, figure: seconds(largest.firstLaunchMs) };
+  const allBack = { name: `${subject}: all agents back`, figure: seconds(largest.allBackMs) };
   report({
     id: "fleet-failover",
     columns: [...sizeColumns, "First launch", "All agents back", "Slowest call", "Leader CPU per agent"],
@@ -83,8 +81,11 @@ function reportAll(results: readonly (Workload & Measurement)[]): void {
       cost(result.slowestCallMs, "ms"),
       cost(result.microsPerAgent, "µs"),
     ]),
-    targets,
-    headlines: targets.map(({ name, figure }) => ({ name, figure })),
+    targets: [
+      { ...firstLaunch, bound: 1 },
+      { ...allBack, bound: 10 },
+    ],
+    headlines: [firstLaunch, { ...allBack, timer: "mostly a limit on the rate of reconnections" }],
   });
   report({
     id: "fleet-steady",

@@ -2,6 +2,7 @@
 import { networkInterfaces } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { assert } from "../../src/kernel/assert.ts";
+import type { MachineUsage } from "../arrays/machine.ts";
 import { cpuMs, megabytes } from "../startup/usage.ts";
 import { report } from "../suite/benchmark.ts";
 import { type Cell, cost, reference, type Target } from "../suite/table.ts";
@@ -64,13 +65,25 @@ async function compareIdle(): Promise<void> {
 
 async function compareTasks(): Promise<void> {
   console.error(`starting ${options.tasks} tasks on each side`);
-  const seconds: Pair = [await tepui.runTasks(options.tasks), await nomad.runTasks(options.tasks)];
+  const [ours, theirs] = [await tepui.runTasks(options.tasks), await nomad.runTasks(options.tasks)];
+  const seconds: Pair = [ours.seconds, theirs.seconds];
+  const busy = ({ busyMs, idleMs }: MachineUsage) => reference((100 * busyMs) / (busyMs + idleMs), "%");
   const peer = { name: "Nomad 1.11", value: seconds[1] };
   report({
     id: "nomad-tasks",
     columns: ["One agent", ...COLUMNS],
-    rows: [row(`until ${options.tasks} tasks run`, seconds, "s")],
-    headlines: [{ name: `Time to run ${options.tasks} tasks`, figure: cost(seconds[0], "s"), peer }],
+    rows: [
+      row(`until ${options.tasks} tasks run`, seconds, "s"),
+      row("machine's CPU time per task", [ours.busyMs / options.tasks, theirs.busyMs / options.tasks], "ms"),
+      ["cores busy", busy(ours), busy(theirs), ""],
+    ],
+    headlines: [
+      {
+        name: `Time to start ${options.tasks} processes, without cgroups`,
+        figure: cost(seconds[0], "s"),
+        peer,
+      },
+    ],
   });
 }
 

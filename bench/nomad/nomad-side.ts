@@ -3,6 +3,7 @@ import { spawn } from "node:child_process";
 import { openSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { assertDefined } from "../../src/kernel/assert.ts";
+import { measureMachine } from "../arrays/machine.ts";
 import { getJson, NOBODY, SERVERS, type Side, TASK_COMMAND, waitUntil } from "./side.ts";
 
 const HOST = "127.0.0.1";
@@ -10,6 +11,11 @@ const API = `http://${HOST}:${portsOf(0).http}/v1`;
 /** By default, a client queries the metadata services of four clouds, and looks for Consul and Vault. */
 const DISABLED_FINGERPRINTERS = "env_aws,env_gce,env_azure,env_digitalocean,consul,vault";
 const TASK_RESOURCES = { CPU: 10, MemoryMB: 32 };
+/**
+ * Without cgroups, each task's executor reads the whole process table to sample its usage. At the default of one second,
+ * the tasks that already run would slow the start of the others.
+ */
+const USAGE_INTERVAL = "1h";
 
 interface JobSummary {
   readonly Summary: { readonly tasks?: { readonly Running: number } };
@@ -35,7 +41,7 @@ export async function startNomad(program: string, directory: string): Promise<Si
         const nodes = await getJson<readonly { readonly Status: string }[]>(`${API}/nodes`);
         return nodes?.[0]?.Status === "ready";
       });
-      return await runJob(count);
+      return await measureMachine(() => runJob(count));
     },
   };
 }
@@ -88,12 +94,13 @@ function clientConfig(tasks: number): string {
       "driver.allowlist" = "raw_exec"
     }
   }
+  telemetry { collection_interval = "${USAGE_INTERVAL}" }
   plugin "raw_exec" {
     config { enabled = true }
   }`;
 }
 
-async function runJob(count: number): Promise<number> {
+async function runJob(count: number): Promise<void> {
   const task = {
     Name: "sleep",
     Driver: "raw_exec",
@@ -103,12 +110,10 @@ async function runJob(count: number): Promise<number> {
   };
   const group = { Name: "tasks", Count: count, EphemeralDisk: { SizeMB: 10 }, Tasks: [task] };
   const body = JSON.stringify({ Job: { ID: "bench", Type: "batch", TaskGroups: [group] } });
-  const startedAt = performance.now();
   const response = await fetch(`${API}/jobs`, { method: "POST", body });
   if (!response.ok) throw new Error(`Nomad rejected the job: ${await response.text()}`);
   await waitUntil("Nomad's tasks", async () => {
     const counts = (await getJson<JobSummary>(`${API}/job/bench/summary`))?.Summary.tasks;
     return (counts?.Running ?? 0) >= count;
   });
-  return (performance.now() - startedAt) / 1_000;
 }

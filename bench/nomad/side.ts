@@ -1,5 +1,6 @@
 // What the comparison needs from Tepui and from Nomad.
 import { setTimeout as sleep } from "node:timers/promises";
+import type { MachineUsage } from "../arrays/machine.ts";
 
 /** Both sides run as this user, so neither can create a cgroup or change a setting of the machine. */
 export const NOBODY = 65_534;
@@ -12,8 +13,8 @@ const TIMEOUT_MS = 180_000;
 /** Three servers that have elected a leader. */
 export interface Side {
   readonly pids: readonly number[];
-  /** Starts an agent, waits until it is ready, and returns the seconds from submitting the tasks until all run. */
-  runTasks(count: number): Promise<number>;
+  /** Starts an agent, waits until it is ready, and measures from submitting the tasks until all run. */
+  runTasks(count: number): Promise<MachineUsage>;
 }
 
 export async function waitUntil(what: string, isDone: () => Promise<boolean>): Promise<void> {

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { startLocalCluster } from "../../src/host/daemons/local-cluster.ts";
 import { assertDefined } from "../../src/kernel/assert.ts";
 import { Tasks } from "../agent/tasks.ts";
+import { type MachineUsage, measureMachine } from "../arrays/machine.ts";
 import { getJson, NOBODY, SERVERS, type Side, TASK_COMMAND, waitUntil } from "./side.ts";
 
 /** Not the default of 5050, because `fetch` refuses the second master's port, 5060. */
@@ -56,13 +57,13 @@ async function isLeader(api: string): Promise<boolean> {
 }
 
 /** The time includes the subscription and the first offer, as Nomad's includes scheduling. */
-async function launch(apis: readonly string[], count: number): Promise<number> {
-  const startedAt = performance.now();
+async function launch(apis: readonly string[], count: number): Promise<MachineUsage> {
   const tasks = new Tasks(apis);
-  const running = Array.from({ length: count }, () => tasks.run(TASK_COMMAND, "TASK_RUNNING"));
-  await Promise.all([tasks.start(), ...running]);
-  const seconds = (performance.now() - startedAt) / 1_000;
+  const usage = await measureMachine(async () => {
+    const running = Array.from({ length: count }, () => tasks.run(TASK_COMMAND, "TASK_RUNNING"));
+    await Promise.all([tasks.start(), ...running]);
+  });
   await tasks.killAll();
   await tasks.stop();
-  return seconds;
+  return usage;
 }

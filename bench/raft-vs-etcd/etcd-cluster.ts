@@ -21,15 +21,19 @@ const QUOTA_BYTES = 8 * 1024 ** 3;
 const POLL_MS = 100;
 const TIMEOUT_MS = 20_000;
 
+export interface Leader<Follower> {
+  readonly pid: number;
+  readonly followers: readonly Follower[];
+  /** Kills the process if it still exists, and starts it again. */
+  restart(): Promise<void>;
+}
+
 export interface EtcdCluster {
   /** The leader's gRPC address. */
   readonly leader: Address;
   readonly pids: readonly number[];
-  /**
-   * Kills the current leader, and restarts it after `measure`.
-   * @param measure called directly after the SIGKILL, with the other members' addresses
-   */
-  withLeaderKilled<Result>(measure: (others: readonly Address[]) => Promise<Result>): Promise<Result>;
+  /** Waits until all members have the same leader and log. */
+  waitForLeader(): Promise<Leader<Address>>;
   /** Stops the members and deletes their data. */
   remove(): Promise<void>;
 }
@@ -42,15 +46,21 @@ interface Member {
 
 interface EndpointStatus {
   readonly Endpoint: string;
-  readonly Status: { readonly leader: number; readonly header: { readonly member_id: number } };
+  readonly Status: {
+    readonly leader: number;
+    readonly raftIndex: number;
+    readonly header: { readonly member_id: number };
+  };
 }
 
-export async function startEtcd(cleanup: Cleanup): Promise<EtcdCluster> {
+export async function startEtcd(cleanup: Cleanup, flags: readonly string[] = []): Promise<EtcdCluster> {
   const directory = await mkdtemp(join(tmpdir(), "tepui-bench-etcd-"));
   const base = await freePort();
   const members = Array.from({ length: MEMBERS }, (_, i) => memberAt(i, base));
-  const children = members.map((member) => start(member, members, directory));
+  const children = members.map((member) => start(member, members, directory, flags));
+  let isRemoved = false;
   const remove = cleanup.add(async () => {
+    isRemoved = true;
     await Promise.all(children.map(kill));
     await rm(directory, { recursive: true, force: true });
   });
@@ -58,14 +68,19 @@ export async function startEtcd(cleanup: Cleanup): Promise<EtcdCluster> {
   return {
     leader,
     pids: children.map(({ pid }) => pid ?? 0),
-    async withLeaderKilled(measure) {
+    async waitForLeader() {
       const current = await findLeader(members);
       const index = members.findIndex(({ client }) => client === current);
-      const [member, child] = [assertDefined(members[index], "no leader"), children[index]];
-      const others = members.flatMap(({ client }) => (client === current ? [] : [client]));
-      const [, result] = await Promise.all([child && kill(child), measure(others)]);
-      children[index] = start(member, members, directory);
-      return result;
+      const member = assertDefined(members[index], "the leader");
+      const child = assertDefined(children[index], "the leader's process");
+      return {
+        pid: assertDefined(child.pid, "the leader is running"),
+        followers: members.flatMap(({ client }) => (client === current ? [] : [client])),
+        async restart() {
+          await kill(child);
+          if (!isRemoved) children[index] = start(member, members, directory, flags);
+        },
+      };
     },
     remove,
   };
@@ -84,6 +99,7 @@ function start(
   { name, client, peerUrl }: Member,
   members: readonly Member[],
   directory: string,
+  flags: readonly string[],
 ): ChildProcess {
   const clientUrl = `http://${client.host}:${client.port}`;
   const args = [
@@ -92,6 +108,7 @@ function start(
     ...["--listen-client-urls", clientUrl, "--advertise-client-urls", clientUrl],
     ...["--initial-cluster", members.map((each) => `${each.name}=${each.peerUrl}`).join(",")],
     ...["--initial-cluster-token", "bench", "--quota-backend-bytes", String(QUOTA_BYTES)],
+    ...flags,
   ];
   const child = spawn("etcd", args, { stdio: ["ignore", "pipe", "pipe"] });
   const file = createWriteStream(join(directory, `${name}.log`));
@@ -115,7 +132,8 @@ async function findLeader(members: readonly Member[]): Promise<Address> {
     const statuses = JSON.parse(text) as readonly EndpointStatus[];
     const leads = statuses.find(({ Status: { leader, header } }) => leader === header.member_id);
     const leader = all.find((each) => leads?.Endpoint.endsWith(`:${each.port}`));
-    if (statuses.length === MEMBERS && leader !== undefined) return leader;
+    const views = new Set(statuses.map(({ Status }) => `${Status.leader} ${Status.raftIndex}`));
+    if (statuses.length === MEMBERS && views.size === 1 && leader !== undefined) return leader;
     await sleep(POLL_MS);
   }
   throw new Error(`etcd has no leader after ${TIMEOUT_MS} ms`);

@@ -1,23 +1,36 @@
-// Measures write unavailability after a leader crash: the time from SIGKILL until another member acknowledges a write,
-// which is a SUBSCRIBE for Tepui and a put for etcd. Both use default settings. The killed member restarts before the
-// next kill.
+// Measures the time from the leader's failure until another member acknowledges a write, which is a SUBSCRIBE for Tepui
+// and a put for etcd. The failed member restarts and catches up before the next failure.
 import { setTimeout as sleep } from "node:timers/promises";
 import { encodeProtobuf } from "../../src/contract/codec/codec.ts";
 import { messageTypes } from "../../src/contract/message-types.ts";
 import type { LocalProcess } from "../../src/host/daemons/local-cluster.ts";
+import { assertDefined } from "../../src/kernel/assert.ts";
+import { DEFAULT_TUNING } from "../../src/raft/limits.ts";
 import { startBenchCluster } from "../pipeline/cluster.ts";
 import type { Cleanup } from "./cleanup.ts";
-import { startEtcd } from "./etcd-cluster.ts";
+import { type Leader, startEtcd } from "./etcd-cluster.ts";
 import { type Address, PutConnection, putRequest } from "./grpc-puts.ts";
 
 /** Retry interval per member, which bounds the measurement error. */
 const RETRY_MS = 3;
 const POLL_MS = 20;
 const TIMEOUT_MS = 30_000;
-/** A random delay, so that kills are spread over the heartbeat interval. */
+/** A random delay, so that failures are spread over the heartbeat interval. */
 const DELAY_MS_MIN = 200;
 const DELAY_MS_SPREAD = 100;
 const PROTOBUF = "application/x-protobuf";
+/** A stopped process closes no connection and sends nothing, like a machine that has lost power. */
+const SIGNALS = { killed: "SIGKILL", silent: "SIGSTOP" } as const;
+
+/** Like Tepui, etcd then picks each timeout between this value and twice as much, and holds a pre-vote. */
+export const EQUAL_TIMERS = [
+  `--heartbeat-interval=${DEFAULT_TUNING.heartbeatMs}`,
+  `--election-timeout=${DEFAULT_TUNING.electionMinMs}`,
+  "--pre-vote",
+];
+
+/** The milliseconds of each failover. */
+export type Failovers = Readonly<Record<keyof typeof SIGNALS, readonly number[]>>;
 
 interface Status {
   readonly role: string;
@@ -26,35 +39,48 @@ interface Status {
   readonly appliedIndex: number;
 }
 
-/** Returns the milliseconds of each failover. */
-export async function tepuiFailovers(kills: number, cleanup: Cleanup): Promise<readonly number[]> {
+export async function tepuiFailovers(count: number, cleanup: Cleanup): Promise<Failovers> {
   const cluster = await startBenchCluster(false);
   const remove = cleanup.add(cluster.remove);
   const masters = [cluster.leader, ...cluster.followers];
-  const times: number[] = [];
-  for (let i = 0; i < kills; i++) {
-    await waitUntilCaughtUp(masters);
-    await sleep(DELAY_MS_MIN + Math.random() * DELAY_MS_SPREAD);
-    times.push(await killLeader(masters));
-  }
+  const times = await measureFailovers(count, () => waitForLeader(masters), firstSubscription);
   await remove();
   return times;
 }
 
-/** Returns the milliseconds of each failover. */
-export async function etcdFailovers(kills: number, cleanup: Cleanup): Promise<readonly number[]> {
-  const etcd = await startEtcd(cleanup);
-  const times: number[] = [];
-  for (let i = 0; i < kills; i++) {
-    await sleep(DELAY_MS_MIN + Math.random() * DELAY_MS_SPREAD);
-    times.push(await etcd.withLeaderKilled(timeUntilPut));
-  }
+export async function etcdFailovers(
+  count: number,
+  flags: readonly string[],
+  cleanup: Cleanup,
+): Promise<Failovers> {
+  const etcd = await startEtcd(cleanup, flags);
+  const times = await measureFailovers(count, etcd.waitForLeader, firstPut);
   await etcd.remove();
   return times;
 }
 
+/** @param firstWrite returns the time at which one of the followers acknowledged a write */
+async function measureFailovers<Follower>(
+  count: number,
+  findLeader: () => Promise<Leader<Follower>>,
+  firstWrite: (followers: readonly Follower[]) => Promise<number>,
+): Promise<Failovers> {
+  const times = { killed: [] as number[], silent: [] as number[] };
+  for (let i = 0; i < count; i++)
+    for (const failure of ["killed", "silent"] as const) {
+      await findLeader();
+      await sleep(DELAY_MS_MIN + Math.random() * DELAY_MS_SPREAD);
+      // The leader may have changed during the delay.
+      const { pid, followers, restart } = await findLeader();
+      const failedAt = performance.now();
+      process.kill(pid, SIGNALS[failure]);
+      times[failure].push((await firstWrite(followers).finally(restart)) - failedAt);
+    }
+  return times;
+}
+
 /** A put that was forwarded to the dead leader gets no response for seconds, so new puts do not wait for earlier ones. */
-async function timeUntilPut(members: readonly Address[]): Promise<number> {
+async function firstPut(members: readonly Address[]): Promise<number> {
   const startedAt = performance.now();
   const request = putRequest("failover", Buffer.from("v"));
   const connections = new Map<Address, PutConnection>();
@@ -64,7 +90,7 @@ async function timeUntilPut(members: readonly Address[]): Promise<number> {
       const connection =
         connections.get(member) ?? new PutConnection(member, () => connections.delete(member));
       connections.set(member, connection);
-      connection.send(request, () => times.push(performance.now() - startedAt));
+      connection.send(request, () => times.push(performance.now()));
     }
     await sleep(RETRY_MS);
   }
@@ -73,18 +99,24 @@ async function timeUntilPut(members: readonly Address[]): Promise<number> {
   return times[0];
 }
 
-/** Returns the failover time in milliseconds. */
-async function killLeader(masters: readonly LocalProcess[]): Promise<number> {
-  const leader = await leaderOf(masters);
-  const others = masters.filter((each) => each !== leader);
-  const killedAt = performance.now();
-  const gone = leader.stop("SIGKILL");
+async function firstSubscription(masters: readonly LocalProcess[]): Promise<number> {
   const stop = new AbortController();
-  const committedAt = await Promise.any(others.map((each) => firstCommit(each, stop.signal)));
+  const committedAt = await Promise.any(masters.map((each) => firstCommit(each, stop.signal)));
   stop.abort();
-  await gone;
-  leader.start();
-  return committedAt - killedAt;
+  return committedAt;
+}
+
+async function waitForLeader(masters: readonly LocalProcess[]): Promise<Leader<LocalProcess>> {
+  await waitUntilCaughtUp(masters);
+  const leader = await leaderOf(masters);
+  return {
+    pid: assertDefined(leader.pid(), "the leader is running"),
+    followers: masters.filter((each) => each !== leader),
+    async restart() {
+      await leader.stop("SIGKILL");
+      leader.start();
+    },
+  };
 }
 
 /** Returns the time at which a SUBSCRIBE to this member was committed. */

@@ -5,7 +5,7 @@ import { parseOptions, report, selectParts } from "../suite/benchmark.ts";
 import { createAttempts } from "./attempts.ts";
 import { createCleanup } from "./cleanup.ts";
 import { etcdName } from "./etcd-cluster.ts";
-import { etcdFailovers, tepuiFailovers } from "./failover.ts";
+import { EQUAL_TIMERS, etcdFailovers, tepuiFailovers } from "./failover.ts";
 import { failoverTable, writesTable } from "./tables.ts";
 import { measureWrites } from "./writes.ts";
 
@@ -13,8 +13,7 @@ const options = parseOptions("Compares Tepui's 1 KB writes and its failover with
   only: ["", "parts to run, separated by commas: writes, failover"],
   rounds: [3, "new clusters of each system for the writes"],
   seconds: [4, "duration of each measurement"],
-  kills: [7, "leaders of Tepui to kill"],
-  etcdKills: [3, "leaders of etcd to kill"],
+  kills: [7, "leaders of each system to kill, and as many to freeze"],
 });
 const parts = selectParts(options.only, ["writes", "failover"]);
 const cleanup = createCleanup();
@@ -27,9 +26,10 @@ async function measure(): Promise<void> {
   if (parts.has("writes")) report(writesTable(await measureWrites(options, cleanup, attempts), peer));
   if (!parts.has("failover")) return;
   console.error("failover");
-  const etcd = await attempts.run(() => etcdFailovers(options.etcdKills, cleanup));
+  const etcdDefault = await attempts.run(() => etcdFailovers(options.kills, [], cleanup));
+  const etcd = await attempts.run(() => etcdFailovers(options.kills, EQUAL_TIMERS, cleanup));
   const tepui = await attempts.run(() => tepuiFailovers(options.kills, cleanup));
-  report(failoverTable({ etcd, tepui }, peer));
+  report(failoverTable({ tepui, etcd, etcdDefault }, peer));
 }
 
 async function end(code: number): Promise<void> {

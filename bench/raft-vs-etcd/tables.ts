@@ -1,6 +1,7 @@
 // The manual's tables of writes and failover, with their ratios to etcd.
 import { median } from "../suite/statistics.ts";
 import { cost, formatCell, rate, reference, type Table } from "../suite/table.ts";
+import type { Failovers } from "./failover.ts";
 import type { Level } from "./level.ts";
 import { type Measurement, WRITE_PATHS, WRITERS, WRITERS_MAX, type WritePath } from "./writes.ts";
 
@@ -58,7 +59,7 @@ export function writesTable(measurements: readonly Measurement[], peer: string):
     ],
     headlines: [
       {
-        name: "Replicated 1 KB writes over HTTP, 1,000 writers",
+        name: "Replicated 1 KB writes over pipelined HTTP, 1,000 writers",
         figure: rate(figure("http", WRITERS_MAX, "writesPerSecond"), "per second"),
         peer: { name: peer, value: figure("etcd", WRITERS_MAX, "writesPerSecond") },
       },
@@ -66,27 +67,42 @@ export function writesTable(measurements: readonly Measurement[], peer: string):
   };
 }
 
-/** @param times milliseconds per kill */
 export function failoverTable(
-  times: { readonly etcd: readonly number[]; readonly tepui: readonly number[] },
+  { tepui, etcd, etcdDefault }: Readonly<Record<"tepui" | "etcd" | "etcdDefault", Failovers>>,
   peer: string,
 ): Table {
-  const row = (system: string, samples: readonly number[], figure: typeof cost) => [
+  const row = (system: string, { killed, silent }: Failovers, figure: typeof cost) => [
     system,
-    reference(samples.length),
-    figure(median(samples), "ms"),
-    reference(Math.max(...samples), "ms"),
+    reference(killed.length),
+    ...[killed, silent].flatMap((times) => [
+      figure(median(times), "ms"),
+      reference(Math.max(...times), "ms"),
+    ]),
   ];
+  const headline = (failure: keyof Failovers, subject: string, timer: string) => ({
+    name: `${subject}, until the next commit`,
+    figure: cost(median(tepui[failure]), "ms"),
+    peer: { name: `${peer} with Tepui's timers`, value: median(etcd[failure]) },
+    timer,
+  });
   return {
     id: "failover",
-    columns: ["System", "Kills", "Median", "Longest"],
-    rows: [row("etcd", times.etcd, reference), row("Tepui", times.tepui, cost)],
+    columns: [
+      "System",
+      "Failures of each kind",
+      "Killed, median",
+      "Killed, longest",
+      "Silent, median",
+      "Silent, longest",
+    ],
+    rows: [
+      row("Tepui", tepui, cost),
+      row("etcd with Tepui's timers", etcd, reference),
+      row("etcd with its default timers", etcdDefault, reference),
+    ],
     headlines: [
-      {
-        name: "Leader killed, until the next commit",
-        figure: cost(median(times.tepui), "ms"),
-        peer: { name: peer, value: median(times.etcd) },
-      },
+      headline("killed", "Leader's process killed", "etcd waits for its election timeout"),
+      headline("silent", "Leader silent", "both wait for the election timeout"),
     ],
   };
 }

@@ -73,7 +73,7 @@ function targetsOf(small?: Rollout, large?: Rollout): readonly Target[] {
 
 function headlineOf(small: Rollout, peer?: Rollout): Headline {
   const headline = {
-    name: "Service instances started per second",
+    name: "Service instances started per second, on emulated agents",
     figure: rate(options.small / small.seconds),
   };
   if (peer === undefined) return headline;

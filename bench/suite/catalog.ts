@@ -24,7 +24,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
     name: "etcd",
     nodeArgs: ["bench/raft-vs-etcd/main.ts"],
     about: "writes and failover, against etcd",
-    seconds: 230,
+    seconds: 290,
     tables: ["writes", "failover"],
     runsOtherSources: true,
   },

@@ -1,5 +1,5 @@
 // Draws how much better or worse each figure is than its peer, as bars on a logarithmic axis.
-import { type Figure, formatCell, reference, type Table } from "./table.ts";
+import { type Figure, formatCell, reference, type Summary } from "./table.ts";
 
 interface Bar {
   readonly label: string;
@@ -24,9 +24,10 @@ const STYLE = `.back { fill: #ffffff } text { fill: #1f2328 } path { stroke: #d8
 .better { fill: #56b4e9 } .worse { fill: #e69f00 }
 }`;
 
-export function renderChart(tables: readonly Table[]): string {
+export function renderChart(tables: readonly Summary[]): string {
   const peers = tables
     .flatMap((table) => table.headlines ?? [])
+    .filter(({ timer }) => timer === undefined)
     .flatMap(({ name, figure, peer }) => (peer ? barOf(name, advantage(figure, peer.value), peer.name) : []));
   // The headlines alone would leave out the figures in which a peer is faster.
   const ratios = tables

@@ -1,47 +1,26 @@
-// Rewrites the marked blocks of the manual and the README, and the chart, from saved results.
+// Rewrites the marked blocks of the manual and the README, and the chart, from saved results. Benchmarks without a
+// new result keep their figures and their dates.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { groupBy } from "../../src/kernel/lists.ts";
 import type { Benchmark } from "./catalog.ts";
 import { renderChart } from "./chart.ts";
 import type { Origin, Results } from "./results.ts";
-import { formatCell, type Headline, type Table, toMarkdown } from "./table.ts";
+import { formatCell, type Summary, type Table, toMarkdown } from "./table.ts";
 
 export const PAGES = ["docs/reference/performance.md", "README.md"];
 const CHART = "docs/images/performance.svg";
-const CHART_LINK = "![Tepui's figures as ratios to its peers](../images/performance.svg)";
+/** Committed with the pages, because the README's table and the chart combine benchmarks that ran at different times. */
+export const PUBLISHED = "docs/images/performance.json";
 const BLOCK = /<!-- bench:(\S+) -->\n.*?<!-- \/bench -->/gs;
+
+interface Published extends Required<Summary> {
+  readonly name: string;
+  readonly origin: Omit<Origin, "key">;
+}
 
 export function markersOf(page: string): readonly string[] {
   return [...page.matchAll(BLOCK)].map(([, id = ""]) => id);
-}
-
-/** Replaces every block, so that no figure of an earlier run remains. */
-export function rewritePage(page: string, blocks: ReadonlyMap<string, string>): string {
-  return page.replace(
-    BLOCK,
-    (_, id: string) => `<!-- bench:${id} -->\n${blocks.get(id) ?? "Not measured."}\n<!-- /bench -->`,
-  );
-}
-
-/** The text of each block, by id. */
-export function renderBlocks(
-  benchmarks: readonly Benchmark[],
-  results: Results,
-): ReadonlyMap<string, string> {
-  const tables = tablesOf(benchmarks, results);
-  const missing = benchmarks
-    .filter((each) => problemOf(each, results) !== null)
-    .map(({ name }) => `\`${name}\``);
-  const gaps =
-    missing.length === 0 ? [] : [`These benchmarks have no complete results: ${missing.join(", ")}.`];
-  const origin = describeOrigin([...results.values()].map((result) => result.origin));
-  const headlines = headlinesTable(tables.flatMap((table) => table.headlines ?? []));
-  return new Map([
-    ...tables.map((table) => [table.id, toMarkdown(table)] as const),
-    ["machine", origin],
-    ["chart", [...gaps, CHART_LINK].join("\n\n")],
-    ["headlines", [toMarkdown(headlines), origin, ...gaps].join("\n\n")],
-  ]);
 }
 
 /** Why the results lack a table of the benchmark; null if they are complete. */
@@ -53,35 +32,71 @@ export function problemOf({ name, tables }: Benchmark, results: Results): string
   return missing === undefined ? null : `did not report the table ${missing}`;
 }
 
+/** Publishes the complete ones among the results. */
 export function writePages(checkout: string, benchmarks: readonly Benchmark[], results: Results): void {
-  const blocks = renderBlocks(benchmarks, results);
+  const earlier: readonly Published[] = JSON.parse(readFileSync(join(checkout, PUBLISHED), "utf8"));
+  const measured = benchmarks.flatMap((benchmark) => completeResult(benchmark, results) ?? []);
+  const newestFirst = [...measured.map(({ summary }) => summary), ...earlier];
+  const published = benchmarks.flatMap(({ name }) => newestFirst.find((each) => each.name === name) ?? []);
+  const blocks = new Map([
+    ...measured.flatMap(({ tables }) => tables).map((table) => [table.id, toMarkdown(table)] as const),
+    ["machine", renderOrigins(published)],
+    ["headlines", renderHeadlines(published.filter(({ headlines }) => headlines.length > 0))],
+  ]);
   for (const path of PAGES.map((page) => join(checkout, page)))
     writeFileSync(path, rewritePage(readFileSync(path, "utf8"), blocks));
-  writeFileSync(join(checkout, CHART), renderChart(tablesOf(benchmarks, results)));
-  console.log(`Wrote ${[...PAGES, CHART].join(", ")}`);
-}
-
-function tablesOf(benchmarks: readonly Benchmark[], results: Results): readonly Table[] {
-  return benchmarks.flatMap(({ name }) => {
-    const outcome = results.get(name)?.outcome;
-    return outcome?.kind === "measured" ? outcome.tables : [];
-  });
-}
-
-function describeOrigin(origins: readonly Origin[]): string {
-  const commits = new Set(
-    origins.map(({ commit, isDirty }) => `\`${commit}\`${isDirty ? " with uncommitted changes" : ""}`),
+  writeFileSync(join(checkout, CHART), renderChart(published));
+  writeFileSync(
+    join(checkout, PUBLISHED),
+    `[\n${published.map((each) => JSON.stringify(each)).join(",\n")}\n]\n`,
   );
-  const sameSources = commits.size > 1 ? ", which have the same product sources" : "";
-  const { date, machine } = origins.toSorted((a, b) => a.date.localeCompare(b.date)).at(-1) ?? {};
-  return `Measured on ${date} at commit ${[...commits].join(" and ")}${sameSources}.\nMachine: ${machine}.`;
 }
 
-function headlinesTable(headlines: readonly Headline[]): Pick<Table, "columns" | "rows"> {
-  const rows = headlines.map(({ name, figure, peer }) => [
-    name,
-    figure,
-    peer === undefined ? "" : `${peer.name}: ${formatCell({ ...figure, value: peer.value })}`,
-  ]);
-  return { columns: ["Measurement", "Tepui", "Peer"], rows };
+function completeResult(
+  benchmark: Benchmark,
+  results: Results,
+): { readonly tables: readonly Table[]; readonly summary: Published } | null {
+  const result = results.get(benchmark.name);
+  if (result?.outcome.kind !== "measured" || problemOf(benchmark, results) !== null) return null;
+  const { tables } = result.outcome;
+  if (tables.length === 0) return null;
+  const { key: _key, ...origin } = result.origin;
+  const headlines = tables.flatMap((table) => table.headlines ?? []);
+  const targets = tables.flatMap((table) => table.targets ?? []);
+  return { tables, summary: { name: benchmark.name, origin, headlines, targets } };
+}
+
+function rewritePage(page: string, blocks: ReadonlyMap<string, string>): string {
+  return page.replace(BLOCK, (block, id: string) =>
+    blocks.has(id) ? `<!-- bench:${id} -->\n${blocks.get(id)}\n<!-- /bench -->` : block,
+  );
+}
+
+function describeOrigin({ origin: { date, commit, isDirty, machine } }: Published): string {
+  return `Measured on ${date} at commit \`${commit}\`${isDirty ? " with uncommitted changes" : ""}. Machine: ${machine}.`;
+}
+
+function renderOrigins(published: readonly Published[]): string {
+  return [...groupBy(published, describeOrigin)]
+    .map(
+      ([origin, group]) => `- ${origin}\n  Benchmarks: ${group.map(({ name }) => `\`${name}\``).join(", ")}.`,
+    )
+    .join("\n");
+}
+
+/** If the rows come from several runs, each row has the number of its run. */
+function renderHeadlines(published: readonly Published[]): string {
+  const origins = [...new Set(published.map(describeOrigin))];
+  const isMixed = origins.length > 1;
+  const rows = published.flatMap((each) =>
+    each.headlines.map(({ name, figure, peer, timer }) => [
+      timer === undefined ? name : `${name} (${timer})`,
+      figure,
+      peer === undefined ? "" : `${peer.name}: ${formatCell({ ...figure, value: peer.value })}`,
+      ...(isMixed ? [`${origins.indexOf(describeOrigin(each)) + 1}`] : []),
+    ]),
+  );
+  const columns = ["Measurement", "Tepui", "Peer", ...(isMixed ? ["Run"] : [])];
+  const notes = isMixed ? origins.map((origin, i) => `${i + 1}. ${origin}`) : origins;
+  return `${toMarkdown({ columns, rows })}\n\n${notes.join("\n")}`;
 }

@@ -1,4 +1,4 @@
-// Saves results in a directory per combination of product sources and machine, so that a page never mixes them.
+// Saves results in a directory per combination of product sources and machine.
 import { execFileSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";

@@ -25,7 +25,12 @@ export interface Headline {
   readonly figure: Figure;
   /** The peer's figure has the same unit. */
   readonly peer?: { readonly name: string; readonly value: number };
+  /** Says which timer or rate limit decides the figures. Their ratio is no speed, so the chart leaves it out. */
+  readonly timer?: string;
 }
+
+/** What the README and the chart need of a table. */
+export type Summary = Pick<Table, "headlines" | "targets">;
 
 /** The figure must be at least `bound` if higher is better, and otherwise at most `bound`. */
 export interface Target {

@@ -55,7 +55,12 @@ async function main(): Promise<void> {
   if (trace.length === 0)
     throw new Error(`${options.file} has no job that fits ${options.processors} processors`);
   const easy = scheduleByEasy(trace, options.processors);
-  const rows: Cell[][] = [["EASY backfill", ...cellsOf(easy), ""]];
+  // Tepui also backfills the shortest job first, so this is the closer peer.
+  const shortestFirst = scheduleByEasy(trace, options.processors, true);
+  const rows: Cell[][] = [
+    ["EASY backfill", ...cellsOf(easy), ""],
+    ["EASY, shortest job first", ...cellsOf(shortestFirst), ""],
+  ];
   const targets = [];
   for (const part of parts) {
     const backfill = part === "backfill";

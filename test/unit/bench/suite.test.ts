@@ -4,8 +4,9 @@ import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync }
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
+import { failoverTable } from "../../../bench/raft-vs-etcd/tables.ts";
 import { BENCHMARKS, type Benchmark, nodeArgsOf } from "../../../bench/suite/catalog.ts";
-import { markersOf, PAGES, problemOf, renderBlocks, rewritePage } from "../../../bench/suite/pages.ts";
+import { markersOf, PAGES, PUBLISHED, problemOf, writePages } from "../../../bench/suite/pages.ts";
 import { currentOrigin, git, loadResults, type Origin, saveResult } from "../../../bench/suite/results.ts";
 import { hasProgram, type Outcome, runBenchmark } from "../../../bench/suite/run.ts";
 import { cost, rate, type Table } from "../../../bench/suite/table.ts";
@@ -56,37 +57,77 @@ describe("the catalog", () => {
   });
 
   test("has a table for every marker, and a marker for every table", () => {
-    const summaries = [...renderBlocks([], new Map()).keys()];
+    const summaries = ["machine", "headlines"];
     expect(PAGES.map(read).flatMap(markersOf).sort()).toEqual(
       [...summaries, ...BENCHMARKS.flatMap(({ tables }) => tables)].sort(),
     );
   });
 });
 
-describe("rewriting a page", () => {
-  const results = new Map([
-    ["writes", { origin: ORIGIN, outcome: MEASURED }],
-    [
-      "dns",
-      { origin: { ...ORIGIN, isDirty: true }, outcome: { kind: "failed", reason: "timed out" } as const },
-    ],
-  ]);
-  const blocks = renderBlocks([benchmark("writes"), benchmark("dns")], results);
+describe("rewriting the pages", () => {
+  const results = new Map([["writes", { origin: ORIGIN, outcome: MEASURED }]]);
+  const later = { ...ORIGIN, commit: "def5678", isDirty: true, date: "2026-03-04", machine: "8 cores" };
+  const first = "Measured on 2026-01-02 at commit `abc1234`. Machine: 2 cores.";
+  const second = "Measured on 2026-03-04 at commit `def5678` with uncommitted changes. Machine: 8 cores.";
+  const table = "| System | Writes/s |\n| --- | ---: |\n| Tepui at $& 1 | 20,000 |";
+  const failover = failoverTable(
+    {
+      tepui: { killed: [50], silent: [400] },
+      etcd: { killed: [380], silent: [390] },
+      etcdDefault: { killed: [1_100], silent: [1_300] },
+    },
+    "etcd",
+  );
 
-  test("replaces the tables, empties those of a failed benchmark and keeps the prose", () => {
-    const table = "| System | Writes/s |\n| --- | ---: |\n| Tepui at $& 1 | 20,000 |";
-    expect(rewritePage(`A\n${block("writes", "old\n\nold")}\nB\n${block("dns", "old")}\nC`, blocks)).toBe(
-      `A\n${block("writes", table)}\nB\n${block("dns", "Not measured.")}\nC`,
+  /** Publishes `results`, and then each outcome as a later run. */
+  function publish(...runs: readonly (readonly [string, Outcome])[]) {
+    const checkout = temporaryDirectory();
+    for (const name of ["images", "reference"]) mkdirSync(join(checkout, "docs", name), { recursive: true });
+    const blocks = ["machine", "writes", "failover", "headlines"].map((id) => block(id, "old\n\nold"));
+    for (const page of PAGES) writeFileSync(join(checkout, page), blocks.join("\nProse\n"));
+    writeFileSync(join(checkout, PUBLISHED), "[]");
+    for (const each of [
+      results,
+      ...runs.map(([name, outcome]) => new Map([[name, { origin: later, outcome }]])),
+    ])
+      writePages(checkout, ["writes", "failover"].map(benchmark), each);
+    const read = (path: string) => readFileSync(join(checkout, path), "utf8");
+    return { page: read("README.md"), chart: read("docs/images/performance.svg") };
+  }
+
+  test("replaces the measured tables, and keeps the other tables and the prose", () => {
+    const { page } = publish();
+    expect(page).toContain(`${block("writes", table)}\nProse\n${block("failover", "old\n\nold")}`);
+    expect(page).toContain(`| Failover | 75 ms | etcd: 1,200 ms |\n\n${first}`);
+  });
+
+  test("a later run of one benchmark leaves the others their figures and their dates", () => {
+    const { page, chart } = publish(["failover", { kind: "measured", tables: [failover] }]);
+    expect(page).toContain(table);
+    expect(page).toContain(`- ${first}\n  Benchmarks: \`writes\`.\n- ${second}\n  Benchmarks: \`failover\`.`);
+    expect(page).toContain("| Failover | 75 ms | etcd: 1,200 ms | 1 |");
+    expect(page).toContain(`| 2 |\n\n1. ${first}\n2. ${second}`);
+    for (const label of ["Failover", "latency"]) expect(chart).toContain(`>${label}<`);
+  });
+
+  test("a benchmark that runs again gets the new date", () => {
+    const { page } = publish(["writes", MEASURED]);
+    expect([page.includes(first), page.includes(second)]).toEqual([false, true]);
+  });
+
+  test.each<Outcome>([
+    { kind: "failed", reason: "timed out" },
+    { kind: "measured", tables: [failover] },
+  ])("an incomplete result changes nothing: $kind", (outcome) => {
+    expect(publish(["writes", outcome])).toEqual(publish());
+  });
+
+  test("both failovers are headlines with equal timers, which name the timer and are not in the chart", () => {
+    const { page, chart } = publish(["failover", { kind: "measured", tables: [failover] }]);
+    expect(page).toMatch(
+      /killed.*election timeout\) \| 50 ms .*: 380 ms.*\n.*silent.*timeout\) \| 400 ms .*: 390 ms/,
     );
-  });
-
-  test("the summaries have the headlines and the failed benchmarks", () => {
-    expect(blocks.get("headlines")).toContain("| Failover | 75 ms | etcd: 1,200 ms |");
-    for (const id of ["chart", "headlines"]) expect(blocks.get(id)).toContain("no complete results: `dns`.");
-  });
-
-  test("names every commit, and marks uncommitted changes", () => {
-    expect(blocks.get("machine")).toContain("`abc1234` and `abc1234` with uncommitted changes");
+    expect(chart).not.toContain("Leader");
   });
 
   test("a missing table is a failure", () => {
