@@ -370,6 +370,9 @@ class AgentDriver implements Agent {
     else if (mayHaveProcess) this.#options.logs?.recovered(container.spec);
     const found = mayHaveProcess ? await this.#options.runtime.recover(id, container.spec.inside) : "gone";
     const isLive = found !== "gone" || (container.phase === "running" && kindOf(container) === "pod");
+    // An earlier release may have launched the pod. After a failure, launches in the pod are refused.
+    if (isLive && kindOf(container) === "pod")
+      await this.#options.sandboxes.trustPodVolume?.(container.spec).catch(() => undefined);
     const network = isLive ? await recoverNetwork(this.#options.networks, container) : [];
     const image = container.phase === "launching" ? await this.#options.runtime.imageOf?.(id) : undefined;
     return [...network, { kind: "recovered", id, pid: found === "gone" ? null : found.pid, image }];

@@ -105,6 +105,7 @@ export class LaunchQueue {
       if (policy !== undefined) await this.#options.joinNamespace?.(container);
       if (kindOf(container) === "pod") {
         await this.#options.runtime.preparePod?.(spec);
+        await this.#options.sandboxes.trustPodVolume?.(spec);
         return { kind: "started", id, pid: 0 };
       }
       const limited = this.#options.withLayerLimit?.(container, spec) ?? spec;

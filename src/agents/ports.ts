@@ -36,6 +36,8 @@ export interface Sandboxes {
   absolute(relativePath: string): string;
   /** Succeeds if the sandbox does not exist. */
   remove(relativePath: string): Promise<void>;
+  /** If the pod has a volume at `containers`, lets its tasks' sandboxes lie in that volume. Idempotent. */
+  trustPodVolume?(pod: Pick<ContainerSpec, "sandbox" | "volumes" | "mounts">): Promise<void>;
   /** Returns the fraction of the sandboxes' disk that is available. */
   freeFraction?(): Promise<number>;
   /** In bytes, with nested sandboxes. */

@@ -305,6 +305,15 @@ export interface LaunchPolicy {
   readonly hostPaths: readonly string[];
   /** The address ranges of the cluster network. */
   readonly clusterRanges: readonly string[];
+  /** Covers all namespaces. Defaults to what this namespace's policy allows. */
+  readonly hostWriters?: HostWriters;
+}
+
+/** Where tasks can create symlinks on the host. */
+export interface HostWriters {
+  readonly directories: readonly string[];
+  /** They can also write wherever a user other than root can. */
+  readonly hasUsers: boolean;
 }
 
 export interface StopOptions {

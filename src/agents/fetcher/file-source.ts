@@ -3,7 +3,7 @@
 import { type FileHandle, open, stat } from "node:fs/promises";
 import { userInfo } from "node:os";
 import { addAbortSignal } from "node:stream";
-import { withHostPath } from "../policy/host-checks.ts";
+import { allowedDirectories, withHostPath } from "../policy/host-checks.ts";
 import type { LaunchPolicy } from "../runtime.ts";
 import type { Account } from "../runtimes/accounts.ts";
 import { findHostUser } from "../runtimes/host-users.ts";
@@ -30,7 +30,7 @@ export async function fileSource(
   if (found !== undefined && !found.isFile()) throw new Error("not a regular file");
   const account = await findHostAccount(user);
   const content =
-    account === null ? readAsAgent(path, policy, signal) : readAs(account ?? NOBODY, path, signal);
+    account === null ? readAsAgent(path, policy, signal) : readAs(account ?? NOBODY, path, policy, signal);
   return { content, mode: 0o644 | ((found?.mode ?? 0) & 0o111), bytes: found?.size ?? 0 };
 }
 
@@ -56,7 +56,27 @@ async function openRegularFile(path: string): Promise<FileHandle> {
   return await open(path);
 }
 
-function readAs({ uid, gid, groups }: Account, path: string, signal: AbortSignal): AsyncIterable<Uint8Array> {
+/**
+ * Prints the file $1 if, once it is open, it lies in one of the other arguments. Root cannot open it instead, because NFS
+ * may deny that. The kernel's path counts only for a mount of this mount namespace. The slash keeps a final newline.
+ */
+const READ_WITHIN = `exec <"$1"; shift
+mount=$(sed -n 's/^mnt_id:[[:space:]]*//p' /proc/self/fdinfo/0)
+path=$(readlink -n /proc/self/fd/0; echo /)
+[ -f /proc/self/fd/0 ] && grep -q "^$mount " /proc/self/mountinfo &&
+  for dir; do case $path in "$dir"/*) exec cat;; esac; done
+echo "it has a symlink out of the allowed directories (rule host-mounts)" >&2; exit 1`;
+
+async function* readAs(
+  { uid, gid, groups }: Account,
+  path: string,
+  policy: LaunchPolicy | undefined,
+  signal: AbortSignal,
+): AsyncIterable<Uint8Array> {
   const identityArgs = [`--reuid=${uid}`, `--regid=${gid}`, `--groups=${groups.join(",")}`];
-  return programOutput(["setpriv", ...identityArgs, "--", "cat", "--", path], null, signal);
+  const allowed = policy === undefined ? ["/"] : await allowedDirectories(policy);
+  const command = allowed.includes("/")
+    ? ["cat", "--", path]
+    : ["sh", "-c", READ_WITHIN, "sh", path, ...allowed];
+  yield* programOutput(["setpriv", ...identityArgs, "--", ...command], null, signal);
 }

@@ -1,6 +1,9 @@
 // The policy checks that depend on this machine: symlinks, user ids and download addresses. Each throws an Error with
 // the violation's message.
+
 import { BlockList, isIPv6 } from "node:net";
+import { dirname } from "node:path";
+import { unavailableWithUnixUsers } from "../../access/unix-users.ts";
 import { checkRoot } from "../../contract/workload-policy/check-container.ts";
 import { isWithinAny } from "../../contract/workload-policy/host-paths.ts";
 import { type Denial, violation } from "../../contract/workload-policy/violation.ts";
@@ -12,6 +15,7 @@ import {
   withResolvedPath,
   withSandbox,
 } from "../sandboxes/untrusted-path.ts";
+import { followTrustedLinks, hostWritersOf, resolveListed } from "./listed-directories.ts";
 
 function deny({ namespace }: LaunchPolicy, denial: Denial): never {
   throw new Error(violation(namespace.name, denial).message);
@@ -25,9 +29,14 @@ export async function assertHostPaths(
   if (launch !== undefined) for (const path of paths) await resolveAllowed(launch, path);
 }
 
+/** The directories of host-mounts, without the operator's symlinks. */
+export function allowedDirectories({ namespace, hostWriters }: LaunchPolicy): Promise<readonly string[]> {
+  const writers = hostWriters ?? hostWritersOf([namespace.policy]);
+  return Promise.all(namespace.policy.hostMounts.map((path) => resolveListed(path, writers)));
+}
+
 async function resolveAllowed(launch: LaunchPolicy, path: string): Promise<string> {
-  const allowed = await Promise.all(launch.namespace.policy.hostMounts.map(resolvePath));
-  const directories = allowed.filter((directory) => directory !== null);
+  const directories = await allowedDirectories(launch);
   const resolved = await resolvePath(path);
   if (resolved !== null && isWithinAny(directories, resolved)) return resolved;
   // The message omits the link's target, which the user may not be allowed to know.
@@ -35,16 +44,24 @@ async function resolveAllowed(launch: LaunchPolicy, path: string): Promise<strin
   deny(launch, { rule: "host-mounts", what, value: "DIRECTORY" });
 }
 
-/** Returns the path without symlinks, or null if the policy allows it wherever it leads. */
+/** Returns the path without symlinks, or null if it is safe to use by its name. */
 export async function resolveHostPath(
   launch: LaunchPolicy | undefined,
   path: string,
 ): Promise<string | null> {
   if (launch === undefined) return null;
-  const { hostMounts } = launch.namespace.policy;
-  return hostMounts.includes(path) || isWithinAny(hostMounts, "/")
-    ? null
-    : await resolveAllowed(launch, path);
+  const { boundUser, namespace } = launch;
+  if (boundUser === undefined && isWithinAny(namespace.policy.hostMounts, "/")) return null;
+  const resolved = await resolveAllowed(launch, path);
+  // Even within the allowed directories, a user's symlink could lead into a colleague's private directory.
+  if (
+    boundUser !== undefined &&
+    resolved !== (await followTrustedLinks(path, { directories: [], hasUsers: true }))
+  )
+    throw new Error(
+      unavailableWithUnixUsers(namespace.name, `the host path '${path}', which has a user's symlink`),
+    );
+  return resolved === path && dirname(path) === "/" ? null : resolved;
 }
 
 /** `use` gets the very file that was checked against the policy, or the path itself if it needs no check. */

@@ -21,6 +21,7 @@ import { NESTED_SANDBOXES } from "../sandboxes/layout.ts";
 import type { Core } from "../supervisor/core.ts";
 import { type AgentState, tasksWithin } from "../views/agent-state.ts";
 import { boundUserOf, checkBoundUser } from "./bound-users.ts";
+import { hostWritersOf } from "./listed-directories.ts";
 
 export function allocatedRole(resources: readonly Resource[] = []): string | undefined {
   return resources.find(({ allocation_info }) => allocation_info?.role !== undefined)?.allocation_info?.role;
@@ -69,6 +70,9 @@ export function launchPolicy(core: Core, container: ContainerRecord): { readonly
         null,
       hostPaths: paths.filter((path) => path !== undefined).filter(isArchivePath),
       clusterRanges: core.clusterRanges,
+      ...(namespace.policy.hostMounts.length > 0 && {
+        hostWriters: hostWritersOf([...core.policies.values()].map(({ policy }) => policy)),
+      }),
     },
   };
 }

@@ -1,7 +1,7 @@
 // Sandboxes as host directories, owned by the task's user, with a `latest` symlink beside them.
 
 import { chmodSync, chownSync, existsSync, mkdirSync, renameSync, symlinkSync } from "node:fs";
-import { readdir, readFile, statfs } from "node:fs/promises";
+import { readdir, readFile, realpath, statfs, unlink } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { assert } from "../../kernel/assert.ts";
 import { FORMER_IDS_MAX } from "../limits.ts";
@@ -11,6 +11,7 @@ import { diskUsage } from "../runtimes/disk-usage.ts";
 import { findHostUser } from "../runtimes/host-users.ts";
 import { mountPoints, rejectIfMounted } from "../runtimes/mount-points.ts";
 import { orElse } from "../volumes/contents/handles.ts";
+import { NESTED_SANDBOXES, outermostSandbox, podVolumeLink } from "./layout.ts";
 import { PATH_IS_GONE, withSandbox } from "./untrusted-path.ts";
 import { removeTree } from "./untrusted-tree.ts";
 
@@ -46,7 +47,14 @@ export function createHostSandboxes(workDir: string, logs?: ContainerLogs): Sand
       await withSandbox(dirname(path), (parent) => removeTree(join(parent, basename(path)))).catch(
         orElse(undefined, ...PATH_IS_GONE),
       );
+      if (outermostSandbox(path) === path)
+        await unlink(podVolumeLink(path)).catch(orElse(undefined, ...PATH_IS_GONE));
       await logs?.remove(path);
+    },
+    async trustPodVolume({ sandbox, volumes = [], mounts = [] }) {
+      const linked = [...volumes, ...mounts.filter((mount) => mount.kind === "host")];
+      const volume = linked.findLast(({ target }) => target === NESTED_SANDBOXES);
+      if (volume !== undefined) trySymlink(await realpath(volume.source), podVolumeLink(sandbox));
     },
     usage: (relativePath) => diskUsage(absolute(relativePath)),
     async freeFraction() {

@@ -26,6 +26,11 @@ export function nestedSandboxPath(parent: string, containerId: string): string {
   return `${parent}/${NESTED_SANDBOXES}/${containerId}`;
 }
 
+/** A symlink to the volume that holds a pod's nested sandboxes. It is beside the pod's sandbox, where no task can write. */
+export function podVolumeLink(sandbox: string): string {
+  return `${sandbox}.${NESTED_SANDBOXES}`;
+}
+
 /** The agent chooses a UUID for every container. */
 const NESTED_PATH = /^(.*?\/(?:runs|containers)\/[\da-f-]{36})(?:\/containers\/[^/]+)*(?:\/containers)?$/s;
 

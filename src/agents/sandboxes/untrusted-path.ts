@@ -2,13 +2,13 @@
 // checked, and then it is opened one name at a time without following symlinks. Asking the kernel for the path of an open
 // file is no substitute: a symlink through /proc/PID/root leads to another mount namespace, where any file can have any path.
 import { closeSync, constants, fstat, open } from "node:fs";
-import { lstat, mkdir, realpath } from "node:fs/promises";
+import { lstat, mkdir, readlink, realpath } from "node:fs/promises";
 import { basename, dirname, join, relative } from "node:path";
 import { promisify } from "node:util";
 import { isWithinAny } from "../../contract/workload-policy/host-paths.ts";
 import { O_PATH } from "../files/file-tree.ts";
 import { DIR_MODE, orElse } from "../volumes/contents/handles.ts";
-import { outermostSandbox } from "./layout.ts";
+import { outermostSandbox, podVolumeLink } from "./layout.ts";
 
 const openFd = promisify(open);
 
@@ -32,18 +32,24 @@ export async function resolvePath(path: string): Promise<string | null> {
 }
 
 /**
- * Follows only the symlinks that stay in the outermost sandbox. That sandbox itself needs no system call, because only the
- * agent can write to its parents.
+ * Follows only the symlinks that stay in the outermost sandbox, or in the volume that its pod has for nested sandboxes.
+ * That sandbox itself needs no system call, because only the agent can write to its parents.
  * @param path a sandbox, or its directory of nested sandboxes
  */
 export async function withSandbox<T>(path: string, use: UsePath<T>, options?: PathOptions): Promise<T> {
   const outermost = outermostSandbox(path);
   if (outermost === path) return await use(path);
-  const [from, resolved] = await Promise.all([realpath(outermost), resolvePath(path)]);
-  if (resolved === null || !isWithinAny([from], resolved))
+  const [root, resolved] = await Promise.all([realpath(outermost), resolvePath(path)]);
+  const from = resolved !== null && isWithinAny([root], resolved) ? root : "/";
+  if (resolved === null || (from !== root && !(await isInPodVolume(outermost, resolved))))
     throw symlinkError(`a symbolic link leads ${path} out of the parent container's sandbox`);
   // With the dot, the path can be opened with O_NOFOLLOW.
   return await withResolvedPath(resolved, (dir) => use(`${dir}/.`), { ...options, from });
+}
+
+async function isInPodVolume(sandbox: string, path: string): Promise<boolean> {
+  const volume = await readlink(podVolumeLink(sandbox)).catch(() => null);
+  return volume !== null && isWithinAny([volume], path);
 }
 
 /**

@@ -24,6 +24,7 @@ const KEPT_CHECKS: ReadonlySet<unknown> = new Set<Check>([
     "containerd",
     "cni",
     "apparmor",
+    "kernel",
     "volumes",
     "network",
     "ports",

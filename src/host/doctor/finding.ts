@@ -6,6 +6,7 @@ export type Check =
   | "containerd"
   | "cni"
   | "apparmor"
+  | "kernel"
   | "volumes"
   | "network"
   | "ports"

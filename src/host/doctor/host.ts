@@ -9,6 +9,7 @@ import { type Daemon, severityFor } from "./daemon.ts";
 import { checkDisk } from "./disk.ts";
 import { type Finding, finding } from "./finding.ts";
 import { checkFirewall } from "./firewall/check.ts";
+import { checkHardLinks } from "./hard-links.ts";
 import { checkMasters } from "./masters.ts";
 import { checkNetworkState } from "./network-state.ts";
 import { checkPorts } from "./ports.ts";
@@ -45,6 +46,7 @@ function checkAgent(daemon: Daemon): readonly Promise<readonly Finding[]>[] {
         checkCni(runtime, severity),
         checkClusterNetwork(daemon, runtime),
         checkAppArmor(daemon),
+        checkHardLinks(),
         checkRestic(),
         checkNetworkState(daemon),
       ];

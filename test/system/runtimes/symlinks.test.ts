@@ -5,8 +5,10 @@ import { once } from "node:events";
 import { constants } from "node:fs";
 import { appendFile, chmod, mkdir, mkdtemp, readdir, rename, stat, symlink } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
+import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { DEFAULT_WORKLOAD_POLICY } from "../../../src/access/workload-policy.ts";
+import { fileSource } from "../../../src/agents/fetcher/file-source.ts";
 import { sandboxFileSource } from "../../../src/agents/http/sandbox-files.ts";
 import { openOutput } from "../../../src/agents/logs/output-file.ts";
 import type { ContainerSpec, RuntimeName } from "../../../src/agents/runtime.ts";
@@ -16,6 +18,7 @@ import { pinSandbox, prepareMounts } from "../../../src/agents/runtimes/containe
 import { withStdio } from "../../../src/agents/runtimes/containerd/stdio.ts";
 import { pinsDirOf, removePins } from "../../../src/agents/runtimes/containerd/volumes/pins.ts";
 import { ShimLauncher } from "../../../src/agents/runtimes/process/shim-launcher.ts";
+import { linkMounts } from "../../../src/agents/runtimes/volumes.ts";
 import { createHostSandboxes } from "../../../src/agents/sandboxes/host-sandboxes.ts";
 import { nestedSandboxPath, sandboxPath } from "../../../src/agents/sandboxes/layout.ts";
 import { openPlainFile } from "../../../src/agents/volumes/moves/block-digests.ts";
@@ -214,3 +217,86 @@ test("an image's symlink creates no mount point in a host mount", async () => {
   expect(await outputOf("containerd", spec)).toBe("65534:700");
   expect(await readdir(source)).toEqual([]);
 });
+
+function withoutRoot(hostMounts: readonly string[]) {
+  const namespace = {
+    name: "lab",
+    policy: { ...DEFAULT_WORKLOAD_POLICY, root: "none", hostMounts },
+  } as const;
+  return { namespace, violation: null, hostPaths: hostMounts, clusterRanges: [] };
+}
+
+test("nor does a container that may not be root get a file there", async () => {
+  const source = await mkdtemp(join(directory, "homes"));
+  const home = { kind: "host", source, target: "/home", readOnly: false, isMade: false } as const;
+  const run = async (inner: Required<ContainerSpec>["mounts"][number]) =>
+    await outputOf(
+      "containerd",
+      await nestedSpec({ image, policy: withoutRoot([source, image]), mounts: [home, inner] }),
+    );
+  expect(await run({ ...home, target: "/home/directory" })).toBe("65534:755");
+  expect(await readdir(source)).toEqual(["directory"]);
+  await expect(run({ ...home, source: image, target: "/home/file" })).rejects.toThrow(
+    "inside a writable host mount",
+  );
+  const mounts = [
+    { ...home, readOnly: true },
+    { ...home, source: image, target: "/home/directory/file" },
+  ];
+  execFileSync("mount", ["-t", "tmpfs", "tmpfs", join(source, "directory")]);
+  onTestFinished(() => void execFileSync("umount", ["--lazy", join(source, "directory")]));
+  const spec = await nestedSpec({ image, policy: withoutRoot([source, image]), mounts });
+  await expect(outputOf("containerd", spec)).rejects.toThrow("inside a writable host mount");
+});
+
+test("a user's fetch checks the file that it has opened", async () => {
+  const allowed = join(directory, "fetched");
+  await mkdir(allowed);
+  for (const file of [`${allowed}/file`, `${allowed}-not`]) await appendFile(file, "content");
+  await symlink("file", `${allowed}/link`);
+  const { signal } = new AbortController();
+  const read = async () =>
+    await text((await fileSource(`${allowed}/link`, "nobody", withoutRoot([allowed]), signal)).content);
+  expect(await read()).toBe("content");
+  await replaceWithLink(`${allowed}/link`, `${allowed}-not`);
+  await expect(read()).rejects.toThrow("out of the allowed directories");
+});
+
+test("a resize reaches a plain process's terminal, whatever its stdin has become", async () => {
+  const { runtime, exitOf } = await startWatched(
+    makeRuntime({ name: "process", directory: join(directory, "process"), address: daemon.address }),
+  );
+  onTestFinished(() => runtime.stop());
+  const argv = ["/bin/sh", "-c", "exec </dev/null; echo ready; head -n 1 /dev/tty; stty -F /dev/tty size"];
+  const spec = await nestedSpec({ argv, terminal: { rows: 24, columns: 80 } });
+  const { pid } = await runtime.launch(spec);
+  await expect.poll(() => readOutput(spec, "stdout"), { timeout: 20_000 }).toContain("ready");
+  const input = runtime.terminalInput?.(spec.id, pid);
+  await input?.resize({ rows: 44, columns: 102 });
+  input?.stdin.end("\r");
+  await exitOf(spec.id);
+  await runtime.remove(spec.id);
+  expect(await readOutput(spec, "stdout")).toContain("44 102");
+});
+
+test.each([
+  ["process", {}],
+  ["containerd", { image }],
+] as const)(
+  "the %s runtime uses a nested sandbox in a pod's volume at `containers`",
+  async (name, changes) => {
+    const [sandboxes, path] = [createHostSandboxes(directory), sandboxPath("S", "F", name, newContainerId())];
+    const [source, spec] = [await mkdtemp(join(directory, "volume")), await nestedSpec(changes)];
+    const mounts = [{ kind: "host", source, target: "containers", readOnly: false, isMade: false }] as const;
+    const pod = { ...spec, sandbox: await sandboxes.create(path, null), mounts };
+    await linkMounts(pod, undefined);
+    await sandboxes.trustPodVolume?.(pod);
+    const create = () => sandboxes.create(nestedSandboxPath(path, spec.id), "nobody");
+    expect(await outputOf(name, { ...spec, sandbox: await create() })).toBe("65534:755");
+    await replaceWithLink(join(source, spec.id), directory);
+    await expect(create()).rejects.toThrow("out of the parent container's sandbox");
+    await sandboxes.remove(path);
+    expect(await readdir(dirname(pod.sandbox))).toEqual(["latest"]);
+    expect(await readdir(join(source, `${spec.id}.old`))).toContain("file");
+  },
+);

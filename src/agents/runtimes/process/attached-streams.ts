@@ -1,8 +1,11 @@
 // The stdio streams of a process that is attached to the agent.
+
 import { type ChildProcess, execFile } from "node:child_process";
+import { readlink } from "node:fs/promises";
 import { PassThrough, type Readable, type Writable } from "node:stream";
 import { promisify } from "node:util";
 import { type ContainerStreams, RuntimeFailure, type TerminalSize } from "../../runtime.ts";
+import { readStat } from "../proc.ts";
 
 const run = promisify(execFile);
 
@@ -22,7 +25,7 @@ export function attachPipes({ stdin, stdout, stderr }: ChildProcess): AttachedPi
   return { stdin, stdout: stdout.pipe(new PassThrough()), stderr: stderr.pipe(new PassThrough()) };
 }
 
-/** @param pid the command, whose stdin is the terminal if it has one */
+/** @param pid the command, whose shim's stdin is the terminal if it has one */
 export function attachedStreams(
   { stdin, stdout, stderr }: AttachedPipes,
   pid: number,
@@ -35,9 +38,12 @@ export function attachedStreams(
 
 /**
  * Resizes the terminal with stty, which also sends SIGWINCH to its programs.
- * @param pid a process whose stdin is the terminal
+ * @param pid the command. It can make any device its own stdin, so the terminal is taken from its parent, the shim.
  */
 export async function resize(pid: number, { rows, columns }: TerminalSize): Promise<void> {
-  const args = ["-F", `/proc/${pid}/fd/0`, "rows", String(rows), "cols", String(columns)];
+  const shim = (await readStat(pid))?.parent ?? 0;
+  const terminal = shim > 1 ? await readlink(`/proc/${shim}/fd/0`).catch(() => "") : "";
+  if (!/^\/dev\/pts\/\d+$/.test(terminal)) return;
+  const args = ["-F", terminal, "rows", String(rows), "cols", String(columns)];
   await run("stty", args).catch(() => undefined);
 }

@@ -1,4 +1,5 @@
 // A parent container can replace the sandboxes of its nested containers, and a task can replace a host path.
+
 import { randomUUID } from "node:crypto";
 import { chmod, mkdir, mkdtemp, readdir, readFile, rename, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -9,6 +10,7 @@ import { DEFAULT_WORKLOAD_POLICY } from "../../../../src/access/workload-policy.
 import { createFetcher } from "../../../../src/agents/fetcher/fetcher.ts";
 import { fileSource } from "../../../../src/agents/fetcher/file-source.ts";
 import { logToSandbox } from "../../../../src/agents/fetcher/sandbox-files.ts";
+import { resolveHostPath } from "../../../../src/agents/policy/host-checks.ts";
 import { linkVolumes, openMount } from "../../../../src/agents/runtimes/volumes.ts";
 import { createHostSandboxes } from "../../../../src/agents/sandboxes/host-sandboxes.ts";
 import {
@@ -115,4 +117,24 @@ test("a host path is checked against the policy when it is opened", async () => 
   await expect(openMount({ sandbox: link, path: "new" }, undefined, policy)).rejects.toThrow(
     "out of the allowed directories",
   );
+});
+
+test("a listed directory may be an operator's symlink, but not one that a task could have created", async () => {
+  const { dir, outside } = await setUp();
+  const [shared, listed] = [join(dir, "work"), join(dir, "work/listed")];
+  await symlink(outside, listed);
+  const resolve = (hostMounts: string[], more = {}) => {
+    const namespace = { name: "lab", policy: { ...DEFAULT_WORKLOAD_POLICY, hostMounts } };
+    return resolveHostPath({ namespace, violation: null, hostPaths: [], clusterRanges: [], ...more }, listed);
+  };
+  const refusal = "out of the allowed directories";
+  await expect(resolve([listed, shared])).rejects.toThrow(refusal);
+  await expect(resolve([listed], { hostWriters: { directories: [shared] } })).rejects.toThrow(refusal);
+  expect(await resolve([listed, shared, outside])).toBe(outside);
+  const withProcesses = { hostWriters: { directories: [], hasUsers: true } };
+  expect(await resolve([listed], withProcesses)).toBe(outside);
+  await chmod(shared, 0o777);
+  expect(await resolve([listed])).toBe(outside);
+  await expect(resolve([listed], withProcesses)).rejects.toThrow(refusal);
+  await expect(resolve([listed, dir], { boundUser: "kim" })).rejects.toThrow("a user's symlink");
 });

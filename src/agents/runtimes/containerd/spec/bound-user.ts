@@ -25,17 +25,6 @@ export function linuxOptionsOf({ linux = {}, policy }: ContainerSpec): LinuxOpti
 }
 
 /**
- * runc creates missing mount points as root, also those that no task requests, such as /etc/hosts. If the host's
- * directories are not mounted yet, no symlink in the image can lead it there.
- */
-export function mountedLast(spec: ContainerSpec): readonly string[] {
-  if (spec.policy?.boundUser === undefined) return [];
-  return (spec.mounts ?? []).flatMap(({ kind, target }) =>
-    kind === "host" ? pathInContainer(spec, target) : [],
-  );
-}
-
-/**
  * Returns the account of the container's bound user, if it has one. Rejects if the container could act as another.
  * @param root the mounts of the container's root file system
  */

@@ -12,15 +12,16 @@ import { cdiDevicesOf, nodesOf } from "../devices/cdi.ts";
 import { withoutMknod } from "../devices/gpus.ts";
 import type { ReadyImage } from "../images/image-store.ts";
 import { cgroupPathOf, type Session } from "../session.ts";
-import { linuxOptionsOf, mountedLast } from "./bound-user.ts";
+import { linuxOptionsOf } from "./bound-user.ts";
 import { etcFileMounts } from "./etc-files.ts";
 import { resolveUser } from "./image-accounts.ts";
 import { argvOf } from "./image-command.ts";
 import { prepareImageVolumes } from "./image-volumes.ts";
 import { withInitProcess } from "./init-process.ts";
 import { devicesOf, seccompFilterFor } from "./isolation.ts";
+import { mountedLast } from "./mount-order.ts";
 import { type OciMount, prepareMounts } from "./mounts.ts";
-import { mergeEnvironment, type OciOptions } from "./oci-spec.ts";
+import { mergeEnvironment, mountsOf, type OciOptions } from "./oci-spec.ts";
 import { podIpc } from "./pod-ipc.ts";
 
 /**
@@ -49,7 +50,7 @@ export async function containerOptions(
   const { argv, mounts } =
     linux.hasInit === true ? await withInitProcess(command) : { argv: command, mounts: [] };
   const imageVolumes = await prepareImageVolumes(image, root, account);
-  return {
+  const options: OciOptions = {
     argv,
     env: [
       ...mergeEnvironment(isBare ? [] : image.settings.env, spec.environment, spec.agentVariables),
@@ -61,7 +62,6 @@ export async function containerOptions(
     ),
     sandbox,
     sandboxMount,
-    mountedLast: mountedLast(spec),
     workingDir: workingDirOf(spec, image),
     volumes: spec.volumes ?? [],
     imageVolumes: linux.hasReadOnlyRoot === true ? imageVolumes : [],
@@ -87,6 +87,7 @@ export async function containerOptions(
     cgroupVersion: session.cgroups.primary?.version ?? 1,
     oomScoreAdj: session.oomScoreAdj,
   };
+  return { ...options, mountedLast: await mountedLast(spec, mountsOf(options)) };
 }
 
 export function workingDirOf(

@@ -167,7 +167,7 @@ function namespacesOf({ linux, ipc, cgroupVersion, network }: OciOptions): objec
   return [...types.map((type) => ({ type })), ...joined];
 }
 
-function mountsOf(options: OciOptions): readonly OciMount[] {
+export function mountsOf(options: OciOptions): readonly OciMount[] {
   const { sandbox, sandboxMount, volumes, hostFiles, resolvConf, network, mounts } = options;
   const bind = (destination: string, source: string, readOnly: boolean): OciMount => ({
     destination,
