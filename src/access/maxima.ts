@@ -103,3 +103,15 @@ export function highestLimit(
   }
   return highest;
 }
+
+/** Returns the refusal, or null. */
+export function checkPriority(
+  { name, policy: { maxPriority } }: { readonly name: string; readonly policy: WorkloadPolicy },
+  priority = 0,
+): string | null {
+  if (maxPriority == null || priority <= maxPriority) return null;
+  return (
+    `Namespace '${name}' allows a priority of at most ${maxPriority}. Set a lower one, or ask a cluster ` +
+    `operator to run: tepui namespace update ${name} --max-priority ${priority}`
+  );
+}

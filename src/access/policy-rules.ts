@@ -60,21 +60,17 @@ export function normalizeRuleValue(field: ListField, text: string): string {
 export function parsePolicyChanges(json: unknown): Result<Partial<WorkloadPolicy>, string> {
   if (!isObject(json)) return err('"policy" must be an object');
   const changes: Record<string, unknown> = {};
-  const { max, timeLimits, unixUsers, ...rules } = json;
-  if (timeLimits !== undefined) {
-    const limits = parseTimeLimits(timeLimits);
-    if (!limits.ok) return limits;
-    changes.timeLimits = limits.value;
-  }
-  if (unixUsers !== undefined) {
-    const bindings = parseUnixUsers(unixUsers);
-    if (!bindings.ok) return bindings;
-    changes.unixUsers = bindings.value;
-  }
-  if (max !== undefined) {
-    const maxima = parseMaxima(max);
-    if (!maxima.ok) return maxima;
-    changes.max = maxima.value;
+  const { max, maxPriority, timeLimits, unixUsers, ...rules } = json;
+  for (const [name, value, parse] of [
+    ["timeLimits", timeLimits, parseTimeLimits],
+    ["unixUsers", unixUsers, parseUnixUsers],
+    ["max", max, parseMaxima],
+    ["maxPriority", maxPriority, parseMaxPriority],
+  ] as const) {
+    if (value === undefined) continue;
+    const parsed = parse(value);
+    if (!parsed.ok) return parsed;
+    changes[name] = parsed.value;
   }
   for (const [name, value] of Object.entries(rules)) {
     const field = POLICY_FIELDS.find((each) => each === name);
@@ -85,6 +81,13 @@ export function parsePolicyChanges(json: unknown): Result<Partial<WorkloadPolicy
     changes[field] = parsed.value;
   }
   return ok(changes);
+}
+
+/** A negative maximum would refuse every task that sets no priority. */
+function parseMaxPriority(json: unknown): Result<unknown, string> {
+  return json === null || (Number.isSafeInteger(json) && Number(json) >= 0)
+    ? ok(json)
+    : err('"maxPriority" must be a whole number of at least 0, or null');
 }
 
 function parseRule(field: PolicyField, value: unknown): Result<unknown, string> {
@@ -124,5 +127,6 @@ export function describePolicy(policy: WorkloadPolicy): string {
   const maxima = Object.entries(policy.max ?? {}).map(([name, value]) => `max-${name}=${value}`);
   const times = policy.timeLimits === undefined ? [] : [`time limits: ${describeTimeLimits(policy)}`];
   const users = (policy.unixUsers ?? []).map(({ principal, user }) => `unix-user:${principal}=${user}`);
-  return [...rules, ...maxima, ...users, ...times].join(" ");
+  const priority = policy.maxPriority == null ? [] : [`max-priority=${policy.maxPriority}`];
+  return [...rules, ...maxima, ...priority, ...users, ...times].join(" ");
 }

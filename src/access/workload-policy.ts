@@ -28,6 +28,8 @@ export interface WorkloadPolicy {
   readonly max?: NamespaceMaxima;
   /** A change replaces both. */
   readonly timeLimits?: TimeLimits;
+  /** A task with a higher priority is refused. Null or absent means no maximum. */
+  readonly maxPriority?: number | null;
 }
 
 /** How long the batch tasks of a namespace may run. */
@@ -132,5 +134,5 @@ export const RULE_NAMES = {
   sharedStorage: "shared-storage",
   dockerSocket: "docker-socket",
 } as const satisfies Readonly<
-  Record<Exclude<keyof WorkloadPolicy, "max" | "timeLimits" | "unixUsers">, string>
+  Record<Exclude<keyof WorkloadPolicy, "max" | "maxPriority" | "timeLimits" | "unixUsers">, string>
 >;

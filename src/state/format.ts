@@ -110,6 +110,9 @@ export const TOKEN_CERTIFICATES_SINCE = 13;
 /** The first format in which fair share spares work in progress, namespaces have time limits, and tasks can be extended. */
 export const TIME_LIMITS_SINCE = 13;
 
+/** The first format in which a workload policy has a maximum priority. */
+export const MAX_PRIORITY_SINCE = 13;
+
 /** The first format in which a workload policy binds members to Unix users. */
 export const UNIX_USERS_SINCE = 13;
 

@@ -62,7 +62,10 @@ export const METRONOME_DOCS: RouteDocs = {
     { body: typed("JobRunRequest"), responses: INVALID },
   ),
   "GET /v1/jobs/{id}/runs/{run}": ok("Get an active or recently finished run", typed("JobRun"), {
-    query: { embed: [oneOf("taskCounts"), "Leaves the list of tasks empty."] },
+    query: {
+      embed: [oneOf("taskCounts"), "Leaves the list of tasks empty."],
+      check: [oneOf("retry"), "Returns only `retryRefusal`, which is set if the client may not retry."],
+    },
   }),
   "POST /v1/jobs/{id}/runs/{run}/actions/stop": ok("Stop a run", typed("JobRun")),
   "POST /v1/jobs/{id}/runs/{run}/actions/retry": ok(

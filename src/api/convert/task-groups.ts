@@ -12,6 +12,7 @@ import type {
   OfferOperationLaunchGroup,
   TaskInfo,
 } from "../../contract/types.ts";
+import { priorityOf } from "../../contract/workload-policy/priority.ts";
 import type { EncodedMessage } from "../../kernel/encoded-message.ts";
 import { type AgentId, asId, type ExecutorId, type RoleName, type TaskId } from "../../kernel/ids.ts";
 import type { Result } from "../../kernel/result.ts";
@@ -23,7 +24,6 @@ import { opaqueEqual, withAllocation } from "../../state/opaque.ts";
 import { networkRequestOf } from "../network/task-request.ts";
 import { validateId } from "./ids.ts";
 import { taskVolumes } from "./named-volumes.ts";
-import { priorityOf } from "./priority.ts";
 import { createResourcesParser, validateNoDuplicates } from "./resources.ts";
 import { termsOf } from "./task-terms.ts";
 import { validateLimits, validateTask } from "./tasks.ts";

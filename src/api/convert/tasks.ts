@@ -5,6 +5,7 @@ import { encodedTaskInfo } from "../../contract/codec/encoded.ts";
 import { validateRunOptionsParameter } from "../../contract/container-options/run-options.ts";
 import { linkedVolumes } from "../../contract/named-volumes.ts";
 import type { DurationInfo, ExecutorInfo, TaskInfo } from "../../contract/types.ts";
+import { priorityOf, validatePriority } from "../../contract/workload-policy/priority.ts";
 import type { EncodedMessage } from "../../kernel/encoded-message.ts";
 import { type AgentId, asId, type ExecutorId, type TaskId } from "../../kernel/ids.ts";
 import { ok, type Result } from "../../kernel/result.ts";
@@ -13,7 +14,6 @@ import type { TaskSpec } from "../../state/commands.ts";
 import { networkRequestOf } from "../network/task-request.ts";
 import { validateId } from "./ids.ts";
 import { taskVolumes } from "./named-volumes.ts";
-import { priorityOf, validatePriority } from "./priority.ts";
 import { allocationRoles, resourcesFromWire, validateNoDuplicates } from "./resources.ts";
 import { termsOf } from "./task-terms.ts";
 

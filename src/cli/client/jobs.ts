@@ -41,6 +41,8 @@ interface HistoryView {
   readonly definedBy?: string;
   readonly successCount: number;
   readonly failureCount: number;
+  /** A part of `failureCount`. */
+  readonly stoppedCount?: number;
   readonly successfulFinishedRuns: readonly FinishedRunView[];
   readonly failedFinishedRuns: readonly FinishedRunView[];
 }

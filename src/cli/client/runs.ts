@@ -1,10 +1,12 @@
 // Types and requests for `/v1/runs`, which addresses submissions and the runs of jobs by their ids.
+
 import { setTimeout as sleep } from "node:timers/promises";
 import type { RunsResponse } from "../../frameworks/jobs/api/runs.ts";
 import { RUNS_PER_REQUEST_MAX } from "../../frameworks/jobs/core/limits.ts";
 import type { RunCause, RunResult } from "../../frameworks/jobs/core/model.ts";
 import type { RunUpdate } from "../../frameworks/jobs/definitions/run-requests.ts";
 import { formatValidationError } from "../../host/definitions/client.ts";
+import { flagOfField } from "../../host/definitions/field-flags.ts";
 import { MultiError } from "../../host/format/multi-error.ts";
 import { AccessDeniedError, isAccessDenied, RejectedError } from "./http.ts";
 import { POLL_MS, type RunView } from "./jobs.ts";
@@ -109,7 +111,7 @@ export function idsOf(runs: readonly { readonly id: string }[]): readonly string
 
 /** A command reports these after it has handled the other runs. */
 export function throwErrors({ errors }: Pick<Runs, "errors">): void {
-  const messages = [...new Set(errors.map(formatValidationError))];
+  const messages = [...new Set(errors.map((error) => formatValidationError(error, flagOfField)))];
   if (errors.some(({ status }) => isAccessDenied(status))) throw new AccessDeniedError(messages.join("; "));
   if (messages.length > 0) throw new MultiError(messages);
 }

@@ -1,7 +1,7 @@
 // Client for the services API. Its address comes from `--services` or is discovered through the masters.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { formatErrorResponse, type ServicesClient } from "../../host/definitions/client.ts";
+import { formatErrorResponse, type NameField, type ServicesClient } from "../../host/definitions/client.ts";
 import { SETUP_PRINCIPAL } from "../../kernel/built-in/frameworks.ts";
 import type { ServiceFlags } from "../flags/client-settings.ts";
 import {
@@ -31,7 +31,10 @@ export const SERVICES_FRAMEWORK = "marathon";
 
 export type { ServicesClient };
 
-export async function createServicesClient(flags: ServiceFlags): Promise<ServicesClient> {
+export async function createServicesClient(
+  flags: ServiceFlags,
+  nameField?: NameField,
+): Promise<ServicesClient> {
   let addresses = flags.services ?? [await discoverAddress(flags.master)];
   let active = 0;
   const urlFor = (path: string) => `http://${addresses[active % addresses.length]}${path}`;
@@ -68,7 +71,10 @@ export async function createServicesClient(flags: ServiceFlags): Promise<Service
     get: async <T>(path: string) => parseResponse<T>(await get(path)),
     async send<T>(method: "POST" | "PUT" | "DELETE", path: string, body?: unknown) {
       await get("/ping");
-      return parseResponse<T>(await request(urlFor(path), { method, body, timeoutMs: WRITE_TIMEOUT_MS }));
+      return parseResponse<T>(
+        await request(urlFor(path), { method, body, timeoutMs: WRITE_TIMEOUT_MS }),
+        nameField,
+      );
     },
   };
 }
@@ -153,10 +159,10 @@ async function isRecentlyStarted(target: ClusterTarget): Promise<boolean> {
 /** The app, pod, group, job or version does not exist. */
 export class NotFoundError extends Error {}
 
-function parseResponse<T>({ status, text }: HttpResponse): T {
+function parseResponse<T>({ status, text }: HttpResponse, nameField?: NameField): T {
   if (status < 300) return (text === "" ? undefined : JSON.parse(text)) as T;
   if (isAccessDenied(status)) throw new AccessDeniedError(formatErrorResponse(text));
-  const message = formatErrorResponse(text);
+  const message = formatErrorResponse(text, nameField);
   // Like Marathon, the API responds with 500 to an unknown route, such as one of a newer release.
   throw status === 404 || message === "URI not found"
     ? new NotFoundError(message)

@@ -10,6 +10,13 @@ export const prioritySetting = {
   parse: wholeNumber(-PRIORITY_MAX, PRIORITY_MAX),
 } as const satisfies Setting;
 
+export const maxPrioritySetting = {
+  flags: "--max-priority <n>",
+  description: "highest priority of a task, or none; with 0, no member can pass the fair order",
+  parse: (text: string) =>
+    text.trim().toLowerCase() === "none" ? "none" : wholeNumber(0, 2 ** 31 - 1)(text),
+} as const satisfies Setting;
+
 export const minHealthySetting = {
   flags: "--min-healthy <share>",
   description:

@@ -1,5 +1,6 @@
 // Checks a task against its namespace's workload policy, with the parsers that the agent uses to launch it.
 
+import { checkPriority } from "../../access/maxima.ts";
 import { checkTimeLimit } from "../../access/time-limits.ts";
 import { hasUnixUsers } from "../../access/unix-users.ts";
 import type { WorkloadPolicy } from "../../access/workload-policy.ts";
@@ -15,6 +16,7 @@ import { checkContainer, checkEach, checkMounts, checkUris, type Workload } from
 import { checkImage } from "./images.ts";
 import { needsPrivileged } from "./linux-options.ts";
 import { type AskedLimits, checkMaxima } from "./maxima.ts";
+import { priorityOf } from "./priority.ts";
 import { checkUnixUser } from "./unix-users.ts";
 import {
   allDenials,
@@ -59,6 +61,8 @@ export function checkTaskPolicy(
   if (denials.length > 0) return violationOf(name, denials);
   const tooLong = checkTimeLimit({ name, policy }, askedTimeLimit(task));
   if (tooLong !== null) return { rule: "time-limit", message: tooLong, denials };
+  const tooHigh = checkPriority({ name, policy }, priorityOf(task).priority);
+  if (tooHigh !== null) return { rule: "priority", message: tooHigh, denials };
   const message = policy.max === undefined ? null : checkMaxima({ name, policy }, askedLimits(task));
   return message === null ? null : { rule: "max", message, denials };
 }

@@ -8,7 +8,7 @@ export type RuleName = (typeof RULE_NAMES)[keyof typeof RULE_NAMES];
 
 export interface PolicyViolation {
   /** That of the first denial. */
-  readonly rule: RuleName | "max" | "time-limit" | "unix-users";
+  readonly rule: RuleName | "max" | "priority" | "time-limit" | "unix-users";
   readonly message: string;
   /** Empty if no `--allow` would help. */
   readonly denials: readonly Denial[];

@@ -39,6 +39,8 @@ interface RunSpec {
 interface Progress {
   readonly successCount: number;
   readonly failureCount: number;
+  /** A part of `failureCount`. */
+  readonly stoppedCount?: number;
   readonly lastSuccessAt?: number;
   readonly lastFailureAt?: number;
 }
@@ -84,8 +86,8 @@ export function* jobRows(state: ClusterState, inflate: Inflate): Generator<JobRo
 }
 
 function countResults(runs: readonly Run[]): Progress {
-  const successCount = runs.filter(({ end }) => end?.outcome === "succeeded").length;
-  return { successCount, failureCount: runs.filter(({ end }) => end !== undefined).length - successCount };
+  const count = (outcome: string) => runs.filter(({ end }) => end?.outcome === outcome).length;
+  return { successCount: count("succeeded"), failureCount: count("failed") };
 }
 
 function runsByJob(state: ClusterState, inflate: Inflate): ReadonlyMap<string, readonly JobRun[]> {
@@ -142,7 +144,7 @@ function jobRow(
     when: [...schedules.map(formatSchedule), ...after].join(", "),
     active,
     succeeded: progress?.successCount ?? 0,
-    failed: progress?.failureCount ?? 0,
+    failed: (progress?.failureCount ?? 0) - (progress?.stoppedCount ?? 0),
     lastRunAt: newest?.createdAt ?? null,
     cpus: run.cpus,
     mem: run.mem,

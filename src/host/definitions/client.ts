@@ -9,8 +9,11 @@ export interface ServicesClient {
   readonly send: <T>(method: "POST" | "PUT" | "DELETE", path: string, body?: unknown) => Promise<T>;
 }
 
+/** Returns what an error calls a field, such as `/run/cpus`. */
+export type NameField = (path: string) => string;
+
 /** @param text the body of a response with an error status */
-export function formatErrorResponse(text: string): string {
+export function formatErrorResponse(text: string, nameField?: NameField): string {
   try {
     const body = JSON.parse(text) as RejectionBody & {
       readonly deployments?: readonly { readonly id: string }[];
@@ -18,19 +21,22 @@ export function formatErrorResponse(text: string): string {
     const blockingIds = body.deployments?.map(({ id }) => id).join(", ");
     if (blockingIds !== undefined)
       return `deployment ${blockingIds} is in progress; use --force to cancel it`;
-    return formatValidationError(body);
+    return formatValidationError(body, nameField);
   } catch {
     return text;
   }
 }
 
 /** Formats a validation error as `/cpus: is too small; /id: …`. */
-export function formatValidationError({ details, message }: RejectionBody): string {
+export function formatValidationError(
+  { details, message }: RejectionBody,
+  nameField: NameField = (path) => path,
+): string {
   if (details === undefined || details.length === 0) return message;
   if (typeof details === "string") return `${message}: ${details}`;
-  return details.map(formatDetail).join("; ");
+  return details.map((detail) => formatDetail(detail, nameField(detail.path))).join("; ");
 }
 
-function formatDetail(detail: Detail): string {
-  return detail.path === "/" ? describeErrors(detail) : `${detail.path}: ${describeErrors(detail)}`;
+function formatDetail(detail: Detail, name: string): string {
+  return name === "/" ? describeErrors(detail) : `${name}: ${describeErrors(detail)}`;
 }

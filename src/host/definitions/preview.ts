@@ -39,6 +39,7 @@ import type { ServicesClient } from "./client.ts";
 import { formatValidationError } from "./client.ts";
 import { summarizeConfig } from "./config-summary.ts";
 import type { DefinitionItem } from "./definition-files.ts";
+import { flagOfField } from "./field-flags.ts";
 import { type NamespacesInfo, parseNamespaces } from "./namespace-info.ts";
 
 export interface Preview {
@@ -162,7 +163,9 @@ function labelWarnings(before: DesiredState, after: DesiredState): Preview["igno
 }
 
 function formatValidationErrors({ place }: DefinitionItem, { body }: Rejection): string {
-  return place === "--name" ? formatValidationError(body) : `${place}: ${formatValidationError(body)}`;
+  return place === "--name"
+    ? formatValidationError(body, flagOfField)
+    : `${place}: ${formatValidationError(body)}`;
 }
 
 const noHistory = { spec: () => undefined, desiredState: () => undefined };

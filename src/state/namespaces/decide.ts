@@ -13,6 +13,7 @@ import { decideUpdateQuotas } from "../decide/quotas.ts";
 import type { Event } from "../events.ts";
 import {
   DOCKER_SOCKET_SINCE,
+  MAX_PRIORITY_SINCE,
   MAXIMA_SINCE,
   NAMESPACE_IDENTITY_SINCE,
   SHARED_STORAGE_SINCE,
@@ -41,25 +42,8 @@ const NAMES_SHOWN = 5;
 
 export function decideNamespace(state: ClusterState, given: NamespaceCommand): Decision {
   const command = withAllBindings(state, given);
-  if (
-    "policy" in command &&
-    command.policy.userNamespaces !== undefined &&
-    state.format < USER_NAMESPACES_SINCE
-  )
-    return mastersTooOld();
-  if ("policy" in command && command.policy.max !== undefined && state.format < MAXIMA_SINCE)
-    return mastersTooOld();
-  if (
-    "policy" in command &&
-    command.policy.sharedStorage !== undefined &&
-    state.format < SHARED_STORAGE_SINCE
-  )
-    return mastersTooOld();
-  if ("policy" in command && command.policy.dockerSocket !== undefined && state.format < DOCKER_SOCKET_SINCE)
-    return mastersTooOld();
-  if ("policy" in command && command.policy.timeLimits !== undefined && state.format < TIME_LIMITS_SINCE)
-    return rejected("namespace-conflict", NOT_FINALIZED);
-  const refusal = "policy" in command ? checkUnixUsers(state, command) : null;
+  const refusal =
+    "policy" in command ? (checkFormat(state, command) ?? checkUnixUsers(state, command)) : null;
   if (refusal !== null) return refusal;
   switch (command.kind) {
     case "create-namespace":
@@ -75,6 +59,20 @@ export function decideNamespace(state: ClusterState, given: NamespaceCommand): D
     case "release-principal":
       return decideRelease(state, command.member);
   }
+}
+
+function checkFormat({ format }: ClusterState, { policy }: NamespaceSettings): Decision | null {
+  const isEarly = (value: unknown, since: number) => value !== undefined && format < since;
+  if (
+    isEarly(policy.userNamespaces, USER_NAMESPACES_SINCE) ||
+    isEarly(policy.max, MAXIMA_SINCE) ||
+    isEarly(policy.sharedStorage, SHARED_STORAGE_SINCE) ||
+    isEarly(policy.dockerSocket, DOCKER_SOCKET_SINCE)
+  )
+    return mastersTooOld();
+  return isEarly(policy.timeLimits, TIME_LIMITS_SINCE) || isEarly(policy.maxPriority, MAX_PRIORITY_SINCE)
+    ? rejected("namespace-conflict", NOT_FINALIZED)
+    : null;
 }
 
 /** Applies the change of one binding to the current ones, so that concurrent changes are all kept. */

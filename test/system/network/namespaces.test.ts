@@ -129,7 +129,7 @@ test("the team's other frameworks share its network and its volume, which has ke
   await expect(onBridge).rejects.toThrow("does not allow the network 'bridge'");
   const dryRun = "tepui service run early --image busybox --network bridge --dry-run";
   await expect(run(teams.bank, dryRun)).rejects.toThrow(
-    /networks: .*the network 'bridge'.*rule host-network/,
+    /--network: .*the network 'bridge'.*rule host-network/,
   );
 });
 

@@ -41,6 +41,7 @@ test("replacing a colleague's job says so, and stopping by name leaves their run
   );
   expect(await lee(`tepui job stop ${kims}`)).toContain(`stopped run ${kims}, which belongs to lab:kim`);
   expect(await kim(`tepui job show ${kims}`)).toMatch(/kim +stopped .* stopped by lab:lee/);
+  expect(await kim("tepui job ls a5")).toMatch(/a5 +\d +0 +0 /);
 });
 
 test("--after a job that has succeeded runs a submission, and says why a job waits", async () => {
@@ -96,6 +97,36 @@ test("a namespace prints its time limits, and an empty list of jobs points to su
   expect.soft(await admin("tepui namespace create new --max-time-limit 1h")).toMatch(/\n\nTime limit of/);
   expect.soft(await admin("tepui job ls --namespace new")).toContain("tepui job runs");
   expect.soft(await admin("tepui namespace bind-user new new:kim daemon")).toContain("bound user will fail");
+});
+
+test("a priority gets a warning, and is refused by its flag above the namespace's maximum", async () => {
+  expect.soft(await kim("tepui job submit urgent --hold --priority 3 -- true")).toContain("your colleagues'");
+  expect(await admin("tepui namespace update lab --max-priority 3")).toContain("Maximum priority: 3");
+  const refusal = "Namespace 'lab' allows a priority of at most 3";
+  for (const command of [
+    "job submit --priority 4 -- true",
+    "job update urgent --priority 4",
+    "service run web --priority 4 -- true",
+  ])
+    expect.soft(await kim(`! tepui ${command}`)).toContain(`--priority: ${refusal}`);
+  expect.soft(await kim("! tepui run --priority 4 -- true")).toContain(refusal);
+  expect(await admin("tepui namespace update lab --max-priority none")).not.toContain("Maximum priority");
+});
+
+test("logs and release say whether a run is held", async () => {
+  const id = await kim("tepui job submit --hold --cpus 64 -- true 2>/dev/null");
+  expect.soft(await kim(`! tepui job logs ${id}`)).toContain("because it is held");
+  expect(await kim(`tepui job release ${id}; tepui job release ${id}`)).toBe(
+    `${id} released\n${id} is not held`,
+  );
+});
+
+test("after a binding, an earlier run gets no suggestion to retry, and one denial of cp", async () => {
+  const id = await kim("tepui job submit -n 2 -- false");
+  expect(await kim(`! tepui job wait ${id}; tepui job show ${id}`)).toContain("tepui job retry");
+  await admin("tepui namespace bind-user lab lab:kim daemon");
+  await expect.poll(() => kim(`tepui job show ${id}`), POLL).toMatch(/retry would be refused: .*daemon/);
+  await expect.poll(() => kim(`! tepui cp ${id}:stdout ~/results`), POLL).toMatch(/^.*your user\.$/);
 });
 
 test("purging the namespace deletes its submissions", async () => {

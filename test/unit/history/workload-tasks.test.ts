@@ -156,3 +156,15 @@ test("counts the tasks of a large run, and lists its early failures before the t
   expect([ids({})?.slice(0, 3), ids({ failed: "true" })]).toEqual([failed, failed]);
   expect(ids({ run: "r1", index: "1" })).toEqual(["sweep_r1.1.1"]);
 });
+
+test("a stopped run does not count as failed", () => {
+  const { store, job } = setUp("jobs", []);
+  const run = { jobId: "once", work: { instances: 1 }, cause: {}, isSubmission: true };
+  store({
+    "job/sweep": { id: "sweep", dependencies: [], schedules: [], run: run.work },
+    "progress/sweep": { schedules: {}, met: [], successCount: 0, failureCount: 3, stoppedCount: 2 },
+    "run/r1": { ...run, id: "r1", end: { outcome: "stopped", at: 1 } },
+    "run/r2": { ...run, id: "r2", end: { outcome: "failed", at: 1 } },
+  });
+  expect([job("sweep"), job("once")]).toMatchObject([{ failed: 1 }, { failed: 1 }]);
+});

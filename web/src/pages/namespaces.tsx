@@ -65,7 +65,7 @@ function NamespaceCards({
   readonly hasChart: boolean;
 }) {
   const { name } = namespace;
-  const { max: _max, unixUsers = [], timeLimits = {}, ...rules } = namespace.policy;
+  const { max: _max, maxPriority, unixUsers = [], timeLimits = {}, ...rules } = namespace.policy;
   return (
     <section className="cards namespace" aria-label={name}>
       <article className="role wide">
@@ -87,6 +87,7 @@ function NamespaceCards({
         <PropertyList
           items={Object.entries<Rule>({
             ...rules,
+            ...(maxPriority != null && { maxPriority: `${maxPriority}` }),
             ...(unixUsers.length > 0 && {
               unixUsers: unixUsers.map(({ principal, user }) => `${principal} as ${user}`),
             }),

@@ -1,4 +1,7 @@
 // Describes the failed tasks of a run for `tepui job show`.
+import type { RetryCheck } from "../../../frameworks/jobs/api/retry-check.ts";
+import { formatValidationError } from "../../../host/definitions/client.ts";
+import { flagOfField } from "../../../host/definitions/field-flags.ts";
 import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { COUNTS_ONLY, jobPath, type RunSummary, type RunView } from "../../client/jobs.ts";
@@ -34,6 +37,9 @@ export async function failureLines(
   ]);
   const unlisted = (counts?.failed ?? 0) - rows.length;
   const target = isSubmission === true ? id : `${jobName(jobId)} --run ${id}`;
+  const { retryRefusal } = await client
+    .get<RetryCheck>(jobPath(jobId, `/runs/${id}?check=retry&${COUNTS_ONLY}`))
+    .catch((): RetryCheck => ({}));
   return [
     "",
     `Failed tasks of run ${id}: ${shortened(failedIndices)}`,
@@ -42,7 +48,9 @@ export async function failureLines(
     ...(await stderrLines(client, jobId, id, masters).catch((error: unknown) => ["", unavailable(error)])),
     "",
     `To print their output: tepui job logs ${target} --failed`,
-    `To run them again:     tepui job retry ${target} --failed`,
+    retryRefusal === undefined
+      ? `To run them again:     tepui job retry ${target} --failed`
+      : `To run them again, submit a new run. A retry would be refused: ${formatValidationError(retryRefusal, flagOfField)}`,
   ];
 }
 

@@ -97,7 +97,7 @@ function jobsTable(jobs: readonly JobView[]): readonly Line[] {
     jobName(job.id),
     String(job.activeRuns?.length ?? 0),
     String(job.history?.successCount ?? 0),
-    String(job.history?.failureCount ?? 0),
+    String((job.history?.failureCount ?? 0) - (job.history?.stoppedCount ?? 0)),
     formatNextRun(job),
     formatCommand(job),
   ]);

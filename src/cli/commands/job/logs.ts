@@ -84,7 +84,8 @@ async function selectionOf(client: ServicesClient, name: string, flags: RunLogsF
     return await selectTasks(client, target.jobId, previous === true ? undefined : run, { ...flags, run });
   }
   if (flags.failed === true) await requireRunFeature(client, name, "--failed");
-  return await selectTasks(client, name, selectedRunId(target, flags), flags);
+  const waiting = flags.previous === true ? undefined : target.activeRuns?.at(-1);
+  return await selectTasks(client, name, selectedRunId(target, flags) ?? waiting?.id, flags);
 }
 
 async function selectTasks(
@@ -115,10 +116,17 @@ async function selectTasks(
       : tasksOfRun(jobId, flags.run, all, flags.previous);
     return ofRun.filter(isSelected);
   };
+  if (run?.status === "INITIAL") return { select, notFound: notStarted(run) };
   const name = jobName(jobId);
   const subject = `${flags.previous === true ? "the previous run of " : ""}${flags.run ?? name}`;
   const which = flags.failed === true ? "failed tasks" : "tasks";
   return { select, notFound: `no ${which} found for ${subject}; see tepui job runs ${name}` };
+}
+
+function notStarted({ id, hold }: RunView): string {
+  return hold === undefined
+    ? `run ${id} has no output yet, because it is waiting; see tepui why ${id}`
+    : `run ${id} has no output yet, because it is held; start it with tepui job release ${id}`;
 }
 
 /** Skips the runs that have launched nothing. */

@@ -5,6 +5,7 @@ import { describeRun } from "../../../frameworks/jobs/definitions/demand.ts";
 import { parseJob } from "../../../frameworks/jobs/definitions/parse.ts";
 import { fromCrontab } from "../../../frameworks/jobs/schedule/cron.ts";
 import type { Fields } from "../../../host/definitions/definition-files.ts";
+import { flagOfField } from "../../../host/definitions/field-flags.ts";
 import { isRunId, jobName } from "../../../kernel/built-in/task-ids.ts";
 import { fetchJob, type JobView } from "../../client/jobs.ts";
 import { createServicesClient } from "../../client/services.ts";
@@ -17,7 +18,7 @@ import { undefinedIfNotFound } from "../service/progress.ts";
 import { defineJob } from "./apply.ts";
 import { type FollowFlags, followSettings } from "./follow.ts";
 import { nextRunLinesOfResponse } from "./next-runs.ts";
-import { reportDefiners, reportEarlierSuccesses } from "./notices.ts";
+import { reportDefiners, reportEarlierSuccesses, warnOfPriority } from "./notices.ts";
 import {
   type RunSpecFlags,
   runSpecSettings,
@@ -76,7 +77,7 @@ async function run(args: readonly string[], flags: RunFlags, command: Command): 
     return command.error("error: a job cannot depend on a single run; use tepui job submit --after");
   const flagError = validateRunSpecFlags(flags);
   if (flagError !== null) return command.error(`error: ${flagError}`);
-  const client = await createServicesClient(flags);
+  const client = await createServicesClient(flags, flagOfField);
   const existing = await undefinedIfNotFound(fetchJob(client, name));
   const exists = existing !== undefined;
   const hasDefinition = args.length > 0 || image !== undefined;
@@ -102,6 +103,7 @@ async function run(args: readonly string[], flags: RunFlags, command: Command): 
     ...before,
     ...(await Promise.all((after ?? []).map((id) => fetchJob(client, id)))),
   ]);
+  warnOfPriority(flags.priority);
   const parsed = parseJob(job);
   // A gang that starts now reports the same reason when it is followed.
   if (parsed.ok && (parsed.value.run.gang !== true || (cron ?? after) !== undefined))

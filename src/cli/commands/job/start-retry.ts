@@ -3,6 +3,7 @@
 import type { Command } from "commander";
 import { parseTaskId } from "../../../frameworks/jobs/core/step.ts";
 import type { RetryRequest, RunParameters } from "../../../frameworks/jobs/definitions/types.ts";
+import { flagOfField } from "../../../host/definitions/field-flags.ts";
 import { fetchJob, jobPath, type RunView, requireRunFeature, selectRun } from "../../client/jobs.ts";
 import { createServicesClient, type ServicesClient } from "../../client/services.ts";
 import { containerSettings, toContainerFields } from "../../flags/container-flags.ts";
@@ -79,7 +80,7 @@ export async function startRun(
 async function retry(name: string, flags: RetryFlags, command: Command): Promise<void> {
   const { all = false, failed, mem, timeLimit } = flags;
   if (all && failed === true) return command.error("error: --failed and --all cannot be used together");
-  const client = await createServicesClient(flags);
+  const client = await createServicesClient(flags, flagOfField);
   const target = await fetchTarget(client, name);
   const [jobId, runId] =
     "jobId" in target ? [target.jobId, flags.run ?? target.id] : [name, selectRun(target, flags.run).id];

@@ -1,7 +1,9 @@
 // `tepui job submit` and `wait`: queue a one-off run that leaves no definition, and wait for runs.
+
 import type { Command } from "commander";
 import { describeRun } from "../../../frameworks/jobs/definitions/demand.ts";
 import { parseJob } from "../../../frameworks/jobs/definitions/parse.ts";
+import { flagOfField } from "../../../host/definitions/field-flags.ts";
 import { qualifyJob } from "../../../host/definitions/namespace-scope.ts";
 import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import { submitRun, throwErrors, waitForRuns } from "../../client/runs.ts";
@@ -13,6 +15,7 @@ import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { warnOfNeverFitting } from "../explain/never-fits.ts";
 import { followRun } from "./follow.ts";
 import { detailsTable } from "./list-show.ts";
+import { warnOfPriority } from "./notices.ts";
 import {
   type RunSpecFlags,
   runSpecSettings,
@@ -75,7 +78,7 @@ async function submit(args: readonly string[], flags: SubmitFlags, command: Comm
   const flagError = validateRunSpecFlags(flags);
   if (flagError !== null) return command.error(`error: ${flagError}`);
   const name = flags.name ?? qualifyJob(DEFAULT_NAME, flags);
-  const client = await createServicesClient(flags);
+  const client = await createServicesClient(flags, flagOfField);
   const after = await resolveIds(flags.after ?? [], async (each) => {
     const latest = await fetchLatestRun(client, each);
     printNotice(`--after ${jobName(each)} is run ${latest.id} (${latest.outcome ?? "not finished"})`);
@@ -83,6 +86,7 @@ async function submit(args: readonly string[], flags: SubmitFlags, command: Comm
   });
   const run = toRunSpec(args, await withUpload(name, flags));
   const submitted = await submitRun(client, { name, run, after, held: flags.hold === true });
+  warnOfPriority(flags.priority);
   const parsed = parseJob({ id: name, run: { ...run, role: submitted.role } });
   // A gang reports the same reason when it is followed.
   if (parsed.ok && submitted.gang !== true)

@@ -1,7 +1,9 @@
 // `tepui job hold`, `release` and `update`: change active runs without changing their job.
+
 import type { Command } from "commander";
 import type { RunUpdate } from "../../../frameworks/jobs/definitions/run-requests.ts";
-import { changeRuns, throwErrors } from "../../client/runs.ts";
+import { flagOfField } from "../../../host/definitions/field-flags.ts";
+import { changeRuns, fetchRuns, idsOf, isActive, throwErrors } from "../../client/runs.ts";
 import { createServicesClient } from "../../client/services.ts";
 import { type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
 import { parseSeconds } from "../../flags/health-flags.ts";
@@ -9,6 +11,7 @@ import { prioritySetting } from "../../flags/priority-flags.ts";
 import { positiveNumber, type Setting, withSettings } from "../../flags/settings.ts";
 import { megabytes } from "../../flags/sizes.ts";
 import { print, printNotice } from "../../output/terminal.ts";
+import { warnOfPriority } from "./notices.ts";
 import { allUsersSetting, reportOwners, resolveActive, TARGETS, type TargetFlags } from "./targets.ts";
 
 interface UpdateFlags extends ServiceFlags, TargetFlags, Pick<RunUpdate, "priority" | "cpus" | "mem"> {
@@ -59,8 +62,17 @@ async function change(
   action: string,
   flags: UpdateFlags,
 ): Promise<void> {
-  const client = await createServicesClient(flags);
-  const result = await changeRuns(client, "update", await resolveActive(client, names, flags), changes);
+  const client = await createServicesClient(flags, flagOfField);
+  const ids = await resolveActive(client, names, flags);
+  const before = changes.held === false ? (await fetchRuns(client, ids)).runs : [];
+  const notHeld = new Set(idsOf(before.filter((run) => isActive(run) && run.hold === undefined)));
+  for (const id of notHeld) print(`${id} is not held`);
+  const result = await changeRuns(
+    client,
+    "update",
+    ids.filter((id) => !notHeld.has(id)),
+    changes,
+  );
   const skipsRunning =
     changes.held === true || (changes.priority ?? changes.cpus ?? changes.mem) !== undefined;
   reportOwners(action, result);
@@ -69,9 +81,6 @@ async function change(
       printNotice(`the running tasks of run ${id} continue with their priority and resources`);
     print(`${id} ${action}`);
   }
-  if ((changes.priority ?? 0) > 0 && result.runs.some(({ counts }) => counts?.waiting))
-    printNotice(
-      "with preemption, a waiting run may kill tasks of a lower priority in its role, including your colleagues'",
-    );
+  if (result.runs.some(({ counts }) => counts?.waiting)) warnOfPriority(changes.priority);
   throwErrors(result);
 }

@@ -14,6 +14,7 @@ import { clusterTarget, queryLeader, sendToLeader } from "../../client/masters.t
 import { fetchTasks } from "../../client/tasks.ts";
 import { type OperatorFlags, operatorSettings, serviceSettings } from "../../flags/client-settings.ts";
 import { type NamespaceFlags, withNamespace } from "../../flags/namespace-scope.ts";
+import { maxPrioritySetting } from "../../flags/priority-flags.ts";
 import { type Amounts, parseAmounts } from "../../flags/resource-amounts.ts";
 import { type Setting, validated, withSettings } from "../../flags/settings.ts";
 import {
@@ -89,6 +90,7 @@ const changeSettings: readonly Setting[] = [
     parse: (text) => validated(text, parseMaxFlag),
   },
   ...namespaceTimeSettings,
+  maxPrioritySetting,
   ruleSetting(
     "allow",
     `allow a rule of the workload policy, or add values to it; the rules are ${RULE_LIST}`,
@@ -116,6 +118,7 @@ const roleSetting: Setting = {
 };
 
 interface ChangeFlags extends OperatorFlags, NamespaceTimeFlags {
+  readonly maxPriority?: number | "none";
   readonly guarantee?: Amounts;
   readonly limit?: Amounts;
   readonly force?: boolean;
@@ -238,10 +241,11 @@ async function update(name: string, flags: ChangeFlags): Promise<void> {
       flags.deny,
       flags.defaultTimeLimit,
       flags.maxTimeLimit,
+      flags.maxPriority,
     ].every((flag) => flag === undefined)
   )
     throw new Error(
-      "specify --guarantee, --limit, --max, --default-time-limit, --max-time-limit, --allow or --deny",
+      "specify --guarantee, --limit, --max, --default-time-limit, --max-time-limit, --max-priority, --allow or --deny",
     );
   const before = await fetchNamespace(name, flags);
   await sendChanges(flags, "PUT", pathOf(name), changesOf(before.policy, flags));
@@ -256,11 +260,12 @@ async function warnAboutStore(flags: OperatorFlags): Promise<void> {
 }
 
 function changesOf(policy: WorkloadPolicy, flags: ChangeFlags): NamespaceChanges {
-  const { guarantee, limit, max, force = false, allow = [], deny = [] } = flags;
+  const { guarantee, limit, max, maxPriority, force = false, allow = [], deny = [] } = flags;
   return {
     policy: {
       ...policyChanges(policy, allow, deny),
       ...changedTimeLimits(policy, flags),
+      ...(maxPriority !== undefined && { maxPriority: maxPriority === "none" ? null : maxPriority }),
       ...(max && { max: changedMaxima(policy.max ?? {}, max) }),
     },
     force,

@@ -47,6 +47,7 @@ export function printNamespace(namespace: NamespaceInfo): void {
     ];
   });
   print(table(["LIMIT", "MAXIMUM", "USED"], limitRows));
+  if (policy.maxPriority != null) print(["", `Maximum priority: ${policy.maxPriority}`]);
   if (defaultTimeLimit(policy) !== undefined)
     print([
       "",

@@ -11,6 +11,7 @@ import type { RunSpec } from "../../../frameworks/services/model.ts";
 import { absolutePath } from "../../../frameworks/shared/definitions/paths.ts";
 import type { ConfigFile, DockerParameter } from "../../../frameworks/shared/definitions/types.ts";
 import { omitUndefined } from "../../../frameworks/shared/tasks/omit-undefined.ts";
+import { flagOfField } from "../../../host/definitions/field-flags.ts";
 import { fetchCurrentDefinitions } from "../../../host/definitions/preview.ts";
 import type { DeploymentResult } from "../../../host/definitions/service-types.ts";
 import { GPU_TYPE_ATTRIBUTE } from "../../../kernel/agents/gpu-type.ts";
@@ -110,7 +111,7 @@ async function update(
   flags: UpdateFlags,
   command: Command,
 ): Promise<void> {
-  const client = await createServicesClient(flags);
+  const client = await createServicesClient(flags, flagOfField);
   const id = absolutePath(name);
   const spec = (await fetchCurrentDefinitions(client)).desired.specs.get(id);
   if (spec === undefined) throw await serviceNotFound(client, id);

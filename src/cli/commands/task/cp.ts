@@ -9,6 +9,7 @@ import { PassThrough } from "node:stream";
 import { Command } from "commander";
 import { MultiError } from "../../../host/format/multi-error.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
+import { AccessDeniedError } from "../../client/http.ts";
 import { assertNotPod } from "../../client/pod-tasks.ts";
 import type { ClusterTask } from "../../client/tasks.ts";
 import { operatorSettings } from "../../flags/client-settings.ts";
@@ -83,15 +84,19 @@ async function copyOutOfEach(
   path: string,
   to: string,
 ): Promise<void> {
-  const failures: string[] = [];
+  const failures = new Set<string>();
   for (const [index, task] of tasks) {
     const directory = join(to, `${index}`);
     await mkdir(directory, { recursive: true });
     await openTaskFiles(task)
       .then((files) => copyOut(files, path, directory))
-      .catch((error: unknown) => failures.push(errorMessage(error)));
+      .catch((error: unknown) => {
+        // All tasks of a run have the same user and role.
+        if (error instanceof AccessDeniedError) throw error;
+        failures.add(errorMessage(error));
+      });
   }
-  if (failures.length > 0) throw new MultiError(failures);
+  if (failures.size > 0) throw new MultiError([...failures]);
 }
 
 async function copyOut(files: TaskFiles, path: string, to: string): Promise<void> {

@@ -89,6 +89,7 @@ export function renderSchedule(stored: Schedule, next?: number): object {
 function summaryOf({
   successCount,
   failureCount,
+  stoppedCount,
   lastSuccessAt,
   lastFailureAt,
   createdBy,
@@ -98,6 +99,7 @@ function summaryOf({
     ...(definedBy !== undefined && { definedBy }),
     successCount,
     failureCount,
+    ...(stoppedCount !== undefined && { stoppedCount }),
     lastSuccessAt: timeOrNull(lastSuccessAt),
     lastFailureAt: timeOrNull(lastFailureAt),
   };

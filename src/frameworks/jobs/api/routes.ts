@@ -13,6 +13,7 @@ import type { JobsHandler, JobsRoute } from "./context.ts";
 import { getJobDefinition, postJobDefinition } from "./definitions.ts";
 import * as metronome from "./metronome.ts";
 import { namespacedJobs } from "./namespaces.ts";
+import { getRunOrCheck } from "./retry-check.ts";
 import { deleteRuns, getRuns, postSubmission, stopRuns, updateRuns } from "./runs.ts";
 
 type Row = readonly [method: JobsRoute["method"], path: string, handle: JobsHandler];
@@ -30,7 +31,7 @@ const METRONOME: readonly Row[] = [
   ["DELETE", "/v1/jobs/{id}/schedules/{schedule}", metronome.deleteSchedule],
   ["GET", "/v1/jobs/{id}/runs", metronome.listRuns],
   ["POST", "/v1/jobs/{id}/runs", metronome.postRun],
-  ["GET", "/v1/jobs/{id}/runs/{run}", metronome.getRun],
+  ["GET", "/v1/jobs/{id}/runs/{run}", getRunOrCheck],
   ["POST", "/v1/jobs/{id}/runs/{run}/actions/stop", metronome.stopRun],
   ["POST", "/v1/jobs/{id}/runs/{run}/actions/retry", metronome.retryRun],
   ["GET", "/v1/queue", metronome.getQueue],

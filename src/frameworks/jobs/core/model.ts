@@ -51,7 +51,9 @@ export interface JobProgress {
   /** Their ids with those of their successful runs. */
   readonly metRuns?: readonly (readonly [string, string])[];
   readonly successCount: number;
+  /** Includes the stopped runs, as in Metronome. */
   readonly failureCount: number;
+  readonly stoppedCount?: number;
   readonly lastSuccessAt?: number;
   readonly lastFailureAt?: number;
   readonly skips?: readonly Skip[];

@@ -71,6 +71,7 @@ const progress = record<JobProgress>(
   { schedules: dictionary(number), met: strings, successCount: number, failureCount: number },
   {
     metRuns: list(pair),
+    stoppedCount: number,
     lastSuccessAt: number,
     lastFailureAt: number,
     createdBy: string,

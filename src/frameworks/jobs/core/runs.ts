@@ -242,11 +242,16 @@ export function dropSucceededPredecessors(step: Step, runState: RunState): void 
 }
 
 export function recordResult(step: Step, job: Job, { outcome }: RunResult): void {
-  const { successCount, failureCount } = job.progress;
+  const { successCount, failureCount, stoppedCount = 0 } = job.progress;
   const { wallMs } = step;
   if (outcome === "succeeded")
     saveProgress(step, job, { successCount: successCount + 1, lastSuccessAt: wallMs });
-  else saveProgress(step, job, { failureCount: failureCount + 1, lastFailureAt: wallMs });
+  else
+    saveProgress(step, job, {
+      failureCount: failureCount + 1,
+      lastFailureAt: wallMs,
+      ...(outcome === "stopped" && { stoppedCount: stoppedCount + 1 }),
+    });
 }
 
 /** @param runId the run that succeeded, unless the job was only marked as successful */

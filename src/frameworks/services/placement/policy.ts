@@ -60,6 +60,7 @@ export function withPolicyCheck(place: PlaceInstance, current: () => Namespaces)
 
 function podField(rule: string, container: number): string {
   if (rule === "host-network") return "/networks";
+  if (rule === "priority") return "/priority";
   return `/containers(${container})${POD_CONTAINER_FIELDS[rule] ?? ""}`;
 }
 

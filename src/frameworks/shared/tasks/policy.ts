@@ -25,6 +25,7 @@ export interface FieldViolation {
 
 const FIELDS: Readonly<Record<string, string>> = {
   root: "/user",
+  priority: "/priority",
   "time-limit": "/timeLimitSeconds",
   "unix-users": "/user",
   privileged: "/container/docker/privileged",

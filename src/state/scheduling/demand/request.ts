@@ -1,12 +1,14 @@
 // Decides the REQUEST call, which replaces a framework's statement.
 
+import { checkPriority } from "../../../access/maxima.ts";
+import { namespaceNameOf } from "../../../access/namespaces.ts";
 import type { Context } from "../../commands.ts";
 import { accepted, type Decision, dropped } from "../../decide/decision.ts";
 import { connectedFramework } from "../../decide/frameworks.ts";
 import { PREEMPTION_SINCE, RESTART_HOLDS_SINCE } from "../../format.ts";
 import type { ClusterState } from "../../model.ts";
 import { opaqueEqual } from "../../opaque.ts";
-import type { PreemptionCommand } from "../model.ts";
+import type { PreemptionCommand, RequestedDemand } from "../model.ts";
 import { inActiveFormat } from "./older-formats.ts";
 import { recordedDemands } from "./waits.ts";
 
@@ -25,7 +27,7 @@ export function decideRequest(
   const requested = inActiveFormat(
     state,
     frameworkId,
-    command.demands.filter(({ role }) => roles.has(role)),
+    command.demands.filter(({ role }) => roles.has(role)).map((each) => withAllowedPriority(state, each)),
     context.wall,
   );
   const restarts =
@@ -50,4 +52,12 @@ export function decideRequest(
   )
     return dropped();
   return accepted([{ kind: "DemandStated", frameworkId, ...request }]);
+}
+
+/** Such a demand's launch is refused in its turn. Until then, its priority must not pass or preempt other work. */
+function withAllowedPriority({ namespaces }: ClusterState, demand: RequestedDemand): RequestedDemand {
+  const namespace = demand.priority > 0 ? namespaces.get(namespaceNameOf(demand.role)) : undefined;
+  return namespace === undefined || checkPriority(namespace, demand.priority) === null
+    ? demand
+    : { ...demand, priority: 0 };
 }

@@ -1,10 +1,10 @@
 // Reads a task's priority from its label.
-import { labelError, readLabel } from "../../contract/labels.ts";
-import { PRIORITY_LABEL } from "../../contract/priority-label.ts";
-import type { TaskInfo } from "../../contract/types.ts";
+import { labelError, readLabel } from "../labels.ts";
+import { PRIORITY_LABEL } from "../priority-label.ts";
+import type { TaskInfo } from "../types.ts";
 
 /** Omits the default priority, 0. */
-export function priorityOf(info: TaskInfo): { readonly priority?: number } {
+export function priorityOf(info: Pick<TaskInfo, "labels">): { readonly priority?: number } {
   const text = textOf(info);
   const priority = text === undefined ? 0 : (readLabel({ [PRIORITY_LABEL]: text }, PRIORITY_LABEL) ?? 0);
   return priority === 0 ? {} : { priority };
@@ -17,7 +17,7 @@ export function validatePriority(info: TaskInfo): string | null {
 }
 
 /** Runs for every launch, so it does not build a table of all labels. */
-function textOf({ labels }: TaskInfo): string | undefined {
+function textOf({ labels }: Pick<TaskInfo, "labels">): string | undefined {
   const label = labels?.labels?.findLast(({ key }) => key === PRIORITY_LABEL);
   return label && (label.value ?? "");
 }

@@ -1,0 +1,37 @@
+// Tells a client whether it may retry a run, by passing a retry through the real checks to a core that does nothing.
+import { ok } from "../../../kernel/result.ts";
+import { json } from "../../shared/api/reply.ts";
+import type { RequestScope } from "../../shared/api/route.ts";
+import type { RejectionBody } from "../../shared/definitions/rejection.ts";
+import type { Run } from "../core/model.ts";
+import type { RunningJobs } from "../core/ports.ts";
+import { JobForbidden, restrictedJobs } from "./authorization.ts";
+import type { JobsHandler } from "./context.ts";
+import { getRun } from "./metronome.ts";
+import { namespacedJobs } from "./namespaces.ts";
+
+export interface RetryCheck {
+  readonly retryRefusal?: RejectionBody | undefined;
+}
+
+/** With `?check=retry`, responds with a `RetryCheck`. An older release ignores the parameter. */
+export const getRunOrCheck: JobsHandler = async (jobs, request, scope) => {
+  const run = jobs.state().runs.get(request.params.run ?? "")?.run;
+  if (run === undefined || request.query.get("check") !== "retry") return getRun(jobs, request);
+  return json({ retryRefusal: await refusalOf(jobs, run, scope) } satisfies RetryCheck);
+};
+
+async function refusalOf(jobs: RunningJobs, run: Run, { rights, namespaces }: RequestScope) {
+  const inert = namespacedJobs(
+    { ...jobs, retry: async () => ok(run), onBehalfOf: (_, act) => act() },
+    namespaces,
+  );
+  const checked = rights === undefined ? inert : restrictedJobs(inert, rights, namespaces());
+  try {
+    await checked.retry(run, { all: false, work: run.work });
+    return undefined;
+  } catch (error) {
+    if (error instanceof JobForbidden) return error.rejection.body;
+    throw error;
+  }
+}
