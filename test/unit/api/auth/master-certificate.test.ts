@@ -1,4 +1,6 @@
 // The two endpoints that masters call on each other skip the gate's authentication and check the certificate themselves.
+
+import { X509Certificate } from "node:crypto";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -6,6 +8,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { ALLOW_ALL_GATE } from "../../../../src/api/auth/gate.ts";
 import { fetchDiskPressure } from "../../../../src/api/health/master-disks.ts";
 import { sendUpstream } from "../../../../src/api/proxy/relay.ts";
+import { certificateId } from "../../../../src/contract/auth/certificate-info.ts";
 import { readTlsFiles, type TlsFiles } from "../../../../src/host/tls/files.ts";
 import { createTlsPort } from "../../../../src/host/tls/port.ts";
 import type { Trust } from "../../../../src/http/client.ts";
@@ -56,6 +59,11 @@ test("a secured master serves its disk pressure and forwarded usage only to mast
   const context = { master, disk: () => null, trust: () => trust, ownCertificate: () => m1 };
   const follower = { ...assertDefined(master.members()[1], "m2"), apiAddress: address };
   expect(await fetchDiskPressure(context, follower)).toBe("low");
+
+  Object.assign(master.state(), {
+    revokedCertificates: new Map([[certificateId(new X509Certificate(m1.cert)), {}]]),
+  });
+  expect(await statuses(m1)).toEqual([403, 403]);
 });
 
 test("a master without authentication serves its disk pressure to every client", async () => {
