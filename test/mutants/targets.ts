@@ -50,7 +50,7 @@ export const TESTS = [
   "test/unit/agents/runtimes/process/*.test.ts",
   "test/unit/frameworks/{docker,jobs,shared}/**/*.test.ts",
   "test/unit/frameworks/kubernetes/{core,hosting}/*.test.ts",
-  "test/unit/frameworks/services/{,api/,core/}*.test.ts",
+  "test/unit/frameworks/services/{,api/,core/,instances/}*.test.ts",
   "test/unit/host/auth/*.test.ts",
   "test/unit/host/log-tools/backup*.test.ts",
   "test/unit/log/{corruption,log,media-errors,snapshot*}.test.ts",

@@ -1,0 +1,80 @@
+// `npm run test:mutants`: measures how many generated bugs the unit tests notice. See docs/internals/testing.md.
+import { rmSync } from "node:fs";
+import { parseArgs } from "node:util";
+import { type Coverage, collectCoverage, testsOf } from "./coverage.ts";
+import { generateMutants, type Mutant } from "./generate.ts";
+import { judge } from "./judge.ts";
+import { describeMutant, drawSample, type Row, recordSample, scoreText } from "./samples.ts";
+import { createSandbox } from "./sandbox.ts";
+import type { Trial } from "./trial.ts";
+import { Worker } from "./worker.ts";
+
+const HELP = `Usage: npm run test:mutants -- [options]
+  --seed S          selects the sample (default: 1)
+  --count N         the size of the sample (default: 150)
+  --only ID,...     run these mutants instead of a sample
+  --uncovered       list the mutants that no test reaches, and run none
+  --budget-s N      CPU seconds of tests for each mutant (default: 3)
+  --reuse-coverage  measure the coverage of changed test files only
+  --record          save the results in test/mutants/samples
+The command needs root to create its sandbox.`;
+
+const print = (line: string) => process.stdout.write(`${line}\n`);
+const { values } = parseArgs({
+  options: {
+    seed: { type: "string", default: "1" },
+    count: { type: "string", default: "150" },
+    only: { type: "string" },
+    uncovered: { type: "boolean", default: false },
+    "budget-s": { type: "string", default: "3" },
+    "reuse-coverage": { type: "boolean", default: false },
+    record: { type: "boolean", default: false },
+    help: { type: "boolean", default: false },
+  },
+});
+const [count, budgetMs] = [Number(values.count), 1_000 * Number(values["budget-s"])];
+if (values.help || !(count >= 1 && budgetMs > 0) || process.getuid?.() !== 0) {
+  print(HELP);
+  process.exit(values.help ? 0 : 2);
+}
+
+const { mutants, sources } = await generateMutants();
+const sample = values.only?.split(",").map(findMutant) ?? drawSample(mutants, values.seed, count);
+const sandbox = createSandbox(sources);
+const [shared, single] = [new Worker(sandbox), new Worker(sandbox)];
+for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(130));
+process.on("exit", () => {
+  for (const worker of [shared, single]) worker.stop();
+  rmSync(sandbox, { recursive: true, force: true, maxRetries: 3 });
+});
+
+function findMutant(id: string): Mutant {
+  const mutant = mutants.find((each) => each.id === id);
+  if (mutant === undefined) throw new Error(`There is no mutant ${id}. Its line may have changed.`);
+  return mutant;
+}
+
+async function runSample(coverage: Coverage): Promise<void> {
+  const rows: Row[] = [];
+  for (const mutant of sample) {
+    // The shared worker has already computed its constants.
+    const worker = coverage.atLoad.has(mutant.id) ? single : shared;
+    const mutated = (trial: Trial) => worker.run({ ...trial, mutant: mutant.switch });
+    const runners = { mutated, original: shared.run, restart: shared.stop };
+    const verdict = await judge(runners, testsOf(mutant, mutants, coverage), budgetMs);
+    single.stop();
+    rows.push({ id: mutant.id, ...verdict, mutant: describeMutant(mutant) });
+    print(`${mutant.id} ${verdict.outcome.padEnd(11)} ${describeMutant(mutant)}`);
+  }
+  print(scoreText(rows));
+  if (values.record) recordSample(values.seed, rows);
+}
+
+const coverage = await collectCoverage(shared.run, mutants, values["reuse-coverage"]);
+const reached = new Set([...coverage.atLoad, ...coverage.tests.flatMap(({ covered }) => covered)]);
+const uncovered = mutants.filter(({ id }) => !reached.has(id));
+print(`${sources.size} files have ${mutants.length} mutants`);
+print(`${coverage.tests.length} tests pass, and reach all but ${uncovered.length} of the mutants`);
+if (values.uncovered) for (const mutant of uncovered) print(`${mutant.id} ${describeMutant(mutant)}`);
+else await runSample(coverage);
+shared.stop();
