@@ -2,7 +2,7 @@
 import { expect, test } from "vitest";
 import { taskKey } from "../../../../src/agents/checkpoints/records.ts";
 import { BACKEND_REMOVAL_MS } from "../../../../src/agents/cluster-network/limits.ts";
-import { EXECUTOR_SHUTDOWN_GRACE_MS, SIGKILL_REPEAT_MS } from "../../../../src/agents/limits.ts";
+import { EXECUTOR_SHUTDOWN_GRACE_MS, SIGKILL_REPEAT_MS, UPDATES_PENDING_MAX } from "../../../../src/agents/limits.ts";
 import { onHandoverExpired, setDrain } from "../../../../src/agents/supervisor/draining.ts";
 import {
   killNow,
@@ -208,4 +208,11 @@ test.each([
   );
   setDrain(core, { markGone: false, maxGracePeriod: seconds(maximum) });
   expect([t.kill, t.updates]).toEqual([{ policy: null }, []]);
+});
+
+test("the start of a handover is checkpointed even if the task's queue has no room for the announcement", () => {
+  const { core, container, task, take } = bareCore();
+  const t = task(container("c"), "t", { updates: Array(UPDATES_PENDING_MAX).fill({}) }, HANDOVER);
+  setDrain(core, { markGone: false });
+  expect(take().saved).toContain(t);
 });
