@@ -2,7 +2,11 @@
 import { expect, test } from "vitest";
 import { taskKey } from "../../../../src/agents/checkpoints/records.ts";
 import { BACKEND_REMOVAL_MS } from "../../../../src/agents/cluster-network/limits.ts";
-import { EXECUTOR_SHUTDOWN_GRACE_MS, SIGKILL_REPEAT_MS, UPDATES_PENDING_MAX } from "../../../../src/agents/limits.ts";
+import {
+  EXECUTOR_SHUTDOWN_GRACE_MS,
+  SIGKILL_REPEAT_MS,
+  UPDATES_PENDING_MAX,
+} from "../../../../src/agents/limits.ts";
 import { onHandoverExpired, setDrain } from "../../../../src/agents/supervisor/draining.ts";
 import {
   killNow,
