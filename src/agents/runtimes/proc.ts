@@ -197,7 +197,7 @@ export async function processIds(): Promise<readonly number[]> {
 export async function runningArguments(): Promise<ReadonlySet<string>> {
   const read = (pid: number) => readFile(`/proc/${pid}/cmdline`, "utf8").catch(() => "");
   const lines = await Promise.all((await processIds()).map(read));
-  return new Set(lines.flatMap((line) => line.split("\0")));
+  return new Set(lines.flatMap((line) => line.split(/\0+/)));
 }
 
 /** @returns also the CPU time of the scan, without the other work that the event loop did meanwhile */

@@ -126,7 +126,7 @@ sub run_shim {
     @$list = splice @lists, 0, $length;
   }
   # A restarted agent looks for this argument, and abandons the launches that were still queued.
-  $0 = "tepui-shim\0$script";
+  set_title("tepui-shim\0$script");
   return unless kill 0, $agent;
   $SIG{CHLD} = 'DEFAULT';
   chdir $sandbox or abandon('cannot enter the sandbox');
@@ -153,6 +153,9 @@ sub report { write_all(${SHIM_STATUS_FD}, "$_[0]\n") }
 sub abandon { report("failed $id $_[0]: $!"); POSIX::_exit(${SHIM_FAILED_CODE}) }
 sub fail { write_all(2, "tepui: $_[0]: $!\n"); POSIX::_exit($_[1] // ${SHIM_FAILED_CODE}) }
 
+# The title replaces this program's text. Perl would pad it with spaces, which ps prints.
+sub set_title { $0 = pack 'a8192', $_[0] }
+
 sub put {
   my ($path, $text, $flags) = @_;
   my $fd = POSIX::open($path, Fcntl::O_WRONLY | $flags, 0600) // return 0;
@@ -164,7 +167,7 @@ ${COMMAND}
 ${OUTPUT}
 ${SHIM}
 
-$0 = 'tepui-launcher';
+set_title('tepui-launcher');
 $SIG{$_} = 'IGNORE' for qw(CHLD HUP INT PIPE TERM);
 open my $requests, '<&', \*STDIN or die;
 open STDIN, '<', '/dev/null' or die;

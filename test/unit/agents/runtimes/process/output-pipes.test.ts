@@ -120,6 +120,7 @@ describe.each(PERL === undefined ? ["shell"] : ["shell", "Perl"])("a %s shim", (
   test("has the argument by which a restarted agent finds it", async () => {
     await run("cat /proc/$PPID/cmdline");
     expect(read("stdout").split("\0")).toContain(join(dir, "run.sh"));
+    expect(read("stdout")).not.toContain("  ");
   });
 
   test("joins a cgroup as a thread where the kernel allows that", async () => {
