@@ -158,6 +158,13 @@ export const RELEASE_STEPS: readonly ReleaseStep[] = [
   },
   {
     since: 13,
+    when: "before",
+    text: "Check the host mounts of these namespaces. If host-mounts lists a symlink that a task could replace, list its target too. With root=none, mount no file inside a writable host mount. Otherwise those launches will be refused.",
+    find: async ({ namespaces }) =>
+      (await namespaces()).flatMap(({ name, policy }) => (policy?.hostMounts.length ? name : [])),
+  },
+  {
+    since: 13,
     when: "after",
     text: "Users of Docker's bind mounts: upgrade the CLI and run tepui docker proxy. Only .tepuiignore keeps files out of a mount, so copy to it the lines of .dockerignore for files that must stay local.",
     find: async ({ volumes }) => (await names(volumes)).filter((name) => UPLOAD_VOLUME.test(name)),

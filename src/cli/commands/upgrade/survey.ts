@@ -49,7 +49,7 @@ export interface Survey {
   readonly kubernetes: List<Named>;
   readonly volumes: List<Named>;
   readonly sharedStorage: List<Named & { readonly type: string }>;
-  readonly namespaces: List<Named>;
+  readonly namespaces: List<Named & { readonly policy?: { readonly hostMounts: readonly string[] } }>;
   readonly frameworks: List<Named & { readonly TASK_RUNNING: number }>;
   readonly tokens: List<{ readonly principal: string; readonly namespace?: string }>;
   readonly repository: () => Promise<string | null>;

@@ -8,7 +8,7 @@ const REMOTE = { hostname: "b", pid: "slave(1)@10.0.0.2:5051", resources: { gpus
 const BUSY = {
   agents: [LOCAL, REMOTE],
   jobs: [{ id: "report" }, { id: "train", run: { gang: true } }],
-  namespaces: [{ name: "lab" }],
+  namespaces: [{ name: "lab" }, { name: "homes", policy: { hostMounts: ["/home"] } }],
 };
 
 function surveyOf(lists: Readonly<Record<string, readonly object[]>>): Survey {
@@ -21,7 +21,8 @@ test.each([
   ["MIG", [], ["b"]],
   ["--ip", false, true],
   ["emulator", false, true],
-  ["rtprio", [], ["lab"]],
+  ["rtprio", [], ["lab", "homes"]],
+  ["host-mounts", [], ["homes"]],
 ])("the step about %s", async (words, inEmpty, inBusy) => {
   const step = RELEASE_STEPS.find(({ text }) => text.includes(words));
   expect(await step?.find(surveyOf({ agents: [LOCAL] }))).toEqual(inEmpty);
