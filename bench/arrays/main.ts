@@ -12,8 +12,7 @@ import type { SlurmOptions } from "./slurm.ts";
 import { runOnTepui } from "./tepui.ts";
 import type { ArraySize } from "./workload.ts";
 
-/** With few CPUs, Slurm only waits for its next round of scheduling. */
-const HEADLINE_CPUS = 128;
+const TARGET_CPUS = 128;
 const TARGET_RATIO = 3;
 const UNSHARE = ["--net", "--mount", "--pid", "--uts", "--kill-child", "--mount-proc"];
 const INIT = [
@@ -28,7 +27,7 @@ const INIT = [
 
 const options = parseOptions("Runs an array of short tasks, against Slurm. Needs root.", {
   only: ["", "the systems to run: tepui, slurm"],
-  cpus: [`${HEADLINE_CPUS},8`, "the numbers of CPUs that the machine declares"],
+  cpus: [`512,${TARGET_CPUS},8`, "the numbers of CPUs that the machine declares"],
   tasks: [3_000, "tasks of an array"],
   slurmRounds: [24, "the most tasks of Slurm's array for each CPU"],
   schedulerParameters: [
@@ -91,14 +90,20 @@ const headlines: Headline[] = [];
 for (const cpus of options.cpus.split(",").map(Number)) {
   const ours = parts.has("tepui") ? await measureTepui(cpus) : null;
   const theirs = parts.has("slurm") ? await measureSlurm(cpus) : null;
-  if (cpus !== HEADLINE_CPUS || ours === null || theirs === null) continue;
-  const name = `Short tasks per second on ${cpus} declared CPUs`;
-  headlines.push({ name, figure: rate(ours), peer: { name: "Slurm 22.05", value: theirs } });
-  targets.push({
-    name: "short tasks, relative to Slurm",
-    figure: rate(ours / theirs, "×"),
-    bound: TARGET_RATIO,
-  });
+  if (ours === null || theirs === null) continue;
+  // With few CPUs, Slurm waits for its next round of scheduling. The headline is the size at which it is fastest.
+  if (theirs > (headlines[0]?.peer?.value ?? 0))
+    headlines[0] = {
+      name: `Short tasks per second on ${cpus} declared CPUs`,
+      figure: rate(ours),
+      peer: { name: "Slurm 22.05", value: theirs },
+    };
+  if (cpus === TARGET_CPUS)
+    targets.push({
+      name: `short tasks on ${cpus} CPUs, relative to Slurm`,
+      figure: rate(ours / theirs, "×"),
+      bound: TARGET_RATIO,
+    });
 }
 report({
   id: "arrays",

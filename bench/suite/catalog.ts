@@ -62,7 +62,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   {
     name: "arrays",
     about: "an array of short tasks, against Slurm",
-    seconds: 160,
+    seconds: 210,
     tables: ["arrays"],
     needsRoot: true,
     runsOtherSources: true,
