@@ -96,7 +96,7 @@ describe("a source", () => {
     await expect(ann.startStopped()).rejects.toThrow("have both changed");
     ann.sh("echo 1 > src/more/new");
     const expected = { lock: "theirs", main: "1", "more/new": "1", "old/a": "theirs" };
-    await vi.waitFor(() => expect(seen(app, "/src")).toEqual(expected), 4_000);
+    await vi.waitFor(() => expect(seen(app, "/src")).toEqual(expected), 10_000);
     await expect(ann.startStopped()).rejects.toThrow("have both changed");
     for (const file of ["src/lock", "src/old/a"]) await ann.upload(file, { yes: false });
     await ann.startStopped();
