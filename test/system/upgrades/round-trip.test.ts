@@ -158,7 +158,9 @@ test("the whole new release runs in the previous format", async () => {
       expect(format).toBe(ROLLBACK_FORMAT);
       const kinds = ["master", "services", "agent", "ingress"];
       expect(processes).toMatchObject(kinds.flatMap((kind) => Array(3).fill({ kind, version })));
-      expect(steps).toMatchObject([{ text: expect.stringContaining("tepui upgrade finalize") }]);
+      // The cluster cannot tell whether the operator has followed advice, so that stays until the finalization.
+      const remaining = ["recent usage", "--ip", "emulator", "rtprio", "tepui upgrade finalize"];
+      expect(steps).toMatchObject(remaining.map((words) => ({ text: expect.stringContaining(words) })));
     },
     { timeout: 30_000, interval: 1_000 },
   );
