@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { endianness, networkInterfaces } from "node:os";
 import type { Duplex } from "node:stream";
 import { connectToPort } from "../../../http/port-connection.ts";
-import { errorMessage, hasCode } from "../../../kernel/errors.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
 import { type AgentClient, AgentError, openTunnel } from "../../sdk/agent/index.ts";
 import type { PlatformClock } from "../../sdk/index.ts";
 import type { PortBackend } from "../engine.ts";
@@ -35,12 +35,10 @@ export function createDialer(agents: AgentClient, clock: PlatformClock): Dial {
   };
 }
 
+/** Only the agent's own refusal is final. After a timeout, or without a ticket, the container has received nothing yet. */
 function classify(error: unknown): never {
-  const isUnavailable =
-    error instanceof AgentError
-      ? error.status === 503
-      : hasCode(error, "ECONNREFUSED", "ECONNRESET", "EPIPE");
-  throw isUnavailable ? new AgentUnavailable(errorMessage(error)) : error;
+  const isRefusal = error instanceof AgentError && error.status !== 503;
+  throw isRefusal ? error : new AgentUnavailable(errorMessage(error));
 }
 
 /** The default bridges of all agents may have the same subnet, so a route to it proves nothing. */

@@ -4,7 +4,7 @@ import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { text } from "node:stream/consumers";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import type { Agent } from "../../../../src/agents/agent-types.ts";
 import { type AgentHttp, startAgentHttp } from "../../../../src/agents/http/server.ts";
 import type { PublishedPort } from "../../../../src/frameworks/docker/model.ts";
@@ -43,9 +43,9 @@ function request(more: Partial<PublishedPort> = {}): PublishedPort {
 }
 
 /** One services process. */
-function startProcess(store: MemoryStore, spare?: ForwarderOptions["spare"]) {
+function startProcess(store: MemoryStore, spare?: ForwarderOptions["spare"], getTicket = async () => ({})) {
   const stopped = new AbortController();
-  const dial = createDialer(new AgentClient(null, async () => ({})), nodeClock);
+  const dial = createDialer(new AgentClient(null, getTicket), nodeClock);
   const forwarder = new PortForwarder({ dial, clock: fastClock, logger: silentLogger, spare });
   void forwarder.follow(store, stopped.signal);
   onTestFinished(() => stopped.abort());
@@ -153,6 +153,14 @@ test("an agent that restarts finishes the request that it carries, and the next 
   await once(dying.close(), "close");
   await startAgent(undefined, agents[0]?.port);
   expect(await next).toBe("c");
+});
+
+test("a request waits while the masters cannot give a ticket for its agent", async () => {
+  const getTicket = vi.fn(async () => ({})).mockRejectedValueOnce(new Error("no master leads"));
+  const ports = await startProcess(new MemoryStore(), undefined, getTicket).lead();
+  const port = await reserve(ports, "shop", { containerPort: await startCounter("127.0.0.2") });
+  await ports.setBackends("shop", "shop", (await startAgent()).slice(0, 1));
+  expect(await send(port)).toBe("127.0.0.2 1");
 });
 
 test("a UDP client gets the responses to its own datagrams", async () => {
