@@ -129,12 +129,6 @@ test("after a binding, an earlier run gets no suggestion to retry, and one denia
   await expect.poll(() => kim(`! tepui cp ${id}:stdout ~/results`), POLL).toMatch(/^.*your user\.$/);
 });
 
-test("purging the namespace deletes its submissions", async () => {
-  await kim("tepui job submit --hold -- true; tepui job submit long -- sleep 900");
-  await admin("tepui namespace rm lab --purge");
-  expect(JSON.parse(await admin("tepui job runs --json"))).toEqual([]);
-});
-
 test("a member's guessed commands work within the namespace", async () => {
   const site =
     "{id: 'site', instances: 2, cpus: 0.1, cmd: 'echo up; sleep 900', upgradeStrategy: {minimumHealthCapacity: 0}}";
@@ -154,4 +148,10 @@ test("a member's guessed commands work within the namespace", async () => {
   await admin(`echo "{id: '/payroll', cmd: 'true', instances: 0}" | tepui apply -`);
   expect(await admin("! tepui why payrol --at 0s")).toContain("did you mean /payroll?");
   expect(await kim("! tepui why payrol; ! tepui why payrol --at 0s")).not.toContain("payroll");
+});
+
+test("purging the namespace deletes its submissions", async () => {
+  await kim("tepui job submit --hold -- true; tepui job submit long -- sleep 900");
+  await admin("tepui namespace rm lab --purge");
+  expect(JSON.parse(await admin("tepui job runs --json"))).toEqual([]);
 });
