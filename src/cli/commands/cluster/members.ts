@@ -24,6 +24,8 @@ const TIMEOUT_SECONDS = 600;
 /** Listing the members uses a shorter timeout than changing them. */
 const LIST_TIMEOUT_SECONDS = 10;
 const POLL_MS = 250;
+/** The API of a master that is starting, which reports its store keys, may respond later than its Raft listener. */
+const API_START_MS_MAX = 20_000;
 const STATE_LABELS: Readonly<Record<string, string>> = {
   probe: "probing",
   replicate: "replicating",
@@ -154,11 +156,16 @@ async function add(id: string, raft: string, api: string, flags: AddFlags): Prom
 async function promote(id: string, flags: Flags): Promise<void> {
   const target = clusterTarget(flags);
   const bar = createProgressBar(process.stderr);
+  let apiDeadlineMs: number | undefined;
+  const mayBeStarting = (): boolean => {
+    apiDeadlineMs ??= Math.min(performance.now() + API_START_MS_MAX, target.deadlineMs);
+    return performance.now() < apiDeadlineMs;
+  };
   try {
     for (;;) {
       const outcome = await changeMembers({ kind: "promote", id }, target);
       if (outcome.kind === "done") break;
-      if (outcome.reason !== "not-caught-up")
+      if (outcome.reason === "store-keys-unknown" ? !mayBeStarting() : outcome.reason !== "not-caught-up")
         throw new Error(rejectionMessage({ kind: "promote", id }, outcome.reason));
       const view = await fetchMembers(target);
       const member = view.members.find((each) => each.id === id);
