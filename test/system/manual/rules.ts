@@ -65,7 +65,19 @@ export const RULES: readonly Rule[] = [
 
   { command: /tepui run -- echo hello/, prints: "^hello" },
   { command: /tepui why site\b/, prints: "Service /site" },
-  { command: /tepui why shop\b/, setup: "framework shop" },
+  { command: /tepui why shop(?![\w/])/, setup: "framework shop" },
+  {
+    command: /^tepui why shop\/(web|search)$/,
+    fill: [/shop\/\w+/, "web"],
+    setup: WEB,
+    prints: "Service /web",
+  },
+  {
+    command: /--upload \. --image python:3/,
+    setup: "mkdir -p training; cd training; echo 'mkdir results; echo 42 > results/loss' > train.py",
+    fill: [/python:3 -- python/, "busybox -- sh"],
+  },
+  { command: /^tepui cp \$id:results/, fill: [/$/, " && cat results/loss"], prints: "^42" },
   {
     command: /^tepui whatif /,
     setup:
