@@ -47,6 +47,12 @@ const install = (command: readonly string[]) =>
 const failures = async (all: readonly Load[] = [...loads, tunneled]) =>
   (await Promise.all(all.map((each) => each.failures()))).flat();
 
+/** The events show whether the cluster took an instance out of service. */
+async function expectNoFailures(): Promise<void> {
+  const found = await failures();
+  expect(found, found.length === 0 ? "" : await asAdmin("tepui events --since 2m")).toEqual([]);
+}
+
 async function stop(machine: Machine, daemon: Daemon, signal: NodeJS.Signals = "SIGTERM"): Promise<void> {
   if (daemon !== "services") return await cluster.stop(machine, daemon, signal);
   const file = "/run/units/tepui-services.pid";
@@ -67,6 +73,13 @@ async function restart(machine: Machine, daemons: readonly Daemon[], signal?: No
   await Promise.all(own.map((daemon) => stop(machine, daemon, signal)));
   await Promise.all(own.map((daemon) => start(machine, daemon)));
   await eventually("a leader", () => shop.run("docker service ls"), POLL.timeout);
+  // An agent that stops again before it has registered would in the end be unreachable.
+  if (own.includes("agent")) await eventually("the agent", () => isConnected(machine), POLL.timeout);
+}
+
+async function isConnected({ hostname }: Machine): Promise<boolean> {
+  const listed = JSON.parse(await asAdmin("tepui agents list --json"));
+  return listed.some((agent) => agent.hostname === hostname && agent.active);
 }
 
 async function companions(machine: Machine, name = "dns-relay|port-proxy"): Promise<readonly string[]> {
@@ -186,6 +199,7 @@ test("an agent that stops finishes the request in its tunnel", async () => {
   await eventually("the tunnel", () => cluster.workstation.run(`ls ${marker}`), POLL.timeout);
   await Promise.all(agents().map((each) => restart(each, ["agent"])));
   expect(await response).toBe("first\nsecond\n");
+  await expectNoFailures();
 });
 
 test("a package upgrade restarts all daemons of each machine, and replaces their companions", async () => {
@@ -199,7 +213,7 @@ test("a package upgrade restarts all daemons of each machine, and replaces their
   await expect.poll(() => companions(host(3)), POLL).toHaveLength(1);
   // The old one carries the open connection.
   expect(await companions(host(1), "port-proxy")).toHaveLength(2);
-  expect(await failures()).toEqual([]);
+  await expectNoFailures();
 });
 
 test("the daemons replace companions that were killed", async () => {
