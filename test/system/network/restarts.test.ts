@@ -78,7 +78,9 @@ async function restart(machine: Machine, daemons: readonly Daemon[], signal?: No
 }
 
 async function isConnected({ hostname }: Machine): Promise<boolean> {
-  const listed = JSON.parse(await asAdmin("tepui agents list --json"));
+  const listed: { hostname: string; active: boolean }[] = JSON.parse(
+    await asAdmin("tepui agents list --json"),
+  );
   return listed.some((agent) => agent.hostname === hostname && agent.active);
 }
 
