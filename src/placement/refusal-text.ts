@@ -108,7 +108,11 @@ export function remedyOf({ refusal, isPermanent, site }: Obstacle): string {
       return "tepui network ls shows why";
     case "resource":
     case "dynamic-ports":
-      return isPermanent ? "request less, or add a larger agent" : WAIT_OR_ADD_AGENT;
+      if (!isPermanent) return WAIT_OR_ADD_AGENT;
+      // An agent's resources leave out its withdrawn GPUs.
+      return refusal.kind === "resource" && refusal.name === "gpus"
+        ? "request less, add a larger agent, or have any withdrawn GPUs repaired"
+        : "request less, or add a larger agent";
     case "port":
       return isPermanent
         ? `use one that is offered (by default 31000-32000), or restart an agent with --resources '${portsResourceText([...WEB_PORTS, refusal.port])}'`

@@ -60,6 +60,11 @@ test.each<[Partial<Demand>, boolean, string]>([
     "no agent has 9 CPUs (the largest has 8); request less, or add a larger agent",
   ],
   [
+    { resources: { gpus: 1 } },
+    true,
+    "no agent has 1 GPU (the largest has 0); request less, add a larger agent, or have any withdrawn GPUs repaired",
+  ],
+  [
     { resources: { cpus: 2, mem: 128 } },
     true,
     "no eligible agent has 128 MB of memory (the largest has 64); request less, or add a larger agent",

@@ -41,7 +41,7 @@ function checkUpdate(
   if (needsWaitingTasks && live + finished >= run.work.instances)
     return {
       kind: "conflict",
-      reason: `run ${run.id} has no waiting tasks, so only its time limit can change`,
+      reason: `run ${run.id} has no waiting tasks, so ${held === true ? "it cannot be held" : "only its time limit can change"}`,
     };
   return held === true ? checkFinalized(ports, "held runs") : null;
 }

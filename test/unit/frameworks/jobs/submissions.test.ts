@@ -121,7 +121,7 @@ test("a new priority, a new size and a hold change the order of waiting runs", a
   const [urgent, huge] = [await whole("urgent"), await whole("huge", 99)];
   expect((await update(held, { held: true })).hold).toEqual({ by: "lee" });
   await update(urgent, { priority: 5, timeLimitSeconds: 60 });
-  await expect(update(running, { held: true })).rejects.toThrow("has no waiting tasks");
+  await expect(update(running, { held: true })).rejects.toThrow("no waiting tasks, so it cannot be held");
   await update(held, { held: false });
   await world.advance(60);
   await update(huge, { cpus: 1 });
