@@ -26,7 +26,7 @@ function mutant(id: string, seed: number, why: string, ...edits: readonly Edit[]
 export const PLACEMENT_MUTANTS: readonly Mutant[] = [
   mutant(
     "46a",
-    5,
+    21,
     "The master lets a numeric attribute pass every comparison.",
     edit(
       "scheduling/demand/fit",
@@ -46,7 +46,7 @@ export const PLACEMENT_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "48a",
-    54,
+    92,
     "A task's resources and quota are free for other work until its replacement starts.",
     edit("decide", "withRestartHolds(state, command, context, decision)", "decision"),
   ),
