@@ -169,7 +169,8 @@ async function promote(id: string, flags: Flags): Promise<void> {
         throw new Error(rejectionMessage({ kind: "promote", id }, outcome.reason));
       const view = await fetchMembers(target);
       const member = view.members.find((each) => each.id === id);
-      if (performance.now() > target.deadlineMs) throw new Error(catchUpTimeoutMessage(id, member));
+      if (outcome.reason === "not-caught-up" && performance.now() > target.deadlineMs)
+        throw new Error(catchUpTimeoutMessage(id, member));
       bar.update(member?.progress?.match ?? 0, Math.max(1, view.lastIndex), `entries replicated to ${id}`);
       await sleep(POLL_MS);
     }
