@@ -21,6 +21,7 @@ import { groupBy } from "../../../kernel/lists.ts";
 import { frameworkOf } from "../../lookups.ts";
 import type { ClusterState, Framework, Task } from "../../model.ts";
 import { limitsOf } from "../../namespaces/share.ts";
+import { PRIORITIES_PER_WORK } from "../limits.ts";
 import { keptByWork } from "../restarts/kept.ts";
 import { Budgets } from "./budgets.ts";
 import { remainingVictims } from "./remaining.ts";
@@ -53,6 +54,7 @@ export class Ledger {
   readonly #budgets = new Map<FrameworkId, Budgets>();
   /** The running tasks of each framework, by role and gang. */
   readonly #gangs = new Map<FrameworkId, ReadonlyMap<string, readonly Task[]>>();
+  readonly #lowestPriorities = new Map<FrameworkId, ReadonlyMap<RoleName, number>>();
   /** Only the agents whose room differs from their free resources. */
   readonly #rooms = new Map<AgentId, Resources>();
   /** The unreserved scalars that no task uses, in thousandths by name. Maintained only if a role has a quota. */
@@ -185,6 +187,21 @@ export class Ledger {
       this.#budgets.get(frameworkId) ?? new Budgets(this.state, frameworkOf(this.state, frameworkId));
     this.#budgets.set(frameworkId, budgets);
     return budgets;
+  }
+
+  /**
+   * Returns the lowest priority of the framework's tasks in each role.
+   * @param meter is charged for reading the tasks, which only the first call does
+   */
+  lowestPrioritiesOf({ id, tasks }: Framework, meter: { work: number }): ReadonlyMap<RoleName, number> {
+    const known = this.#lowestPriorities.get(id);
+    if (known !== undefined) return known;
+    const lowest = new Map<RoleName, number>();
+    for (const { role, priority = 0 } of tasks.values())
+      if (priority < (lowest.get(role) ?? Number.POSITIVE_INFINITY)) lowest.set(role, priority);
+    meter.work += tasks.size / PRIORITIES_PER_WORK;
+    this.#lowestPriorities.set(id, lowest);
+    return lowest;
   }
 }
 

@@ -25,6 +25,7 @@ import {
   CANDIDATE_WORK,
   PASS_WORK_MAX,
   PREEMPTIONS_PER_PASS_MAX,
+  PRIORITIES_READ_MAX,
   VICTIMS_PER_PASS_MAX,
 } from "../limits.ts";
 import type { Demand, Protection, Reason } from "../model.ts";
@@ -311,7 +312,8 @@ export class Search {
     const { ledger } = this.#shares;
     const clients = [...ledger.state.allocator.clients].filter(([, { frameworkId, role, agentCount }]) => {
       const reason = agentCount === 0 ? null : this.claimant.reasonAgainst(role);
-      if (reason === null || !ledger.budgetsOf(frameworkId).protectsAll) return reason !== null;
+      if (reason === null) return false;
+      if (!ledger.budgetsOf(frameworkId).protectsAll) return this.#mayHaveCandidatesAnywhere(frameworkId);
       if (reason.kind !== "priority") this.protectedBy.add("budget");
       return false;
     });
@@ -376,10 +378,22 @@ export class Search {
     return this.#stuck.includes(agentId) ? candidates.filter(({ reason }) => reason !== null) : candidates;
   }
 
-  /** Most demand may preempt only lower priorities of its own role, and most agents have none. */
+  /** Most demand may preempt only lower priorities of its own role, and most frameworks and agents have none. */
+  #needsLowerPriority(): boolean {
+    return !this.claimant.isEntitled && this.claimant.debts.length === 0;
+  }
+
+  #mayHaveCandidatesAnywhere(frameworkId: FrameworkId): boolean {
+    if (!this.#needsLowerPriority() || this.#options.hold !== undefined) return true;
+    const { ledger, demand } = this.claimant;
+    const framework = frameworkOf(ledger.state, frameworkId);
+    if (framework.tasks.size > PRIORITIES_READ_MAX || this.work >= PASS_WORK_MAX) return true;
+    return (ledger.lowestPrioritiesOf(framework, this).get(demand.role) ?? demand.priority) < demand.priority;
+  }
+
   #mayHaveCandidates(frameworkId: FrameworkId, taskIds: ReadonlyMap<TaskId, true>): boolean {
-    const { isEntitled, debts, demand } = this.claimant;
-    if (isEntitled || debts.length > 0) return true;
+    if (!this.#needsLowerPriority()) return true;
+    const { demand } = this.claimant;
     const { hold, now } = this.#options;
     for (const taskId of taskIds.keys()) {
       const task = taskOf(this.#shares.ledger.state, frameworkId, taskId);

@@ -4,6 +4,7 @@ import { asId, asMillis } from "../../../../src/kernel/ids.ts";
 import { decide } from "../../../../src/state/decide.ts";
 import { evolve } from "../../../../src/state/evolve.ts";
 import {
+  CANDIDATE_WORK,
   FIRST_REQUEST_WAIT_MS,
   ORDINARY_OFFER_WAIT_MS,
   PASS_WORK_MAX,
@@ -44,6 +45,25 @@ it("continues an unfinished search in the next pass", () => {
     );
   const pass = pacedPasses(cluster);
   expect([pass(0), pass(0)]).toEqual([[], [last]]);
+});
+
+it("searches no agent for victims while no task has a lower priority", () => {
+  const cluster = new PreemptingCluster();
+  const frameworkId = cluster.team("web");
+  const agents = 20;
+  for (let at = 0; at < agents; at++) cluster.run(frameworkId, cluster.cpuAgent(1), { [`t${at}`]: 1 });
+  const workFor = (count: number) => {
+    const demands = Array.from({ length: count }, (_, at) => ({ ...demand("web", 1), name: `d${at}` }));
+    cluster.request(frameworkId, { demands });
+    const searches = new SearchSchedule();
+    decide(cluster.state, { kind: "preempt" }, { ...cluster.context(), searches });
+    return searches.work;
+  };
+  expect(workFor(3) - workFor(2)).toBeLessThan(agents * CANDIDATE_WORK);
+
+  const last = cluster.cpuAgent(1);
+  cluster.run(frameworkId, last, { low: 1 }, { priority: -1 });
+  expect(pacedPasses(cluster)(0)).toEqual([last]);
 });
 
 it("holds unused resources only if ordinary offers have not launched the task", () => {
