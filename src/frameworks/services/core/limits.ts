@@ -24,6 +24,8 @@ export const REFUSE_WAITING_SECONDS = 120;
 export const LAUNCHES_PER_BATCH = 1_000;
 /** The same for each offer of a large batch, whose unused offers are expensive to make again. */
 export const LAUNCHES_PER_OFFER = 10;
+/** When launches have used up a batch, the remaining run specs record at most this many rejections of its offers. */
+export const REJECTIONS_PER_BATCH = 2_000;
 
 /** Unused offers retained per queued run spec: the latest one from each of this many agents. */
 export const UNUSED_OFFERS_MAX = 20;

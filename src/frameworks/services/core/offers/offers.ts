@@ -43,6 +43,7 @@ import {
   LAUNCHES_PER_OFFER,
   REFUSE_IDLE_SECONDS,
   REFUSE_WAITING_SECONDS,
+  REJECTIONS_PER_BATCH,
 } from "../limits.ts";
 import { restartPolicyOf } from "../restart-policy.ts";
 import { isPinned } from "../run-spec.ts";
@@ -72,6 +73,8 @@ interface Batch {
   readonly staying: readonly OfferPlan[];
   readonly leaving: readonly OfferPlan[];
   readonly shortlist: ReturnType<typeof shortlistOf<OfferPlan>>;
+  /** False for a room that fits none of the queued run specs. */
+  readonly mayFit: (room: Resources) => boolean;
   readonly spreader: SpreadOffers;
   readonly volumes: VolumeOffers;
 }
@@ -97,13 +100,15 @@ export function handleOffers(core: Core, offers: readonly Offer[], listing?: Vol
   const isFromLeavingAgent = ({ remaining }: OfferPlan): boolean =>
     isAgentLeaving(core, remaining.offer.agent_id.value);
   const staying = plans.filter((offer) => !isFromLeavingAgent(offer));
-  const whole = withoutCutOffers(core, plans);
+  const mayFit = mayFitAnyOf(core, [...core.launchQueue.keys()]);
+  const whole = withoutCutOffers(core, plans, mayFit);
   const spreader = new SpreadOffers(core, whole);
   const batch = {
     plans,
     staying,
     leaving: plans.filter(isFromLeavingAgent),
     shortlist: shortlistOf(staying),
+    mayFit,
     spreader,
     volumes,
   };
@@ -120,12 +125,15 @@ export function handleOffers(core: Core, offers: readonly Offer[], listing?: Vol
  * An offer may show only a part of its agent's room: a role's limit cuts the last offers of a batch, and holds cut those of
  * any role. Such an offer says nothing about an agent that had room, and the spread may wait for that agent.
  */
-function withoutCutOffers(core: Core, plans: readonly OfferPlan[]): readonly OfferPlan[] {
-  const mayFit = core.launchQueue.size === 0 ? undefined : mayFitAnyOf(core, [...core.launchQueue.keys()]);
+function withoutCutOffers(
+  core: Core,
+  plans: readonly OfferPlan[],
+  mayFit: Batch["mayFit"],
+): readonly OfferPlan[] {
   return plans.filter(({ place, remaining: { offer, room } }) => {
     if (offer.held_for !== undefined) return false;
     const known = core.agents.roomOf(place) ?? room;
-    if (mayFit !== undefined) return mayFit(room) || !mayFit(known);
+    if (core.launchQueue.size > 0) return mayFit(room) || !mayFit(known);
     return ["cpus", "mem", "gpus"].every((name) => scalarOf(room, name) >= scalarOf(known, name));
   });
 }
@@ -147,14 +155,20 @@ function stillWanted(core: Core, plans: readonly OfferPlan[]): Set<OfferPlan> {
 
 /**
  * Stops between two run specs when the batch has enough launches, so that a large deployment does not block the event
- * loop and its first tasks start while later ones are placed.
+ * loop and its first tasks start while later ones are placed. It also stops when the launches have used up the offers, because
+ * each of thousands of run specs would otherwise reject each offer.
  * @returns false if run specs are left for later offers
  */
 function placeAll(core: Core, batch: Batch): boolean {
-  let budget = Math.max(LAUNCHES_PER_BATCH, LAUNCHES_PER_OFFER * batch.plans.length);
+  const { plans, mayFit } = batch;
+  const launchesMax = Math.max(LAUNCHES_PER_BATCH, LAUNCHES_PER_OFFER * plans.length);
+  let [launches, rejections] = [0, 0];
   for (const [spec, instances] of inLaunchOrder(core)) {
-    if (budget <= 0) return false;
-    budget -= guardSpec(core, spec.definition.id, () => placeQueued(core, spec, instances, batch)) ?? 0;
+    if (launches >= launchesMax || rejections >= REJECTIONS_PER_BATCH) return false;
+    const placed = guardSpec(core, spec.definition.id, () => placeQueued(core, spec, instances, batch)) ?? 0;
+    launches += placed;
+    const isUsedUp = placed === 0 && launches > 0 && !plans.some(({ remaining }) => mayFit(remaining.room));
+    if (isUsedUp) rejections += plans.length;
   }
   for (const [specId, spec] of core.everyAgentSpecs) {
     if (!isDelayed(core, specId)) guardSpec(core, specId, () => placeOnEveryAgent(core, spec, batch.staying));

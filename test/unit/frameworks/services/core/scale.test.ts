@@ -7,6 +7,7 @@ import {
   LAUNCHES_PER_BATCH,
   REFUSE_IDLE_SECONDS,
   REFUSE_WAITING_SECONDS,
+  REJECTIONS_PER_BATCH,
 } from "../../../../../src/frameworks/services/core/limits.ts";
 import { load } from "../../../../../src/frameworks/services/core/state/load.ts";
 import { finishStep, handleInput } from "../../../../../src/frameworks/services/core/step.ts";
@@ -125,4 +126,17 @@ test("offers that earlier apps have used up are not matched again", () => {
   handleInputs(core, [{ kind: "offers", offers: offersOf(20) }]);
   expect(core.launchQueue.size).toBe(0);
   expect(place).toHaveBeenCalledTimes(800);
+});
+
+test("a long queue does not reject every used-up offer, and learns its reason from the next one", () => {
+  const place = vi.fn(placeInstance);
+  const core = coreWithQueue(5_000, place);
+  const actions = handleInputs(core, [{ kind: "offers", offers: offersOf(20) }]);
+  expect(place).toHaveBeenCalledTimes(800 + REJECTIONS_PER_BATCH);
+  expect(actions.filter((each) => each.kind === "accept" && each.refuseSeconds === 0)).toHaveLength(1);
+
+  const leftovers = offersOf(20).map((offer) => ({ ...offer, resources: offer.resources.slice(1) }));
+  const responses = handleInputs(core, [{ kind: "offers", offers: leftovers }]);
+  expect(responses).toMatchObject([{ kind: "decline", refuseSeconds: REFUSE_WAITING_SECONDS }]);
+  expect(core.offerTallies.unusedOffersOf("/a499")[0]).toMatchObject({ reason: "InsufficientCpus" });
 });
