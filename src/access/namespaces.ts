@@ -40,7 +40,9 @@ export interface Membership extends Pick<Namespace, "since"> {
  * name exists.
  */
 export function namespaceNameOf(roleOrPath: string): string {
-  return roleOrPath.split("/", 2).find((segment) => segment !== "") ?? "";
+  const start = roleOrPath.startsWith("/") ? 1 : 0;
+  const end = roleOrPath.indexOf("/", start);
+  return roleOrPath.slice(start, end === -1 ? undefined : end);
 }
 
 /** The field for a copy of the namespace's identity. */

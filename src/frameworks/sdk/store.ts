@@ -129,7 +129,7 @@ export class Store implements KeyStore {
       .map((each) => ({ ...each, about: each.about.slice(0, USER_REQUEST_PATHS_MAX) }));
     const body = JSON.stringify({
       expect,
-      put: put && Object.fromEntries(Object.entries(put).map(([key, value]) => [key, toWire(value)])),
+      put: put && toWireValues(put),
       delete: deleted,
       dryRun: change.dryRun || undefined,
       forceClaims: change.forceClaims || undefined,
@@ -290,4 +290,11 @@ function parseErrorMessage(text: string): string {
   } catch {
     return text;
   }
+}
+
+function toWireValues(values: Readonly<Record<string, StoreValue>>): Record<string, unknown> {
+  // Without a prototype, V8 uses a hash table instead of creating a class for every key.
+  const result: Record<string, unknown> = Object.create(null);
+  for (const [key, value] of Object.entries(values)) result[key] = toWire(value);
+  return result;
 }
