@@ -6,6 +6,7 @@ import { JOBS_STORE } from "../../../src/frameworks/jobs/place-task.ts";
 import { between, chance, pick } from "../../../src/kernel/random.ts";
 import type { SimContainer } from "../../../src/testkit/virtual/sim-runtime.ts";
 import { type Check, createCheck } from "../../checkers/check.ts";
+import { totalCpus } from "../../checkers/preemption/usage.ts";
 import type { FrameworksMachine } from "../../processes/frameworks-machine.ts";
 import {
   environmentOf,
@@ -71,20 +72,34 @@ export class JobsUser extends User<RunningJobs> {
   provokeIdleHold(): void {
     const { view } = this.options;
     const agent = view.agents().at(-1);
-    const named = (name: string) => objectOf("job", "*", ARRAY + name);
     if (agent === undefined) return;
-    const start = (name: string, fields: Partial<Work>): void => {
-      const object = named(name);
-      if ([...this.goals.keys()].some((each) => each.name === object.name)) return;
-      const work = this.define(object, { ...fields, constraints: [["hostname", "LIKE", agent.hostname]] });
-      this.want(object, { work, count: 1 });
-    };
+    const start = (name: string, fields: Partial<Work>) => this.#startOnce(name, agent.hostname, fields);
     start("endless", { runMs: 3_600_000 });
-    if (view.tasksOf(named("endless")).length > 0) start("large", { cpus: agent.cpus, runMs: 200 });
-    if (![...view.state.preemption.holds.values()].some(({ name }) => name === nameOf(named("large"))))
+    if (view.tasksOf(provoking("endless")).length > 0) start("large", { cpus: agent.cpus, runMs: 200 });
+    if (![...view.state.preemption.holds.values()].some(({ name }) => name === nameOf(provoking("large"))))
       return;
     start("short", { runMs: 200, timeLimitSeconds: 60 });
     start("unlimited", { runMs: 200 });
+  }
+
+  /** Each call takes the next step that is due: a gang that fills an agent, and then an urgent job for one of its CPUs. */
+  provokeGangVictim(): void {
+    const { view } = this.options;
+    const [agent] = view.agents();
+    if (agent === undefined) return;
+    const { hostname, cpus } = agent;
+    const used = totalCpus(view.tasks().filter(({ agentId }) => agentId === agent.id));
+    const size = Math.floor(cpus - used);
+    if (size >= 2) this.#startOnce("gang", hostname, { gang: true, runMs: 3_600_000, termMs: -1 }, size);
+    if (size < 1 && view.tasksOf(provoking("gang")).length > 0)
+      this.#startOnce("urgent", hostname, { priority: 1, runMs: 200 });
+  }
+
+  #startOnce(name: string, hostname: string, fields: Partial<Work>, count = 1): void {
+    const object = provoking(name);
+    if ([...this.goals.keys()].some((each) => each.name === object.name)) return;
+    const work = this.define(object, { ...fields, constraints: [["hostname", "LIKE", hostname]] });
+    this.want(object, { work, count });
   }
 
   removeArrays(): void {
@@ -178,6 +193,11 @@ export class JobsUser extends User<RunningJobs> {
     if (!overruns(goal.work)) this.#runs.set(started.value.id, object);
     return "acknowledged";
   }
+}
+
+/** A job that provokes a rare situation. It is removed with the arrays. */
+function provoking(name: string): UserObject {
+  return objectOf("job", "*", ARRAY + name);
 }
 
 function overruns({ runMs = 0, timeLimitSeconds = Infinity }: Work): boolean {

@@ -13,7 +13,7 @@ export class RunsOnce {
   readonly #byTask = new Map<string, SimContainer>();
   /** The containers that may be running, of each Docker container and of each index of a run. */
   readonly #running = new Map<string, readonly SimContainer[]>();
-  /** The unit of each task that has started since the last restore. */
+  /** The unit of each task whose result no restore may lose. */
   readonly #attempts = new Map<string, string>();
   /** The indexes of runs whose success is in the log. */
   readonly #succeeded = new Set<string>();
@@ -31,11 +31,14 @@ export class RunsOnce {
   }
 
   /**
-   * A restore may lose the results of the earlier attempts.
+   * A restore may lose the results of the attempts that have ended, and of the runs that the backup lacks.
    * @param wallMs the time on the frameworks' slowest clock, up to which schedules are skipped
    */
-  restored(wallMs: number): void {
-    this.#attempts.clear();
+  restored(wallMs: number, isInBackup: (runId: string) => boolean): void {
+    for (const [taskId, { life, spec }] of this.#byTask) {
+      const run = spec.environment.TEPUI_RUN;
+      if (!life.alive || run === undefined || !isInBackup(run)) this.#attempts.delete(taskId);
+    }
     this.#succeeded.clear();
     for (const at of this.#occurrences.keys()) if (Date.parse(at) > wallMs) this.#occurrences.delete(at);
   }

@@ -17,7 +17,7 @@ export const ETCD_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "51a",
-    2,
+    11,
     "A new term continues after the newest stored object, although a deletion had a later revision.",
     edit(
       "etcd/database",

@@ -18,7 +18,7 @@ export const KUBERNETES_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "34a",
-    14,
+    21,
     "kube-scheduler is not asked to try a refused pod again when an offer fits.",
     edit("core/waiting-pods", 'actions.push({ kind: "retry-pod", pod });', ""),
   ),

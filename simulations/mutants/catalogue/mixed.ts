@@ -2,12 +2,12 @@
 import type { Edit, Mutant } from "../mutant.ts";
 
 const FEATURES: Readonly<Record<string, Mutant["features"]>> = {
-  "36b": { arrays: false, teams: false },
+  "36b": { arrays: true, unseenResults: true },
   "37c": { arrays: false, teams: false },
   "37d": { clockSteps: false, arrays: false },
-  "36d": { arrays: false },
+  "36d": { arrays: true, unseenResults: true },
   "38a": { clockSteps: true, arrays: false },
-  "38b": { clockSteps: true, arrays: false },
+  "38b": { skewedTakeover: true, arrays: false },
   "41b": { arrays: true },
 };
 
@@ -32,7 +32,7 @@ export const MIXED_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "36b",
-    12,
+    8,
     "A master whose clock is behind dates adopted tasks before the backup, so they count as strays.",
     edit("state/restore/model", "agent?.inventory === undefined ? wall : afterBackup(state, wall)", "wall"),
   ),
@@ -48,7 +48,7 @@ export const MIXED_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "36d",
-    142,
+    8,
     "A job's task that succeeded while the masters were down is not adopted, so it runs again.",
     edit("frameworks/jobs/core/adoption", "[...ofKnownRuns, ...tasks]", "tasks"),
   ),
@@ -72,7 +72,7 @@ export const MIXED_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "37d",
-    38,
+    53,
     "A schedule catches up on the time since the backup.",
     edit("frameworks/jobs/core/adoption", "Math.max(at, wallMs)", "at"),
   ),
@@ -84,7 +84,7 @@ export const MIXED_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "38b",
-    99,
+    79,
     "A new term measures stored deadlines from its own wall clock.",
     edit("frameworks/runtime/term-clock", "steadyClock(local, startMs)", "steadyClock(local)"),
   ),

@@ -47,7 +47,7 @@ export const PREEMPTION_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "28a",
-    66,
+    91,
     "The allocator offers freed resources to any framework.",
     edit("shares/lending", "isOffered(state, each) ? [] : each.held", "[]"),
   ),
@@ -59,7 +59,7 @@ export const PREEMPTION_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "30a",
-    119,
+    459,
     "A guarantee entitles a role to preempt only while the role uses none of it.",
     edit(
       "shares/claimant",
@@ -102,7 +102,7 @@ export const PREEMPTION_MUTANTS: readonly Mutant[] = [
   {
     ...mutant(
       "55b",
-      10410,
+      12212,
       "The master forgets what a task's earlier attempts have lost.",
       edit("demand/terms", "{ lostMs: own.lostMs }", "{}"),
     ),

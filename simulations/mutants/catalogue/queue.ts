@@ -6,7 +6,7 @@ const FEATURES: Readonly<Record<string, Mutant["features"]>> = {
   "42a": { preemption: false, apps: false },
   "43a": { idleHold: true, preemption: false, apps: false },
   "43b": { idleHold: true, preemption: false, apps: false },
-  "44a": { preemption: true, priorities: true },
+  "44a": { preemption: true, gangVictim: true },
   "45a": { timeLimits: true, preemption: false, apps: false },
 };
 
@@ -51,7 +51,7 @@ export const QUEUE_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "44a",
-    18,
+    60,
     "The tasks of a gang are preempted one by one.",
     edit("shares/ledger", "if (task.terms?.gang === undefined) return undefined;", "return undefined;"),
   ),

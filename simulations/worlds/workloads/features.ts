@@ -31,6 +31,8 @@ const PROBABILITIES = {
   cron: 1 / 8,
   /** Instead of arrays: a job needs a whole agent on which a task without a time limit runs. */
   idleHold: 1 / 16,
+  /** Instead of arrays: an urgent job needs a part of what a gang uses. With `failovers`, the leader dies meanwhile. */
+  gangVictim: 1 / 16,
 
   updates: 3 / 4,
   maintenance: 1 / 3,
@@ -42,6 +44,10 @@ const PROBABILITIES = {
   faults: 1 / 4,
   restore: 1 / 3,
   clockSteps: 1 / 3,
+  /** With `restore`: the running tasks of jobs succeed just after the backup, and again while the masters are down. */
+  unseenResults: 1 / 3,
+  /** With `clockSteps`: while failed tasks are in their backoff, a process whose clock is behind takes over. */
+  skewedTakeover: 1 / 3,
   /** The run waits until holds expire, which takes minutes. */
   longHolds: 1 / 8,
 };
@@ -82,9 +88,10 @@ export function drawFeatures(seed: string, fixed: Partial<Features>): Features {
   return {
     ...has,
     apps: has.apps || !(has.jobs || has.teams),
-    arrays: has.arrays && !has.idleHold,
+    arrays: has.arrays && !has.idleHold && !has.gangVictim,
     preemption: has.preemption || has.setup,
     restore: has.restore && has.faults,
     clockSteps: has.clockSteps && has.faults,
+    skewedTakeover: has.skewedTakeover && has.clockSteps && has.faults,
   };
 }

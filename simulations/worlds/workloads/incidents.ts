@@ -22,6 +22,7 @@ export class Incidents {
   readonly #random: Random;
   #life: Incarnation = { name: "incidents", alive: false };
   #arrays = 0;
+  #hasInterrupted = false;
 
   constructor(context: Context, tenants: Tenants) {
     this.#context = context;
@@ -55,6 +56,24 @@ export class Incidents {
         this.submit({ kind: "reactivate-agent", agentId });
   }
 
+  /** Ends the running tasks of jobs, except those of gangs. */
+  endJobTasks(exitCode: number): void {
+    const { agents, view } = this.#context;
+    for (const { runtime } of agents)
+      for (const container of runtime.running()) {
+        const work = view.workOf(container.taskId);
+        if (work?.kind === "job" && !work.gang) runtime.exit(container, exitCode);
+      }
+  }
+
+  restartServicesBehind(): void {
+    for (const machine of this.#tenants.machines) {
+      machine.kill();
+      machine.oscillator.wallOffsetMs -= 4 * HOUR_MS;
+      machine.start();
+    }
+  }
+
   #incidents(hasFaults: boolean): Readonly<Record<string, Incident>> {
     const [{ has, pauseMs }, random] = [this.#context.options, this.#random];
     const { teams, machines, apps } = this.#tenants;
@@ -63,6 +82,7 @@ export class Incidents {
     return {
       "array-started": [has.arrays, 8_000, () => this.#arrays++ < 2 && this.#tenants.jobs?.startArray()],
       "hold-provoked": [has.idleHold && !hasFaults, 1_000, () => this.#tenants.jobs?.provokeIdleHold()],
+      "gang-provoked": [has.gangVictim && !hasFaults, 500, () => this.#provokeGangVictim()],
       "team-scaled": [teams.machines.length > 0, pauseMs / 3, () => teams.act()],
       kubectl: [has.kubernetes, pauseMs, () => this.#useKubectl()],
       rebalanced: [has.updates && mayMove, 30_000, () => apps?.rebalance()],
@@ -78,6 +98,15 @@ export class Incidents {
       ],
       "services-clock-stepped": [has.clockSteps && hasFaults, 2_500, () => this.#stepClock()],
     };
+  }
+
+  #provokeGangVictim(): void {
+    const { view, options, masters } = this.#context;
+    this.#tenants.jobs?.provokeGangVictim();
+    if (!options.has.failovers || this.#hasInterrupted || view.situations["a gang is preempted"] === 0)
+      return;
+    this.#hasInterrupted = true;
+    this.#failOver(masters.find(({ master }) => master?.status().ready === true));
   }
 
   #useKubectl(): void {
@@ -103,11 +132,12 @@ export class Incidents {
     this.#restart(machine, 3_000);
   }
 
-  #failOver(): void {
-    const machine = pick<Machine>(
-      this.#random,
-      pick(this.#random, [this.#context.masters, this.#context.masters, this.#tenants.machines]),
-    );
+  #pickProcess(): Machine {
+    const { masters } = this.#context;
+    return pick<Machine>(this.#random, pick(this.#random, [masters, masters, this.#tenants.machines]));
+  }
+
+  #failOver(machine: Machine = this.#pickProcess()): void {
     this.#context.view.changes.touch("failover");
     machine.kill();
     this.#restart(machine, 200);

@@ -4,6 +4,7 @@
 // 2. Routine: updates, crashes, reboots, failovers, maintenance and drains. The checkers now also have deadlines.
 // 3. Nothing changes any more, but the cluster stays full until every deadline is met or missed.
 // 4. The endless batch work is removed and the agents are reopened. Exactly what the users want must run, if it fits.
+import { JOBS_STORE } from "../../../src/frameworks/jobs/place-task.ts";
 import { FINDING_PREFIX } from "../../../src/frameworks/runtime/survivors.ts";
 import { minOf } from "../../../src/kernel/lists.ts";
 import type { Random } from "../../../src/kernel/ports.ts";
@@ -28,6 +29,8 @@ import { Tenants } from "./tenants.ts";
 const SETTLE_TICKS_MAX = 70_000;
 /** How long the frameworks work after a restore before their users return. */
 const QUIET_TICKS = 600;
+/** Usually long enough to store a task's failure, and shorter than its first backoff. */
+const FAILURE_STORED_TICKS = 60;
 /** The time that users have to claim their orphans. */
 const ORPHAN_US = 15_000_000;
 
@@ -101,7 +104,15 @@ export class WorkloadsWorld extends FrameworkWorld {
     for (const { runtime } of this.agents)
       runtime.setFaults({ launchMs: { low: 1, high: 200 }, launchFailure: 0 });
     await this.#settle("the cluster did not recover", () => this.operator.whyNotDone() ?? this.#whyNotUp());
+    if (this.#options.has.skewedTakeover) await this.#takeOverDuringBackoff();
     this.#view.changes.touch("faults");
+  }
+
+  async #takeOverDuringBackoff(): Promise<void> {
+    this.#incidents.endJobTasks(1);
+    await this.runFor(FAILURE_STORED_TICKS);
+    this.#incidents.restartServicesBehind();
+    await this.#settle("the frameworks did not return", () => this.#whyNotUp());
   }
 
   async #runRoutine(ticks: number): Promise<void> {
@@ -185,12 +196,15 @@ export class WorkloadsWorld extends FrameworkWorld {
     let restore = await this.#backUp();
     for (; restore === null && this.tick() < end && !this.verdict.isDone(); restore = await this.#backUp())
       await this.runFor(10);
+    const { unseenResults } = this.#options.has;
+    if (unseenResults) this.#incidents.endJobTasks(0);
     await this.runFor(Math.max(0, end - this.tick()));
     if (restore === null || this.verdict.isDone()) return;
     this.#heal();
     await this.#settle("the agents did not return", () => this.#whyAgentsAreAway());
     if (this.verdict.isDone()) return;
     restore();
+    if (unseenResults) this.#incidents.endJobTasks(0);
     this.heal();
     await this.runFor(between(this.#random, 0, QUIET_TICKS));
     pick(this.#random, machines).kill();
@@ -227,7 +241,10 @@ export class WorkloadsWorld extends FrameworkWorld {
         ({ oscillator }) => steadyMs(this.loop, oscillator) + oscillator.wallOffsetMs,
       );
       this.#checkers.restored();
-      this.#checkers.runsOnce.restored(minOf(clocks));
+      this.#checkers.runsOnce.restored(
+        minOf(clocks),
+        (runId) => this.#view.replica.stored(JOBS_STORE, `run/${runId}`).length > 0,
+      );
       this.#checkers.survivors.restored(
         this.#tenants.running().filter((each) => !this.#mayBeStopped(each)),
         changing,
