@@ -52,7 +52,13 @@ async function runBlocks(
   const script = blocks.map((lines) => `${lines}\nprintf '${DONE.trimEnd()}\\n'\n`).join("");
   const child = spawn("bash", ["-euc", script], {
     cwd,
-    env: { ...process.env, JDK_JAVA_OPTIONS: SHORT_LIVED, PATH: `${PYTHON}/bin:${process.env.PATH ?? ""}` },
+    env: {
+      ...process.env,
+      JDK_JAVA_OPTIONS: SHORT_LIVED,
+      PATH: `${PYTHON}/bin:${process.env.PATH ?? ""}`,
+      // Spark's web UIs would otherwise listen on all interfaces.
+      SPARK_LOCAL_IP: "127.0.0.1",
+    },
     stdio: ["ignore", "pipe", "pipe"],
   });
   let all = "";
