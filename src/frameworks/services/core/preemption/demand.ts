@@ -18,6 +18,7 @@ import { inLaunchOrder } from "../offers/launch-order.ts";
 import { isDelayed } from "../offers/revive.ts";
 import { freeWritersOf } from "../offers/volume-offers.ts";
 import { volumeRequestsOf } from "../run-spec.ts";
+import { sourcesToAvoid } from "../spread/moves.ts";
 import { protectedCountOf } from "./budgets.ts";
 import { vacantAgentsOf } from "./restarts.ts";
 
@@ -86,5 +87,5 @@ function unsuitableAgents(core: Core, spec: RunSpec, peers: Peers): readonly str
     .filter((site) => (checkAgent(needs, site, context) ?? peers.check(site)) !== null);
   // A named volume cannot move, so its agent is used until the maintenance begins.
   const leaving = volumeRequestsOf(spec).length > 0 ? [] : core.maintenance.keys();
-  return [...leaving, ...refused.map(({ agentId }) => agentId)];
+  return [...leaving, ...sourcesToAvoid(core, spec), ...refused.map(({ agentId }) => agentId)];
 }

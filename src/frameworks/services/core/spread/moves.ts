@@ -9,8 +9,9 @@ import { putInstance, withoutMove } from "../instances/instances.ts";
 import { MOVE_TIMEOUT_MS } from "../limits.ts";
 import { instanceCountOf } from "../run-spec.ts";
 import { recordSkip } from "../state/skips.ts";
+import { replicasOf } from "./replicas.ts";
 
-const NO_AGENTS: ReadonlySet<string | undefined> = new Set();
+const NO_AGENTS: ReadonlySet<string> = new Set();
 
 export function startMoves(core: Core, moves: readonly Move[]): void {
   for (const move of moves) {
@@ -28,17 +29,14 @@ export function checkMoves(core: Core, specId: PathId): number {
   return Number.POSITIVE_INFINITY;
 }
 
-/**
- * A replacement on an agent that instances are leaving would gain nothing. A service that lacks an instance takes any agent.
- * @param replicas the number of instances that stay
- */
-export function sourcesToAvoid(core: Core, spec: RunSpec, replicas: number): ReadonlySet<string | undefined> {
+/** A replacement on an agent that instances are leaving would gain nothing. A service that lacks an instance takes any agent. */
+export function sourcesToAvoid(core: Core, spec: RunSpec): ReadonlySet<string> {
   if (!core.moves.has(spec.definition.id)) return NO_AGENTS;
   const running = movingInstances(core, spec.definition.id).filter(
     ({ condition }) => condition === "Running",
   );
-  if (replicas + running.length < instanceCountOf(spec)) return NO_AGENTS;
-  return new Set(running.map(({ place }) => place?.agentId));
+  if (replicasOf(core, spec).length + running.length < instanceCountOf(spec)) return NO_AGENTS;
+  return new Set(running.flatMap(({ place }) => place?.agentId ?? []));
 }
 
 function movingInstances(core: Core, specId: PathId): readonly Instance[] {

@@ -57,7 +57,7 @@ export class SpreadOffers {
     const replicas = replicasOf(this.#core, spec).map(({ place }) => place);
     const needs = needsOfSpec(spec, this.#core.homeRegion);
     const isAvoiding = avoidsGpus(needs);
-    const sources = sourcesToAvoid(this.#core, spec, replicas.length);
+    const sources = sourcesToAvoid(this.#core, spec);
     const candidates: Candidate<Offer>[] = [
       ...offers.map(
         (offer) =>

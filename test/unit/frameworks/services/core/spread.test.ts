@@ -217,6 +217,14 @@ describe("a rebalance", () => {
     expect(skipsOf(world)).toEqual(["rebalance-timeout"]);
   });
 
+  test("asks the master for no room on the agent that its instances leave", async () => {
+    const world = await crowded();
+    for (const id of ["a1", "a2"]) world.cluster.deactivate(id);
+    await rebalance(world);
+    await world.clock.advance(SECOND);
+    expect(world.services.demand()).toMatchObject([{ excludedAgentIds: ["a0"] }]);
+  });
+
   test("respects constraints, volumes and deployments", async () => {
     const clustered = await crowded({ constraints: [["hostname", "CLUSTER"]] });
     expect(await rebalance(clustered)).toEqual({ moves: [], skipped: [] });
