@@ -28,7 +28,7 @@ export const AGENTS_PER_WORK = 2;
 /** The tasks whose priorities are read for one unit of work. They are read in sequence, without a lookup. */
 export const PRIORITIES_PER_WORK = 2;
 /** A framework with more tasks is searched agent by agent, because its priorities would take half of a pass. */
-export const PRIORITIES_READ_MAX: number = (PASS_WORK_MAX * PRIORITIES_PER_WORK) / 2;
+export const PRIORITIES_READ_MAX = 25_000;
 /** The tasks that are read to find out whether a demand could ever start outside the reserves for GPUs. */
 export const GPU_RESERVE_TASKS_READ_MAX = 2_000;
 /** The work of considering a task as a victim. */
