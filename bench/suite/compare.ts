@@ -2,6 +2,9 @@
 import { median } from "./statistics.ts";
 import type { Figure, Table } from "./table.ts";
 
+/** A figure that counts clock ticks often differs by exactly its noise, and rounding must not decide that tie. */
+const ROUNDING_ERROR = 1e-9;
+
 /** The tables of each round. */
 export type Rounds = readonly (readonly Table[])[];
 
@@ -26,7 +29,8 @@ export function compareRounds(before: Rounds, after: Rounds, tolerance: number):
     const [from, to] = [median(old.values), median(values)];
     const noise = Math.max(tolerance * Math.abs(from), rangeOf(old.values) + rangeOf(values));
     const gain = figure.better === "higher" ? to - from : from - to;
-    const verdict = Math.abs(gain) <= noise ? "unchanged" : gain > 0 ? "better" : "worse";
+    const verdict =
+      Math.abs(gain) <= noise * (1 + ROUNDING_ERROR) ? "unchanged" : gain > 0 ? "better" : "worse";
     return { name, before: { ...figure, value: from }, after: { ...figure, value: to }, verdict };
   });
 }

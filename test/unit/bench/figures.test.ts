@@ -11,6 +11,7 @@ function table(rows: readonly (readonly Cell[])[]): Table {
 describe("comparing two commits", () => {
   const roundsOf = (kind: (value: number) => Figure, values: readonly number[]) =>
     values.map((value) => [table([["a", kind(value)]])]);
+  const percentOfTicks = (ticks: number) => 100 * ((ticks * 10) / 3_000);
 
   test.each([
     ["a lower rate", rate, [100, 102, 98], [70, 71, 69], ["worse"]],
@@ -18,6 +19,13 @@ describe("comparing two commits", () => {
     ["a higher cost", cost, [13, 14, 12], [69, 60, 75], ["worse"]],
     ["a change within the tolerance", cost, [100, 100, 100], [109, 109, 109], ["unchanged"]],
     ["a change within the noise", rate, [100, 120, 85], [70, 80, 60], ["unchanged"]],
+    [
+      "a change that equals the noise",
+      cost,
+      [1, 1, 1].map(percentOfTicks),
+      [2, 2, 3].map(percentOfTicks),
+      ["unchanged"],
+    ],
     ["a peer's figure", reference, [100, 100], [10, 10], []],
   ])("%s", (_, kind, before, after, verdicts) => {
     const comparisons = compareRounds(roundsOf(kind, before), roundsOf(kind, after), 0.1);
