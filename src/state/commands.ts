@@ -217,7 +217,7 @@ type CommandBody =
   | { readonly kind: "disconnect-agent"; readonly agentId: AgentId; readonly connectionId: string }
   | { readonly kind: "unregister-agent"; readonly agentId: AgentId }
   | ({ readonly kind: "update-status"; readonly agentId: AgentId } & StatusUpdate)
-  /** If a task appears twice, only its first update is applied. The agent retries the other. */
+  /** If a task appears twice, only its last update is applied. */
   | {
       readonly kind: "update-statuses";
       readonly agentId: AgentId;

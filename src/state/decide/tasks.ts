@@ -2,7 +2,7 @@
 
 import type { Millis } from "../../kernel/ids.ts";
 import { pushAll } from "../../kernel/lists.ts";
-import type { Command, Context } from "../commands.ts";
+import type { Command, Context, StatusUpdate } from "../commands.ts";
 import { withKillReason } from "../declarations/kills.ts";
 import type { Effect } from "../effects.ts";
 import type { Event } from "../events.ts";
@@ -121,7 +121,10 @@ function healthChange({ format }: ClusterState, task: Task, healthy: boolean | u
   ];
 }
 
-/** Decides each update independently, against the state before the first. */
+/**
+ * Decides each task's last update independently, against the state before the first. An agent has one update per task
+ * in flight, so an earlier one is a retry: it is either the same update or already acknowledged.
+ */
 export function decideUpdateStatuses(
   state: ClusterState,
   { agentId, updates }: CommandOf<"update-statuses">,
@@ -129,11 +132,9 @@ export function decideUpdateStatuses(
 ): Decision {
   const events: Event[] = [];
   const effects: Effect[] = [];
-  const seen = new Set<string>();
-  for (const update of updates) {
-    const task = `${update.frameworkId} ${update.taskId}`;
-    if (seen.has(task)) continue;
-    seen.add(task);
+  const lastByTask = new Map<string, StatusUpdate>();
+  for (const update of updates) lastByTask.set(`${update.frameworkId} ${update.taskId}`, update);
+  for (const update of lastByTask.values()) {
     const decision = decideUpdateStatus(state, { kind: "update-status", agentId, ...update }, now);
     if (decision.kind === "rejected") return decision;
     pushAll(events, decision.events);

@@ -88,7 +88,7 @@ describe("a status update", () => {
     expect(decision).toMatchObject({ rejection: { code: "agent-unknown" } });
   });
 
-  it("in a batch is handled as if sent alone, using only the first update per task", () => {
+  it("in a batch is handled as if sent alone, using only the last update per task", () => {
     const { cluster, id, agentId } = running();
     const update = (taskId: string, uuid: string) =>
       ({
@@ -99,11 +99,24 @@ describe("a status update", () => {
       }) as const;
     const updates = [update("t1", "aa"), update("nobody's", "bb"), update("t1", "cc")];
     const effects = cluster.do({ kind: "update-statuses", agentId, updates });
-    expect(cluster.task(id, "t1").unacknowledged?.uuid).toBe("aa");
+    expect(cluster.task(id, "t1").unacknowledged?.uuid).toBe("cc");
     expect(sentStates(effects)).toEqual(["TASK_RUNNING"]);
     expect(agentMessages(effects)).toMatchObject([{ kind: "acknowledge", taskId: "nobody's", uuid: "bb" }]);
     const { decision } = cluster.try({ kind: "update-statuses", agentId: asId("nobody"), updates });
     expect(decision).toMatchObject({ rejection: { code: "agent-unknown" } });
+  });
+
+  it("that shares a batch with a retry of its predecessor does not wait for its own retry", () => {
+    const { cluster, id, agentId } = running();
+    const { uuid } = cluster.status(id, "t1", "TASK_STARTING");
+    cluster.acknowledge(id, "t1", uuid);
+    const task = { frameworkId: id, taskId: asId<TaskId>("t1"), latestState: "TASK_FINISHED" } as const;
+    const updates = [
+      { ...task, status: statusOf("TASK_STARTING", uuid, 1) },
+      { ...task, status: statusOf("TASK_RUNNING", "bb", 2) },
+    ];
+    expect(sentStates(cluster.do({ kind: "update-statuses", agentId, updates }))).toEqual(["TASK_RUNNING"]);
+    expect(cluster.task(id, "t1").holdsResources).toBe(false);
   });
 
   it("that is retried with a terminal latest state frees the resources", () => {

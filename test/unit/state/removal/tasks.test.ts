@@ -110,11 +110,11 @@ test("updates of an unknown or unreachable agent or task are rejected", () => {
   );
 });
 
-test("a batch counts only the first update of each task", () => {
+test("a batch counts only the last update of each task", () => {
   const { ask, ids } = setUp();
   const updates = ["t", "t", "u", "x"].map((taskId, at) => update(`${at}`, { ...ids, taskId }));
   expect(ask({ kind: "update-statuses", updates })).toMatchObject({
-    events: [{ status: { uuid: "0" } }, { taskId: "u" }],
+    events: [{ status: { uuid: "1" } }, { taskId: "u" }],
     effects: [{ message: { uuid: "3" } }],
   });
 });
