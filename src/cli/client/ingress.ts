@@ -2,7 +2,10 @@
 
 import { type ProcessVersion, UNNUMBERED_RELEASE } from "../../contract/calls/upgrade.ts";
 import { Semaphore } from "../../frameworks/sdk/semaphore.ts";
-import { INGRESS_CHECK_WAIT_SECONDS } from "../../frameworks/services/ingress/limits.ts";
+import {
+  INGRESS_CHECK_WAIT_SECONDS,
+  INGRESS_SILENT_CHECKS_MAX,
+} from "../../frameworks/services/ingress/limits.ts";
 import { compareText } from "../../kernel/ids.ts";
 import { AccessDeniedError } from "./http.ts";
 import type { ClusterTarget } from "./masters.ts";
@@ -14,18 +17,27 @@ export const INGRESS_ID = "/ingress";
 export const VERSION_FILE = "ingress.version";
 /** Written to the sandbox with the first routes. */
 export const READY_FILE = "ingress.ready";
+/** Has a line for each health check that found neither of the other files. */
+const CHECKS_FILE = "ingress.checks";
 const VERSION_BYTES_MAX = 100;
 const READS_AT_ONCE_MAX = 64;
 
 /**
- * The programs of earlier releases write neither file, and pass after the wait. The check kills nothing, because an
- * ingress without routes exits by itself.
+ * The programs of earlier releases write neither file, but nor has a program that starts slowly on a busy machine. An
+ * earlier program therefore passes once it has logged an open port. It may have no port, so it also passes in the end.
  */
+const CHECK_SCRIPT = [
+  'cd "$MESOS_SANDBOX"',
+  `for i in $(seq ${INGRESS_CHECK_WAIT_SECONDS}); do [ -e ${READY_FILE} ] && exit; sleep 1; done`,
+  `[ -e ${VERSION_FILE} ] && exit 1`,
+  `echo >> ${CHECKS_FILE}`,
+  `[ $(wc -l < ${CHECKS_FILE}) -gt ${INGRESS_SILENT_CHECKS_MAX} ] || grep -qs ingress.port-opened stderr`,
+].join("; ");
+
+/** The check kills nothing, because an ingress without routes exits by itself. */
 export const INGRESS_HEALTH_CHECK = {
   protocol: "COMMAND",
-  command: {
-    value: `cd "$MESOS_SANDBOX"; for i in $(seq ${INGRESS_CHECK_WAIT_SECONDS}); do [ -e ${READY_FILE} ] && exit; sleep 1; done; [ ! -e ${VERSION_FILE} ]`,
-  },
+  command: { value: CHECK_SCRIPT },
   delaySeconds: 0,
   gracePeriodSeconds: 0,
   intervalSeconds: 2 * INGRESS_CHECK_WAIT_SECONDS,

@@ -14,6 +14,8 @@ export const ENDED_TASK_IDLE_MS = 2_000;
 export const INGRESS_START_MS_MAX = 30_000;
 /** How long one health check waits for the first routes. */
 export const INGRESS_CHECK_WAIT_SECONDS = 10;
+/** How many health checks fail before an ingress that has written nothing counts as an earlier release without ports. */
+export const INGRESS_SILENT_CHECKS_MAX = 2;
 /** How long a stopping ingress waits for its connections to end. */
 export const INGRESS_STOP_SECONDS = 10;
 /** How long a new ingress serves before it reports that it is ready, so that its predecessor's requests can end. */
