@@ -47,12 +47,12 @@ export class Backends {
   async connect(
     client: Pick<Duplex, "destroyed">,
   ): Promise<{ readonly stream: Duplex; readonly containerId: string } | undefined> {
-    if (this.#backends.length === 0) {
-      const signal = AbortSignal.timeout(NO_BACKEND_WAIT_MS);
-      await once(this.#changes, "available", { signal }).catch(() => undefined);
-    }
     const deadline = this.#clock.monotonicMs() + AGENT_RESTART_WAIT_MS;
     for (;;) {
+      if (this.#backends.length === 0) {
+        const signal = AbortSignal.timeout(NO_BACKEND_WAIT_MS);
+        await once(this.#changes, "available", { signal }).catch(() => undefined);
+      }
       const errors: unknown[] = [];
       const connection = await this.#tryEach(client, errors);
       const mayRecover = errors.some((error) => error instanceof AgentUnavailable);

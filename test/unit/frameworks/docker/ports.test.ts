@@ -163,6 +163,20 @@ test("a request waits while the masters cannot give a ticket for its agent", asy
   expect(await send(port)).toBe("127.0.0.2 1");
 });
 
+test("a request that waits for an agent also waits while its container is replaced", async () => {
+  const getTicket = vi.fn(async () => ({}));
+  const ports = await startProcess(new MemoryStore(), undefined, getTicket).lead();
+  const port = await reserve(ports, "shop", { containerPort: await startCounter("127.0.0.3") });
+  const backends = await startAgent();
+  await ports.setBackends("shop", "shop", backends.slice(0, 1));
+  getTicket.mockImplementationOnce(async () => {
+    await ports.setBackends("shop", "shop", []);
+    setTimeout(() => ports.setBackends("shop", "shop", backends.slice(1, 2)), 200);
+    throw new Error("no master leads");
+  });
+  expect(await send(port)).toBe("127.0.0.3 1");
+});
+
 test("a UDP client gets the responses to its own datagrams", async () => {
   const [ports, backends] = [await startProcess(new MemoryStore()).lead(), await startAgent()];
   const [server, first, second] = [createSocket("udp4"), createSocket("udp4"), createSocket("udp4")] as const;
