@@ -35,7 +35,10 @@ async function repeat(target: string): Promise<never> {
   const url = new URL(target);
   const send = url.protocol === "echo:" ? echoClient() : request;
   for (;;) {
-    process.stdout.write(`${target} ${await send(url).then(() => "ok", errorMessage)}\n`);
+    const start = new Date();
+    const describe = (error: unknown) =>
+      `${errorMessage(error)}, ${Date.now() - start.getTime()} ms after ${start.toISOString()}`;
+    process.stdout.write(`${target} ${await send(url).then(() => "ok", describe)}\n`);
     await sleep(INTERVAL_MS);
   }
 }

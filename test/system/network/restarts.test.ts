@@ -23,14 +23,16 @@ const PORTS = { master: 5050, services: 5059, agent: 5051 };
 const OUTSIDE = "outside.test";
 const POLL = { timeout: 60_000, interval: 500 };
 
+/** With the default weight, a container on a busy machine may respond more slowly than a stopping agent waits. */
+const deploy = { resources: { limits: { cpus: "1" }, reservations: { cpus: "1" } } };
 const PROJECT = {
   services: {
-    front: { image: "busybox", command: witnessCommand("shop/front"), ports: ["81:80"] },
+    front: { image: "busybox", command: witnessCommand("shop/front"), ports: ["81:80"], deploy },
     echo: { image: "busybox", command: "nc -ll -p 7 -e cat", ports: ["8007:7"] },
   },
 };
 const healthcheck = { test: "true", interval: "2s" };
-const STACK = { services: { page: { image: "nginx", ports: ["8082:80"], healthcheck } } };
+const STACK = { services: { page: { image: "nginx", ports: ["8082:80"], healthcheck, deploy } } };
 
 let cluster: SetupCluster;
 let shop: DockerClient;
@@ -88,7 +90,7 @@ async function companions(machine: Machine, name = "dns-relay|port-proxy"): Prom
   return (await machine.shell(`pgrep -f '/(${name})[.][jt]s '`)).stdout.split("\n").slice(0, -1);
 }
 
-async function deploy(): Promise<void> {
+async function deployWorkloads(): Promise<void> {
   await asAdmin(`tepui namespace create shop; tepui namespace create bank ${KUBERNETES_RULES}`);
   const developer = async (user: string, namespace: string) =>
     createClient(cluster.workstation, user, "", await cluster.member(user, namespace, "developer"));
@@ -165,7 +167,7 @@ beforeAll(async () => {
     await server.run(`rm -rf /run/tepui-services; ${SYSTEMCTL} enable /etc/tepui*/tepui-services.service`);
   }
   await eventually("the services", () => asAdmin("tepui service ls"), POLL.timeout);
-  await deploy();
+  await deployWorkloads();
   await startLoads();
 }, 400_000);
 
