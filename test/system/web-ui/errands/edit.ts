@@ -82,10 +82,12 @@ export const errands: Errand[] = [
       assert.doesNotMatch(text, /backoff|hunter2|role/);
       await page.getByText("No changes yet").waitFor();
       assert.equal(await page.getByText("Warning").count(), 0);
-      // No agent has this much memory, so the check before the update refuses it.
+      // The volume's agent has less memory, so the check before the update refuses it.
       await replaceText(page, text.replace("mem: 32", "mem: 999999 # more"));
       await added(page, "mem: 999999");
-      await page.getByText("It cannot start: no agent has 999999 MB of memory").waitFor();
+      await page
+        .getByText(/It cannot start: the task can run only on host-\d, which is short of \d+ MB of memory/)
+        .waitFor();
       await site.as("kim", "tepui service update cart -e THEIRS=1 --force --detach");
       await click(page, "Apply");
       await page.getByText("Another user has changed this service").waitFor();
