@@ -114,7 +114,8 @@ async function checkPort({ offset, path, body, tls }: (typeof CASES)[number]): P
   const [silent, unfinished] = await unused;
   // Before its first byte, a port that may have TLS does not know the connection's protocol.
   expect(silent).toMatch(/^$|^HTTP\/1.1 408 /);
-  expect(unfinished).toMatch(/^HTTP\/1.1 408 .* 30 s \(FIRST_REQUEST_TIMEOUT_MS\)/s);
+  // Both limits expire at the same moment.
+  expect(unfinished).toMatch(/^HTTP\/1.1 408 .* 30 s .*\((FIRST_REQUEST|REQUEST_HEAD)_TIMEOUT_MS\)/s);
   for (const response of await late)
     expect(response).toMatch(
       /HTTP\/1.1 408 .* 30 s for the headers \(REQUEST_HEAD_TIMEOUT_MS\).* 60 s for the whole request \(REQUEST_TIMEOUT_MS\)/s,
