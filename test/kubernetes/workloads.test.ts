@@ -155,7 +155,9 @@ test("the web UI shows a cluster's pods two clicks from the overview", async () 
   await page.goto(`https://${site.servers[0]?.address}:5050/ui/`);
   await signIn(page, "", site.developer.TEPUI_TOKEN ?? "");
   await link("Kubernetes").click();
-  await page.getByRole("heading", { name: "Kubernetes clusters" }).waitFor();
+  // A failure shows what the page says instead.
+  const text = () => page.getByRole("main").innerText();
+  await expect.poll(text, { ...POLL, timeout: WAIT_MS / 2 }).toMatch(/^Kubernetes clusters/m);
   await link("dev").click();
   const hostname = await run("kubectl get pod pinned -o jsonpath={.spec.nodeName}");
   const pod = page.getByRole("row").filter({ has: link("default/pinned") });
