@@ -156,8 +156,8 @@ test("the web UI shows a cluster's pods two clicks from the overview", async () 
   await signIn(page, "", site.developer.TEPUI_TOKEN ?? "");
   await link("Kubernetes").click();
   // A failure shows what the page says instead.
-  const text = () => page.getByRole("main").innerText();
-  await expect.poll(text, { ...POLL, timeout: WAIT_MS / 2 }).toMatch(/^Kubernetes clusters/m);
+  const text = () => page.getByRole("main").textContent();
+  await expect.poll(text, { ...POLL, timeout: WAIT_MS / 2 }).toContain("Kubernetes clusters");
   await link("dev").click();
   const hostname = await run("kubectl get pod pinned -o jsonpath={.spec.nodeName}");
   const pod = page.getByRole("row").filter({ has: link("default/pinned") });
