@@ -158,6 +158,7 @@ test("the web UI shows a cluster's pods two clicks from the overview", async () 
   // A failure shows what the page says instead.
   const text = () => page.getByRole("main").textContent();
   await expect.poll(text, { ...POLL, timeout: WAIT_MS / 2 }).toContain("Kubernetes clusters");
+  await page.getByRole("heading", { name: "Kubernetes clusters" }).waitFor();
   await link("dev").click();
   const hostname = await run("kubectl get pod pinned -o jsonpath={.spec.nodeName}");
   const pod = page.getByRole("row").filter({ has: link("default/pinned") });
