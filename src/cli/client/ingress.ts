@@ -23,8 +23,8 @@ const VERSION_BYTES_MAX = 100;
 const READS_AT_ONCE_MAX = 64;
 
 /**
- * The programs of earlier releases write neither file, but nor has a program that starts slowly on a busy machine. An
- * earlier program therefore passes once it has logged an open port. It may have no port, so it also passes in the end.
+ * An ingress without either file is of an earlier release, or is still starting. It passes once it has logged an open
+ * port. An earlier release without ports logs nothing, so it passes after `INGRESS_SILENT_CHECKS_MAX` failed checks.
  */
 const CHECK_SCRIPT = [
   'cd "$MESOS_SANDBOX"',
