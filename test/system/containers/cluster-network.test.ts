@@ -2,6 +2,7 @@
 // the hosts and run in order.
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
+import { GUARD_PRIORITY } from "../../../src/agents/cluster-network/limits.ts";
 import type { NetworkChange, VirtualPort } from "../../../src/contract/cluster-network.ts";
 import {
   type Endpoint,
@@ -71,7 +72,11 @@ async function whileStopped(hosts: readonly Host[], work: () => Promise<void>): 
 
 /** The agents of these tests have no periodic check, so only a notification can cause the repair. */
 async function expectRepair(host: Host, script: string): Promise<void> {
-  const before = await describeHost(host);
+  const before = await eventually("a single mark", async () => {
+    const lines = await describeHost(host);
+    // While the agent changes its table, the rules admit both the old mark and the new one.
+    return lines.filter((line) => line.startsWith(`${GUARD_PRIORITY}:`)).length === 1 && lines;
+  });
   await shell(host, script);
   await expect.poll(() => describeHost(host), { timeout: 20_000 }).toEqual(before);
   await expectWorkingNetwork();
