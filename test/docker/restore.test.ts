@@ -71,7 +71,7 @@ beforeAll(async () => {
       `tepui job run --name report --cron '0 0 1 1 *' ${SMALL} -- sleep 3600`,
     ].map(run),
   );
-}, 240_000);
+});
 
 afterAll(() => cluster?.destroy());
 

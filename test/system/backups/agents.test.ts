@@ -66,8 +66,6 @@ async function keepsCounting(file: string): Promise<void> {
   await expect.poll(() => readFile(file, "utf8"), POLL).not.toBe(before);
 }
 
-vi.setConfig({ testTimeout: 90_000, hookTimeout: 90_000 });
-
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "tepui-backups-"));
   runtime = await chooseRuntime("containerd", directory);

@@ -43,8 +43,6 @@ async function expectRemedy(subject: string, volume: string): Promise<void> {
     .toMatch(new RegExp(`${AGE}.*tepui volume restore ${volume}`));
 }
 
-vi.setConfig({ testTimeout: 120_000, hookTimeout: 300_000 });
-
 beforeAll(async () => {
   site = await startKubernetesSite({ masters: 1 });
   await installDockerCli(site);

@@ -20,8 +20,6 @@ async function hostOf(name: string): Promise<string | undefined> {
   return volumes.find((volume) => volume.name === `shop/${name}`)?.hostname;
 }
 
-vi.setConfig({ testTimeout: 120_000, hookTimeout: 180_000 });
-
 beforeAll(async () => {
   cluster = await startDockerCluster();
   await asAdmin(`echo 'correct horse' > password; tepui namespace create bank

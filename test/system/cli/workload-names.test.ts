@@ -1,11 +1,9 @@
 // The CLI prints a service's path, and accepts its other names too.
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
 import { postJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { tepui } from "../../support/tepui.ts";
 
 let cluster: TestCluster;
-
-vi.setConfig({ testTimeout: 120_000, hookTimeout: 120_000 });
 
 const attempt = (...args: string[]) => tepui(args, { env: { TEPUI_MASTER: cluster.apis.join(",") } });
 

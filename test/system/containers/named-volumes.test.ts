@@ -70,7 +70,7 @@ beforeAll(async () => {
     async () => (await as("ops", "service", "ls")).code === 0,
     60_000,
   );
-}, 90_000);
+});
 
 afterAll(async () => {
   await framework?.stop({ teardown: true });

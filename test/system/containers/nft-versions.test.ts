@@ -70,7 +70,7 @@ beforeAll(async () => {
     ),
     { kind: "virtual-address", name: "ports", value: { address: "198.18.0.2", backends: [], ports } },
   ]);
-}, 300_000);
+});
 
 afterAll(async () => {
   await lab.destroy();

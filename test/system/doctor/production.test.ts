@@ -13,8 +13,6 @@ const POLL = { timeout: 60_000, interval: 1_000 };
 let cluster: SetupCluster;
 let viewer: Environment;
 
-vi.setConfig({ testTimeout: 180_000, hookTimeout: 180_000 });
-
 beforeAll(async () => {
   cluster = await startSetupCluster({ agents: 1 });
   viewer = await cluster.user("kim", "viewer");

@@ -1,11 +1,9 @@
 // What a developer's clients see of a cluster from `tepui setup`: standbys, port 8080, settings files and odd paths.
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
 import { issueCertificate } from "../../../src/http/ca.ts";
 import { createClient, type DockerClient, installDockerCli } from "../../docker/client.ts";
 import { type SetupCluster, startSetupCluster } from "../../machines/setup-cluster.ts";
-
-vi.setConfig({ testTimeout: 120_000, hookTimeout: 240_000 });
 
 const POLL = { timeout: 60_000, interval: 500 };
 const STANDBY_PORT = 5060;

@@ -1,9 +1,7 @@
 // A developer's container opens more connections to the daemons of a cluster from `tepui setup` than they have files.
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
 import { assertDefined } from "../../../src/kernel/assert.ts";
 import { type SetupCluster, startSetupCluster } from "../../machines/setup-cluster.ts";
-
-vi.setConfig({ testTimeout: 180_000, hookTimeout: 240_000 });
 
 const POLL = { timeout: 90_000, interval: 500 };
 const OPEN_FILES = 1_024;

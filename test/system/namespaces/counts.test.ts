@@ -1,5 +1,5 @@
 // On a secured cluster, a member's counts, labels and tokens affect only the member's namespace.
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Environment } from "../../machines/machine.ts";
 import { type SetupCluster, startSetupCluster } from "../../machines/setup-cluster.ts";
 
@@ -10,8 +10,6 @@ const IDLE = { cmd: "exec sleep 600", cpus: 0.01, mem: 16, taskKillGracePeriodSe
 let cluster: SetupCluster;
 let shop: Environment;
 let bank: Environment;
-
-vi.setConfig({ testTimeout: 120_000, hookTimeout: 180_000 });
 
 const run = (env: Environment, script: string) => cluster.workstation.run(script, { env });
 const urlOf = (port: number, path: string) => `https://${cluster.servers[0]?.address}:${port}${path}`;

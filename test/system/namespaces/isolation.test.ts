@@ -28,7 +28,7 @@ beforeAll(async () => {
     frameworkId: teams.scheduler.framework.id() ?? "",
     containerId: container_status?.container_id?.value ?? "",
   };
-}, 90_000);
+});
 
 afterAll(() => teams?.destroy());
 

@@ -59,7 +59,7 @@ beforeAll(async () => {
     tokens[role] = (
       await outputOf("admin", "tokens", "create", role, "--namespace", "shop", "--role", role)
     ).trim();
-}, 90_000);
+});
 
 afterAll(async () => {
   await cluster?.destroy();

@@ -12,8 +12,6 @@ let cluster: SetupCluster;
 let shop: DockerClient;
 let bank: DockerClient;
 
-vi.setConfig({ testTimeout: 120_000, hookTimeout: 180_000 });
-
 const asAdmin = (script: string) => cluster.workstation.run(`set -e\n${script}`, { env: cluster.admin });
 const url = (path: string) => `https://${cluster.servers[0]?.address}:5050/tepui/v1/${path}`;
 const used = async (client: DockerClient, name: string) =>

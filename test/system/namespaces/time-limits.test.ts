@@ -9,8 +9,6 @@ let cluster: SetupCluster;
 let shop: DockerClient;
 let bank: DockerClient;
 
-vi.setConfig({ testTimeout: 120_000, hookTimeout: 180_000 });
-
 const asAdmin = (script: string) => cluster.workstation.run(`set -e\n${script}`, { env: cluster.admin });
 const developer = async (user: string, namespace: string) =>
   await createClient(cluster.workstation, user, "", await cluster.member(user, namespace, "developer"));

@@ -1,7 +1,7 @@
 // On a secured cluster with shared home directories, members run as their own Unix users and bring their own files.
 
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
 import { buildBusyboxArchive } from "../../../src/host/containers/busybox-image.ts";
 import type { Environment } from "../../machines/machine.ts";
 import { type SetupCluster, startSetupCluster } from "../../machines/setup-cluster.ts";
@@ -15,8 +15,6 @@ let cluster: SetupCluster;
 let kim: Environment;
 let lee: Environment;
 let warnings: string;
-
-vi.setConfig({ testTimeout: 120_000, hookTimeout: 180_000 });
 
 const run = (env: Environment, script: string) => cluster.workstation.run(`set -e\n${script}`, { env });
 

@@ -16,8 +16,6 @@ let cluster: SetupCluster;
 let kim: Environment;
 let lee: Environment;
 
-vi.setConfig({ testTimeout: 120_000, hookTimeout: 180_000 });
-
 const run = (env: Environment, script: string) => cluster.workstation.run(script, { env });
 const usage = async (env: Environment, by: string): Promise<AccountingReport> =>
   JSON.parse(await run(env, `tepui usage --since 7d --by ${by} --json`));

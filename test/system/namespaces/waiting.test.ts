@@ -21,8 +21,6 @@ let cluster: SetupCluster;
 let shop: DockerClient;
 let bank: DockerClient;
 
-vi.setConfig({ testTimeout: 120_000, hookTimeout: 180_000 });
-
 const asAdmin = (script: string) => cluster.workstation.run(`set -e\n${script}`, { env: cluster.admin });
 const queueOf = async (user: DockerClient): Promise<QueuePage> =>
   JSON.parse(await user.run("tepui queue --json"));

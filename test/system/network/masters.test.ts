@@ -51,7 +51,7 @@ beforeAll(async () => {
   );
   scheduler = new ManualScheduler(cluster, { name: "shop" });
   await scheduler.start();
-}, 90_000);
+});
 
 afterAll(async () => {
   await scheduler?.stop();

@@ -37,7 +37,7 @@ const installDeb = () => machine.run(`dpkg --install ${dir}/*.deb`);
 beforeAll(async () => {
   dir = await mkdtemp(join(tmpdir(), "tepui-packages-"));
   await promisify(execFile)("npm", ["run", "package", "--", "--skip-java", "--out", dir], { cwd: ROOT });
-}, 300_000);
+});
 
 afterAll(async () => {
   await removeCgroups("/var/lib/tepui/agent");

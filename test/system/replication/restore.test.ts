@@ -71,7 +71,7 @@ beforeAll(async () => {
     SERVER,
   ];
   client = workstation.start("client", command, { env: admin });
-}, 240_000);
+});
 
 afterAll(() => cluster?.destroy());
 

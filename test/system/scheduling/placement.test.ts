@@ -1,15 +1,13 @@
 // The master and the frameworks agree on where a member's tasks fit, on a cluster with the settings of `tepui setup`.
 // The agents have the numeric attributes rack:1 and rack:2, and the second one has more memory.
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Environment } from "../../machines/machine.ts";
 import { type SetupCluster, startSetupCluster } from "../../machines/setup-cluster.ts";
 import type { Site } from "../../machines/site.ts";
 
 let cluster: SetupCluster;
 let member: Environment;
-
-vi.setConfig({ testTimeout: 180_000, hookTimeout: 240_000 });
 
 const asAdmin = (script: string) => cluster.workstation.run(script, { env: cluster.admin });
 const run = (script: string) => cluster.workstation.run(script, { env: member });

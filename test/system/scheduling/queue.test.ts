@@ -74,7 +74,7 @@ beforeAll(async () => {
       await outputOf("admin", `tokens create ${team} --namespace ${team} --role developer`)
     ).trim();
   }
-}, 90_000);
+});
 
 afterAll(async () => {
   await cluster?.destroy();

@@ -24,8 +24,6 @@ const [IN_DB, IN_CACHE] = ["tepui exec db --", "docker exec cache"];
 let cluster: SetupCluster;
 let kim: DockerClient;
 
-vi.setConfig({ testTimeout: 180_000, hookTimeout: 180_000 });
-
 const asAdmin = (script: string) => cluster.workstation.run(`set -e\n${script}`, { env: cluster.admin });
 const startsOf = async (exec: string) => (await kim.run(`${exec} cat /data/log`)).length;
 

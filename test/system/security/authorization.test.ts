@@ -94,7 +94,7 @@ beforeAll(async () => {
     const running = tasks.filter(({ state }) => state === "TASK_RUNNING");
     return running.length === 3 && running.find(({ id }) => id.startsWith("bank_"));
   });
-}, 90_000);
+});
 
 afterAll(async () => {
   await cluster?.destroy();

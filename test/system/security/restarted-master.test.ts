@@ -40,7 +40,7 @@ beforeAll(async () => {
   await Promise.all(cluster.masters.map((master) => master.stop("SIGKILL")));
   cluster.masters[0]?.start();
   await vi.waitFor(async () => expect(await statusFor("status", "kim")).toBe(200), POLL);
-}, 120_000);
+});
 
 afterAll(async () => {
   await cluster?.destroy();

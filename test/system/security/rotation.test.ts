@@ -100,7 +100,7 @@ beforeAll(async () => {
   await docker("/images/create?fromImage=busybox\\&tag=latest -X POST");
   await docker(`/containers/create?name=box --json '${container}'`);
   await docker("/containers/box/start -X POST");
-}, 300_000);
+});
 
 afterAll(() => cluster?.destroy());
 

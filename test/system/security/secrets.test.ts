@@ -63,7 +63,7 @@ beforeAll(async () => {
   const agentFlags = ["--credential", await file("agent", "agent agent-password\n")];
   cluster = await startTestCluster({ masters: 1, masterFlags, agentFlags, hasServices: true });
   await cluster.ready();
-}, 90_000);
+});
 
 afterAll(async () => {
   await cluster?.destroy();

@@ -1,6 +1,6 @@
 // A member asks why tasks ended and why others did not start, on a cluster with the settings of `tepui setup`.
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
 import type { ClusterTask } from "../../../src/cli/client/tasks.ts";
 import { assertDefined } from "../../../src/kernel/assert.ts";
 import { type SetupCluster, startSetupCluster } from "../../machines/setup-cluster.ts";
@@ -46,8 +46,6 @@ const JOBS = [
 
 let cluster: SetupCluster;
 let kim: (script: string) => Promise<string>;
-
-vi.setConfig({ testTimeout: 120_000, hookTimeout: 180_000 });
 
 const view = (path: string) =>
   kim(

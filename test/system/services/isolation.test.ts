@@ -43,7 +43,7 @@ beforeAll(async () => {
   await cluster.ready();
   await eventually("the Kubernetes API", () => call("POST", "/v2/kubernetes", { name: "dev" }), 60_000);
   for (const name of FRAMEWORKS) await untilServing(name);
-}, 120_000);
+});
 
 afterAll(async () => {
   services.child.kill("SIGTERM");

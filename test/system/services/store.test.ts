@@ -16,7 +16,7 @@ let cluster: TestCluster;
 beforeAll(async () => {
   await writeFile(KEY, "a key that only this test knows, of 50 characters..");
   cluster = await startTestCluster({ agents: 0, masterFlags: ["--store-key", KEY] });
-}, 60_000);
+});
 
 afterAll(async () => {
   await cluster.destroy();

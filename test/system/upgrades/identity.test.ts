@@ -70,7 +70,7 @@ beforeAll(async () => {
   await run(old.services, "tepui store put notes key mine");
   await run(old.deploy, "tepui store put releases last v7");
   expect(await run(old.services, "tepui store ls docker")).toContain("container/");
-}, 300_000);
+});
 
 afterAll(async () => {
   await cluster?.destroy();

@@ -37,7 +37,7 @@ beforeAll(async () => {
     "--port",
     `${cluster.port + SERVICES_PORT_OFFSET}`,
   ]);
-}, 120_000);
+});
 
 afterAll(async () => {
   services?.child.kill("SIGTERM");

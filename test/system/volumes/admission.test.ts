@@ -25,8 +25,6 @@ http.createServer(function serve(request, response) {
   request.pipe(http.request(options, (reply) => reply.pipe(response.writeHead(reply.statusCode, reply.headers))));
 }).listen(5001, host);`;
 
-vi.setConfig({ testTimeout: 180_000, hookTimeout: 240_000 });
-
 let cluster: SetupCluster;
 let shop: DockerClient;
 

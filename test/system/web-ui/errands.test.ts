@@ -13,7 +13,7 @@ let site: ErrandRunner;
 
 beforeAll(async () => {
   site = await startErrandSite();
-}, 300_000);
+});
 afterAll(() => site?.destroy());
 
 const errands: Errand[] = [];

@@ -24,7 +24,7 @@ beforeAll(async () => {
     executablePath: "/usr/bin/chromium",
     args: ["--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking"],
   });
-}, 90_000);
+});
 
 afterAll(async () => {
   await browser?.close();

@@ -19,8 +19,6 @@ let browser: Browser;
 let users: Readonly<Record<"kim" | "sam" | "val" | "lee", Environment>>;
 let page: Page;
 
-vi.setConfig({ testTimeout: 120_000, hookTimeout: 180_000 });
-
 const as = (env: Environment, script: string) => cluster.workstation.run(`set -e\n${script}`, { env });
 const kim = (script: string) => as(users.kim, script);
 const allocate = (megabytes: number) => `dd if=/dev/zero of=/dev/null bs=${megabytes}M count=1`;

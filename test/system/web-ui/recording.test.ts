@@ -23,7 +23,7 @@ describe("the running cluster", () => {
   let cluster: DockerCluster;
   beforeAll(async () => {
     cluster = await startDockerCluster({ masters: 1, agents: 1 });
-  }, 300_000);
+  });
   afterAll(() => cluster?.destroy());
 
   test("shows a member the past of their own namespace", { timeout: 180_000 }, async () => {

@@ -56,7 +56,7 @@ beforeAll(async () => {
   );
   for (const role of ["developer", "viewer"] as const)
     tokens[role] = (await outputOf("admin", `tokens create ${role} --namespace lab --role ${role}`)).trim();
-}, 90_000);
+});
 
 afterAll(async () => {
   await cluster?.destroy();

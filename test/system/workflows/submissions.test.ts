@@ -1,5 +1,5 @@
 // Two members of one namespace submit, change and stop work, on a cluster with the settings of `tepui setup`.
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Environment } from "../../machines/machine.ts";
 import { type SetupCluster, startSetupCluster } from "../../machines/setup-cluster.ts";
 
@@ -7,8 +7,6 @@ const POLL = { timeout: 40_000, interval: 1_000 };
 
 let cluster: SetupCluster;
 let users: readonly Environment[];
-
-vi.setConfig({ testTimeout: 120_000, hookTimeout: 180_000 });
 
 /** Returns both output streams. */
 const runAs = (user: number) => async (script: string) =>
