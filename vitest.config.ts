@@ -20,8 +20,8 @@ const RECORDERS = [
   ...(process.env.TEPUI_RECORD_DURATIONS === "1" ? [new DurationRecorder()] : []),
 ];
 const UNIT_TESTS = ["test/{unit,scripts}/**/*.test.ts", "simulations/**/*.test.ts"];
-/** These tests saturate the machine, so nothing else runs at the same time. */
-const LOAD_TESTS = ["test/system/load/**/*.test.ts"];
+/** These tests saturate the machine or need every response in time, so nothing else runs beside them. */
+const LOAD_TESTS = ["test/system/load/**/*.test.ts", "test/system/network/restarts.test.ts"];
 
 function unitTestsMatching(pattern: RegExp): string[] {
   const files = globSync(UNIT_TESTS, { cwd: import.meta.dirname });
@@ -46,6 +46,8 @@ const REAL_PROCESSES = {
 /** These suites share one pool of workers. */
 const AS_ROOT = {
   ...REAL_PROCESSES,
+  globalSetup: [REAL_PROCESSES.globalSetup, "test/suites/task-weight.ts"],
+  setupFiles: "test/suites/admission.ts",
   hookTimeout: 300_000,
   sequence: { groupOrder: 2 },
 };

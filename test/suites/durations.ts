@@ -1,22 +1,11 @@
 // The recorded duration of each test file, which decides the order of a run and shows what CI can afford.
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
-import { join, matchesGlob, relative } from "node:path";
+import { writeFileSync } from "node:fs";
+import { matchesGlob, relative } from "node:path";
 import { BaseSequencer, type Reporter, type TestModule, type TestSpecification } from "vitest/node";
 import { FULL_ONLY } from "./full-only.ts";
 import { secondsOf } from "./progress.ts";
+import { DURATIONS_FILE, isLargeFile, LONG_FILE_SECONDS, ROOT, recordedDurations } from "./sizes.ts";
 import { CONCURRENT_FILES } from "./workers.ts";
-
-const ROOT = join(import.meta.dirname, "../..");
-const DURATIONS_FILE = join(import.meta.dirname, "durations.json");
-const LONG_FILE_SECONDS = 400;
-/** Their clusters run Kubernetes, whose programs are busy even while a test waits. */
-const KUBERNETES_FILES = "test/{kubernetes,system/continuity}/**";
-
-/** Seconds by path. Deleted files are omitted. */
-export function recordedDurations(): Readonly<Record<string, number>> {
-  const all: Record<string, number> = JSON.parse(readFileSync(DURATIONS_FILE, "utf8"));
-  return Object.fromEntries(Object.entries(all).filter(([path]) => existsSync(join(ROOT, path))));
-}
 
 /** A long file that started last would leave the other workers idle. A new file may be long. */
 export class LongestFirst extends BaseSequencer {
@@ -37,16 +26,14 @@ export class LongestFirst extends BaseSequencer {
     );
     const inGroup = (group: number) => sorted.filter((file) => groupOf(file) === group);
     const groups = [...new Set(sorted.map(groupOf))].sort((a, b) => a - b);
-    const isLarge = (file: TestSpecification) =>
-      seconds(file) >= LONG_FILE_SECONDS || matchesGlob(relative(ROOT, file.moduleId), KUBERNETES_FILES);
+    const isLarge = ({ moduleId }: TestSpecification) => isLargeFile(moduleId, durations);
     return groups.flatMap((group) => staggered(inGroup(group), seconds, isLarge, CONCURRENT_FILES));
   }
 }
 
 /**
- * Orders the files so that each large one starts about when the previous one ends. Three large clusters
- * use two cores while they are idle, so their tests time out. If the small files are too few for that, each
- * large one gets its share of them, so that the last large ones do not all run together.
+ * Orders the files so that each large one starts about when the previous one ends. Otherwise its worker would
+ * wait for that (see admission.ts). If the small files are too few, each large one gets its share of them.
  */
 export function staggered<File>(
   files: readonly File[],
