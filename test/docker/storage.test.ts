@@ -50,6 +50,8 @@ test("the workload policy refuses shared storage by default, and a viewer sees n
   await client.run(`docker create --name smb -v smb:/m busybox; ${apply}`);
   const inspect = "docker volume inspect smb; docker inspect smb; tepui service show /shop/smb --json";
   expect((await client.run(inspect)).match(/hunter2/g)?.length).toBeGreaterThanOrEqual(2);
+  const shown = await cluster.workstation.run("tepui service show /shop/smb --json", { env: cluster.admin });
+  expect(shown).toContain("hunter2");
   expect(await viewer.run(inspect)).not.toContain("hunter2");
   await client.run("docker rm smb; docker volume rm smb; tepui service rm /shop/smb");
   await allow("--deny shared-storage");

@@ -75,6 +75,8 @@ test("a sweep runs with its own parameters, and job show names what failed", asy
   expect(run, run.stderr).toMatchObject({ code: 1, stdout: expect.stringContaining("ok 0 sesame a b\n") });
   const shown = await outputOf("developer", "job show lab.sweep");
   expect(shown).toMatch(/^\/lab\/sweep [\s\S]* failed +0 +0 +27 +3 [\s\S]*: 1-2,7\n[\s\S]*diverged at 7/m);
+  for (const text of [shown, await outputOf("admin", "job show lab.sweep")])
+    expect(text).toMatch(/To run them again: +tepui job retry/);
   const logs = await as("developer", "job logs /lab/sweep --failed");
   expect([logs.stdout, logs.stderr.match(/diverged at \d+/g)?.length]).toEqual(["", 3]);
   expect(await outputOf("developer", "job logs sweep --task 29")).toBe("ok 29 sesame a b\n");

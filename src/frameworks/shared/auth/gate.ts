@@ -78,7 +78,7 @@ export type Admission =
   | { readonly kind: "rejected"; readonly reply: Reply }
   | { readonly kind: "admitted"; readonly rights: Rights; readonly credential: ClientCredential };
 
-/** Used when a read request is allowed without consulting the `change_services` rules. */
+/** For reads that are not authorized by path, which do not consult the `change_services` rules. */
 const NO_CHANGES: Grant = { rules: [], denial: "the request is read-only" };
 
 export class Gate {
@@ -148,8 +148,8 @@ export class Gate {
     const primary = await this.#verdict(credential, permission);
     const { rejection: reply, principal, role, memberships = [] } = primary;
     if (reply !== null && (!isByPath || reply.status !== 403)) return { kind: "rejected", reply };
-    const needsOther = isByPath && (permission === "change" || reply !== null);
-    const other = needsOther
+    // A read needs both too, because it shows more to a client that may change the path.
+    const other = isByPath
       ? await this.#verdict(credential, permission === "view" ? "change" : "view")
       : undefined;
     const failure = other?.rejection ?? null;
