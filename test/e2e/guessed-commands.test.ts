@@ -96,3 +96,7 @@ test("logs prints all tasks of one service or job, and follows them until they e
 test("a daemon's name with a subcommand works in the bundled program", async () => {
   expect((await tepui(["agent", "ls", "--master", cluster.apis.join()])).stdout).toMatch(/-S0 .* active/);
 });
+
+test("rollback says what to use in place of a version's number", async () => {
+  await expect(run("service rollback site --to v1")).rejects.toThrow("tepui service show site lists");
+});

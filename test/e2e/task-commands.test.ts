@@ -54,6 +54,7 @@ test("logs -f misses no line across an agent restart and exits with the task", a
   await eventually("the disconnect message", () =>
     logs.stderr().includes("lost the connection to the agent"),
   );
+  expect((await tepui(["logs", ...master, "web"])).stderr).toContain("tepui: cannot reach agent 127.");
   agent?.start();
   await eventually("the reconnect message", () => logs.stderr().includes("reconnected to the agent"));
   web.child.kill("SIGINT");

@@ -4,6 +4,7 @@ import { authorizationHeaders } from "../../contract/auth/authorization-header.t
 import { AgentClient } from "../../frameworks/sdk/agent/client.ts";
 import { type AgentCredentials, cacheTickets, TICKETS_PATH } from "../../frameworks/sdk/agent/tickets.ts";
 import { trustFromEnvironment } from "../../http/client.ts";
+import { errorMessage } from "../../kernel/errors.ts";
 import { parseApiAddress } from "../flags/common-settings.ts";
 import { expectOk, type RequestOptions, request, requestJson, requestStream } from "./http.ts";
 import { findLeader } from "./masters.ts";
@@ -37,10 +38,13 @@ export async function streamFromAgent(
   path: string,
   options: RequestOptions,
 ): Promise<IncomingMessage> {
-  return await requestStream(`http://${agent}${path}`, {
-    ...options,
-    credentials: await credentialsFor(agent),
-  });
+  const credentials = await credentialsFor(agent);
+  return await requestStream(`http://${agent}${path}`, { ...options, credentials }).catch(
+    (cause: unknown) => {
+      if (options.signal?.aborted === true) throw cause;
+      throw new Error(`cannot reach agent ${agent}: ${errorMessage(cause)}`, { cause });
+    },
+  );
 }
 
 async function requestTicket(body: object): Promise<string | null> {

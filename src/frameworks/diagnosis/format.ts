@@ -152,7 +152,7 @@ function formatCause(cause: Cause): string {
     case "dependency":
       return `the deployment waits for ${cause.services.join(", ")} before it deploys this service`;
     case "starting":
-      return `${cause.count} launching: the agent pulls the image and fetches artifacts`;
+      return `${cause.count} launching: the agent prepares the sandbox, with any image and artifacts`;
     case "stopping":
       return `${cause.count} must stop before the replacements start`;
     case "offers-declined":

@@ -135,6 +135,11 @@ async function restart(name: string, flags: FollowFlags & { readonly pull?: bool
 }
 
 async function rollback(name: string, flags: RollbackFlags): Promise<void> {
+  // `tepui events` numbers the versions that it has seen, but the scheduler does not.
+  if (/^\s*v?\d+\s*$/i.test(flags.to ?? ""))
+    throw new RejectedError(
+      `--to takes a timestamp, not a number; tepui service show ${name} lists the versions`,
+    );
   const client = await createServicesClient(flags);
   const id = absolutePath(name);
   const response = await undefinedIfNotFound(client.get<{ readonly app: AppView }>(`/v2/apps${id}`));
