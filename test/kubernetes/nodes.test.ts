@@ -71,7 +71,10 @@ test("a drain starts another node, and a cordon, a label and a taint outlast the
   expect(await readyNodes()).toEqual(second);
   await run(`kubectl uncordon ${first}; kubectl rollout status deployment/db ${WAIT}`);
   expect(await nodesOf("db")).toEqual([first]);
-  expect(await run(`kubectl get node ${first} -o jsonpath='{.spec.taints[*].key}'`)).toBe("team");
+  // Pods tolerate the NoExecute taint of a node that was not ready, so they may start before it is removed.
+  await expect
+    .poll(() => run(`kubectl get node ${first} -o jsonpath='{.spec.taints[*].key}'`), POLL)
+    .toBe("team");
 
   await run(`kubectl label node ${first} disk-; kubectl taint node ${first} team-`);
   await removeAll();
