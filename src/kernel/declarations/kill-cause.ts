@@ -110,8 +110,9 @@ export function killCauseOf(status: KillSource): KillCause | undefined {
   // A response to a reconciliation repeats the last result of the health check, whatever ended the task.
   const isUnhealthy = state === "TASK_KILLED" && healthy === false && reason !== "REASON_RECONCILIATION";
   const cause = CAUSES_BY_REASON[reason] ?? (isUnhealthy ? "health-check" : labeledKill(status)?.cause);
-  // Every kill on a draining agent has this reason, so a named cause says more.
-  return reason === "REASON_AGENT_DRAINING" && (cause ?? "framework") === "framework" ? "drain" : cause;
+  // Every kill on a draining agent has this reason, so a named cause says more, unless it is only a step of the drain.
+  const isStepOfDrain = cause === undefined || cause === "framework" || cause === "executor-stopped";
+  return reason === "REASON_AGENT_DRAINING" && isStepOfDrain ? "drain" : cause;
 }
 
 /** The first label counts: an agent adds one only if it began the kill, and the master appends its own. */

@@ -73,6 +73,13 @@ test("the first KILL's reason is shown instead of the signal", () => {
 test.each<[string, Partial<TaskStatus>]>([
   ["it failed its health check: Health check failed (3 of 3): timeout", { ...TERMINATED, healthy: false }],
   ["a user stopped it: kim", withKillLabels(TERMINATED, { cause: "user", detail: "kim" })],
+  [
+    "its agent was drained or shut down",
+    withKillLabels(
+      { ...TERMINATED, reason: "REASON_AGENT_DRAINING" as const },
+      { cause: "executor-stopped" },
+    ),
+  ],
   ["it ran out of memory", { state: "TASK_FAILED", reason: "REASON_CONTAINER_LIMITATION_MEMORY" }],
   ["it exceeded its time limit", { state: "TASK_FAILED", reason: "REASON_MAX_COMPLETION_TIME_REACHED" }],
   [
