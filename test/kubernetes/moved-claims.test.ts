@@ -99,7 +99,9 @@ test("a pod with a claim keeps its place while a job array waits for it", async 
   const log = () => site.run("kubectl exec big-0 -- cat /data/log");
   await expect.poll(log, POLL).toBe("started\n");
   await site.run("tepui job run array -d --cpus 0.01 --mem 1100 --instances 100 -- sleep 3600");
-  await expect.poll(() => site.run("tepui queue array"), POLL).toMatch(/no agent has .+ memory free/);
+  await expect
+    .poll(() => site.run("tepui queue array"), POLL)
+    .toMatch(/no eligible agent has .+ memory free/);
   await site.run("kubectl delete pod big-0");
   await expect.poll(log, POLL).toBe("started\n".repeat(2));
 });
