@@ -33,6 +33,9 @@ export async function queryAgent(
   return await requestJson(`http://${agent}${path}`, { body, credentials });
 }
 
+/** Its `cause` is the socket's error. */
+export class AgentUnreachableError extends Error {}
+
 export async function streamFromAgent(
   agent: string,
   path: string,
@@ -42,7 +45,7 @@ export async function streamFromAgent(
   return await requestStream(`http://${agent}${path}`, { ...options, credentials }).catch(
     (cause: unknown) => {
       if (options.signal?.aborted === true) throw cause;
-      throw new Error(`cannot reach agent ${agent}: ${errorMessage(cause)}`, { cause });
+      throw new AgentUnreachableError(`cannot reach agent ${agent}: ${errorMessage(cause)}`, { cause });
     },
   );
 }

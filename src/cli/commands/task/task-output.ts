@@ -1,6 +1,7 @@
 // Streams a task's output from its agent to this process' stdout and stderr.
 import type { Offer, SandboxAddress } from "../../../frameworks/sdk/index.ts";
 import { formatAddress } from "../../../kernel/address.ts";
+import { AgentUnreachableError } from "../../client/agents.ts";
 import { TaskLogReader } from "../../client/task-log.ts";
 import { printNotice } from "../../output/terminal.ts";
 import { LogPrinter } from "./log-printer.ts";
@@ -84,7 +85,8 @@ export class TaskOutput {
       this.connectionError = null;
     } catch (error) {
       // The agent is unreachable. The next poll or `finish` copies the rest.
-      this.connectionError = error instanceof Error && "code" in error ? error.message : null;
+      const cause = error instanceof AgentUnreachableError ? error.cause : error;
+      this.connectionError = cause instanceof Error && "code" in cause ? cause.message : null;
     }
   }
 }
