@@ -6,7 +6,8 @@ export const ROOT = join(import.meta.dirname, "../..");
 export const DURATIONS_FILE = join(import.meta.dirname, "durations.json");
 export const LONG_FILE_SECONDS = 400;
 /** Their clusters run Kubernetes, whose programs are busy even while a test waits. */
-const KUBERNETES_FILES = "test/{kubernetes,system/continuity}/**";
+const KUBERNETES_FILES =
+  "test/{kubernetes/**,system/continuity/**,system/{backups/lost-machine,namespaces/limits}.test.ts}";
 
 /** Seconds by path. Deleted files are omitted. */
 export function recordedDurations(): Readonly<Record<string, number>> {
