@@ -322,9 +322,19 @@ export function failedToFork(session: Session, id: string): boolean {
   );
 }
 
-/** Deletes a stopped task. Resolves when all its output has been written. */
-export async function deleteStoppedTask(session: Session, id: string): Promise<void> {
-  await ignoreNotFound(session.connection.call(deleteTask, { containerId: id }));
+/**
+ * Deletes a stopped task. Resolves when all its output has been written. Deletions of one task run in turn, because the
+ * first shuts the shim down, which fails a concurrent one with "ttrpc: closed".
+ */
+export async function deleteStoppedTask({ connection, taskDeletions }: Session, id: string): Promise<void> {
+  const send = () => ignoreNotFound(connection.call(deleteTask, { containerId: id }));
+  const deletion = taskDeletions.get(id)?.then(send, send) ?? send();
+  taskDeletions.set(id, deletion);
+  try {
+    await deletion;
+  } finally {
+    if (taskDeletions.get(id) === deletion) taskDeletions.delete(id);
+  }
 }
 
 /** Kills the container if it is running, and removes its task, container object, snapshot and cgroup. */

@@ -64,6 +64,8 @@ export interface Session {
   readonly podByContainer: Map<string, ContainerId>;
   /** Shared IPC resources by pod ID. */
   readonly ipcs: Map<string, Promise<PodIpc>>;
+  /** The latest deletion of each task that is being deleted. */
+  readonly taskDeletions: Map<string, Promise<void>>;
   /** The containers' oom_score_adj. */
   readonly oomScoreAdj: number;
 }
@@ -110,6 +112,7 @@ export async function openSession(options: SessionOptions): Promise<Session> {
       oomScoreAdj,
       podByContainer: new Map(),
       ipcs: new Map(),
+      taskDeletions: new Map(),
     };
     return { connection, records, outputScript, images, snapshotter, directory, isolation, ...found };
   } catch (error) {
