@@ -5,6 +5,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { ContainerSpec } from "../../../src/agents/runtime.ts";
@@ -83,6 +84,25 @@ describe("containerd", () => {
     expect((await exitOf(recovered.id)).waitStatus).toBe(9);
     for (const { id } of [recovered, orphan]) await runtime.remove(id);
     expect(await runtime.list()).toEqual([]);
+    await runtime.stop();
+  });
+
+  test("tells every reader of an exiting container's files that it is not running", async () => {
+    const { runtime } = await startWatched(makeRuntime(plan()));
+    const files = runtime.files?.();
+    const readUntilRefused = async (container: string) => {
+      while (files) await files.withTree({ container }, () => sleep(5));
+    };
+    for (let round = 0; round < 3; round++) {
+      const spec = await workspace.spec({ image, argv: ["/bin/sh", "-c", "sleep 0.1"] });
+      await runtime.launch(spec);
+      const readers = Array.from({ length: 8 }, () =>
+        readUntilRefused(spec.id).catch((error) => error.message),
+      );
+      const messages = new Set(await Promise.all(readers));
+      await runtime.remove(spec.id);
+      expect([...messages]).toEqual([`the container ${spec.id} is not running`]);
+    }
     await runtime.stop();
   });
 
