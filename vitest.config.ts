@@ -21,7 +21,11 @@ const RECORDERS = [
 ];
 const UNIT_TESTS = ["test/{unit,scripts}/**/*.test.ts", "simulations/**/*.test.ts"];
 /** These tests saturate the machine or need every response in time, so nothing else runs beside them. */
-const LOAD_TESTS = ["test/system/load/**/*.test.ts", "test/system/network/restarts.test.ts"];
+const LOAD_TESTS = [
+  "test/system/load/**/*.test.ts",
+  "test/system/network/restarts.test.ts",
+  "test/system/workflows/snakemake.test.ts",
+];
 
 function unitTestsMatching(pattern: RegExp): string[] {
   const files = globSync(UNIT_TESTS, { cwd: import.meta.dirname });
