@@ -16,19 +16,6 @@ import { bootVm, type VmOptions } from "./qemu.ts";
 const LOGS = `tail -30 /var/log/cloud-init-output.log; journalctl --no-pager --lines=100 --unit='tepui-*'
 find /var/lib/tepui/agent -path '*/executors/*' -type f '(' -name stderr -o -name '*.log' ')' -exec tail -n 15 {} +`;
 
-type VmName = "services" | "kernel" | "kubernetes";
-
-/** Kubernetes has a VM of its own, because its programs' fixed timeouts need the virtual clock. */
-const VM_OF_PART: Readonly<Record<Part, VmName>> = {
-  services: "services",
-  resources: "services",
-  lifecycle: "services",
-  encryption: "kernel",
-  quotas: "kernel",
-  nfs: "kernel",
-  kubernetes: "kubernetes",
-};
-
 const ALL_PARTS = Object.keys(PARTS) as Part[];
 const { only } = new Command("npm run test:vm --")
   .addOption(new Option("--only <parts...>", "the parts to run").choices(ALL_PARTS).default(ALL_PARTS))
@@ -61,20 +48,14 @@ const dir = await mkdtemp(join(tmpdir(), "tepui-vm-"));
 try {
   process.stdout.write(`Building the image and the package in ${dir}\n`);
   const [image, isos] = await Promise.all([debianImage(), writeDisks(dir)]);
-  const kubernetesIsos = only.includes("kubernetes") ? [...isos, await writeKubernetesDisk(dir)] : [];
-  const run = (name: VmName) =>
-    runInVm(
-      ALL_PARTS.filter((part) => VM_OF_PART[part] === name && only.includes(part)),
-      {
-        image,
-        dir: join(dir, `${name}-vm`),
-        isos: name === "kubernetes" ? kubernetesIsos : isos,
-        hasVirtualClock: name === "kubernetes",
-      },
-    );
-  // An emulated VM uses one core, and the services' VM takes about as long as the other two together.
-  const kubernetes = run("kubernetes");
-  const passed = await Promise.all([run("services"), kubernetes, kubernetes.then(() => run("kernel"))]);
+  const parts = ALL_PARTS.filter((part) => part !== "kubernetes" && only.includes(part));
+  const kubernetes = only.filter((part) => part === "kubernetes");
+  const disks = kubernetes.length === 0 ? [] : [...isos, await writeKubernetesDisk(dir)];
+  // Kubernetes has a VM of its own, because its programs' fixed timeouts need the virtual clock. An emulated VM uses one core.
+  const passed = await Promise.all([
+    runInVm(parts, { image, dir: join(dir, "vm"), isos, hasVirtualClock: false }),
+    runInVm(kubernetes, { image, dir: join(dir, "kubernetes-vm"), isos: disks, hasVirtualClock: true }),
+  ]);
   process.exitCode = passed.every(Boolean) ? 0 : 1;
 } finally {
   if (!isKept) await rm(dir, { recursive: true });
