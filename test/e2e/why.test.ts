@@ -8,7 +8,7 @@ import { tepui } from "../support/tepui.ts";
 let cluster: TestCluster;
 
 beforeAll(async () => {
-  cluster = await startTestCluster({ masters: 3, agents: 1, cpus: 4, mem: 1024 });
+  cluster = await startTestCluster({ masters: 1, agents: 1, cpus: 4, mem: 1024 });
   await cluster.ready();
 });
 

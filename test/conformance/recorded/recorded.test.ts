@@ -1,4 +1,4 @@
-// Replays the recorded exchanges against three master processes and an agent process with real tasks.
+// Replays the recorded exchanges against a master process and an agent process with real tasks.
 import { eventually, startTestCluster } from "../../support/cluster.ts";
 import { recordedExchanges } from "./suite.ts";
 import { registeredAgent, type Target } from "./target.ts";
@@ -10,6 +10,8 @@ recordedExchanges(startCluster);
 
 async function startCluster(): Promise<Target> {
   const cluster = await startTestCluster({
+    // The exchanges go to one port. With several masters, a stall of a busy machine would move the leadership away from it.
+    masters: 1,
     agents: 1,
     agentFlags: ["--resources", RECORDED_RESOURCES, "--attributes", "rack:r1;zone:z1"],
   });

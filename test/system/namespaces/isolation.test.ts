@@ -1,5 +1,5 @@
 // Calls every route of masters, agents and services as a member of another namespace, as a viewer and as a developer.
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { SERVICES_ROUTES } from "../../../scripts/docs/http/services-routes.ts";
 import { AGENT_CALLS, AGENT_PATHS } from "../../../src/contract/calls/agent-calls.ts";
 import { MASTER_CALLS, MASTER_PATHS, SCHEDULER_CALLS } from "../../../src/contract/calls/master-calls.ts";
@@ -28,6 +28,11 @@ beforeAll(async () => {
     frameworkId: teams.scheduler.framework.id() ?? "",
     containerId: container_status?.container_id?.value ?? "",
   };
+});
+
+// A stall of a busy machine can cause an election.
+beforeEach(async () => {
+  teams.master = `http://${(await teams.cluster.ready()).api}`;
 });
 
 afterAll(() => teams?.destroy());

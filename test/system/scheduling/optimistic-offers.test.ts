@@ -11,7 +11,7 @@ let cluster: TestCluster;
 
 beforeEach(async () => {
   const masterFlags = ["--optimistic-offers-after", String(OPTIMISTIC_AFTER_MS / 1_000)];
-  cluster = await startTestCluster({ masters: 3, agents: 1, cpus: 2, mem: 512, masterFlags });
+  cluster = await startTestCluster({ masters: 1, agents: 1, cpus: 2, mem: 512, masterFlags });
   await cluster.ready();
 });
 
