@@ -1,6 +1,5 @@
 // Checks restarts, an upgrade, a reboot and removal under systemd, with running tasks.
 import assert from "node:assert/strict";
-import { setTimeout as sleep } from "node:timers/promises";
 import {
   AGENT,
   activeAgent,
@@ -19,8 +18,8 @@ import { FILES_DIR, VM_ADDRESS } from "./image.ts";
 
 export const DEB = `${FILES_DIR}/tepui.deb`;
 const UNITS = ["tepui-master", "tepui-services", "tepui-agent"];
-/** Several times the unit's RestartSec. */
-const STAYS_STOPPED_MS = 15_000;
+/** Several times the unit's RestartSec, on the guest's clock. */
+const STAYS_STOPPED_S = 15;
 const PUBLISHED_PORT = 8081;
 
 async function clusterReady(guest: Guest): Promise<void> {
@@ -114,7 +113,7 @@ export async function checkLeave(guest: Guest): Promise<void> {
     "the agent to exit",
     async () => (await unitProperty(guest, "tepui-agent", "MainPID")) === "0",
   );
-  await sleep(STAYS_STOPPED_MS);
+  await guest.run(`sleep ${STAYS_STOPPED_S}`);
   assert.equal(await unitProperty(guest, "tepui-agent", "ActiveState"), "inactive");
   assert.equal(
     (await guest.shell(`pgrep --exact --full 'sleep ${WORKER_SLEEPER}|httpd -f -p 80'`)).stdout,

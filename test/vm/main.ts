@@ -51,10 +51,10 @@ try {
   const parts = ALL_PARTS.filter((part) => part !== "kubernetes" && only.includes(part));
   const kubernetes = only.filter((part) => part === "kubernetes");
   const disks = kubernetes.length === 0 ? [] : [...isos, await writeKubernetesDisk(dir)];
-  // Kubernetes has a VM of its own, because its programs' fixed timeouts need the virtual clock. An emulated VM uses one core.
+  // An emulated VM uses one core, so Kubernetes runs beside the other parts.
   const passed = await Promise.all([
-    runInVm(parts, { image, dir: join(dir, "vm"), isos, hasVirtualClock: false }),
-    runInVm(kubernetes, { image, dir: join(dir, "kubernetes-vm"), isos: disks, hasVirtualClock: true }),
+    runInVm(parts, { image, dir: join(dir, "vm"), isos }),
+    runInVm(kubernetes, { image, dir: join(dir, "kubernetes-vm"), isos: disks }),
   ]);
   process.exitCode = passed.every(Boolean) ? 0 : 1;
 } finally {

@@ -12,11 +12,6 @@ export interface VmOptions {
   readonly dir: string;
   /** Additional read-only disks. */
   readonly isos: readonly string[];
-  /**
-   * Without KVM, emulates one CPU whose clock advances by a nanosecond per instruction. The guest then sees a slow real
-   * machine, however busy the host is, and its timeouts do not expire because of the emulation.
-   */
-  readonly hasVirtualClock: boolean;
 }
 
 export interface Vm {
@@ -27,15 +22,18 @@ export interface Vm {
 const MEMORY_MB = 4096;
 /** Some nested hypervisors offer /dev/kvm without hardware support, and that is slower than emulation. */
 const HAS_KVM = existsSync("/dev/kvm") && /\b(vmx|svm)\b/.test(readFileSync("/proc/cpuinfo", "utf8"));
+/**
+ * One CPU whose clock advances by a nanosecond per instruction. The guest then sees a slow real machine, however busy the
+ * host is, and its timeouts do not expire because of the emulation.
+ */
+const EMULATED_CPU = ["-accel", "tcg,thread=single", "-smp", "1", "-icount", "shift=0"];
 
-export async function bootVm({ image, dir, isos, hasVirtualClock }: VmOptions): Promise<Vm> {
+export async function bootVm({ image, dir, isos }: VmOptions): Promise<Vm> {
   const disk = join(dir, "disk.qcow2");
   const guestAgentSocket = join(dir, "guest-agent.sock");
   await promisify(execFile)("qemu-img", ["create", "-q", "-f", "qcow2", "-F", "raw", "-b", image.disk, disk]);
   const args = [
-    // With a thread for each emulated CPU, the guest's kernel may panic while it patches its own code.
-    HAS_KVM ? ["-accel", "kvm", "-cpu", "host"] : ["-accel", "tcg,thread=single"],
-    hasVirtualClock && !HAS_KVM ? ["-smp", "1", "-icount", "shift=0"] : ["-smp", "2"],
+    HAS_KVM ? ["-accel", "kvm", "-cpu", "host", "-smp", "2"] : EMULATED_CPU,
     ["-m", String(MEMORY_MB), "-nic", "none", "-display", "none"],
     ["-kernel", image.kernel, "-initrd", image.initrd],
     ["-append", "root=/dev/vda rw console=ttyS0 mitigations=off"],
