@@ -111,7 +111,7 @@ class HttpApi implements Api {
 
   constructor(options: ApiOptions) {
     this.advertised = options.advertised;
-    this.openResponses = new OpenResponses(options.clock);
+    this.openResponses = new OpenResponses(options.clock, options.logger);
     this.throttle = new MemberThrottle({
       clock: options.clock,
       policyOf: (name) => options.master.state().namespaces.get(name)?.policy,

@@ -2,9 +2,22 @@
 import type { ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { REVOCATION_CHECK_MS, STREAM_UNCONFIRMED_MS_MAX } from "../contract/auth/limits.ts";
+import type { Logger } from "../kernel/ports.ts";
 
 /** Time is counted in rounds, so that a pause of this process does not end every stream before it is checked. */
 const UNCONFIRMED_ROUNDS_MAX = STREAM_UNCONFIRMED_MS_MAX / REVOCATION_CHECK_MS;
+
+const UNCONFIRMED_EVENT = Symbol("access unconfirmed");
+const UNCONFIRMED_REASON = `The server ended the response, because no master with a quorum has confirmed your access for ${STREAM_UNCONFIRMED_MS_MAX / 1_000} s`;
+const UNCONFIRMED_BODY = `${UNCONFIRMED_REASON}. The request may or may not take effect`;
+const UNCONFIRMED_RESPONSE = [
+  "HTTP/1.1 503 Service Unavailable",
+  "Connection: close",
+  "Content-Type: text/plain; charset=utf-8",
+  `Content-Length: ${Buffer.byteLength(UNCONFIRMED_BODY)}`,
+  "",
+  UNCONFIRMED_BODY,
+].join("\r\n");
 
 interface Timers {
   after(delayMs: number, action: () => void): unknown;
@@ -23,11 +36,13 @@ interface Watched {
 /** Every request passes through, and nearly all end at once, so a request costs no timer and no listener. */
 export class OpenResponses {
   readonly #clock: Timers;
+  readonly #logger: Logger;
   readonly #bySocket = new Map<Socket, Watched[]>();
   #round = 0;
 
-  constructor(clock: Timers) {
+  constructor(clock: Timers, logger: Logger) {
     this.#clock = clock;
+    this.#logger = logger;
   }
 
   /** @param outlivesMasters only a confirmed revocation ends the response */
@@ -54,10 +69,33 @@ export class OpenResponses {
       for (const [socket, all] of this.#bySocket) {
         const open = socket.destroyed ? [] : all.filter(isOpen);
         if (open.length === 0) this.#bySocket.delete(socket);
-        for (const each of open) check(socket, each, this.#round).catch(() => undefined);
+        for (const each of open) this.#check(socket, each, this.#round).catch(() => undefined);
       }
       if (this.#bySocket.size > 0) this.#checkLater();
     });
+  }
+
+  async #check(socket: Socket, watched: Watched, round: number): Promise<void> {
+    if (round - watched.confirmedRound >= UNCONFIRMED_ROUNDS_MAX) this.#end(socket, watched, "unconfirmed");
+    else if (await watched.isRevoked()) this.#end(socket, watched, "revoked");
+    else watched.confirmedRound = Math.max(round, watched.confirmedRound);
+  }
+
+  /** Does not wait for the client to read the reason, because the client could then keep its session. */
+  #end(socket: Socket, watched: Watched, cause: "unconfirmed" | "revoked"): void {
+    if (socket.destroyed || !isOpen(watched)) return;
+    const { response } = watched;
+    // A query string may contain a credential.
+    const fields = { client: socket.remoteAddress, path: response?.req.url?.split("?", 1)[0] };
+    try {
+      if (cause === "revoked") this.#logger.info("closing a connection: access was revoked", fields);
+      else {
+        this.#logger.warn("closing a connection: no master confirms its access", fields);
+        if (response !== undefined) sendReason(socket, response);
+      }
+    } finally {
+      socket.destroy();
+    }
   }
 }
 
@@ -65,8 +103,20 @@ function isOpen({ response }: Watched): boolean {
   return response?.writableEnded !== true;
 }
 
-async function check(socket: Socket, watched: Watched, round: number): Promise<void> {
-  const mustEnd = round - watched.confirmedRound >= UNCONFIRMED_ROUNDS_MAX || (await watched.isRevoked());
-  if (!mustEnd) watched.confirmedRound = Math.max(round, watched.confirmedRound);
-  else if (isOpen(watched)) socket.destroy();
+/**
+ * The stream is cut off afterwards, so that it does not look complete.
+ * @param write synchronously writes the reason in the stream's protocol
+ */
+export function onAccessUnconfirmed(response: ServerResponse, write: (reason: string) => void): void {
+  response.once(UNCONFIRMED_EVENT, write);
+}
+
+/** The handler still owns the response, so the 503 bypasses it. The handler then sees a client that has disconnected. */
+function sendReason(socket: Socket, response: ServerResponse): void {
+  if (!socket.writable) return;
+  // The response of a hijacked connection has no socket.
+  if (response.socket === socket && !response.headersSent) socket.write(UNCONFIRMED_RESPONSE);
+  else response.emit(UNCONFIRMED_EVENT, UNCONFIRMED_REASON);
+  // Node holds a response's writes until the next tick.
+  socket.uncork();
 }

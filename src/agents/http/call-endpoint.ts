@@ -8,6 +8,7 @@ import type { AgentCallSpec } from "../../contract/calls/agent-calls.ts";
 import { encodeRecord } from "../../contract/codec/record-io.ts";
 import type { MessageType } from "../../contract/codec/schema.ts";
 import { firstEvent } from "../../http/first-event.ts";
+import { onAccessUnconfirmed } from "../../http/open-responses.ts";
 import {
   encodeMessage,
   mediaTypes,
@@ -52,6 +53,8 @@ export interface MessageStream<Message> {
   readonly needsDrain: boolean;
   /** Resolves when the write buffer has drained, for senders that can apply backpressure. */
   drained(): Promise<void>;
+  /** Sets the last message of a stream that ends because no master confirms the client's access. */
+  explainEndWith(messageOf: (reason: string) => Message): void;
   close(): void;
 }
 
@@ -217,6 +220,10 @@ class ResponseStream<Message> implements MessageStream<Message> {
 
   async drained(): Promise<void> {
     if (this.needsDrain) await firstEvent(this.#response, ["drain", "close"]);
+  }
+
+  explainEndWith(messageOf: (reason: string) => Message): void {
+    onAccessUnconfirmed(this.#response, (reason) => this.send(messageOf(reason)));
   }
 
   close(): void {

@@ -42,7 +42,10 @@ export async function startAgentHttp(options: AgentHttpOptions): Promise<AgentHt
   const guard = createOriginGuard({ own: () => ownNames, allowed: allowedHosts });
   const untimedSockets = new WeakSet<Socket>();
   const api = createAgentApi(options, (request) => disableTimeout(untimedSockets, request));
-  const open = new OpenResponses({ after: (delayMs, action) => setTimeout(action, delayMs).unref() });
+  const open = new OpenResponses(
+    { after: (delayMs, action) => setTimeout(action, delayMs).unref() },
+    options.logger,
+  );
   const throttle = new MemberThrottle({
     clock: { monotonicMs: () => performance.now(), after: (delayMs, action) => setTimeout(action, delayMs) },
     policyOf: (name) => api.agent.state.policies.get(name)?.policy,

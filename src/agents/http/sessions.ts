@@ -127,6 +127,11 @@ async function sendOutput(
   headers: Readonly<Record<string, number>> = {},
 ): Promise<null> {
   const response = stream(messageTypes.AgentProcessIO, headers);
+  // Mesos' ProcessIO has no error message.
+  response.explainEndWith((reason) => ({
+    type: "DATA",
+    data: { type: "STDERR", data: Buffer.from(`${reason}\r\n`) },
+  }));
   const sendHeartbeat = (): void => response.send(heartbeat());
   sendHeartbeat();
   const heartbeatTimer = setInterval(sendHeartbeat, PROCESS_IO_HEARTBEAT_MS);

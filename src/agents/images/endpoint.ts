@@ -6,6 +6,7 @@ import { type SavedImage, TICKET_HEADER, type TransferLine } from "../../contrac
 import type { ImageTicket } from "../../contract/images/tickets.ts";
 import { sharedOwner } from "../../http/connections/owners.ts";
 import { connections } from "../../http/connections/process-pool.ts";
+import { onAccessUnconfirmed } from "../../http/open-responses.ts";
 import { writeResponseHead } from "../../http/responses.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import { isMessageObject } from "../../kernel/is-object.ts";
@@ -73,13 +74,20 @@ async function refuse(
   response.end();
 }
 
+function startLines(response: ServerResponse): void {
+  writeResponseHead(response, 200, { "Content-Type": "application/x-ndjson" });
+  onAccessUnconfirmed(response, (message) =>
+    response.write(lineOf({ error: { status: 503, code: "failed", message } })),
+  );
+}
+
 async function transfer(context: Omit<Transfer, "local">, ticket: ImageTicket): Promise<void> {
   const { images, response, rest } = context;
   const { local, uploads } = images;
   if (ticket.action === "upload" && uploads !== undefined) {
     const stored = await uploads.add(rest, (digest) => images.reserve(digest));
     const receipt = images.confirm({ owner: ticket.owner, images: [describeUpload(stored, ticket.user)] });
-    writeResponseHead(response, 200, { "Content-Type": "application/x-ndjson" });
+    startLines(response);
     response.end(lineOf({ receipt }));
   } else if (ticket.action === "fetch" && uploads?.has(ticket.digest))
     await sendBytes(response, uploads.read(ticket.digest));
@@ -114,7 +122,7 @@ async function askRegistry(
   const aborter = new AbortController();
   response.once("close", () => aborter.abort());
   const request = { reference, dockerConfig: parseDockerConfig(dockerConfig), signal: aborter.signal };
-  writeResponseHead(response, 200, { "Content-Type": "application/x-ndjson" });
+  startLines(response);
   if (action === "look-up") response.end(lineOf({ found: await local.lookUp(request) }));
   else {
     const image = await local.pull(request, intakeOf(images, owner), (progress) =>
@@ -133,7 +141,7 @@ async function push(
   response.once("close", () => aborter.abort());
   const request = { reference, dockerConfig: parseDockerConfig(dockerConfig), signal: aborter.signal };
   await obtain(images, [digest]);
-  writeResponseHead(response, 200, { "Content-Type": "application/x-ndjson" });
+  startLines(response);
   const found = await local.push(digest, request, (progress) => response.write(lineOf({ progress })));
   response.end(lineOf({ found }));
 }
@@ -161,7 +169,7 @@ async function receiveArchive(
       ? await local.load(path, tags, intake, bases)
       : [await local.import(path, config, tags ?? [], intake)],
   );
-  writeResponseHead(response, 200, { "Content-Type": "application/x-ndjson" });
+  startLines(response);
   response.end(lineOf({ receipt: images.confirm({ owner, images: added }) }));
 }
 

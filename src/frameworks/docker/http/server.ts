@@ -61,7 +61,7 @@ export class EngineServer {
   constructor(options: EngineServerOptions) {
     this.#options = options;
     this.#router = createRouter(options.routes);
-    this.#open = new OpenResponses(options.clock);
+    this.#open = new OpenResponses(options.clock, options.logger);
     this.#throttle = new MemberThrottle({
       clock: options.clock,
       policyOf: (name) => options.namespaces?.current.policies.get(name),

@@ -1,5 +1,6 @@
 // Streams the JSON messages of a pull, a load or a build.
 import type { ServerResponse } from "node:http";
+import { onAccessUnconfirmed } from "../../../http/open-responses.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 
 export type Report = (message: object) => void;
@@ -24,6 +25,7 @@ export async function streamProgress(
     if (!response.headersSent) response.writeHead(200, { "Content-Type": "application/json" });
     response.write(`${JSON.stringify(message)}\r\n`);
   }
+  onAccessUnconfirmed(response, (message) => report({ errorDetail: { message }, error: message }));
   try {
     await work(report);
   } catch (error) {

@@ -1,5 +1,6 @@
 // POST /containers/:id/wait. The docker CLI waits for the headers before it starts the container.
 
+import { onAccessUnconfirmed } from "../../../http/open-responses.ts";
 import { isRunning } from "../containers/status.ts";
 import { KILLED_EXIT_CODE } from "../core/transitions.ts";
 import { EngineError } from "../http/errors.ts";
@@ -8,6 +9,8 @@ import type { Call } from "../http/route.ts";
 import type { Container } from "../model.ts";
 
 const CONDITIONS = ["not-running", "next-exit", "removed"];
+/** As in Docker, for a wait that fails. */
+const UNKNOWN_EXIT_CODE = -1;
 
 export async function waitForContainer(call: Call, container: Container): Promise<undefined> {
   const { engine, query, response } = call;
@@ -15,6 +18,9 @@ export async function waitForContainer(call: Call, container: Container): Promis
   if (!CONDITIONS.includes(condition))
     throw new EngineError(400, `invalid condition: ${JSON.stringify(condition)}`);
   response.writeHead(200, { "Content-Type": "application/json" }).flushHeaders();
+  onAccessUnconfirmed(response, (reason) =>
+    response.write(`${JSON.stringify({ Error: { Message: reason }, StatusCode: UNKNOWN_EXIT_CODE })}\n`),
+  );
   const last =
     condition === "not-running" && !isRunning(container)
       ? container

@@ -1,7 +1,9 @@
 // Docker's format for output: raw bytes for a terminal, and otherwise frames with the stream and the length.
+import type { ServerResponse } from "node:http";
 import type { Writable } from "node:stream";
 import type { LogStream } from "../../../contract/task-logs.ts";
 import { firstEvent } from "../../../http/first-event.ts";
+import { onAccessUnconfirmed } from "../../../http/open-responses.ts";
 
 /** Clients report the text of an `error` frame as an error of the daemon. */
 const STREAM_NUMBERS = { stdout: 1, stderr: 2, error: 3 } as const;
@@ -27,6 +29,17 @@ export function encodeOutput(
   frame.writeUInt32BE(bytes.length, 4);
   frame.set(bytes, HEADER_BYTES);
   return frame;
+}
+
+/** @param client the hijacked connection, if there is one */
+export function reportUnconfirmedAccess(
+  response: ServerResponse,
+  hasTerminal: boolean,
+  client: Writable = response,
+): void {
+  onAccessUnconfirmed(response, (reason) =>
+    client.write(encodeOutput(hasTerminal, "error", Buffer.from(`${reason}\r\n`))),
+  );
 }
 
 /** Waits for a slow client. Discards the bytes if the client is gone. */

@@ -4,7 +4,7 @@ import type { LogStream } from "../../../contract/task-logs.ts";
 import { DetachKeyDetector, parseDetachKeys } from "../../sdk/agent/index.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Call } from "../http/route.ts";
-import { encodeOutput, RAW_STREAM, send, streamContentType } from "./frames.ts";
+import { encodeOutput, RAW_STREAM, reportUnconfirmedAccess, send, streamContentType } from "./frames.ts";
 import { DOCKER_HIJACK_LINGER_MS, DOCKER_INPUT_BUFFER_BYTES } from "./limits.ts";
 
 const DEFAULT_DETACH_KEYS = parseDetachKeys("ctrl-p,ctrl-q");
@@ -33,6 +33,7 @@ export class HijackedClient {
     this.#socket = call.hijack(isUpgrade ? streamContentType(hasTerminal, call.version) : RAW_STREAM);
     this.#hasTerminal = hasTerminal;
     this.signal = AbortSignal.any([call.signal, this.#ended.signal]);
+    reportUnconfirmedAccess(call.response, hasTerminal, this.#socket);
     if (hasInput) this.#socket.pipe(this.#input);
     else this.#socket.resume();
     if (this.#socket.destroyed) this.#input.end();

@@ -6,7 +6,7 @@ import { EngineError } from "../http/errors.ts";
 import { booleanParam, timeParam } from "../http/query.ts";
 import type { Call } from "../http/route.ts";
 import { findContainerOrTask } from "../swarm/containers/lookup.ts";
-import { encodeOutput, send, streamContentType } from "./frames.ts";
+import { encodeOutput, reportUnconfirmedAccess, send, streamContentType } from "./frames.ts";
 import { type LineQuery, type LogLine, readLines } from "./log-lines.ts";
 import { sourceOf } from "./output.ts";
 import { delay, liveRun } from "./runs.ts";
@@ -59,6 +59,7 @@ export async function containerLogs(call: Call): Promise<undefined> {
     void delay(engine.clock, until - now, signal).then(() => expired.abort());
   const sources = container.runs.map((run) => sourceOf(engine, container.id, run));
   response.setHeader("Content-Type", streamContentType(config.Tty, call.version));
+  reportUnconfirmedAccess(response, config.Tty);
   if (follow) response.flushHeaders();
   try {
     for await (const lines of readLines(engine, sources, { stream, since, tail, follow }, signal)) {

@@ -1,7 +1,7 @@
 // The logs of a service or a task.
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Call } from "../http/route.ts";
-import { encodeOutput, send, streamContentType } from "../streams/frames.ts";
+import { encodeOutput, reportUnconfirmedAccess, send, streamContentType } from "../streams/frames.ts";
 import { readLines } from "../streams/log-lines.ts";
 import { encodeLine, type LogsRequest, parseLogsRequest } from "../streams/logs.ts";
 import { delay } from "../streams/runs.ts";
@@ -19,6 +19,7 @@ export async function sendLogs(call: Call, service: Service, taskId?: string): P
   const readers = new Map<string, Promise<void>>();
   let tasks: readonly SwarmTask[] = [];
   response.setHeader("Content-Type", streamContentType(hasTerminal(service), call.version));
+  reportUnconfirmedAccess(response, hasTerminal(service));
   response.flushHeaders();
   for (let current: Service | undefined = service; current !== undefined && !signal.aborted; ) {
     tasks = tasksOf(current).filter(({ id }) => taskId === undefined || id === taskId);

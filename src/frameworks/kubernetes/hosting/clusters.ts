@@ -42,7 +42,7 @@ export class Clusters implements KubernetesClusters, GatewayRoutes, LeaderTask {
   constructor(options: HostingOptions) {
     const { masters, clock, logger } = options;
     this.#options = options;
-    this.#open = new OpenResponses(clock);
+    this.#open = new OpenResponses(clock, logger);
     this.#store = new Store({ masters, name: REGISTRY_STORE });
     this.#registry = new Registry({
       store: this.#store,

@@ -1,5 +1,5 @@
 // `/v2/events`: authorizes a subscriber and attaches it to the event hub.
-import type { OpenResponses } from "../../../http/open-responses.ts";
+import { type OpenResponses, onAccessUnconfirmed } from "../../../http/open-responses.ts";
 import { EVENT_STREAMS_MAX } from "../../shared/api/limits.ts";
 import { accepts } from "../../shared/api/media-types.ts";
 import { message } from "../../shared/api/reply.ts";
@@ -31,6 +31,8 @@ export function eventStreamHandler(services: Services, events: EventHub, open: O
       Connection: "close",
     });
     response.flushHeaders();
+    // A comment, because Marathon's clients may reject an unknown type of event.
+    onAccessUnconfirmed(response, (reason) => response.write(`: ${reason}\r\n\r\n`));
     const isRevoked = async (): Promise<boolean> => {
       const now = await admit();
       if (now?.kind === "rejected" && now.reply.status >= 500) throw new Error("the masters cannot tell");

@@ -47,7 +47,7 @@ export function createServicesApi(options: ServicesApiOptions): ServicesApi {
   const { leadership, clock, settings, otherRoutes = [] } = options;
   const current = () => leadership.now().services;
   const events = new EventHub(leadership, clock);
-  const streams = new OpenResponses(clock);
+  const streams = new OpenResponses(clock, options.logger);
   const processContext = (scope: RequestScope): ProcessContext => ({
     ...contextOf(options, scope),
     events,

@@ -76,7 +76,7 @@ async function startAgent({ port, clock }: Cluster) {
     dir,
     silentLogger,
   );
-  const open = new OpenResponses(clock);
+  const open = new OpenResponses(clock, silentLogger);
   const serve = async (response: ServerResponse) => {
     const client = access && (await authenticate(access, response.req, "readwrite", false, () => false));
     if (!access || !client?.ok || client.value.principal === null) return void response.writeHead(401).end();
