@@ -68,7 +68,7 @@ function reportAll(results: readonly (Workload & Measurement)[]): void {
     reference(agents * tasksPerAgent),
   ];
   const sizeColumns = ["Connections", "Agents", "Tasks"];
-  const subject = `Leader killed with ${largest.agents.toLocaleString("en")} emulated agents`;
+  const subject = `Leader killed with ${largest.agents.toLocaleString("en")} emulated agents, no TLS or cluster network`;
   const firstLaunch = { name: `${subject}: first launch`, figure: seconds(largest.firstLaunchMs) };
   const allBack = { name: `${subject}: all agents back`, figure: seconds(largest.allBackMs) };
   report({
@@ -85,7 +85,7 @@ function reportAll(results: readonly (Workload & Measurement)[]): void {
       { ...firstLaunch, bound: 1 },
       { ...allBack, bound: 10 },
     ],
-    headlines: [firstLaunch, { ...allBack, timer: "mostly a limit on the rate of reconnections" }],
+    headlines: [firstLaunch, allBack],
   });
   report({
     id: "fleet-steady",

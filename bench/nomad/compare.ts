@@ -68,7 +68,6 @@ async function compareTasks(): Promise<void> {
   const [ours, theirs] = [await tepui.runTasks(options.tasks), await nomad.runTasks(options.tasks)];
   const seconds: Pair = [ours.seconds, theirs.seconds];
   const busy = ({ busyMs, idleMs }: MachineUsage) => reference((100 * busyMs) / (busyMs + idleMs), "%");
-  const peer = { name: "Nomad 1.11", value: seconds[1] };
   report({
     id: "nomad-tasks",
     columns: ["One agent", ...COLUMNS],
@@ -76,13 +75,6 @@ async function compareTasks(): Promise<void> {
       row(`until ${options.tasks} tasks run`, seconds, "s"),
       row("machine's CPU time per task", [ours.busyMs / options.tasks, theirs.busyMs / options.tasks], "ms"),
       ["cores busy", busy(ours), busy(theirs), ""],
-    ],
-    headlines: [
-      {
-        name: `Time to start ${options.tasks} processes, without cgroups`,
-        figure: cost(seconds[0], "s"),
-        peer,
-      },
     ],
   });
 }
