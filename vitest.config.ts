@@ -19,7 +19,7 @@ const RECORDERS = [
   ...(RESULTS === undefined ? [] : [new ProgressReporter(RESULTS)]),
   ...(process.env.TEPUI_RECORD_DURATIONS === "1" ? [new DurationRecorder()] : []),
 ];
-const UNIT_TESTS = ["test/{unit,scripts}/**/*.test.ts", "simulations/**/*.test.ts"];
+const UNIT_TESTS = ["test/{unit,scripts,common}/**/*.test.ts", "simulations/**/*.test.ts"];
 /** These tests saturate the machine or need every response in time, so nothing else runs beside them. */
 const LOAD_TESTS = [
   "test/system/load/**/*.test.ts",
@@ -90,6 +90,14 @@ export default defineConfig({
       },
       {
         test: { name: "kubernetes", include: ["test/kubernetes/**/*.test.ts"], ...AS_ROOT, ...TEST_TIMEOUTS },
+      },
+      {
+        test: {
+          name: "system-common",
+          include: ["test/common/**/*.test.ts"],
+          ...AS_ROOT,
+          env: { TEPUI_TEST_BACKEND: process.env.TEPUI_TEST_BACKEND ?? "real" },
+        },
       },
       { test: { name: "docker", include: ["test/docker/**/*.test.ts"], ...AS_ROOT } },
       {

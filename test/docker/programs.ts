@@ -1,15 +1,11 @@
-// Installs Docker's clients and the reference dockerd into node_modules/.cache.
+// Installs Docker's clients and the reference dockerd into the tests' cache.
+
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { cached } from "../support/cache.ts";
 import { unpackDebianPackages } from "../support/debian-packages.ts";
-import {
-  ensureBuildx,
-  ensureDockerClients,
-  ensureFromGo,
-  ensurePrograms,
-  installOnce,
-} from "../support/programs.ts";
+import { ensureBuildx, ensureDockerClients, ensureFromGo, ensurePrograms } from "../support/programs.ts";
 
 const run = promisify(execFile);
 const PYTHON_PACKAGES = ["docker==7.2.*", "testcontainers==4.15.*"];
@@ -44,12 +40,12 @@ export async function ensureDocker(): Promise<DockerPrograms> {
   ]);
   const [[docker = "", compose = ""], dockerdRoot, python, node] = await Promise.all([
     ensureDockerClients(),
-    installOnce("dockerd", (to) => unpackDebianPackages(["docker.io"], to, "trixie")),
-    installOnce("docker-python", async (to) => {
+    cached("dockerd", ["trixie"], (to) => unpackDebianPackages(["docker.io"], to, "trixie")),
+    cached("docker-python", PYTHON_PACKAGES, async (to) => {
       await run("/usr/bin/python3", ["-m", "venv", to]);
       await run(join(to, "bin/pip"), ["install", "--quiet", ...PYTHON_PACKAGES]);
     }),
-    installOnce("docker-node", (to) =>
+    cached("docker-node", NODE_PACKAGES, (to) =>
       run("npm", ["install", "--ignore-scripts", "--no-audit", "--prefix", to, ...NODE_PACKAGES]),
     ),
   ]);

@@ -1,13 +1,12 @@
 // A data directory that earlier releases have used several times, each time with a new agent id.
-import { join } from "node:path";
+
 import { expect, test } from "vitest";
-import { commandOf, unpackVersion } from "../support/old-version.ts";
+import { installVersion } from "../support/old-version.ts";
 import { localCluster } from "./up-data.ts";
 
 test("the data of every run returns", async () => {
   const cluster = await localCluster(1);
-  const release = async (revision: string) =>
-    cluster.up(commandOf(await unpackVersion(revision, join(cluster.site.directory, revision))));
+  const release = async (revision: string) => cluster.up(await installVersion(revision));
   // The cluster then runs a containerd of its own.
   await cluster.machine.run("rm /run/containerd/containerd.sock");
   const first = await release("15205896");

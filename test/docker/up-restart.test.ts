@@ -1,7 +1,7 @@
 // `tepui up --docker --data-dir` comes back whole, however it was stopped and whichever release ran it.
-import { join } from "node:path";
+
 import { expect, test } from "vitest";
-import { commandOf, unpackVersion } from "../support/old-version.ts";
+import { installVersion } from "../support/old-version.ts";
 import { localCluster } from "./up-data.ts";
 
 const TIMEOUT_MS = 300_000;
@@ -38,9 +38,7 @@ test(
   "from the directory of the previous release, which removed its agent",
   async () => {
     const cluster = await localCluster(3);
-    const older = await cluster.up(
-      commandOf(await unpackVersion("c7780866", join(cluster.site.directory, "old"))),
-    );
+    const older = await cluster.up(await installVersion("c7780866"));
     await cluster.create();
     await older.stop("SIGINT");
 

@@ -1,10 +1,11 @@
 // NetworkPolicies, the Service `kube-dns` and the API server's endpoints, on hosts whose firewall drops what the manual does not
 // list. host-3 runs the agent of an older release. The tests share the cluster and run in order.
+
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { assertDefined } from "../../src/kernel/assert.ts";
 import type { Machine } from "../machines/machine.ts";
-import { commandOf, FORMAT_10_RELEASE, unpackVersion } from "../support/old-version.ts";
+import { FORMAT_10_RELEASE, installVersion } from "../support/old-version.ts";
 import { CREATE, HOST_STATE, type KubernetesSite, startKubernetesSite } from "./cluster.ts";
 import { WAIT, WAIT_MS } from "./timeouts.ts";
 
@@ -85,9 +86,9 @@ async function whileExecutorHangs(steps: () => Promise<void>): Promise<void> {
 
 beforeAll(async () => {
   site = await startKubernetesSite({
-    async prepare({ directory, servers, workstation }, production) {
+    async prepare({ servers, workstation }, production) {
       for (const server of servers) await server.run(FIREWALL);
-      const older = commandOf(await unpackVersion(FORMAT_10_RELEASE, join(directory, "older"))).join(" ");
+      const older = (await installVersion(FORMAT_10_RELEASE)).join(" ");
       const unit = join(production, "a3/tepui-agent.service");
       await workstation.write(
         unit,

@@ -1,10 +1,11 @@
 // `tepui up --kubernetes --data-dir` keeps its objects and claims, also those that the previous release left.
+
 import { symlink } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { assertDefined } from "../../src/kernel/assert.ts";
 import { createSite } from "../machines/site.ts";
-import { commandOf, unpackVersion } from "../support/old-version.ts";
+import { installVersion } from "../support/old-version.ts";
 import { ensureKubernetes } from "../support/programs.ts";
 import { WAIT_MS } from "./timeouts.ts";
 
@@ -36,7 +37,7 @@ test("a StatefulSet finds its data after each Ctrl-C", async () => {
     "/etc/containerd/certs.d/registry.k8s.io/hosts.toml",
     `server = "${mirror}"\noverride_path = true\n[host."${mirror}"]\noverride_path = true\n`,
   );
-  const older = commandOf(await unpackVersion("c7780866", join(site.directory, "older")));
+  const older = await installVersion("c7780866");
   for (const [run, command] of [older, ["tepui"], ["tepui"]].entries()) {
     const flags = ["--kubernetes", "--masters", "1", "--data-dir", "/var/lib/up"];
     const up = machine.start(`up-${run}`, [...command, "up", ...flags]);

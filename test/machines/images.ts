@@ -3,7 +3,7 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { buildBusyboxArchive } from "../../src/host/containers/busybox-image.ts";
 import { eventually } from "../support/cluster.ts";
-import { startRegistry } from "../support/registry.ts";
+import { storeImage } from "../support/registry.ts";
 import type { Machine } from "./machine.ts";
 
 const PORT = 5000;
@@ -23,17 +23,11 @@ const IMAGES = [
   { name: "nginx", tag: "alpine", config: webServer("Welcome to nginx on Alpine") },
 ];
 
-/** Fills a registry's storage in `directory`/data, through a registry on the test's own loopback. */
+/** Fills a registry's storage in `directory`/data. */
 export async function storeImages(directory: string): Promise<void> {
-  const loader = await startRegistry(directory);
-  try {
-    for (const { name, tag, config } of IMAGES) {
-      const archive = join(directory, "image.tar");
-      await buildBusyboxArchive(archive, config);
-      await loader.push(archive, `library/${name}`, tag);
-    }
-  } finally {
-    await loader.stop();
+  for (const { name, tag, config } of IMAGES) {
+    const build = (archive: string) => buildBusyboxArchive(archive, config);
+    await storeImage(directory, { name: `library/${name}`, tag, inputs: [config], build });
   }
 }
 

@@ -1,13 +1,16 @@
 // Released versions of Tepui, taken from the repository's history, for upgrade tests.
+
 import { execFile } from "node:child_process";
-import { existsSync } from "node:fs";
-import { cp, mkdir, mkdtemp, rename, rm, symlink } from "node:fs/promises";
+import { cp, mkdir, mkdtemp, readFile, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { launcherCommand } from "../../src/host/launcher.ts";
+import { LAUNCHER, launcherCommand } from "../../src/host/launcher.ts";
+import { cached } from "./cache.ts";
 
 export const CHECKOUT = join(import.meta.dirname, "../..");
+/** The bundle of the current sources, or the checkout if no bundle was built. */
+export const CURRENT_INSTALLATION = join(process.env.TEPUI_TEST_LAUNCHER ?? LAUNCHER, "../..");
 /** The release that users upgrade from. It has log format 12. */
 export const PREVIOUS_RELEASE = "f4763dd8";
 /** It stores the passwords of shared storage in clear text, and a namespace's tokens have plain principals. */
@@ -45,20 +48,25 @@ export function commandOf(directory: string): readonly string[] {
   return [process.execPath, "--disable-warning=ExperimentalWarning", join(directory, "src/cli/main.ts")];
 }
 
-/** Builds the bundle of a commit once, and returns the command that runs it. It starts faster than the sources. */
-export async function installVersion(revision: string): Promise<readonly string[]> {
-  const installed = join(CHECKOUT, "node_modules/.cache", `tepui-${revision}`);
-  if (!existsSync(installed)) {
+/** Returns the directory of a release's bundle, which is built once. It starts much faster than the sources. */
+export async function installationOf(revision: string): Promise<string> {
+  const dependencies = await readFile(join(CHECKOUT, "package-lock.json"), "utf8");
+  return await cached(`tepui-${revision}`, [dependencies], async (built) => {
     const paths = ["src", "bin", "package.json", "scripts", "web", "tsconfig.json"];
-    // The build takes sources below node_modules for a dependency.
     const sources = await unpackVersion(revision, await mkdtemp(join(tmpdir(), "tepui-release-")), paths);
-    const built = `${installed}-${process.pid}`;
     await run(process.execPath, ["scripts/build.mjs", join(built, "dist")], { cwd: sources });
     for (const name of ["bin", "package.json"])
       await cp(join(sources, name), join(built, name), { recursive: true });
     await rm(sources, { recursive: true });
-    // Another test may have built it meanwhile.
-    await rename(built, installed).catch(() => rm(built, { recursive: true }));
-  }
-  return launcherCommand([], join(installed, "bin/tepui.mjs"));
+  });
+}
+
+/** The command that runs the `tepui` of an installation. The directory may be a symlink that an upgrade replaces. */
+export function installedCommand(directory: string): readonly string[] {
+  return launcherCommand([], join(directory, "bin/tepui.mjs"));
+}
+
+/** Returns the command that runs a release. */
+export async function installVersion(revision: string): Promise<readonly string[]> {
+  return installedCommand(await installationOf(revision));
 }

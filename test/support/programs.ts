@@ -1,15 +1,16 @@
 // Installs the programs that tests and benchmarks need. A program counts wherever it came from: Docker's `containerd.io` package
 // provides containerd and runc, and installing Debian's packages of those names would remove Docker.
+
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
-import { mkdir, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { DEFAULT_PATH, findProgram } from "../../src/agents/runtimes/programs.ts";
+import { cacheDirectory, cached } from "./cache.ts";
+import { withLock } from "./locks.ts";
 
 const run = promisify(execFile);
-const CACHE = process.env.TEPUI_TEST_DOCKER_CACHE ?? join(import.meta.dirname, "../../node_modules/.cache");
 
 /** A program's name, or the absolute path of a file, and the Debian package that provides it. */
 const PACKAGES = {
@@ -177,7 +178,7 @@ export async function ensureGangPrograms(): Promise<string> {
 export async function ensureSnakemake(): Promise<string> {
   await ensurePrograms(["python3"]);
   const packages = ["snakemake==9.*", "snakemake-executor-plugin-cluster-generic==1.*"];
-  const directory = await installOnce("snakemake", async (to) => {
+  const directory = await cached("snakemake", packages, async (to) => {
     await run("/usr/bin/python3", ["-m", "venv", to]);
     await run(join(to, "bin/pip"), ["install", "--quiet", "--no-compile", ...packages]);
   });
@@ -199,7 +200,7 @@ export async function ensureMetricsServer(): Promise<string> {
 
 /** Compiles packages of a Go module into static programs, and returns their directory. */
 export function ensureFromGo(name: string, module: string, packages: readonly string[]): Promise<string> {
-  return installOnce(name, async (to) => {
+  return cached(name, [module, packages], async (to) => {
     // `go install` refuses a module with exclude or replace directives.
     const { Dir } = JSON.parse((await run("go", ["mod", "download", "-json", module], { cwd: to })).stdout);
     const build = ["build", "-C", Dir, "-o", to, "-ldflags", "-s -w", ...packages];
@@ -207,23 +208,10 @@ export function ensureFromGo(name: string, module: string, packages: readonly st
   });
 }
 
-/** Returns a directory in node_modules/.cache that `install` has filled. */
-export async function installOnce(
-  name: string,
-  install: (directory: string) => Promise<unknown>,
-): Promise<string> {
-  const directory = join(CACHE, name);
-  const marker = join(directory, ".installed");
-  if (existsSync(marker)) return directory;
-  await rm(directory, { recursive: true, force: true });
-  await mkdir(directory, { recursive: true });
-  await install(directory);
-  await writeFile(marker, "");
-  return directory;
-}
+export const installOnce = (name: string, fill: (to: string) => Promise<unknown>) => cached(name, [], fill);
 
 /**
- * Returns the programs' paths. If one is not on the PATH, installs the packages from conda-forge into node_modules.
+ * Returns the programs' paths. If one is not on the PATH, installs the packages from conda-forge into the cache.
  * @param searched the directories in which an installed program counts
  * @throws Error that says how to install them by hand
  */
@@ -235,15 +223,16 @@ async function ensureFromConda(
   env: NodeJS.ProcessEnv,
   searched = env.PATH,
 ): Promise<readonly string[]> {
-  const prefix = join(import.meta.dirname, "../../node_modules/.cache", name);
+  const prefix = cacheDirectory(name, packages);
   const find = (program: string, path = env.PATH) =>
     findProgram(program, `${path}:${prefix}/bin`, "/", undefined);
   const findAll = () => Promise.all(programs.map((program) => find(program, searched)));
-  if ((await findAll()).includes(undefined) && (await find("micromamba")) !== undefined) {
+  await withLock(prefix, async () => {
+    if (!(await findAll()).includes(undefined) || (await find("micromamba")) === undefined) return;
     process.stderr.write(`Installing ${packages.join(", ")} from conda-forge\n`);
     const create = ["create", "--yes", "--quiet", "--prefix", prefix, "--override-channels"];
     await succeeds("micromamba", [...create, "--channel", "conda-forge", ...packages], env);
-  }
+  });
   const paths = await findAll();
   const missing = programs.filter((_, at) => paths[at] === undefined);
   if (missing.length === 0) return paths.filter((path) => path !== undefined);

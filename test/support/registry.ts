@@ -1,14 +1,16 @@
 // Runs Debian's docker-registry on localhost and pushes test images to it.
+
 import { type ChildProcess, spawn } from "node:child_process";
 import { createHash, randomUUID } from "node:crypto";
 import { once } from "node:events";
-import { mkdir, writeFile } from "node:fs/promises";
+import { cp, mkdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { arch } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
 import { gzipSync } from "node:zlib";
 import { openArchive } from "../../src/agents/runtimes/containerd/images/oci-archive.ts";
+import { cached } from "./cache.ts";
 
 /** The credential that every test registry accepts. */
 export const LOGIN = { user: "tester", password: "secret" };
@@ -17,6 +19,12 @@ export const HTPASSWD = "tester:$2y$05$gh8YuwMv3qBIAViVEUzzOelMPdmg.zU2yGEFseK2E
 
 const MANIFEST = "application/vnd.oci.image.manifest.v1+json";
 const INDEX = "application/vnd.oci.image.index.v1+json";
+
+/** The code that determines an image's bytes. */
+const IMAGE_CODE = [
+  import.meta.filename,
+  join(import.meta.dirname, "../../src/host/containers/busybox-image.ts"),
+];
 
 export class TestRegistry {
   /** `127.0.0.1:port` */
@@ -155,6 +163,29 @@ export async function startRegistry(
     return new TestRegistry(address, child);
   }
   throw new Error(`docker-registry did not start: ${lines.join("\n")}`);
+}
+
+export interface ImageSource {
+  readonly name: string;
+  readonly tag: string;
+  /** Everything that `build` depends on, apart from this machine's packages. */
+  readonly inputs: readonly unknown[];
+  /** Writes an OCI archive. */
+  build(archive: string): Promise<void>;
+}
+
+/** Adds an image to the storage of the registries in `dir`. It is built again only after a change. */
+export async function storeImage(dir: string, { name, tag, inputs, build }: ImageSource): Promise<void> {
+  const packagesChangedAt = (await stat("/var/lib/dpkg/status").catch(() => undefined))?.mtimeMs;
+  const code = await Promise.all(IMAGE_CODE.map((file) => readFile(file, "utf8")));
+  const stored = await cached("image", [name, tag, inputs, packagesChangedAt, code], async (to) => {
+    const archive = join(to, "image.tar");
+    await build(archive);
+    const registry = await startRegistry(to);
+    await registry.push(archive, name, tag).finally(() => registry.stop());
+    await rm(archive);
+  });
+  await cp(join(stored, "data"), join(dir, "data"), { recursive: true });
 }
 
 function json(value: unknown): Buffer {

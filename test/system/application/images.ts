@@ -5,7 +5,7 @@ import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { writeImageArchive } from "../../../src/host/containers/busybox-image.ts";
-import { startRegistry } from "../../support/registry.ts";
+import { storeImage } from "../../support/registry.ts";
 
 export interface Recipe {
   readonly name: string;
@@ -103,15 +103,9 @@ export function pushShopImages(directory: string): Promise<void> {
 
 /** Pushes the images into the storage of the registry in `directory`. */
 export async function pushImages(directory: string, recipes: readonly Recipe[]): Promise<void> {
-  const registry = await startRegistry(directory);
-  try {
-    for (const recipe of recipes) {
-      const archive = join(directory, "shop.tar");
-      await buildImage(recipe, join(directory, "root"), archive);
-      await registry.push(archive, recipe.name, recipe.tag);
-    }
-  } finally {
-    await registry.stop();
+  for (const recipe of recipes) {
+    const build = (archive: string) => buildImage(recipe, `${archive}.root`, archive);
+    await storeImage(directory, { name: recipe.name, tag: recipe.tag, inputs: [BASE, recipe], build });
   }
 }
 

@@ -5,14 +5,14 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { eventually, startTestCluster } from "../../support/cluster.ts";
 import { ManualScheduler } from "../../support/manual-scheduler.ts";
-import { CHECKOUT, commandOf, unpackVersion } from "../../support/old-version.ts";
+import { CURRENT_INSTALLATION, installationOf, installedCommand } from "../../support/old-version.ts";
 import { tepui } from "../../support/tepui.ts";
 
 test("reads a task of the previous release before and after its agent is upgraded", async () => {
   const directory = await mkdtemp(join(tmpdir(), "tepui-logs-"));
   const installed = join(directory, "installed");
-  await symlink(await unpackVersion("dc2333f2", join(directory, "old")), installed);
-  const cluster = await startTestCluster({ masters: 1, agents: 1, command: commandOf(installed) });
+  await symlink(await installationOf("dc2333f2"), installed);
+  const cluster = await startTestCluster({ masters: 1, agents: 1, command: installedCommand(installed) });
   onTestFinished(() => cluster.destroy().then(() => rm(directory, { recursive: true })));
   await cluster.ready();
   const scheduler = new ManualScheduler(cluster, { name: "logs" });
@@ -30,7 +30,7 @@ test("reads a task of the previous release before and after its agent is upgrade
 
   await cluster.agents[0]?.stop("SIGTERM");
   await rm(installed);
-  await symlink(CHECKOUT, installed);
+  await symlink(CURRENT_INSTALLATION, installed);
   cluster.agents[0]?.start();
   const { stdout, stderr } = await eventually("the upgraded agent", async () => {
     const result = await logs("-t");

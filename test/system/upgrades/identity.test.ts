@@ -1,7 +1,3 @@
-// A secured cluster of the previous release, with tokens, secrets and Docker's objects, is upgraded one master at a time. Some
-// of its tokens have the principal of another team or of the built-in frameworks.
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { assertDefined } from "../../../src/kernel/assert.ts";
@@ -9,7 +5,7 @@ import { type DockerCluster, startDockerCluster } from "../../docker/cluster.ts"
 import type { Environment, Machine } from "../../machines/machine.ts";
 import { launcherScript } from "../../machines/site.ts";
 import { eventually, TEPUI_COMMAND } from "../../support/cluster.ts";
-import { commandOf, FORMAT_11_RELEASE, unpackVersion } from "../../support/old-version.ts";
+import { FORMAT_11_RELEASE, installVersion } from "../../support/old-version.ts";
 
 vi.setConfig({ testTimeout: 300_000 });
 
@@ -17,7 +13,6 @@ const ALLOWED = "--allow plain-processes --allow host-network --allow root=all";
 const DOCKER_OBJECTS = `docker ps -a --format '{{.Names}} {{.State}}'; docker volume ls -q
 docker network ls --filter type=custom --format '{{.Name}}'`;
 
-let directory: string;
 let cluster: DockerCluster;
 let old: Record<"services" | "shopCi" | "bankCi" | "deploy", Environment>;
 
@@ -54,8 +49,7 @@ async function expectKept(): Promise<void> {
 }
 
 beforeAll(async () => {
-  directory = await mkdtemp(join(tmpdir(), "tepui-upgrade-identity-"));
-  const command = commandOf(await unpackVersion(FORMAT_11_RELEASE, directory));
+  const command = await installVersion(FORMAT_11_RELEASE);
   cluster = await startDockerCluster({ command, agents: 1 });
   await asAdmin(`tepui namespace create bank ${ALLOWED}`);
   old = {
@@ -74,7 +68,6 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await cluster?.destroy();
-  await rm(directory, { recursive: true, force: true });
 });
 
 test("tokens, secrets and Docker's objects survive each step of the upgrade", async () => {

@@ -1,7 +1,3 @@
-// Secrets and the passwords of shared storage on a secured cluster, whose daemons are upgraded one at a time from the previous
-// release. The tests build on each other.
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { assertDefined } from "../../../src/kernel/assert.ts";
@@ -9,7 +5,7 @@ import { createClient, type DockerClient, installDockerCli } from "../../docker/
 import { type SetupCluster, startSetupCluster } from "../../machines/setup-cluster.ts";
 import { launcherScript } from "../../machines/site.ts";
 import { eventually, TEPUI_COMMAND } from "../../support/cluster.ts";
-import { CHECKOUT, commandOf, FORMAT_11_RELEASE, unpackVersion } from "../../support/old-version.ts";
+import { CHECKOUT, FORMAT_11_RELEASE, installVersion } from "../../support/old-version.ts";
 
 vi.setConfig({ testTimeout: 200_000, hookTimeout: 200_000 });
 
@@ -35,7 +31,6 @@ const core = {
 };
 await startFramework(core, { masters: process.env.TEPUI_MASTER, api: { port: 8090 } });`;
 
-let directory: string;
 let previous: readonly string[];
 let cluster: SetupCluster;
 let kim: DockerClient;
@@ -53,8 +48,7 @@ async function restart(daemon: "master" | "services" | "agent", command: readonl
 }
 
 beforeAll(async () => {
-  directory = await mkdtemp(join(tmpdir(), "tepui-upgrade-passwords-"));
-  previous = commandOf(await unpackVersion(FORMAT_11_RELEASE, directory));
+  previous = await installVersion(FORMAT_11_RELEASE);
   cluster = await startSetupCluster({ command: previous, prepare: installDockerCli, masters: 1, agents: 1 });
   await cluster.workstation.run("tepui namespace create shop --allow shared-storage=nas", {
     env: cluster.admin,
@@ -64,7 +58,6 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await cluster?.destroy();
-  await rm(directory, { recursive: true, force: true });
 });
 
 test("the secrets move into the kernel, and a services process of the previous release keeps using them", async () => {

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { CHECKOUT, commandOf, unpackVersion } from "../../support/old-version.ts";
+import { CURRENT_INSTALLATION, installationOf, installedCommand } from "../../support/old-version.ts";
 import { type RunningCommand, startTepui, tepui } from "../../support/tepui.ts";
 
 const OLD_VERSION = "dc2333f2";
@@ -21,13 +21,13 @@ async function install(version: string): Promise<void> {
 
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "tepui-secrets-upgrade-"));
-  await install(await unpackVersion(OLD_VERSION, join(directory, "old")));
+  await install(await installationOf(OLD_VERSION));
   await writeFile(join(directory, "store.key"), "a key that only this test knows, of 50 characters..");
   const masterFlags = ["--store-key", join(directory, "store.key")];
   cluster = await startTestCluster({
     masters: 1,
     masterFlags,
-    command: commandOf(join(directory, "installed")),
+    command: installedCommand(join(directory, "installed")),
   });
   await cluster.ready();
   services = startTepui([
@@ -80,7 +80,7 @@ async function runWithSecret(name: string): Promise<string> {
 
 test("values go to an old master, references to a new one, and the old agent runs both", async () => {
   expect(await runWithSecret("before")).toContain('"type":"VALUE"');
-  await install(CHECKOUT);
+  await install(CURRENT_INSTALLATION);
   for (const master of cluster.masters) {
     await master.stop("SIGTERM");
     master.start();

@@ -12,7 +12,7 @@ import type { Environment, Machine } from "../../machines/machine.ts";
 import { type SetupCluster, startSetupCluster, startUnit } from "../../machines/setup-cluster.ts";
 import { launcherScript } from "../../machines/site.ts";
 import { eventually, TEPUI_COMMAND } from "../../support/cluster.ts";
-import { commandOf, unpackVersion } from "../../support/old-version.ts";
+import { installVersion } from "../../support/old-version.ts";
 
 const OLD_VERSION = "dc2333f2";
 const TIMEOUT_MS = 400_000;
@@ -72,7 +72,7 @@ async function definitions(): Promise<unknown> {
 
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), "tepui-upgrade-workloads-"));
-  oldCommand = commandOf(await unpackVersion(OLD_VERSION, directory));
+  oldCommand = await installVersion(OLD_VERSION);
   cluster = await startSetupCluster({ command: oldCommand });
   units = new Map(cluster.units);
   operator = await cluster.user("kim", "operator");

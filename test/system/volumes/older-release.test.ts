@@ -1,11 +1,12 @@
 // The daemons of an older release, which has no shared storage and no subpaths, under upgraded masters.
+
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtemp, writeFile } from "node:fs/promises";
+import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { startTestCluster, type TestCluster } from "../../support/cluster.ts";
-import { commandOf, FORMAT_10_RELEASE, unpackVersion } from "../../support/old-version.ts";
+import { FORMAT_10_RELEASE, installVersion } from "../../support/old-version.ts";
 import { tepui } from "../../support/tepui.ts";
 
 const POLL = { timeout: 120_000, interval: 1_000 };
@@ -52,8 +53,7 @@ vi.setConfig({ testTimeout: 300_000, hookTimeout: 120_000 });
 beforeAll(async () => {
   cluster = await startTestCluster({ masters: 1, agents: 0, hasServices: true });
   await cluster.ready();
-  const sources = await mkdtemp(join(cluster.dataDirectory, "older-"));
-  older = commandOf(await unpackVersion(FORMAT_10_RELEASE, sources));
+  older = await installVersion(FORMAT_10_RELEASE);
 });
 
 afterAll(() => cluster?.destroy());
