@@ -29,6 +29,7 @@ import type { Effect } from "../state/effects.ts";
 import { Admission } from "./admission/admission.ts";
 import { RestoreAdmission } from "./admission/restores.ts";
 import { MoveProgressReports } from "./agents/move-progress.ts";
+import { ReturningAgents } from "./agents/returning-agents.ts";
 import { AgentSessions } from "./agents/sessions.ts";
 import type { SocketConnection } from "./agents/socket-connection.ts";
 import { acceptUpgrade, isAgentConnection, rejectUpgrade, serveWithoutUpgrade } from "./agents/upgrade.ts";
@@ -217,6 +218,7 @@ class HttpApi implements Api {
     // These agents were authenticated on a state of any age.
     for (const connection of this.upgraded) connection.destroy();
     this.context.storeKeys.reset();
+    this.context.returningAgents.onLeading();
     this.health?.start();
     this.context.volumeBackups.scheduler.start();
     this.context.logger.debug("api is accepting calls", { term });
@@ -279,6 +281,7 @@ class HttpApi implements Api {
       volumeBackups,
       reads: new Reads(base, options.lists ?? null, leaderCommit),
       imageHolders: new ImageHolders(base),
+      returningAgents: new ReturningAgents(base),
       usageAgents: new UsageAgents(clock),
       usageCache: new UsageCache(clock),
       announceMasters: () => this.agents.announceMasters(),

@@ -1,5 +1,6 @@
 // The context that every API handler receives, and the leadership checks that the handlers share.
 
+import { ERROR_CODE_HEADER, NO_LEADER, OUTCOME_UNKNOWN } from "../contract/calls/election-errors.ts";
 import type { BackupStatus } from "../contract/metrics/backup-status.ts";
 import type { DiskStatus } from "../contract/metrics/disk-pressure.ts";
 import type { Trust } from "../http/client.ts";
@@ -13,6 +14,7 @@ import type { Outcome } from "../master/types.ts";
 import type { Rejection } from "../state/commands.ts";
 import type { Expiry } from "../state/health/expiries.ts";
 import type { RestoreAdmission } from "./admission/restores.ts";
+import type { ReturningAgents } from "./agents/returning-agents.ts";
 import type { CallObserver, Gate } from "./auth/gate.ts";
 import type { StateAge } from "./auth/state-age.ts";
 import type { VolumeBackupParts } from "./backups/volume-backups.ts";
@@ -41,6 +43,7 @@ export interface ApiContext extends BaseContext {
   /** Sends the members to the agents that have an older list. */
   announceMasters(): void;
   readonly imageHolders: ImageHolders;
+  readonly returningAgents: ReturningAgents;
   readonly usageAgents: UsageAgents;
   readonly usageCache: UsageCache;
   readonly restoreAdmission: RestoreAdmission;
@@ -104,14 +107,18 @@ export function newStreamId(context: BaseContext): StreamId {
 export function rejectUnlessLeader(context: BaseContext, path: string): Reply | null {
   if (context.isLeading()) return null;
   const { role, ready, leader, self } = context.master.status();
-  if (role === "leader") return ready ? null : text(503, "Master has not finished recovery");
+  if (role === "leader") return ready ? null : noLeader("Master has not finished recovery");
   return redirectTo(context, leader === self ? null : leader, path);
 }
 
 /** @param path includes the query string; "" for the root */
 export function redirectTo(context: BaseContext, leader: MemberId | null, path: string): Reply {
   const address = leader === null ? null : context.memberApiAddress(leader);
-  return address === null ? text(503, "No leader elected") : redirect(`//${address}${path}`);
+  return address === null ? noLeader("No leader elected") : redirect(`//${address}${path}`);
+}
+
+function noLeader(reason: string): Reply {
+  return text(503, reason, [ERROR_CODE_HEADER, NO_LEADER]);
 }
 
 /** Replies with a built response if its read was confirmed. */
@@ -125,7 +132,7 @@ export async function replyIfConfirmed<Value>(
 }
 
 export function unconfirmedReply(context: BaseContext, path: string): Reply {
-  return rejectUnlessLeader(context, path) ?? text(503, "Leadership could not be confirmed");
+  return rejectUnlessLeader(context, path) ?? noLeader("Leadership could not be confirmed");
 }
 
 /**
@@ -158,7 +165,10 @@ export async function replyToOutcome(
     case "overloaded":
       return text(503, "Too many calls are waiting to be committed");
     case "unknown":
-      return text(503, "Leadership was lost before the call was committed: it may or may not take effect");
+      return text(503, "Leadership was lost before the call was committed: it may or may not take effect", [
+        ERROR_CODE_HEADER,
+        OUTCOME_UNKNOWN,
+      ]);
   }
 }
 

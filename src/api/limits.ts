@@ -178,6 +178,9 @@ export const INFLATED_VALUE_BYTES_MAX = 16 * 1024 * 1024;
 export const CATCH_UP_TIMEOUT_MS = 4_000;
 export const CATCH_UP_RETRY_MS = 100;
 export const CATCH_UP_POLL_MS = 10;
+/** How long a new leader holds the requests that need agents. Shorter than the CLI's response timeout. */
+export const RETURNING_AGENTS_WAIT_MS_MAX = 3_000;
+export const RETURNING_AGENTS_POLL_MS = 200;
 /** A failover timeout that leaves an operator the time to give a framework a new credential. */
 export const SAFE_FAILOVER_TIMEOUT_MS = 86_400_000;
 /** The events kept for a suspended subscription. Agents retry later updates, and reconciliation finds the rest. */

@@ -1,6 +1,7 @@
 // Tracks when a master's state was last known to include every committed entry. The leader learns that from a ReadIndex
 // round, and a follower by applying the commit index that the leader has confirmed in this way.
 import { ACCESS_STATE_AGE_MS_MAX, DIAGNOSIS_STATE_AGE_MS_MAX } from "../../contract/auth/limits.ts";
+import { ERROR_CODE_HEADER, NO_LEADER } from "../../contract/calls/election-errors.ts";
 import type { BaseContext } from "../base-context.ts";
 import { text } from "../http/reply.ts";
 import { CATCH_UP_POLL_MS, CATCH_UP_RETRY_MS, CATCH_UP_TIMEOUT_MS } from "../limits.ts";
@@ -10,7 +11,7 @@ export const NOT_CAUGHT_UP = text(
   503,
   "This master cannot verify the credentials, because it has no leader or has not caught up with it. " +
     "To diagnose a cluster without a quorum, use an admin's certificate or password",
-  ["Retry-After", "1"],
+  ["Retry-After", "1", ERROR_CODE_HEADER, NO_LEADER],
 );
 
 type Context = Pick<BaseContext, "master" | "clock" | "isLeading">;

@@ -50,6 +50,8 @@ export class EndpointDispatcher {
     const name = findEndpoint(route, method);
     const age = parseMaxAge(name, query);
     if (!age.ok) return age.error;
+    const agentsReturned = this.#context.returningAgents.waitBefore(name);
+    if (agentsReturned !== undefined) await agentsReturned;
     const isLocal = route.servedBy === "each" || age.value !== null;
     const redirect = isLocal ? null : rejectUnlessLeader(this.#context, url);
     if (redirect !== null) return redirect;

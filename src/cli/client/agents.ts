@@ -6,8 +6,8 @@ import { type AgentCredentials, cacheTickets, TICKETS_PATH } from "../../framewo
 import { trustFromEnvironment } from "../../http/client.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import { parseApiAddress } from "../flags/common-settings.ts";
-import { expectOk, type RequestOptions, request, requestJson, requestStream } from "./http.ts";
-import { findLeader } from "./masters.ts";
+import { expectOk, type RequestOptions, requestJson, requestStream } from "./http.ts";
+import { requestLeader } from "./masters.ts";
 
 const LEADER_TIMEOUT_MS = 10_000;
 
@@ -53,7 +53,8 @@ export async function streamFromAgent(
 async function requestTicket(body: object): Promise<string | null> {
   // `useLogin` has set this variable to the masters of the current command.
   const masters = (process.env.TEPUI_MASTER ?? "").split(",").filter(Boolean).map(parseApiAddress);
-  const leader = await findLeader({ masters, deadlineMs: performance.now() + LEADER_TIMEOUT_MS });
-  const response = await request(`http://${leader}${TICKETS_PATH}`, { body });
+  const target = { masters, deadlineMs: performance.now() + LEADER_TIMEOUT_MS };
+  // Nobody can use a ticket whose response was lost, and it expires within minutes.
+  const response = await requestLeader(target, TICKETS_PATH, { method: "POST", body, idempotent: true });
   return response.status === 404 ? null : expectOk(response);
 }

@@ -4,6 +4,7 @@
 import type { ClientRequest, IncomingMessage } from "node:http";
 import { setTimeout as sleep } from "node:timers/promises";
 import { authorizationHeaders } from "../../contract/auth/authorization-header.ts";
+import { ERROR_CODE_HEADER } from "../../contract/calls/election-errors.ts";
 import { THROTTLED_RETRY_MS, THROTTLED_RETRY_MS_MAX } from "../../contract/limits.ts";
 import { requestCluster, trustFromEnvironment } from "../../http/client.ts";
 import { setConnectTimeout } from "../../http/connect-timeout.ts";
@@ -36,6 +37,7 @@ export interface HttpResponse {
   readonly url: string;
   readonly status: number;
   readonly text: string;
+  readonly errorCode?: string | undefined;
 }
 
 /** Authentication or authorization failed (401 or 403). */
@@ -107,6 +109,7 @@ export async function request(url: string, options: RequestOptions = {}): Promis
       url: shown,
       status: response.statusCode ?? 0,
       text: (await readBody(response)).toString("utf8"),
+      errorCode: response.headers[ERROR_CODE_HEADER]?.toString(),
     };
   } catch (error) {
     throw new Error(`${shown}: ${(error as Error).message || "connection failed"}`, { cause: error });

@@ -1,6 +1,7 @@
 // Requests to masters: finds the leader, and retries while the cluster elects a new one.
 
 import { setTimeout as sleep } from "node:timers/promises";
+import { NO_LEADER, OUTCOME_UNKNOWN } from "../../contract/calls/election-errors.ts";
 import { currentMembers, knownMasters } from "../../contract/known-masters.ts";
 import {
   AccessDeniedError,
@@ -30,6 +31,11 @@ const ANY_STATUS_TIMEOUTS = { connectTimeoutMs: 5_000, timeoutMs: 20_000 };
 /** A read may have to wait for the master's read replica, which takes seconds to start in a large cluster. */
 export const READ_TIMEOUT_MS = 30_000;
 
+/** Longer than Raft's longest election timeout. */
+const ELECTION_MS = 4_000;
+/** Raft's shortest election timeout. */
+const STALL_MS = 300;
+
 export interface ClusterTarget {
   readonly masters: readonly string[];
   /** When to stop waiting for a leader, on the `performance.now()` clock. */
@@ -46,6 +52,11 @@ export function clusterTarget(flags: {
 }): ClusterTarget {
   const scope = flags.namespace === undefined ? {} : { namespace: flags.namespace };
   return { ...scope, masters: flags.master, deadlineMs: performance.now() + flags.timeout * 1_000 };
+}
+
+/** For a command's auxiliary reads: waits for an election, but not for a lost quorum. */
+export function electionTarget(masters: readonly string[]): ClusterTarget {
+  return { masters, deadlineMs: performance.now() + ELECTION_MS };
 }
 
 /** A master responds, but needs a leader to verify the token. */
@@ -135,11 +146,19 @@ export function findLeader({ masters, deadlineMs }: ClusterTarget): Promise<stri
       ...status.members.map(({ apiAddress }) => apiAddress),
     ]);
     candidates.delete("");
-    for (const api of candidates) if ((await fetchMemberStatus(api, timeoutMs))?.ready === true) return api;
+    for (const api of candidates) {
+      if ((await fetchMemberStatus(api, timeoutMs))?.ready !== true) continue;
+      if (performance.now() - startMs < STALL_MS || !(await isDeposed(api, timeoutMs))) return api;
+    }
     return new Retry(
       "the cluster has no leader: a majority of the voters must be up and able to reach each other (see tepui state)",
     );
   });
+}
+
+/** After a stall, a master reports that it leads until it hears of its successor. A write to it would have an unknown outcome. */
+function isDeposed(master: string, timeoutMs: number): Promise<boolean> {
+  return request(`http://${master}/tepui/v1/committed`, { timeoutMs }).then(hasLostLeadership, () => false);
 }
 
 /**
@@ -167,14 +186,47 @@ export function queryLeader(path: string, target: ClusterTarget, body?: object):
   );
 }
 
-/** Sends a request exactly once and returns the response body. @throws as `findLeader` and `expectOk` */
+export interface LeaderRequestOptions extends RequestOptions {
+  readonly method: string;
+  /** Default: true for GET and PUT. A DELETE is not, because its name may belong to a new object by then. */
+  readonly idempotent?: boolean;
+}
+
+/**
+ * Repeats the request on the next leader if it had no effect, or is idempotent.
+ * @throws as `findLeader` and `request`
+ */
+export function requestLeader(
+  target: ClusterTarget,
+  path: string,
+  options: LeaderRequestOptions,
+): Promise<HttpResponse> {
+  const { method, idempotent = method === "GET" || method === "PUT" } = options;
+  return retryUntil(target.deadlineMs, async () => {
+    const response = await request(`http://${await findLeader(target)}${path}`, options).catch(
+      (error: Error) => {
+        if (idempotent || isConnectionRefused(error)) return new Retry(error.message);
+        throw error;
+      },
+    );
+    if (response instanceof Retry) return response;
+    if (hadNoEffect(response)) return NOT_ACCEPTED;
+    return idempotent && response.errorCode === OUTCOME_UNKNOWN ? new Retry(response.text) : response;
+  });
+}
+
+function hadNoEffect(response: HttpResponse | null): boolean {
+  return response?.status === 307 || response?.errorCode === NO_LEADER;
+}
+
+/** Returns the response body. @throws as `requestLeader` and `expectOk` */
 export async function sendToLeader(
   target: ClusterTarget,
   method: string,
   path: string,
   body?: object,
 ): Promise<string> {
-  return expectOk(await request(`http://${await findLeader(target)}${path}`, { method, body }));
+  return expectOk(await requestLeader(target, path, { method, body }));
 }
 
 /** A read-only call of Mesos' operator API. */
@@ -195,8 +247,7 @@ export function operatorUpdate(
   return retryOnLeader(target, OPERATOR_PATH, { body: call }, (response) => {
     if (response?.status === 200 || response?.status === 202) return undefined;
     if (response !== null && !hasLostLeadership(response)) throw new RejectedError(response.text);
-    // Only a redirect guarantees that the call was not applied.
-    if (response?.status !== 307 && !idempotent) throw unknownOutcomeError(checkWith);
+    if (!hadNoEffect(response) && !idempotent) throw unknownOutcomeError(checkWith);
     return NOT_ACCEPTED;
   });
 }

@@ -1,8 +1,8 @@
 // Requests to the backup endpoints, and waiting for what they start.
 import { setTimeout as sleep } from "node:timers/promises";
 import { printNotice } from "../output/terminal.ts";
-import { AccessDeniedError, expectOk, RejectedError, Retry, request, retryUntil } from "./http.ts";
-import { clusterTarget, findLeader, hasLostLeadership, queryLeader, retryOnLeader } from "./masters.ts";
+import { AccessDeniedError, expectOk, RejectedError, Retry, retryUntil } from "./http.ts";
+import { clusterTarget, hasLostLeadership, queryLeader, requestLeader, retryOnLeader } from "./masters.ts";
 
 type ClusterFlags = Parameters<typeof clusterTarget>[0];
 
@@ -24,15 +24,15 @@ export function readRepository<Result>(flags: ClusterFlags, path: string): Promi
   );
 }
 
-/** Sends the request exactly once. */
+/** The request takes effect at most once. */
 export async function sendChange<Result>(
   flags: ClusterFlags,
   method: string,
   path: string,
   body?: object,
 ): Promise<Result> {
-  const url = `http://${await findLeader(clusterTarget(flags))}${path}`;
-  return JSON.parse(expectOk(await request(url, { method, body, timeoutMs: REPOSITORY_TIMEOUT_MS })));
+  const options = { method, body, idempotent: false, timeoutMs: REPOSITORY_TIMEOUT_MS };
+  return JSON.parse(expectOk(await requestLeader(clusterTarget(flags), path, options)));
 }
 
 /** @param reasonOf is printed whenever it changes */

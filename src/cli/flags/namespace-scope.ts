@@ -5,7 +5,7 @@ import { type Membership, namespaceNameOf } from "../../contract/auth/namespaces
 import type { NamespaceInfo } from "../../contract/namespace-listing.ts";
 import type { NamespaceFlags } from "../../host/definitions/namespace-scope.ts";
 import { closestMatch } from "../../kernel/suggest.ts";
-import { queryLeader } from "../client/masters.ts";
+import { electionTarget, queryLeader } from "../client/masters.ts";
 import { toOption } from "./setting-values.ts";
 
 export type { NamespaceFlags };
@@ -60,7 +60,7 @@ async function assertExists(command: Command): Promise<void> {
 export async function fetchNamespaces(
   masters: readonly string[],
 ): Promise<readonly NamespaceInfo[] | undefined> {
-  const target = { masters, deadlineMs: performance.now() };
+  const target = electionTarget(masters);
   const listing = await queryLeader("/tepui/v1/namespaces", target).catch(() => ({}));
   return (listing as { readonly namespaces?: readonly NamespaceInfo[] }).namespaces;
 }
@@ -83,7 +83,7 @@ async function fetchOwnNamespaces(command: Command): Promise<readonly string[]> 
   const { TEPUI_TOKEN, TEPUI_PRINCIPAL, TEPUI_CERT } = process.env;
   const { master } = command.opts();
   if (!(TEPUI_TOKEN || TEPUI_PRINCIPAL || TEPUI_CERT) || needsNoMaster(command)) return [];
-  const target = { masters: master, deadlineMs: performance.now() };
+  const target = electionTarget(master);
   const { role, memberships = [] } = (await queryLeader("/tepui/v1/whoami", target).catch(() => ({}))) as {
     readonly role?: string;
     readonly memberships?: readonly Membership[];

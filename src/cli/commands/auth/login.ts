@@ -5,8 +5,15 @@ import type { Membership } from "../../../access/namespaces.ts";
 import { isToken } from "../../../access/tokens.ts";
 import { knownMasters } from "../../../contract/known-masters.ts";
 import { trustFromEnvironment } from "../../../http/client.ts";
-import { AccessDeniedError, request, requestJson } from "../../client/http.ts";
-import { fetchAnyStatus, findLeader, leaderApi } from "../../client/masters.ts";
+import { AccessDeniedError, requestJson } from "../../client/http.ts";
+import {
+  type ClusterTarget,
+  electionTarget,
+  fetchAnyStatus,
+  findLeader,
+  queryLeader,
+  sendToLeader,
+} from "../../client/masters.ts";
 import { findLogin, loginsFile, saveLogin } from "../../client/saved-logins.ts";
 import { mastersSetting } from "../../flags/common-settings.ts";
 import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
@@ -73,13 +80,9 @@ async function login(principal: string | undefined, flags: LoginFlags): Promise<
   });
   const status = await fetchAnyStatus([leader]);
   const reusesToken = flags.sso !== true && credential.token !== undefined;
-  const token = reusesToken ? credential.token : await createLoginToken(leader);
+  const token = reusesToken ? credential.token : await createLoginToken(target);
   useCredential({ token });
-  const {
-    name,
-    role,
-    memberships = [],
-  } = (await requestJson(`http://${leader}/tepui/v1/whoami`)) as Identity;
+  const { name, role, memberships = [] } = (await queryLeader("/tepui/v1/whoami", target)) as Identity;
   if (name === null) throw new Error("login failed: the cluster did not recognize the password or token");
   const masters = [...new Set([...master, ...status.members.map(({ apiAddress }) => apiAddress)])];
   const ca = trustFromEnvironment()?.ca;
@@ -136,11 +139,10 @@ async function logout({ master }: LoginFlags): Promise<void> {
   const found = await findLogin(master);
   if (found === undefined) throw new Error("not logged in to this cluster");
   await saveLogin(found.cluster, null);
-  const status = await fetchAnyStatus(master).catch(() => null);
-  const leader = status === null ? null : leaderApi(status);
-  const isRevoked =
-    leader !== null &&
-    (await request(`http://${leader}/tepui/v1/login`, { method: "DELETE" })).status === 200;
+  const isRevoked = await sendToLeader(electionTarget(master), "DELETE", "/tepui/v1/login").then(
+    () => true,
+    () => false,
+  );
   print(
     `Logged out ${found.login.principal}${isRevoked ? "" : "; the token could not be revoked and stays valid until it expires"}`,
   );
@@ -158,7 +160,7 @@ function useCredential(credential: Credential): void {
   Object.assign(process.env, { TEPUI_TOKEN: token, TEPUI_PRINCIPAL: principal, TEPUI_SECRET: secret });
 }
 
-async function createLoginToken(leader: string): Promise<string> {
-  return ((await requestJson(`http://${leader}/tepui/v1/login`, { body: {} })) as { readonly token: string })
+async function createLoginToken(target: ClusterTarget): Promise<string> {
+  return (JSON.parse(await sendToLeader(target, "POST", "/tepui/v1/login", {})) as { readonly token: string })
     .token;
 }

@@ -4,8 +4,13 @@ import { INVITED_AGENTS } from "../../../access/principal.ts";
 import type { DomainInfo } from "../../../contract/types.ts";
 import { certificateDigest } from "../../../host/tls/certificates.ts";
 import { formatInvitation } from "../../../host/tls/invitation.ts";
-import { expectOk, request, requestJson } from "../../client/http.ts";
-import { clusterTarget, fetchAnyStatus, findLeader, operatorQuery } from "../../client/masters.ts";
+import {
+  clusterTarget,
+  fetchAnyStatus,
+  findLeader,
+  operatorQuery,
+  sendToLeader,
+} from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import type { Setting } from "../../flags/settings.ts";
 import { print, printJson } from "../../output/terminal.ts";
@@ -34,13 +39,13 @@ export async function invite(flags: InviteFlags): Promise<void> {
   const install = toInstallOptions(flags);
   if (flags.cloudInit !== true && Object.keys(install).length > 0)
     throw new Error("--package and --proxy require --cloud-init");
-  const leader = await findLeader(clusterTarget(flags));
-  const authority = certificateDigest(expectOk(await request(`http://${leader}/tepui/v1/authority`)));
+  const target = clusterTarget(flags);
+  const authority = certificateDigest(await sendToLeader(target, "GET", "/tepui/v1/authority"));
   const tokenRequest = { principal: INVITED_AGENTS, role: "agent", seconds: flags.hours * HOUR_SECONDS };
-  const { token } = (await requestJson(`http://${leader}/tepui/v1/tokens`, { body: tokenRequest })) as {
+  const { token } = JSON.parse(await sendToLeader(target, "POST", "/tepui/v1/tokens", tokenRequest)) as {
     readonly token: string;
   };
-  const { members } = await fetchAnyStatus([leader]);
+  const { members } = await fetchAnyStatus([await findLeader(target)]);
   const masters = members.flatMap(({ apiAddress }) => apiAddress || []);
   const invitation = formatInvitation({ masters, authority, token, region: await mastersRegion(flags) });
   const userData =

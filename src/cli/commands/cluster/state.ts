@@ -2,9 +2,16 @@
 import { Command } from "commander";
 import { formatOperatorAction, type OperatorActionView } from "../../../host/format/operator-action.ts";
 import { formatAddress } from "../../../kernel/address.ts";
-import { request, requestJson } from "../../client/http.ts";
 import type { MasterStatus } from "../../client/master-status.ts";
-import { fetchAnyStatus, fetchMemberStatus, leaderApi, READ_TIMEOUT_MS } from "../../client/masters.ts";
+import {
+  electionTarget,
+  fetchAnyStatus,
+  fetchMemberStatus,
+  findLeader,
+  leaderApi,
+  queryLeader,
+  requestLeader,
+} from "../../client/masters.ts";
 import { mastersSetting } from "../../flags/common-settings.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
@@ -68,13 +75,10 @@ export function stateCommand(): Command {
 }
 
 async function state(flags: StateFlags): Promise<void> {
-  const status = await fetchAnyStatus(flags.master);
-  const members = await Promise.all(status.members.map((member) => fetchMemberStatus(member.apiAddress)));
+  const { status, members } = await fetchStatusesAfterElection(flags.master);
   const leader = leadingApi(members) ?? leaderApi(status);
   const read = async (path: string, body?: object): Promise<unknown> =>
-    leader === null
-      ? null
-      : await requestJson(`http://${leader}${path}`, { body, timeoutMs: READ_TIMEOUT_MS });
+    leader === null ? null : await queryLeader(path, electionTarget([leader]), body);
   const cluster = (await read("/state")) as LegacyState | null;
   if (flags.json === true) {
     const full = await read("/api/v1", { type: "GET_STATE" });
@@ -96,9 +100,33 @@ async function state(flags: StateFlags): Promise<void> {
   }
 }
 
+interface Statuses {
+  readonly status: MasterStatus;
+  readonly members: readonly (MasterStatus | null)[];
+}
+
+async function fetchStatuses(masters: readonly string[]): Promise<Statuses> {
+  const status = await fetchAnyStatus(masters);
+  const members = await Promise.all(status.members.map((member) => fetchMemberStatus(member.apiAddress)));
+  return { status, members };
+}
+
+/** Waits for a leader only if enough masters respond to elect one. */
+async function fetchStatusesAfterElection(masters: readonly string[]): Promise<Statuses> {
+  const first = await fetchStatuses(masters);
+  const hasMajority = 2 * first.members.filter((each) => each !== null).length > first.members.length;
+  if (leadingApi(first.members) !== null || !hasMajority) return first;
+  return await findLeader(electionTarget(masters)).then(
+    () => fetchStatuses(masters),
+    () => first,
+  );
+}
+
 /** Empty if the master is of an older release or access is denied. */
 async function fetchOperatorActions(leader: string): Promise<readonly OperatorActionView[]> {
-  const { status, text } = await request(`http://${leader}/tepui/v1/orders`);
+  const { status, text } = await requestLeader(electionTarget([leader]), "/tepui/v1/orders", {
+    method: "GET",
+  });
   return status === 200
     ? (JSON.parse(text) as { readonly orders: readonly OperatorActionView[] }).orders
     : [];

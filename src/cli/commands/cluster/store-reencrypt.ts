@@ -1,8 +1,8 @@
 // `tepui store reencrypt`: re-encrypts all secrets with the first store key, and says which keys can be dropped.
 import { setTimeout as sleep } from "node:timers/promises";
 import type { ReencryptionResult } from "../../../contract/calls/store-keys.ts";
-import { expectOk, request } from "../../client/http.ts";
-import { clusterTarget, findLeader } from "../../client/masters.ts";
+import { expectOk } from "../../client/http.ts";
+import { clusterTarget, requestLeader } from "../../client/masters.ts";
 import type { OperatorFlags } from "../../flags/client-settings.ts";
 import { print, printJson } from "../../output/terminal.ts";
 
@@ -29,8 +29,7 @@ async function reencryptAll(flags: OperatorFlags): Promise<ReencryptionResult> {
   let target = clusterTarget(flags);
   let reencrypted = 0;
   for (;;) {
-    const url = `http://${await findLeader(target)}/tepui/v1/store-keys`;
-    const response = await request(url, { method: "POST" });
+    const response = await requestLeader(target, "/tepui/v1/store-keys", { method: "POST" });
     if ([409, 503].includes(response.status) && performance.now() + 2 * RETRY_MS < target.deadlineMs) {
       await sleep(RETRY_MS);
       continue;

@@ -2,7 +2,7 @@
 
 import { causeLine, type DiagnosisReport, reportLines } from "../../../frameworks/diagnosis/format.ts";
 import { isPrimary } from "../../../frameworks/diagnosis/model.ts";
-import { queryLeader } from "../../client/masters.ts";
+import { electionTarget, queryLeader } from "../../client/masters.ts";
 import { fetchFileSize, readRange } from "../../client/sandbox-file.ts";
 import { type ClusterTask, fetchTasks } from "../../client/tasks.ts";
 import { messageLines } from "../../output/terminal.ts";
@@ -19,7 +19,7 @@ export async function fetchDiagnoses(
   query: Readonly<Record<string, string>> = {},
 ): Promise<readonly DiagnosisReport[]> {
   const path = `/tepui/v1/history/diagnoses?${new URLSearchParams(query)}`;
-  const response = await queryLeader(path, { masters, deadlineMs: performance.now() }).catch(() => undefined);
+  const response = await queryLeader(path, electionTarget(masters)).catch(() => undefined);
   return (response as { readonly diagnoses: readonly DiagnosisReport[] } | undefined)?.diagnoses ?? [];
 }
 
@@ -50,7 +50,7 @@ export async function linesWithStderr(
 }
 
 async function fetchStderrTail(taskId: string, masters: readonly string[]): Promise<readonly string[]> {
-  const tasks = await fetchTasks({ masters, deadlineMs: performance.now() });
+  const tasks = await fetchTasks(electionTarget(masters));
   return await readStderrTail(tasks.find(({ id }) => id === taskId));
 }
 

@@ -2,7 +2,7 @@
 import type { LastChange } from "../../../host/format/timeline-lines.ts";
 import type { HistoryClient } from "../../client/history.ts";
 import { isTimeout, requestJson } from "../../client/http.ts";
-import { findLeader } from "../../client/masters.ts";
+import { electionTarget, findLeader } from "../../client/masters.ts";
 import { LAST_CHANGE_WAIT_MS_MAX } from "../../limits.ts";
 import { printNotice } from "../../output/terminal.ts";
 
@@ -14,7 +14,7 @@ export async function fetchLastChange(
 ): Promise<LastChange | undefined> {
   if (history.isRecording) return (await history.get("last-change", { subject })) as LastChange;
   try {
-    const leader = await findLeader({ masters, deadlineMs: performance.now() });
+    const leader = await findLeader(electionTarget(masters));
     const url = `http://${leader}/tepui/v1/history/last-change?${new URLSearchParams({ ...history.atQuery, subject })}`;
     return (await requestJson(url, { timeoutMs: LAST_CHANGE_WAIT_MS_MAX })) as LastChange;
   } catch (error) {

@@ -3,7 +3,7 @@
 import type { Demand } from "../../../frameworks/sdk/pure.ts";
 import { formatPlannedTask } from "../../../frameworks/shared/placement/planned-task.ts";
 import type { WaitReason } from "../../../placement/reason.ts";
-import { queryLeader } from "../../client/masters.ts";
+import { electionTarget, queryLeader } from "../../client/masters.ts";
 import { printNotice } from "../../output/terminal.ts";
 
 /**
@@ -18,10 +18,11 @@ export async function warnOfNeverFitting(
   isDryRun = false,
 ) {
   const neverFits: { readonly name: string; readonly reason: WaitReason }[] = [];
+  const target = electionTarget(masters);
   for (const [name, demand] of tasks) {
     const path = `/tepui/v1/history/placement?${new URLSearchParams({ task: formatPlannedTask(demand) })}`;
     // Older masters lack the route.
-    const response = await queryLeader(path, { masters, deadlineMs: performance.now() }).catch(() => ({}));
+    const response = await queryLeader(path, target).catch(() => ({}));
     const { reason } = response as { readonly reason?: WaitReason | null };
     if (!reason || !(reason.isPermanent || isDryRun)) continue;
     printNotice(`Warning: ${name} cannot start${reason.isPermanent ? "" : " now"}: ${reason.text}`);

@@ -4,7 +4,7 @@ import type { QueuePage, QueueRow } from "../../../host/format/pending-workloads
 import { formatTimestamp } from "../../../kernel/timestamps.ts";
 import { type HistoryClient, withHistory } from "../../client/history.ts";
 import { RejectedError } from "../../client/http.ts";
-import { queryLeader } from "../../client/masters.ts";
+import { electionTarget, queryLeader } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { atSetting, logSetting, type SourceFlags } from "../../flags/log-source.ts";
 import { type NamespaceFlags, withNamespace } from "../../flags/namespace-scope.ts";
@@ -77,7 +77,7 @@ async function fetchRows(history: HistoryClient, query: Query, limit: number): P
 /** Undefined if the masters are too old or deny the request, so that commands can still print the rest. */
 export function tryFetchQueue(masters: readonly string[], query: Query): Promise<QueuePage | undefined> {
   const path = `/tepui/v1/history/queue?${new URLSearchParams(query)}`;
-  const page = queryLeader(path, { masters, deadlineMs: performance.now() }) as Promise<QueuePage>;
+  const page = queryLeader(path, electionTarget(masters)) as Promise<QueuePage>;
   return page.catch(() => undefined);
 }
 

@@ -18,7 +18,7 @@ import { isTerminal } from "../../../state/statuses.ts";
 import type { Readable, WhyReport } from "../../../state/why.ts";
 import { type HistoryClient, withHistory } from "../../client/history.ts";
 import { RejectedError } from "../../client/http.ts";
-import { queryLeader, sendToLeader } from "../../client/masters.ts";
+import { electionTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
 import { isPodTask, kubectlCommand } from "../../client/pod-tasks.ts";
 import { mastersSetting } from "../../flags/common-settings.ts";
 import { atSetting, logSetting, type SourceFlags } from "../../flags/log-source.ts";
@@ -221,7 +221,7 @@ async function reportDelayedRemovals(diagnoses: readonly DiagnosisReport[], flag
   if (flags.at !== undefined || flags.log !== undefined) return;
   const causes = diagnoses.flatMap((each) => each.causes);
   if (!causes.some((cause) => "agent" in cause && cause.agent.state === "disconnected")) return;
-  const target = { masters: flags.master, deadlineMs: performance.now() };
+  const target = electionTarget(flags.master);
   const metrics = await sendToLeader(target, "GET", "/metrics").catch(() => "");
   const notice = delayedRemovalsNotice(metrics);
   if (notice !== undefined) printNotice(notice);

@@ -15,7 +15,7 @@ import { absolutePath, hostNameOf } from "../../../frameworks/shared/definitions
 import type { Network } from "../../../frameworks/shared/definitions/types.ts";
 import { fetchCurrentDefinitions } from "../../../host/definitions/preview.ts";
 import { ipVersionOf } from "../../../kernel/address.ts";
-import { queryLeader } from "../../client/masters.ts";
+import { electionTarget, queryLeader } from "../../client/masters.ts";
 import { createServicesClient } from "../../client/services.ts";
 import type { ServiceFlags } from "../../flags/client-settings.ts";
 import type { PortFlags } from "../../flags/port-flags.ts";
@@ -107,6 +107,6 @@ function vipName(label: string): string {
 
 /** Undefined if the masters are too old or deny the request. */
 async function queryMasters<Body>(path: string, { master }: ServiceFlags): Promise<Body | undefined> {
-  const target = { masters: master, deadlineMs: performance.now() };
+  const target = electionTarget(master);
   return (await queryLeader(path, target).catch(() => undefined)) as Body | undefined;
 }

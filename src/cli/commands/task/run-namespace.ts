@@ -9,7 +9,7 @@ import { CLUSTER_NETWORK } from "../../../contract/cluster-network.ts";
 import type { NetworkListing } from "../../../contract/network-listing.ts";
 import type { TaskRequest } from "../../../frameworks/sdk/index.ts";
 import { isScoped, qualifyPath, requireNamespace } from "../../../host/definitions/namespace-scope.ts";
-import { type ClusterTarget, queryLeader } from "../../client/masters.ts";
+import { type ClusterTarget, electionTarget, queryLeader } from "../../client/masters.ts";
 import { isInScope, type NamespaceFlags } from "../../flags/namespace-scope.ts";
 import type { Setting } from "../../flags/settings.ts";
 
@@ -39,7 +39,7 @@ export async function withNamespaceDefaults<Flags extends NamespacedRunFlags>(fl
   const role = flags.role === "*" ? requireNamespace(flags) : flags.role;
   if (!isInScope(role, flags))
     throw new Error(`role ${role} is not in namespace ${flags.namespace}; use ${flags.namespace}/${role}`);
-  const target = { masters: flags.master, deadlineMs: performance.now() };
+  const target = electionTarget(flags.master);
   const user = flags.user ?? (await fetchBoundUser(target, role));
   const scoped = { ...flags, role, ...(user && { user }) };
   if (flags.image === undefined || flags.network !== undefined) return scoped;

@@ -1,0 +1,8 @@
+// The codes of the 503 responses that an election causes. They tell a client whether it may repeat a write.
+
+/** The body of an error in Mesos' APIs is plain text, so its code is in a header. Older masters send none. */
+export const ERROR_CODE_HEADER = "tepui-error-code";
+/** The request had no effect. */
+export const NO_LEADER = "no-leader";
+/** The next leader may or may not commit the request. */
+export const OUTCOME_UNKNOWN = "outcome-unknown";
