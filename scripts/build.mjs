@@ -18,7 +18,17 @@ const LIBRARIES = [
   "host/framework/index",
   "testkit/index",
 ];
-const DAEMONS = ["master", "agent", "services"];
+/** The commands that get a bundle of their own, with their modules in src/cli/commands. Each would load over a hundred chunks. */
+const SEPARATE_COMMANDS = {
+  master: "daemons/master",
+  agent: "daemons/agent",
+  services: "daemons/services",
+  apply: "apply",
+  service: "service/service",
+  job: "job/job",
+  why: "explain/why",
+  namespace: "namespace/namespace",
+};
 
 /** Copies the Java drivers if they have been built. */
 function copyJavaDrivers() {
@@ -40,7 +50,7 @@ function commit() {
 
 rmSync(dist, { recursive: true, force: true });
 if (dist === published) writeTypes(LIBRARIES, dist);
-const modules = await bundle(LIBRARIES, dist, DAEMONS);
+const modules = await bundle(LIBRARIES, dist, SEPARATE_COMMANDS);
 writeLicenses(modules, dist);
 writeFileSync(join(dist, "COMMIT"), commit());
 copyJavaDrivers();

@@ -39,9 +39,9 @@ function findWorkers(found) {
   };
 }
 
-/** Leaves all other commands out of a daemon's bundle. */
-function onlyCommand(name) {
-  const needed = ["./program.ts", `./daemons/${name}.ts`];
+/** Leaves all other commands out of a command's bundle. */
+function onlyCommand(module) {
+  const needed = ["./program.ts", `./${module}.ts`];
   return {
     name: "only-command",
     resolveDynamicImport: (path, importer) =>
@@ -51,35 +51,40 @@ function onlyCommand(name) {
 
 /**
  * Node needs about a millisecond to load a file, and entry points that share code are split into a hundred chunks. So
- * each daemon and each worker is bundled separately.
+ * each large command and each worker is bundled separately.
  * @param libraries entry points, without file extension
- * @param daemons the commands that get their own copy of the CLI; if omitted, the CLI is not bundled
+ * @param commands the modules of the commands that get their own copy of the CLI, by name; if omitted, the CLI is not bundled
  * @returns the paths of all bundled modules
  */
-export async function bundle(libraries, dist, daemons) {
+export async function bundle(libraries, dist, commands) {
   const workers = new Set();
   const inputOf = (names) => Object.fromEntries(names.map((name) => [name, join(source, `${name}.ts`)]));
-  const cli = daemons === undefined ? {} : { "cli/commands": CLI };
+  const cli = commands === undefined ? {} : { "cli/commands": CLI };
   const modules = await Promise.all([
     write({ ...cli, ...inputOf(libraries) }, dist, [findWorkers(workers)]),
-    ...(daemons ?? []).map((name) =>
-      write({ [`cli/${name}`]: CLI }, dist, [findWorkers(workers), onlyCommand(name)]),
+    ...Object.entries(commands ?? {}).map(([name, module]) =>
+      write({ [`cli/${name}`]: CLI }, dist, [findWorkers(workers), onlyCommand(module)]),
     ),
   ]);
   for (const name of workers) modules.push(await write(inputOf([name]), dist, [findWorkers(workers)]));
-  if (daemons !== undefined) writeFileSync(join(dist, "cli/main.js"), dispatcher(daemons));
+  if (commands !== undefined) writeFileSync(join(dist, "cli/main.js"), dispatcher(commands));
   return modules.flat();
 }
 
 /** With a subcommand, as in `tepui agent ls`, a daemon's name means a group, which the daemon's bundle lacks. */
-function dispatcher(daemons) {
-  const isDaemon = `${JSON.stringify(daemons)}.includes(process.argv[2]) && (process.argv[3] ?? "-").startsWith("-")`;
-  const name = `${isDaemon} ? process.argv[2] : "commands"`;
-  return `await import("./" + (${name}) + ".js");\n`;
+function dispatcher(commands) {
+  const names = Object.keys(commands);
+  const daemons = names.filter((name) => commands[name].startsWith("daemons/"));
+  return `const [, , name, next = "-"] = process.argv;
+const isGroup = ${JSON.stringify(daemons)}.includes(name) && !next.startsWith("-");
+await import("./" + (${JSON.stringify(names)}.includes(name) && !isGroup ? name : "commands") + ".js");
+`;
 }
 
 async function write(input, dist, plugins) {
-  const bundler = await rolldown({ cwd: root, input, platform: "node", plugins });
+  // A module that one command loads on demand may be a static import of another one.
+  const checks = { ineffectiveDynamicImport: false };
+  const bundler = await rolldown({ cwd: root, input, platform: "node", plugins, checks });
   const { output } = await bundler.write({
     dir: dist,
     format: "esm",
