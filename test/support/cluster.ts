@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { authorizationHeaders } from "../../src/contract/auth/authorization-header.ts";
+import { ERROR_CODE_HEADER, NO_LEADER } from "../../src/contract/calls/election-errors.ts";
 import {
   type DnsPorts,
   type LocalCluster,
@@ -21,6 +22,8 @@ const PORTS_PER_CLUSTER = 100;
 const TIMEOUT_MS = 30_000;
 const POLL_MS_MIN = 25;
 const POLL_MS_MAX = 1_000;
+const ELECTION_MS = 4_000;
+const ELECTION_POLL_MS = 50;
 /** Number of log lines quoted in the error when a cluster fails to start. */
 const LOG_TAIL_LINES = 8;
 /** Frameworks request the user root by default, which only an agent that runs as root can switch to. */
@@ -122,16 +125,28 @@ export async function waitUntilCaughtUp(cluster: LocalCluster): Promise<void> {
   });
 }
 
+/** Like `fetch`, but repeats a request that an election kept from taking effect, and keeps its credential in a redirect. */
+export async function fetchFromLeader(url: string, init: RequestInit = {}): Promise<Response> {
+  const deadline = Date.now() + ELECTION_MS;
+  for (let next = new URL(url); ; await sleep(ELECTION_POLL_MS)) {
+    const response = await fetch(next, { ...init, redirect: "manual" });
+    const hadNoEffect = response.status === 307 || response.headers.get(ERROR_CODE_HEADER) === NO_LEADER;
+    if (!hadNoEffect || Date.now() > deadline) return response;
+    await response.body?.cancel();
+    next = new URL(response.headers.get("Location") ?? url, url);
+  }
+}
+
 export async function getJson(url: string): Promise<unknown> {
   const headers = authorizationHeaders();
-  const response = await fetch(url, { headers, signal: AbortSignal.timeout(5_000) });
+  const response = await fetchFromLeader(url, { headers, signal: AbortSignal.timeout(5_000) });
   if (!response.ok) throw new Error(`${url}: ${response.status} ${await response.text()}`);
   return response.json();
 }
 
 /** @returns null if the response has no body */
 export async function postJson(url: string, body: unknown): Promise<unknown> {
-  const response = await fetch(url, {
+  const response = await fetchFromLeader(url, {
     method: "POST",
     headers: { "Content-Type": "application/json", Accept: "application/json" },
     body: JSON.stringify(body),

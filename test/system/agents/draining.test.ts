@@ -1,6 +1,12 @@
 // Tests agent draining and machine maintenance on a real cluster, across a leader failover and an agent restart.
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
+import {
+  eventually,
+  fetchFromLeader,
+  getJson,
+  startTestCluster,
+  type TestCluster,
+} from "../../support/cluster.ts";
 import { ManualScheduler } from "../../support/manual-scheduler.ts";
 import { tepui } from "../../support/tepui.ts";
 
@@ -39,7 +45,7 @@ async function agentNow(): Promise<Agents["slaves"][number]> {
 
 async function post(path: string, body: unknown): Promise<Response> {
   const { api } = await cluster.leader();
-  return fetch(`http://${api}${path}`, { method: "POST", body: JSON.stringify(body) });
+  return fetchFromLeader(`http://${api}${path}`, { method: "POST", body: JSON.stringify(body) });
 }
 
 test("a drain survives a failover and an agent restart, and kills every task with a reason", async () => {

@@ -16,7 +16,7 @@ import {
 } from "../../../src/frameworks/sdk/index.ts";
 import { chooseRuntime, type PreparedRuntime } from "../../../src/host/containers/prepare-runtime.ts";
 import { assertDefined } from "../../../src/kernel/assert.ts";
-import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
+import { eventually, fetchFromLeader, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { ManualScheduler } from "../../support/manual-scheduler.ts";
 import { sandboxFile } from "../../support/sandboxes.ts";
 
@@ -129,7 +129,7 @@ describe.each(["process", "containerd"] as const)("persistent volumes with the %
     const leader = await cluster.leader();
     const agentId = await agentIdOf(leader.api);
     const call = { type: "DESTROY_VOLUMES", destroy_volumes: { agent_id: { value: agentId }, volumes } };
-    const response = await fetch(`http://${leader.api}/api/v1`, {
+    const response = await fetchFromLeader(`http://${leader.api}/api/v1`, {
       method: "POST",
       headers: { "Content-Type": "application/json" },
       body: JSON.stringify(call),
@@ -227,7 +227,7 @@ function isWhole(offer: Offer): boolean {
 }
 
 async function agentIdOf(api: string): Promise<string> {
-  const state = (await (await fetch(`http://${api}/state`)).json()) as { slaves: { id: string }[] };
+  const state = (await (await fetchFromLeader(`http://${api}/state`)).json()) as { slaves: { id: string }[] };
   return assertDefined(state.slaves[0], "the cluster has an agent").id;
 }
 

@@ -16,7 +16,7 @@ import { type RunningCommand, startTepui, tepui } from "../../support/tepui.ts";
 
 const STALL_MS = 1_500;
 const STABLE_MS = 1_000;
-const CALL_INTERVAL_MS = 100;
+const CALL_INTERVAL_MS = 200;
 const ELECTIONS_MIN = 4;
 
 let cluster: TestCluster;

@@ -76,6 +76,7 @@ test("agents, the ingress and clients find a master that none of their settings 
   await cluster.stop(server(1), "master");
   await cluster.stop(server(2), "agent", "SIGKILL");
   await cluster.start(server(2), "agent");
+  await succeeds(api("10.0.0.3", "/v2/apps"));
   await succeeds("[ $(tepui agents list | grep -c ' active') = 2 ] && tepui service ls");
 
   // As the previous release defined it.

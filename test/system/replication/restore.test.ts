@@ -5,6 +5,7 @@ import { buildBusyboxArchive } from "../../../src/host/containers/busybox-image.
 import type { Daemon, Environment, Machine } from "../../machines/machine.ts";
 import { type SetupCluster, startSetupCluster } from "../../machines/setup-cluster.ts";
 import { eventually } from "../../support/cluster.ts";
+import { activeAgents } from "../security/active-agents.ts";
 
 const TASK = "--role shop --image busybox --cpus 0.1 --mem 32";
 const SERVER = "echo $$ $(date +%s) > /data/started; echo listening; httpd -f -p 80 -h /data";
@@ -63,7 +64,9 @@ beforeAll(async () => {
   );
   await eventually(
     "the new agent",
-    () => run("tepui volume create shop/data --size 300 --agent host-3"),
+    async () =>
+      (await activeAgents(cluster)).includes("host-3") &&
+      run("tepui volume create shop/data --size 300 --agent host-3"),
     TIMEOUT_MS,
   );
   const command = [
@@ -88,6 +91,7 @@ test("a restore adopts the newer agent, namespace, network, task, volume and ima
     expect(new Set(outputs).size).toBe(1);
     expect(outputs[0]).toContain("systemctl start tepui-master tepui-services");
     expect(outputs[0]).toContain("REVOCATIONS");
+    await eventually("the agents", async () => (await activeAgents(cluster)).length === 3, TIMEOUT_MS);
     await expect.poll(observe, { timeout: TIMEOUT_MS, interval: 1_000 }).toEqual(before);
     expect(await revision()).toBeGreaterThan(seen);
     const { code } = await cluster.workstation.shell("tepui agents list", { env: revokedUser });

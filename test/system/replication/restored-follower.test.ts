@@ -45,6 +45,15 @@ async function start(masters: readonly LocalProcess[], version: string): Promise
   for (const master of masters) await eventually(`${master.name} to listen`, () => statusOf(master));
 }
 
+/** Repeats the write after an election. The previous release does not say whether a 503 had an effect. */
+async function commitWeight(role: string): Promise<void> {
+  const status = await eventually("a stable leader", async () => {
+    const each = await setWeight(await cluster.leader(), role);
+    return each !== 503 && each;
+  });
+  expect(status).toBe(200);
+}
+
 async function setWeight(leader: LocalProcess, role: string): Promise<number> {
   const body = JSON.stringify([{ role, weight: 2 }]);
   return (await fetch(`http://${leader.api}/weights`, { method: "PUT", body })).status;
@@ -106,7 +115,7 @@ test.each([
   cluster = await startTestCluster({ masters: 3, agents: 0, command });
   const exited: string[] = [];
   cluster.onUnexpectedExit(({ name }, code) => void exited.push(`${name} exited with ${code}`));
-  expect(await setWeight(await cluster.leader(), "before")).toBe(200);
+  await commitWeight("before");
   await waitUntilCaughtUp(cluster);
   const follower = await cluster.leader();
   const snapshot = await snapshotWithUncommittedEntries(follower);
@@ -115,7 +124,7 @@ test.each([
     cluster.masters.filter((master) => master !== follower),
     majority,
   );
-  expect(await setWeight(await cluster.leader(), "acknowledged")).toBe(200);
+  await commitWeight("acknowledged");
   await start([follower], restored);
   await waitUntilCaughtUp(cluster);
   const overwritten = await logOf(snapshot);
@@ -127,8 +136,7 @@ test.each([
   await cp(snapshot, dataDirectoryOf(follower), { recursive: true });
   await start([follower], restored);
   await eventually("the restored follower to commit", async () => (await statusOf(follower)).commitIndex > 0);
-  const leader = await cluster.leader();
-  expect(await setWeight(leader, "after")).toBe(200);
+  await commitWeight("after");
 
   await eventually("equal logs, or an exit", async () => {
     const logs = await Promise.all(cluster.masters.map((master) => logOf(dataDirectoryOf(master))));
@@ -136,6 +144,7 @@ test.each([
   });
   expect(exited).toEqual([]);
   await waitUntilCaughtUp(cluster);
+  const leader = await cluster.leader();
   const weights = (await getJson(`http://${leader.api}/weights`)) as readonly { role: string }[];
   expect(weights.map(({ role }) => role).sort()).toEqual(["acknowledged", "after", "before"]);
   const output = await readFile(join(cluster.dataDirectory, "logs", `${follower.name}.log`), "utf8");

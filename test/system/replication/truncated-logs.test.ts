@@ -9,6 +9,7 @@ import { createNodeDisk } from "../../../src/host/node/disk.ts";
 import { readHardStateFile } from "../../../src/log/index.ts";
 import {
   eventually,
+  fetchFromLeader,
   getJson,
   startTestCluster,
   statusOf,
@@ -51,7 +52,7 @@ async function zeroLogTail(master: LocalProcess): Promise<void> {
 async function setWeights(leader: LocalProcess, from: number, to: number): Promise<void> {
   for (let weight = from; weight <= to; weight++) {
     const body = JSON.stringify([{ role: "changed", weight }]);
-    const response = await fetch(`http://${leader.api}/weights`, { method: "PUT", body });
+    const response = await fetchFromLeader(`http://${leader.api}/weights`, { method: "PUT", body });
     expect(response.status, await response.text()).toBe(200);
   }
 }

@@ -40,12 +40,12 @@ async function statusOf(env: Environment, target: string): Promise<number> {
 const statuses = (env: Environment, ...targets: string[]) =>
   Promise.all(targets.map((each) => statusOf(env, each)));
 
-/** Resolves once the command has printed `ready`, to a function that tells whether it still runs. */
-async function open(env: Environment, command: string, ready: string): Promise<() => boolean> {
+/** Resolves once the command has printed `ready`. */
+async function open(env: Environment, command: string, ready: string) {
   const script = `${command}; echo "stream ended"`;
   const { log } = cluster.workstation.start(crypto.randomUUID(), ["bash", "-c", script], { env });
   await expect.poll(log, POLL).toContain(ready);
-  return () => !log().includes("stream ended");
+  return { log, isOpen: () => !log().includes("stream ended") };
 }
 
 const openShell = (env: Environment) =>
@@ -95,7 +95,7 @@ test("the failover from a leader that falls silent fails no request and ends no 
   try {
     for (const end = Date.now() + REVOCATION_MS; Date.now() < end; await sleep(500))
       expect(await statuses(una, WHOAMI, CONTAINERS, "5059/v2/apps")).toEqual([200, 200, 200]);
-    expect(streams.map((isOpen) => isOpen())).toEqual([true, true]);
+    expect(streams.map(({ isOpen }) => isOpen())).toEqual([true, true]);
   } finally {
     await leader.run("nft delete table inet silent");
   }
@@ -128,8 +128,8 @@ test("a follower that is cut off from the leader refuses, and its agent asks a c
     expect(await statuses(viewer, "5050/metrics", "5050/tepui/v1/history/masters", "5050/flags")).toEqual([
       200, 200, 503,
     ]);
-    await expect.poll(maxShell, POLL).toBe(false);
-    expect(kimShell()).toBe(true);
+    await expect.poll(maxShell.isOpen, POLL).toBe(false);
+    expect(kimShell.isOpen()).toBe(true);
   } finally {
     await cluster.network.setFaults({});
   }
@@ -151,7 +151,10 @@ test("a master that restarts without a quorum serves only the admin's diagnosis,
   const others = cluster.servers.filter((each) => each !== host);
   await Promise.all(others.map((each) => cluster.stop(each, "master", "SIGKILL")));
   await cluster.start(host, "master");
-  await expect.poll(() => streams.map((isOpen) => isOpen()), POLL).toEqual([false, false]);
+  await expect.poll(() => streams.map(({ isOpen }) => isOpen()), POLL).toEqual([false, false]);
+  for (const { log } of streams) expect(log()).toContain("no master with a quorum has confirmed your access");
+  const agent = cluster.units.get(`${host.hostname}/tepui-agent`);
+  await expect.poll(() => agent?.log(), POLL).toContain("no master confirms its access");
 
   const diagnosis = ["5050/tepui/v1/status", "5050/metrics", "5051/metrics"];
   await expect.poll(() => statuses(admin, ...diagnosis), POLL).toEqual([200, 200, 200]);

@@ -12,6 +12,7 @@ import {
   workDirectory,
 } from "../../machines/setup-cluster.ts";
 import { eventually } from "../../support/cluster.ts";
+import { activeAgents } from "./active-agents.ts";
 
 const WAIT_MS = 60_000;
 const WEB = {
@@ -82,9 +83,9 @@ async function expectTasksReachable(): Promise<void> {
   }
 }
 
-async function doctor(check: string): Promise<readonly { status: string; message: string }[]> {
+async function doctor(...checks: string[]): Promise<readonly { status: string; message: string }[]> {
   const { stdout } = await cluster.workstation.shell("tepui doctor cluster --json", { env: cluster.admin });
-  return JSON.parse(stdout).findings.filter((each: { check: string }) => each.check === check);
+  return JSON.parse(stdout).findings.filter((each: { check: string }) => checks.includes(each.check));
 }
 
 beforeAll(async () => {
@@ -219,7 +220,8 @@ test("the CAs are replaced while tasks run, and each step waits for the previous
   await cluster.start(leader, "master");
   startInvitedAgent("10.0.0.23");
   const isHealthy = async () =>
-    [...(await doctor("quorum")), ...(await doctor("agents"))].every((each) => each.status === "ok");
+    (await activeAgents(cluster)).length === 3 &&
+    (await doctor("quorum", "agents")).every((each) => each.status === "ok");
   await eventually("the cluster", isHealthy, WAIT_MS);
   await expectTasksReachable();
   await run("tepui service run --name shop --image nginx -p 9080:80 --ingress");

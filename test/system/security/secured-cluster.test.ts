@@ -6,6 +6,7 @@ import { assertDefined } from "../../../src/kernel/assert.ts";
 import type { Environment } from "../../machines/machine.ts";
 import { type SetupCluster, startSetupCluster, startUnit } from "../../machines/setup-cluster.ts";
 import { eventually } from "../../support/cluster.ts";
+import { activeAgents } from "./active-agents.ts";
 
 let cluster: SetupCluster;
 let operator: Environment;
@@ -146,11 +147,12 @@ test("an unreachable machine is reported as the cause and stays listed", async (
   const app = { id: "pinned", cmd: "exec sleep 600", cpus: 0.1, constraints: [["hostname", "IS", hostname]] };
   await run(`echo '${JSON.stringify(app)}' > pinned.json && tepui service apply pinned.json`);
   await cluster.network.setLink(hostname, false);
+  const isActive = async () => (await activeAgents(cluster)).includes(hostname);
   // The active services process may be on that machine, too.
   expect(await run("tepui service ls")).toContain("pinned");
   await eventually(
     "the diagnosis",
-    async () => /pinned.*agent unreachable/.test(await run("tepui service ls")),
+    async () => !(await isActive()) && /pinned.*agent unreachable/.test(await run("tepui service ls")),
     70_000,
   );
   expect(await run("tepui why pinned")).toContain(hostname);
@@ -159,7 +161,7 @@ test("an unreachable machine is reported as the cause and stays listed", async (
   await cluster.network.setLink(hostname, true);
   await eventually(
     "the agent to return",
-    async () => (await run("tepui why pinned")).includes("no problem"),
+    async () => (await isActive()) && (await run("tepui why pinned")).includes("no problem"),
     70_000,
   );
 });
