@@ -8,6 +8,8 @@ import { errorMessage } from "../kernel/errors.ts";
 import { request } from "./node-http.ts";
 
 const RELOAD_MS = 1_000;
+/** A process has a few identities: with and without its certificate, and before and after a renewal. */
+const CACHED_CONTEXTS = 4;
 
 /** Certificates and keys are PEM. */
 export interface Trust {
@@ -65,7 +67,7 @@ export function trustFromEnvironment(environment: NodeJS.ProcessEnv = process.en
 /** @throws Error if a file is incomplete, or the key belongs to another certificate */
 function validated(files: Trust): Trust {
   if (!String(files.ca).includes("-----END ")) throw new Error("no CA certificate");
-  (createRequire(import.meta.url)("node:tls") as typeof Tls).createSecureContext(files);
+  tls().createSecureContext(files);
   return files;
 }
 
@@ -94,5 +96,27 @@ export function requestCluster(
   if (trust === null) return request(url, options, onResponse);
   const secure = new URL(url);
   secure.protocol = "https:";
-  return https().request(secure, { ...trust, ...options }, onResponse);
+  // A connection pool tells its connections apart by `ca`, `cert` and `key`, so these stay in the options.
+  const settings = { ...trust, ...options };
+  const withContext = { ...settings, secureContext: secureContextOf(settings) };
+  return https().request(secure, withContext, onResponse);
+}
+
+const recentContexts: (Tls.SecureContextOptions & { readonly context: Tls.SecureContext })[] = [];
+
+/** Parsing the certificates and the key takes about as long as the client's side of the handshake. */
+function secureContextOf(files: Trust): Tls.SecureContext {
+  const known = recentContexts.find(
+    ({ ca, cert, key }) => ca === files.ca && cert === files.cert && key === files.key,
+  );
+  if (known !== undefined) return known.context;
+  const { ca, cert, key } = files;
+  const context = tls().createSecureContext({ ca, cert, key });
+  recentContexts.unshift({ ca, cert, key, context });
+  recentContexts.splice(CACHED_CONTEXTS);
+  return context;
+}
+
+function tls(): typeof Tls {
+  return createRequire(import.meta.url)("node:tls") as typeof Tls;
 }
