@@ -10,10 +10,13 @@ import { createClient, type DockerClient, installDockerCli } from "./client.ts";
 /** The default of 75 s would dominate the test that loses a machine. */
 const MASTER_SETTINGS = { "agent-reconnect-timeout": 20 };
 
-export interface DockerCluster extends SetupCluster {
-  readonly client: DockerClient;
+export interface DockerSite extends SetupCluster {
   /** Runs `tepui docker context` with these credentials, in a home directory named `user`. */
   connect(user: string, credentials: Environment, flags?: string): Promise<DockerClient>;
+}
+
+export interface DockerCluster extends DockerSite {
+  readonly client: DockerClient;
 }
 
 async function configure({ workstation }: Site, production: string, masters = 3): Promise<void> {
@@ -27,7 +30,7 @@ async function configure({ workstation }: Site, production: string, masters = 3)
   }
 }
 
-export async function startDockerCluster(options: SetupClusterOptions = {}): Promise<DockerCluster> {
+export async function startDockerSite(options: SetupClusterOptions): Promise<DockerSite> {
   const prepare = (site: Site, production: string) => configure(site, production, options.masters);
   const cluster = await startSetupCluster({ prepare, ...options });
   await installDockerCli(cluster);
@@ -38,15 +41,28 @@ export async function startDockerCluster(options: SetupClusterOptions = {}): Pro
       env: Object.assign(client.env, { API_HOST: new URL(endpoint).hostname }),
     });
   }
+  return { ...cluster, connect };
+}
+
+/** Creates the namespace, and connects its developer kim. */
+export async function withDeveloper(
+  site: DockerSite,
+  namespace: string,
+  home = namespace,
+): Promise<DockerCluster> {
+  await site.workstation.run(`tepui namespace create ${namespace} --allow user-namespaces`, {
+    env: site.admin,
+  });
+  return { ...site, client: await site.connect(home, await site.member("kim", namespace, "developer")) };
+}
+
+export async function startDockerCluster(options: SetupClusterOptions = {}): Promise<DockerCluster> {
+  const site = await startDockerSite(options);
   try {
-    await pushBuilderImage(cluster);
-    await cluster.workstation.run("tepui namespace create shop --allow user-namespaces", {
-      env: cluster.admin,
-    });
-    const client = await connect("kim", await cluster.member("kim", "shop", "developer"));
-    return { ...cluster, client, connect };
+    await pushBuilderImage(site);
+    return await withDeveloper(site, "shop", "kim");
   } catch (error) {
-    await cluster.destroy();
+    await site.destroy();
     throw error;
   }
 }

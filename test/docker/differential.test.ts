@@ -12,7 +12,7 @@ let cluster: DockerCluster;
 
 beforeAll(async () => {
   reference = await startReference();
-  cluster = await startDockerCluster();
+  cluster = await startDockerCluster({ masters: 1 });
   await Promise.all([reference, cluster].map(({ client }) => client.run("docker pull busybox")));
 });
 afterAll(() => Promise.all([reference?.destroy(), cluster?.destroy()]));

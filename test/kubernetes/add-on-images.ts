@@ -1,12 +1,12 @@
 // Images with the real metrics-server and Traefik, for a site's registry.
 import { execFile } from "node:child_process";
-import { rm } from "node:fs/promises";
+import { stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { writeImageArchive } from "../../src/host/containers/busybox-image.ts";
 import type { Site } from "../machines/site.ts";
 import { ensureMetricsServer, ensureTraefik } from "../support/programs.ts";
-import { startRegistry } from "../support/registry.ts";
+import { storeImage } from "../support/registry.ts";
 
 const run = promisify(execFile);
 
@@ -20,20 +20,14 @@ export async function storeAddOnImages(site: Pick<Site, "directory">): Promise<v
     { name: "metrics-server", tag: "v0.8.1", program: await ensureMetricsServer() },
     { name: "traefik", tag: "v3.7", program: await ensureTraefik() },
   ];
-  const directory = join(site.directory, "registry");
-  const archive = join(directory, "add-on.tar");
-  const loader = await startRegistry(directory);
-  try {
-    for (const { name, tag, program } of images) {
-      await writeImageArchive(archive, [await layerOf(program)], {
-        Entrypoint: [`/${basename(program)}`],
-        Cmd: [],
-      });
-      await loader.push(archive, `library/${name}`, tag);
-    }
-  } finally {
-    await loader.stop();
-    await rm(archive, { force: true });
+  for (const { name, tag, program } of images) {
+    const config = { Entrypoint: [`/${basename(program)}`], Cmd: [] };
+    await storeImage(join(site.directory, "registry"), {
+      name: `library/${name}`,
+      tag,
+      inputs: [program, (await stat(program)).mtimeMs, config],
+      build: async (archive) => writeImageArchive(archive, [await layerOf(program)], config),
+    });
   }
 }
 

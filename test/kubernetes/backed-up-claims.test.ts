@@ -1,8 +1,10 @@
 // A claim is backed up while only its pod is frozen, and a new pod gets the restored files.
+
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import type { VolumeInfo } from "../../src/contract/named-volumes.ts";
+import { createQuickRepository } from "../system/backups/quick-repository.ts";
 import { CREATE, type KubernetesSite, startKubernetesSite } from "./cluster.ts";
 import { WAIT_MS } from "./timeouts.ts";
 
@@ -45,6 +47,7 @@ afterAll(() => site?.destroy());
 test("a pause freezes only the claim's pod, and a new pod gets the restored files", async () => {
   const frozen = join(site.directory, "frozen");
   await writeFile(join(site.directory, "bin/restic"), restic(frozen), { mode: 0o755 });
+  await createQuickRepository(`${site.directory}/backups`, "correct horse");
   const repository = `tepui volume repository ${site.directory}/backups --repository-password-file -`;
   await site.workstation.run(`echo 'correct horse' | ${repository}`, { env: site.admin });
   await site.run(CREATE);

@@ -86,6 +86,7 @@ async function whileExecutorHangs(steps: () => Promise<void>): Promise<void> {
 
 beforeAll(async () => {
   site = await startKubernetesSite({
+    masters: 1,
     async prepare({ servers, workstation }, production) {
       for (const server of servers) await server.run(FIREWALL);
       const older = (await installVersion(FORMAT_10_RELEASE)).join(" ");
@@ -275,7 +276,7 @@ test("the rules hold while the agents and the services are down, and follow chan
     );
   await Promise.all([loop("c"), loop("d")]);
   await Promise.all([1, 2].map((number) => site.stop(host(number), "agent", "SIGKILL")));
-  await Promise.all(site.servers.map((machine) => site.stop(machine, "services")));
+  await Promise.all(site.masters.map((machine) => site.stop(machine, "services")));
   // Without an API server, only the host can read the pods' files.
   const counts = async () => {
     const script =
@@ -284,9 +285,10 @@ test("the rules hold while the agents and the services are down, and follow chan
   };
   const [, before = 0] = await counts();
   await expect.poll(async () => (await counts())[1], POLL).toBeGreaterThan(before + 3);
-  await Promise.all(
-    site.servers.flatMap((machine) => [site.start(machine, "agent"), site.start(machine, "services")]),
-  );
+  await Promise.all([
+    ...site.servers.map((machine) => site.start(machine, "agent")),
+    ...site.masters.map((machine) => site.start(machine, "services")),
+  ]);
   await expect.poll(() => exec("d", "cat /tmp/responses"), POLL).toBe("");
   await apply(
     policy({ podSelector: app("server"), ingress: [{ from: [{ ipBlock: { cidr: `${addresses.d}/32` } }] }] }),

@@ -10,6 +10,8 @@ import type { Daemon, Environment, Machine } from "./machine.ts";
 import { createSite, type Site } from "./site.ts";
 
 const START_TIMEOUT_MS = 100_000;
+const CURL =
+  "curl -fsS --location-trusted --max-time 10 --cacert $TEPUI_CA --cert $TEPUI_CERT --key $TEPUI_KEY";
 /** A line that `tepui setup` prints for each directory. */
 const INSTALL_STEP =
   /^ *scp -r (\S+) root@(\S+?):(\S+) && ssh \S+ (?:'(.+) && )?systemctl enable --now (.+?)'?$/gm;
@@ -27,6 +29,8 @@ export interface SetupCluster extends Site {
   stop(machine: Machine, daemon: DaemonName, signal?: NodeJS.Signals): Promise<void>;
   /** Starts a stopped daemon from its unit, and does not wait for it. */
   start(machine: Machine, daemon: DaemonName): Promise<void>;
+  /** Reads from the masters' API as the admin. It costs a tenth of a CLI process, so use it to wait. */
+  get<Body>(path: string): Promise<Body>;
   /** Creates a token and returns the environment of a user with that token and no certificate. */
   user(principal: string, role: string): Promise<Environment>;
   /** Like `user`, with a token that is valid only in the namespace, which must exist. */
@@ -89,6 +93,10 @@ export async function startSetupCluster(options: SetupClusterOptions = {}): Prom
       const file = `/etc/${dir}/tepui-${daemon}.service`;
       units.set(`${machine.hostname}/tepui-${daemon}`, await startUnit(machine, file));
     },
+    async get(path) {
+      const requests = masters.map(({ address }) => `${CURL} 'https://${address}:5050${path}'`);
+      return JSON.parse(await asAdmin(requests.join(" || ")));
+    },
     user: (principal, role) => withToken(`${principal} --role ${role}`),
     member: (principal, namespace, role) => withToken(`${principal} --namespace ${namespace} --role ${role}`),
     async destroy() {
@@ -96,7 +104,8 @@ export async function startSetupCluster(options: SetupClusterOptions = {}): Prom
       for (const server of servers) await removeCgroups(workDirectory(site, server));
     },
   };
-  const isUp = async () => JSON.parse(await asAdmin("tepui agents list --json")).length === agents.length;
+  const isUp = async () =>
+    (await cluster.get<{ slaves: unknown[] }>("/slaves")).slaves.length === agents.length;
   try {
     await eventually("all agents to register", isUp, START_TIMEOUT_MS);
     await eventually("the services to start", () => asAdmin("tepui service ls"), START_TIMEOUT_MS);

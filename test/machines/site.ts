@@ -12,6 +12,8 @@ import { Machine } from "./machine.ts";
 import { addOtherInterfaces } from "./other-interfaces.ts";
 
 const SYSTEM_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+/** By default, kubectl spends a third of its CPU time on garbage collection. */
+const CLIENT_ENVIRONMENT = { GOGC: "1000" };
 /** A network namespace outlives its machine, so remove what a real machine would lose. */
 const RESET_NETWORK = `for type in bridge vxlan wireguard; do
   for link in $(ip -o link show type $type | cut -d: -f2 | grep -vw docker0); do ip link delete $link; done
@@ -58,7 +60,11 @@ export async function createSite(label: string, serverCount: number, command = T
       network: network.inside(hostname),
       // Nothing listens there, so lookups fail at once.
       nameserver: network.address("workstation"),
-      env: { PATH: `${bin}:${SYSTEM_PATH}`, LANG: "C.UTF-8" },
+      env: {
+        PATH: `${bin}:${SYSTEM_PATH}`,
+        LANG: "C.UTF-8",
+        ...(hostname === "workstation" && CLIENT_ENVIRONMENT),
+      },
     });
   const workstation = await boot("workstation");
   const servers = await Promise.all(hostnames.map(boot));

@@ -1,11 +1,14 @@
 // Two teams share a secured cluster of three machines. Each works only with its own token.
-import { afterAll, beforeAll, expect, test } from "vitest";
+
+import { beforeAll, expect, test } from "vitest";
 import type { Environment } from "../../machines/machine.ts";
-import { type SetupCluster, startSetupCluster } from "../../machines/setup-cluster.ts";
+import type { SetupCluster } from "../../machines/setup-cluster.ts";
+import { shareCluster } from "../../shared/cluster.ts";
 import { eventually } from "../../support/cluster.ts";
 
 const CPUS = 12;
 
+const sharedCluster = shareCluster();
 let cluster: SetupCluster;
 let shop: Environment;
 let research: Environment;
@@ -22,14 +25,12 @@ async function runningTasks(env: Environment): Promise<{ id: string; name: strin
 }
 
 beforeAll(async () => {
-  cluster = await startSetupCluster();
+  cluster = await sharedCluster();
   await run(cluster.admin, `tepui namespace create shop --guarantee "cpus:4;mem:1024"`);
   await run(cluster.admin, `tepui namespace create research --guarantee "cpus:2;mem:1024" --max share=100`);
   shop = await cluster.member("kim", "shop", "developer");
   research = await cluster.member("lee", "research", "developer");
 });
-
-afterAll(() => cluster?.destroy());
 
 test("a job fills the cluster, including the other team's unused guarantee", async () => {
   await run(

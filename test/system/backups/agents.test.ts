@@ -1,4 +1,5 @@
 // Backups with real restic, containerd and a directory: what survives, pauses, crashes, damage and retention.
+
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
@@ -11,6 +12,7 @@ import type { VolumeInfo } from "../../../src/contract/named-volumes.ts";
 import { chooseRuntime, type PreparedRuntime } from "../../../src/host/containers/prepare-runtime.ts";
 import { startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { tepui } from "../../support/tepui.ts";
+import { createQuickRepository } from "./quick-repository.ts";
 
 const POLL = { timeout: 40_000, interval: 100 };
 const COUNT =
@@ -86,6 +88,7 @@ beforeAll(async () => {
   });
   await cluster.ready();
   await vi.waitFor(() => cli("service ls"), POLL);
+  await createQuickRepository(`${directory}/repository`, "battery staple");
   await cli(`volume repository ${directory}/repository --repository-password-file ${directory}/password`);
   await cli(`service run counter --image ${runtime.image} --mem 32 -v live:/data --`, COUNT);
 });

@@ -1,4 +1,5 @@
 // Truncated files, denied requests and interrupted downloads, with real restic and a real S3 server behind a faulty proxy.
+
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
@@ -20,6 +21,7 @@ import { backupIdOf, DATA_TAG, VOLUME_TAG } from "../../../src/contract/backups/
 import { nodeClock } from "../../../src/host/node/clock.ts";
 import { freePorts } from "../../support/cluster.ts";
 import { ensureRclone } from "../../support/programs.ts";
+import { createQuickRepository } from "./quick-repository.ts";
 
 const S3 = { accessKeyId: "backup", secretAccessKey: "sesame" };
 const PRUNE = { do: "prune", groups: [], deletedIds: [] } as const;
@@ -105,6 +107,7 @@ async function setUp(): Promise<void> {
   stopStore = () => void store.kill();
   await once(store.stderr, "data");
   proxy = startProxy(port);
+  await createQuickRepository(join(directory, "original"), "correct horse");
   const restic = resticAt(join(directory, "original"));
   await openRepository(restic);
   good = await backUp(restic);

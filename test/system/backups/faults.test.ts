@@ -1,11 +1,13 @@
 // After each fault of the repository, the disk or a user, Postgres returns whole from its newest listed backup. It takes
 // writes throughout, on a secured cluster with a real S3 server.
+
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import type { VolumeBackupInfo } from "../../../src/contract/backups/views.ts";
 import { assertDefined } from "../../../src/kernel/assert.ts";
 import type { Environment, Machine } from "../../machines/machine.ts";
 import type { SetupCluster } from "../../machines/setup-cluster.ts";
 import { BTRFS_IMAGE, SECRET_KEY, startBackupCluster } from "./cluster.ts";
+import { createQuickRepository } from "./quick-repository.ts";
 
 const POLL = { timeout: 90_000, interval: 1_000 };
 const PGDATA = "/var/lib/postgresql/data";
@@ -79,6 +81,7 @@ vi.setConfig({ testTimeout: 300_000, hookTimeout: 300_000 });
 beforeAll(async () => {
   ({ cluster, shop, location } = await startBackupCluster());
   host = assertDefined(cluster.servers[0], "host-1");
+  await createQuickRepository(`${cluster.workstation.home}/s3/backups/production`, S3.RESTIC_PASSWORD);
   await setRepository();
   await run(`tepui volume create pgdata --agent host-1
     tepui service run db --image postgres:17 --mem 256 -e POSTGRES_PASSWORD=secret -v pgdata:${PGDATA}`);

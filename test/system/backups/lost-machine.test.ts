@@ -1,10 +1,12 @@
 // The machine with the volumes of a service, a job, a container and a pod dies. A developer gets the remedy from
 // `tepui why`, and no restore falls back to an older backup by itself.
+
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import type { VolumeInfo } from "../../../src/contract/named-volumes.ts";
 import { createClient, type DockerClient, installDockerCli } from "../../docker/client.ts";
 import { CREATE, type KubernetesSite, startKubernetesSite } from "../../kubernetes/cluster.ts";
+import { createQuickRepository } from "./quick-repository.ts";
 
 const POLL = { timeout: 90_000, interval: 2_000 };
 const AGE = String.raw`from 20\S+ \([\d.]+ (s|min) old\)`;
@@ -47,6 +49,7 @@ beforeAll(async () => {
   site = await startKubernetesSite({ masters: 1 });
   await installDockerCli(site);
   client = await createClient(site.workstation, "kim", "", site.developer);
+  await createQuickRepository(`${site.directory}/backups`, "correct horse");
   await asAdmin(`echo 'correct horse' | tepui volume repository ${site.directory}/backups --repository-password-file -
     tepui agents deactivate host-3`);
   await site.run(CREATE);

@@ -8,6 +8,7 @@ import { assertDefined } from "../../../src/kernel/assert.ts";
 import type { Environment, Machine } from "../../machines/machine.ts";
 import { type SetupCluster, startSetupCluster, workDirectory } from "../../machines/setup-cluster.ts";
 import { POSTGRES, pushImages } from "../application/images.ts";
+import { createQuickRepository } from "./quick-repository.ts";
 
 const POLL = { timeout: 90_000, interval: 1_000 };
 const HOST_PORT = 31_432;
@@ -66,9 +67,11 @@ vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
 beforeAll(async () => {
   const postgres = { ...POSTGRES, build: `${POSTGRES.build}; add $pg/psql` };
   cluster = await startSetupCluster({
+    masters: 1,
     prepare: ({ directory }) => pushImages(join(directory, "registry"), [postgres]),
   });
   [first, second, healthy] = cluster.servers as [Machine, Machine, Machine];
+  await createQuickRepository(join(cluster.directory, "backups"), "repository-password");
   await run(
     `tepui namespace create shop; echo repository-password > password
     tepui volume repository ${join(cluster.directory, "backups")} --repository-password-file password`,

@@ -1,5 +1,6 @@
 // The agent's use of real restic, in Debian's version and in a newer one: metadata across file systems, damage, locks in
 // an S3 store, and a store that stops responding.
+
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { chmod, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
@@ -28,6 +29,7 @@ import type { Clock, Logger } from "../../../src/kernel/ports.ts";
 import { BACKUP_POLICY_DEFAULT } from "../../../src/kernel/volumes/backup-policy.ts";
 import { freePorts } from "../../support/cluster.ts";
 import { ensureNewRestic, ensureRclone } from "../../support/programs.ts";
+import { createQuickRepository } from "./quick-repository.ts";
 
 const POLL = { timeout: 60_000, interval: 200 };
 const PASSWORD = "correct horse";
@@ -52,7 +54,9 @@ function agentOf(location: string, clock: Clock = nodeClock, signal = new AbortC
 }
 
 async function newRepository(): Promise<Restic> {
-  const { restic } = agentOf(join(directory, `repository-${++count}`));
+  const location = join(directory, `repository-${++count}`);
+  await createQuickRepository(location, PASSWORD);
+  const { restic } = agentOf(location);
   await openRepository(restic);
   return restic;
 }

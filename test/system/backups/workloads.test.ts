@@ -1,12 +1,16 @@
 // A developer's Docker volumes and services on a secured cluster: backups, their limit and deletion, and drains.
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+
+import { beforeAll, expect, test, vi } from "vitest";
 import type { VolumeBackupInfo } from "../../../src/contract/backups/views.ts";
 import type { VolumeInfo } from "../../../src/contract/named-volumes.ts";
-import { type DockerCluster, startDockerCluster } from "../../docker/cluster.ts";
+import { type DockerCluster, withDeveloper } from "../../docker/cluster.ts";
+import { shareCluster } from "../../shared/cluster.ts";
+import { createQuickRepository } from "./quick-repository.ts";
 
 const POLL = { timeout: 40_000, interval: 500 };
 const SLEEP = "trap exit TERM; sleep 600 & wait";
 
+const sharedCluster = shareCluster();
 let cluster: DockerCluster;
 
 const run = (script: string) => cluster.client.run(`set -e\n${script}`);
@@ -17,16 +21,15 @@ const problems = () => asAdmin("tepui doctor cluster --json || true");
 
 async function hostOf(name: string): Promise<string | undefined> {
   const volumes: readonly VolumeInfo[] = JSON.parse(await run("tepui volume ls --json"));
-  return volumes.find((volume) => volume.name === `shop/${name}`)?.hostname;
+  return volumes.find((volume) => volume.name === `vault/${name}`)?.hostname;
 }
 
 beforeAll(async () => {
-  cluster = await startDockerCluster();
+  cluster = await withDeveloper(await sharedCluster(), "vault");
+  await createQuickRepository(`${cluster.directory}/backups`, "correct horse");
   await asAdmin(`echo 'correct horse' > password; tepui namespace create bank
     tepui volume repository ${cluster.directory}/backups --repository-password-file password`);
 });
-
-afterAll(() => cluster?.destroy());
 
 test("a running container's volume is backed up, and the container starts with the restored files", async () => {
   await run(`docker run -d --name app -v notes:/data busybox sh -c '${SLEEP}'
@@ -43,23 +46,23 @@ test("a running container's volume is backed up, and the container starts with t
 });
 
 test("at its limit a namespace gets no further backup, until a deleted one is pruned", async () => {
-  await asAdmin("tepui namespace update shop --max backups=2");
+  await asAdmin("tepui namespace update vault --max backups=2");
   await run(`docker run --rm -v large:/data busybox dd if=/dev/urandom of=/data/file bs=1M count=3
     tepui volume backup large`);
-  await expect.poll(() => run("tepui namespace show shop"), POLL).toMatch(/^backups .*\b4 MB/m);
+  await expect.poll(() => run("tepui namespace show vault"), POLL).toMatch(/^backups .*\b4 MB/m);
   await expect(run("tepui volume backup notes")).rejects.toThrow("limit backups (2 MB)");
   await expect.poll(problems, POLL).toContain("limit backups (2 MB)");
 
   const [{ id } = { id: "" }] = await backupsOf("large");
   for (const env of [
-    await cluster.member("vic", "shop", "viewer"),
+    await cluster.member("vic", "vault", "viewer"),
     await cluster.member("lee", "bank", "developer"),
   ])
     await expect(
-      cluster.workstation.run(`tepui volume backups shop/large --rm ${id}`, { env }),
+      cluster.workstation.run(`tepui volume backups vault/large --rm ${id}`, { env }),
     ).rejects.toThrow(/not authorized|permission|may not/i);
   await expect(run(`tepui volume backups notes --rm all ${id}`)).rejects.toThrow(`has no backup ${id}`);
-  await expect(run("tepui volume backups larg")).rejects.toThrow('"shop/larg" does not exist');
+  await expect(run("tepui volume backups larg")).rejects.toThrow('"vault/larg" does not exist');
   expect(await run(`tepui volume backups large --rm ${id}`)).toBe(`Deleted backup ${id}.\n`);
   await expect(run("tepui volume restore copy --from large")).rejects.toThrow("has no backup");
   await expect(run("tepui volume backup notes")).rejects.toThrow("limit backups (2 MB)");
@@ -77,7 +80,7 @@ test("at its limit a namespace gets no further backup, until a deleted one is pr
 test("a drain moves a volume only where its service may run, and names what stays", async () => {
   const app = (id: string, hosts: string) =>
     JSON.stringify({
-      id: `/shop/${id}`,
+      id: `/vault/${id}`,
       cmd: SLEEP,
       mem: 32,
       constraints: [["hostname", "LIKE", hosts]],
@@ -91,12 +94,12 @@ test("a drain moves a volume only where its service may run, and names what stay
     );
   await expect(run("tepui volume move db --to host-2")).rejects.toThrow("the constraint @hostname");
   await expect(asAdmin("tepui agents drain host-1 --wait 90")).rejects.toThrow(
-    /Volume shop.pinned stays .* may not run on/,
+    /Volume vault.pinned stays .* may not run on/,
   );
   await run("tepui volume move db");
   await asAdmin("tepui agents drain host-1 --keep-volumes --wait 90");
   expect(await hostOf("db")).toBe("host-3");
   await run("tepui exec db -- true");
-  await expect.poll(problems, POLL).toContain("shop/pinned is on the drained agent host-1");
-  await expect.poll(() => run("tepui why pinned || true"), POLL).toContain("tepui volume move shop/pinned");
+  await expect.poll(problems, POLL).toContain("vault/pinned is on the drained agent host-1");
+  await expect.poll(() => run("tepui why pinned || true"), POLL).toContain("tepui volume move vault/pinned");
 });

@@ -19,7 +19,7 @@ async function prepare(site: Site, production: string): Promise<void> {
   }
 }
 
-useTwoTeams("", { prepare });
+useTwoTeams("", { masters: 1, prepare });
 
 const write = (file: string, megabytes: number) =>
   `dd if=/dev/urandom of=${file} bs=1M count=${megabytes} conv=fsync`;

@@ -1,8 +1,10 @@
 // The bounds of volumes, disk space and backups, as developers of two teams meet them on a secured cluster.
+
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { NAMESPACE_AGENT_VOLUMES_MAX } from "../../../src/state/named-volumes/limits.ts";
 import { createClient, type DockerClient, installDockerCli } from "../../docker/client.ts";
 import { type SetupCluster, startSetupCluster, workDirectory } from "../../machines/setup-cluster.ts";
+import { createQuickRepository } from "../backups/quick-repository.ts";
 
 const POLL = { timeout: 40_000, interval: 500 };
 const CURL = "curl -sS --cacert $TEPUI_CA --oauth2-bearer $TEPUI_TOKEN";
@@ -35,6 +37,7 @@ async function developer(user: string, namespace: string): Promise<DockerClient>
 beforeAll(async () => {
   const resources = "cpus:4;mem:4096;disk:2000";
   cluster = await startSetupCluster({ prepare: installDockerCli, masters: 1, agents: 1, resources });
+  await createQuickRepository(`${cluster.directory}/backups`, "correct horse");
   await asAdmin(`tepui namespace create bank; tepui namespace create shop --max disk=10 --max backups=5
     echo 'correct horse' > password
     tepui volume repository ${cluster.directory}/backups --repository-password-file password`);

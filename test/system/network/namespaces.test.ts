@@ -54,7 +54,7 @@ async function reachable(env: Environment, service: string, urls: readonly strin
 }
 
 beforeAll(async () => {
-  cluster = await startSetupCluster();
+  cluster = await startSetupCluster({ masters: 1 });
   const { admin } = cluster;
   // The server is older than its namespace.
   await Promise.all([apply(admin, "web", SERVER), apply(admin, "outside", client("/outside"))]);

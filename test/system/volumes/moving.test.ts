@@ -20,7 +20,7 @@ let cluster: SetupCluster;
 let shop: DockerClient;
 
 beforeAll(async () => {
-  cluster = await startSetupCluster({ prepare: installDockerCli });
+  cluster = await startSetupCluster({ masters: 1, prepare: installDockerCli });
   await pushShopImages(join(cluster.directory, "registry"));
   await asAdmin("tepui namespace create shop; tepui namespace create bank");
   shop = await createClient(cluster.workstation, "kim", "", await cluster.member("kim", "shop", "developer"));
