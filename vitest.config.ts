@@ -1,20 +1,18 @@
 // `npm test` runs the projects `unit*` and `e2e`; scripts/test-system.ts runs the others. No project retries a failed test.
-import { globSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { defineConfig } from "vitest/config";
 import { TEST_TIMEOUTS } from "./test/kubernetes/timeouts.ts";
 import { DurationRecorder, LongestFirst } from "./test/suites/durations.ts";
-import { FULL_ONLY } from "./test/suites/full-only.ts";
 import { ProgressReporter } from "./test/suites/progress.ts";
 import { passedFiles } from "./test/suites/results.ts";
+import { fileId, filesOf, REAL_BACKEND_PROJECT, testFiles } from "./test/suites/shards.ts";
 import { CONCURRENT_FILES } from "./test/suites/workers.ts";
 
 const RESULTS = process.env.TEPUI_TEST_RESULTS;
 const RESUMES = process.env.TEPUI_TEST_RESUME === "1";
-const SKIPPED = [
-  ...(process.env.TEPUI_SKIP_SLOW_FILES === "1" ? FULL_ONLY : []),
-  ...(RESUMES && RESULTS !== undefined ? passedFiles(RESULTS) : []),
-];
+const PASSED = RESUMES && RESULTS !== undefined ? passedFiles(RESULTS) : [];
+const SELECTED = process.env.TEPUI_TEST_SELECTION?.split(",").flatMap(filesOf);
 const RECORDERS = [
   ...(RESULTS === undefined ? [] : [new ProgressReporter(RESULTS)]),
   ...(process.env.TEPUI_RECORD_DURATIONS === "1" ? [new DurationRecorder()] : []),
@@ -27,9 +25,20 @@ const LOAD_TESTS = [
   "test/system/workflows/snakemake.test.ts",
 ];
 
+/** A project's name, and those of its files that this run includes. */
+function project(name: string, patterns: readonly string[], except: readonly string[] = []) {
+  const others = testFiles(except);
+  const runs = (id: string) => SELECTED?.includes(id) !== false && !PASSED.includes(id);
+  return {
+    name,
+    include: testFiles(patterns).filter((path) => !others.includes(path) && runs(fileId(name, path))),
+  };
+}
+
 function unitTestsMatching(pattern: RegExp): string[] {
-  const files = globSync(UNIT_TESTS, { cwd: import.meta.dirname });
-  return files.filter((file) => pattern.test(readFileSync(join(import.meta.dirname, file), "utf8")));
+  return testFiles(UNIT_TESTS).filter((file) =>
+    pattern.test(readFileSync(join(import.meta.dirname, file), "utf8")),
+  );
 }
 
 /**
@@ -42,7 +51,6 @@ const TRANSFORMED_TESTS = unitTestsMatching(/\b(vi\.mock|vi\.doMock|limitOpenFil
 const NATIVE_MODULES = { experimental: { viteModuleRunner: false, nodeLoader: false } };
 const REAL_PROCESSES = {
   ...NATIVE_MODULES,
-  exclude: SKIPPED,
   globalSetup: "test/support/build-bundle.ts",
   testTimeout: 180_000,
   hookTimeout: 120_000,
@@ -66,9 +74,7 @@ export default defineConfig({
     projects: [
       {
         test: {
-          name: "unit",
-          include: UNIT_TESTS,
-          exclude: [...TRANSFORMED_TESTS, ...SKIPPED],
+          ...project("unit", UNIT_TESTS, TRANSFORMED_TESTS),
           // Files share a process, so each module is loaded and optimized once.
           isolate: false,
           setupFiles: "test/support/restore-globals.ts",
@@ -78,32 +84,22 @@ export default defineConfig({
           ...NATIVE_MODULES,
         },
       },
-      { test: { name: "unit-vite", include: TRANSFORMED_TESTS, exclude: SKIPPED, testTimeout: 120_000 } },
-      { test: { name: "e2e", include: ["test/e2e/**/*.test.ts"], ...REAL_PROCESSES } },
+      { test: { ...project("unit-vite", TRANSFORMED_TESTS), testTimeout: 120_000 } },
+      { test: { ...project("e2e", ["test/e2e/**"]), ...REAL_PROCESSES } },
+      { test: { ...project("system", ["test/{system,conformance}/**"], LOAD_TESTS), ...AS_ROOT } },
       {
         test: {
-          name: "system",
-          include: ["test/{system,conformance}/**/*.test.ts"],
-          ...AS_ROOT,
-          exclude: [...LOAD_TESTS, ...SKIPPED],
-        },
-      },
-      {
-        test: { name: "kubernetes", include: ["test/kubernetes/**/*.test.ts"], ...AS_ROOT, ...TEST_TIMEOUTS },
-      },
-      {
-        test: {
-          name: "system-common",
-          include: ["test/common/**/*.test.ts"],
+          ...project(REAL_BACKEND_PROJECT, ["test/common/**"]),
           ...AS_ROOT,
           env: { TEPUI_TEST_BACKEND: process.env.TEPUI_TEST_BACKEND ?? "real" },
         },
       },
-      { test: { name: "docker", include: ["test/docker/**/*.test.ts"], ...AS_ROOT } },
+      { test: { ...project("kubernetes", ["test/kubernetes/**"]), ...AS_ROOT, ...TEST_TIMEOUTS } },
+      { test: { ...project("docker", ["test/docker/**"]), ...AS_ROOT } },
+      { test: { ...project("shared", ["test/shared/**"]), ...AS_ROOT } },
       {
         test: {
-          name: "system-load",
-          include: LOAD_TESTS,
+          ...project("system-load", LOAD_TESTS),
           ...AS_ROOT,
           maxWorkers: 1,
           sequence: { groupOrder: 3 },

@@ -1,11 +1,15 @@
 // Runs the tests that need root: `npm run test:system`, `test:docker`, `test:kubernetes`, `test:main` and `test:full`. The first
 // argument is the suite, and the others go to vitest: `npm run test:system -- web-ui`. As root on Debian it first installs the
 // programs that the suite needs, unless TEPUI_TEST_NO_INSTALL=1; elsewhere it lists the missing ones.
-// With `--resume` it skips the files that have passed on the same sources.
+// With `--resume` it skips the files that have passed on the same sources. The suite `full` also takes names of shards, and
+// `--status`, which only prints their results.
+
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { ensureBuildKit, ensureDocker } from "../test/docker/programs.ts";
-import { passedFiles, resultsFile } from "../test/suites/results.ts";
+import { latestResults, passedFiles, resultsFile } from "../test/suites/results.ts";
+import { filesByShard, SHARD_NAMES } from "../test/suites/shards.ts";
+import { summarize } from "../test/suites/summary.ts";
 import { CHECKOUT } from "../test/support/old-version.ts";
 import {
   ensureKubernetes,
@@ -78,6 +82,8 @@ async function installAll(): Promise<void> {
 
 interface Suite {
   readonly projects: readonly string[];
+  /** By default, all files of the projects run. */
+  readonly selections?: readonly string[];
   install(): Promise<unknown>;
 }
 
@@ -89,13 +95,23 @@ const SUITES: Readonly<Record<string, Suite>> = {
     install: () =>
       Promise.all([ensurePrograms(KUBERNETES_PROGRAMS), installFromConda(), ensureMetricsServer()]),
   },
-  main: { projects: ["system*", "docker", "kubernetes"], install: installAll },
-  full: { projects: ["*"], install: () => installAll().then(ensureBuildKit).then(ensureMetricsServer) },
+  main: { projects: ["*"], selections: ["main"], install: installAll },
+  full: {
+    projects: ["*"],
+    selections: SHARD_NAMES,
+    install: () => installAll().then(ensureBuildKit).then(ensureMetricsServer),
+  },
 };
 
 const [name = "", ...args] = process.argv.slice(2);
 const suite = SUITES[name];
 if (suite === undefined) throw new Error(`the suite must be one of: ${Object.keys(SUITES).join(", ")}`);
+
+// A copy of the sources without git has no tree to record results for.
+const results = existsSync(join(CHECKOUT, ".git")) ? resultsFile(CHECKOUT, name, SEED) : undefined;
+if (name === "full" && results !== undefined)
+  process.on("exit", () => process.stdout.write(summarize(filesByShard(), latestResults(results))));
+if (name === "full" && args.includes("--status")) process.exit();
 
 if (process.env.TEPUI_TEST_NO_INSTALL !== "1")
   await suite.install().catch((error: Error) => {
@@ -105,18 +121,16 @@ if (process.env.TEPUI_TEST_NO_INSTALL !== "1")
 if (process.getuid?.() !== 0)
   process.stderr.write("Warning: not running as root. Tests that need root will fail.\n");
 
-// A copy of the sources without git has no tree to record results for.
-const results = existsSync(join(CHECKOUT, ".git")) ? resultsFile(CHECKOUT, name, SEED) : undefined;
 if (results !== undefined) process.env.TEPUI_TEST_RESULTS = results;
 if (results !== undefined && args.includes(RESUME)) {
   const passed = passedFiles(results);
-  for (const path of passed) process.stdout.write(`skipped ${path}\n`);
   process.stdout.write(`Skipping ${passed.length} files that passed on these sources.\n`);
   process.env.TEPUI_TEST_RESUME = "1";
 }
 if (name === "full") process.env.TEPUI_THOROUGH = "1";
+const shards = name === "full" ? SHARD_NAMES.filter((shard) => args.includes(shard)) : [];
 runVitest(
   suite.projects,
-  args.filter((arg) => arg !== RESUME),
-  name === "main",
+  args.filter((arg) => arg !== RESUME && !shards.includes(arg)),
+  shards.length > 0 ? shards : suite.selections,
 );

@@ -3,4 +3,4 @@ import { runVitest } from "./vitest.ts";
 
 const args = process.argv.slice(2);
 const namesSystemTest = args.some((arg) => /test\/(system|conformance)/.test(arg));
-runVitest(namesSystemTest ? ["*"] : ["unit*", "e2e"], args, args.length === 0);
+runVitest(namesSystemTest ? ["*"] : ["unit*", "e2e"], args, args.length === 0 ? ["quick"] : []);

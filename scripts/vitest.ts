@@ -3,15 +3,15 @@ import { runSteps } from "./steps.ts";
 
 /**
  * Runs the given projects of vitest.config.ts, unless the arguments select projects themselves.
- * @param skipsSlowFiles omits the files of test/suites/full-only.ts
+ * @param selections limit the run to their files: see `filesOf` in test/suites/shards.ts
  */
 export function runVitest(
   projects: readonly string[],
   args: readonly string[],
-  skipsSlowFiles = false,
+  selections: readonly string[] = [],
 ): void {
   // Vitest's --exclude does not apply to projects.
-  process.env.TEPUI_SKIP_SLOW_FILES = skipsSlowFiles ? "1" : "";
+  if (selections.length > 0) process.env.TEPUI_TEST_SELECTION = selections.join();
   const hasProject = args.some((arg) => arg.startsWith("--project"));
   const selection = hasProject ? [] : projects.map((project) => `--project=${project}`);
   runSteps([{ name: "tests", command: ["vitest", "run", ...selection, ...args] }]);

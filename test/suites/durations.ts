@@ -1,39 +1,43 @@
 // The recorded duration of each test file, which decides the order of a run and shows what CI can afford.
-import { writeFileSync } from "node:fs";
-import { matchesGlob, relative } from "node:path";
-import { BaseSequencer, type Reporter, type TestModule, type TestSpecification } from "vitest/node";
-import { FULL_ONLY } from "./full-only.ts";
-import { secondsOf } from "./progress.ts";
-import { DURATIONS_FILE, isLargeFile, LONG_FILE_SECONDS, ROOT, recordedDurations } from "./sizes.ts";
-import { CONCURRENT_FILES } from "./workers.ts";
 
-/** A long file that started last would leave the other workers idle. A new file may be long. */
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { BaseSequencer, type Reporter, type TestModule, type TestSpecification } from "vitest/node";
+import { idOf, secondsOf } from "./progress.ts";
+import { ROOT } from "./shards.ts";
+import { CONCURRENT_FILES, runsKubernetes } from "./workers.ts";
+
+const DURATIONS_FILE = join(import.meta.dirname, "durations.json");
+/** A new file may be long. */
+const UNRECORDED_SECONDS = 200;
+
+/** Seconds by file id. Deleted files are omitted. */
+function recordedDurations(): Readonly<Record<string, number>> {
+  const all: Record<string, number> = JSON.parse(readFileSync(DURATIONS_FILE, "utf8"));
+  return Object.fromEntries(
+    Object.entries(all).filter(([id]) => existsSync(join(ROOT, id.replace(/#.*/, "")))),
+  );
+}
+
+/** A long file that started last would leave the other workers idle. */
 export class LongestFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const durations = recordedDurations();
-    const seconds = ({ moduleId }: TestSpecification) =>
-      durations[relative(ROOT, moduleId)] ?? LONG_FILE_SECONDS;
+    const seconds = (file: TestSpecification) => durations[idOf(file)] ?? UNRECORDED_SECONDS;
     // Files that share a process stay together, because a file of another project replaces that process.
     const groupOf = ({ project: { config } }: TestSpecification) =>
       2 * config.sequence.groupOrder + Number(!config.isolate);
-    // A failure that would stop CI shows early, and so does that of a file which has never passed.
-    const isFullOnly = ({ moduleId }: TestSpecification) =>
-      FULL_ONLY.some((pattern) => matchesGlob(relative(ROOT, moduleId), pattern));
-    const isRecorded = ({ moduleId }: TestSpecification) => relative(ROOT, moduleId) in durations;
-    const late = new Set(files.filter((file) => isFullOnly(file) && isRecorded(file)));
-    const sorted = (await super.sort(files)).toSorted(
-      (a, b) => Number(late.has(a)) - Number(late.has(b)) || seconds(b) - seconds(a),
-    );
+    const sorted = (await super.sort(files)).toSorted((a, b) => seconds(b) - seconds(a));
     const inGroup = (group: number) => sorted.filter((file) => groupOf(file) === group);
     const groups = [...new Set(sorted.map(groupOf))].sort((a, b) => a - b);
-    const isLarge = ({ moduleId }: TestSpecification) => isLargeFile(moduleId, durations);
+    const isLarge = ({ moduleId }: TestSpecification) => runsKubernetes(moduleId);
     return groups.flatMap((group) => staggered(inGroup(group), seconds, isLarge, CONCURRENT_FILES));
   }
 }
 
 /**
- * Orders the files so that each large one starts about when the previous one ends. Otherwise its worker would
- * wait for that (see admission.ts). If the small files are too few, each large one gets its share of them.
+ * Orders the files so that each large one starts about when the previous one ends. Otherwise they would
+ * all come first, and a worker would wait for them (see admission.ts). If the small files are too few, each large one gets its share of them.
  */
 export function staggered<File>(
   files: readonly File[],
@@ -63,7 +67,7 @@ export class DurationRecorder implements Reporter {
   onTestModuleEnd(module: TestModule): void {
     if (!module.ok()) return;
     const seconds = secondsOf(module);
-    const entries = Object.entries({ ...recordedDurations(), [relative(ROOT, module.moduleId)]: seconds });
+    const entries = Object.entries({ ...recordedDurations(), [idOf(module)]: seconds });
     const sorted = entries.sort(([a], [b]) => (a < b ? -1 : 1));
     writeFileSync(DURATIONS_FILE, `${JSON.stringify(Object.fromEntries(sorted), null, 2)}\n`);
   }

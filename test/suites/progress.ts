@@ -1,7 +1,9 @@
 // Records each test file's result when it ends. Vitest prints errors only after the last file, which may be an hour later.
+
 import { relative } from "node:path";
 import type { Reporter, TestModule, TestSpecification, Vitest } from "vitest/node";
 import { recordResult } from "./results.ts";
+import { fileId } from "./shards.ts";
 
 const ERROR_LINES_MAX = 20;
 
@@ -41,7 +43,7 @@ export class ProgressReporter implements Reporter {
     const errors = [...errorsOf(module), ...unhandled].map((text) =>
       text.split("\n").slice(0, ERROR_LINES_MAX).join("\n"),
     );
-    this.#vitest?.logger.log(`FAILED ${this.#pathOf(module)}\n${errors.join("\n").replace(/^/gm, "    ")}`);
+    this.#vitest?.logger.log(`FAILED ${idOf(module)}\n${errors.join("\n").replace(/^/gm, "    ")}`);
     this.#vitest?.logger.log(`Failed so far, with ${this.#remaining} to go: ${[...this.#failed].join(" ")}`);
   }
 
@@ -53,13 +55,10 @@ export class ProgressReporter implements Reporter {
   }
 
   #record(module: TestModule, passed: boolean): void {
-    const path = this.#pathOf(module);
+    const path = idOf(module);
     if (!passed) this.#failed.add(path);
-    recordResult(this.#results, { path, passed, seconds: secondsOf(module) });
-  }
-
-  #pathOf({ moduleId, project }: TestModule): string {
-    return relative(project.config.root, moduleId);
+    const tests = [...module.children.allTests("passed")].length;
+    recordResult(this.#results, { path, passed, seconds: secondsOf(module), tests });
   }
 
   #unhandledErrors({ moduleId }: TestModule): readonly string[] {
@@ -68,6 +67,10 @@ export class ProgressReporter implements Reporter {
       .filter((error) => error.VITEST_TEST_PATH === moduleId)
       .map(({ message }) => `unhandled: ${message}`);
   }
+}
+
+export function idOf({ moduleId, project }: TestModule | TestSpecification): string {
+  return fileId(project.name, relative(project.config.root, moduleId));
 }
 
 /** Rounds up. */

@@ -1,18 +1,22 @@
 // The result of each test file for the current state of the sources, so that `--resume` can skip the files that passed.
+
 import { execFileSync } from "node:child_process";
 import { appendFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { CACHE } from "../support/cache.ts";
 
 export interface FileResult {
   readonly path: string;
   readonly passed: boolean;
   readonly seconds: number;
+  /** How many of its tests passed. */
+  readonly tests?: number;
 }
 
 /** Each suite, seed and git tree has its own file. The tree includes uncommitted changes and new files. */
-export function resultsFile(root: string, suite: string, seed: number): string {
-  return join(root, "node_modules/.cache/test-results", `${suite}-${seed}-${workingTree(root)}.jsonl`);
+export function resultsFile(root: string, suite: string, seed: number, cache = CACHE): string {
+  return join(cache, "results", `${suite}-${seed}-${workingTree(root)}.jsonl`);
 }
 
 export function recordResult(file: string, result: FileResult): void {
@@ -20,12 +24,14 @@ export function recordResult(file: string, result: FileResult): void {
   appendFileSync(file, `${JSON.stringify(result)}\n`);
 }
 
-/** Returns the test files that passed the last time that they ran. */
-export function passedFiles(file: string): readonly string[] {
+/** Returns the result of each test file's last run. */
+export function latestResults(file: string): ReadonlyMap<string, FileResult> {
   const lines = existsSync(file) ? readFileSync(file, "utf8").split("\n").slice(0, -1) : [];
-  const results = lines.map((line): FileResult => JSON.parse(line));
-  const latest = new Map(results.map(({ path, passed }) => [path, passed]));
-  return [...latest.keys()].filter((path) => latest.get(path)).sort();
+  return new Map(lines.map((line): FileResult => JSON.parse(line)).map((result) => [result.path, result]));
+}
+
+export function passedFiles(file: string): readonly string[] {
+  return [...latestResults(file).values()].flatMap(({ path, passed }) => (passed ? path : [])).sort();
 }
 
 function workingTree(root: string): string {

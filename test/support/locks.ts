@@ -5,10 +5,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 const POLL_MS = 200;
 
-export type Unlock = () => void;
+type Unlock = () => void;
 
 /** @returns undefined if the lock is taken */
-export function tryLock(name: string): Promise<Unlock | undefined> {
+function tryLock(name: string): Promise<Unlock | undefined> {
   const address = `\0tepui-tests-${createHash("sha256").update(name).digest("hex")}`;
   return new Promise((resolve, reject) => {
     const server = createServer().unref();

@@ -54,14 +54,15 @@ test("a file that ran only some of its tests has not passed", async () => {
 });
 
 test("the last result counts, until a source file or the seed changes", async () => {
-  const file = resultsFile(root, "full", 1);
+  const cache = join(root, ".git/cache");
+  const file = resultsFile(root, "full", 1, cache);
   recordResult(file, { path: "a", passed: true, seconds: 1 });
   recordResult(file, { path: "b", passed: true, seconds: 1 });
   recordResult(file, { path: "a", passed: false, seconds: 1 });
   await mkdir(join(root, "test/suites"), { recursive: true });
   await writeFile(join(root, "test/suites/durations.json"), "{}");
-  expect(passedFiles(resultsFile(root, "full", 1))).toEqual(["b"]);
-  expect(passedFiles(resultsFile(root, "full", 2))).toEqual([]);
+  expect(passedFiles(resultsFile(root, "full", 1, cache))).toEqual(["b"]);
+  expect(passedFiles(resultsFile(root, "full", 2, cache))).toEqual([]);
   await writeFile(join(root, "new.ts"), "");
-  expect(passedFiles(resultsFile(root, "full", 1))).toEqual([]);
+  expect(passedFiles(resultsFile(root, "full", 1, cache))).toEqual([]);
 });

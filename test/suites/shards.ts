@@ -1,0 +1,64 @@
+// Which files each command runs. Every test file is in exactly one shard, so all shards together are the full suite.
+import { globSync } from "node:fs";
+import { join } from "node:path";
+import { SHARING_FILES } from "../shared/files.ts";
+import { FULL_ONLY } from "./full-only.ts";
+import { SLOW_WITHOUT_ROOT } from "./slow-without-root.ts";
+
+export const ROOT = join(import.meta.dirname, "../..");
+/** The project that runs the files of test/common a second time, on real processes. */
+export const REAL_BACKEND_PROJECT = "system-common";
+
+const WITHOUT_ROOT = ["simulations/**", "test/{unit,scripts,common,e2e}/**"];
+
+/** A file is in the first shard that matches it. Each shard takes at most 20 minutes on two cores. */
+const SHARDS: Readonly<Record<string, readonly string[]>> = {
+  unit: WITHOUT_ROOT,
+  docker: ["test/{docker,shared}/**"],
+  "kubernetes-nodes": [
+    "test/kubernetes/{node,nodes,failures,pending,trials,gpus,restore,up,up-restart,store-and-access}.test.ts",
+  ],
+  "kubernetes-workloads": ["test/kubernetes/**"],
+  continuity: ["test/system/continuity/**"],
+  data: ["test/system/{backups,volumes,upgrades,replication}/**"],
+  access: ["test/system/{security,namespaces,network}/**"],
+  clients: ["test/system/{web-ui,manual,packaging,cli,doctor,cloud,java}/**", "test/conformance/**"],
+  agents: ["test/system/{agents,containers,runtimes,images,logs,monitoring,limits,load}/**"],
+  workloads: ["test/system/**"],
+};
+export const SHARD_NAMES: readonly string[] = Object.keys(SHARDS);
+
+/** The name of a file in results and durations. */
+export function fileId(project: string, path: string): string {
+  return project === REAL_BACKEND_PROJECT ? `${path}#real` : path;
+}
+
+export function testFiles(patterns: readonly string[]): readonly string[] {
+  return globSync(patterns, { cwd: ROOT })
+    .filter((path) => path.endsWith(".test.ts"))
+    .sort();
+}
+
+/** Returns the ids of each shard's files. The files that share a cluster run as part of test/shared. */
+export function filesByShard(): ReadonlyMap<string, readonly string[]> {
+  const taken = new Set(SHARING_FILES);
+  const onRealBackend = testFiles(["test/common/**"]).map((path) => fileId(REAL_BACKEND_PROJECT, path));
+  const shards = new Map<string, readonly string[]>();
+  for (const [name, patterns] of Object.entries(SHARDS)) {
+    const files = testFiles(patterns).filter((path) => !taken.has(path));
+    for (const path of files) taken.add(path);
+    shards.set(name, name === "workloads" ? [...files, ...onRealBackend] : files);
+  }
+  return shards;
+}
+
+/** @param selection `quick` for `npm test`, `main` for the rest of CI, or the name of a shard */
+export function filesOf(selection: string): readonly string[] {
+  const without = (files: readonly string[], others: readonly string[]) =>
+    files.filter((id) => !others.includes(id));
+  if (selection === "quick")
+    return without(testFiles(WITHOUT_ROOT), testFiles([...SLOW_WITHOUT_ROOT, ...FULL_ONLY]));
+  if (selection === "main")
+    return without([...filesByShard().values()].flat(), [...filesOf("quick"), ...testFiles(FULL_ONLY)]);
+  return filesByShard().get(selection) ?? [];
+}
