@@ -1,6 +1,7 @@
 // A quick cluster with agents, the real jobs and services cores, and optionally the log that a master would have written.
-import { parseResources } from "../../../src/allocator/index.ts";
+import { registerCommand } from "../../../src/api/convert/agents.ts";
 import { frameworkSpec } from "../../../src/api/convert/frameworks.ts";
+import { PROTOCOL_VERSION } from "../../../src/contract/agent-protocol.ts";
 import type { RunningJobs } from "../../../src/frameworks/jobs/core/ports.ts";
 import {
   type JobsStoreEntry,
@@ -12,6 +13,7 @@ import type { RunningServices } from "../../../src/frameworks/services/core/port
 import { keyOf, type StateEntry } from "../../../src/frameworks/services/core/state/entries.ts";
 import { changeApp, defaultSettings } from "../../../src/frameworks/services/definitions/index.ts";
 import { encodeValue } from "../../../src/frameworks/services/store/codec.ts";
+import { configuredResources, parseAttributes } from "../../../src/host/config/agent-resources.ts";
 import { assert } from "../../../src/kernel/assert.ts";
 import { JOBS_FRAMEWORK, SERVICES_FRAMEWORK } from "../../../src/kernel/built-in/frameworks.ts";
 import { asId, asWallMillis } from "../../../src/kernel/ids.ts";
@@ -27,6 +29,18 @@ import { Fleet } from "../../../src/testkit/quick/fleet.ts";
 import { QuickScheduler } from "../../../src/testkit/quick/scheduler.ts";
 
 const MEM_PER_CPU = 1_024;
+const REGISTRATION = {
+  kind: "register",
+  protocolVersion: PROTOCOL_VERSION,
+  version: "1",
+  tasks: [],
+  executors: [],
+  drains: true,
+  takesGroups: true,
+  takesNamedVolumes: true,
+  movesVolumes: true,
+  takesScopes: true,
+} as const;
 
 interface WorldOptions {
   readonly policy: Partial<Policy>;
@@ -83,25 +97,13 @@ export class QueueWorld {
   }
 
   addAgent(hostname: string, cpus: number, rack?: string): QuickAgent {
-    const resources = parseResources(`cpus:${cpus};mem:${cpus * MEM_PER_CPU};disk:10000;ports:[31000-32000]`);
-    assert(resources.ok, "an agent's resources are invalid");
-    const attributes = rack === undefined ? {} : { rack };
-    const features = {
-      drains: true,
-      takesGroups: true,
-      takesNamedVolumes: true,
-      movesVolumes: true,
-      takesScopes: true,
-    } as const;
-    const spec = {
-      hostname,
-      port: 5051,
-      resources: resources.value,
-      attributes,
-      version: "1",
-      wire: { hostname },
-    };
-    const agent = this.fleet.add(asId(hostname), { ...spec, ...features });
+    const resources = configuredResources(
+      `cpus:${cpus};mem:${cpus * MEM_PER_CPU};disk:10000;ports:[31000-32000]`,
+    );
+    const attributes = rack === undefined ? [] : parseAttributes(`rack:${rack}`);
+    const command = registerCommand({ ...REGISTRATION, info: { hostname, resources, attributes } }, hostname);
+    assert(command.ok, "an agent is invalid", { command });
+    const agent = this.fleet.add(asId(hostname), command.value.spec);
     assert(agent.register().kind === "accepted", "an agent was refused");
     return agent;
   }
