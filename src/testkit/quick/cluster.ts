@@ -41,6 +41,7 @@ export class QuickCluster {
   wallOffsetMs: number;
   readonly #startedAt: Millis;
   readonly #timers: LeaderTimers;
+  readonly #timersLife: Incarnation = { name: "leader", alive: true };
   #constraintCache = new ConstraintCache();
 
   /**
@@ -52,12 +53,13 @@ export class QuickCluster {
     this.idlePassMs = idlePassMs;
     this.wallOffsetMs = state.clusterId === null ? WALL_START_MS : state.wall - state.time;
     this.#startedAt = state.time;
-    this.#timers = new LeaderTimers(this);
+    this.#timers = new LeaderTimers(this, this.clockOf(this.#timersLife));
   }
 
   /** Starts a new cluster. */
-  static create(policy: Partial<Policy>, idlePassMs: number): QuickCluster {
+  static create(policy: Partial<Policy>, idlePassMs: number, settings: Partial<Settings> = {}): QuickCluster {
     const cluster = new QuickCluster(createClusterState(), idlePassMs);
+    cluster.settings = { ...cluster.settings, ...settings };
     cluster.elect();
     cluster.submit({ kind: "raise-format", format: FORMAT_VERSION });
     cluster.submit({ kind: "set-policy", policy: policyOf(policy) });
@@ -77,6 +79,11 @@ export class QuickCluster {
         return { cancel: () => this.loop.cancel(event) };
       },
     };
+  }
+
+  /** Leaves all periodic commands, such as `allocate`, to the caller. */
+  stopTimers(): void {
+    this.#timersLife.alive = false;
   }
 
   /** @throws what an event has thrown */

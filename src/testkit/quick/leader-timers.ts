@@ -16,7 +16,6 @@ import { nextExpiry, nextOptimisticOffer, nextQueueTimeout, nextSearch } from ".
 interface Leader {
   readonly state: ClusterState;
   readonly now: Millis;
-  readonly clock: Clock;
   readonly idlePassMs: number;
   submit(command: Command): unknown;
 }
@@ -37,10 +36,10 @@ export class LeaderTimers {
   #staleBefore = 0;
   #idleAt = 0;
 
-  constructor(leader: Leader) {
+  constructor(leader: Leader, clock: Clock) {
     this.#leader = leader;
-    this.#tick = new Alarm(leader.clock, () => this.#onTick());
-    this.#cycle = new Alarm(leader.clock, () => this.#allocate());
+    this.#tick = new Alarm(clock, () => this.#onTick());
+    this.#cycle = new Alarm(clock, () => this.#allocate());
     this.#tickAt(0);
   }
 

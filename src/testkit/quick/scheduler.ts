@@ -1,11 +1,10 @@
 // The process of a framework in the quick cluster: a real core with the SDK's reports of demand, a store in memory, and
 // an ordered connection with latency. It can crash, and then recovers from its store.
-import { toCommand } from "../../api/scheduler/commands.ts";
+
 import { schedulerEvent } from "../../api/scheduler/events.ts";
 import { requestCommand } from "../../api/scheduler/request.ts";
 import type { VolumeListing } from "../../contract/named-volumes.ts";
-import type { InverseOffer, Offer, SchedulerCallRequest } from "../../contract/types.ts";
-import { callOf } from "../../frameworks/runtime/calls.ts";
+import type { Offer, SchedulerCallRequest } from "../../contract/types.ts";
 import type {
   RunningCore,
   RuntimePorts,
@@ -15,7 +14,6 @@ import type {
 import { steadyClock } from "../../frameworks/runtime/steady-time.ts";
 import { DEMAND_REPEAT_MS } from "../../frameworks/sdk/limits.ts";
 import { DemandReporter } from "../../frameworks/sdk/scheduler/demand-reporter.ts";
-import { splitInverseOffers } from "../../frameworks/sdk/scheduler/inverse-offers.ts";
 import { reductionsOf } from "../../frameworks/sdk/scheduler/request-call.ts";
 import type { Namespaces } from "../../frameworks/shared/definitions/namespaces.ts";
 import { assert } from "../../kernel/assert.ts";
@@ -30,6 +28,7 @@ import type { Incarnation } from "../virtual/event-loop.ts";
 import type { QuickCluster } from "./cluster.ts";
 import { FRAMEWORK_RECONNECT_MS, LONG_FILTER_MS_MIN } from "./limits.ts";
 import { listNamespaces, listVolumes } from "./master-queries.ts";
+import { acknowledgementOf, commandOf, inputsOf } from "./protocol.ts";
 
 export interface SchedulerOptions<Entry> {
   readonly spec: FrameworkSpec;
@@ -239,12 +238,10 @@ export class QuickScheduler<Entry extends { readonly value: unknown }, Api> {
   #deliver(event: FrameworkEvent): void {
     if (event.kind === "subscribed") return;
     this.#transmit(() => {
-      const { offers, update, inverse_offers: inverse } = schedulerEvent(event, false, () => true);
-      if (offers !== undefined) this.#onOffers(offers.offers ?? []);
-      else if (inverse !== undefined) this.#onInverseOffers(inverse.inverse_offers ?? []);
-      else if ("offerId" in event) void this.#handle({ kind: "rescinded", offerId: event.offerId });
-      else if (update !== undefined)
-        void this.#handle({ kind: "status", status: update.status })?.then(() => this.#acknowledge(event));
+      for (const input of inputsOf(schedulerEvent(event, false, () => true))) {
+        if (input.kind === "offers") this.#onOffers(input.offers);
+        else void this.#handle(input)?.then(() => this.#acknowledge(event));
+      }
     });
   }
 
@@ -253,42 +250,28 @@ export class QuickScheduler<Entry extends { readonly value: unknown }, Api> {
     void this.#handle({ kind: "offers", offers, ...(needsVolumes && { volumes: this.#volumes() }) });
   }
 
-  #onInverseOffers(offers: readonly InverseOffer[]): void {
-    const { maintenance, notices } = splitInverseOffers(offers);
-    if (maintenance.length > 0) void this.#handle({ kind: "inverse-offers", offers: maintenance });
-    for (const notice of notices) void this.#handle({ kind: "preemption", notice });
-  }
-
   #acknowledge(event: FrameworkEvent): void {
-    if (event.kind !== "update") return;
-    const {
-      agentId,
-      taskId,
-      status: { uuid },
-    } = event;
-    if (uuid !== null && agentId !== null)
-      this.#send(({ id }) => ({ kind: "acknowledge", frameworkId: id, agentId, taskId, uuid }));
+    const command = this.#frameworkId && acknowledgementOf(event, this.#frameworkId);
+    if (command) this.#send(() => command);
   }
 
-  /** @param commandOf runs when the call reaches the master */
-  #send(commandOf: (framework: Framework) => Command | null): void {
+  /** @param convert runs when the call reaches the master */
+  #send(convert: (framework: Framework) => Command | null): void {
     this.#transmit(() => {
       const framework = this.#frameworkId && this.#cluster.state.frameworks.get(this.#frameworkId);
-      const command = framework && commandOf(framework);
+      const command = framework && convert(framework);
       if (command) this.#cluster.submit(command);
     });
   }
 
-  #commandOf(action: SchedulerAction, { id: frameworkId, spec, suppressedRoles }: Framework): Command | null {
-    if (!("roles" in action))
-      return toCommand(callOf(this.#withIdleFilter(action)), frameworkId, this.#cluster.state);
-    const roles = action.roles.map((role) => asId<RoleName>(role));
-    if (action.kind !== "roles") return { kind: action.kind, frameworkId, roles };
-    const allowed = roles.filter(
-      (role) => role === "*" || this.#cluster.state.policy.listedRoles?.has(role) !== false,
-    );
-    this.#roles = [...new Set([...spec.roles, ...allowed])];
-    return { kind: "update-framework", frameworkId, spec: { ...spec, roles: this.#roles }, suppressedRoles };
+  #commandOf(action: SchedulerAction, framework: Framework): Command | null {
+    const { state } = this.#cluster;
+    if (action.kind !== "roles") return commandOf(this.#withIdleFilter(action), framework, state);
+    const allowed = action.roles
+      .map((role) => asId<RoleName>(role))
+      .filter((role) => role === "*" || state.policy.listedRoles?.has(role) !== false);
+    this.#roles = [...new Set([...framework.spec.roles, ...allowed])];
+    return commandOf({ kind: "roles", roles: this.#roles }, framework, state);
   }
 
   /** A core revives offers for new work, so the end of a long filter only repeats an offer that it declines again. */

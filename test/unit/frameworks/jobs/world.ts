@@ -20,18 +20,14 @@ import { describeTask } from "../../../../src/frameworks/jobs/definitions/demand
 import type { JobDefinition, RunSpec, Schedule } from "../../../../src/frameworks/jobs/definitions/types.ts";
 import { volumeRequestsOfJob } from "../../../../src/frameworks/jobs/definitions/volumes.ts";
 import { createCalendar } from "../../../../src/frameworks/jobs/schedule/calendar.ts";
-import type { SchedulerAction } from "../../../../src/frameworks/runtime/core.ts";
-import { steadyClock } from "../../../../src/frameworks/runtime/steady-time.ts";
 import type { Restore } from "../../../../src/frameworks/runtime/survivors.ts";
 import { needsOf } from "../../../../src/frameworks/sdk/placement/needs.ts";
 import { checkOffer, takeFrom } from "../../../../src/frameworks/sdk/placement/offer.ts";
-import { asMillis } from "../../../../src/kernel/ids.ts";
-import type { Clock } from "../../../../src/kernel/ports.ts";
 import { below, chance, seededRandom } from "../../../../src/kernel/random.ts";
 import { matchRegex } from "../../../../src/placement/constraints/regex.ts";
 import { STORE_CHANGE_CHARACTERS_MAX, STORE_KEYS_PER_CHANGE_MAX } from "../../../../src/state/limits.ts";
-import { EventLoop, type Incarnation } from "../../../../src/testkit/virtual/event-loop.ts";
 import { TestCluster } from "../support/cluster.ts";
+import { CoreProcess } from "../support/core-process.ts";
 import { type AgentTask, scalar } from "../support/scripted-agent.ts";
 
 export const START_MS = Date.parse("2026-03-01T00:00:00Z");
@@ -56,7 +52,8 @@ export class JobsWorld {
   /** The tasks of which two attempts ran concurrently. */
   readonly duplicates: string[] = [];
   readonly launches: string[] = [];
-  readonly cluster: TestCluster;
+  readonly cluster = new TestCluster(START_MS);
+  readonly writeMs = (): number => below(this.random, 20);
   wallOffsetMs = 0;
   isStoreFull = false;
   /** For the next start. */
@@ -64,19 +61,16 @@ export class JobsWorld {
   jobs: RunningJobs | undefined;
   readonly store = new Map<string, string>();
 
-  private readonly loop = new EventLoop();
-  private readonly clusterClock = this.clockOf({ name: "cluster", alive: true });
-  private process: Incarnation = { name: "process", alive: false };
+  private process: CoreProcess | undefined;
   private readonly random;
   private readonly behave: TaskBehavior;
 
   constructor({ seed = 1, behave = () => ({ seconds: 1 }), agents = 3, lossRate = 0 }: WorldOptions = {}) {
     this.behave = behave;
     this.random = seededRandom(seed);
-    this.cluster = new TestCluster(this.clusterClock);
     this.cluster.delayMs = () => below(this.random, 20);
     this.cluster.isLost = () => chance(this.random, lossRate);
-    this.cluster.onLaunch = (task) => this.clusterClock.after(100, () => this.run(task));
+    this.cluster.onLaunch = (task) => this.cluster.clock.after(100, () => this.run(task));
     for (let at = 0; at < agents; at++) this.cluster.addAgent(`a${at}`, { cpus: 4 });
     this.start();
   }
@@ -92,30 +86,28 @@ export class JobsWorld {
   }
 
   /** Advances virtual time. */
-  async advance(seconds: number): Promise<void> {
-    const failures: unknown[] = [];
-    const watcher = { before: noop, after: noop, failed: (error: unknown) => failures.push(error) };
-    await this.loop.run(this.loop.now + seconds * 1_000_000, watcher);
-    if (failures.length > 0) throw failures[0];
+  advance(seconds: number): Promise<void> {
+    return this.cluster.clock.advance(seconds * SECOND_MS);
   }
 
   nowMs(): number {
-    return START_MS + this.loop.now / 1_000 + this.wallOffsetMs;
+    return this.cluster.clock.wallMs() + this.wallOffsetMs;
   }
 
   /** Crashes the process. The master does not notice, so its calls in flight still arrive. */
   crash(): void {
-    this.process.alive = false;
+    this.process?.crash();
     this.jobs = undefined;
   }
 
   start(restore?: Restore): void {
-    const incarnation: Incarnation = { name: "process", alive: true };
-    this.process = incarnation;
-    const clock = { ...this.clockOf(incarnation), wallMs: () => asMillis(Math.floor(this.nowMs())) };
+    const process = new CoreProcess(this);
+    this.process?.kill();
+    this.process = process;
+    const { persist, ...runtime } = process.ports<JobsStoreEntry>((entry) => this.write(entry));
     const entries = [...this.store].flatMap(([key, text]) => parseStoreEntry(key, text) ?? []);
     const ports = {
-      clock: steadyClock(clock, START_MS + clock.monotonicMs()),
+      ...runtime,
       random: this.random,
       calendar: createCalendar(),
       place,
@@ -127,17 +119,17 @@ export class JobsWorld {
         isSetAside: () => false,
         storeRefusal: () => (this.isStoreFull ? new Error("the store is full") : undefined),
       },
-      persist: (batches: readonly (readonly JobsStoreEntry[])[]) => this.persist(batches, incarnation),
-      send: (action: SchedulerAction) => (incarnation.alive ? this.cluster.send(action) : undefined),
+      persist: (batches: readonly (readonly JobsStoreEntry[])[]) =>
+        batches.some(isTooLarge) ? Promise.reject(new Error("the change is too large")) : persist(batches),
     };
     const jobs = startJobs(ports, entries);
     this.jobs = jobs;
     this.cluster.unsubscribe();
-    clock.after(50, () =>
+    process.clock.after(50, () =>
       this.cluster.subscribe({
         roles: jobs.state().offerControl.roles,
         async handle(input) {
-          if (!incarnation.alive) throw new Error("the process has crashed");
+          if (!process.isAlive) throw new Error("the process has crashed");
           if (input.kind === "subscribed" || input.kind === "offers" || input.kind === "status")
             await jobs.handle(input);
         },
@@ -148,37 +140,12 @@ export class JobsWorld {
   /** Makes the agent unreachable for a while. Its tasks keep running, but their updates are not delivered. */
   partitionAgent(agent: string, seconds: number): void {
     this.cluster.disconnectAgent(agent);
-    this.clusterClock.after(seconds * SECOND_MS, () => this.cluster.reconnectAgent(agent));
+    this.cluster.clock.after(seconds * SECOND_MS, () => this.cluster.reconnectAgent(agent));
   }
 
   /** The agent loses its tasks, and reports them as TASK_GONE. */
   destroyAgent(agent: string): void {
     for (const { id } of this.cluster.alive(agent)) this.cluster.setTaskState(id, "TASK_GONE");
-  }
-
-  private clockOf(life: Incarnation): Clock {
-    return {
-      wallMs: () => asMillis(START_MS + Math.floor(this.loop.now / 1_000)),
-      monotonicMs: () => asMillis(this.loop.now / 1_000),
-      after: (delayMs, action) => {
-        const event = this.loop.schedule(delayMs * 1_000, life, action);
-        return { cancel: () => this.loop.cancel(event) };
-      },
-    };
-  }
-
-  /** A process that crashes during a write does not learn whether the write succeeded. */
-  private persist(batches: readonly (readonly JobsStoreEntry[])[], incarnation: Incarnation): Promise<void> {
-    const isTooLarge = (batch: readonly JobsStoreEntry[]) =>
-      batch.length > STORE_KEYS_PER_CHANGE_MAX || JSON.stringify(batch).length > STORE_CHANGE_CHARACTERS_MAX;
-    if (batches.some(isTooLarge)) return Promise.reject(new Error("the change is too large"));
-    return new Promise((resolve) => {
-      this.clusterClock.after(below(this.random, 20), () => {
-        if (incarnation !== this.process) return;
-        for (const entry of batches.flat()) this.write(entry);
-        this.clockOf(incarnation).after(below(this.random, 20), resolve);
-      });
-    });
   }
 
   private write(entry: JobsStoreEntry): void {
@@ -198,7 +165,7 @@ export class JobsWorld {
     this.launches.push(request.jobId);
     cluster.setTaskState(task.id, "TASK_RUNNING");
     const { seconds, fails = false } = this.behave(request);
-    this.clusterClock.after(seconds * SECOND_MS, () =>
+    this.cluster.clock.after(seconds * SECOND_MS, () =>
       cluster.setTaskState(task.id, fails ? "TASK_FAILED" : "TASK_FINISHED"),
     );
   }
@@ -238,8 +205,10 @@ function nameOf({ runId, index }: TaskToPlace): string {
   return `${runId}/${index}`;
 }
 
-function noop(): void {
-  // Intentionally empty.
+function isTooLarge(batch: readonly JobsStoreEntry[]): boolean {
+  return (
+    batch.length > STORE_KEYS_PER_CHANGE_MAX || JSON.stringify(batch).length > STORE_CHANGE_CHARACTERS_MAX
+  );
 }
 
 export function job(

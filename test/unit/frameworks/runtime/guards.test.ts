@@ -54,7 +54,7 @@ function docker(): Subject {
 function kubernetes(): Subject {
   const rig = new Rig({ a: 8 });
   async function advance(ms: number): Promise<void> {
-    if (ms > 60_000) rig.clock.advance(ms);
+    if (ms > 60_000) await rig.clock.advance(ms);
     await rig.run(ms > 60_000 ? 500 : ms);
   }
   return { cluster: rig.cluster, advance, launch: () => undefined };

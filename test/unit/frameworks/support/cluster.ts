@@ -1,38 +1,35 @@
-// A cluster for the tests of one framework's core: the master's real state machine and allocator in memory, and scripted
-// agents. It throws if the master refuses a task or an offer operation as invalid.
+// A quick cluster for the tests of one framework's core, with scripted agents and a connection that can lose and reorder
+// calls. It throws if the master refuses a task or an offer operation as invalid.
+
+import { frameworkSpec } from "../../../../src/api/convert/frameworks.ts";
 import { resourcesToWire } from "../../../../src/api/convert/resources.ts";
-import { hexOf } from "../../../../src/api/convert/uuids.ts";
 import { volumeInfo } from "../../../../src/api/endpoints/tepui/volumes.ts";
+import { schedulerEvent } from "../../../../src/api/scheduler/events.ts";
+import { decodeProtobuf, encodeProtobuf } from "../../../../src/contract/codec/codec.ts";
+import { messageTypes } from "../../../../src/contract/message-types.ts";
 import { VOLUME_SIZE_MB_DEFAULT, type VolumeListing } from "../../../../src/contract/named-volumes.ts";
-import type { Resource, TaskState, TaskStatus } from "../../../../src/contract/types.ts";
+import type { Resource, SchedulerEvent, TaskState, TaskStatus } from "../../../../src/contract/types.ts";
 import type {
   ExecutorInput,
   SchedulerAction,
   SchedulerInput,
 } from "../../../../src/frameworks/runtime/core.ts";
-import {
-  asId,
-  asMillis,
-  type FrameworkId,
-  type RoleName,
-  type StreamId,
-} from "../../../../src/kernel/ids.ts";
-import type { Clock, Timer } from "../../../../src/kernel/ports.ts";
+import { asId, type FrameworkId, type RoleName, type StreamId } from "../../../../src/kernel/ids.ts";
 import { isTerminal } from "../../../../src/kernel/task-states.ts";
-import { triggersAllocation } from "../../../../src/master/leader/allocation-triggers.ts";
-import { ALLOCATION_GAP_MS } from "../../../../src/master/limits.ts";
 import { agentTotal } from "../../../../src/state/agent-resources.ts";
 import type { Command } from "../../../../src/state/commands.ts";
-import { hasExpired } from "../../../../src/state/decide/deadlines.ts";
-import type { Effect } from "../../../../src/state/effects.ts";
-import type { Event } from "../../../../src/state/events.ts";
-import type { ClusterState } from "../../../../src/state/model.ts";
-import { LocalMaster } from "../../api/support/local-master.ts";
+import type { Effect, FrameworkEvent } from "../../../../src/state/effects.ts";
+import type { ClusterState, FrameworkSpec } from "../../../../src/state/model.ts";
+import { QuickCluster } from "../../../../src/testkit/quick/cluster.ts";
+import { acknowledgementOf, commandOf, inputsOf } from "../../../../src/testkit/quick/protocol.ts";
+import { advanceUntil } from "../../raft/support/virtual-clock.ts";
 import { CallArrivals } from "./call-arrivals.ts";
-import { commandOf, inputOf, specOf } from "./scheduler-protocol.ts";
 import { type AgentOptions, type AgentTask, FRAMEWORK_ID, ScriptedAgent } from "./scripted-agent.ts";
 
 const frameworkId = asId<FrameworkId>(FRAMEWORK_ID);
+const IDLE_PASS_MS = 60_000;
+const SETTINGS = { agentReconnectMs: 0, network: { range: "10.240.0.0/12", virtualRange: "198.18.0.0/15" } };
+const SDK_CAPABILITIES = ["MULTI_ROLE", "PARTITION_AWARE", "TASK_KILLING_STATE", "GPU_RESOURCES"] as const;
 
 export interface Subscriber {
   /** Offers are suppressed at first. */
@@ -43,6 +40,13 @@ export interface Subscriber {
 }
 
 export class TestCluster {
+  readonly master = QuickCluster.create({}, IDLE_PASS_MS, SETTINGS);
+  readonly clock = {
+    ...this.master.clock,
+    advance: (ms: number) => this.master.run(ms),
+    until: (condition: () => boolean, limitMs?: number): Promise<number> =>
+      advanceUntil(this.clock, condition, limitMs),
+  };
   readonly agents = new Map<string, ScriptedAgent>();
   /** Every task that has reached an agent. */
   readonly tasks = new Map<string, AgentTask>();
@@ -61,36 +65,28 @@ export class TestCluster {
   onLaunch: (task: AgentTask) => void = () => undefined;
   onKill: (task: AgentTask) => void = ({ id }) => this.setTaskState(id, "TASK_KILLED");
 
-  readonly #clock: Clock;
-  readonly #master: LocalMaster;
-  /** The effects of a command are delivered before the next command is decided. */
-  readonly #queue: Command[] = [];
+  /** The receiver of an effect may submit a command, whose effects wait for the earlier ones. */
+  readonly #effects: Effect[] = [];
+  #isDelivering = false;
   #subscription: (Subscriber & { readonly streamId: StreamId }) | undefined;
   #streams = 0;
   #conversions = 0;
-  #allocation: Timer | undefined;
   #arrivals = new CallArrivals();
 
-  constructor(clock: Clock) {
-    this.#clock = clock;
-    // Timers may fire between two milliseconds, but the cluster clock has no fractions.
-    const wallMs = () => asMillis(Math.floor(clock.wallMs()));
-    this.#master = new LocalMaster({
-      wallMs,
-      monotonicMs: wallMs,
-      after: (ms, action) => clock.after(ms, action),
+  constructor(wallStartMs = 1_700_000_000_000) {
+    this.master.wallOffsetMs = wallStartMs;
+    this.master.listeners.push({
+      onEvent: ({ kind }) => {
+        if (kind === "AgentResourcesConverted") this.#conversions++;
+      },
+      onEffect: (effect) => {
+        if (this.#effects.push(effect) === 1) this.clock.after(0, () => this.#deliverEffects());
+      },
     });
-    this.#master.domain = undefined;
-    this.#master.network = { range: "10.240.0.0/12", virtualRange: "198.18.0.0/15" };
-    this.#master.agentReconnectMs = 0;
-    this.#master.afterEvent = (event) => this.#afterEvent(event);
-    this.#master.attach({ deliver: (effect) => this.#deliver(effect), onLeading: noop, onNotLeading: noop });
-    this.#master.winLeadership();
-    this.#allocateRegularly();
   }
 
   get state(): ClusterState {
-    return this.#master.state();
+    return this.master.state;
   }
 
   /** The roles that are not suppressed. */
@@ -119,16 +115,16 @@ export class TestCluster {
   /** Ends the subscription. */
   failOverMaster(): void {
     this.#subscription = undefined;
-    this.#master.winLeadership();
+    this.master.failOver();
     for (const agent of this.agents.values()) if (agent.status === "up") agent.register();
   }
 
   send(action: SchedulerAction): void {
-    const [subscription, now] = [this.#subscription, this.#clock.monotonicMs()];
+    const [subscription, now] = [this.#subscription, this.clock.monotonicMs()];
     this.calls.push(action);
     if (subscription === undefined) return;
     const at = this.#arrivals.add(action, now + this.delayMs());
-    this.#clock.after(at - now, () => {
+    this.clock.after(at - now, () => {
       if (this.#subscription === subscription && !this.isLost(action)) this.#onCall(action);
     });
   }
@@ -141,18 +137,15 @@ export class TestCluster {
 
   /** @throws if the master rejects the command */
   submit(command: Command): void {
-    if (this.#queue.push(command) > 1) return;
-    for (const next of this.#queue) {
-      const outcome = this.#master.execute(next);
-      if (outcome.kind === "rejected")
-        throw new Error(`${next.kind} was rejected: ${outcome.rejection.message}`);
-    }
-    this.#queue.length = 0;
+    const decision = this.master.submit(command);
+    if (decision.kind === "rejected")
+      throw new Error(`${command.kind} was rejected: ${decision.rejection.message}`);
+    this.#deliverEffects();
   }
 
   addAgent(id: string, options: AgentOptions): void {
     const agent = new ScriptedAgent(id, options, {
-      clock: this.#clock,
+      clock: this.clock,
       submit: (command) => this.submit(command),
       onKill: (task) => this.onKill(task),
       onLaunch: (task) => {
@@ -209,7 +202,7 @@ export class TestCluster {
   /** Replaces the maintenance schedule. */
   scheduleMaintenance(agentIds: readonly string[]): void {
     const machines = agentIds.map((id) => ({ hostname: this.#agent(id).hostname }));
-    const unavailability = { start: BigInt(this.#clock.wallMs()) * 1_000_000n, duration: null };
+    const unavailability = { start: BigInt(this.clock.wallMs()) * 1_000_000n, duration: null };
     this.submit({
       kind: "update-maintenance-schedule",
       windows: machines.length > 0 ? [{ machines, unavailability }] : [],
@@ -269,66 +262,36 @@ export class TestCluster {
       throw new Error(`the master dropped an operation: ${JSON.stringify(action)}`);
   }
 
-  #afterEvent(event: Event): void {
-    if (event.kind === "AgentResourcesConverted") this.#conversions++;
-    if (this.#allocation !== undefined || !triggersAllocation(event)) return;
-    this.#allocation = this.#clock.after(ALLOCATION_GAP_MS, () => {
-      this.#allocation = undefined;
-      this.#allocate();
-    });
+  #deliverEffects(): void {
+    if (this.#isDelivering) return;
+    this.#isDelivering = true;
+    for (const effect of this.#effects) {
+      if (effect.to === "agent") this.agents.get(effect.agentId)?.receive(effect.message);
+      else if (effect.to === "framework" && this.#subscription !== undefined)
+        this.#deliver(effect.event, this.#subscription);
+    }
+    this.#effects.length = 0;
+    this.#isDelivering = false;
   }
 
-  #allocateRegularly(): void {
-    this.#clock.after(this.state.policy.allocationIntervalMs, () => {
-      this.#allocateRegularly();
-      this.#allocate();
-    });
-  }
-
-  #allocate(): void {
-    if (hasExpired(this.state, this.#master.now())) this.submit({ kind: "expire" });
-    if (this.revivedRoles.length > 0) this.submit({ kind: "allocate" });
-  }
-
-  #deliver(effect: Effect): void {
-    if (effect.to === "agent") this.agents.get(effect.agentId)?.receive(effect.message);
-    if (effect.to !== "framework" || this.#subscription === undefined) return;
-    const { event } = effect;
+  #deliver(event: FrameworkEvent, subscription: Subscriber): void {
     if (event.kind === "inverse-offers")
       for (const each of event.offers) this.inverseOffers.set(each.offerId, each.agentId);
-    const input =
-      event.kind === "subscribed" ? ({ kind: "subscribed", frameworkId } as const) : inputOf(event);
-    if (input === undefined) return;
-    const { handle, handleExecutor } = this.#subscription;
-    if (input.kind === "status") this.#onStatus(input.status, this.#subscription);
-    else if (input.kind === "offers") handle({ ...input, ...this.#volumes() }).catch(noop);
-    else if (
-      input.kind === "message" ||
-      input.kind === "executor-terminated" ||
-      input.kind === "agent-removed"
-    )
-      handleExecutor?.(input);
-    else handle(input).catch(noop);
+    if (event.kind === "failure") subscription.handleExecutor?.(executorInputOf(event));
+    for (const input of decodedInputsOf(event))
+      this.#handle(input, subscription).then(() => {
+        const command = acknowledgementOf(event, frameworkId);
+        if (command !== null && this.#subscription === subscription) this.submit(command);
+      }, noop);
   }
 
-  #onStatus(status: TaskStatus, subscription: Subscriber): void {
-    const { task_id, agent_id, state, source, message, uuid } = status;
+  #handle(input: SchedulerInput, { handle }: Subscriber): Promise<void> {
+    if (input.kind === "offers") return handle({ ...input, ...this.#volumes() });
+    if (input.kind !== "status") return handle(input);
+    const { task_id, state, source, message } = input.status;
     if (state === "TASK_ERROR" && source === "SOURCE_MASTER")
       throw new Error(`${task_id.value} is invalid: ${message}`);
-    const handled = this.isUpdateLost(status)
-      ? Promise.resolve()
-      : subscription.handle({ kind: "status", status });
-    handled.then(() => {
-      if (uuid === undefined || this.#subscription !== subscription) return;
-      const [agentId = "", taskId] = [agent_id?.value, task_id.value];
-      this.submit({
-        kind: "acknowledge",
-        frameworkId,
-        agentId: asId(agentId),
-        taskId: asId(taskId),
-        uuid: hexOf(uuid),
-      });
-    }, noop);
+    return this.isUpdateLost(input.status) ? Promise.resolve() : handle(input);
   }
 
   #volumes(): { readonly volumes?: VolumeListing } {
@@ -341,6 +304,31 @@ export class TestCluster {
       },
     };
   }
+}
+
+/** Has the SDK's defaults. */
+export function specOf(roles: readonly string[]): FrameworkSpec {
+  const capabilities = SDK_CAPABILITIES.map((type) => ({ type }));
+  const info = { name: "test", user: "root", failover_timeout: 604_800, checkpoint: true };
+  return frameworkSpec({ ...info, roles, capabilities });
+}
+
+/** The event passes through the codec, as on a real connection. */
+function decodedInputsOf(event: FrameworkEvent): readonly SchedulerInput[] {
+  if (event.kind === "subscribed") return [{ kind: "subscribed", frameworkId }];
+  const type = messageTypes.SchedulerEvent;
+  const decoded = decodeProtobuf<SchedulerEvent>(type, encodeProtobuf(type, schedulerEvent(event, false)));
+  if (!decoded.ok) throw new Error(decoded.error);
+  return inputsOf(decoded.value);
+}
+
+function executorInputOf({
+  agentId,
+  executorId,
+}: Extract<FrameworkEvent, { kind: "failure" }>): ExecutorInput {
+  return executorId === null
+    ? { kind: "agent-removed", agentId }
+    : { kind: "executor-terminated", agentId, executorId };
 }
 
 function noop(): undefined {

@@ -7,7 +7,7 @@ import { configuredResources } from "../../../../src/host/config/agent-resources
 import { assert, assertDefined } from "../../../../src/kernel/assert.ts";
 import { asId, type FrameworkId } from "../../../../src/kernel/ids.ts";
 import type { LocalMaster } from "../../api/support/local-master.ts";
-import { specOf } from "../../frameworks/support/scheduler-protocol.ts";
+import { specOf } from "../../frameworks/support/cluster.ts";
 
 const RIVAL = "rival";
 const resources = configuredResources(

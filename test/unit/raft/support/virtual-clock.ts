@@ -60,14 +60,8 @@ export class VirtualClock implements Clock {
     this.now = end;
   }
 
-  /** Advances until the condition holds; fails after `limitMs`. @returns the virtual milliseconds that it took */
-  async until(condition: () => boolean, limitMs = 20_000): Promise<number> {
-    const start = this.now;
-    while (!condition()) {
-      if (this.now - start > limitMs) throw new Error(`the condition was not met within ${limitMs} ms`);
-      await this.advance(1);
-    }
-    return this.now - start;
+  until(condition: () => boolean, limitMs?: number): Promise<number> {
+    return advanceUntil(this, condition, limitMs);
   }
 
   /** The process is paused: time passes, nothing runs. */
@@ -89,6 +83,21 @@ export class VirtualClock implements Clock {
     }
     return first;
   }
+}
+
+/** Advances until the condition holds; fails after `limitMs`. @returns the virtual milliseconds that it took */
+export async function advanceUntil(
+  clock: Pick<VirtualClock, "monotonicMs" | "advance">,
+  condition: () => boolean,
+  limitMs = 20_000,
+): Promise<number> {
+  const start = clock.monotonicMs();
+  while (!condition()) {
+    if (clock.monotonicMs() - start > limitMs)
+      throw new Error(`the condition was not met within ${limitMs} ms`);
+    await clock.advance(1);
+  }
+  return clock.monotonicMs() - start;
 }
 
 /** Lets all settled promises run their continuations. */

@@ -17,15 +17,12 @@ import { type Entry, parseStore } from "../../../../../src/frameworks/docker/cor
 import type { ContainerDefinition, Endpoint } from "../../../../../src/frameworks/docker/model.ts";
 import type { StoredDefinition } from "../../../../../src/frameworks/docker/records/containers.ts";
 import { encodeEntry } from "../../../../../src/frameworks/docker/records/layout.ts";
-import type { SchedulerAction } from "../../../../../src/frameworks/runtime/core.ts";
-import { steadyClock } from "../../../../../src/frameworks/runtime/steady-time.ts";
 import type { Restore } from "../../../../../src/frameworks/runtime/survivors.ts";
-import { asMillis } from "../../../../../src/kernel/ids.ts";
-import type { Clock, Timer } from "../../../../../src/kernel/ports.ts";
+import type { Timer } from "../../../../../src/kernel/ports.ts";
 import { below, chance, seededRandom } from "../../../../../src/kernel/random.ts";
-import { EventLoop, type Incarnation } from "../../../../../src/testkit/virtual/event-loop.ts";
 import { completeRecord } from "../../../../records/complete.ts";
 import { TestCluster } from "../../support/cluster.ts";
+import { CoreProcess } from "../../support/core-process.ts";
 import type { AgentTask } from "../../support/scripted-agent.ts";
 
 const SLOTS_PER_AGENT = 40;
@@ -60,22 +57,20 @@ export class DockerWorld {
   /** `FROM TO` */
   readonly copiedLayers: string[] = [];
   readonly store = new Map<string, string>();
-  readonly cluster: TestCluster;
+  readonly cluster = new TestCluster(1_000_000);
+  readonly writeMs = (): number => below(this.#random, 10);
   /** The probability that a call is lost. */
   lossRate = 0;
   wallOffsetMs = 0;
   core: DockerCore;
 
-  readonly #loop = new EventLoop();
-  readonly #clusterClock = this.#clockOf({ name: "cluster", alive: true });
   readonly #random;
   readonly #specs = new Map<string, Spec>();
-  #process: Incarnation = { name: "process", alive: false };
+  #process: CoreProcess | undefined;
   #subscribing: Timer | undefined;
 
   constructor({ seed = 1, agents = 3 } = {}) {
     this.#random = seededRandom(seed);
-    this.cluster = new TestCluster(this.#clusterClock);
     this.cluster.delayMs = () => below(this.#random, 10);
     this.cluster.isLost = () => chance(this.#random, this.lossRate);
     this.cluster.onLaunch = (task) => this.#launch(task);
@@ -96,14 +91,11 @@ export class DockerWorld {
   }
 
   get nowMs(): number {
-    return 1_000_000 + Math.floor(this.#loop.now / 1_000);
+    return this.cluster.clock.wallMs();
   }
 
-  async advance(ms: number): Promise<void> {
-    const failures: unknown[] = [];
-    const watcher = { before: noop, after: noop, failed: (error: unknown) => failures.push(error) };
-    await this.#loop.run(this.#loop.now + ms * 1_000, watcher);
-    if (failures.length > 0) throw failures[0];
+  advance(ms: number): Promise<void> {
+    return this.cluster.clock.advance(ms);
   }
 
   /** The container as the store has it. */
@@ -169,19 +161,16 @@ export class DockerWorld {
 
   /** A write in progress may or may not be persisted. */
   failOverFramework(restore?: Restore): DockerCore {
-    this.#process.alive = false;
-    const process: Incarnation = { name: "process", alive: true };
+    const process = new CoreProcess(this);
+    this.#process?.kill();
     this.#process = process;
-    const clock = { ...this.#clockOf(process), wallMs: () => asMillis(this.nowMs + this.wallOffsetMs) };
     const ports = {
-      clock: steadyClock(clock, this.nowMs),
+      ...process.ports<Entry>((entry) => this.#write(entry)),
       random: this.#random,
       builder: this.#builder(),
       ...(restore && { restore }),
-      persist: (groups: readonly (readonly Entry[])[]) => this.#persist(groups.flat(), process),
-      send: (action: SchedulerAction) => (process.alive ? this.cluster.send(action) : undefined),
       notify: (notification: Notification) =>
-        process.alive ? this.#onNotification(notification) : undefined,
+        process.isAlive ? this.#onNotification(notification) : undefined,
     };
     this.core = new DockerCore(ports, this.stored());
     this.#resubscribe();
@@ -212,23 +201,12 @@ export class DockerWorld {
       this.cluster.setTaskState(id, "TASK_FAILED", { reason: "REASON_EXECUTOR_TERMINATED" });
   }
 
-  #clockOf(life: Incarnation): Clock {
-    return {
-      wallMs: () => asMillis(this.nowMs),
-      monotonicMs: () => asMillis(this.nowMs),
-      after: (delayMs, action) => {
-        const event = this.#loop.schedule(delayMs * 1_000, life, action);
-        return { cancel: () => this.#loop.cancel(event) };
-      },
-    };
-  }
-
   #resubscribe(): void {
     const { core, cluster } = this;
     cluster.unsubscribe();
     core.handle({ kind: "disconnected" }).catch(noop);
     this.#subscribing?.cancel();
-    this.#subscribing = this.#clusterClock.after(50, () =>
+    this.#subscribing = this.cluster.clock.after(50, () =>
       cluster.subscribe({ roles: core.state.offerControl.roles, handle: (input) => core.handle(input) }),
     );
   }
@@ -271,27 +249,19 @@ export class DockerWorld {
   #removeLayer(leftover: Leftover): void {
     const { id, agentId, layer = id } = leftover;
     if (this.cluster.agents.get(agentId)?.status === "unreachable") {
-      this.#later(5_000, this.#process, () => this.#removeLayer(leftover));
+      this.#process?.clock.after(5_000, () => this.#removeLayer(leftover));
       return;
     }
     this.layers.delete(`${agentId}/${layer}`);
     this.core.run((step) => forgetLeftover(step, id)).catch(noop);
   }
 
-  #later(ms: number, incarnation: Incarnation, action: () => void): void {
-    this.#loop.schedule(ms * 1_000, incarnation, action);
-  }
-
-  #persist(entries: readonly Entry[], process: Incarnation): Promise<void> {
-    for (const entry of entries) encodeEntry(entry);
-    return new Promise((resolve) => {
-      this.#later(below(this.#random, 10), process, () => {
-        for (const [key, value] of entries)
-          if (value === undefined) this.store.delete(key);
-          else this.store.set(key, JSON.stringify(value));
-        this.#later(below(this.#random, 10), process, resolve);
-      });
-    });
+  #write(entry: Entry): void {
+    const [key, value] = entry;
+    // Encoding validates the record.
+    encodeEntry(entry);
+    if (value === undefined) this.store.delete(key);
+    else this.store.set(key, JSON.stringify(value));
   }
 
   #launch(task: AgentTask): void {
@@ -304,7 +274,7 @@ export class DockerWorld {
     if (info.name === "again" && !this.layers.has(`${agentId}/${id}`))
       this.violations.push(`${id} has no layer on ${agentId}`);
     this.layers.add(`${agentId}/${id}`);
-    this.#clusterClock.after(10, () => this.#runCommand(task));
+    this.cluster.clock.after(10, () => this.#runCommand(task));
   }
 
   #runCommand({ id: taskId, agentId, info, state }: AgentTask): void {
@@ -323,7 +293,7 @@ export class DockerWorld {
       const message = `Command exited with status ${exitCode}`;
       const exit = () =>
         cluster.setTaskState(taskId, exitCode === 0 ? "TASK_FINISHED" : "TASK_FAILED", { message });
-      if (runMs !== undefined) this.#clusterClock.after(runMs, exit);
+      if (runMs !== undefined) this.cluster.clock.after(runMs, exit);
     }
   }
 }

@@ -1,4 +1,4 @@
-// Runs the Kubernetes core in a test cluster, with small models of its executors and kube-scheduler, on a manual clock.
+// Runs the Kubernetes core in a test cluster, with small models of its executors and kube-scheduler.
 
 import { requestCommand } from "../../../../../src/api/scheduler/request.ts";
 import type { TaskStatus } from "../../../../../src/contract/types.ts";
@@ -24,7 +24,6 @@ import type { SchedulerAction } from "../../../../../src/frameworks/runtime/core
 import { steadyClock } from "../../../../../src/frameworks/runtime/steady-time.ts";
 import { toRequestCall } from "../../../../../src/frameworks/sdk/scheduler/request-call.ts";
 import { seededRandom } from "../../../../../src/kernel/random.ts";
-import { ManualClock } from "../../../api/support/manual-clock.ts";
 import { TestCluster } from "../../support/cluster.ts";
 import type { AgentTask } from "../../support/scripted-agent.ts";
 
@@ -49,9 +48,9 @@ export const SPEC: ClusterSpec = {
 };
 
 export class Rig {
-  readonly clock = new ManualClock();
   readonly store = new Map<string, string>();
-  readonly cluster = new TestCluster(this.clock);
+  readonly cluster = new TestCluster();
+  readonly clock = this.cluster.clock;
   readonly actions: KubernetesAction[] = [];
   readonly pods = new Map<string, Pod>();
   readonly nodes = new Map<string, Node>();
@@ -202,13 +201,21 @@ export class Rig {
 
   /** Every message takes one round. @param check runs after every round */
   async run(ms: number, check: () => void = () => {}): Promise<void> {
-    for (let elapsed = 0; elapsed < ms; elapsed += ROUND_MS) {
-      for (const deliver of this.#inbox.splice(0)) deliver();
-      this.#schedule();
-      this.clock.advance(ROUND_MS);
-      await new Promise(setImmediate);
+    const rounds = Math.ceil(ms / ROUND_MS);
+    this.#runRounds(rounds, check);
+    await this.clock.advance(rounds * ROUND_MS);
+  }
+
+  #runRounds(count: number, check: () => void): void {
+    if (count === 0) return;
+    for (const deliver of this.#inbox.splice(0)) deliver();
+    this.#schedule();
+    const end = (): void => {
       check();
-    }
+      this.#runRounds(count - 1, check);
+    };
+    // The round ends after the other timers of its last millisecond.
+    this.clock.after(ROUND_MS, () => this.clock.after(0, end));
   }
 
   #ports(): CorePorts {

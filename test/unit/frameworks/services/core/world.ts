@@ -2,7 +2,6 @@
 // at any time.
 
 import type { TaskInfo, TaskState } from "../../../../../src/contract/types.ts";
-import { steadyClock } from "../../../../../src/frameworks/runtime/steady-time.ts";
 import type { Restore } from "../../../../../src/frameworks/runtime/survivors.ts";
 import type { RunningServices } from "../../../../../src/frameworks/services/core/ports.ts";
 import { startServices } from "../../../../../src/frameworks/services/core/start.ts";
@@ -19,11 +18,10 @@ import type { DesiredState, RunSpec } from "../../../../../src/frameworks/servic
 import { placeInstance } from "../../../../../src/frameworks/services/placement/place-instance.ts";
 import { encodeValue } from "../../../../../src/frameworks/services/store/codec.ts";
 import type { PathId } from "../../../../../src/frameworks/shared/definitions/types.ts";
-import { asMillis } from "../../../../../src/kernel/ids.ts";
 import { seededRandom } from "../../../../../src/kernel/random.ts";
 import { ok, type Result } from "../../../../../src/kernel/result.ts";
-import { VirtualClock } from "../../../raft/support/virtual-clock.ts";
 import { TestCluster } from "../../support/cluster.ts";
+import { CoreProcess } from "../../support/core-process.ts";
 import type { AgentTask } from "../../support/scripted-agent.ts";
 
 export interface WorldOptions {
@@ -33,8 +31,8 @@ export interface WorldOptions {
 }
 
 export class World {
-  readonly clock = new VirtualClock();
-  readonly cluster = new TestCluster(this.clock);
+  readonly cluster = new TestCluster();
+  readonly clock = this.cluster.clock;
   readonly store = new Map<string, StateEntry>();
   readonly events: MarathonEvent[] = [];
   /** How far the wall clock of the process is ahead. */
@@ -49,7 +47,7 @@ export class World {
   private readonly checkReplacement: CheckReplacement | undefined;
   private starts = 0;
   private running: RunningServices | undefined;
-  private die: () => void = () => undefined;
+  private process: CoreProcess | undefined;
 
   constructor({ agents = 3, seed = 1, checkReplacement }: WorldOptions = {}) {
     this.checkReplacement = checkReplacement;
@@ -75,29 +73,16 @@ export class World {
 
   /** Starts a process that recovers from the store. */
   start(restore?: Restore): void {
-    const { clock, die } = this.clock.ofProcess();
-    let isDead = false;
+    this.process = new CoreProcess(this);
+    const { clock } = this.process;
     const services = startServices(
       {
-        clock: steadyClock(
-          { ...clock, wallMs: () => asMillis(clock.wallMs() + this.wallOffsetMs) },
-          clock.wallMs(),
-        ),
+        ...this.process.ports<StateEntry>((entry) => this.write(entry)),
         random: seededRandom(`${this.seed}/${this.starts++}`),
         ...(restore && { restore }),
         place: placeInstance,
         checkReplacement: this.checkReplacement,
         secret: () => undefined,
-        persist: (groups) =>
-          new Promise((resolve) => {
-            this.clock.after(this.writeMs(), () => {
-              if (isDead) return;
-              this.write(groups.flat());
-              // The process can crash before it learns that the write succeeded.
-              this.clock.after(this.writeMs(), () => void (isDead || resolve()));
-            });
-          }),
-        send: (action) => (isDead ? undefined : this.cluster.send(action)),
       },
       [...this.store.values()],
     );
@@ -112,11 +97,6 @@ export class World {
       clock.after(1_000, check);
     };
     clock.after(1_000, check);
-    this.die = () => {
-      isDead = true;
-      die();
-      services.stop();
-    };
     const roles = [...services.state().desired.specs.values()].map(({ definition }) => definition.role);
     this.cluster.subscribe({
       roles: [...new Set(["*", ...roles])],
@@ -126,7 +106,8 @@ export class World {
 
   /** Like SIGKILL: writes and calls that have not arrived are lost. */
   kill(): void {
-    this.die();
+    this.process?.kill();
+    this.running?.stop();
     this.cluster.unsubscribe();
     this.running = undefined;
   }
@@ -199,12 +180,10 @@ export class World {
     });
   }
 
-  private write(entries: readonly StateEntry[]): void {
-    for (const entry of entries) {
-      // Encoding validates the record.
-      if (encodeValue(entry) === undefined) this.store.delete(keyOf(entry));
-      else this.store.set(keyOf(entry), entry);
-    }
+  private write(entry: StateEntry): void {
+    // Encoding validates the record.
+    if (encodeValue(entry) === undefined) this.store.delete(keyOf(entry));
+    else this.store.set(keyOf(entry), entry);
   }
 }
 
