@@ -1,5 +1,5 @@
-// Runs the master's state machine in virtual time, without Raft or a network. Commands are applied directly, and
-// frameworks receive their events immediately.
+// A quick cluster without the leader's timers or any latency, as in the paper's simulator.
+
 import { parseResources, type Resources } from "../../src/allocator/index.ts";
 import { assert } from "../../src/kernel/assert.ts";
 import {
@@ -7,82 +7,56 @@ import {
   asId,
   asMillis,
   asTerm,
-  asWallMillis,
   type FrameworkId,
   type OfferId,
   type TaskId,
 } from "../../src/kernel/ids.ts";
 import type { Command, TaskSpec } from "../../src/state/commands.ts";
-import { type Decision, decide } from "../../src/state/decide.ts";
+import type { Decision } from "../../src/state/decide.ts";
 import type { FrameworkEvent } from "../../src/state/effects.ts";
-import { effectsOf } from "../../src/state/effects-of.ts";
-import { evolve } from "../../src/state/evolve.ts";
 import { policyOf } from "../../src/state/policy.ts";
 import { createClusterState } from "../../src/state/snapshot.ts";
-
-const SETTINGS = { frameworkReconnectMs: 60_000, agentReconnectMs: 75_000 };
-
-/** A scheduled action. */
-interface ScheduledAction {
-  readonly at: number;
-  readonly number: number;
-  readonly action: () => void;
-}
+import { QuickCluster } from "../../src/testkit/quick/cluster.ts";
 
 export interface Listener {
   onEvent(event: FrameworkEvent): void;
 }
 
 export class VirtualCluster {
-  /** Milliseconds. */
-  now = 1;
-  readonly #state = createClusterState();
+  readonly #cluster = new QuickCluster(createClusterState(), Number.POSITIVE_INFINITY);
   readonly #listeners: Map<FrameworkId, Listener> = new Map();
-  readonly #queue: ScheduledAction[] = [];
   #numbers = 0;
 
   /** @param optimisticAfterMs null for Mesos' pessimistic offers */
   constructor(optimisticAfterMs: number | null) {
+    this.#cluster.stopTimers();
+    this.#cluster.listeners.push({
+      onEffect: (effect) => {
+        if (effect.to === "framework") this.#listeners.get(effect.frameworkId)?.onEvent(effect.event);
+      },
+    });
     const policy = policyOf({ optimisticAfterMs });
     this.do({ kind: "lead", memberId: asId("m1"), term: asTerm(1), policy });
   }
 
-  at(ms: number, action: () => void): void {
-    const scheduled = { at: ms, number: this.#numbers++, action };
-    let position = this.#queue.length;
-    while (position > 0 && (this.#queue[position - 1]?.at ?? 0) <= scheduled.at) position--;
-    this.#queue.splice(position, 0, scheduled);
+  /** Milliseconds. */
+  get now(): number {
+    return this.#cluster.now;
   }
 
-  runUntil(endMs: number): void {
-    for (let next = this.#queue.at(-1); next !== undefined && next.at <= endMs; next = this.#queue.at(-1)) {
-      this.#queue.pop();
-      this.now = next.at;
-      next.action();
-    }
-    this.now = endMs;
+  at(ms: number, action: () => void): void {
+    this.#cluster.clock.after(ms - this.now, action);
+  }
+
+  runUntil(endMs: number): Promise<void> {
+    return this.#cluster.run(endMs - this.now);
   }
 
   do(command: Command): Decision {
-    const now = asMillis(this.now);
-    const decision = decide(this.#state, command, {
-      now,
-      wall: asWallMillis(now),
-      newClusterId: asId("omega"),
-      settings: SETTINGS,
-    });
+    const decision = this.#cluster.submit(command);
     assert(decision.kind === "accepted", "a command of the experiment was rejected", {
       command: command.kind,
     });
-    const deliveries: (() => void)[] = [];
-    for (const event of decision.events) {
-      evolve(this.#state, event, now);
-      for (const effect of effectsOf(event, this.#state)) {
-        if (effect.to !== "framework") continue;
-        deliveries.push(() => this.#listeners.get(effect.frameworkId)?.onEvent(effect.event));
-      }
-    }
-    for (const deliver of deliveries) deliver();
     return decision;
   }
 

@@ -3,12 +3,16 @@
 import { describe, expect, it } from "vitest";
 import { type Outcome, runOmega } from "./experiment.ts";
 
-function run(optimisticAfterMs: number | null, serviceDecisionMs: number): Outcome {
+function run(optimisticAfterMs: number | null, serviceDecisionMs: number): Promise<Outcome> {
   return runOmega({ seed: "1", serviceDecisionMs, optimisticAfterMs, attemptsMax: 500, lengthMs: 1_200_000 });
 }
 
-describe("a batch framework next to a service framework with a decision time of 100 s", () => {
-  const slow = { mesos: run(null, 100_000), at: run(0, 100_000), after: run(5_000, 100_000) };
+describe("a batch framework next to a service framework with a decision time of 100 s", async () => {
+  const slow = {
+    mesos: await run(null, 100_000),
+    at: await run(0, 100_000),
+    after: await run(5_000, 100_000),
+  };
 
   it("abandons jobs under Mesos' offers, and none under optimistic ones", () => {
     expect(slow.mesos.batch.abandoned).toBeGreaterThan(0);
@@ -27,13 +31,13 @@ describe("a batch framework next to a service framework with a decision time of 
     expect(slow.at.service.lostOffers).toBeGreaterThan(0);
   });
 
-  it("is deterministic", () => {
-    expect(run(0, 100_000)).toEqual(slow.at);
+  it("is deterministic", async () => {
+    expect(await run(0, 100_000)).toEqual(slow.at);
   });
 });
 
 describe("a batch framework next to a fast service framework", () => {
-  it("waits equally long with either kind of offer", () => {
-    expect(run(5_000, 100).batch).toEqual(run(null, 100).batch);
+  it("waits equally long with either kind of offer", async () => {
+    expect((await run(5_000, 100)).batch).toEqual((await run(null, 100)).batch);
   });
 });

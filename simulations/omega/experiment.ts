@@ -43,7 +43,7 @@ const BATCH_DECISION_MS = 100;
 const BATCH_EVERY_MS = 6_000;
 const SERVICE_EVERY_MS = 60_000;
 
-export function runOmega(options: ExperimentOptions): Outcome {
+export async function runOmega(options: ExperimentOptions): Promise<Outcome> {
   const { seed, optimisticAfterMs, attemptsMax, lengthMs, serviceDecisionMs } = options;
   const cluster = new VirtualCluster(optimisticAfterMs);
   for (let number = 0; number < AGENTS; number++) cluster.addAgent(resources(AGENT_RESOURCES), number);
@@ -61,7 +61,7 @@ export function runOmega(options: ExperimentOptions): Outcome {
     arrivals.service++;
     service.submit(serviceJob(random, cluster.now));
   });
-  cluster.runUntil(lengthMs);
+  await cluster.runUntil(lengthMs);
   return { batch: jobStats(batch, arrivals.batch), service: jobStats(service, arrivals.service) };
 }
 

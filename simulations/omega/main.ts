@@ -16,27 +16,31 @@ const VARIANTS = [
   { name: "--optimistic-offers-after 0", color: "#27ae60", optimisticAfterMs: 0 },
 ] as const;
 
-function main(): void {
+async function main(): Promise<void> {
   const curves: Curve[] = [];
   print("offers", "service decision", "batch wait", "p90", "abandoned", "unplaced", "service placed", "lost");
   for (const { name, color, optimisticAfterMs } of VARIANTS) {
-    const points = DECISIONS_MS.map((decisionMs) => sweepPoint(name, decisionMs, optimisticAfterMs));
+    const points: Point[] = [];
+    for (const decisionMs of DECISIONS_MS) points.push(await sweepPoint(name, decisionMs, optimisticAfterMs));
     curves.push({ name, color, points });
   }
   const title = "A batch framework beside a service framework that decides slowly (Omega, figure 7)";
   writeFileSync(CHART, renderSvg(title, curves));
 }
 
-function sweepPoint(name: string, decisionMs: number, optimisticAfterMs: number | null): Point {
-  const outcomes = SEEDS.map((seed) =>
-    runOmega({
-      seed,
-      serviceDecisionMs: decisionMs,
-      optimisticAfterMs,
-      attemptsMax: ATTEMPTS_MAX,
-      lengthMs: LENGTH_MS,
-    }),
-  );
+async function sweepPoint(
+  name: string,
+  decisionMs: number,
+  optimisticAfterMs: number | null,
+): Promise<Point> {
+  const options = {
+    serviceDecisionMs: decisionMs,
+    optimisticAfterMs,
+    attemptsMax: ATTEMPTS_MAX,
+    lengthMs: LENGTH_MS,
+  };
+  const outcomes: Outcome[] = [];
+  for (const seed of SEEDS) outcomes.push(await runOmega({ ...options, seed }));
   const total = (of: (outcome: Outcome) => number) => outcomes.reduce((all, outcome) => all + of(outcome), 0);
   const placed = total(({ batch }) => batch.placed);
   const jobs = total(({ batch }) => batch.jobs);
@@ -67,4 +71,4 @@ function percent(part: number): string {
   return `${(part * 100).toFixed(1)} %`;
 }
 
-main();
+await main();
