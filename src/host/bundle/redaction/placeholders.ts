@@ -1,5 +1,5 @@
 // The texts that replace redacted values.
-import { createHmac, randomBytes } from "node:crypto";
+import { createHmac, createSecretKey, randomBytes } from "node:crypto";
 
 const KEY_BYTES = 32;
 const DIGITS = 16;
@@ -9,7 +9,8 @@ export type Hide = (value: string | Uint8Array) => string;
 
 /** The key is never stored, so nobody can test a guess against a placeholder. */
 export function newPlaceholders(): Hide {
-  const key = randomBytes(KEY_BYTES);
+  // Node computes an HMAC several times faster with a KeyObject than with a Buffer.
+  const key = createSecretKey(randomBytes(KEY_BYTES));
   return (value) =>
     value.length === 0
       ? ""
