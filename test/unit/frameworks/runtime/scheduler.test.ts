@@ -1,7 +1,10 @@
 // The translation between a core's actions and inputs and the scheduler API, against a scripted master.
+
 import { expect, it, onTestFinished, vi } from "vitest";
+import { THROTTLED_RETRY_MS_MAX } from "../../../../src/contract/limits.ts";
 import type { SchedulerAction, SchedulerInput } from "../../../../src/frameworks/runtime/core.ts";
 import { Scheduler } from "../../../../src/frameworks/runtime/scheduler.ts";
+import { nodeClock } from "../../../../src/host/node/clock.ts";
 import { ScriptedMaster } from "../sdk/scripted-master.ts";
 
 const until = (condition: () => boolean) => vi.waitUntil(condition, { timeout: 10_000, interval: 2 });
@@ -10,8 +13,11 @@ async function subscribed() {
   const master = await new ScriptedMaster().start();
   const inputs: SchedulerInput[] = [];
   const logger = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() };
+  // Each ACCEPT seems to take half of the time for which the SDK repeats a throttled call.
+  const monotonicMs = () =>
+    nodeClock.monotonicMs() + (master.ofType("ACCEPT").length * THROTTLED_RETRY_MS_MAX) / 2;
   const scheduler = new Scheduler({
-    settings: { name: "test", masters: master.address },
+    settings: { name: "test", masters: master.address, platform: { clock: { ...nodeClock, monotonicMs } } },
     frameworkId: undefined,
     roles: ["eng"],
     core: { handle: async (input) => void inputs.push(input), stop: () => undefined },

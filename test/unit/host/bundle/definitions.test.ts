@@ -26,7 +26,7 @@ import { completeRecord } from "../../../records/complete.ts";
 import { hasMarker, MARKER } from "../../../support/markers.ts";
 import type { ClusterSpec } from "../../placement/agreement/clusters.ts";
 import { accepts } from "../../placement/agreement/connect.ts";
-import { Generator, readSchemas } from "../../placement/agreement/generator.ts";
+import { Generator } from "../../placement/agreement/generator.ts";
 import { SUBJECTS } from "../../placement/agreement/subjects.ts";
 import { Trial } from "../../placement/agreement/trial.ts";
 
@@ -101,11 +101,16 @@ function* planted(
   isValid: (definition: unknown) => boolean,
 ): Iterable<unknown> {
   const [, forms = FORMS] = SPECIAL_FORMS.find(([pattern]) => pattern.test(field)) ?? [];
-  for (const form of forms)
-    yield* definitions
-      .map((definition) => plant(definition, field.split(".").slice(1), form))
-      .filter((marked) => JSON.stringify(marked).includes(MARKER) && isValid(marked))
-      .slice(0, ATTEMPTS_PER_FORM);
+  const path = field.split(".").slice(1);
+  for (const form of forms) {
+    let attempts = 0;
+    for (const definition of definitions) {
+      const marked = plant(definition, path, form);
+      if (!JSON.stringify(marked).includes(MARKER) || !isValid(marked)) continue;
+      yield marked;
+      if (++attempts === ATTEMPTS_PER_FORM) break;
+    }
+  }
 }
 
 function storeEvents(kind: string, { persisted }: Trial): readonly Event[] {
@@ -164,8 +169,6 @@ function listedFields(title: string): readonly string[] {
   return row.match(/(?<= `)[^`]+/g) ?? [];
 }
 
-const schemas = readSchemas();
-
 it.each([
   ["App", "app"],
   ["Pod", "pod"],
@@ -176,7 +179,7 @@ it.each([
   ["Framework's demand", "custom"],
 ] as const)("%s: only the listed fields keep a marker", async (title, kind) => {
   const isValid = (definition: unknown) => accepts(SUBJECTS[kind], definition);
-  const generator = new Generator(schemas, kind, seededRandom(kind), isValid);
+  const generator = new Generator(kind, seededRandom(kind), isValid);
   const { definitions, missing } = generator.coverFields(SUBJECTS[kind].examples);
   const fields = generator.textFields().filter((each) => !missing.includes(each));
   const kept: string[] = [];

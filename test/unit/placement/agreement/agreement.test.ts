@@ -5,7 +5,7 @@ import { pick, seededRandom } from "../../../../src/kernel/random.ts";
 import { SEED } from "../../../support/seeded.ts";
 import { type ClusterSpec, generateCluster } from "./clusters.ts";
 import { accepts, type Subject } from "./connect.ts";
-import { Generator, readSchemas } from "./generator.ts";
+import { Generator } from "./generator.ts";
 import { SUBJECTS } from "./subjects.ts";
 import { Trial } from "./trial.ts";
 
@@ -23,8 +23,6 @@ const REFUSED_FIELDS: readonly string[] = [
 
 /** The master refuses such a launch aloud. It cannot tell a CNI network that only other agents have from a mistake. */
 const INVALID_TASK = /^(Invalid|The limit|The workload|The task is in|Network '\w+' does not exist)/;
-
-const schemas = readSchemas();
 
 async function run(
   subject: Subject<unknown>,
@@ -52,7 +50,7 @@ function disagreementOf(offered: Trial, granted: Trial, statesDemand = true): st
 
 describe.each(Object.entries(SUBJECTS))("a generated %s", (kind, subject) => {
   const random = seededRandom(`${kind} ${SEED}`);
-  const generator = new Generator(schemas, kind, random, (definition) => accepts(subject, definition));
+  const generator = new Generator(kind, random, (definition) => accepts(subject, definition));
   const { definitions, missing } = generator.coverFields(subject.examples);
   const varied = Array.from({ length: VARIED_CASES }, () => generator.vary(pick(random, subject.examples)));
 

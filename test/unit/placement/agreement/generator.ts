@@ -22,12 +22,9 @@ interface Schema {
   readonly additionalProperties?: Schema;
 }
 
-type Schemas = Readonly<Record<string, Schema>>;
-
-export function readSchemas(): Schemas {
-  const file = join(import.meta.dirname, "definitions.ts");
-  return bodySchemas(createProgram([file]), file) as Schemas;
-}
+const TYPES_FILE = join(import.meta.dirname, "definitions.ts");
+/** The compiler takes seconds, so the test files of a process share the result. */
+const SCHEMAS = bodySchemas(createProgram([TYPES_FILE]), TYPES_FILE) as Readonly<Record<string, Schema>>;
 
 /** Returns a copy of a value in which one field has a random value. */
 type Change = (value: unknown) => unknown;
@@ -41,14 +38,12 @@ interface Field {
 }
 
 export class Generator {
-  readonly #schemas: Schemas;
   readonly #random: Random;
   readonly #isValid: (definition: unknown) => boolean;
   readonly #fields: readonly Field[];
   readonly #placementFields: readonly Field[];
 
-  constructor(schemas: Schemas, kind: string, random: Random, isValid: (definition: unknown) => boolean) {
-    this.#schemas = schemas;
+  constructor(kind: string, random: Random, isValid: (definition: unknown) => boolean) {
     this.#random = random;
     this.#isValid = isValid;
     this.#fields = this.#fieldsOf({ $ref: kind }, kind);
@@ -157,6 +152,6 @@ export class Generator {
 
   /** Mesos' messages, which the SDK passes through, have no fields here. */
   #resolve(schema: Schema): Schema {
-    return schema.$ref === undefined ? schema : (this.#schemas[schema.$ref.replace(/.*\//, "")] ?? {});
+    return schema.$ref === undefined ? schema : (SCHEMAS[schema.$ref.replace(/.*\//, "")] ?? {});
   }
 }
