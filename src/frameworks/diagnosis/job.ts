@@ -3,11 +3,18 @@
 import { jobName } from "../../kernel/built-in/task-ids.ts";
 import type { Run, Task } from "../jobs/core/model.ts";
 import { describeRun } from "../jobs/definitions/demand.ts";
-import { volumeRequestsOfJob } from "../jobs/definitions/volumes.ts";
-import { exclusiveVolumes, SHARING_HINT } from "../shared/definitions/one-writer.ts";
+import { mountsOfJob } from "../jobs/definitions/volumes.ts";
+import {
+  exclusiveStorage,
+  exclusiveVolumes,
+  SHARING_HINT,
+  writableStorage,
+} from "../shared/definitions/one-writer.ts";
+import type { KVLabels } from "../shared/definitions/types.ts";
 import type { Environment, WaitingTask } from "./environment.ts";
 import { failureCause } from "./failure.ts";
 import { type Cause, type Diagnosis, relevantCauses } from "./model.ts";
+import { absentWriterCause } from "./named-volumes.ts";
 
 export interface ActiveRun {
   readonly run: Run;
@@ -24,12 +31,14 @@ export function diagnoseJob(
   last: Run | undefined,
   environment: Environment,
   active: readonly Run[] = runs.map(({ run }) => run),
+  labels?: KVLabels,
 ): Diagnosis {
   const running = runs
     .flatMap(({ tasks }) => tasks)
     .filter((task) => task.state === "TASK_RUNNING" && environment.absence(task) === null).length;
   const causes = runs.flatMap((activeRun) => [
     ...activeRun.tasks.flatMap((task) => taskCauses(activeRun.run, task, environment)),
+    ...absentWriters(activeRun, labels, environment),
     ...(isPending(activeRun)
       ? (deferralOf(activeRun.run) ??
         earlierWriter(activeRun.run, active) ??
@@ -69,10 +78,23 @@ function earlierWriter(
 ): readonly Cause[] | undefined {
   if (replaces.length === 0) return undefined;
   const earlier = active.find((run) => replaces.includes(run.id) && run.stopping === undefined);
-  const [volume] = exclusiveVolumes(volumeRequestsOfJob(jobId, work));
+  const mounts = mountsOfJob(jobId, work);
+  const [volume] = [...exclusiveVolumes(mounts), ...writableStorage(mounts)];
   if (earlier === undefined || volume === undefined) return undefined;
   const reason = `run ${id} waits for run ${earlier.id}, which writes to volume ${volume}. ${SHARING_HINT}`;
   return [{ kind: "named-volume", reason }];
+}
+
+function absentWriters(
+  { run, tasks }: ActiveRun,
+  labels: KVLabels | undefined,
+  { absence }: Environment,
+): readonly Cause[] {
+  const [volume] = exclusiveStorage(mountsOfJob(run.jobId, run.work), labels);
+  if (volume === undefined || run.isSubmission || typeof run.work.unreachableStrategy === "object") return [];
+  return tasks
+    .filter((task) => task.phase === "live" && absence(task) !== null)
+    .map((task) => absentWriterCause(volume, task));
 }
 
 function taskCauses(run: Run, task: Task, { absence }: Environment): readonly Cause[] {

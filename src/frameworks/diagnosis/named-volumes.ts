@@ -1,6 +1,8 @@
 // Explains how named volumes restrict where a task can run.
 import type { VolumeInfo } from "../../contract/named-volumes.ts";
 import { type WaitReason, waitReason } from "../../placement/reason.ts";
+import type { Place } from "../shared/placement/place.ts";
+import type { Cause } from "./model.ts";
 
 /** @param volumes those of the task that exist; at least one */
 export function volumeReason(
@@ -14,4 +16,12 @@ export function volumeReason(
       `${locations}, so the task can run only there`);
   const remedy = isSplit ? "bring them together with tepui volume move" : null;
   return waitReason({ kind: "named-volume", reason }, { cause: reason, remedy }, isSplit);
+}
+
+/** Why a task that writes to shared storage is not replaced while its agent is absent. */
+export function absentWriterCause(volume: string, { agentId, host }: Pick<Place, "agentId" | "host">): Cause {
+  const reason =
+    `${volume} allows one writer, and the task on ${host} may still write to it, so no other task starts. ` +
+    `Bring the agent back, or power its machine off and then have an operator run tepui agents mark-gone ${agentId}`;
+  return { kind: "named-volume", reason };
 }

@@ -5,6 +5,7 @@ import { matchRegex } from "../../placement/constraints/regex.ts";
 import { isOnRootDisk, selectDisks } from "../../placement/disks.ts";
 import type { RecordedFailure } from "../services/core/instances/failures.ts";
 import { isServing } from "../services/core/instances/serving.ts";
+import { holdsStorage } from "../services/core/instances/writers.ts";
 import { hasEnded, restartPolicyOf } from "../services/core/restart-policy.ts";
 import {
   configVersionOf,
@@ -13,8 +14,10 @@ import {
   instanceCountOf,
   isOnEveryAgent,
   isPinned,
+  unreachableTimeoutsOf,
   volumeRequestsOf,
 } from "../services/core/run-spec.ts";
+import { exclusiveStorageOf } from "../services/definitions/mounted-volumes.ts";
 import type { Delay, Deployment, Instance, RunSpec } from "../services/model.ts";
 import { describeInstance } from "../services/placement/demand.ts";
 import { volumesOf } from "../services/placement/resources/volumes.ts";
@@ -22,6 +25,7 @@ import { peersAmong } from "../services/placement/spec-constraints.ts";
 import type { Environment, WaitingTask } from "./environment.ts";
 import { failureCause } from "./failure.ts";
 import { type Cause, type Diagnosis, isTransient, relevantCauses } from "./model.ts";
+import { absentWriterCause } from "./named-volumes.ts";
 
 export interface ServiceRecords {
   readonly spec: RunSpec;
@@ -44,13 +48,17 @@ export function diagnoseService(service: ServiceRecords, environment: Environmen
   const failures = instanceCountOf(spec) === 0 ? [] : failureCauses(service, live);
   const starting = present.filter(({ condition }) => STARTING.has(condition)).length;
   const hold = service.deployment?.held?.[spec.definition.id];
+  const writers = instances.filter((each) => holdsStorage(each, service.specAt(each.specVersion), spec));
+  const absentWriters = writers.filter((each) => absenceOf(each, environment) !== null);
+  const hasAllWriters = writers.length > 0 && writers.length >= instanceCountOf(spec);
   const causes = relevantCauses([
     ...(hold === undefined ? [] : [{ kind: "update-held", message: hold.reason } as const]),
     ...dependencyCauses(service, environment),
-    ...absenceCauses(spec, lost, environment),
+    ...absenceCauses(spec, [...new Set([...lost, ...absentWriters])], environment),
+    ...writers.flatMap((each) => writerCauses(service, each, environment)),
     // A process that crashes also fails its checks.
     ...(failures.length > 0 ? failures : checkCauses(service, running)),
-    ...pendingCauses(service, live, environment),
+    ...(hasAllWriters ? [] : pendingCauses(service, live, environment)),
     ...(starting === 0 ? [] : [{ kind: "starting", count: starting } as const]),
   ]);
   const completed = instances.filter(({ outcome }) => outcome === "complete").length;
@@ -98,6 +106,19 @@ function absenceCauses(spec: RunSpec, lost: readonly Instance[], environment: En
       isResident(instance) || volumeRequestsOf(spec).length > 0 ? "volume-agent-absent" : "agent-unreachable";
     return agent === null ? [] : [{ kind, agent, taskIds }];
   });
+}
+
+function writerCauses(
+  { specAt }: PlacedService,
+  writer: Instance,
+  environment: Environment,
+): readonly Cause[] {
+  const spec = specAt(writer.specVersion);
+  const isAbsent = writer.condition === "Unreachable" || absenceOf(writer, environment) !== null;
+  if (!isAbsent || spec === undefined || isPinned(spec) || unreachableTimeoutsOf(spec) !== undefined)
+    return [];
+  const [volume] = exclusiveStorageOf(spec.definition);
+  return volume === undefined || writer.place === undefined ? [] : [absentWriterCause(volume, writer.place)];
 }
 
 function isResident({ place }: Instance): boolean {

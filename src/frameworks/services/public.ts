@@ -5,6 +5,7 @@ export { UPDATE_DELAY_LABEL } from "./core/instances/min-healthy-time.ts";
 export { isServing } from "./core/instances/serving.ts";
 export { hasEnded, RESTART_LABELS } from "./core/restart-policy.ts";
 export { EVERY_AGENT_LABEL } from "./core/run-spec.ts";
+export { defaultUnreachableStrategy } from "./definitions/normalization/defaults.ts";
 export type { AppDefinition, UpgradeStrategy } from "./definitions/types.ts";
 export type { Condition, Instance, InstanceTask, ServicesState, TaskFailure } from "./model.ts";
 export { checkSpecPolicy } from "./placement/policy.ts";

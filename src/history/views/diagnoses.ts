@@ -155,6 +155,7 @@ export function jobDiagnosis(
     last,
     createDiagnosisEnvironment(state, "jobs"),
     named.filter(isActive),
+    readRecord(state, "jobs", `job/${id}`, inflate)?.labels,
   );
   const [ended] = last === undefined || runs.length > 0 ? [] : withTasks(state, inflate, [last]);
   const diagnosis = {

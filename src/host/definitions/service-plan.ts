@@ -5,6 +5,7 @@ import type { ServicesClient } from "./client.ts";
 import type { DefinitionItem } from "./definition-files.ts";
 import { changedSpecs, fetchCurrentDefinitions, previewChanges } from "./preview.ts";
 import type { DeploymentResult, DeploymentView } from "./service-types.ts";
+import { withWriterFields } from "./writer-fields.ts";
 
 /** @throws MultiError with all validation errors */
 export async function planServices(client: ServicesClient, items: readonly DefinitionItem[]) {
@@ -12,7 +13,10 @@ export async function planServices(client: ServicesClient, items: readonly Defin
   const resolved = items.map((item) => withInstances(item, current.desired));
   const preview = previewChanges(resolved, current);
   const changed = changedSpecs(resolved, current);
-  return { current, resolved, preview, changed };
+  const changedById = new Map(changed.map((spec) => [spec.definition.id, spec]));
+  const specOf = (id: string) => changedById.get(id) ?? current.desired.specs.get(id);
+  const explicit = resolved.map((item) => ({ ...item, body: withWriterFields(item.body, specOf) }));
+  return { current, resolved: explicit, preview, changed };
 }
 
 /** Keeps the current instance count, as set by `tepui service scale`, if the file does not specify one. */

@@ -21,7 +21,7 @@ import { warnOfNeverFitting } from "../explain/never-fits.ts";
 import { type FollowFlags, followDeployment, followSettings } from "./follow-deployment.ts";
 import { healthNotices } from "./health-notices.ts";
 import { requireNewFields } from "./new-fields.ts";
-import { confirmWriters, type WriterFlags, yesSetting } from "./second-writer.ts";
+import { confirmWriters, reportStorageWriters, type WriterFlags, yesSetting } from "./second-writer.ts";
 import { covers, namedVolumeNotices, reportRetainedVolumes, requireVolumeRetention } from "./volumes.ts";
 
 export interface ApplyFlags extends FollowFlags, WriterFlags {
@@ -69,6 +69,8 @@ export async function applyServices(
   );
   for (const spec of changed)
     await confirmWriters(current.desired.specs.get(spec.definition.id), spec, flags);
+  const unchanged = unchangedSpecs(items, current.desired, preview);
+  for (const spec of unchanged) reportStorageWriters(spec);
   if (flags.dryRun === true) {
     await checkClaims(client, resolved, current);
     return { json: { ...preview, ...warnings }, lines: previewLines(preview) };
@@ -86,8 +88,7 @@ export async function applyServices(
   for (const deployed of deployments) await followDeployment(client, deployed, flags);
   await reportRetainedVolumes(client, deleted);
   for (const notice of namedVolumeNotices(current.desired, deleted)) printNotice(notice);
-  const unchanged = flags.pull === true ? [] : unchangedSpecs(items, current.desired, preview);
-  if (unchanged.length > 0) {
+  if (flags.pull !== true && unchanged.length > 0) {
     const diagnoses = await fetchDiagnoses(flags.master);
     for (const notice of await healthNotices(client, unchanged, diagnoses)) printNotice(notice);
   }

@@ -17,7 +17,7 @@ import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { type FollowFlags, followDeployment, followSettings, waitUntilStopped } from "./follow-deployment.ts";
 import { serviceNotFound } from "./not-found.ts";
 import { undefinedIfNotFound } from "./progress.ts";
-import { confirmWriters, type WriterFlags, yesSetting } from "./second-writer.ts";
+import { confirmWriters, type WriterFlags, warnOfStoredWriters, yesSetting } from "./second-writer.ts";
 import { namedVolumeNotices, reportRetainedVolumes, requireVolumeRetention } from "./volumes.ts";
 
 const INSTANCES_MAX = 1_000_000;
@@ -124,6 +124,7 @@ async function scalePod(
 async function restart(name: string, flags: FollowFlags & { readonly pull?: boolean }): Promise<void> {
   const client = await createServicesClient(flags);
   const id = absolutePath(name);
+  await warnOfStoredWriters(client, id);
   const path = `/v2/apps${id}/restart?force=${flags.force === true}${flags.pull === true ? "&pull=true" : ""}`;
   const deployed = await undefinedIfNotFound(client.send<DeploymentResult>("POST", path));
   if (deployed !== undefined) return await finish(client, deployed, flags, `${id} is restarted`);
@@ -147,6 +148,7 @@ async function rollback(name: string, flags: RollbackFlags): Promise<void> {
   const [running] = response.app.deployments ?? [];
   if (running !== undefined && flags.to === undefined) {
     const canceled = await client.send<DeploymentResult>("DELETE", `/v2/deployments/${running.id}`);
+    await warnOfStoredWriters(client, id);
     return await finish(client, canceled, flags, `${id} is rolled back`);
   }
   const list = async (query: string) =>
@@ -154,6 +156,7 @@ async function rollback(name: string, flags: RollbackFlags): Promise<void> {
   const version = flags.to ?? (await rollbackVersion(id, response.app.version, list));
   const path = `/v2/apps${id}?force=${flags.force === true}`;
   const deployed = await client.send<DeploymentResult>("PUT", path, { version });
+  await warnOfStoredWriters(client, id);
   await finish(client, deployed, flags, `${id} is rolled back to ${version}`);
 }
 
@@ -182,6 +185,7 @@ async function rollbackPod(client: ServicesClient, id: string, flags: RollbackFl
   const version = flags.to ?? (await rollbackVersion(id, pod.version, list));
   const older = await client.get<PodView>(`/v2/pods${id}::versions/${version}`);
   const deployed = await sendPod(client, { ...older }, `force=${flags.force === true}`);
+  await warnOfStoredWriters(client, id);
   await finish(client, deployed, flags, `${id} is rolled back to ${version}`);
 }
 

@@ -1,11 +1,13 @@
 // `tepui service update`: changes the named fields of an app and leaves all others as they are.
 
 import { type Command, InvalidArgumentError } from "commander";
+import { exclusiveStorageOf } from "../../../frameworks/services/definitions/mounted-volumes.ts";
 import {
-  residentUpgradeStrategy,
+  defaultStrategiesOf,
   withMinHealthy,
   withoutOutdatedDefaults,
 } from "../../../frameworks/services/definitions/normalization/defaults.ts";
+import { withWriterLabel } from "../../../frameworks/services/definitions/normalization/writer-label.ts";
 import type { App, AppDefinition } from "../../../frameworks/services/definitions/types.ts";
 import type { RunSpec } from "../../../frameworks/services/model.ts";
 import { absolutePath } from "../../../frameworks/shared/definitions/paths.ts";
@@ -135,12 +137,15 @@ async function update(
     ...others
   } = withoutOutdatedDefaults(spec.definition, changes);
   // A partial update cannot replace `cmd` by `args` or the reverse, so the whole definition is sent.
-  const body = {
+  const fields = {
     ...others,
     ...(flags.autoscaling === false ? {} : omitUndefined({ autoscaling })),
     ...(argv.length === 0 ? omitUndefined({ cmd, args }) : {}),
     ...changes,
   };
+  const labeled = withWriterLabel(fields, spec.definition);
+  // An older scheduler has other defaults for shared storage.
+  const body = { ...(exclusiveStorageOf(labeled).length > 0 && defaultStrategiesOf(labeled)), ...labeled };
   await requireNewFields(client, [body]);
   await confirmWriters(spec, updatedSpec(spec.definition, body), flags);
   const path = `/v2/apps${id}?partialUpdate=false&force=${flags.force === true}${flags.pull === true ? "&pull=true" : ""}`;
@@ -151,8 +156,8 @@ async function update(
 }
 
 /** An app without a strategy gets one that stops first if it has a writable volume. */
-function updatedSpec({ autoscaling: _autoscaling, ...app }: AppDefinition, body: Partial<App>): RunSpec {
-  const definition = { ...app, upgradeStrategy: residentUpgradeStrategy, ...body } as AppDefinition;
+function updatedSpec({ autoscaling: _autoscaling, ...app }: AppDefinition, body: App): RunSpec {
+  const definition = { ...app, ...defaultStrategiesOf(body), ...body } as AppDefinition;
   return { kind: "app", definition };
 }
 

@@ -10,6 +10,7 @@ import { type AppConfig, type AppContext, appConfigOf } from "./spec/app.ts";
 import { secondsOf, volumeMountsOf } from "./spec/container.ts";
 import { isJob, replicasOf } from "./spec/mode.ts";
 import { upgradeStrategyOf } from "./spec/scheduling.ts";
+import { reschedulingOf } from "./spec/second-writer.ts";
 import type { ServiceSpec } from "./spec/types.ts";
 
 /** Clients pin images from registries. This pins those that were built or loaded here, so that a new build rolls out. */
@@ -74,6 +75,7 @@ export async function deployApp(
     id: appId,
     instances,
     upgradeStrategy: upgradeStrategyOf(isJob(spec) ? {} : settings, replicasOf(spec) ?? taskCount),
+    ...reschedulingOf(config.container.volumes, config.labels),
     labels: { ...config.labels, ...(delay || {}), [SERVICE_ID_LABEL]: id, [REVISION_LABEL]: digest },
   };
   await (app === undefined

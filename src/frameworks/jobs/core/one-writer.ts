@@ -1,7 +1,7 @@
 // Keeps the tasks that the scheduler starts by itself from writing to a named volume together with earlier ones.
 import type { VolumeListing } from "../../../contract/named-volumes.ts";
-import { exclusiveVolumes } from "../../shared/definitions/one-writer.ts";
-import { volumeRequestsOfJob } from "../definitions/volumes.ts";
+import { exclusiveStorage, exclusiveVolumes } from "../../shared/definitions/one-writer.ts";
+import { mountsOfJob } from "../definitions/volumes.ts";
 import type { JobsState, Run, RunState } from "./model.ts";
 import { jobOf, parseTaskId, taskIdOf } from "./step.ts";
 
@@ -9,7 +9,12 @@ function exclusiveVolumesOf(
   state: JobsState,
   run: Pick<Run, "jobId" | "work" | "isSubmission">,
 ): readonly string[] {
-  return exclusiveVolumes(volumeRequestsOfJob(run.jobId, run.work), jobOf(state, run)?.definition.labels);
+  return exclusiveVolumes(mountsOfJob(run.jobId, run.work), jobOf(state, run)?.definition.labels);
+}
+
+/** Nothing keeps an unreachable task from writing to shared storage, so such a run must wait for it. */
+export function hasExclusiveStorage(state: JobsState, run: Run): boolean {
+  return exclusiveStorage(mountsOfJob(run.jobId, run.work), jobOf(state, run)?.definition.labels).length > 0;
 }
 
 /** The ids of those runs that write to a volume of the new one. */

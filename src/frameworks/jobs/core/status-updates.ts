@@ -17,6 +17,7 @@ import type { RestartSpec, RunSpec } from "../definitions/types.ts";
 import { mayWriteSharedFiles, volumeRequestsOfJob } from "../definitions/volumes.ts";
 import { GPU_RETRY_MS, LOST_LAUNCHES_MAX, NAMESPACE_LIMIT_RETRY_MS, UNREACHABLE_MS_MAX } from "./limits.ts";
 import type { JobsState, RunState, Task } from "./model.ts";
+import { hasExclusiveStorage } from "./one-writer.ts";
 import { endingReason, finishAttempt, isEnding, killTasks, refreshWaiting, stopRun } from "./runs.ts";
 import { recordRunSkip } from "./skips.ts";
 import { parseTaskId, type Step, saveTask, setAlarm, taskIdOf } from "./step.ts";
@@ -114,7 +115,7 @@ function markUnreachable(step: Step, runState: RunState, task: Task): void {
   else if (task.unreachableSince === undefined) {
     saveTask(step, runState, lost);
     setUnreachableAlarm(step.state, runState, lost);
-    const timeout = unreachableTimeout(runState, lost.unreachableSince);
+    const timeout = unreachableTimeout(step.state, runState, lost.unreachableSince);
     if (typeof timeout !== "number")
       recordRunSkip(step, runState.run, skipAt(step.wallMs, timeout, task.host));
   } else if (runState.run.stopping !== undefined) {
@@ -130,19 +131,20 @@ export function setUnreachableAlarm(
   { index, unreachableSince }: Task,
 ): void {
   if (unreachableSince === undefined) return;
-  const at = giveUpAt(runState, unreachableSince);
+  const at = giveUpAt(state, runState, unreachableSince);
   if (Number.isFinite(at)) setAlarm(state, { at, kind: "unreachable", runId: runState.run.id, index });
 }
 
-function giveUpAt(runState: RunState, unreachableSince: number): number {
-  const timeout = unreachableTimeout(runState, unreachableSince);
+function giveUpAt(state: JobsState, runState: RunState, unreachableSince: number): number {
+  const timeout = unreachableTimeout(state, runState, unreachableSince);
   return typeof timeout === "number" ? unreachableSince + timeout : Number.POSITIVE_INFINITY;
 }
 
 /** Returns milliseconds, or the reason why the run waits for the agent without a timeout. */
-function unreachableTimeout(runState: RunState, since: number): number | SkipReason {
+function unreachableTimeout(state: JobsState, runState: RunState, since: number): number | SkipReason {
   const { run } = runState;
-  const { gang, restart, unreachableStrategy: strategy } = run.work;
+  const { gang, restart, unreachableStrategy } = run.work;
+  const strategy = unreachableStrategy ?? (hasExclusiveStorage(state, run) ? "disabled" : undefined);
   if (strategy === "disabled") return "replacement-disabled";
   const mayRetry = retryObstacle(restart, 0, toSteady(run, run.createdAt), since) === null;
   const isDispensable = gang === true && (mayRetry || isEnding(runState));
@@ -162,8 +164,8 @@ export function handleUnreachableTimeout(step: Step, runState: RunState, task: T
   step.state.reconciler.expect(ref, step.nowMs);
 }
 
-function isOverdue({ nowMs }: Step, runState: RunState, { unreachableSince }: Task): boolean {
-  return unreachableSince !== undefined && nowMs >= giveUpAt(runState, unreachableSince);
+function isOverdue({ state, nowMs }: Step, runState: RunState, { unreachableSince }: Task): boolean {
+  return unreachableSince !== undefined && nowMs >= giveUpAt(state, runState, unreachableSince);
 }
 
 function giveUp(step: Step, runState: RunState, task: Task): void {

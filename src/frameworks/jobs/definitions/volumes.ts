@@ -29,8 +29,13 @@ function toAppVolume({
 }
 
 /** The job `shop.backup` mounts the same named volumes as the services in `/shop`. */
+export function mountsOfJob(id: string, runSpec: RunSpec): readonly VolumeRequest[] {
+  return scopedVolumes(pathOfJob(id), containerOfJob(runSpec));
+}
+
+/** Without shared storage. */
 export function volumeRequestsOfJob(id: string, runSpec: RunSpec): readonly VolumeRequest[] {
-  return scopedVolumes(pathOfJob(id), containerOfJob(runSpec)).filter(isOnAgent);
+  return mountsOfJob(id, runSpec).filter(isOnAgent);
 }
 
 export function jobUsesVolumeOptions(runSpec: RunSpec): boolean {

@@ -6,7 +6,8 @@ import { PRIORITY_LABEL } from "../../../contract/priority-label.ts";
 import { isDeepEqual } from "../../../kernel/deep-equal.ts";
 import { maxOf } from "../../../kernel/lists.ts";
 import type { PathId } from "../../shared/definitions/types.ts";
-import { exclusiveVolumesOf, namedVolumesOf } from "../definitions/mounted-volumes.ts";
+import { exclusiveStorageOf, exclusiveVolumesOf, namedVolumesOf } from "../definitions/mounted-volumes.ts";
+import { RESIDENT_HEALTH_CAPACITY } from "../definitions/normalization/defaults.ts";
 import type { AppHealthCheck, Autoscaling, UnreachableStrategy } from "../definitions/types.ts";
 import type { RunSpec } from "../model.ts";
 import { IMAGE_KILL_GRACE_SECONDS, KILL_GRACE_SECONDS_DEFAULT } from "./limits.ts";
@@ -128,7 +129,18 @@ export function upgradeStrategyOf(spec: RunSpec): Upgrade {
 /** How many of `count` instances must stay ready in a rolling update or a preemption. */
 export function healthyMinOf(spec: RunSpec, count: number): number {
   // The epsilon absorbs floating-point error in products such as 100 × 0.07.
-  return Math.max(0, Math.ceil(count * upgradeStrategyOf(spec).minimumHealthCapacity - 1e-6));
+  return Math.max(0, Math.ceil(count * healthCapacityOf(spec) - 1e-6));
+}
+
+/**
+ * The default of 0 for one writer on shared storage is meant for older releases. It must not expose the instance to
+ * preemption, or stop all instances at once after a scale-up.
+ */
+function healthCapacityOf(spec: RunSpec): number {
+  const { minimumHealthCapacity } = upgradeStrategyOf(spec);
+  const isDefault =
+    minimumHealthCapacity === 0 && hasExclusiveStorage(spec) && unreachableTimeoutsOf(spec) === undefined;
+  return isDefault ? RESIDENT_HEALTH_CAPACITY : minimumHealthCapacity;
 }
 
 /** Labels are passed on to the tasks, so the master's priority label in a definition counts too. */
@@ -192,8 +204,13 @@ export function isPinned(spec: RunSpec): boolean {
 export function stopsFirst(spec: RunSpec): boolean {
   return (
     upgradeStrategyOf(spec).maximumOverCapacity === 0 &&
-    volumeRequestsOf(spec).some(({ readOnly }) => readOnly !== true)
+    (volumeRequestsOf(spec).some(({ readOnly }) => readOnly !== true) || hasExclusiveStorage(spec))
   );
+}
+
+/** True if the instances write to shared storage that they cannot share. */
+export function hasExclusiveStorage({ definition }: RunSpec): boolean {
+  return exclusiveStorageOf(definition).length > 0;
 }
 
 export function hasHealthChecks(spec: RunSpec): boolean {

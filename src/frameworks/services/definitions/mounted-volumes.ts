@@ -1,11 +1,14 @@
 // The named volumes that an app or a pod mounts.
+
+import { readLabel } from "../../../contract/labels.ts";
 import { hasVolumeOptions, isOnAgent, type VolumeRequest } from "../../../contract/named-volumes.ts";
 import { scopedVolumes } from "../../shared/definitions/named-volumes.ts";
-import { exclusiveVolumes } from "../../shared/definitions/one-writer.ts";
+import { exclusiveVolumes, sharesVolumes, writableStorage } from "../../shared/definitions/one-writer.ts";
 import type { Container } from "../../shared/definitions/types.ts";
 import type { App, Pod, PodContainer } from "./types.ts";
 
 type Definition = Pick<App, "id" | "container"> | Pick<Pod, "id" | "containers">;
+export type LabeledDefinition = Definition & Pick<App, "labels">;
 
 /** Without shared storage. */
 export function namedVolumesOf(definition: Definition): readonly VolumeRequest[] {
@@ -26,6 +29,20 @@ export function hasWritableVolume(definition: Definition): boolean {
   return namedVolumesOf(definition).some(({ readOnly }) => readOnly !== true);
 }
 
-export function exclusiveVolumesOf(definition: Definition & Pick<App, "labels">): readonly string[] {
-  return exclusiveVolumes(mountsOf(definition), definition.labels);
+export function exclusiveVolumesOf(definition: LabeledDefinition): readonly string[] {
+  return [
+    ...exclusiveVolumes(namedVolumesOf(definition), definition.labels),
+    ...exclusiveStorageOf(definition),
+  ];
+}
+
+/** Empty for a service on every agent, which has several writers by definition. */
+export function writableStorageOf(definition: LabeledDefinition): readonly string[] {
+  return readLabel(definition.labels, "TEPUI_EVERY_AGENT") === true
+    ? []
+    : writableStorage(mountsOf(definition));
+}
+
+export function exclusiveStorageOf(definition: LabeledDefinition): readonly string[] {
+  return sharesVolumes(definition.labels) === false ? writableStorageOf(definition) : [];
 }

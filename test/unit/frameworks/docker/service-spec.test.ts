@@ -73,3 +73,19 @@ test.each([
   warnOfSecondWriter(spec, [volume], labels, (warning) => void warnings.push(warning));
   expect(warnings.map((each) => each.split(" will write")[0])).toEqual(writers);
 });
+
+test.each([
+  [{}, {}, [/node becomes unreachable.*TEPUI_SHARED_VOLUMES=false$/]],
+  [{ UpdateConfig: { Order: "start-first" } }, {}, [/^in an update, .*stop-first$/]],
+  [{}, { TEPUI_SHARED_VOLUMES: "false" }, []],
+  [{}, { TEPUI_SHARED_VOLUMES: "true" }, []],
+  [{ Mode: { Global: {} } }, {}, []],
+  [{ Mode: { Replicated: { Replicas: 2 } } }, {}, []],
+  [{ Mode: { Replicated: { Replicas: 2 } } }, { TEPUI_SHARED_VOLUMES: "false" }, [/^2 tasks/]],
+])("the warnings of %j with the labels %j on shared storage", async (rest, labels, expected) => {
+  const { spec, warnings } = await parse({}, rest);
+  const driverOptions = { type: "nfs", device: "nas:/db" };
+  const volume = { name: "pgdata", containerPath: "/data", mode: "RW", driverOptions } as const;
+  warnOfSecondWriter(spec, [volume], labels, (warning) => void warnings.push(warning));
+  expect(warnings).toEqual(expected.map((each) => expect.stringMatching(each)));
+});

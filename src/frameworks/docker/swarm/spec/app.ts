@@ -2,6 +2,7 @@
 import { posix } from "node:path";
 import { IMAGE_HEALTHCHECK_LABEL } from "../../../../contract/image-labels.ts";
 import { EVERY_AGENT_LABEL } from "../../../services/public.ts";
+import type { AppVolume } from "../../../shared/definitions/types.ts";
 import type { Warn } from "../../containers/request/decode.ts";
 import { validateFieldParameters } from "../../containers/request/host-config.ts";
 import type { Engine } from "../../engine.ts";
@@ -32,6 +33,7 @@ export interface AppContext {
 
 export interface AppConfig {
   readonly labels: Labels;
+  readonly container: { readonly volumes: readonly AppVolume[]; readonly [field: string]: unknown };
   readonly [field: string]: unknown;
 }
 

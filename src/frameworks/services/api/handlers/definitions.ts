@@ -13,6 +13,7 @@ import { absolutePath, ROOT } from "../../../shared/definitions/paths.ts";
 import { createRejection, type Detail, type Rejection } from "../../../shared/definitions/rejection.ts";
 import { formatPlannedTask } from "../../../shared/placement/planned-task.ts";
 import { instanceCountOf, withInstanceCount } from "../../core/run-spec.ts";
+import { writerWarningOf } from "../../core/writer-warning.ts";
 import { changeApp, changePod, type Edit } from "../../definitions/index.ts";
 import { normalizeApp } from "../../definitions/normalization/app.ts";
 import { normalizePod } from "../../definitions/normalization/pod.ts";
@@ -133,7 +134,7 @@ async function dryRun(context: ApiContext, edit: Edit): Promise<Reply> {
     id,
     before: before === undefined ? null : fieldsOf(before),
     after: fieldsOf(before === undefined ? after : servicePortsIn(desired).assign(after, before)),
-    warnings: [...warnings, ...labelWarnings(context, after)],
+    warnings: [...warnings, ...labelWarnings(context, after), ...writerWarnings(after)],
     ...(instanceCountOf(after) > 0 && { task: formatPlannedTask(describeInstance(after, undefined)) }),
     needsForce: [...deployments.values()].some((each) => each.after.has(id)),
   });
@@ -149,4 +150,9 @@ function fieldWarnings({ ignoredFields }: Edit): readonly Detail[] {
 function labelWarnings({ settings }: ApiContext, spec: RunSpec): readonly Detail[] {
   const errors = spec.kind === "app" ? labelErrors(spec.definition, settings.namespaces) : [];
   return errors.map(({ label, message }) => ({ path: `/labels/${label}`, errors: [message] }));
+}
+
+function writerWarnings(spec: RunSpec): readonly Detail[] {
+  const warning = writerWarningOf(spec);
+  return warning === undefined ? [] : [{ path: "/labels", errors: [warning] }];
 }

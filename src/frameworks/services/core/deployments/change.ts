@@ -20,7 +20,7 @@ import type { DesiredState, Group, Instance, RunSpec } from "../../model.ts";
 import { syncAutoscaler } from "../autoscaling/records.ts";
 import { type Core, emitEvent, instancesOf, newVersion, persist } from "../core.ts";
 import { firstChecksOf } from "../instances/converge.ts";
-import { hasVolumes, killInstance, retireInstance } from "../instances/instances.ts";
+import { hasVolumes, killInstance, retireInstance, wipeInstance } from "../instances/instances.ts";
 import { CHECKS_IN_FLIGHT_MAX } from "../limits.ts";
 import {
   configVersionOf,
@@ -153,7 +153,7 @@ export function killInstances(
   if (!scaled.ok) return scaled;
   const reason = killReason("user", core.user);
   for (const instance of instances) {
-    if (options.wipe === true) killInstance(core, instance, "Decommissioned", reason);
+    if (options.wipe === true) wipeInstance(core, instance, reason);
     else if (isScaled) retireInstance(core, instance, reason);
     else killInstance(core, instance, instance.goal, reason);
   }

@@ -23,7 +23,6 @@ import {
   isOnEveryAgent,
   isPinned,
   isResident,
-  stopsFirst,
   upgradeStrategyOf,
   versionOf,
 } from "../run-spec.ts";
@@ -48,6 +47,7 @@ import { withoutOutcome } from "./outcomes.ts";
 import { queueRoomOf } from "./queue-room.ts";
 import { checksFor, finishChecks, heldInstances } from "./replacement-checks.ts";
 import { checkTimeouts } from "./timeouts.ts";
+import { mustStopFirst } from "./writers.ts";
 
 const UPDATE = { cause: "update" } as const;
 const SCALE_DOWN = { cause: "scale-down" } as const;
@@ -147,7 +147,7 @@ function scale(core: Core, spec: RunSpec): void {
     return;
   }
   // Drops below the full count only if no surge is allowed.
-  const { healthyMin, max } = boundsOf(spec, count);
+  const { healthyMin, max } = boundsOf(core, spec, count);
   replaceInstances(core, spec, groups, staying, leaving, {
     healthyMin: max > count ? count : healthyMin,
     max,
@@ -163,7 +163,7 @@ function rollingUpdate(core: Core, spec: RunSpec): void {
   const groups = instancesByGoal(core, spec);
   const isOld = (each: Instance): boolean => !isCurrent(core, spec, each) || mustMove(core, spec, each);
   const [old, current] = partition(groups.live, isOld);
-  const { healthyMin, max } = boundsOf(spec, instanceCountOf(spec));
+  const { healthyMin, max } = boundsOf(core, spec, instanceCountOf(spec));
   const { concurrency = Infinity } = restartPolicyOf(spec) ?? {};
   // A failed instance counts as one that never becomes ready, and so halts the update.
   const completed = groups.ended.filter((each) => !isFailed(each)).length;
@@ -210,15 +210,14 @@ interface Bounds {
  * Computes the bounds of a rolling update as Marathon does. If they are equal, one is relaxed so that the update can
  * progress.
  */
-function boundsOf(spec: RunSpec, count: number): Bounds {
+function boundsOf(core: Core, spec: RunSpec, count: number): Bounds {
   const { maximumOverCapacity } = upgradeStrategyOf(spec);
   const healthyMin = healthyMinOf(spec, count);
+  const hasNoSurge = isResident(spec) || mustStopFirst(core, spec);
   // The epsilon absorbs floating-point error in products such as 10 × 1.1.
-  const max = isResident(spec) ? count : Math.floor(count * (1 + maximumOverCapacity) + 1e-6);
+  const max = hasNoSurge ? count : Math.floor(count * (1 + maximumOverCapacity) + 1e-6);
   if (healthyMin < max) return { healthyMin, max };
-  return isResident(spec) || stopsFirst(spec)
-    ? { healthyMin: max - 1, max }
-    : { healthyMin, max: healthyMin + 1 };
+  return hasNoSurge ? { healthyMin: max - 1, max } : { healthyMin, max: healthyMin + 1 };
 }
 
 /**
@@ -267,7 +266,7 @@ export function firstChecksOf(core: Core, spec: RunSpec): readonly ReplacementCh
   const stopping = withinSpare(
     core,
     inKillOrder(core, spec, old),
-    readyCount - boundsOf(spec, count).healthyMin,
+    readyCount - boundsOf(core, spec, count).healthyMin,
   );
   return checksFor(core, spec, stopping, readyCount - count);
 }
@@ -325,7 +324,7 @@ function convergeEveryAgent(core: Core, spec: RunSpec, isReplacing: boolean): vo
   // Vacated agents still count. Otherwise each kill would lower the minimum and allow the next kill.
   const vacated = vacatedAgents(core, spec.definition.id);
   for (const agentId of served) vacated.delete(agentId);
-  const { healthyMin } = boundsOf(spec, new Set([...occupied, ...vacated]).size);
+  const { healthyMin } = boundsOf(core, spec, new Set([...occupied, ...vacated]).size);
   const readyCount = others.filter((each) => isReady(core, each)).length + stable.size;
   killOld(core, spec, inKillOrder(core, spec, others), readyCount - healthyMin, 0);
   for (const { id, place } of others) {
@@ -365,7 +364,7 @@ export function vacanciesOf(core: Core, spec: RunSpec): (agentId: string) => boo
 function surgeOf(core: Core, spec: RunSpec): number {
   const { live, terminating } = instancesByGoal(core, spec);
   const agents = new Set(live.map(({ place }) => place?.agentId));
-  return boundsOf(spec, agents.size).max - live.length - terminating.length;
+  return boundsOf(core, spec, agents.size).max - live.length - terminating.length;
 }
 
 interface InstancesByGoal {
@@ -415,8 +414,11 @@ function hasReachedTarget(core: Core, specId: PathId, { spec, isReplacing }: Tar
   return live.length <= count + leaving && live.filter((each) => isReady(core, each)).length >= count;
 }
 
-/** True if only the instance's volumes remain. An unreachable agent must not block the deletion of a run spec. */
+/**
+ * True if only the instance's volumes remain, or its claim to shared storage. An unreachable agent must not block the
+ * deletion of a run spec.
+ */
 function isRetained(instance: Instance): boolean {
   const isUnreachable = Object.values(instance.tasks).some(({ state }) => state === "TASK_UNREACHABLE");
-  return instance.goal === "Stopped" && (isIdle(instance) || isUnreachable);
+  return isUnreachable ? instance.goal !== "Running" : instance.goal === "Stopped" && isIdle(instance);
 }

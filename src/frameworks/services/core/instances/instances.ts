@@ -16,6 +16,7 @@ import { graceSecondsOf, instanceCountOf, isOnEveryAgent, roleOf, versionOf } fr
 import { countInNamespace } from "./queue-room.ts";
 import { isServing } from "./serving.ts";
 import { shutdownDelayMs } from "./shutdown-delay.ts";
+import { isExitAwaited } from "./writers.ts";
 
 /** Adds a new instance to the launch queue. */
 export function createInstance(core: Core, spec: RunSpec): void {
@@ -150,6 +151,9 @@ export function killInstance(
   };
   const isLost = instance.condition === "Unreachable" || instance.condition === "UnreachableInactive";
   if (isIdle(instance)) requeueOrRemove(core, next, instance.condition);
+  // The task may still write, and is killed when its agent returns.
+  else if (isLost && !hasVolumes(instance) && isExitAwaited(core, instance))
+    putInstance(core, { ...next, goal: "Decommissioned" });
   // The kill cannot be delivered now; if the agent returns, the task is killed as unknown. A replacement has to wait
   // only if it needs the volumes.
   else if (isLost && (goal === "Decommissioned" || !hasVolumes(instance))) {
@@ -168,6 +172,12 @@ export function killInstance(
  */
 export function retireInstance(core: Core, instance: Instance, reason: KillReason): void {
   killInstance(core, instance, hasVolumes(instance) ? "Stopped" : "Decommissioned", reason);
+}
+
+/** Removes an instance with its persistent volumes, and does not wait for an unreachable one to exit. */
+export function wipeInstance(core: Core, instance: Instance, reason: KillReason): void {
+  if (instance.condition === "Unreachable") removeInstance(core, instance, "Gone");
+  else killInstance(core, instance, "Decommissioned", reason);
 }
 
 /** A task keeps the first reason. */

@@ -11,6 +11,7 @@ import { recordSkip } from "../state/skips.ts";
 import { expungeInstance } from "./expunged.ts";
 import { graceMsOf, hasVolumes, killTasks, putInstance } from "./instances.ts";
 import { shutdownDelayMs } from "./shutdown-delay.ts";
+import { isExitAwaited } from "./writers.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 
@@ -42,8 +43,11 @@ function retryKill(core: Core, instance: Instance): number {
 
 function applyUnreachableStrategy(core: Core, instance: Instance): number {
   const spec = specOf(core, instance);
+  const isReleased = instance.goal === "Decommissioned" && !isExitAwaited(core, instance);
   const strategy =
-    spec === undefined ? { inactiveAfterMs: 0, expungeAfterMs: 0 } : unreachableTimeoutsOf(spec);
+    spec === undefined || isReleased
+      ? { inactiveAfterMs: 0, expungeAfterMs: 0 }
+      : unreachableTimeoutsOf(spec);
   if (strategy === undefined || hasVolumes(instance)) {
     const reason = spec === undefined || isPinned(spec) ? "data-unreachable" : "replacement-disabled";
     if (instance.goal === "Running") recordSkip(core, instance.specId, reason, instance.place?.host);

@@ -5,8 +5,9 @@ import type { Instance, RunSpec } from "../../model.ts";
 import { needsOfInstance } from "../../placement/demand.ts";
 import { type Core, instancesOf, specOf } from "../core.ts";
 import { isIdle } from "../instances/instances.ts";
+import { countsAsWriter, mustStopFirst } from "../instances/writers.ts";
 import { REFUSE_VOLUME_BUSY_SECONDS, REFUSE_VOLUME_SECONDS } from "../limits.ts";
-import { instanceCountOf, stopsFirst, volumeRequestsOf } from "../run-spec.ts";
+import { instanceCountOf, volumeRequestsOf } from "../run-spec.ts";
 import { instanceIdOf } from "../tasks/find-task.ts";
 
 /** Whether a queued instance has a named volume. */
@@ -28,9 +29,9 @@ export function needsVolumes(core: Core): boolean {
  * @param users the ids of the instances that the masters list as users of the volumes
  */
 export function freeWritersOf(core: Core, spec: RunSpec, users: readonly string[] = []): number {
-  if (!stopsFirst(spec)) return Number.POSITIVE_INFINITY;
+  if (!mustStopFirst(core, spec)) return Number.POSITIVE_INFINITY;
   const { id } = spec.definition;
-  const active = instancesOf(core, id).flatMap((each) => (isIdle(each) ? [] : each.id));
+  const active = instancesOf(core, id).flatMap((each) => (countsAsWriter(spec, each) ? each.id : []));
   return Math.max(0, instanceCountOf(core.state.specs.get(id) ?? spec) - new Set([...users, ...active]).size);
 }
 
@@ -68,12 +69,16 @@ export class VolumeOffers {
 
   allows(spec: RunSpec, instance: Instance, open: OpenOffer): boolean {
     const requests = volumeRequestsOf(spec);
-    if (requests.length === 0) return true;
+    if (requests.length === 0)
+      return freeWritersOf(this.#core, spec) > 0 || this.#refuse(REFUSE_VOLUME_BUSY_SECONDS);
     const offer = offerForVolumes(open, needsOfInstance(spec, this.#core.homeRegion, instance));
     const isHere = this.#placement.check(requests, offer) === null;
     const isBusy = this.#listing === undefined || (isHere && this.#hasAllWriters(spec, instance));
     if (isHere && !isBusy) return true;
-    const seconds = isBusy ? REFUSE_VOLUME_BUSY_SECONDS : REFUSE_VOLUME_SECONDS;
+    return this.#refuse(isBusy ? REFUSE_VOLUME_BUSY_SECONDS : REFUSE_VOLUME_SECONDS);
+  }
+
+  #refuse(seconds: number): false {
     this.refuseSecondsMax = Math.min(this.refuseSecondsMax, seconds);
     return false;
   }

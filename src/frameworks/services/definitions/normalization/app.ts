@@ -16,7 +16,6 @@ import type {
   PathId,
 } from "../../../shared/definitions/types.ts";
 import { toRejection } from "../../../shared/definitions/violations.ts";
-import { hasWritableVolume, namedVolumesOf } from "../mounted-volumes.ts";
 import { withNamespaceNetwork } from "../namespaces.ts";
 import { storedAppSchema } from "../schema/app.ts";
 import { parseWithSchema } from "../schema/parse.ts";
@@ -30,7 +29,12 @@ import {
 } from "../validation/app.ts";
 import type { Roles } from "../validation/roles.ts";
 import { diskType } from "../validation/volumes.ts";
-import { completeUpgradeStrategy, defaultUnreachableStrategy, withDefaultNetworkName } from "./defaults.ts";
+import {
+  completeUpgradeStrategy,
+  defaultStrategiesOf,
+  residentUpgradeStrategy,
+  withDefaultNetworkName,
+} from "./defaults.ts";
 import {
   defaultMapping,
   findLegacyConflict,
@@ -38,6 +42,7 @@ import {
   migrateApp,
   usesHostNetwork,
 } from "./legacy-fields.ts";
+import { withWriterLabel } from "./writer-label.ts";
 
 export interface AppContext {
   readonly roles: Roles;
@@ -85,7 +90,7 @@ export function normalizeApp(submitted: App, context: AppContext): Result<AppDef
   if (rejection !== undefined) return err(rejection);
   const malformed = findMalformedCheck(migrated);
   if (malformed !== undefined) return err(createRejection(500, malformed));
-  const normalized = withAppDefaults(migrated, context);
+  const normalized = withAppDefaults(withWriterLabel(migrated, stored), context);
   const finalRejection = toRejection(
     validateNormalizedApp(normalized, hasPersistentVolumes(normalized), roles),
   );
@@ -96,13 +101,10 @@ function withAppDefaults(app: App, { roles, settings, version }: AppContext): Ap
   const { residency: _, ...rest } = app;
   const isOnHost = usesHostNetwork(app.networks);
   const isResident = hasPersistentVolumes(app);
-  const isPinned = isResident || namedVolumesOf(app).length > 0;
-  const hasVolumes =
-    isResident ||
-    hasWritableVolume(app) ||
-    app.container?.volumes?.some((volume) => "external" in volume) === true;
+  const defaults = defaultStrategiesOf(app, isResident);
+  const hasExternalVolume = app.container?.volumes?.some((volume) => "external" in volume) === true;
   const container = normalizeContainer(app, isOnHost);
-  const unreachableStrategy = app.unreachableStrategy ?? (isPinned ? "disabled" : defaultUnreachableStrategy);
+  const unreachableStrategy = app.unreachableStrategy ?? defaults.unreachableStrategy;
   return {
     ...rest,
     ...(app.healthChecks === undefined ? {} : { healthChecks: app.healthChecks.map(normalizeHealthCheck) }),
@@ -113,7 +115,10 @@ function withAppDefaults(app: App, { roles, settings, version }: AppContext): Ap
       ? [{ mode: "host" }]
       : (app.networks ?? []).map((each) => withDefaultNetworkName(each, settings)),
     requirePorts: isOnHost && app.requirePorts === true,
-    upgradeStrategy: completeUpgradeStrategy(app, hasVolumes),
+    upgradeStrategy: completeUpgradeStrategy(
+      app,
+      hasExternalVolume ? residentUpgradeStrategy : defaults.upgradeStrategy,
+    ),
     unreachableStrategy,
     role: app.role ?? roles.default,
     version,

@@ -2,29 +2,56 @@
 
 import { isDeepEqual } from "../../../../kernel/deep-equal.ts";
 import type { Network } from "../../../shared/definitions/types.ts";
-import { hasWritableVolume } from "../mounted-volumes.ts";
+import {
+  exclusiveStorageOf,
+  hasWritableVolume,
+  type LabeledDefinition,
+  namedVolumesOf,
+} from "../mounted-volumes.ts";
 import type { DefinitionSettings } from "../settings.ts";
 import type { App, UnreachableStrategy, UpgradeStrategy } from "../types.ts";
+import { withWriterLabel } from "./writer-label.ts";
 
 export const defaultUnreachableStrategy: UnreachableStrategy = {
   inactiveAfterSeconds: 0,
   expungeAfterSeconds: 0,
 };
-export const defaultUpgradeStrategy: UpgradeStrategy = { maximumOverCapacity: 1, minimumHealthCapacity: 1 };
+const defaultUpgradeStrategy: UpgradeStrategy = { maximumOverCapacity: 1, minimumHealthCapacity: 1 };
+export const RESIDENT_HEALTH_CAPACITY = 0.5;
 /** No surge, because two instances cannot share a volume. */
 export const residentUpgradeStrategy: UpgradeStrategy = {
   maximumOverCapacity: 0,
-  minimumHealthCapacity: 0.5,
+  minimumHealthCapacity: RESIDENT_HEALTH_CAPACITY,
 };
+
+/** Older releases ignore the label on shared storage, and stop a single instance first only if the minimum is 0. */
+const oneWriterUpgradeStrategy: UpgradeStrategy = { maximumOverCapacity: 0, minimumHealthCapacity: 0 };
+
+interface Strategies {
+  readonly upgradeStrategy: UpgradeStrategy;
+  readonly unreachableStrategy: UnreachableStrategy;
+}
+
+/** @param isResident whether the definition has persistent volumes */
+export function defaultStrategiesOf(definition: LabeledDefinition, isResident = false): Strategies {
+  if (isResident || hasWritableVolume(definition))
+    return { upgradeStrategy: residentUpgradeStrategy, unreachableStrategy: "disabled" };
+  if (exclusiveStorageOf(definition).length > 0)
+    return { upgradeStrategy: oneWriterUpgradeStrategy, unreachableStrategy: "disabled" };
+  return {
+    upgradeStrategy: defaultUpgradeStrategy,
+    unreachableStrategy: namedVolumesOf(definition).length > 0 ? "disabled" : defaultUnreachableStrategy,
+  };
+}
 
 export function completeUpgradeStrategy(
   { labels, upgradeStrategy }: App,
-  hasVolumes: boolean,
+  defaults: UpgradeStrategy,
 ): UpgradeStrategy {
   // Validation allows such an app no other values.
   if (upgradeStrategy !== undefined && labels?.MARATHON_SINGLE_INSTANCE_APP === "true")
     return { maximumOverCapacity: 0, minimumHealthCapacity: 0, ...upgradeStrategy };
-  return { ...(hasVolumes ? residentUpgradeStrategy : defaultUpgradeStrategy), ...upgradeStrategy };
+  return { ...defaults, ...upgradeStrategy };
 }
 
 export function withDefaultNetworkName(
@@ -35,16 +62,34 @@ export function withDefaultNetworkName(
   return isNamed || defaultNetworkName === undefined ? network : { ...network, name: defaultNetworkName };
 }
 
-/** An update that adds the first writable named volume must not inherit the default strategies of an app without one. */
+/**
+ * An update must not inherit the default strategies if it adds the first writable named volume, or changes whether shared
+ * storage has one writer.
+ */
 export function withoutOutdatedDefaults(current: App, changes: Partial<App>): App {
-  if (hasWritableVolume(current) || !hasWritableVolume({ ...current, ...changes })) return current;
-  const { upgradeStrategy, unreachableStrategy, ...rest } = current;
+  if (hasWritableVolume(current)) return current;
+  const hadOneWriter = exclusiveStorageOf(current).length > 0;
+  const bare = withoutStrategies(
+    current,
+    hadOneWriter
+      ? defaultStrategiesOf(current)
+      : { upgradeStrategy: defaultUpgradeStrategy, unreachableStrategy: defaultUnreachableStrategy },
+  );
+  const next = withWriterLabel({ ...bare, ...changes }, current);
+  const hasOneWriter = exclusiveStorageOf(next).length > 0;
+  return hasWritableVolume(next) || hasOneWriter !== hadOneWriter ? bare : current;
+}
+
+function withoutStrategies(
+  { upgradeStrategy, unreachableStrategy, ...rest }: App,
+  defaults: Strategies,
+): App {
   return {
     ...rest,
-    ...(upgradeStrategy === undefined || isDeepEqual(upgradeStrategy, defaultUpgradeStrategy)
+    ...(upgradeStrategy === undefined || isDeepEqual(upgradeStrategy, defaults.upgradeStrategy)
       ? {}
       : { upgradeStrategy }),
-    ...(unreachableStrategy === undefined || isDeepEqual(unreachableStrategy, defaultUnreachableStrategy)
+    ...(unreachableStrategy === undefined || isDeepEqual(unreachableStrategy, defaults.unreachableStrategy)
       ? {}
       : { unreachableStrategy }),
   };
@@ -53,7 +98,6 @@ export function withoutOutdatedDefaults(current: App, changes: Partial<App>): Ap
 /** Sets `minimumHealthCapacity`, and keeps the surge that the app has or would get by default. */
 export function withMinHealthy(app: App, minimumHealthCapacity: number | undefined): App {
   if (minimumHealthCapacity === undefined) return app;
-  const strategy =
-    app.upgradeStrategy ?? (hasWritableVolume(app) ? residentUpgradeStrategy : defaultUpgradeStrategy);
+  const strategy = app.upgradeStrategy ?? defaultStrategiesOf(app).upgradeStrategy;
   return { ...app, upgradeStrategy: { ...strategy, minimumHealthCapacity } };
 }

@@ -8,7 +8,6 @@ import { absolutePath } from "../../../shared/definitions/paths.ts";
 import type { Rejection } from "../../../shared/definitions/rejection.ts";
 import { each, toRejection, type Violations, within } from "../../../shared/definitions/violations.ts";
 import type { RunSpec } from "../../model.ts";
-import { hasWritableVolume, namedVolumesOf } from "../mounted-volumes.ts";
 import { withNamespacePodNetwork } from "../namespaces.ts";
 import { parseWithSchema } from "../schema/parse.ts";
 import { storedPodSchema } from "../schema/pod.ts";
@@ -16,12 +15,8 @@ import type { DefinitionSettings } from "../settings.ts";
 import type { Endpoint, Pod, PodContainer, PodDefinition, PodSchedulingPolicy } from "../types.ts";
 import { hasPersistentVolume, validateNormalizedPod, validatePod } from "../validation/pod.ts";
 import type { Roles } from "../validation/roles.ts";
-import {
-  defaultUnreachableStrategy,
-  defaultUpgradeStrategy,
-  residentUpgradeStrategy,
-  withDefaultNetworkName,
-} from "./defaults.ts";
+import { defaultStrategiesOf, withDefaultNetworkName } from "./defaults.ts";
+import { withWriterLabel } from "./writer-label.ts";
 
 export interface PodContext {
   readonly roles: Roles;
@@ -41,7 +36,7 @@ export function normalizePod(submitted: Pod, context: PodContext): Result<PodDef
     ...validatePodLabels(submitted, context.stored),
   ]);
   if (rejection !== undefined) return err(rejection);
-  const pod = withPodDefaults(connected, context);
+  const pod = withPodDefaults(withWriterLabel(connected, context.stored?.definition), context);
   const finalRejection = toRejection(validateNormalizedPod(pod, context.roles));
   return finalRejection === undefined ? parseWithSchema(storedPodSchema, pod) : err(finalRejection);
 }
@@ -84,16 +79,13 @@ function withHostPorts(container: PodContainer): PodContainer {
 
 function withSchedulingDefaults(pod: Pod): PodSchedulingPolicy {
   const { backoff, killSelection, placement, unreachableStrategy, upgrade } = pod.scheduling ?? {};
-  const isResident = hasPersistentVolume(pod);
-  const defaults = isResident || hasWritableVolume(pod) ? residentUpgradeStrategy : defaultUpgradeStrategy;
-  const maximumOverCapacity = upgrade?.maximumOverCapacity ?? defaults.maximumOverCapacity;
+  const defaults = defaultStrategiesOf(pod, hasPersistentVolume(pod));
+  const maximumOverCapacity = upgrade?.maximumOverCapacity ?? defaults.upgradeStrategy.maximumOverCapacity;
   return {
     backoff: backoff ?? { backoff: 1, backoffFactor: 1.15, maxLaunchDelay: 300 },
-    upgrade: upgrade === undefined ? defaults : { ...upgrade, maximumOverCapacity },
+    upgrade: upgrade === undefined ? defaults.upgradeStrategy : { ...upgrade, maximumOverCapacity },
     placement: placement ?? {},
     killSelection: killSelection ?? "YOUNGEST_FIRST",
-    unreachableStrategy:
-      unreachableStrategy ??
-      (isResident || namedVolumesOf(pod).length > 0 ? "disabled" : defaultUnreachableStrategy),
+    unreachableStrategy: unreachableStrategy ?? defaults.unreachableStrategy,
   };
 }

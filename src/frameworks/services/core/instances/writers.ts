@@ -1,0 +1,46 @@
+// Keeps a service from having more writers than instances. The masters keep no record of shared storage, so an instance
+// counts as its writer until the instance's tasks are known to have ended.
+import { sharesVolumes } from "../../../shared/definitions/one-writer.ts";
+import { writableStorageOf } from "../../definitions/mounted-volumes.ts";
+import type { Instance, RunSpec } from "../../model.ts";
+import { type Core, instancesOf, specOf } from "../core.ts";
+import { hasExclusiveStorage, isPinned, stopsFirst } from "../run-spec.ts";
+
+/**
+ * Whether the instance may write to shared storage that its replacement needs for itself. The instance's own version
+ * decides, because a rollback can return to a version without the label.
+ * @param next undefined if the service was deleted; it may be created again
+ */
+export function holdsStorage(
+  { condition }: Instance,
+  own: RunSpec | undefined,
+  next: RunSpec | undefined,
+): boolean {
+  if (condition === "Scheduled" || condition === "UnreachableInactive") return false;
+  if (own === undefined || !guardsStorage(own)) return false;
+  if (next === undefined) return true;
+  return sharesVolumes(next.definition.labels) !== true && writableStorageOf(next.definition).length > 0;
+}
+
+function guardsStorage(spec: RunSpec): boolean {
+  return hasExclusiveStorage(spec) && stopsFirst(spec);
+}
+
+export function isExitAwaited(core: Core, instance: Instance): boolean {
+  return holdsStorage(instance, specOf(core, instance), core.state.specs.get(instance.specId));
+}
+
+/** True if the run spec, or an instance that it replaces, allows no surge. */
+export function mustStopFirst(core: Core, spec: RunSpec): boolean {
+  if (stopsFirst(spec)) return true;
+  const { id } = spec.definition;
+  // Every attempt to place an instance asks, so most services must not scan their instances.
+  if (sharesVolumes(spec.definition.labels) === true) return false;
+  if (![...(core.state.versions.get(id)?.values() ?? [])].some(guardsStorage)) return false;
+  return instancesOf(core, id).some((each) => holdsStorage(each, specOf(core, each), spec));
+}
+
+/** An `unreachableStrategy` can give up a writer only if the replacement can run on another agent. */
+export function countsAsWriter(spec: RunSpec, { condition }: Instance): boolean {
+  return condition !== "Scheduled" && (condition !== "UnreachableInactive" || isPinned(spec));
+}
