@@ -23,6 +23,7 @@ const SEPARATE_COMMANDS = {
   master: "daemons/master",
   agent: "daemons/agent",
   services: "daemons/services",
+  run: "task/run",
   apply: "apply",
   service: "service/service",
   job: "job/job",
