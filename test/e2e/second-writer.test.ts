@@ -60,3 +60,28 @@ test("autoscaling is held with a warning, and scaling by hand warns or asks", as
   const shared = await service("run db -v data:data -n 4 --shared-volumes --dry-run -- sleep 600");
   expect(shared).toMatchObject({ code: 0, stderr: expect.not.stringContaining("Warning") });
 }, 120_000);
+
+test("a single instance on shared storage without the label gets a warning, and the label ends it", async () => {
+  const apps = `http://${cluster.services?.api}/v2/apps`;
+  const driverOptions = { type: "none", o: "bind", device: "/srv/files" };
+  const container = {
+    docker: { image: "busybox" },
+    volumes: [{ name: "files", containerPath: "/files", driverOptions }],
+  };
+  const app = { id: "/files", instances: 2, constraints: [["hostname", "IS", "nowhere"]], container };
+  await fetch(apps, {
+    method: "POST",
+    headers: { "content-type": "application/json" },
+    body: JSON.stringify(app),
+  });
+  for (const words of ["scale files 1", "restart files"])
+    expect((await service(`${words} --force --detach`)).stderr).toMatch(
+      /Warning: .*TEPUI_SHARED_VOLUMES=false/,
+    );
+  const { stderr } = await service("update files --label TEPUI_SHARED_VOLUMES=false --force --detach");
+  expect(stderr).toContain("/files has one writer");
+  expect(stderr).not.toContain("Warning");
+  expect(await getJson(`${apps}/files`)).toMatchObject({
+    app: { upgradeStrategy: { maximumOverCapacity: 0 }, unreachableStrategy: "disabled" },
+  });
+});
