@@ -7,7 +7,7 @@ import { DurationRecorder, LongestFirst } from "./test/suites/durations.ts";
 import { ProgressReporter } from "./test/suites/progress.ts";
 import { passedFiles } from "./test/suites/results.ts";
 import { fileId, filesOf, REAL_BACKEND_PROJECT, testFiles } from "./test/suites/shards.ts";
-import { CONCURRENT_FILES } from "./test/suites/workers.ts";
+import { COMPILE_CACHE, CONCURRENT_FILES } from "./test/suites/workers.ts";
 
 const RESULTS = process.env.TEPUI_TEST_RESULTS;
 const RESUMES = process.env.TEPUI_TEST_RESUME === "1";
@@ -41,14 +41,26 @@ function unitTestsMatching(pattern: RegExp): string[] {
   );
 }
 
+/** Module mocks and the web UI's sources need Vite's transforms. */
+const TRANSFORMED_TESTS = unitTestsMatching(/\b(vi\.mock|vi\.doMock)\(|\/web\/src\//);
 /**
- * Module mocks and the web UI's sources need Vite's transforms. A test that fills the process's pool of connections needs
- * that project's isolation, because other files leave connections in the pool.
+ * These get a process of their own. They fill the process's pool of connections, in which other files leave some, or they
+ * start hundreds of programs, which takes longer in a large process.
  */
-const TRANSFORMED_TESTS = unitTestsMatching(/\b(vi\.mock|vi\.doMock|limitOpenFiles)\(|\/web\/src\//);
+const ISOLATED_TESTS = unitTestsMatching(/\b(limitOpenFiles|startSite)\(/);
 
 /** Node loads the sources itself. Vite's module runner turns every use of an import into a getter call, which slows hot code. */
-const NATIVE_MODULES = { experimental: { viteModuleRunner: false, nodeLoader: false } };
+const NATIVE_MODULES = {
+  experimental: { viteModuleRunner: false, nodeLoader: false },
+  setupFiles: ["test/suites/load-setup.ts"],
+};
+const UNIT = {
+  ...NATIVE_MODULES,
+  setupFiles: [...NATIVE_MODULES.setupFiles, "test/support/restore-globals.ts"],
+  // Child processes that run the sources would otherwise strip their types on every start.
+  env: { NODE_COMPILE_CACHE: COMPILE_CACHE },
+  testTimeout: 120_000,
+};
 const REAL_PROCESSES = {
   ...NATIVE_MODULES,
   globalSetup: "test/support/build-bundle.ts",
@@ -59,7 +71,7 @@ const REAL_PROCESSES = {
 const AS_ROOT = {
   ...REAL_PROCESSES,
   globalSetup: [REAL_PROCESSES.globalSetup, "test/suites/task-weight.ts"],
-  setupFiles: "test/suites/admission.ts",
+  setupFiles: [...NATIVE_MODULES.setupFiles, "test/suites/admission.ts"],
   hookTimeout: 300_000,
   sequence: { groupOrder: 2 },
 };
@@ -72,18 +84,15 @@ export default defineConfig({
     // Many tests wait for processes or timers, so two cores need more than two workers.
     maxWorkers: CONCURRENT_FILES,
     projects: [
+      // These files share a process, so each module is loaded and optimized once.
       {
         test: {
-          ...project("unit", UNIT_TESTS, TRANSFORMED_TESTS),
-          // Files share a process, so each module is loaded and optimized once.
+          ...project("unit", UNIT_TESTS, [...TRANSFORMED_TESTS, ...ISOLATED_TESTS]),
+          ...UNIT,
           isolate: false,
-          setupFiles: "test/support/restore-globals.ts",
-          // Child processes that run the sources would otherwise strip their types on every start.
-          env: { NODE_COMPILE_CACHE: join(import.meta.dirname, "node_modules/.cache/test-compile-cache") },
-          testTimeout: 120_000,
-          ...NATIVE_MODULES,
         },
       },
+      { test: { ...project("unit-isolated", ISOLATED_TESTS, TRANSFORMED_TESTS), ...UNIT } },
       { test: { ...project("unit-vite", TRANSFORMED_TESTS), testTimeout: 120_000 } },
       { test: { ...project("e2e", ["test/e2e/**"]), ...REAL_PROCESSES } },
       { test: { ...project("system", ["test/{system,conformance}/**"], LOAD_TESTS), ...AS_ROOT } },

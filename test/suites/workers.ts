@@ -1,4 +1,7 @@
-// How much of the machine the test files may use.
+// Settings of the processes that run the test files.
+import { join } from "node:path";
+
+export const COMPILE_CACHE = join(import.meta.dirname, "../../node_modules/.cache/test-compile-cache");
 
 /** How many test files with real processes may run at a time. Each has its own range of ports. */
 export const CONCURRENT_FILES = Number(process.env.TEPUI_TEST_WORKERS ?? 3);
