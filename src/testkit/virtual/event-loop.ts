@@ -31,8 +31,10 @@ export interface LoopWatcher {
   isFrozen?(): boolean;
 }
 
-/** Captured before the global is patched. */
-const { setImmediate } = globalThis;
+/** Captured before the globals are patched. */
+const { setImmediate, setTimeout } = globalThis;
+/** In real time. */
+const FROZEN_POLL_MS = 1;
 /** Immediates queued per batch. Node settles promises between two immediates without a full event-loop tick. */
 const IMMEDIATES_PER_BATCH = 256;
 
@@ -77,8 +79,15 @@ export class EventLoop {
     };
     process.on("unhandledRejection", onUncaught).on("uncaughtException", onUncaught);
     return new Promise<void>((resolve) => {
-      const step = (): void => this.#step(until, watcher);
+      let isFrozen = false;
+      const step = (): void => {
+        this.#settle(watcher);
+        isFrozen ||= watcher.isFrozen?.() === true;
+        if (!isFrozen) this.#step(until, watcher);
+      };
       const runBatch = (): void => {
+        isFrozen &&= !this.#stopped && watcher.isFrozen?.() === true;
+        if (isFrozen) return void setTimeout(runBatch, FROZEN_POLL_MS);
         for (let i = 0; i < IMMEDIATES_PER_BATCH; i++) setImmediate(step);
         setImmediate(() => (this.#isDone(until) ? resolve() : runBatch()));
       };
@@ -91,8 +100,6 @@ export class EventLoop {
   }
 
   #step(until: Micros, watcher: LoopWatcher): void {
-    this.#settle(watcher);
-    if (watcher.isFrozen?.() === true) return;
     const event = this.#next(until);
     if (event === null) return;
     EventLoop.#newest = this;
