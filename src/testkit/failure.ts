@@ -7,7 +7,7 @@ import { shellWord } from "../kernel/text/shell-word.ts";
 import { HARD_STATE_FILE_NAME } from "../log/index.ts";
 import type { Attempt } from "./attempt.ts";
 import { formatFault } from "./faults/plan.ts";
-import { LOG_DIRECTORY } from "./machines/master-machine.ts";
+import { LOG_DIRECTORY, type MasterMachine } from "./machines/master-machine.ts";
 import { filesOf } from "./master-log.ts";
 
 export interface FailureDetails {
@@ -31,12 +31,17 @@ export async function writeLog({ world, report }: Attempt, requested: string | u
     requested === undefined || (await hasUnrelatedFiles(join(requested, LOG_DIRECTORY)))
       ? await mkdtemp(join(tmpdir(), `tepui-simulation-${fileName(report.seed)}-`))
       : requested;
+  await saveLog(world.mostUpToDate(), dir);
+  return dir;
+}
+
+/** Writes a data directory that the CLI can read. */
+export async function saveLog(master: MasterMachine, dir: string): Promise<void> {
   await rm(join(dir, LOG_DIRECTORY), { recursive: true, force: true });
-  for (const [path, bytes] of filesOf(world.mostUpToDate())) {
+  for (const [path, bytes] of filesOf(master)) {
     await mkdir(dirname(join(dir, path)), { recursive: true });
     await writeFile(join(dir, path), bytes);
   }
-  return dir;
 }
 
 /** A project may already have a `log` directory with unrelated files. */

@@ -40,6 +40,8 @@ export interface WorldOptions {
   readonly taskBehavior: TaskBehaviorProvider;
   readonly preemption?: boolean | undefined;
   readonly fairShareProtectionMs?: number | undefined;
+  /** Replaces the defaults of the masters. */
+  readonly masterConfig?: Pick<ClusterOptions, "settings" | "policy">;
   /** The recorded moment at which the cluster starts. */
   readonly fork?: Fork | undefined;
   /** Exposes the masters on real ports, for schedulers outside the simulation. */
@@ -292,7 +294,7 @@ function times({ low, high }: Range, factor: number): Range {
  * time.
  */
 function clusterOptions(
-  { seed, masters, agents, preemption, fairShareProtectionMs, fork }: WorldOptions,
+  { seed, masters, agents, preemption, fairShareProtectionMs, fork, masterConfig }: WorldOptions,
   hasServices: boolean,
 ): ClusterOptions {
   const policy = fork?.recording.state.policy ?? (hasServices ? SETUP_POLICY : DEFAULT_POLICY);
@@ -321,6 +323,7 @@ function clusterOptions(
       preemption: preemption ?? policy.preemption,
       fairShareProtectionMs: fairShareProtectionMs ?? policy.fairShareProtectionMs,
     },
+    ...masterConfig,
     raft: { tickMs: 100, heartbeatMs: 500, electionMinMs: 1_000, electionMaxMs: 2_000 },
     log: {},
     archive: null,

@@ -42,6 +42,8 @@ export interface LocalClusterOptions {
   /** Additional flags for every master and every agent. */
   readonly masterFlags: readonly string[];
   readonly agentFlags: readonly string[];
+  /** Flags of individual agents, which take precedence. */
+  readonly flagsByAgent?: readonly (readonly string[])[];
   /** CPUs and megabytes that each agent offers. */
   readonly cpus: number;
   readonly mem: number;
@@ -77,6 +79,8 @@ export interface LocalCluster {
   readonly agents: readonly LocalProcess[];
   /** Not started automatically, so that it does not slow down the members' startup. Restarted if it exits. */
   readonly services?: LocalProcess;
+  /** Adds a further services process, which is not started either. */
+  addServices(settings: NonNullable<LocalClusterOptions["services"]>): LocalProcess;
   /**
    * Stops all processes. Tasks are killed first, unless `keepTasks` is set.
    * @returns the agents that had to be killed, whose tasks may still be running
@@ -96,8 +100,13 @@ export async function startLocalCluster(options: LocalClusterOptions): Promise<L
   };
   let stopping = false;
   const hooks = { unexpected, mayStart: () => !stopping };
-  const services =
-    options.services === undefined ? undefined : servicesProcess(options, options.services, hooks);
+  const allServices: LocalProcess[] = [];
+  const addServices: LocalCluster["addServices"] = (settings) => {
+    const added = servicesProcess(options, settings, hooks);
+    allServices.push(added);
+    return added;
+  };
+  const services = options.services && addServices(options.services);
   const masters = times(options.masters, (i) => masterProcess(options, i, hooks));
   const agents = times(options.agents, (i) => agentProcess(options, i, hooks));
   for (const process of [...masters, ...agents]) process.start();
@@ -105,10 +114,11 @@ export async function startLocalCluster(options: LocalClusterOptions): Promise<L
     masters,
     agents,
     ...(services === undefined ? {} : { services }),
+    addServices,
     async stop({ keepTasks }) {
       stopping = true;
       // Stop the services first, or they would relaunch the tasks that the agents kill.
-      await services?.stop("SIGTERM");
+      await Promise.all(allServices.map((each) => each.stop("SIGTERM")));
       const exited = await Promise.all(agents.map((each) => each.stop(keepTasks ? "SIGTERM" : "SIGUSR1")));
       await Promise.all(masters.map((each) => each.stop("SIGTERM")));
       return agents.filter((_, i) => exited[i] === false);
@@ -234,7 +244,7 @@ function agentProcess(options: LocalClusterOptions, i: number, hooks: LifecycleH
     kind: "agent",
     name,
     api,
-    args: [...args, ...options.agentFlags],
+    args: [...args, ...options.agentFlags, ...(options.flagsByAgent?.[i] ?? [])],
     hooks,
   });
 }

@@ -14,6 +14,7 @@ import { connections } from "../../../http/connections/process-pool.ts";
 import { parseAllowedHosts } from "../../../http/origin-guard.ts";
 import { asId, type MemberId } from "../../../kernel/ids.ts";
 import { BYTES_PER_MB } from "../../../kernel/text/sizes.ts";
+import type { Settings } from "../../../state/commands.ts";
 import {
   allowedHostsSetting,
   domainSetting,
@@ -253,15 +254,7 @@ async function run(flags: MasterFlags): Promise<void> {
     apiTls: toApiTls(flags),
     signingKey: flags.tlsCaKey ?? null,
     storeKey: flags.storeKey ?? null,
-    settings: {
-      agentReconnectMs: flags.agentReconnectTimeout * 1000,
-      agentRemovalLimit: parseAgentRemovalLimit(flags.agentRemovalRateLimit),
-      frameworkReconnectMs: flags.frameworkReconnectTimeout * 1000,
-      initialWeights: parseInitialWeights(flags.weights ?? []),
-      ...(flags.domain === undefined ? {} : { domain: parseDomain(flags.domain) }),
-      requireAgentDomain: flags.requireAgentDomain === true,
-      ...toNetworkSettings(flags),
-    },
+    settings: settingsFromFlags(flags),
     policy: policyFromFlags(flags),
     whitelistPath: flags.whitelist ?? null,
     snapshotIntervalEntries: flags.snapshotInterval,
@@ -284,6 +277,18 @@ async function run(flags: MasterFlags): Promise<void> {
   await shutdown.requested();
   await master.stop();
   shutdown.exit();
+}
+
+export function settingsFromFlags(flags: MasterFlags): Settings {
+  return {
+    agentReconnectMs: flags.agentReconnectTimeout * 1000,
+    agentRemovalLimit: parseAgentRemovalLimit(flags.agentRemovalRateLimit),
+    frameworkReconnectMs: flags.frameworkReconnectTimeout * 1000,
+    initialWeights: parseInitialWeights(flags.weights ?? []),
+    ...(flags.domain === undefined ? {} : { domain: parseDomain(flags.domain) }),
+    requireAgentDomain: flags.requireAgentDomain === true,
+    ...toNetworkSettings(flags),
+  };
 }
 
 function tlsPaths({ raftCert, raftKey, raftCa }: MasterFlags): Partial<TlsPaths> {

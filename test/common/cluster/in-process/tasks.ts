@@ -1,0 +1,65 @@
+// Interprets the commands of simulated tasks, and serves their output in place of the agents. In addition to the simulator's
+// `sleep`, `exit`, `true` and `false`, it knows variables, `echo`, `test A = B || STEP` and `touch ready`, before which
+// command checks fail.
+import {
+  LOGS_NOT_FOUND,
+  LOGS_PATH,
+  type LogChunk,
+  type LogStart,
+} from "../../../../src/contract/task-logs.ts";
+import type { IncomingMessage, ServerResponse } from "../../../../src/http/node-http.ts";
+import { assertDefined } from "../../../../src/kernel/assert.ts";
+import { interpretCommand } from "../../../../src/testkit/task-behavior.ts";
+import type { StartingTask, TaskBehavior } from "../../../../src/testkit/types.ts";
+
+export class Tasks {
+  readonly #outputs = new Map<string, LogChunk>();
+
+  start(task: StartingTask): TaskBehavior {
+    const behavior = { runsFor: 0, exitCode: 0, readyAfter: 0 };
+    let text = "";
+    for (const step of stepsOf(task)) {
+      const isTouch = step === "touch ready";
+      const isEcho = step.startsWith("echo ");
+      // Later output would depend on whether the task has been killed.
+      const isKnown = !/[|<>&$]/.test(step) && !(isEcho && behavior.runsFor > 0);
+      const effect = isKnown ? interpretCommand(isTouch ? "true" : step) : undefined;
+      const { runMs, exitCode } = assertDefined(effect, `cannot simulate "${step}" in "${task.command}"`);
+      if (isTouch) behavior.readyAfter = behavior.runsFor;
+      if (isEcho) text += `${step.slice("echo ".length)}\n`;
+      behavior.runsFor += runMs;
+      behavior.exitCode = exitCode;
+      if (step.startsWith("exit ")) break;
+    }
+    this.#outputs.set(task.id, { stream: "stdout", offset: 0, time: Date.now(), data: btoa(text) });
+    return behavior;
+  }
+
+  /** Ignores `tail`, `since` and `follow`, and checks no credential. Standard error is always empty. */
+  serveLogs({ url = "" }: IncomingMessage, response: ServerResponse): void {
+    const { pathname, searchParams } = new URL(url, "http://agent");
+    const path = searchParams.get("path") ?? "";
+    const [, id = ""] = /\/executors\/([^/]+)/.exec(path) ?? [];
+    const chunk = this.#outputs.get(id);
+    if (path.endsWith("/stderr")) response.end(pathname === "/files/read" ? '{"offset": 0}' : "");
+    else if (pathname !== LOGS_PATH) response.writeHead(501).end("A simulated agent serves only logs.");
+    else if (chunk === undefined) response.writeHead(404).end(LOGS_NOT_FOUND);
+    else {
+      const first: LogStart = { start: { stdout: Number(searchParams.get("stdout")), stderr: 0 } };
+      const hasMore =
+        first.start.stdout === 0 && chunk.data !== "" && searchParams.get("stream") !== "stderr";
+      response.end((hasMore ? [first, chunk] : [first]).map((each) => `${JSON.stringify(each)}\n`).join(""));
+    }
+  }
+}
+
+function stepsOf({ command, environment }: StartingTask): readonly string[] {
+  return command
+    .replace(/\$(\w+)/g, (_, name: string) => environment[name] ?? "")
+    .split(";")
+    .map((step) =>
+      step
+        .trim()
+        .replace(/^test (\S+) = (\S+) \|\| (.+)/, (_, a, b, otherwise) => (a === b ? "true" : otherwise)),
+    );
+}
