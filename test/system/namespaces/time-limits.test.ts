@@ -1,17 +1,10 @@
-// On a cluster from `tepui setup`, members' batch work gets its namespace's time limits, which fair share respects.
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+// On a cluster from `tepui setup`, a member's Docker containers get their namespace's time limits.
+import { afterAll, beforeAll, expect, test } from "vitest";
 import { createClient, type DockerClient, installDockerCli } from "../../docker/client.ts";
 import { type SetupCluster, startSetupCluster } from "../../machines/setup-cluster.ts";
 
-const POLL = { timeout: 40_000, interval: 1_000 };
-
 let cluster: SetupCluster;
 let shop: DockerClient;
-let bank: DockerClient;
-
-const asAdmin = (script: string) => cluster.workstation.run(`set -e\n${script}`, { env: cluster.admin });
-const developer = async (user: string, namespace: string) =>
-  await createClient(cluster.workstation, user, "", await cluster.member(user, namespace, "developer"));
 
 beforeAll(async () => {
   cluster = await startSetupCluster({
@@ -20,25 +13,19 @@ beforeAll(async () => {
     resources: "cpus:2;mem:2048",
     prepare: installDockerCli,
   });
-  const rules = "--allow plain-processes --allow host-network --allow root=all --max share=100";
-  await asAdmin(`tepui namespace create bank ${rules}
-    tepui namespace create shop ${rules} --max-time-limit 3d
-    tepui namespace update shop --default-time-limit 1s`);
-  [shop, bank] = await Promise.all([developer("kim", "shop"), developer("lee", "bank")]);
+  await cluster.workstation.run("tepui namespace create shop --max-time-limit 3d --default-time-limit 1s", {
+    env: cluster.admin,
+  });
+  shop = await createClient(cluster.workstation, "kim", "", await cluster.member("kim", "shop", "developer"));
   await shop.run("tepui docker context; docker pull busybox");
 });
 
 afterAll(() => cluster?.destroy());
 
-test("work without a time limit gets the default", async () => {
-  expect(await shop.run("tepui namespace show")).toContain("default 1s, maximum 72h");
-  for (const command of [
-    "tepui run -- sleep 600",
-    "tepui job run endless -- sleep 600",
-    "docker run --name endless --stop-timeout 0 busybox sleep 600; docker inspect -f {{.State.Error}} endless",
-  ])
-    expect(await shop.run(`{ ${command}; } 2>&1 || true`)).toContain("exceeded its time limit");
-  expect(await shop.run("tepui run --time-limit 1m -- 'sleep 2; echo done'")).toBe("done\n");
+test("a container without a time limit gets the default", async () => {
+  const script =
+    "docker run --name endless --stop-timeout 0 busybox sleep 600; docker inspect -f {{.State.Error}} endless";
+  expect(await shop.run(`{ ${script}; } 2>&1 || true`)).toContain("exceeded its time limit");
 });
 
 test("docker run warns of the default, which spares a server", async () => {
@@ -53,23 +40,8 @@ test("docker run warns of the default, which spares a server", async () => {
   await shop.run("docker rm -f server");
 });
 
-test.each([
-  "tepui run --time-limit 4d -- true",
-  "tepui job run long --time-limit 4d -- true",
-  "docker run --label TEPUI_TIME_LIMIT_SECONDS=4d busybox true",
-])("%s is refused", async (command) => {
-  const { code, stderr } = await shop.shell(command);
+test("a time limit above the maximum is refused", async () => {
+  const { code, stderr } = await shop.shell("docker run --label TEPUI_TIME_LIMIT_SECONDS=4d busybox true");
   expect(stderr).toContain("Namespace 'shop' allows a time limit of at most 72h");
   expect(code).not.toBe(0);
-});
-
-test("fair share spares tasks within their time limit, and a guarantee does not", async () => {
-  await shop.run(
-    "tepui job run train -d --cpus 1 --instances 2 --time-limit 60h -- 'echo up; exec sleep 900'",
-  );
-  await vi.waitFor(() => shop.run("tepui job logs train | grep up"), POLL);
-  await bank.run("tepui job run daily -d --cpus 1 -- true");
-  await expect.poll(() => bank.run("tepui why daily"), POLL).toContain("protected by their time limit");
-  await asAdmin("tepui quota set bank --guarantee cpus:1");
-  await expect.poll(() => bank.run("tepui job runs daily"), POLL).toContain("succeeded");
 });

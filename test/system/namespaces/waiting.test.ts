@@ -188,21 +188,3 @@ test("Docker's client says why it waits, can cancel, and gets only the container
     "abandoned created\ndetached created\npatient exited\n",
   );
 });
-
-test("tepui run waits at the limit tasks, and can be interrupted there", async () => {
-  await asAdmin("tepui namespace update shop --max tasks=0");
-  const patient = start("run", "tepui run --name patient -- 'echo hello; exit 3'; echo \"code $?\"");
-  const canceled = start("interrupted", "exec tepui run --name canceled -- true");
-  const reason = "Namespace 'shop' has reached its limit tasks (0)";
-  for (const each of [patient, canceled])
-    await expect.poll(() => each.log(), POLL).toContain(`waiting: ${reason}`);
-  await canceled.stop("SIGINT");
-  await expect
-    .poll(async () => (await queueOf(shop)).rows.filter(({ kind }) => kind === "framework"), POLL)
-    .toMatchObject([
-      { name: "patient", reason: "at-limit", message: expect.stringContaining(reason), expectedStart: null },
-    ]);
-  await asAdmin("tepui namespace update shop --max tasks=10");
-  await expect.poll(() => patient.log(), POLL).toMatch(/hello.+code 3/s);
-  expect(patient.log()).not.toContain("TASK_ERROR");
-});

@@ -197,22 +197,3 @@ test("a gang that can never start says so at once, and the remedy works", async 
   // It needs the CPUs that the agents keep for their GPUs.
   await run("timeout 60 tepui job run wide --gang -n 6 --cpus 1 -- true");
 });
-
-test("a gang whose machine loses power starts again when the agent is marked unreachable", async () => {
-  await asAdmin("tepui namespace update vision --max share=100");
-  // The second agent runs no master. Both tasks fit on the first, but only after the blocker has gone.
-  const lost = cluster.servers[1] ?? expect.unreachable();
-  const idle = "'trap exit TERM; echo attempt $TEPUI_ATTEMPT; sleep 600 & wait'";
-  await run(`tepui job run blocker -d --gang -n 2 --gpus 1 --cpus 2.5 --image busybox -- ${idle}`);
-  await shows("tepui job runs blocker").toContain("running");
-  await run(`tepui job run power -d --gang -n 2 --cpus 1 --retries 0 --image busybox -- ${idle}`);
-  await shows("tepui job logs power").toMatch(/(attempt 1.*){2}/s);
-  const hosts = async () => (await tasksOf("power")).map(({ host }) => host).sort();
-  expect(await hosts()).toEqual(["host-1", "host-2"]);
-  await run("tepui job stop blocker");
-  await cluster.network.setLink(lost.hostname, false);
-  await lost.powerOff();
-  // A service is replaced after 56 seconds.
-  await expect.poll(hosts, { ...POLL, interval: 3_000 }).toEqual(["host-1", "host-1"]);
-  await shows("tepui job show power").toMatch(/0 +running .*\n1 +running /);
-});

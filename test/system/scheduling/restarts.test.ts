@@ -32,9 +32,9 @@ async function startedJobTasks(): Promise<number> {
   return TASKS - (rows[0]?.count ?? 0);
 }
 
-async function expectRestart(exec: string, cause: string | (() => Promise<void>)): Promise<void> {
+async function expectRestart(exec: string, cause: string): Promise<void> {
   const before = await startsOf(exec);
-  await (typeof cause === "string" ? kim.run(cause) : cause());
+  await kim.run(cause);
   await expect.poll(() => startsOf(exec), POLL).toBe(before + 1);
 }
 
@@ -55,9 +55,7 @@ beforeAll(async () => {
 
 afterAll(() => cluster?.destroy());
 
-test("at the quota, the service survives a larger update and a move, and the container a restart", async () => {
-  await expectRestart(IN_DB, "tepui service update db --cpus 1.5");
-  await expectRestart(IN_DB, "tepui service update db --cpus 1");
+test("at the quota, the service survives a move, and the container a restart", async () => {
   await expectRestart(IN_DB, "tepui volume move data");
   await expectRestart(IN_CACHE, "docker restart cache");
   expect(await startedJobTasks()).toBe(1);
@@ -68,20 +66,7 @@ test("on full agents, the container survives a crash and its recreation", async 
   await expect.poll(startedJobTasks, POLL).toBe(4);
   await expectRestart(IN_CACHE, `${IN_CACHE} touch /data/crash`);
   await expectRestart(IN_CACHE, `${COMPOSE} up -d --force-recreate`);
-});
-
-test("the service survives a crash while the services process is down and the master restarts", async () => {
-  const [server = expect.unreachable()] = cluster.masters;
-  await expectRestart(IN_DB, async () => {
-    await kim.run(`${IN_DB} touch /data/crash`);
-    await cluster.stop(server, "services");
-    await expect
-      .poll(() => kim.run("tepui queue"), POLL)
-      .toMatch(/RESTART OF.+\n\/shop\/db +service +cpus:1/);
-    await cluster.stop(server, "master", "SIGKILL");
-    for (const daemon of ["master", "services"] as const) await cluster.start(server, daemon);
-  });
-  await expect.poll(startedJobTasks, POLL).toBe(4);
+  expect(await startedJobTasks()).toBe(4);
 });
 
 test("a stop and a scale-down give the CPUs to the array", async () => {

@@ -6,6 +6,14 @@ import { type Browser, chromium, type Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { DiagnosisReport } from "../../../src/frameworks/diagnosis/format.ts";
 import { chooseRuntime, type PreparedRuntime } from "../../../src/host/containers/prepare-runtime.ts";
+import {
+  COMMON_CASES,
+  type DiagnosisCase,
+  expectCauseInCli,
+  HEALTH,
+  PORT,
+  SLOW,
+} from "../../common/services/diagnosis-cases.ts";
 import { eventually, getJson, postJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { tepui } from "../../support/tepui.ts";
 
@@ -16,10 +24,7 @@ let browser: Browser;
 let page: Page;
 
 const SERVER = "exec python3 -m http.server --bind 127.0.0.1 $PORT0";
-const PORT = { portDefinitions: [{ port: 0, name: "http" }] };
-const HEALTH = { protocol: "HTTP", path: "/missing", gracePeriodSeconds: 0, intervalSeconds: 1 };
 const VOLUME = { containerPath: "data", mode: "RW", persistent: { size: 10 } };
-const SLOW = { backoffSeconds: 300 };
 
 const CARD_TEXTS: Readonly<Record<string, RegExp>> = {
   crash: /exit code 3.*Next attempt/i,
@@ -28,10 +33,9 @@ const CARD_TEXTS: Readonly<Record<string, RegExp>> = {
   "agent-checked": /health check.*Restarts/i,
 };
 
-/** Name, definition, the cause's label and its text. */
-const CASES: readonly (readonly [string, object, string, RegExp])[] = [
+/** The causes that only a real task has. */
+const CASES: readonly DiagnosisCase[] = [
   ["crash", { cmd: "echo no database >&2; exit 3", ...SLOW }, "crash loop", /status 3 .*next attempt at 20/],
-  ["done", { cmd: "true", ...SLOW }, "crash loop", /status 0/],
   [
     "sick",
     {
@@ -41,12 +45,6 @@ const CASES: readonly (readonly [string, object, string, RegExp])[] = [
     },
     "unhealthy",
     /HTTP \/missing fails: HTTP status 404/,
-  ],
-  [
-    "killed",
-    { ...PORT, healthChecks: [{ ...HEALTH, intervalSeconds: 3, maxConsecutiveFailures: 1 }] },
-    "unhealthy",
-    /ECONNREFUSED.*\d+ restart/,
   ],
   [
     "agent-checked",
@@ -59,43 +57,11 @@ const CASES: readonly (readonly [string, object, string, RegExp])[] = [
     /MESOS_HTTP \/missing fails: .*404.*\d+ restart/,
   ],
   [
-    "unready",
-    { ...PORT, readinessChecks: [{ path: "/ready", portName: "http" }] },
-    "not ready",
-    /HTTP \/ready/,
-  ],
-  [
     "fetch",
     { fetch: [{ uri: "/no/such/file" }], ...SLOW },
     "launch failed",
     /Failed to fetch '\/no\/such\/file'/,
   ],
-  [
-    "small/quota",
-    { role: "small", cpus: 0.2, instances: 3 },
-    "quota",
-    /role small uses 0.2 of its limit of 0.3 CPUs/,
-  ],
-  [
-    "secret",
-    { env: { A: { secret: "a" } }, secrets: { a: { source: "absent" } }, ...SLOW },
-    "launch failed",
-    /absent/,
-  ],
-  ["rack", { constraints: [["rack", "IS", "r9"]] }, "constraint", /no agent satisfies rack IS r9/],
-  [
-    "port",
-    { portDefinitions: [{ port: 81 }], requirePorts: true },
-    "port unavailable",
-    /no agent offers port 81/,
-  ],
-  [
-    "network",
-    { networks: [{ name: "cluster" }] },
-    "network unavailable",
-    /no agent can join the network cluster/,
-  ],
-  ["huge", { cpus: 50 }, "insufficient resources", /no agent has 50 CPUs \(the largest has 4\)/],
 ];
 
 const cli = async (...args: readonly string[]) =>
@@ -118,19 +84,12 @@ async function diagnosed(
 
 async function expectEveryClient(name: string, label: string, text: RegExp): Promise<void> {
   await diagnosed(name, ({ causes }) => causes.some((cause) => text.test(cause.text)));
-  const at = new Date().toISOString();
-  const outputs = await Promise.all([
-    cli("why", name),
-    cli("why", name, "--at", at),
-    cli("service", "show", name),
-    tepui(["debug", join(cluster.dataDirectory, "m1"), "--at", at, "why", name]).then(({ stdout }) => stdout),
-  ]);
-  for (const output of outputs) {
-    const causes = output.split("\n").filter((line) => /^ {2}[a-z ]+: /.test(line));
-    expect(causes, output).toEqual([expect.stringMatching(text)]);
-    expect(causes[0]).toContain(`  ${label}: `);
-  }
-  expect(await cli("service", "ls", name)).toMatch(new RegExp(`Z +${label}$`, "m"));
+  await expectCauseInCli(cli, join(cluster.dataDirectory, "m1"), { name, label, text });
+  await expectPage(name, label, text);
+}
+
+async function expectPage(name: string, label: string, text: RegExp): Promise<void> {
+  await diagnosed(name, ({ causes }) => causes.some((cause) => text.test(cause.text)));
   await page.goto(`http://${cluster.apis[0]}/ui/services/${encodeURIComponent(`/${name}`)}`);
   // A cause with a failed task is shown as that task's card, with the reason in the web UI's words.
   const card = page.locator(".last-failure.ongoing", { hasText: CARD_TEXTS[name] ?? text });
@@ -155,13 +114,12 @@ beforeAll(async () => {
     update_quota: { quota_configs },
   });
   await eventually("the services API", () => getJson(`http://${cluster.services?.api}/v2/apps`));
-  for (const [name, app] of CASES) await create(name, app);
+  for (const [name, app] of [...CASES, ...COMMON_CASES]) await create(name, app);
   // The image is in no registry: this address is the cluster's own master.
   await create("image", {
     container: { type: "DOCKER", docker: { image: `${cluster.apis[0]}/none:1` } },
     ...SLOW,
   });
-  await create("flaky", { cmd: "sleep 2; exit 1" });
   await create("web", {
     cmd: SERVER,
     ...PORT,
@@ -200,6 +158,8 @@ test("the pages of a service and its task show why the task was killed and not r
 
 test.each(CASES)("%s", (name, _app, label, text) => expectEveryClient(name, label, text));
 
+test.each(COMMON_CASES)("the page of %s", (name, _app, label, text) => expectPage(name, label, text));
+
 test("image pull", () => expectEveryClient("image", "image pull failed", /none:1/));
 
 test("live clients show the stderr of the crashed task, and JSON has the exit code", async () => {
@@ -210,26 +170,6 @@ test("live clients show the stderr of the crashed task, and JSON has the exit co
   });
   await page.goto(`http://${cluster.apis[0]}/ui/services/%2Fcrash`);
   await page.locator(".stderr-tail", { hasText: "no database" }).waitFor();
-});
-
-test("a service that keeps crashing is in a crash loop while it runs", async () => {
-  const isLooping = ({ running, causes }: DiagnosisReport) => running === 1 && causes.length > 0;
-  expect((await diagnosed("flaky", isLooping)).causes).toMatchObject([{ kind: "crash-loop", exitCode: 1 }]);
-});
-
-test("a pending job has the same placement causes", async () => {
-  await cli("job", "run", "--name", "batch", "--role", "small", "--cpus", "0.2", "-d", "--", "true");
-  await diagnosed("batch", ({ causes }) => causes.length > 0);
-  expect(await cli("why", "batch")).toMatch(
-    /^Job \/batch: 0 running\.\n {2}quota: role small [^\n]*\nLast change: batch job created.*\n$/,
-  );
-});
-
-test("reports a job's failed last run", async () => {
-  await cli("job", "run", "--name", "broken", "--", "exit 3");
-  expect(await cli("why", "broken")).toMatch(
-    /^Job \/broken: 0 running\.\n {2}last run failed: [^\n]*status 3[^\n]*\nLast change: broken job created.*\n$/,
-  );
 });
 
 test("reports a lost agent as soon as the master notices", async () => {

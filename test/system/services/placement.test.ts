@@ -1,12 +1,11 @@
-// Spreading, the loss of a machine, rebalancing and autoscaling, as a namespace's developer on three secured machines.
-import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
+// The spreading of Docker's replicas, and autoscaling, as a namespace's developer on three secured machines.
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { assertDefined } from "../../../src/kernel/assert.ts";
 import { createClient, type DockerClient, installDockerCli } from "../../docker/client.ts";
 import type { Machine } from "../../machines/machine.ts";
 import { type SetupCluster, startSetupCluster } from "../../machines/setup-cluster.ts";
 
 const POLL = { timeout: 90_000, interval: 1_000 };
-const SLEEP = "'trap exit TERM; sleep 900 & wait'";
 const SMALL = "--image busybox --mem 16";
 const HOSTS = ["host-1", "host-2", "host-3"];
 
@@ -17,7 +16,7 @@ vi.setConfig({ testTimeout: 240_000, hookTimeout: 240_000 });
 
 beforeAll(async () => {
   cluster = await startSetupCluster({ prepare: installDockerCli });
-  await asAdmin("tepui namespace create shop; tepui namespace create bank");
+  await asAdmin("tepui namespace create shop");
   shop = await createClient(cluster.workstation, "kim", "", await cluster.member("kim", "shop", "developer"));
   await shop.run("tepui docker context");
 });
@@ -43,7 +42,6 @@ async function hostsOf(name: string): Promise<readonly string[]> {
   return (await tasksOf(name)).flatMap(({ state, host }) => (state === "TASK_RUNNING" ? host : [])).sort();
 }
 
-const problems = async () => JSON.stringify((await get(5050, "/tepui/v1/history/problems")).problems);
 const timeline = async () => JSON.stringify(await get(5050, "/tepui/v1/history/timeline"));
 const why = async (name: string) => (await shop.shell(`tepui why ${name}`)).stdout;
 
@@ -82,65 +80,6 @@ test("the replicas of a stack and of a Compose service get a machine each", asyn
   );
   expect(new Set(agents.trim().split("\n")).size).toBe(3);
   await shop.run("docker rm -f $(docker ps -aq)");
-});
-
-test("a dead machine's replica is replaced, and a rebalance moves one back through a failover", async ({
-  annotate,
-}) => {
-  // Each new instance is unhealthy for a while, so that the failover interrupts the move.
-  const slow = `--health-cmd 'test -e /ready' --health-interval 1s -- 'trap exit TERM; sleep 6; touch /ready; sleep 900 & wait'`;
-  await shop.run(
-    `tepui service run web -n 3 ${SMALL} ${slow} & tepui service run db -v data:/data ${SMALL} -- ${SLEEP}; wait`,
-  );
-  onTestFinished(async () => void (await shop.run("tepui service rm web db")));
-  expect(await hostsOf("web")).toEqual(HOSTS);
-  const [db] = await tasksOf("db");
-  const dead = assertDefined(
-    cluster.servers.find(({ hostname }) => hostname === db?.host),
-    "the volume's machine",
-  );
-  // Without a link, the machine closes no connections.
-  await cluster.network.setLink(dead.hostname, false);
-  const start = performance.now();
-  await cluster.powerCycle([dead]);
-  await expect
-    .poll(async () => (await hostsOf("web")).join(), POLL)
-    .toMatch(new RegExp(`^(?!.*${dead.hostname})[^,]+,[^,]+,[^,]+$`));
-  await annotate(`replaced after ${Math.round((performance.now() - start) / 1_000)} s`);
-  expect((await tasksOf("db")).map(({ id }) => id)).toEqual([db?.id]);
-
-  await cluster.network.setLink(dead.hostname, true);
-  for (const daemon of ["master", "services", "agent"] as const) await cluster.start(dead, daemon);
-  await expect
-    .poll(() => shop.run("tepui rebalance --dry-run"), POLL)
-    .toMatch(new RegExp(`^/shop/web .* ${dead.hostname}$`, "m"));
-  const before = await tasksOf("web");
-  const lee = await cluster.member("lee", "bank", "developer");
-  expect(await cluster.workstation.run("tepui rebalance", { env: lee })).toBe("nothing to move\n");
-  const refused = await cluster.workstation.shell("tepui rebalance /shop/web", { env: lee });
-  expect(refused.stderr).toContain("change_services /shop/web");
-  expect(await tasksOf("web")).toHaveLength(3);
-
-  await shop.run("tepui rebalance --detach");
-  await failOverServices();
-  await expect.poll(() => hostsOf("web"), POLL).toEqual(HOSTS);
-  await expect.poll(() => tasksOf("web"), POLL).toHaveLength(3);
-  const kept = (await tasksOf("web")).filter(({ id }) => before.some((each) => each.id === id));
-  expect(kept).toHaveLength(2);
-  expect(await timeline()).toContain("rebalanced");
-});
-
-test("replicas on one machine are a problem once another can take them", async () => {
-  const agents = (verb: string) => asAdmin(`tepui agents ${verb} host-2; tepui agents ${verb} host-3`);
-  await agents("deactivate");
-  await shop.run(`tepui service run api -n 2 ${SMALL} -- ${SLEEP}`);
-  expect(await problems()).not.toContain("not-spread");
-  await agents("reactivate");
-  await expect.poll(problems, POLL).toContain("All 2 instances of service shop/api run on host-1");
-  await shop.run("tepui rebalance api");
-  await expect.poll(async () => new Set(await hostsOf("api")).size, POLL).toBe(2);
-  await expect.poll(problems, POLL).not.toContain("not-spread");
-  await shop.run("tepui service rm api");
 });
 
 test("a service follows its load within the namespace's limits", async () => {

@@ -1,22 +1,25 @@
 // Greedy frameworks must never exceed their role's quota limit, even while limits change and the leader is killed.
 // Another role's guarantee must stay available.
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { expect } from "vitest";
 import { Framework, type Offer, taskInfo } from "../../../src/frameworks/sdk/index.ts";
-import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
+import type { Cluster } from "../cluster/cluster.ts";
+import { clusterTests } from "../cluster/tests.ts";
+import { until } from "../cluster/until.ts";
 
 const TASK_CPUS = 0.5;
 const CLUSTER_CPUS = 8;
 const GUARANTEED_CPUS = 2;
 const TIMEOUT_MS = 60_000;
 
-let cluster: TestCluster;
+let cluster: Cluster;
 
-beforeEach(async () => {
-  cluster = await startTestCluster({ masters: 3, agents: 2, cpus: CLUSTER_CPUS / 2, mem: 4096 });
-  await cluster.ready();
-});
-
-afterEach(() => cluster.destroy());
+const agent = { cpus: CLUSTER_CPUS / 2 };
+const test = clusterTests(
+  { masters: 3, services: 0, agents: [agent, agent], masterFlags: [] },
+  async (started) => {
+    cluster = started;
+  },
+);
 
 interface Role {
   readonly name: string;
@@ -89,7 +92,7 @@ test("enforces quota limits and guarantees across leader failovers", async () =>
 /** Fills every offer with two-second tasks. */
 function greedyFramework(name: string, role: string): Framework {
   const framework = new Framework({
-    masters: cluster.apis,
+    ...cluster.admin.connection,
     name,
     roles: [role],
     failoverTimeoutSeconds: 60,
@@ -124,19 +127,17 @@ async function watchRoles(monitor: QuotaMonitor, watching: { readonly isDone: bo
 /** Reads the consumption from the leader. Throws if there is no leader. */
 async function takeSample(monitor: QuotaMonitor): Promise<void> {
   const limits = new Map(monitor.limits);
-  const leader = await cluster.leader();
-  const { roles } = (await getJson(`http://${leader.api}/roles`)) as { readonly roles: readonly Role[] };
+  const { roles } = JSON.parse(await cluster.admin.get("/roles")) as { readonly roles: readonly Role[] };
   const cpus = new Map(roles.map(({ name, quota }) => [name, quota?.consumed?.cpus ?? 0]));
   monitor.sample(cpus, limits);
 }
 
 function consumes(monitor: QuotaMonitor, role: string, isRight: (cpus: number) => boolean): Promise<unknown> {
   const { samples } = monitor;
-  return eventually(
-    `the expected consumption of ${role}`,
-    () => (monitor.samples > samples + 1 && isRight(monitor.last.get(role) ?? 0) ? true : undefined),
+  const isReached = () => monitor.samples > samples + 1 && isRight(monitor.last.get(role) ?? 0);
+  return until(
+    () => expect(isReached(), `${role} in ${JSON.stringify([...monitor.last])}`).toBe(true),
     TIMEOUT_MS,
-    () => JSON.stringify([...monitor.last]),
   );
 }
 
@@ -154,22 +155,9 @@ function setGuarantee(role: string): Promise<unknown> {
 /** Retries until it succeeds, because there may briefly be no leader. The call is idempotent. */
 function updateQuota(quota: object): Promise<unknown> {
   const call = { type: "UPDATE_QUOTA", update_quota: { force: true, quota_configs: [quota] } };
-  return eventually("a quota to be set", async () => {
-    const leader = await cluster.leader();
-    const response = await fetch(`http://${leader.api}/api/v1`, {
-      method: "POST",
-      headers: { "Content-Type": "application/json", Accept: "application/json" },
-      body: JSON.stringify(call),
-      signal: AbortSignal.timeout(5_000),
-    });
-    if (response.status !== 200) throw new Error(`${response.status} ${await response.text()}`);
-    return true;
-  });
+  return until(() => cluster.admin.post("/api/v1", call));
 }
 
 async function killLeader(): Promise<void> {
-  const victim = await cluster.leader();
-  await victim.stop("SIGKILL");
-  victim.start();
-  await cluster.ready();
+  await cluster.restart([await cluster.leader()]);
 }

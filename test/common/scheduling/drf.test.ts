@@ -1,35 +1,34 @@
 // Runs the example from the DRF paper (Ghodsi et al., NSDI 2011, section 4.1) on 9 CPUs and 18 GB. A's tasks need 1 CPU
 // and 4 GB, and B's need 3 CPUs and 1 GB. The result must be 3 tasks of A and 2 of B, a dominant share of 2/3 each.
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { expect } from "vitest";
 import { Framework, type Offer, type TaskRequest, taskInfo } from "../../../src/frameworks/sdk/index.ts";
-import { eventually, getJson, postJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { offeredAmount } from "../../support/manual-scheduler.ts";
+import { clusterTests } from "../cluster/tests.ts";
+import { until } from "../cluster/until.ts";
+import type { User } from "../cluster/user.ts";
 
 const TOTAL = { cpus: 9, mem: 18 * 1024 };
 const DEMANDS = { A: { cpus: 1, mem: 4 * 1024 }, B: { cpus: 3, mem: 1024 } } as const;
 /** Long enough to notice any further launch, because offers are sent every second. */
 const QUIET_MS = 2_500;
 
-let cluster: TestCluster;
+let admin: User;
 
-beforeAll(async () => {
-  cluster = await startTestCluster({ masters: 1, agents: 1, ...TOTAL });
-  await cluster.ready();
+const test = clusterTests({ services: 0, agents: [TOTAL], masterFlags: [] }, async (cluster) => {
+  admin = cluster.admin;
 });
 
-afterAll(() => cluster.destroy());
+test.real("3 tasks of A, 2 of B: in separate roles", () => expectFairShares({ A: "analytics", B: "web" }));
+test("3 tasks of A, 2 of B: both in one role", () => expectFairShares({ A: "shared", B: "shared" }));
 
-test.each([
-  ["in separate roles", { A: "analytics", B: "web" }],
-  ["both in one role", { A: "shared", B: "shared" }],
-])("3 tasks of A, 2 of B: %s", async (_, roles) => {
+async function expectFairShares(roles: Record<"A" | "B", string>): Promise<void> {
   let started = false;
   const a = new Greedy("A", roles.A, () => started);
   const b = new Greedy("B", roles.B, () => started);
   await Promise.all([a.framework.start(), b.framework.start()]);
   started = true;
 
-  await eventually("all five tasks to run", () => a.running.size === 3 && b.running.size === 2);
+  await until(() => expect([a.running.size, b.running.size]).toEqual([3, 2]));
   await new Promise((resolve) => setTimeout(resolve, QUIET_MS));
 
   expect({ a: a.running.size, b: b.running.size }).toEqual({ a: 3, b: 2 });
@@ -42,11 +41,11 @@ test.each([
       ? { [roles.A]: used }
       : { [roles.A]: { cpus: 3, mem: 12_288 }, [roles.B]: { cpus: 6, mem: 2_048 } };
   // A role's allocation includes the unused memory while that is offered to it.
-  await expect.poll(allocatedByRole, { timeout: 30_000 }).toMatchObject(ofRoles);
+  await until(async () => expect(await allocatedByRole()).toMatchObject(ofRoles));
 
   await Promise.all([a, b].map(({ framework }) => framework.stop({ teardown: true })));
-  await eventually("the tasks to terminate", async () => (await usedOfAgent()).cpus === 0);
-});
+  await until(async () => expect((await usedOfAgent()).cpus).toBe(0));
+}
 
 /** Launches one long-running task on every offer that fits, and returns the remainder immediately. */
 class Greedy {
@@ -60,7 +59,7 @@ class Greedy {
   constructor(name: "A" | "B", role: string, started: () => boolean) {
     this.name = name;
     this.demand = DEMANDS[name];
-    this.framework = new Framework({ masters: cluster.apis, name, roles: [role] });
+    this.framework = new Framework({ ...admin.connection, name, roles: [role] });
     this.framework
       .on("offers", async (offers) => {
         for (const offer of offers) await this.use(offer, started());
@@ -95,7 +94,7 @@ interface Amounts {
 
 /** Computes the dominant shares from the used resources in /state. */
 async function sharesByFramework(): Promise<Record<string, number>> {
-  const state = await getJson(`http://${cluster.apis[0]}/state`);
+  const state = JSON.parse(await admin.get("/state"));
   const { frameworks } = state as { frameworks: { name: string; used_resources: Amounts }[] };
   return Object.fromEntries(
     frameworks.map(({ name, used_resources: { cpus, mem } }) => [
@@ -106,13 +105,13 @@ async function sharesByFramework(): Promise<Record<string, number>> {
 }
 
 async function usedOfAgent(): Promise<Amounts> {
-  const state = await getJson(`http://${cluster.apis[0]}/state`);
+  const state = JSON.parse(await admin.get("/state"));
   const [agent] = (state as { slaves: { used_resources: Amounts }[] }).slaves;
   return { cpus: agent?.used_resources.cpus ?? -1, mem: agent?.used_resources.mem ?? -1 };
 }
 
 async function allocatedByRole(): Promise<Record<string, Amounts>> {
-  const response = await postJson(`http://${cluster.apis[0]}/api/v1`, { type: "GET_ROLES" });
+  const response = JSON.parse(await admin.post("/api/v1", { type: "GET_ROLES" }));
   const { roles } = (response as { get_roles: { roles: { name: string; resources: Offer["resources"] }[] } })
     .get_roles;
   return Object.fromEntries(
