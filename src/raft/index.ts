@@ -2,7 +2,9 @@
 
 export {
   DEFAULT_TUNING,
+  ELECTION_TIMEOUT_MS_MAX,
   ENTRY_BYTES_MAX,
+  electionTuning,
   type RaftTuning,
   TRAILING_ENTRIES_MAX,
   UNCOMMITTED_BYTES_MAX,

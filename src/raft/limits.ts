@@ -153,6 +153,13 @@ export const DEFAULT_TUNING: RaftTuning = {
   laggardSilentMs: LAGGARD_SILENT_MS_MAX,
 };
 
+/** Leaves a range for the random timeouts below `electionCeilingMs`, on which the clients' timeouts rely. */
+export const ELECTION_TIMEOUT_MS_MAX = 2_500;
+
+export function electionTuning(electionMinMs: number): Partial<RaftTuning> {
+  return { electionMinMs, electionMaxMs: Math.min(2 * electionMinMs, DEFAULT_TUNING.electionCeilingMs) };
+}
+
 /** `RaftTuning` converted to ticks. */
 export interface CoreTuning {
   readonly heartbeatTicks: number;

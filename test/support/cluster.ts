@@ -34,6 +34,8 @@ export interface TestClusterOptions {
   readonly agents?: number;
   readonly cpus?: number;
   readonly mem?: number;
+  /** The leader outlasts stalls of 2.5 s, for a test that needs followers and cannot follow an election. */
+  readonly hasStableLeader?: boolean;
   readonly masterFlags?: readonly string[];
   readonly agentFlags?: readonly string[];
   /** Also starts the services framework; see `cluster.services`. */
@@ -83,7 +85,12 @@ export async function startTestCluster(options: TestClusterOptions = {}): Promis
     ...(options.host === undefined ? {} : { host: options.host }),
     ...(options.dnsPorts === undefined ? {} : { dnsPorts: options.dnsPorts }),
     dataDirectory,
-    masterFlags: ["--log-level", "debug", ...(options.masterFlags ?? [])],
+    masterFlags: [
+      "--log-level",
+      "debug",
+      ...(options.hasStableLeader === true ? ["--election-timeout", "2500"] : []),
+      ...(options.masterFlags ?? []),
+    ],
     agentFlags: ["--log-level", "debug", ...RUNTIME_FLAGS, ...(options.agentFlags ?? [])],
     cpus: options.cpus ?? 4,
     mem: options.mem ?? 1024,

@@ -57,6 +57,7 @@ export async function startTwoTeams(masters = 1) {
   Object.assign(process.env, { TEPUI_PRINCIPAL: "services", TEPUI_SECRET: "services-secret" });
   const cluster = await startTestCluster({
     masters,
+    hasStableLeader: masters > 1,
     hasServices: true,
     masterFlags: ["--credentials", join(directory, "credentials")],
     agentFlags: [

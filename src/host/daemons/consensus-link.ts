@@ -25,6 +25,7 @@ export interface ConsensusConfig {
   };
   readonly archive: { readonly bytesMax: number; readonly ageMsMax: number };
   readonly snapshotIntervalEntries: number;
+  readonly electionTimeoutMs: number;
   readonly reserveBytes?: number | undefined;
   readonly logging: LoggingOptions;
 }

@@ -10,6 +10,7 @@ import type { Channel } from "../../master/consensus/channel.ts";
 import { openMember } from "../../master/consensus/member.ts";
 import type { ToDecider, ToMember } from "../../master/consensus/messages.ts";
 import { serializeError } from "../../master/consensus/serialized-error.ts";
+import { electionTuning } from "../../raft/index.ts";
 import { createLogger } from "../logging/pino-logger.ts";
 import { raftNetwork } from "../net/raft-network.ts";
 import { nodeClock } from "../node/clock.ts";
@@ -52,7 +53,10 @@ async function open(config: ConsensusConfig): Promise<StartupResult> {
       raftListenAddress: raft.listenAddress,
       lag: startLagMonitor().lag,
       logger,
-      tuning: { snapshotIntervalEntries: config.snapshotIntervalEntries },
+      tuning: {
+        snapshotIntervalEntries: config.snapshotIntervalEntries,
+        raft: electionTuning(config.electionTimeoutMs),
+      },
     },
     channel,
   );

@@ -95,6 +95,7 @@ export interface MasterConfig {
   /** A file of hosts, or null: see whitelist.ts. */
   readonly whitelistPath?: string | null;
   readonly snapshotIntervalEntries: number;
+  readonly electionTimeoutMs: number;
   /** The disk space that is held for the log. */
   readonly reserveBytes?: number;
   /** Retention limits of the log archive. A `bytesMax` of 0 disables the archive. */
@@ -252,6 +253,7 @@ function startMember(config: MasterConfig, own: MasterMember): Promise<Consensus
       raft,
       archive,
       snapshotIntervalEntries,
+      electionTimeoutMs: config.electionTimeoutMs,
       reserveBytes: config.reserveBytes,
       logging,
     },

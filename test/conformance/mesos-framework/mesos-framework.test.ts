@@ -6,7 +6,7 @@ import { type App, startApp } from "./app.ts";
 
 let cluster: TestCluster;
 beforeAll(async () => {
-  cluster = await startTestCluster({ masters: 3, agents: 1 });
+  cluster = await startTestCluster({ masters: 3, hasStableLeader: true, agents: 1 });
   await cluster.ready();
 });
 afterAll(() => cluster?.destroy());

@@ -18,7 +18,7 @@ let cluster: TestCluster;
 let scheduler: ManualScheduler;
 
 beforeAll(async () => {
-  cluster = await startTestCluster({ masters: 3, agents: 1, cpus: 2, mem: 1024 });
+  cluster = await startTestCluster({ masters: 3, hasStableLeader: true, agents: 1, cpus: 2, mem: 1024 });
   await cluster.ready();
   scheduler = new ManualScheduler(cluster, { name: "hand" });
   await scheduler.start();

@@ -54,6 +54,7 @@ describe.each(["process", "containerd"] as const)("persistent volumes with the %
     await mkdir(dataDirectory);
     cluster = await startTestCluster({
       masters: 3,
+      hasStableLeader: true,
       agents: 1,
       dataDirectory,
       agentFlags: [...runtime.agentFlags, "--resources", JSON.stringify(agentResources())],

@@ -20,7 +20,7 @@ let targets: { readonly masters: string; readonly agents: string };
 beforeAll(async () => {
   await ensurePrograms(["prometheus"]);
   dir = await mkdtemp(join(tmpdir(), "tepui-monitoring-"));
-  cluster = await startTestCluster({ masters: 3, agents: 1, hasServices: true });
+  cluster = await startTestCluster({ masters: 3, hasStableLeader: true, agents: 1, hasServices: true });
   const { api } = await cluster.ready();
   targets = { masters: api, agents: cluster.agents[0]?.api ?? "" };
 });

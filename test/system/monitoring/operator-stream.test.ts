@@ -1,4 +1,6 @@
 // Every master must stream the same operator events as the leader, without a gap on failover.
+
+import { setTimeout as sleep } from "node:timers/promises";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { tepui } from "../../support/tepui.ts";
@@ -7,7 +9,7 @@ import { type RecordStream, subscribeOperator } from "../../unit/api/support/cli
 let cluster: TestCluster;
 
 beforeEach(async () => {
-  cluster = await startTestCluster({ masters: 3, agents: 1 });
+  cluster = await startTestCluster({ masters: 3, hasStableLeader: true, agents: 1 });
 });
 
 afterEach(() => cluster.destroy());
@@ -22,6 +24,10 @@ test("followers stream the same events as the leader and continue after it is ki
   const PROTOBUF = "application/x-protobuf";
   const [packed, packedHere] = [await at(leader, "", PROTOBUF), await at(leader, "?from=here", PROTOBUF)];
 
+  // With the default election timeout, this stall would end the leader's streams.
+  process.kill(leader.pid() as number, "SIGSTOP");
+  await sleep(1_000);
+  process.kill(leader.pid() as number, "SIGCONT");
   await runTask("before", [leaders, ...streams], 1);
   expect(typesOf(leaders)).toEqual(expect.arrayContaining(["SUBSCRIBED", "TASK_ADDED", "TASK_UPDATED"]));
   for (const stream of streams) expect(eventsOf(stream)).toEqual(eventsOf(leaders));

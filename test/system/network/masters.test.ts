@@ -41,7 +41,13 @@ beforeAll(async () => {
   const port = await freePorts();
   dnsPort = port + 60;
   const dnsPorts = [0, 1, 2].map((at) => ({ dns: dnsPort + at, http: dnsPort + 10 + at }));
-  cluster = await startTestCluster({ port, agents: 0, dnsPorts, masterFlags: ["--dns-forwarders", "none"] });
+  cluster = await startTestCluster({
+    port,
+    agents: 0,
+    hasStableLeader: true,
+    dnsPorts,
+    masterFlags: ["--dns-forwarders", "none"],
+  });
   networks = new Networks({ masters: cluster.apis });
   await eventually("the newest log format", () =>
     networks.create("back").then(

@@ -14,6 +14,7 @@ import { connections } from "../../../http/connections/process-pool.ts";
 import { parseAllowedHosts } from "../../../http/origin-guard.ts";
 import { asId, type MemberId } from "../../../kernel/ids.ts";
 import { BYTES_PER_MB } from "../../../kernel/text/sizes.ts";
+import { DEFAULT_TUNING, ELECTION_TIMEOUT_MS_MAX } from "../../../raft/index.ts";
 import type { Settings } from "../../../state/commands.ts";
 import {
   allowedHostsSetting,
@@ -133,6 +134,12 @@ export const settings: readonly Setting[] = [
     file: "lines",
   },
   {
+    flags: "--election-timeout <milliseconds>",
+    description: "minimum time for which the leader may be silent before an election; set it on every master",
+    default: DEFAULT_TUNING.electionMinMs,
+    parse: wholeNumber(DEFAULT_TUNING.electionMinMs, ELECTION_TIMEOUT_MS_MAX),
+  },
+  {
     flags: "--snapshot-interval <entries>",
     description: "number of log entries between snapshots; must be the same on every master",
     default: 20_000,
@@ -211,6 +218,7 @@ export interface MasterFlags
   readonly domain?: string;
   readonly requireAgentDomain?: boolean;
   readonly weights?: readonly string[];
+  readonly electionTimeout: number;
   readonly snapshotInterval: number;
   readonly diskReserve: number;
   readonly logArchiveBytes: number;
@@ -257,6 +265,7 @@ async function run(flags: MasterFlags): Promise<void> {
     settings: settingsFromFlags(flags),
     policy: policyFromFlags(flags),
     whitelistPath: flags.whitelist ?? null,
+    electionTimeoutMs: flags.electionTimeout,
     snapshotIntervalEntries: flags.snapshotInterval,
     reserveBytes: flags.diskReserve * 1024 ** 2,
     archive: { bytesMax: flags.logArchiveBytes, ageMsMax: flags.logArchiveAge * 1000 },
