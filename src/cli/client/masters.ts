@@ -148,7 +148,8 @@ export function findLeader({ masters, deadlineMs }: ClusterTarget): Promise<stri
     candidates.delete("");
     for (const api of candidates) {
       if ((await fetchMemberStatus(api, timeoutMs))?.ready !== true) continue;
-      if (performance.now() - startMs < STALL_MS || !(await isDeposed(api, timeoutMs))) return api;
+      const mayBeDeposed = status.members.length > 1 && performance.now() - startMs >= STALL_MS;
+      if (!mayBeDeposed || !(await isDeposed(api, timeoutMs))) return api;
     }
     return new Retry(
       "the cluster has no leader: a majority of the voters must be up and able to reach each other (see tepui state)",

@@ -6,6 +6,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { electionTarget, operatorUpdate, sendToLeader } from "../../../../src/cli/client/masters.ts";
 import { fetchNamespaces } from "../../../../src/cli/flags/namespace-scope.ts";
 
+const MEMBERS = ["m1", "m2", "m3"].map((id) => ({ id, apiAddress: "" }));
 const OK = '{"namespaces":[]}';
 const FAILURES = {
   "a redirect": (response) => response.writeHead(307).end(),
@@ -20,7 +21,7 @@ const FAILURES = {
 async function startMaster(failure: keyof typeof FAILURES, stallMs = 0) {
   const paths: string[] = [];
   const server = createServer(({ url = "" }, response) => {
-    const status = JSON.stringify({ self: "m1", ready: true, leader: null, members: [] });
+    const status = JSON.stringify({ self: "m1", ready: true, leader: null, members: MEMBERS });
     if (url === "/tepui/v1/status") setTimeout(() => response.end(status), paths.length === 0 ? stallMs : 0);
     else if (url === "/tepui/v1/committed" && (stallMs === 0 || paths.length > 0)) response.end("{}");
     else if (paths.push(url) === 1) FAILURES[failure](response);
