@@ -139,6 +139,8 @@ async function logout({ master }: LoginFlags): Promise<void> {
   const found = await findLogin(master);
   if (found === undefined) throw new Error("not logged in to this cluster");
   await saveLogin(found.cluster, null);
+  // The request revokes its own credential, and one in the environment would take precedence over the saved token.
+  useCredential({ token: found.login.token });
   const isRevoked = await sendToLeader(electionTarget(master), "DELETE", "/tepui/v1/login").then(
     () => true,
     () => false,
