@@ -1,76 +1,98 @@
-// Runs the tests without a mutant, and records which mutants each of them reaches.
+// Runs the tests without a mutant, and records which branches each of them reaches. One run serves any sample.
 import { hash } from "node:crypto";
-import { existsSync, globSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join, matchesGlob } from "node:path";
-import { FULL_ONLY } from "../suites/full-only.ts";
-import type { Mutant } from "./generate.ts";
-import { ROOT } from "./sandbox.ts";
-import { SLOW_TESTS, TESTS } from "./targets.ts";
-import type { RunTrial, TestRun } from "./trial.ts";
+import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { cachedJson } from "./cache.ts";
+import type { Mutant, Target } from "./generate.ts";
+import { branchAround, type Span, withProbes } from "./probes.ts";
+import { createSandbox, ROOT } from "./sandbox.ts";
+import { SKIPPED_TESTS, TESTS } from "./targets.ts";
+import type { TestRun } from "./trial.ts";
+import { Worker } from "./worker.ts";
 
-const CACHE = join(ROOT, "node_modules/.cache/mutant-coverage");
-const BASELINE_TIMEOUT_MS = 120_000;
+const BASELINE_LIMITS = { timeoutMs: 120_000, cpuMsMax: 60_000 };
 /** These need Vite's transforms or a process of their own. */
-const ISOLATED = /\b(vi\.mock|vi\.doMock|limitOpenFiles)\(|\/web\/src\//;
+const ISOLATED = /\b(vi\.mock|vi\.doMock|limitOpenFiles)\(/;
 
 export interface CoveringTest extends TestRun {
   readonly file: string;
+  /** The CPU time of its file outside of tests. */
+  readonly setupMs: number;
+  /** It shares a cluster with the earlier tests of its file, whose times are included in its own. */
+  readonly needsEarlier?: boolean;
 }
 
-/** It names mutants by their IDs. */
 export interface Coverage {
-  readonly atLoad: ReadonlySet<string>;
+  readonly targets: readonly Target[];
+  /** The probes that run while the targets load. */
+  readonly atLoad: ReadonlySet<number>;
   readonly tests: readonly CoveringTest[];
 }
 
-/**
- * @param reuses whether to skip the unchanged test files. Outdated coverage can hide a kill, but cannot cause one.
- * @throws Error if a test fails
- */
-export async function collectCoverage(
-  run: RunTrial,
-  mutants: readonly Mutant[],
-  reuses: boolean,
-): Promise<Coverage> {
-  const ids = new Map(mutants.map((mutant) => [mutant.switch, mutant.id]));
-  const failures: string[] = [];
-  const measure = async (file: string) => {
-    const { failure, passed, covered } = await run({ file, timeoutMs: BASELINE_TIMEOUT_MS });
-    if (failure !== undefined) failures.push(`${file}: ${failure.message}`);
-    const idsOf = (test: TestRun) =>
-      [...new Set([...covered, ...test.covered])].flatMap((each) => ids.get(each) ?? []);
-    return failure === undefined
-      ? passed.map((test) => ({ ...test, file, covered: idsOf(test) }))
-      : undefined;
-  };
-  const atLoad = new Set((await measure("test/mutants/load-targets.ts"))?.[0]?.covered);
-  mkdirSync(CACHE, { recursive: true });
-  const tests: CoveringTest[][] = [];
+/** @param reuses whether to skip the unchanged test files. Outdated coverage can hide a kill, but cannot cause one. */
+export async function collectCoverage(targets: readonly Target[], reuses: boolean): Promise<Coverage> {
+  const sources = new Map(
+    targets.map((each) => [each.file, withProbes(each.source, each.branches, each.firstProbe)]),
+  );
+  const version = hash("sha1", [...sources.values()].join());
+  const worker = new Worker(createSandbox(sources));
+  const measure = (file: string, source = "") =>
+    cachedJson(version + file + source, () => worker.run({ file, ...BASELINE_LIMITS }), reuses);
+  const load = await measure("test/mutants/load-targets.ts");
+  if (load.failure !== undefined) throw new Error(`The targets do not load: ${load.failure.message}`);
+  const atLoad = new Set(load.passed[0]?.covered);
+  const tests: CoveringTest[] = [];
   for (const { file, source } of testFiles()) {
-    const path = join(CACHE, hash("sha1", `${file}${source}`));
-    const runs = reuses && existsSync(path) ? JSON.parse(readFileSync(path, "utf8")) : await measure(file);
-    if (runs !== undefined) writeFileSync(path, JSON.stringify(runs));
-    tests.push(runs ?? []);
+    const { failure, passed, covered, setupMs = 0 } = await measure(file, source);
+    if (failure !== undefined)
+      process.stderr.write(`Skipping a test that fails without a mutant: ${file}: ${failure.message}\n`);
+    const inSetup = covered.filter((probe) => !atLoad.has(probe));
+    const own = passed.map((test) => ({ ...test, file, setupMs, covered: test.covered.concat(inSetup) }));
+    for (const test of source.includes("clusterTests(") ? own.map(withEarlier) : own) tests.push(test);
   }
-  if (failures.length > 0) throw new Error(`These tests fail without a mutant:\n${failures.join("\n")}`);
-  return { atLoad, tests: tests.flat() };
+  worker.stop();
+  return { targets, atLoad, tests };
+}
+
+function withEarlier(test: CoveringTest, index: number, all: readonly CoveringTest[]): CoveringTest {
+  const earlier = all.slice(0, index);
+  const setupMs = earlier.reduce((sum, { cpuMs }) => sum + cpuMs, test.setupMs);
+  const wallMs = earlier.reduce((sum, each) => sum + each.wallMs, test.wallMs);
+  return { ...test, setupMs, wallMs, needsEarlier: true };
 }
 
 function testFiles() {
-  return globSync(TESTS, { cwd: ROOT })
+  return globSync(TESTS, { cwd: ROOT, exclude: SKIPPED_TESTS })
     .sort()
-    .filter((file) => ![...FULL_ONLY, ...SLOW_TESTS].some((pattern) => matchesGlob(file, pattern)))
     .map((file) => ({ file, source: readFileSync(join(ROOT, file), "utf8") }))
     .filter(({ source }) => !ISOLATED.test(source));
 }
 
-/** A constant is computed once, so any test that uses its file may depend on it. */
-export function testsOf(
-  mutant: Mutant,
-  all: readonly Mutant[],
-  { atLoad, tests }: Coverage,
-): readonly CoveringTest[] {
-  const related = atLoad.has(mutant.id) ? all.filter(({ file }) => file === mutant.file) : [mutant];
-  const ids = new Set(related.map(({ id }) => id));
-  return tests.filter(({ covered }) => covered.some((id) => ids.has(id)));
+const probeOf = (target: Target, span: Span) => target.firstProbe + branchAround(target.branches, span);
+
+export function unreached(mutants: readonly Mutant[], { atLoad, tests }: Coverage): readonly Mutant[] {
+  const reached = new Set(atLoad);
+  for (const { covered } of tests) for (const probe of covered) reached.add(probe);
+  return mutants.filter((mutant) => !reached.has(probeOf(mutant.target, mutant)));
+}
+
+/** Stryker replaces an arrow function where it is created, and not when it is called. */
+export function isChosenAtLoad({ target, start, end, mutatorName }: Mutant, { atLoad }: Coverage): boolean {
+  return atLoad.has(probeOf(target, { start: mutatorName === "ArrowFunction" ? start - 1 : start, end }));
+}
+
+export function testsOf(mutant: Mutant, { targets, atLoad, tests }: Coverage): readonly CoveringTest[] {
+  const probe = probeOf(mutant.target, mutant);
+  if (!atLoad.has(probe)) return tests.filter(({ covered }) => covered.includes(probe));
+  const users = new Set(usersOfConstant(mutant, targets));
+  return tests.filter(({ covered }) => covered.some((each) => users.has(each)));
+}
+
+/** A constant is computed once. Any code in its file may depend on it, and so may other code that names it. */
+function usersOfConstant({ target, start }: Mutant, targets: readonly Target[]): readonly number[] {
+  const probesOf = ({ branches, firstProbe }: Target) => branches.map((_, index) => firstProbe + index);
+  const name = [...target.source.slice(0, start).matchAll(/^export const (\w+)/gm)].at(-1)?.[1];
+  return targets
+    .filter((each) => each === target || (name !== undefined && each.source.includes(name)))
+    .flatMap(probesOf);
 }

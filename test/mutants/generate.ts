@@ -1,68 +1,79 @@
-// Generates mutants with Stryker's instrumenter, which compiles all of them into the sources behind a global switch.
-import { execFileSync } from "node:child_process";
+// Lists the population of mutants, and compiles a sample of it into the sources.
 import { hash } from "node:crypto";
-import { globSync, readFileSync } from "node:fs";
-import { createRequire } from "node:module";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { installOnce } from "../support/programs.ts";
+import { isDeepStrictEqual } from "node:util";
+import { groupBy } from "../../src/kernel/lists.ts";
+import { cachedJson } from "./cache.ts";
+import type { Branch, Span } from "./probes.ts";
 import { ROOT } from "./sandbox.ts";
-import { TARGETS } from "./targets.ts";
+import { analyze, instrument, type Mutation } from "./stryker.ts";
+import { isInPopulation, targetFiles } from "./targets.ts";
 
-const PACKAGE = "@stryker-mutator/instrumenter";
-const VERSION = "10.1.1";
+export interface Target {
+  readonly file: string;
+  readonly source: string;
+  readonly branches: readonly Branch[];
+  /** Probes are numbered across all targets. */
+  readonly firstProbe: number;
+}
 
-export interface Mutant {
+export interface Mutant extends Mutation, Span {
   /** It stays the same when other lines of the file change. */
   readonly id: string;
-  /** The value of Stryker's switch. */
-  readonly switch: string;
-  readonly file: string;
-  readonly line: number;
+  readonly target: Target;
   readonly original: string;
-  readonly replacement: string;
 }
 
-interface Instrumented {
-  readonly files: readonly { readonly name: string; readonly content: string }[];
-  readonly mutants: readonly {
-    readonly id: string;
-    readonly fileName: string;
-    readonly replacement: string;
-    /** Lines and columns start at 0. */
-    readonly location: Record<"start" | "end", { readonly line: number; readonly column: number }>;
-  }[];
+const read = (file: string) => readFileSync(join(ROOT, file), "utf8");
+
+export async function listPopulation() {
+  const analyzer = read("test/mutants/probes.ts") + read("test/mutants/stryker.ts");
+  const targets: Target[] = [];
+  const mutants: Mutant[][] = [];
+  let firstProbe = 0;
+  for (const file of targetFiles()) {
+    const source = read(file);
+    const { branches, mutations } = await cachedJson(analyzer + source, () => analyze(file, source));
+    const target = { file, source, branches, firstProbe };
+    firstProbe += branches.length;
+    targets.push(target);
+    mutants.push(identify(target, mutations).filter(({ mutatorName }) => isInPopulation(file, mutatorName)));
+  }
+  return { targets, mutants: mutants.flat() };
 }
 
-export async function generateMutants() {
-  const names = globSync(TARGETS, { cwd: ROOT }).sort();
-  const files = names.map((name) => ({
-    name,
-    content: readFileSync(join(ROOT, name), "utf8"),
-    mutate: true,
-  }));
-  const options = { plugins: null, excludedMutations: [], ignorers: [] };
-  const result: Instrumented = await (await loadInstrumenter()).instrument(files, options);
-  const linesOf = new Map(files.map(({ name, content }) => [name, content.split("\n")]));
+function identify(target: Target, mutations: readonly Mutation[]): Mutant[] {
+  const lines = [...target.source.matchAll(/^.*/gm)];
+  const offsetOf = ({ line, column }: Mutation["location"]["start"]) => (lines[line]?.index ?? 0) + column;
   const counts = new Map<string, number>();
-  const mutants = result.mutants.map(({ id, fileName: file, replacement, location }): Mutant => {
-    const { start, end } = location;
-    const lines = linesOf.get(file)?.slice(start.line, end.line + 1) ?? [];
-    const original = [...lines.slice(0, -1), lines.at(-1)?.slice(0, end.column)]
-      .join("\n")
-      .slice(start.column);
-    const key = [file, lines[0]?.trim(), original, replacement].join("\0");
+  return mutations.map(({ mutatorName, replacement, location }) => {
+    const [start, end] = [offsetOf(location.start), offsetOf(location.end)];
+    const original = target.source.slice(start, end);
+    const key = [target.file, lines[location.start.line]?.[0].trim(), original, replacement].join("\0");
     counts.set(key, (counts.get(key) ?? 0) + 1);
-    const stableId = hash("sha1", `${key}${counts.get(key)}`).slice(0, 10);
-    return { id: stableId, switch: id, file, line: start.line + 1, original, replacement };
+    const id = hash("sha1", `${key}${counts.get(key)}`).slice(0, 10);
+    return { id, target, original, start, end, mutatorName, replacement, location };
   });
-  return { mutants, sources: new Map(result.files.map(({ name, content }) => [name, content])) };
 }
 
-async function loadInstrumenter() {
-  const directory = await installOnce(`stryker-${VERSION}`, async (to) =>
-    execFileSync("npm", ["install", "--silent", "--ignore-scripts", "--prefix", to, `${PACKAGE}@${VERSION}`]),
+export async function compileSample(sample: readonly Mutant[]) {
+  const { files, mutants } = await instrument(
+    [...groupBy(sample, ({ target }) => target)].map(([{ file, source }, group]) => ({
+      name: file,
+      content: source,
+      mutate: group.map(({ location }) => location),
+    })),
   );
-  const { Instrumenter } = await import(createRequire(`${directory}/`).resolve(PACKAGE));
-  const ignore = () => false;
-  return new Instrumenter({ debug: ignore, info: ignore, warn: ignore, isDebugEnabled: ignore });
+  const switchOf = ({ id, target, location, replacement }: Mutant): string => {
+    const compiled = mutants.find((each) =>
+      isDeepStrictEqual(
+        [each.fileName, each.location, each.replacement],
+        [target.file, location, replacement],
+      ),
+    );
+    if (compiled === undefined) throw new Error(`Stryker did not compile the mutant ${id}`);
+    return compiled.id;
+  };
+  return { switchOf, sources: new Map(files.map(({ name, content }) => [name, content])) };
 }

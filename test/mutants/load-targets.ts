@@ -1,9 +1,11 @@
 // A trial of this file shows which mutants take effect while their module loads.
-import { globSync } from "node:fs";
 import { resolve } from "node:path";
 import { test } from "vitest";
-import { TARGETS } from "./targets.ts";
+import { targetFiles } from "./targets.ts";
+
+/** Importing one of these would run it. */
+const ENTRY_POINT = /\b(main|worker)\.ts$/;
 
 test("the targets load", async () => {
-  for (const file of globSync(TARGETS)) await import(resolve(file));
+  for (const file of targetFiles()) if (!ENTRY_POINT.test(file)) await import(resolve(file));
 });

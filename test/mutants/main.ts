@@ -1,8 +1,7 @@
 // `npm run test:mutants`: measures how many generated bugs the unit tests notice. See docs/internals/testing.md.
-import { rmSync } from "node:fs";
 import { parseArgs } from "node:util";
-import { type Coverage, collectCoverage, testsOf } from "./coverage.ts";
-import { generateMutants, type Mutant } from "./generate.ts";
+import { type Coverage, collectCoverage, isChosenAtLoad, testsOf, unreached } from "./coverage.ts";
+import { compileSample, listPopulation, type Mutant } from "./generate.ts";
 import { judge } from "./judge.ts";
 import { describeMutant, drawSample, type Row, recordSample, scoreText } from "./samples.ts";
 import { createSandbox } from "./sandbox.ts";
@@ -14,8 +13,8 @@ const HELP = `Usage: npm run test:mutants -- [options]
   --count N         the size of the sample (default: 150)
   --only ID,...     run these mutants instead of a sample
   --uncovered       list the mutants that no test reaches, and run none
-  --budget-s N      CPU seconds of tests for each mutant (default: 3)
-  --reuse-coverage  measure the coverage of changed test files only
+  --budget-s N      CPU seconds of tests for each mutant (default: 6)
+  --reuse-coverage  measure the coverage of changed test files only, unless a target has changed
   --record          save the results in test/mutants/samples
 The command needs root to create its sandbox.`;
 
@@ -26,7 +25,7 @@ const { values } = parseArgs({
     count: { type: "string", default: "150" },
     only: { type: "string" },
     uncovered: { type: "boolean", default: false },
-    "budget-s": { type: "string", default: "3" },
+    "budget-s": { type: "string", default: "6" },
     "reuse-coverage": { type: "boolean", default: false },
     record: { type: "boolean", default: false },
     help: { type: "boolean", default: false },
@@ -38,15 +37,10 @@ if (values.help || !(count >= 1 && budgetMs > 0) || process.getuid?.() !== 0) {
   process.exit(values.help ? 0 : 2);
 }
 
-const { mutants, sources } = await generateMutants();
-const sample = values.only?.split(",").map(findMutant) ?? drawSample(mutants, values.seed, count);
-const sandbox = createSandbox(sources);
-const [shared, single] = [new Worker(sandbox), new Worker(sandbox)];
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => process.exit(130));
-process.on("exit", () => {
-  for (const worker of [shared, single]) worker.stop();
-  rmSync(sandbox, { recursive: true, force: true, maxRetries: 3 });
-});
+const { targets, mutants } = await listPopulation();
+print(`${targets.length} files have ${mutants.length} mutants`);
+const sample = values.only?.split(",").map(findMutant) ?? drawSample(mutants, values.seed, count);
 
 function findMutant(id: string): Mutant {
   const mutant = mutants.find((each) => each.id === id);
@@ -55,26 +49,27 @@ function findMutant(id: string): Mutant {
 }
 
 async function runSample(coverage: Coverage): Promise<void> {
+  const { sources, switchOf } = await compileSample(sample);
+  const sandbox = createSandbox(sources);
+  const [shared, single] = [new Worker(sandbox), new Worker(sandbox)];
   const rows: Row[] = [];
   for (const mutant of sample) {
     // The shared worker has already computed its constants.
-    const worker = coverage.atLoad.has(mutant.id) ? single : shared;
-    const mutated = (trial: Trial) => worker.run({ ...trial, mutant: mutant.switch });
+    const worker = isChosenAtLoad(mutant, coverage) ? single : shared;
+    const mutated = (trial: Trial) => worker.run({ ...trial, mutant: switchOf(mutant) });
     const runners = { mutated, original: shared.run, restart: shared.stop };
-    const verdict = await judge(runners, testsOf(mutant, mutants, coverage), budgetMs);
+    const verdict = await judge(runners, testsOf(mutant, coverage), budgetMs, mutant.target.file);
     single.stop();
     rows.push({ id: mutant.id, ...verdict, mutant: describeMutant(mutant) });
     print(`${mutant.id} ${verdict.outcome.padEnd(11)} ${describeMutant(mutant)}`);
   }
+  shared.stop();
   print(scoreText(rows));
   if (values.record) recordSample(values.seed, rows);
 }
 
-const coverage = await collectCoverage(shared.run, mutants, values["reuse-coverage"]);
-const reached = new Set([...coverage.atLoad, ...coverage.tests.flatMap(({ covered }) => covered)]);
-const uncovered = mutants.filter(({ id }) => !reached.has(id));
-print(`${sources.size} files have ${mutants.length} mutants`);
+const coverage = await collectCoverage(targets, values["reuse-coverage"]);
+const uncovered = unreached(mutants, coverage);
 print(`${coverage.tests.length} tests pass, and reach all but ${uncovered.length} of the mutants`);
 if (values.uncovered) for (const mutant of uncovered) print(`${mutant.id} ${describeMutant(mutant)}`);
 else await runSample(coverage);
-shared.stop();

@@ -4,16 +4,22 @@ import { connect } from "node:net";
 import { resolve } from "node:path";
 import { createInterface } from "node:readline";
 import { type RunnerTask, type RunnerTestCase, type RunnerTestFile, TestRunner } from "vitest";
+import { cpuMs, startCpuLimit } from "./cpu-limit.ts";
 import type { Failure, TestRun, Trial } from "./trial.ts";
 
-const stryker = { activeMutant: undefined as string | undefined, mutantCoverage: { static: {} } };
-Object.assign(globalThis, { __stryker__: stryker });
+const PROBES_MAX = 2 ** 18;
+
+const stryker = { activeMutant: undefined as string | undefined };
+const reached = Buffer.alloc(PROBES_MAX);
+Object.assign(globalThis, { __stryker__: stryker, __reached: reached });
+const limitCpu = startCpuLimit();
 const socket = connect(process.env.TEPUI_TRIALS_SOCKET ?? "").on("close", () => process.kill(process.ppid));
 const requests = createInterface(socket)[Symbol.asyncIterator]();
 
-function takeCoverage(): readonly string[] {
-  const covered = Object.keys(stryker.mutantCoverage.static);
-  stryker.mutantCoverage.static = {};
+function takeCoverage(): readonly number[] {
+  const covered: number[] = [];
+  for (let probe = reached.indexOf(1); probe >= 0; probe = reached.indexOf(1, probe + 1)) covered.push(probe);
+  reached.fill(0);
   return covered;
 }
 
@@ -26,15 +32,17 @@ export default class TrialRunner extends TestRunner {
   #trial: Trial | undefined;
   #tasks: readonly RunnerTask[] = [];
   #passed: TestRun[] = [];
-  #covered: (readonly string[])[] = [];
+  #covered: (readonly number[])[] = [];
   #failure: Failure | undefined;
-  #cpu = process.cpuUsage();
+  #cpuMsAt = { trial: 0, test: 0 };
 
   override async importFile(): Promise<void> {
     const trial: Trial = JSON.parse((await requests.next()).value ?? "");
     [this.#trial, this.#passed, this.#covered, this.#failure] = [trial, [], [], undefined];
     Object.assign(this.config, { testTimeout: trial.timeoutMs, hookTimeout: trial.timeoutMs });
     stryker.activeMutant = trial.mutant;
+    this.#cpuMsAt.trial = cpuMs();
+    limitCpu(trial.cpuMsMax);
     takeCoverage();
     for (const file of ["test/support/restore-globals.ts", trial.file])
       await import(`${resolve(file)}?${this.#count++}`);
@@ -42,25 +50,27 @@ export default class TrialRunner extends TestRunner {
 
   onCollected(files: RunnerTestFile[]): void {
     this.#tasks = files.flatMap(flatten);
+    const { tests, withEarlier } = this.#trial ?? {};
+    const isChosen = (position: number) =>
+      tests?.some((each) => (withEarlier ? position <= each : position === each)) ?? true;
     for (const [position, task] of this.#tasks.entries()) {
       task.concurrent = false;
-      if (task.type === "test" && this.#trial?.tests?.includes(position) === false) task.mode = "skip";
+      if (task.type === "test" && !isChosen(position)) task.mode = "skip";
     }
   }
 
   override async onBeforeRunTask(test: RunnerTestCase): Promise<void> {
-    if (this.#failure !== undefined) test.mode = "skip";
+    if (this.#failure !== undefined && this.#trial?.mutant !== undefined) test.mode = "skip";
     await super.onBeforeRunTask(test);
     this.#covered.push(takeCoverage());
-    this.#cpu = process.cpuUsage();
+    this.#cpuMsAt.test = cpuMs();
   }
 
   override onAfterRunTask(test: RunnerTestCase): void {
     super.onAfterRunTask(test);
     const [position, wallMs] = [this.#tasks.indexOf(test), test.result?.duration ?? 0];
-    const { user, system } = process.cpuUsage(this.#cpu);
     if (test.result?.state === "pass")
-      this.#passed.push({ position, wallMs, cpuMs: (user + system) / 1_000, covered: takeCoverage() });
+      this.#passed.push({ position, wallMs, cpuMs: cpuMs() - this.#cpuMsAt.test, covered: takeCoverage() });
     if (test.result?.state !== "fail") return;
     const message = `${test.name}: ${test.result.errors?.[0]?.message}`;
     this.#failure = { position, message, isTimeout: wallMs >= test.timeout };
@@ -72,7 +82,11 @@ export default class TrialRunner extends TestRunner {
     const suites = this.#tasks.filter(({ type }) => type === "suite");
     const [error] = suites.flatMap(({ result }) => result?.errors ?? []);
     const failure = this.#failure ?? (error && { message: error.message, isTimeout: false });
+    const setupMs = this.#passed.reduce((rest, test) => rest - test.cpuMs, cpuMs() - this.#cpuMsAt.trial);
+    limitCpu(Number.POSITIVE_INFINITY);
     flushCompileCache();
-    socket.write(`${JSON.stringify({ failure, passed: this.#passed, covered: this.#covered.flat() })}\n`);
+    socket.write(
+      `${JSON.stringify({ failure, setupMs, passed: this.#passed, covered: this.#covered.flat() })}\n`,
+    );
   }
 }

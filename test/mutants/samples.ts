@@ -32,9 +32,9 @@ export function recordSample(seed: string, rows: readonly Row[]): void {
   writeFileSync(join(SAMPLES, `${seed}.jsonl`), text, { flag: "wx" });
 }
 
-export function describeMutant({ file, line, original, replacement }: Mutant): string {
+export function describeMutant({ target, location, original, replacement }: Mutant): string {
   const excerpt = (code: string) => code.replaceAll(/\s+/g, " ").slice(0, EXCERPT_CHARACTERS_MAX);
-  return `${file}:${line} ${excerpt(original)} → ${excerpt(replacement)}`;
+  return `${target.file}:${location.start.line + 1} ${excerpt(original)} → ${excerpt(replacement)}`;
 }
 
 export function scoreText(rows: readonly Row[]): string {

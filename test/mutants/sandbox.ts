@@ -1,7 +1,7 @@
 // Mutated code deletes the wrong files and signals the wrong processes. It therefore runs on a copy of the sources, as
 // `nobody`, in its own mount, PID, IPC and network namespaces, where only a temporary directory is writable.
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
-import { chmodSync, cpSync, existsSync, mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
+import { chmodSync, cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
@@ -30,10 +30,11 @@ exit
 
 /**
  * @param replaced the contents that differ in the copy, by path
- * @returns the directory that the sandbox sees as /tmp
+ * @returns the directory that the sandbox sees as /tmp. It is deleted when this process exits.
  */
 export function createSandbox(replaced: ReadonlyMap<string, string>): string {
   const directory = mkdtempSync(join(tmpdir(), "tepui-mutants-"));
+  process.on("exit", () => rmSync(directory, { recursive: true, force: true, maxRetries: 3 }));
   const list = ["ls-files", "-z", "--cached", "--others", "--exclude-standard", ":!node_modules"];
   for (const file of execFileSync("git", list, { cwd: ROOT, encoding: "utf8" }).split("\0"))
     if (file !== "" && existsSync(join(ROOT, file))) cpSync(join(ROOT, file), join(directory, "tepui", file));

@@ -1,60 +1,35 @@
-// The code that `npm run test:mutants` mutates, and the tests that must notice. A file is listed for what it does, and never
-// removed because of its score. Files that do one of these things among many others are not listed.
+// The rules that select the code that `npm run test:mutants` mutates, and the tests that must notice.
+import { globSync } from "node:fs";
+import { createRequire } from "node:module";
+import { ROOT } from "./sandbox.ts";
 
-const DELETES_DATA = [
-  "src/agents/backups/prune.ts",
-  "src/agents/runtimes/containerd/images/prune.ts",
-  "src/agents/sandboxes/low-disk.ts",
-  "src/agents/volumes/host-volumes.ts",
-  "src/agents/volumes/uploads/{apply,conflicts,survey}.ts",
-  "src/api/backups/retention.ts",
-  "src/api/images/{upload-sweeper,usage}.ts",
-  "src/frameworks/docker/core/removal.ts",
-  "src/frameworks/docker/images/remove.ts",
-  "src/frameworks/docker/lifecycle/{orphaned-layers,prune}.ts",
-  "src/frameworks/docker/uploads/collect.ts",
-  "src/frameworks/jobs/core/submissions/retention.ts",
-  "src/frameworks/services/api/handlers/volumes.ts",
-  "src/host/backups/schedule.ts",
-  "src/log/snapshots/files.ts",
-  "src/state/backups/decide-checks.ts",
-  "src/state/named-volumes/decide.ts",
+const IMPORT_RULES: readonly { name: string; from: { path: string[] } }[] = createRequire(import.meta.url)(
+  "../../.dependency-cruiser.cjs",
+).forbidden;
+const PURE = IMPORT_RULES.filter(({ name }) => name === "core-without-node")
+  .flatMap(({ from }) => from.path)
+  .map((path) => new RegExp(path));
+const API_AND_CLI = /^src\/(api|cli|frameworks\/[^/]+\/api)\//;
+/** Stryker's mutators that change a condition. */
+const DECISIONS = ["ConditionalExpression", "EqualityOperator", "LogicalOperator", "BooleanLiteral"];
+
+export const TESTS = ["test/{unit,scripts,common}/**/*.test.ts", "simulations/**/*.test.ts"];
+
+/** These test other code, or would not fit into a mutant's budget. An entry can only lower the score. */
+export const SKIPPED_TESTS = [
+  "test/unit/{agents,bench,dns,docs,http,suites,ui}/**",
+  "test/unit/frameworks/docker/uploads/**",
+  "simulations/mutants/**",
+  "test/unit/placement/agreement/**",
 ];
 
-const GRANTS_ACCESS = [
-  "src/access/{authenticator,authorizer,gate,member-rights,memberships,tokens}.ts",
-  "src/agents/http/auth.ts",
-  "src/api/auth/{access-gate,master-certificate,own-framework}.ts",
-  "src/{api,frameworks}/**/authorization.ts",
-  "src/frameworks/docker/hosting/access.ts",
-  "src/frameworks/shared/auth/rights.ts",
-];
+const isPure = (file: string) => PURE.some((pattern) => pattern.test(file));
 
-const KILLS_TASKS = [
-  "src/agents/runtimes/process/signal-processes.ts",
-  "src/agents/sandboxes/disk-eviction.ts",
-  "src/agents/supervisor/{draining,termination}.ts",
-  "src/frameworks/{docker,jobs}/core/reconciliation.ts",
-  "src/frameworks/kubernetes/core/orphans.ts",
-  "src/frameworks/services/core/instances/{kill-order,timeouts}.ts",
-  "src/state/decide/{agents/removal,framework-removal,tasks}.ts",
-  "src/state/scheduling/victims/{candidates,victims}.ts",
-];
+export function targetFiles(): readonly string[] {
+  const files = globSync("src/**/*.ts", { cwd: ROOT, exclude: ["**/*.d.ts"] });
+  return files.filter((file) => isPure(file) || API_AND_CLI.test(file)).sort();
+}
 
-export const TARGETS = [...DELETES_DATA, ...GRANTS_ACCESS, ...KILLS_TASKS];
-
-export const TESTS = [
-  "test/unit/{access,api,state}/**/*.test.ts",
-  "test/unit/agents/*.test.ts",
-  "test/unit/agents/{backups,http,images,sandboxes,supervisor,volumes}/**/*.test.ts",
-  "test/unit/agents/runtimes/process/*.test.ts",
-  "test/unit/frameworks/{docker,jobs,shared}/**/*.test.ts",
-  "test/unit/frameworks/kubernetes/{core,hosting}/*.test.ts",
-  "test/unit/frameworks/services/{,api/,core/,instances/}*.test.ts",
-  "test/unit/host/auth/*.test.ts",
-  "test/unit/host/log-tools/backup*.test.ts",
-  "test/unit/log/{corruption,log,media-errors,snapshot*}.test.ts",
-];
-
-/** These would not fit into a mutant's budget. The files of test/suites/full-only.ts do not run either. */
-export const SLOW_TESTS = ["**/*.property.test.ts", "**/{interleavings,properties}.test.ts"];
+export function isInPopulation(targetFile: string, mutator: string): boolean {
+  return isPure(targetFile) || DECISIONS.includes(mutator);
+}

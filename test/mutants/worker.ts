@@ -10,7 +10,7 @@ import { type RunTrial, TRIALS_PER_WORKER_MAX } from "./trial.ts";
 
 const VITEST =
   "node node_modules/vitest/vitest.mjs run --configLoader=native -c test/mutants/vitest.config.ts";
-const IMPORT_MS_MAX = 20_000;
+const BLOCKED_MS_MAX = 180_000;
 const STDERR_CHARACTERS_MAX = 4_000;
 
 export class Worker {
@@ -21,17 +21,17 @@ export class Worker {
 
   constructor(sandbox: string) {
     this.#sandbox = sandbox;
+    process.prependListener("exit", this.stop);
   }
 
   readonly run: RunTrial = async (trial) => {
     const running = this.#process ?? (await this.#start());
     this.#process = running;
     running.socket.write(`${JSON.stringify(trial)}\n`);
-    // Vitest cannot interrupt a synchronous loop.
-    const timer = setTimeout(this.stop, IMPORT_MS_MAX + 2 * trial.timeoutMs);
+    const timer = setTimeout(this.stop, BLOCKED_MS_MAX + 2 * trial.timeoutMs);
     const line: string | undefined = (await running.results.next().catch(() => undefined))?.value;
     clearTimeout(timer);
-    const failure = { message: "the worker did not respond", isTimeout: running.child.killed };
+    const failure = { message: "the worker did not respond", isTimeout: true };
     if (line === undefined || ++running.trials === TRIALS_PER_WORKER_MAX) this.stop();
     return line === undefined ? { failure, passed: [], covered: [] } : JSON.parse(line);
   };

@@ -4,7 +4,7 @@ import { globSync } from "node:fs";
 import { expect, test, vi } from "vitest";
 import { judge } from "../../mutants/judge.ts";
 import { ROOT } from "../../mutants/sandbox.ts";
-import { TARGETS, TESTS } from "../../mutants/targets.ts";
+import { isInPopulation, SKIPPED_TESTS, TESTS, targetFiles } from "../../mutants/targets.ts";
 import type { RunTrial } from "../../mutants/trial.ts";
 
 /** Each letter is one trial, which passes, fails or times out. */
@@ -20,7 +20,14 @@ function scripted(letters: string) {
   });
 }
 
-const covering = (file: string, cpuMs: number) => ({ file, cpuMs, position: 1, wallMs: 1, covered: [] });
+const covering = (file: string, cpuMs: number) => ({
+  file,
+  cpuMs,
+  setupMs: 0,
+  position: 1,
+  wallMs: 1,
+  covered: [],
+});
 
 test.each([
   ["ff", "p", "killed"],
@@ -43,6 +50,16 @@ test("the fastest tests run first, and neither a missing nor a skipped test kill
   expect(runners.mutated.mock.calls.map(([{ file }]) => file)).toEqual(["a", "b"]);
 });
 
+test("the population has every mutant of pure code, and the decisions of the APIs and the CLI", () => {
+  const targets = targetFiles();
+  const files = ["state/decide", "frameworks/jobs/core/runs", "api/api", "cli/program", "host/version"];
+  const mutatorsOf = (file: string) =>
+    ["EqualityOperator", "StringLiteral"].filter(
+      (each) => targets.includes(file) && isInPopulation(file, each),
+    );
+  expect(files.map((name) => mutatorsOf(`src/${name}.ts`).length)).toEqual([2, 2, 1, 1, 0]);
+});
+
 test("no listed file has moved away", () => {
   const expand = (pattern: string) =>
     /\{(.*?)\}/
@@ -50,6 +67,8 @@ test("no listed file has moved away", () => {
       ?.split(",")
       .map((name) => pattern.replace(/\{.*?\}/, name)) ?? pattern;
   expect(
-    [...TARGETS, ...TESTS].flatMap(expand).filter((pattern) => globSync(pattern, { cwd: ROOT }).length === 0),
+    [...SKIPPED_TESTS, ...TESTS]
+      .flatMap(expand)
+      .filter((pattern) => globSync(pattern, { cwd: ROOT }).length === 0),
   ).toEqual([]);
 });

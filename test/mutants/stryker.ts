@@ -1,0 +1,55 @@
+// Stryker's instrumenter lists the mutants of a file, and compiles chosen ones into the sources behind a global switch.
+import { execFileSync } from "node:child_process";
+import { join } from "node:path";
+import { cached } from "../support/cache.ts";
+import { type Branch, branchOf, type SyntaxPath } from "./probes.ts";
+
+const PACKAGE = "@stryker-mutator/instrumenter";
+const VERSION = "10.1.1";
+const DIRECTORY = await cached("stryker", [VERSION], async (to) =>
+  execFileSync("npm", ["install", "--silent", "--ignore-scripts", "--prefix", to, `${PACKAGE}@${VERSION}`]),
+);
+const OPTIONS = { plugins: null, excludedMutations: [], ignorers: [] };
+const ignore = () => false;
+const LOGGER = { debug: ignore, info: ignore, warn: ignore, isDebugEnabled: ignore };
+
+export interface Mutation {
+  readonly mutatorName: string;
+  readonly replacement: string;
+  /** Lines and columns start at 0. */
+  readonly location: Record<"start" | "end", { readonly line: number; readonly column: number }>;
+}
+
+interface Instrumented {
+  readonly files: readonly { readonly name: string; readonly content: string }[];
+  /** The ID is the value of the switch. */
+  readonly mutants: readonly (Mutation & { readonly id: string; readonly fileName: string })[];
+}
+
+/** Compiles and prints nothing, which would take most of the time. */
+export async function analyze(name: string, content: string) {
+  const { Instrumenter } = await load("index.js");
+  const { transformBabel } = await load("transformers/babel-transformer.js");
+  const branches: Branch[] = [];
+  const canPlace = (path: SyntaxPath) => {
+    const branch = branchOf(path);
+    if (branch !== undefined) branches.push(branch);
+    return true;
+  };
+  const transform = (ast: unknown, collector: unknown, context: unknown) =>
+    transformBabel(ast, collector, context, undefined, [{ canPlace, place: ignore }]);
+  const instrumenter = new Instrumenter(LOGGER, undefined, ignore, transform);
+  const { mutants }: Instrumented = await instrumenter.instrument([{ name, content, mutate: true }], OPTIONS);
+  return { branches, mutations: mutants };
+}
+
+export async function instrument(
+  files: readonly { name: string; content: string; mutate: readonly Mutation["location"][] }[],
+): Promise<Instrumented> {
+  const { Instrumenter } = await load("index.js");
+  return new Instrumenter(LOGGER).instrument(files, OPTIONS);
+}
+
+function load(module: string) {
+  return import(join(DIRECTORY, "node_modules", PACKAGE, "dist/src", module));
+}
