@@ -1,23 +1,13 @@
 // The recorded duration of each test file, which decides the order of a run and shows what CI can afford.
 
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { writeFileSync } from "node:fs";
 import { BaseSequencer, type Reporter, type TestModule, type TestSpecification } from "vitest/node";
 import { idOf, secondsOf } from "./progress.ts";
-import { ROOT } from "./shards.ts";
+import { DURATIONS_FILE, recordedDurations } from "./recorded-durations.ts";
 import { CONCURRENT_FILES, runsKubernetes } from "./workers.ts";
 
-const DURATIONS_FILE = join(import.meta.dirname, "durations.json");
 /** A new file may be long. */
 const UNRECORDED_SECONDS = 200;
-
-/** Seconds by file id. Deleted files are omitted. */
-function recordedDurations(): Readonly<Record<string, number>> {
-  const all: Record<string, number> = JSON.parse(readFileSync(DURATIONS_FILE, "utf8"));
-  return Object.fromEntries(
-    Object.entries(all).filter(([id]) => existsSync(join(ROOT, id.replace(/#.*/, "")))),
-  );
-}
 
 /** A long file that started last would leave the other workers idle. */
 export class LongestFirst extends BaseSequencer {

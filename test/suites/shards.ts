@@ -1,15 +1,17 @@
 // Which files each command runs. Every test file is in exactly one shard, so all shards together are the full suite.
 import { globSync } from "node:fs";
-import { join } from "node:path";
 import { SHARING_FILES } from "../shared/files.ts";
 import { FULL_ONLY } from "./full-only.ts";
-import { SLOW_WITHOUT_ROOT } from "./slow-without-root.ts";
+import { ROOT, recordedDurations } from "./recorded-durations.ts";
 
-export const ROOT = join(import.meta.dirname, "../..");
 /** The project that runs the files of test/common a second time, on real processes. */
 export const REAL_BACKEND_PROJECT = "system-common";
 
 const WITHOUT_ROOT = ["simulations/**", "test/{unit,scripts,common,e2e}/**"];
+/** `npm test` leaves the files with a longer recorded duration to `npm run test:main`. */
+const QUICK_FILE_SECONDS_MAX = 2;
+/** `npm test` runs a real cluster and each simulated world, however long they take. */
+const ALWAYS_QUICK = ["test/e2e/up.test.ts", "simulations/{worlds,soak,queue}/**"];
 
 /** A file is in the first shard that matches it. Each shard takes at most 20 minutes on two cores. */
 const SHARDS: Readonly<Record<string, readonly string[]>> = {
@@ -54,11 +56,14 @@ export function filesByShard(): ReadonlyMap<string, readonly string[]> {
 
 /** @param selection `quick` for `npm test`, `main` for the rest of CI, or the name of a shard */
 export function filesOf(selection: string): readonly string[] {
-  const without = (files: readonly string[], others: readonly string[]) =>
-    files.filter((id) => !others.includes(id));
-  if (selection === "quick")
-    return without(testFiles(WITHOUT_ROOT), testFiles([...SLOW_WITHOUT_ROOT, ...FULL_ONLY]));
-  if (selection === "main")
-    return without([...filesByShard().values()].flat(), [...filesOf("quick"), ...testFiles(FULL_ONLY)]);
-  return filesByShard().get(selection) ?? [];
+  if (selection === "quick") return quickFiles();
+  if (selection !== "main") return filesByShard().get(selection) ?? [];
+  const others = new Set([...quickFiles(), ...testFiles(FULL_ONLY)]);
+  return [...filesByShard().values()].flat().filter((id) => !others.has(id));
+}
+
+function quickFiles(): readonly string[] {
+  const [durations, always, never] = [recordedDurations(), testFiles(ALWAYS_QUICK), testFiles(FULL_ONLY)];
+  const isQuick = (path: string) => always.includes(path) || (durations[path] ?? 0) <= QUICK_FILE_SECONDS_MAX;
+  return testFiles(WITHOUT_ROOT).filter((path) => isQuick(path) && !never.includes(path));
 }

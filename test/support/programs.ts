@@ -208,8 +208,6 @@ export function ensureFromGo(name: string, module: string, packages: readonly st
   });
 }
 
-export const installOnce = (name: string, fill: (to: string) => Promise<unknown>) => cached(name, [], fill);
-
 /**
  * Returns the programs' paths. If one is not on the PATH, installs the packages from conda-forge into the cache.
  * @param searched the directories in which an installed program counts

@@ -2,7 +2,6 @@ import { expect, test } from "vitest";
 import { SHARING_FILES } from "../../shared/files.ts";
 import { FULL_ONLY } from "../../suites/full-only.ts";
 import { filesByShard, filesOf, testFiles } from "../../suites/shards.ts";
-import { SLOW_WITHOUT_ROOT } from "../../suites/slow-without-root.ts";
 import { summarize } from "../../suites/summary.ts";
 
 const sharded = [...filesByShard().values()].flat().sort();
@@ -24,9 +23,7 @@ test("no listed file has moved away", () => {
       .exec(pattern)?.[1]
       ?.split(",")
       .flatMap((name) => expand(pattern.replace(/\{.*?\}/, name))) ?? pattern;
-  expect(
-    [...FULL_ONLY, ...SLOW_WITHOUT_ROOT].flatMap(expand).filter((each) => testFiles([each]).length === 0),
-  ).toEqual([]);
+  expect(FULL_ONLY.flatMap(expand).filter((each) => testFiles([each]).length === 0)).toEqual([]);
 });
 
 test("a full run needs a pass of every file", () => {
