@@ -10,7 +10,7 @@ import { SKIPPED_TESTS, TESTS } from "./targets.ts";
 import type { TestRun } from "./trial.ts";
 import { Worker } from "./worker.ts";
 
-const BASELINE_LIMITS = { timeoutMs: 120_000, cpuMsMax: 60_000 };
+const BASELINE_LIMITS = { timeoutMs: 300_000, cpuMsMax: 300_000 };
 /** These need Vite's transforms or a process of their own. */
 const ISOLATED = /\b(vi\.mock|vi\.doMock|limitOpenFiles)\(/;
 
