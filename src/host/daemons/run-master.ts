@@ -25,6 +25,7 @@ import type { MemberId } from "../../kernel/ids.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import { createDecider, type FatalCause, type MasterMember } from "../../master/master.ts";
 import type { Master } from "../../master/types.ts";
+import { DEFAULT_TUNING, ELECTION_TIMEOUT_MS_MAX } from "../../raft/index.ts";
 import type { Settings } from "../../state/commands.ts";
 import { credentialExpiries } from "../../state/health/expiries.ts";
 import type { Policy } from "../../state/policy.ts";
@@ -70,6 +71,9 @@ import { type ConsensusLink, startConsensus } from "./consensus-link.ts";
 import { openFailureCounts, recordFailure } from "./failure-counts.ts";
 import type { RedisExport } from "./redis-export.ts";
 import { warmUpLargeCluster } from "./warm-up.ts";
+
+/** The range of `electionTimeoutMs`. The minimum is the default. */
+export const ELECTION_TIMEOUT_MS = { min: DEFAULT_TUNING.electionMinMs, max: ELECTION_TIMEOUT_MS_MAX };
 
 export interface MasterConfig {
   readonly self: MemberId;

@@ -4,7 +4,7 @@ import { Command } from "commander";
 import { parseAgentRemovalLimit } from "../../../host/config/agent-removal-limit.ts";
 import { parseDomain } from "../../../host/config/domain.ts";
 import { parseInitialWeights } from "../../../host/config/initial-weights.ts";
-import { runMaster } from "../../../host/daemons/run-master.ts";
+import { ELECTION_TIMEOUT_MS, runMaster } from "../../../host/daemons/run-master.ts";
 import type { LogLevel } from "../../../host/logging/levels.ts";
 import { createLogger, type LoggingOptions } from "../../../host/logging/pino-logger.ts";
 import { createVerbosity } from "../../../host/logging/verbosity.ts";
@@ -14,7 +14,6 @@ import { connections } from "../../../http/connections/process-pool.ts";
 import { parseAllowedHosts } from "../../../http/origin-guard.ts";
 import { asId, type MemberId } from "../../../kernel/ids.ts";
 import { BYTES_PER_MB } from "../../../kernel/text/sizes.ts";
-import { DEFAULT_TUNING, ELECTION_TIMEOUT_MS_MAX } from "../../../raft/index.ts";
 import type { Settings } from "../../../state/commands.ts";
 import {
   allowedHostsSetting,
@@ -136,8 +135,8 @@ export const settings: readonly Setting[] = [
   {
     flags: "--election-timeout <milliseconds>",
     description: "minimum time for which the leader may be silent before an election; set it on every master",
-    default: DEFAULT_TUNING.electionMinMs,
-    parse: wholeNumber(DEFAULT_TUNING.electionMinMs, ELECTION_TIMEOUT_MS_MAX),
+    default: ELECTION_TIMEOUT_MS.min,
+    parse: wholeNumber(ELECTION_TIMEOUT_MS.min, ELECTION_TIMEOUT_MS.max),
   },
   {
     flags: "--snapshot-interval <entries>",
