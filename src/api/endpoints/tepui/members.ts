@@ -12,7 +12,12 @@ import {
 } from "../../../contract/schema/requests.ts";
 import { DEFAULT_PORTS, formatAddress, parseAddress } from "../../../kernel/address.ts";
 import { asId, type MemberId } from "../../../kernel/ids.ts";
-import type { MembershipChange, MembersOutcome, TransferOutcome } from "../../../master/members.ts";
+import type {
+  MembershipChange,
+  MembersOutcome,
+  MemberView,
+  TransferOutcome,
+} from "../../../master/members.ts";
 import { type ApiContext, redirectTo } from "../../context.ts";
 import { badRequest, legacyJson, type Reply, tooLarge } from "../../http/reply.ts";
 import { ID_CHARACTERS_MAX, MEMBERS_BODY_BYTES_MAX } from "../../limits.ts";
@@ -31,6 +36,8 @@ export async function changeMembers(
   const { master, logger } = context;
   // Logged here because Raft's configuration entries cannot record the principal.
   if (principal !== null) logger.info("membership change requested", { ...change, by: principal.name });
+  if (change.kind === "remove" && losesQuorumWithout(master.members(), change.id))
+    return json({ refused: "loses-quorum" }, 409);
   const refusal = await checkStoreKeys(context, change);
   if (refusal !== null) return json(refusal, 409);
   // An agent learns of a new member with its next ping, and the master that it knows may be gone by then.
@@ -38,6 +45,13 @@ export async function changeMembers(
   if (change.kind === "transfer")
     return replyToTransfer(context, await master.transferLeadership(change.to), target);
   return replyToChange(context, await master.changeMembers(change), target);
+}
+
+/** The new configuration takes effect before it commits, so such a removal could not be undone. */
+function losesQuorumWithout(members: readonly MemberView[], removed: MemberId): boolean {
+  const voters = members.filter(({ id, kind }) => kind === "voter" && id !== removed);
+  const silent = voters.filter(({ progress }) => progress?.isResponding === false);
+  return silent.length > 0 && 2 * silent.length >= voters.length;
 }
 
 /** A master that cannot decrypt the secrets must not join or lead. One that is not running is checked at its promotion. */

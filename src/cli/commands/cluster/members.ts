@@ -217,6 +217,8 @@ function rejectionMessage(change: MembershipChange, reason: string): string {
       return change.kind === "transfer"
         ? "there is no other voter"
         : `${id} is the only voter; add and promote another first`;
+    case "loses-quorum":
+      return `without ${id}, too few voters respond for a quorum; first start or remove those that tepui members list shows as not responding`;
     case "store-key-missing":
       return `${id} lacks a store key that the cluster's secrets are encrypted with; copy the --store-key file of the leader to it, and try again in five seconds`;
     case "store-keys-unknown":
