@@ -52,8 +52,11 @@ export async function applyEdit(
     context,
     (desired, version) => {
       isNew = !desired.specs.has(id) && !desired.groups.has(id);
-      const next = checkChange(desired, edited(desired, version), state, settings);
+      const unchecked = edited(desired, version);
+      const next = checkChange(desired, unchecked, state, settings);
       if (next.ok) requested = next.value;
+      // These checks precede the authorization, and their errors describe a namespace's policy and limits.
+      else if (unchecked.ok) return err(firstDenial(context, ids) ?? next.error);
       return next;
     },
     options,
@@ -91,16 +94,23 @@ async function changeWithClaims(
   return await changeWithClaims(context, change, options, needed).finally(() => claims.release(needed));
 }
 
+function firstDenial({ rights }: ApiContext, paths: readonly string[]): Rejection | undefined {
+  return paths.map((path) => rights?.checkChange(path)).find((each) => each !== undefined);
+}
+
 const UNCLAIMED = createRejection(409, "The change needs claims");
 
 /** @param ask returns the masters' refusal */
 export async function rejectionOfClaims(
-  { rights }: ApiContext,
+  context: ApiContext,
   needed: readonly WorkloadClaims[],
   ask: () => Promise<ClaimRefusal | undefined> | undefined,
 ): Promise<Rejection | undefined> {
   if (needed.length === 0) return undefined;
-  const denial = needed.map(({ path }) => rights?.checkChange(path)).find((each) => each !== undefined);
+  const denial = firstDenial(
+    context,
+    needed.map(({ path }) => path),
+  );
   if (denial !== undefined) return denial;
   const refusal = await ask();
   return refusal === undefined
