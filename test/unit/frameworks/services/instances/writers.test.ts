@@ -105,6 +105,15 @@ const kill = (world: World, wipe = false) =>
     ),
   );
 
+test("a version that only reads the storage does not wait for an unreachable writer", async () => {
+  const { world, id, wait, partition } = await watched(app());
+  await partition();
+  await world.change(app(mounting({ mode: "RO" })));
+  await wait();
+  expect(taskIdsOf(world, DB).filter((each) => each !== id)).toHaveLength(1);
+  expect(instancesOf(world)).toMatchObject([{ condition: "Running" }]);
+});
+
 describe.each([
   ["an app", app],
   ["a pod", pod],
