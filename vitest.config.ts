@@ -22,6 +22,7 @@ const UNIT_TESTS = ["test/{unit,scripts,common}/**/*.test.ts", "simulations/**/*
 const LOAD_TESTS = [
   "test/system/load/**/*.test.ts",
   "test/system/network/restarts.test.ts",
+  "test/system/upgrades/round-trip.test.ts",
   "test/system/workflows/snakemake.test.ts",
 ];
 

@@ -9,9 +9,9 @@ const SLOTS = Math.max(1, CONCURRENT_FILES - 1);
 const IDLE_CORES_MIN = 0.4;
 const IDLE_WINDOW_MS = 4_000;
 
-/** The file holds its slot until its process exits. */
-function waitForSlot(kind: string): Promise<unknown> {
-  return lockAny(Array.from({ length: SLOTS }, (_, slot) => `${process.ppid}-${kind}-${slot}`));
+/** A slot is a lock, which the file holds until its process exits. */
+function slots(kind: string): readonly string[] {
+  return Array.from({ length: SLOTS }, (_, slot) => `${process.ppid}-${kind}-${slot}`);
 }
 
 async function hasIdleCpu(): Promise<boolean> {
@@ -21,7 +21,10 @@ async function hasIdleCpu(): Promise<boolean> {
   return idleMs() - before >= IDLE_CORES_MIN * IDLE_WINDOW_MS;
 }
 
-if (runsKubernetes(expect.getState().testPath ?? "")) await waitForSlot("kubernetes");
+const path = expect.getState().testPath ?? "";
+// These clusters run one of everything, which leaves no room for a second Kubernetes.
+if (path.includes("/test/system/continuity/")) for (const each of slots("kubernetes")) await lockAny([each]);
+else if (runsKubernetes(path)) await lockAny(slots("kubernetes"));
 // A file that starts without a slot still takes the next free one, so that its successor needs idle CPU time again.
-const slot = waitForSlot("any");
+const slot = lockAny(slots("any"));
 while (!(await Promise.race([slot, hasIdleCpu()])));

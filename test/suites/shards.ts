@@ -13,7 +13,7 @@ const QUICK_FILE_SECONDS_MAX = 2;
 /** `npm test` runs a real cluster and each simulated world, however long they take. */
 const ALWAYS_QUICK = ["test/e2e/up.test.ts", "simulations/{worlds,soak,queue}/**"];
 
-/** A file is in the first shard that matches it. Each shard takes at most 20 minutes on two cores. */
+/** A file is in the first shard that matches it. Split a shard that takes over 20 minutes on two cores. */
 const SHARDS: Readonly<Record<string, readonly string[]>> = {
   unit: WITHOUT_ROOT,
   docker: ["test/{docker,shared}/**"],
