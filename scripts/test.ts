@@ -1,4 +1,4 @@
-// `npm test`: runs the tests that need only Node. Arguments go to vitest: `npm test -- test/unit/raft`.
+// `npm test`: runs the quick tests that need only Node. Arguments go to vitest: `npm test -- test/unit/raft`.
 import { runVitest } from "./vitest.ts";
 
 const args = process.argv.slice(2);

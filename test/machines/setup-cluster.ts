@@ -29,7 +29,7 @@ export interface SetupCluster extends Site {
   stop(machine: Machine, daemon: DaemonName, signal?: NodeJS.Signals): Promise<void>;
   /** Starts a stopped daemon from its unit, and does not wait for it. */
   start(machine: Machine, daemon: DaemonName): Promise<void>;
-  /** Reads from the masters' API as the admin. It costs a tenth of a CLI process, so use it to wait. */
+  /** Reads from the masters' API as the admin. It costs much less than a CLI process, so use it to wait. */
   get<Body>(path: string): Promise<Body>;
   /** Creates a token and returns the environment of a user with that token and no certificate. */
   user(principal: string, role: string): Promise<Environment>;
