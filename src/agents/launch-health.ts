@@ -57,6 +57,8 @@ export class LaunchHealth {
   }
 
   async #probe(probeLaunch: () => Promise<void>): Promise<void> {
+    // Starts a measurement. The last one is as old as the last ping, and a shim that fails on a full disk cannot say why.
+    this.#options.diskStatus?.();
     const error = await probeLaunch().then(() => undefined, errorMessage);
     if (error !== undefined && this.#probeError === undefined)
       this.#options.logger.error("the agent cannot launch tasks", { error });
