@@ -21,11 +21,14 @@ const SHARDS: Readonly<Record<string, readonly string[]>> = {
     "test/kubernetes/{node,nodes,failures,pending,trials,gpus,restore,up,up-restart,store-and-access}.test.ts",
   ],
   "kubernetes-workloads": ["test/kubernetes/**"],
+  "continuity-events": ["test/system/continuity/all-events.test.ts"],
   continuity: ["test/system/continuity/**"],
-  data: ["test/system/{backups,volumes,upgrades,replication}/**"],
+  data: ["test/system/{backups,volumes}/**"],
+  replication: ["test/system/{upgrades,replication}/**"],
   access: ["test/system/{security,namespaces,network}/**"],
   clients: ["test/system/{web-ui,manual,packaging,cli,doctor,cloud,java}/**", "test/conformance/**"],
   agents: ["test/system/{agents,containers,runtimes,images,logs,monitoring,limits,load}/**"],
+  batch: ["test/system/{scheduling,workflows}/**"],
   workloads: ["test/system/**"],
 };
 export const SHARD_NAMES: readonly string[] = Object.keys(SHARDS);
