@@ -80,7 +80,8 @@ test("stopped containers and volumes without a size count toward the limit disk"
   await asAdmin("tepui namespace update shop --max disk=30");
   await createVolume("free", 1, "");
   await shop.run(run("--name first -v free:/data", write("/file", 20)));
-  expect(await outputOfFailure(job("free", `${write("/data/file", 20)}; sleep 200`))).toContain(
+  // The agent could stop a slow write as soon as it passes the limit.
+  expect(await outputOfFailure(job("free", "busybox fallocate -l 20971520 /data/file; sleep 200"))).toContain(
     "Namespace 'shop' has reached its limit disk (30 MB per agent)",
   );
   expect(await refusal(run("--name second -v free:/data", "true"))).toContain("limit disk");
