@@ -3,13 +3,13 @@ import { LaunchHealth } from "../../../src/agents/launch-health.ts";
 import { LAUNCH_PROBE_INTERVAL_MS } from "../../../src/agents/limits.ts";
 import { diskPressureOf } from "../../../src/contract/metrics/disk-pressure.ts";
 import { silentLogger } from "../../../src/kernel/ports.ts";
-import { Rig } from "./rig/rig.ts";
+import { VirtualClock } from "./rig/virtual-clock.ts";
 
 test.each([
   [0, "its disk is full"],
   [1e9, "it exited with 125"],
 ])("a probe that fails with %d free bytes is first reported as: %s", async (freeBytes, problem) => {
-  const { clock } = new Rig({});
+  const clock = new VirtualClock();
   // Like the real gauge, this one returns the previous measurement.
   const older = [1e9];
   const diskStatus = () => {
