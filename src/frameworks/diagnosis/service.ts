@@ -1,6 +1,7 @@
 // Diagnoses a service from the records that its scheduler persists. The injected environment supplies the cluster's
 // state.
 
+import { partition } from "../../kernel/lists.ts";
 import { matchRegex } from "../../placement/constraints/regex.ts";
 import { isOnRootDisk, selectDisks } from "../../placement/disks.ts";
 import type { RecordedFailure } from "../services/core/instances/failures.ts";
@@ -196,15 +197,23 @@ function pendingCauses(
   live: readonly Instance[],
   environment: Environment,
 ): readonly Cause[] {
-  const waiting = live.filter(({ condition }) => condition === "Scheduled");
+  const [waiting, [repair]] = partition(
+    live.filter(({ condition }) => condition === "Scheduled"),
+    (each) => isResident(each) || isCurrent(service, each.specVersion),
+  );
   const residents = waiting.filter(isResident);
   const isMissing = waiting.length > residents.length || isUnplaced(service, live);
-  return [...residents, ...(isMissing ? [undefined] : [])].flatMap((resident) => {
-    const agent = resident === undefined ? null : absenceOf(resident, environment);
-    return agent === null
-      ? environment.placement(taskOf(service, resident))
-      : { kind: "volume-agent-absent", agent, taskIds: [] };
-  });
+  const causes = [...residents, ...(isMissing ? [undefined] : [])].flatMap(
+    (resident): Cause | readonly Cause[] => {
+      const agent = resident === undefined ? null : absenceOf(resident, environment);
+      return agent === null
+        ? environment.placement(taskOf(service, resident))
+        : { kind: "volume-agent-absent", agent, taskIds: [] };
+    },
+  );
+  if (repair === undefined) return causes;
+  const spec = service.specAt(repair.specVersion) ?? service.spec;
+  return [...causes, ...environment.placement(taskOf({ ...service, spec }, undefined))];
 }
 
 /** An instance that has never been placed is not persisted, so it shows only as a shortfall. */

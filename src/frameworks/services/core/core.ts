@@ -129,6 +129,8 @@ export interface DeploymentProgress {
   pending: Set<PathId>;
   /** For each run spec that runs on every agent: the agents whose old instance was killed before a new one was ready. */
   readonly vacated: Map<PathId, Set<string | undefined>>;
+  /** For each run spec whose outgoing version fails too: that version's backoff, in steady time. */
+  readonly repairDelays: Map<PathId, { readonly ms: number; readonly until: number }>;
 }
 
 export function newCore(random: Random, placement: Core["placement"]): Core {

@@ -44,7 +44,13 @@ export function resumeDeployment(core: Core, deployment: Deployment): void {
   });
   core.state.deployments.set(deployment.id, deployment);
   const pending = idsOf(deployment.steps[deployment.step]);
-  core.progress.set(deployment.id, { stepOf, restarted, pending, vacated: new Map() });
+  core.progress.set(deployment.id, {
+    stepOf,
+    restarted,
+    pending,
+    vacated: new Map(),
+    repairDelays: new Map(),
+  });
   for (const specId of deployment.after.keys()) {
     core.deploymentOf.set(specId, deployment.id);
     core.dirty.add(specId);

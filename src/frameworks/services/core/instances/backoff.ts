@@ -1,14 +1,15 @@
 // Exponential launch backoff for failing run specs. The backoff resets when the configuration changes or after a long
 // time without failures.
 
-import { withSkew } from "../../../runtime/steady-time.ts";
+import { toSteady, withSkew } from "../../../runtime/steady-time.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Instance, RunSpec } from "../../model.ts";
 import { type Core, delayedUntil, persist, specOf } from "../core.ts";
-import { type Target, targetOf } from "../deployments/deployments.ts";
-import { REFUSED_LAUNCH_DELAY_MS_MIN } from "../limits.ts";
+import type { Target } from "../deployments/deployments.ts";
+import { REFUSED_LAUNCH_DELAY_MS_MIN, STABLE_MS_MIN } from "../limits.ts";
 import { requestOffers } from "../offers/revive.ts";
-import { backoffOf, configVersionOf } from "../run-spec.ts";
+import { backoffOf } from "../run-spec.ts";
+import { isOutgoing, isReplaced, repairDelaysOf } from "./delays.ts";
 import { recordRecovery } from "./failures.ts";
 
 /**
@@ -17,7 +18,7 @@ import { recordRecovery } from "./failures.ts";
  */
 export function delayLaunches(core: Core, instance: Instance, isRefused: boolean): void {
   const spec = specOf(core, instance);
-  if (spec === undefined || isReplaced(spec, targetOf(core, instance.specId))) return;
+  if (spec === undefined || isOutgoing(core, spec)) return;
   const { ms: initialMs, factor, msMax } = backoffOf(spec);
   const previous = core.state.delays.get(instance.specId);
   // Failures during the current delay count as one.
@@ -31,6 +32,31 @@ export function delayLaunches(core: Core, instance: Instance, isRefused: boolean
   persist(core, { kind: "delay", id: instance.specId, value: delay });
 }
 
+/** Call when an instance has ended. If an update is replacing it, it returns at once after a stable run. */
+export function recordOutgoingExit(core: Core, instance: Instance): void {
+  const spec = specOf(core, instance);
+  if (instance.goal !== "Running" || spec === undefined || !isOutgoing(core, spec)) return;
+  const wasStable = Object.values(instance.tasks).every(
+    ({ startedAt, health, isReady }) =>
+      startedAt !== undefined &&
+      core.nowMs - toSteady(instance, startedAt) >= STABLE_MS_MIN &&
+      health?.isHealthy !== false &&
+      isReady !== false,
+  );
+  if (wasStable) repairDelaysOf(core, instance.specId)?.delete(instance.specId);
+  else delayRepairs(core, spec);
+}
+
+/** The outgoing version has a backoff of its own, so that neither version delays the other. A failover resets it. */
+export function delayRepairs(core: Core, spec: RunSpec): void {
+  const { id } = spec.definition;
+  const previous = repairDelaysOf(core, id)?.get(id);
+  if (previous !== undefined && core.nowMs < previous.until) return;
+  const { ms: initialMs, factor, msMax } = backoffOf(spec);
+  const ms = Math.min(previous === undefined ? initialMs : Math.max(previous.ms, 1) * factor, msMax);
+  repairDelaysOf(core, id)?.set(id, { ms, until: core.nowMs + ms });
+}
+
 /**
  * Resets the backoff of a configuration that is being replaced, and the failure streak of a run spec that is stable
  * again.
@@ -41,14 +67,6 @@ export function resetStaleDelay(core: Core, specId: PathId, target: Target): voi
   if (delay === undefined) return;
   const spec = core.state.versions.get(specId)?.get(delay.specVersion);
   if (spec === undefined || isReplaced(spec, target)) clearDelay(core, specId);
-}
-
-/** Failures of the outgoing configuration must not delay the new one. */
-function isReplaced(spec: RunSpec, target: Target): boolean {
-  return (
-    target.spec === undefined ||
-    (target.isReplacing && configVersionOf(spec) !== configVersionOf(target.spec))
-  );
 }
 
 /** @returns false if the run spec has no delay */

@@ -6,7 +6,7 @@ import { partition } from "../../../../kernel/lists.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { ReplacementCheck } from "../../interfaces.ts";
 import type { Instance, RunSpec } from "../../model.ts";
-import { type Core, delayedUntil, emitEvent, guardSpec, instancesOf } from "../core.ts";
+import { type Core, emitEvent, guardSpec, instancesOf } from "../core.ts";
 import {
   completeAction,
   isAwaited,
@@ -15,13 +15,12 @@ import {
   vacatedAgents,
 } from "../deployments/deployments.ts";
 import { requestOffers } from "../offers/revive.ts";
-import { hasEnded, restartPolicyOf, runsAtMostOnce } from "../restart-policy.ts";
+import { hasEnded, restartPolicyOf } from "../restart-policy.ts";
 import {
   configVersionOf,
   healthyMinOf,
   instanceCountOf,
   isOnEveryAgent,
-  isPinned,
   isResident,
   upgradeStrategyOf,
   versionOf,
@@ -30,6 +29,7 @@ import { checkMoves } from "../spread/moves.ts";
 import { markHealthy, wasHealthy } from "../state/healthy-versions.ts";
 import { recordSkip } from "../state/skips.ts";
 import { resetStaleDelay } from "./backoff.ts";
+import { nextDelayEnd } from "./delays.ts";
 import { pruneExpunged } from "./expunged.ts";
 import {
   createInstance,
@@ -41,10 +41,11 @@ import {
   retireInstance,
 } from "./instances.ts";
 import { inKillOrder } from "./kill-order.ts";
-import { isLeaving } from "./leaving-agents.ts";
+import { isLeaving, mustMove } from "./leaving-agents.ts";
 import { settledInstances, stableInstances } from "./min-healthy-time.ts";
 import { withoutOutcome } from "./outcomes.ts";
 import { queueRoomOf } from "./queue-room.ts";
+import { planRepairs, startRepairs } from "./repairs.ts";
 import { checksFor, finishChecks, heldInstances } from "./replacement-checks.ts";
 import { checkTimeouts } from "./timeouts.ts";
 import { mustStopFirst } from "./writers.ts";
@@ -63,8 +64,7 @@ export function convergeAll(core: Core): void {
 function converge(core: Core, specId: PathId): void {
   const target = targetOf(core, specId);
   resetStaleDelay(core, specId, target);
-  const until = delayedUntil(core, specId);
-  let wakeAt = until > core.nowMs ? until : Number.POSITIVE_INFINITY;
+  let wakeAt = Number.POSITIVE_INFINITY;
   for (const instance of instancesOf(core, specId)) wakeAt = Math.min(wakeAt, checkTimeouts(core, instance));
   wakeAt = Math.min(wakeAt, checkMoves(core, specId));
   const { spec } = target;
@@ -78,7 +78,7 @@ function converge(core: Core, specId: PathId): void {
   else if (target.isReplacing) rollingUpdate(core, spec);
   else scale(core, spec);
   if (spec !== undefined) recordHealth(core, spec);
-  core.timers.add(Math.min(wakeAt, finishChecks(core, specId)), specId);
+  core.timers.add(Math.min(wakeAt, nextDelayEnd(core, specId), finishChecks(core, specId)), specId);
   if (isAwaited(core, specId) && hasReachedTarget(core, specId, target)) {
     if (spec === undefined) emitEvent(core, "app_terminated_event", { appId: specId });
     completeAction(core, specId);
@@ -154,11 +154,6 @@ function scale(core: Core, spec: RunSpec): void {
   });
 }
 
-/** True if the instance should leave its agent and no volume pins it there. */
-function mustMove(core: Core, spec: RunSpec, instance: Instance): boolean {
-  return isLeaving(core, instance) && !isPinned(spec) && !runsAtMostOnce(spec);
-}
-
 function rollingUpdate(core: Core, spec: RunSpec): void {
   const groups = instancesByGoal(core, spec);
   const isOld = (each: Instance): boolean => !isCurrent(core, spec, each) || mustMove(core, spec, each);
@@ -187,15 +182,14 @@ function replaceInstances(
   retireSurplus(core, spec, current, current.length - count);
   const readyCount =
     old.filter((each) => isReady(core, each)).length + settledInstances(core, spec, current).length;
-  const removed = killOld(
-    core,
-    spec,
-    inKillOrder(core, spec, old, current),
-    readyCount - healthyMin,
-    readyCount - count,
-  );
+  const { isReplacing } = targetOf(core, spec.definition.id);
+  const repairs = isReplacing ? planRepairs(core, spec, old, { healthyMin, readyCount }) : undefined;
+  const unwanted = inKillOrder(core, spec, old, current).filter((each) => repairs?.kept.has(each) !== true);
+  const leavingFirst = partition(unwanted, (each) => mustMove(core, spec, each)).flat();
+  const removed = killOld(core, spec, leavingFirst, readyCount - healthyMin, readyCount - count);
   const pinned = isResident(spec) ? old.length : 0;
-  const headroom = max - (live.length + terminating.length - removed);
+  let headroom = max + (repairs?.extraSurge ?? 0) - (live.length + terminating.length - removed);
+  if (repairs !== undefined) headroom -= startRepairs(core, repairs, headroom);
   addInstances(core, spec, stopped, Math.min(count - current.length - pinned, headroom), current.length);
 }
 

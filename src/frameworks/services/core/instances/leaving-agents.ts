@@ -1,9 +1,12 @@
 // Tracks agents that are leaving, either for maintenance (announced by inverse offers) or by draining (announced in
 // status updates). Their instances are replaced elsewhere first. The master resends inverse offers after each
 // subscription; a drain is persisted in the instances.
+
 import type { InverseOffer, Offer } from "../../../../contract/types.ts";
-import type { Instance } from "../../model.ts";
+import type { Instance, RunSpec } from "../../model.ts";
 import { addTo, type Core, sendCall } from "../core.ts";
+import { runsAtMostOnce } from "../restart-policy.ts";
+import { isPinned } from "../run-spec.ts";
 import { isIdle, putInstance } from "./instances.ts";
 
 export function isAgentLeaving({ maintenance, draining }: Core, agentId: string): boolean {
@@ -14,6 +17,11 @@ export function isAgentLeaving({ maintenance, draining }: Core, agentId: string)
 export function isLeaving(core: Core, instance: Instance): boolean {
   if (isIdle(instance) || instance.place === undefined) return false;
   return instance.isMoving === true || isAgentLeaving(core, instance.place.agentId);
+}
+
+/** True if the instance should leave its agent and no volume pins it there. */
+export function mustMove(core: Core, spec: RunSpec, instance: Instance): boolean {
+  return isLeaving(core, instance) && !isPinned(spec) && !runsAtMostOnce(spec);
 }
 
 export function handleInverseOffers(core: Core, offers: readonly InverseOffer[]): void {

@@ -1,9 +1,10 @@
 // The order of the launch queue: by priority, and then oldest first.
+import { partition } from "../../../../kernel/lists.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Instance, RunSpec } from "../../model.ts";
 import { addTo, type Core, specOf } from "../core.ts";
+import { isDelayed, isOutgoing, mayLaunch, repairsDelayedUntil } from "../instances/delays.ts";
 import { configVersionOf, priorityOf } from "../run-spec.ts";
-import { isDelayed } from "./revive.ts";
 
 type QueuedGroup = readonly [RunSpec, readonly Instance[]];
 
@@ -14,17 +15,24 @@ export function* inLaunchOrder(
 ): Iterable<QueuedGroup> {
   const byPriority = new Map<number, Set<PathId>>();
   for (const specId of core.launchQueue.keys()) {
-    if (isDelayed(core, specId)) continue;
+    if (!mayLaunch(core, specId)) continue;
     for (const version of core.state.versions.get(specId)?.values() ?? [])
       addTo(byPriority, priorityOf(version), specId);
   }
   for (const [priority, specIds] of [...byPriority].sort(([a], [b]) => b - a)) {
     for (const specId of specIds) {
       if (isSkipped(specId)) continue;
-      for (const group of groupByConfig(core, core.launchQueue.get(specId) ?? []))
-        if (priorityOf(group[0]) === priority) yield group;
+      for (const group of launchableGroups(core, specId)) if (priorityOf(group[0]) === priority) yield group;
     }
   }
+}
+
+/** In an update, the last healthy version gets the room first, unless it fails too. */
+function launchableGroups(core: Core, specId: PathId): readonly QueuedGroup[] {
+  const groups = [...groupByConfig(core, core.launchQueue.get(specId) ?? [])];
+  const launchable = groups.filter(([spec]) => !isDelayed(core, spec));
+  const prefersOutgoing = repairsDelayedUntil(core, specId) === undefined;
+  return partition(launchable, ([spec]) => isOutgoing(core, spec) === prefersOutgoing).flat();
 }
 
 /** Groups instances by configuration, so that an old configuration that does not fit cannot block a new one. */

@@ -34,6 +34,7 @@ import {
 } from "../core.ts";
 import { vacatedAgents } from "../deployments/deployments.ts";
 import { vacanciesOf } from "../instances/converge.ts";
+import { isDelayed } from "../instances/delays.ts";
 import { hasVolumes, isIdle, newInstance, putInstance, updateAgentAddress } from "../instances/instances.ts";
 import { isAgentLeaving } from "../instances/leaving-agents.ts";
 import { withoutOutcome } from "../instances/outcomes.ts";
@@ -50,7 +51,6 @@ import { isPinned } from "../run-spec.ts";
 import { SpreadOffers } from "../spread/spread-offers.ts";
 import { activeTasks } from "../tasks/reconcile.ts";
 import { inLaunchOrder } from "./launch-order.ts";
-import { isDelayed } from "./revive.ts";
 import { VolumeOffers } from "./volume-offers.ts";
 
 /** An offer and the operations planned on it so far. */
@@ -171,7 +171,7 @@ function placeAll(core: Core, batch: Batch): boolean {
     if (isUsedUp) rejections += plans.length;
   }
   for (const [specId, spec] of core.everyAgentSpecs) {
-    if (!isDelayed(core, specId)) guardSpec(core, specId, () => placeOnEveryAgent(core, spec, batch.staying));
+    if (!isDelayed(core, spec)) guardSpec(core, specId, () => placeOnEveryAgent(core, spec, batch.staying));
   }
   return true;
 }

@@ -1,7 +1,8 @@
 // Tells the offer control which roles need offers.
-import type { PathId } from "../../../shared/definitions/types.ts";
+
 import type { RunSpec } from "../../model.ts";
-import { type Core, delayedUntil, sendCall } from "../core.ts";
+import { type Core, sendCall } from "../core.ts";
+import { mayLaunch } from "../instances/delays.ts";
 import { roleOf } from "../run-spec.ts";
 
 /** Records that an instance of the run spec needs an offer. */
@@ -22,15 +23,11 @@ export function reviveOrSuppress(core: Core): void {
 
 /** Roles with a launchable instance, a run spec for every agent, or volumes to destroy. */
 function rolesNeedingOffers(core: Core): ReadonlySet<string> {
-  const roles = new Set(core.queuedRoles.launchable((specId) => !isDelayed(core, specId)));
+  const roles = new Set(core.queuedRoles.launchable((specId) => mayLaunch(core, specId)));
   for (const spec of core.everyAgentSpecs.values()) roles.add(roleOf(spec));
   for (const [id, { role, untilMs }] of core.orphanedVolumes) {
     if (core.nowMs < untilMs) roles.add(role);
     else core.orphanedVolumes.delete(id);
   }
   return roles;
-}
-
-export function isDelayed(core: Core, specId: PathId): boolean {
-  return delayedUntil(core, specId) > core.nowMs;
 }

@@ -12,10 +12,10 @@ import type { RunSpec } from "../../model.ts";
 import { describeInstance, needsOfSpec, withPeers } from "../../placement/demand.ts";
 import { volumesOf } from "../../placement/resources/volumes.ts";
 import { type Core, instancesOf } from "../core.ts";
+import { isDelayed } from "../instances/delays.ts";
 import { hasVolumes, isIdle } from "../instances/instances.ts";
 import { peersOf } from "../instances/peers.ts";
 import { inLaunchOrder } from "../offers/launch-order.ts";
-import { isDelayed } from "../offers/revive.ts";
 import { freeWritersOf } from "../offers/volume-offers.ts";
 import { volumeRequestsOf } from "../run-spec.ts";
 import { sourcesToAvoid } from "../spread/moves.ts";
@@ -39,8 +39,8 @@ export function demandOf(core: Core): readonly Demand[] {
     if (volumeRequestsOf(spec).length === 0)
       counts.set(namespaceOf(id, core.namespaces), countOf(id) + own.length);
   }
-  for (const [id, spec] of core.everyAgentSpecs) {
-    const agentIds = isDelayed(core, id) ? [] : vacantAgentsOf(core, spec);
+  for (const spec of core.everyAgentSpecs.values()) {
+    const agentIds = isDelayed(core, spec) ? [] : vacantAgentsOf(core, spec);
     for (const demand of demandOfSpec(core, spec, agentIds.length))
       demands.push({ ...demand, agentIds, onePerAgent: true });
   }

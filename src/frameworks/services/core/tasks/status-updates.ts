@@ -11,7 +11,7 @@ import {
 import { isTerminal } from "../../../../kernel/task-states.ts";
 import type { Condition, Instance, InstanceTask, IpAddress } from "../../model.ts";
 import { type Core, emitEvent, sendCall, specOf } from "../core.ts";
-import { delayLaunches } from "../instances/backoff.ts";
+import { delayLaunches, recordOutgoingExit } from "../instances/backoff.ts";
 import { handleExpungedStatus, targetFor } from "../instances/expunged.ts";
 import { recordFailure } from "../instances/failures.ts";
 import {
@@ -223,6 +223,7 @@ function handleTermination(core: Core, instance: Instance, condition: Condition,
   const next = applyRestartPolicy(core, instance, condition, status);
   if (!hasEnded(next) && needsBackoff(instance, status))
     delayLaunches(core, instance, status.reason?.endsWith("_UNAUTHORIZED") === true);
+  if (status.reason !== "REASON_INVALID_OFFERS") recordOutgoingExit(core, instance);
   if (isAtNamespaceLimit(status)) recordSkip(core, instance.specId, "namespace-limit");
   if (next.outcome !== "complete" && !isWrongArchitecture(status))
     recordIfFailed(core, instance, condition, status);

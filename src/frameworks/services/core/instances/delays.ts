@@ -1,0 +1,50 @@
+// Which versions of a run spec a backoff delays now. In an update, the new and the outgoing version each have their own.
+import { minOf } from "../../../../kernel/lists.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
+import type { RunSpec } from "../../model.ts";
+import { type Core, type DeploymentProgress, delayedUntil, specOf } from "../core.ts";
+import { type Target, targetOf } from "../deployments/deployments.ts";
+import { configVersionOf } from "../run-spec.ts";
+
+/** The end of the outgoing version's latest backoff, or undefined if that version is not failing. */
+export function repairsDelayedUntil(core: Core, specId: PathId): number | undefined {
+  return repairDelaysOf(core, specId)?.get(specId)?.until;
+}
+
+export function repairDelaysOf(core: Core, specId: PathId): DeploymentProgress["repairDelays"] | undefined {
+  return core.progress.get(core.deploymentOf.get(specId) ?? "")?.repairDelays;
+}
+
+export function isOutgoing(core: Core, spec: RunSpec): boolean {
+  return isReplaced(spec, targetOf(core, spec.definition.id));
+}
+
+export function isDelayed(core: Core, spec: RunSpec): boolean {
+  const { id } = spec.definition;
+  const until = isOutgoing(core, spec) ? repairsDelayedUntil(core, id) : delayedUntil(core, id);
+  return (until ?? 0) > core.nowMs;
+}
+
+/** Whether the run spec has a queued instance that no backoff delays. */
+export function mayLaunch(core: Core, specId: PathId): boolean {
+  if (!targetOf(core, specId).isReplacing) return delayedUntil(core, specId) <= core.nowMs;
+  for (const id of core.launchQueue.get(specId) ?? []) {
+    const instance = core.state.instances.get(id);
+    const spec = instance && specOf(core, instance);
+    if (spec !== undefined && !isDelayed(core, spec)) return true;
+  }
+  return false;
+}
+
+export function nextDelayEnd(core: Core, specId: PathId): number {
+  const ends = [delayedUntil(core, specId), repairsDelayedUntil(core, specId) ?? 0];
+  return minOf(ends.filter((at) => at > core.nowMs));
+}
+
+/** Failures of the outgoing configuration must not delay the new one. */
+export function isReplaced(spec: RunSpec, target: Target): boolean {
+  return (
+    target.spec === undefined ||
+    (target.isReplacing && configVersionOf(spec) !== configVersionOf(target.spec))
+  );
+}
