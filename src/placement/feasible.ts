@@ -45,10 +45,25 @@ export function checkAgent(needs: Needs, site: Site, { wallMs, matches }: CheckC
   // A framework also excludes the agents that it has seen fail a check above, which is the better reason.
   if (has(needs.excludedAgentIds, site.agentId)) return { kind: "other-agent" };
   if (site.closure !== null) return site.closure;
-  const { maintenance } = site;
-  return maintenance !== null && isInWindow(maintenance, wallMs, needs.maintenanceLeadMs)
-    ? { kind: "maintenance", endMs: maintenance.endMs }
-    : null;
+  return checkMaintenance(needs, site.maintenance, wallMs);
+}
+
+export type TimeNeeds = Pick<Needs, "maintenanceLeadMs" | "timeLimitMs">;
+
+/**
+ * A task with a time limit starts only if it ends before the window.
+ * @param delayMs how much later than now the task may start
+ */
+export function checkMaintenance(
+  { maintenanceLeadMs = 0, timeLimitMs = 0 }: TimeNeeds,
+  window: MaintenanceWindow | null,
+  wallMs: number,
+  delayMs = 0,
+): AgentRefusal | null {
+  if (window === null) return null;
+  if (isInWindow(window, wallMs, delayMs + maintenanceLeadMs))
+    return { kind: "maintenance", endMs: window.endMs };
+  return isInWindow(window, wallMs, delayMs + timeLimitMs) ? { kind: "maintenance", ...window } : null;
 }
 
 /** Whether `checkAgent` reads the attributes. A search skips building sites if it does not. */

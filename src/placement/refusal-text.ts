@@ -39,7 +39,8 @@ function pinnedRemedyOf({ refusal, isPermanent, site }: Obstacle): string | unde
     return isPermanent ? "request less" : "wait for tasks there to end, or stop one";
   if (kind === "constraint" || kind === "peers") return "change the constraint";
   if (kind === "deactivated" || kind === "draining") return `run tepui agents reactivate ${site.hostname}`;
-  if (kind === "maintenance" && refusal.endMs === null) return "wait for the maintenance to end";
+  if (kind === "maintenance" && refusal.endMs === null && refusal.startMs === undefined)
+    return "wait for the maintenance to end";
   return kind === "disconnected" || kind === "cannot-launch" ? "repair that agent" : undefined;
 }
 
@@ -126,6 +127,7 @@ export function remedyOf({ refusal, isPermanent, site }: Obstacle): string {
     case "volume-options":
       return "upgrade that agent";
     case "maintenance":
+      if (refusal.startMs !== undefined) return "lower the time limit, or wait for the maintenance to end";
       return refusal.endMs === null
         ? "end the maintenance, or add an agent"
         : `wait until ${timeText(refusal.endMs)}, or end the maintenance earlier`;
@@ -170,7 +172,9 @@ export function refusalText(refusal: Refusal): string {
     case "volume-options":
       return TOO_OLD_FOR_VOLUME_OPTIONS;
     case "maintenance":
-      return "in maintenance";
+      return refusal.startMs === undefined
+        ? "in maintenance"
+        : `due for maintenance at ${timeText(refusal.startMs)}, within the task's time limit`;
     case "not-whitelisted":
       return "not on the masters' whitelist";
     case "cannot-launch":

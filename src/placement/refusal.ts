@@ -17,7 +17,8 @@ export type AgentRefusal =
   | { readonly kind: "architecture"; readonly image: string; readonly architecture: string }
   | { readonly kind: "network"; readonly network: string }
   | { readonly kind: "volume-options" }
-  | { readonly kind: "maintenance"; readonly endMs: number | null }
+  /** Has `startMs` if a shorter time limit would let the task start. */
+  | { readonly kind: "maintenance"; readonly startMs?: number; readonly endMs: number | null }
   /** The allocator does not offer the agent to the framework: it lacks GPU_RESOURCES or REGION_AWARE. */
   | { readonly kind: "capability"; readonly capability: "GPU_RESOURCES" | "REGION_AWARE" }
   /** The framework keeps the task away for now. */

@@ -136,7 +136,7 @@ export class Fit {
       : checkAgentFor(state, task.frameworkId, demand, agent, { wallMs, matches });
     return isSpent()
       ? { kind: "too-complex" }
-      : (refusal ?? imminentMaintenance(state, agent, wallMs, demand.maintenanceLeadMs));
+      : (refusal ?? imminentMaintenance(state, agent, wallMs, demand));
   }
 
   #roomAfterStop(): RoomAfterStop | undefined {

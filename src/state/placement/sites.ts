@@ -9,9 +9,10 @@ import { findConstraintFailures } from "../../placement/constraints/evaluate.ts"
 import {
   type CheckContext,
   checkAgent,
-  isInWindow,
+  checkMaintenance,
   type MaintenanceWindow,
   type Site,
+  type TimeNeeds,
   windowOf,
 } from "../../placement/feasible.ts";
 import {
@@ -89,12 +90,9 @@ export function imminentMaintenance(
   state: ClusterState,
   agent: Agent,
   wallMs: number,
-  leadMs = 0,
+  needs: TimeNeeds,
 ): AgentRefusal | null {
-  const window = maintenanceOf(state, agent);
-  return window !== null && isInWindow(window, wallMs, leadMs + MAINTENANCE_MARGIN_MS)
-    ? { kind: "maintenance", endMs: window.endMs }
-    : null;
+  return checkMaintenance(needs, maintenanceOf(state, agent), wallMs, MAINTENANCE_MARGIN_MS);
 }
 
 export function closureOf(

@@ -57,7 +57,10 @@ export interface Demand {
   readonly gang?: boolean;
   /** A gang prefers agents that agree in this: `zone`, `region`, `hostname`, or an attribute such as `rack`. */
   readonly colocateBy?: string;
-  /** How long a task runs at most, with its grace period. It may then use resources that are held for work that starts later. */
+  /**
+   * How long a task runs at most, with its grace period. It may then use resources that are held for work that starts later.
+   * It does not start on an agent whose maintenance begins within this time.
+   */
   readonly timeLimitSeconds?: number;
   /** The tasks may use any held resources, and are preempted when the holder can start. Default: false. */
   readonly backfill?: boolean;

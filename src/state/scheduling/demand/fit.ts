@@ -97,12 +97,8 @@ export class DemandFit {
   closesSoon(agentId: AgentId): boolean {
     if (this.#state.maintenance.machines.size === 0) return false;
     return (
-      imminentMaintenance(
-        this.#state,
-        agentOf(this.#state, agentId),
-        this.#context.wallMs,
-        this.#demand.maintenanceLeadMs,
-      ) !== null
+      imminentMaintenance(this.#state, agentOf(this.#state, agentId), this.#context.wallMs, this.#demand) !==
+      null
     );
   }
 

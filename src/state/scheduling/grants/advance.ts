@@ -13,7 +13,7 @@ import {
 } from "../../../allocator/index.ts";
 import type { AgentId, FrameworkId, OfferId } from "../../../kernel/ids.ts";
 import { groupBy, pushAll } from "../../../kernel/lists.ts";
-import { allowsAgent, isInWindow } from "../../../placement/feasible.ts";
+import { allowsAgent, checkMaintenance } from "../../../placement/feasible.ts";
 import type { Context } from "../../commands.ts";
 import { accepted, type Decision } from "../../decide/decision.ts";
 import type { Effect } from "../../effects.ts";
@@ -209,17 +209,18 @@ class AdvancePass {
   }
 
   /** A disconnected agent usually returns, so it retains the holds for which victims were killed. */
-  #isAgentUsable({ agentId, phase, victims }: Preemption): boolean {
+  #isAgentUsable({ id, agentId, phase, victims }: Preemption): boolean {
     const agent = this.#state.agents.get(agentId);
     if (agent === undefined) return false;
+    const needs = this.#demanded.get(id) ?? {};
     const { closure, maintenance } = siteOf(this.#state, agent);
     if (
       phase === "notice" &&
       victims.length > 0 &&
-      imminentMaintenance(this.#state, agent, this.#context.wall)
+      imminentMaintenance(this.#state, agent, this.#context.wall, needs)
     )
       return false;
-    if (maintenance !== null && isInWindow(maintenance, this.#context.wall)) return false;
+    if (checkMaintenance(needs, maintenance, this.#context.wall) !== null) return false;
     return (
       closure === null ||
       (phase !== "notice" && closure.kind === "disconnected" && agent.connection.kind !== "unreachable")
