@@ -243,6 +243,13 @@ type CommandBody =
   | MarkAgentGone
   /** Machines are unique and no window is empty. */
   | { readonly kind: "update-maintenance-schedule"; readonly windows: readonly MaintenanceWindow[] }
+  | {
+      readonly kind: "set-maintenance-window";
+      /** Hostnames or IP addresses. */
+      readonly hosts: readonly string[];
+      /** Null removes the hosts from the schedule. */
+      readonly unavailability: MaintenanceWindow["unavailability"] | null;
+    }
   | StartMaintenance
   | { readonly kind: "stop-maintenance"; readonly machines: readonly MachineId[] }
   | Operate

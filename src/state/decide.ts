@@ -21,6 +21,7 @@ import {
   decideSchedule,
   decideStartMaintenance,
   decideStopMaintenance,
+  decideWindow,
 } from "./decide/agents/maintenance.ts";
 import { decideDisconnectAgent, decideRegister, decideUnregister } from "./decide/agents/registration.ts";
 import { decideResume } from "./decide/agents/resumption.ts";
@@ -108,6 +109,7 @@ type OperatorCommand = Extract<
       | "drain-agent"
       | "mark-agent-gone"
       | "update-maintenance-schedule"
+      | "set-maintenance-window"
       | "start-maintenance"
       | "stop-maintenance"
       | "operate"
@@ -301,6 +303,8 @@ function decideForOperator(state: ClusterState, command: OperatorCommand, contex
       return decideMarkGone(state, command, context);
     case "update-maintenance-schedule":
       return decideSchedule(state, command.windows);
+    case "set-maintenance-window":
+      return decideWindow(state, command.hosts, command.unavailability);
     case "start-maintenance":
       return decideStartMaintenance(state, command, context);
     case "stop-maintenance":

@@ -6,6 +6,15 @@ export function machineKey({ hostname = "", ip = "" }: MachineId): string {
   return `${hostname.toLowerCase()} ${ip}`;
 }
 
+/** The names by which an operator can refer to the machine, in lowercase. */
+export function machineNames({ hostname, ip }: MachineId): readonly string[] {
+  return [hostname, ip].flatMap((name) => (name ? name.toLowerCase() : []));
+}
+
+export function isMachineOf(host: string, id: MachineId): boolean {
+  return machineNames(id).includes(host.toLowerCase());
+}
+
 const DOTTED = /^\d{1,3}(\.\d{1,3}){3}$/;
 
 /** Derives the machine id from the agent's hostname and IP address. */

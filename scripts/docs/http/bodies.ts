@@ -161,6 +161,7 @@ export interface Bodies {
   NetworkEncryption: NetworkEncryption;
   NetworkEncryptionRequest: { readonly action: "on" | "off" | "rotate" };
   NetworkRequest: { name: string };
+  MaintenanceWindowRequest: { hosts: string[]; startMs: number; durationMs?: number };
   TaskTimeLimitsRequest: { frameworkId: string; taskIds: string[]; timeLimitSeconds: number };
   TaskNetworksRequest: { frameworkId: string; taskId: string; networks: NetworkMembership[] };
   BackendsRequest: { name: string; ports: NonNullable<VirtualAddressInfo["ports"]> };

@@ -326,6 +326,13 @@ export const VOLUME_DOCS: RouteDocs = {
       "The built-in frameworks read it after a restore. Requires `use_stores` for their principal.",
     body: UNSPECIFIED,
   }),
+  "PUT /tepui/v1/maintenance": ok("Set the maintenance window of some hosts", undefined, {
+    body: typed("MaintenanceWindowRequest"),
+  }),
+  "DELETE /tepui/v1/maintenance": ok("Remove hosts from the maintenance schedule", undefined, {
+    query: { host: [STRING, "A hostname or an IP address. May be repeated."] },
+    required: ["host"],
+  }),
   "PUT /tepui/v1/task-time-limits": ok(
     "Extend the time limit of running tasks; needs `teardown_frameworks` for their framework's principal",
     undefined,

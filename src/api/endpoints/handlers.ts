@@ -76,6 +76,7 @@ import {
 } from "./tepui/certificates.ts";
 import { historyReply } from "./tepui/history.ts";
 import { getInventory } from "./tepui/inventory.ts";
+import { scheduleHosts, unscheduleHosts } from "./tepui/maintenance.ts";
 import { changeMembers, listMembers } from "./tepui/members.ts";
 import {
   createNamespace,
@@ -178,6 +179,8 @@ export const PATH_HANDLERS: Readonly<Record<Exclude<PathName, CallPath>, Endpoin
   "DELETE /tepui/v1/networks": deleteNetwork,
   "GET /tepui/v1/network-encryption": getNetworkEncryption,
   "POST /tepui/v1/network-encryption": changeNetworkEncryption,
+  "PUT /tepui/v1/maintenance": scheduleHosts,
+  "DELETE /tepui/v1/maintenance": unscheduleHosts,
   "PUT /tepui/v1/task-time-limits": extendTasks,
   "PUT /tepui/v1/task-networks": setTaskNetworks,
   "GET /tepui/v1/virtual-addresses": listVirtualAddresses,

@@ -162,6 +162,11 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
         load: async () => (await import("./cluster/agents.ts")).agentsCommand(),
       },
       {
+        name: "maintenance",
+        summary: "schedule, list and end maintenance windows",
+        load: async () => (await import("./cluster/maintenance.ts")).maintenanceCommand(),
+      },
+      {
         name: "frameworks",
         summary: "list and tear down frameworks",
         load: async () => (await import("./cluster/frameworks.ts")).frameworksCommand(),

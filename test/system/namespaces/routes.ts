@@ -208,6 +208,7 @@ export function masterPaths(work: Work): Probes {
     "PUT /weights": cluster([{ role: MARKER, weight: 9 }]),
     "POST /quota": cluster({ role: MARKER }),
     "DELETE /quota": { access: "cluster", suffixes: [`/${MARKER}`] },
+    ...all("cluster", "PUT /tepui/v1/maintenance, DELETE /tepui/v1/maintenance"),
     "POST /maintenance/schedule": cluster({}),
     ...all("cluster", "POST /machine/down, POST /machine/up", { body: MACHINES }),
     "POST /reserve": cluster(form("resources", RESERVED)),

@@ -4,7 +4,7 @@ import { pushAll } from "../../../kernel/lists.ts";
 import type { Context, StartMaintenance } from "../../commands.ts";
 import type { Event } from "../../events.ts";
 import { MACHINES_MAX, RESCINDED_OFFERS_MAX, TASKS_AT_ONCE_MAX } from "../../limits.ts";
-import { agentsOn, machineJson, machineKey } from "../../machines.ts";
+import { agentsOn, machineJson, machineKey, machineNames, machineOf } from "../../machines.ts";
 import type { ClusterState, MachineId, MaintenanceWindow, Unavailability } from "../../model.ts";
 import { accepted, type Decision, partiallyAccepted, rejected } from "../decision.ts";
 import { connectionIdOf } from "./availability.ts";
@@ -35,6 +35,30 @@ export function decideSchedule(state: ClusterState, windows: readonly Maintenanc
     pushAll(events, rescissionEvents(state, agent, "maintenance-scheduled"));
   }
   return accepted([...events, { kind: "MaintenanceScheduled", windows }]);
+}
+
+/** Changes the window of some hosts, and keeps the rest of the schedule. A scheduled host may have lost its agents. */
+export function decideWindow(
+  state: ClusterState,
+  hosts: readonly string[],
+  unavailability: Unavailability | null,
+): Decision {
+  const { windows } = state.maintenance;
+  const wanted = new Set(hosts.map((host) => host.toLowerCase()));
+  const isWanted = (id: MachineId) => machineNames(id).some((name) => wanted.has(name));
+  const known = [
+    ...windows.flatMap(({ machines }) => machines),
+    ...[...state.agents.values()].map(({ spec }) => machineOf(spec)),
+  ];
+  const machines = [...new Map(known.filter(isWanted).map((id) => [machineKey(id), id])).values()];
+  const found = new Set(machines.flatMap(machineNames));
+  const unknown = hosts.find((host) => !found.has(host.toLowerCase()));
+  if (unknown !== undefined)
+    return rejected("maintenance-refused", `No agent has the hostname or IP address '${unknown}'`);
+  const others = windows
+    .map((window) => ({ ...window, machines: window.machines.filter((id) => !isWanted(id)) }))
+    .filter((window) => window.machines.length > 0);
+  return decideSchedule(state, unavailability === null ? others : [...others, { machines, unavailability }]);
 }
 
 /** Returns the machines that are added, removed or rescheduled. */

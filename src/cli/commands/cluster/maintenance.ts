@@ -1,0 +1,129 @@
+// `tepui maintenance`: schedules, lists and ends the maintenance windows of hosts.
+import { Command } from "commander";
+import type { MachineID, MaintenanceClusterStatus, MaintenanceSchedule } from "../../../contract/types.ts";
+import { formatInZone } from "../../../host/log-position/typed-time.ts";
+import { localTimeZone } from "../../../host/node/time-zone.ts";
+import { isMachineOf, machineKey } from "../../../state/machines.ts";
+import { expectOk } from "../../client/http.ts";
+import { clusterTarget, queryLeader, requestLeader, sendToLeader } from "../../client/masters.ts";
+import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
+import { FUTURE_TIME_FORMATS, parseFutureTime } from "../../flags/future-time.ts";
+import { type Setting, withSettings } from "../../flags/settings.ts";
+import { parseTimeLimit } from "../../flags/time-limit-flags.ts";
+import { table } from "../../output/table.ts";
+import { print, printJson, printNotice } from "../../output/terminal.ts";
+
+const HOSTS = ["<host...>", "hostname or IP address; a window applies to all agents of the host"] as const;
+const EFFECT =
+  "services that can move leave these hosts now, and avoid them until you run tepui maintenance end";
+
+interface ScheduleFlags extends OperatorFlags {
+  readonly start?: number;
+  readonly duration?: number;
+}
+
+interface Window extends MachineID {
+  readonly state: "scheduled" | "active" | "expired" | "down";
+  readonly startMs: number;
+  readonly endMs: number | null;
+}
+
+const scheduleSettings: readonly Setting[] = [
+  {
+    flags: "--start <time>",
+    description: `when the window begins: ${FUTURE_TIME_FORMATS}; required`,
+    parse: (text: string) => parseFutureTime(text, Date.now(), localTimeZone()),
+  },
+  {
+    flags: "--duration <time>",
+    description: "length of the window, such as 2h; by default, it lasts until you end it",
+    parse: parseTimeLimit,
+  },
+  ...operatorSettings,
+];
+
+export function maintenanceCommand(): Command {
+  const group = new Command("maintenance").description("schedule, list and end maintenance windows");
+  const add = (name: string, description: string, settings: readonly Setting[] = operatorSettings) =>
+    withSettings(group.command(name).description(description), settings);
+  add("list", "list the hosts that have a maintenance window").action(list);
+  add("schedule", "set or replace the maintenance window of hosts", scheduleSettings)
+    .argument(...HOSTS)
+    .action(schedule);
+  add("end", "end or cancel the maintenance of hosts")
+    .argument(...HOSTS)
+    .action(end);
+  return group;
+}
+
+async function schedule(hosts: readonly string[], flags: ScheduleFlags): Promise<void> {
+  const { start, duration } = flags;
+  if (start === undefined) throw new Error(`--start is required: ${FUTURE_TIME_FORMATS}`);
+  await change(flags, "PUT", "", {
+    hosts,
+    startMs: start,
+    ...(duration && { durationMs: duration * 1_000 }),
+  });
+  await list(flags);
+  printNotice(EFFECT);
+}
+
+/** A machine that is down leaves the schedule through `/machine/up`, which has a permission of its own. */
+async function end(hosts: readonly string[], flags: OperatorFlags): Promise<void> {
+  const down = (await fetchDown(flags)).filter((id) => hosts.some((host) => isMachineOf(host, id)));
+  const others = hosts.filter((host) => !down.some((id) => isMachineOf(host, id)));
+  const query = others.map((host) => `host=${encodeURIComponent(host)}`).join("&");
+  if (others.length > 0) await change(flags, "DELETE", `?${query}`);
+  if (down.length > 0) await sendToLeader(clusterTarget(flags), "POST", "/machine/up", down);
+  await list(flags);
+}
+
+async function change(flags: OperatorFlags, method: string, query: string, body?: object): Promise<void> {
+  const response = await requestLeader(clusterTarget(flags), `/tepui/v1/maintenance${query}`, {
+    method,
+    body,
+  });
+  if (response.status === 404)
+    throw new Error(
+      "the masters are too old for this command; upgrade them, or use POST /maintenance/schedule",
+    );
+  expectOk(response);
+}
+
+async function list(flags: OperatorFlags): Promise<void> {
+  const windows = await fetchWindows(flags);
+  const time = (ms: number | null) => (ms === null ? "-" : formatInZone(ms, localTimeZone()));
+  const toRow = ({ hostname = "-", ip = "-", state, startMs, endMs }: Window) => [
+    hostname,
+    ip,
+    state,
+    time(startMs),
+    time(endMs),
+  ];
+  if (flags.json === true) printJson(windows);
+  else if (windows.length === 0) print("No maintenance is scheduled.");
+  else print(table(["HOST", "IP", "STATE", "START", "END"], windows.map(toRow)));
+}
+
+async function fetchWindows(flags: OperatorFlags): Promise<readonly Window[]> {
+  const { windows = [] } = (await queryLeader(
+    "/maintenance/schedule",
+    clusterTarget(flags),
+  )) as MaintenanceSchedule;
+  const down = new Set((await fetchDown(flags)).map(machineKey));
+  const toMs = (nanoseconds: bigint) => Math.round(Number(nanoseconds) / 1e6);
+  return windows.flatMap(({ machine_ids = [], unavailability: { start, duration } }) => {
+    const startMs = toMs(start.nanoseconds);
+    const endMs = duration === undefined ? null : startMs + toMs(duration.nanoseconds);
+    const phase =
+      Date.now() < startMs ? "scheduled" : Date.now() < (endMs ?? Infinity) ? "active" : "expired";
+    return machine_ids.map(
+      (id): Window => ({ ...id, state: down.has(machineKey(id)) ? "down" : phase, startMs, endMs }),
+    );
+  });
+}
+
+async function fetchDown(flags: OperatorFlags): Promise<readonly MachineID[]> {
+  const status = (await queryLeader("/maintenance/status", clusterTarget(flags))) as MaintenanceClusterStatus;
+  return status.down_machines ?? [];
+}
