@@ -3,10 +3,10 @@
 // Each format only adds to the previous one, so no migration is needed.
 
 /** The newest format. A new cluster starts with it, and an upgraded one gets it from `tepui upgrade finalize`. */
-export const FORMAT_VERSION = 13;
+export const FORMAT_VERSION = 14;
 
 /** The format of the previous release, to which a cluster can return until its upgrade is finalized. */
-export const ROLLBACK_FORMAT = 12;
+export const ROLLBACK_FORMAT = 13;
 
 /** The oldest supported format. Formats 1 and 2 were never released. */
 export const OLDEST_FORMAT_WRITTEN = 3;
@@ -136,3 +136,9 @@ export const SKIPS_SINCE = 13;
 
 /** The first format with the agent condition `gpus-withdrawn`. */
 export const GPU_CONDITION_SINCE = 13;
+
+/** The first format in which a drain can wait for replacements. */
+export const WAITING_DRAINS_SINCE = 14;
+
+/** The first format in which demand names the tasks that it replaces. */
+export const MOVES_SINCE = 14;
