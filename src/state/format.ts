@@ -8,6 +8,9 @@ export const FORMAT_VERSION = 14;
 /** The format of the previous release, to which a cluster can return until its upgrade is finalized. */
 export const ROLLBACK_FORMAT = 13;
 
+/** The last format from before `tepui upgrade finalize`. Only the operator raises an upgraded cluster above it. */
+export const AUTOMATIC_FORMAT_MAX = 12;
+
 /** The oldest supported format. Formats 1 and 2 were never released. */
 export const OLDEST_FORMAT_WRITTEN = 3;
 

@@ -1,7 +1,7 @@
 // Raises the log format after an upgrade. Until then, commands whose events an older master cannot read are rejected.
 
 import { EVENT_KINDS } from "../event-kinds/index.ts";
-import { FORMAT_VERSION, OLDEST_FORMAT_WRITTEN, ROLLBACK_FORMAT } from "../format.ts";
+import { AUTOMATIC_FORMAT_MAX, FORMAT_VERSION, OLDEST_FORMAT_WRITTEN } from "../format.ts";
 import type { ClusterState } from "../model.ts";
 import { recordsOnUpgrade } from "../upgrade/records.ts";
 import { accepted, type Decision, rejected } from "./decision.ts";
@@ -11,7 +11,7 @@ import { accepted, type Decision, rejected } from "./decision.ts";
  * a cluster in that format is taken for a new one.
  */
 export function automaticFormat({ format }: ClusterState): number {
-  return format === OLDEST_FORMAT_WRITTEN ? FORMAT_VERSION : ROLLBACK_FORMAT;
+  return format === OLDEST_FORMAT_WRITTEN ? FORMAT_VERSION : AUTOMATIC_FORMAT_MAX;
 }
 
 /**
@@ -33,7 +33,7 @@ export function enforceFormat({ format }: ClusterState, decision: Decision): Dec
     if (event.kind === "FormatRaised") readable = event.format;
     const { since } = EVENT_KINDS[event.kind];
     if (since > readable)
-      return since > ROLLBACK_FORMAT ? rejected("masters-too-old", NOT_FINALIZED) : mastersTooOld();
+      return since > AUTOMATIC_FORMAT_MAX ? rejected("masters-too-old", NOT_FINALIZED) : mastersTooOld();
   }
   return decision;
 }

@@ -4,7 +4,12 @@ import type { ProcessVersion, UpgradeView } from "../../../contract/calls/upgrad
 import { listNames } from "../../../host/doctor/finding.ts";
 import { buildVersion } from "../../../host/version.ts";
 import { groupBy } from "../../../kernel/lists.ts";
-import { FORMAT_VERSION, OLDEST_FORMAT_WRITTEN, ROLLBACK_FORMAT } from "../../../state/format.ts";
+import {
+  AUTOMATIC_FORMAT_MAX,
+  FORMAT_VERSION,
+  OLDEST_FORMAT_WRITTEN,
+  ROLLBACK_FORMAT,
+} from "../../../state/format.ts";
 import { expectOk, RejectedError, Retry } from "../../client/http.ts";
 import { clusterTarget, hasLostLeadership, retryOnLeader } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
@@ -92,8 +97,9 @@ function versionTable(processes: readonly ProcessVersion[]): readonly Line[] {
 
 function rollbackText(format: number): string {
   if (format > ROLLBACK_FORMAT) return "Earlier releases cannot read it.";
-  return format === ROLLBACK_FORMAT
-    ? "Until you finalize the upgrade, you can roll back to the previous release."
+  const release = format === ROLLBACK_FORMAT ? "the previous release" : "any release that reads this format";
+  return format >= AUTOMATIC_FORMAT_MAX
+    ? `Until you finalize the upgrade, you can roll back to ${release}.`
     : "The format rises with the last master; after that, a rollback needs an export from the cluster's current release.";
 }
 
@@ -107,7 +113,8 @@ function stepLines({ text, subjects, unchecked }: Step, index: number): readonly
 
 async function finalize(flags: FinalizeFlags): Promise<void> {
   const before = await readIfServed<UpgradeView>(clusterTarget(flags), UPGRADE_PATH);
-  if (before === null) throw new RejectedError("the leader runs an older release; see tepui upgrade check");
+  if (before === null || before.newestFormat < FORMAT_VERSION)
+    throw new RejectedError("the leader runs an older release; see tepui upgrade check");
   const isPending = before.format < before.newestFormat;
   if (isPending && flags.yes !== true) {
     print(

@@ -104,3 +104,10 @@ test("the check names the older agents, and offers the rollback only until the f
   expect(after).toContain("Earlier releases cannot read it");
   expect(after).not.toMatch(/finalize|export the log|do not respond|listed once/);
 });
+
+test("a cluster in format 12 can roll back, until one finalization takes it to the newest format", async () => {
+  const { master, cli } = await startUpgrade([NEW]);
+  Object.assign(master.state(), { format: 12 });
+  expect(await cli("check")).toMatch(/roll back to any release that reads this format.*upgrade finalize/s);
+  expect(await cli("finalize --yes")).toContain(`writes log format ${FORMAT_VERSION}`);
+});

@@ -5,7 +5,7 @@ import { asId, asMillis, asWallMillis } from "../../../../src/kernel/ids.ts";
 import { unpackValue } from "../../../../src/state/codec/packing.ts";
 import { decodeEntry, encodeEntry } from "../../../../src/state/codec.ts";
 import { accepted } from "../../../../src/state/decide/decision.ts";
-import { enforceFormat } from "../../../../src/state/decide/format.ts";
+import { automaticFormat, enforceFormat, NOT_FINALIZED } from "../../../../src/state/decide/format.ts";
 import type { Event } from "../../../../src/state/events.ts";
 import { FORMAT_VERSION, OLDEST_FORMAT_WRITTEN } from "../../../../src/state/format.ts";
 import { decodeSnapshot, digest, encodeSnapshot } from "../../../../src/state/snapshot.ts";
@@ -28,6 +28,17 @@ describe("the active format", () => {
     const entries = cluster.log.length;
     cluster.do({ kind: "raise-format", format: OLDEST_FORMAT_WRITTEN });
     expect(cluster.log.length).toBe(entries);
+  });
+
+  it.each([4, 11, 12, 13])("does not rise above 12 without the operator, from %i", (format) => {
+    expect(automaticFormat({ ...new Cluster().state, format })).toBe(12);
+  });
+
+  it("asks for the finalization, not for newer masters, if an event needs format 13", () => {
+    const skipped = accepted([{ kind: "ActionSkipped" } as Event]);
+    expect(enforceFormat({ ...new Cluster().state, format: 12 }, skipped)).toMatchObject({
+      rejection: { message: NOT_FINALIZED },
+    });
   });
 
   it("is restored from a snapshot, with the wall-clock time", () => {
