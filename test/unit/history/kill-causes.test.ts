@@ -12,7 +12,7 @@ import { assertDefined } from "../../../src/kernel/assert.ts";
 import { type KillReason, withKillLabels } from "../../../src/kernel/declarations/kill-cause.ts";
 import { withEnd } from "../../../src/kernel/declarations/launch-failure.ts";
 import { asId, type TaskId } from "../../../src/kernel/ids.ts";
-import { FORMAT_VERSION, ROLLBACK_FORMAT } from "../../../src/state/format.ts";
+import { FORMAT_VERSION, KILL_REASONS_SINCE } from "../../../src/state/format.ts";
 import { why, whyJson } from "../../../src/state/why.ts";
 import { completeRecord } from "../../records/complete.ts";
 import { Cluster } from "../state/support/cluster.ts";
@@ -104,14 +104,14 @@ test("a KILL changes nothing about a drain that has begun, or about a crash", ()
 });
 
 test("the state gets no reason and no skip before the upgrade is finalized", () => {
-  const { cluster, kill, task } = running(ROLLBACK_FORMAT);
+  const { cluster, kill, task } = running(KILL_REASONS_SINCE - 1);
   kill({ cause: "update" });
   cluster.do({ kind: "record-skip", reason: "removal-delayed" });
   expect([task().kill, cluster.state.skips]).toStrictEqual([{ policy: null }, undefined]);
 });
 
 test("in an older log, the service's last failure tells that a health check failed", () => {
-  const { cluster, report, explained } = running(ROLLBACK_FORMAT);
+  const { cluster, report, explained } = running(KILL_REASONS_SINCE - 1);
   report(TERMINATED);
   const key = "failure//web";
   const value = JSON.stringify(

@@ -45,7 +45,7 @@ function withLastingTasks(moment: Moment, at: number, all: readonly Moment[]): M
   };
 }
 
-test.each([3, 6, 10, 11, 12, 13])("the running tasks of a log of format %i continue", async (format) => {
+test.each([3, 6, 10, 11, 12, 13, 14])("the running tasks of a log of format %i continue", async (format) => {
   const from = join(import.meta.dirname, `../../histories/v${format}`);
   const moments = (await momentsOf(from)).map(withLastingTasks).filter(({ running }) => running.length > 0);
   expect(moments).not.toEqual([]);

@@ -45,21 +45,24 @@ it.each(versions)("a bundle of the history %s verifies and replays", async (vers
   });
 });
 
-it.each(["v3", "v12", "v13"])("the redacted events of %s lead to its redacted states", async (version) => {
-  const hide = newPlaceholders();
-  const [original, replayed] = [createClusterState(), createClusterState()];
-  for await (const entry of entriesFrom(join(HISTORIES, version), 1)) {
-    const content = decodeLogEntry(entry);
-    if (content === null) continue;
-    applyEntry(original, content);
-    applyEntry(replayed, { ...content, events: content.events.map((event) => redactEvent(event, hide)) });
-    if (entry.index % 25 !== 0) continue;
-    const [expected, actual] = [redactState(original, hide), encodeSnapshot(replayed)];
-    if (Buffer.compare(expected, actual) !== 0)
-      expect(decodeSnapshot(actual)).toEqual(decodeSnapshot(expected));
-  }
-  expect(replayed.eventCount).toBeGreaterThan(100);
-});
+it.each(["v3", "v12", "v13", "v14"])(
+  "the redacted events of %s lead to its redacted states",
+  async (version) => {
+    const hide = newPlaceholders();
+    const [original, replayed] = [createClusterState(), createClusterState()];
+    for await (const entry of entriesFrom(join(HISTORIES, version), 1)) {
+      const content = decodeLogEntry(entry);
+      if (content === null) continue;
+      applyEntry(original, content);
+      applyEntry(replayed, { ...content, events: content.events.map((event) => redactEvent(event, hide)) });
+      if (entry.index % 25 !== 0) continue;
+      const [expected, actual] = [redactState(original, hide), encodeSnapshot(replayed)];
+      if (Buffer.compare(expected, actual) !== 0)
+        expect(decodeSnapshot(actual)).toEqual(decodeSnapshot(expected));
+    }
+    expect(replayed.eventCount).toBeGreaterThan(100);
+  },
+);
 
 it("starts after the entries that a follower has received only as a snapshot", async () => {
   const dataDirectory = await mkdtemp(join(dir, "follower-"));

@@ -10,7 +10,7 @@ import { toRequestCall } from "../../../../src/frameworks/sdk/scheduler/request-
 import { type AgentId, asId } from "../../../../src/kernel/ids.ts";
 import { CLUSTER_NETWORK } from "../../../../src/kernel/network-names.ts";
 import type { Result } from "../../../../src/kernel/result.ts";
-import { FORMAT_VERSION, ROLLBACK_FORMAT } from "../../../../src/state/format.ts";
+import { FORMAT_VERSION, NEEDS_SINCE } from "../../../../src/state/format.ts";
 import { REFUSED_IMAGE_MS } from "../../../../src/state/images/limits.ts";
 import { frameworkOf } from "../../../../src/state/lookups.ts";
 import { checkAgentFor } from "../../../../src/state/placement/sites.ts";
@@ -85,7 +85,7 @@ function setUp(format = FORMAT_VERSION) {
 const rack = (value: number): Attribute => ({ name: "rack", type: "SCALAR", scalar: { value } });
 const inRack = (equals: string) => ({ constraints: [[{ attribute: "rack", equals }]] });
 
-describe.each([ROLLBACK_FORMAT, FORMAT_VERSION])("at format %i", (format) => {
+describe.each([NEEDS_SINCE - 1, FORMAT_VERSION])("at format %i", (format) => {
   it("grants a gang the agent whose numeric attribute matches", () => {
     const { addAgent, state, granted } = setUp(format);
     const [, second] = [1, 2].map((n) => addAgent(`a${n}`, "cpus:2", [rack(n)]));
@@ -179,7 +179,7 @@ describe.each([ROLLBACK_FORMAT, FORMAT_VERSION])("at format %i", (format) => {
     state(all);
     const rest = { name: "", id: "x", count: 1, priority: 1, preemptible: false, wait: expect.anything() };
     expect(cluster.state.preemption.statements.get(frameworkId)?.demands).toEqual([
-      { ...needsOf(format === ROLLBACK_FORMAT ? older : all), ...rest },
+      { ...needsOf(format < NEEDS_SINCE ? older : all), ...rest },
     ]);
   });
 });
