@@ -68,6 +68,8 @@ const LABELS = {
   TEPUI_PIN_IMAGE: on(["service"], flag),
   TEPUI_SHARED_VOLUMES: on(["service", "job"], flag),
   TEPUI_ROLLBACK_AFTER_SECONDS: on(["service"], seconds),
+  TEPUI_CANARY: on(["service"], count),
+  TEPUI_PROMOTE_AFTER_SECONDS: on(["service"], seconds),
   TEPUI_UPDATE_DELAY_SECONDS: on(["service"], seconds),
   TEPUI_SHUTDOWN_DELAY_SECONDS: on(["service"], { ...seconds, max: SHUTDOWN_DELAY_SECONDS_MAX }),
   TEPUI_RESTART: on(["service"], oneOf("any", "on-failure", "none")),

@@ -161,6 +161,10 @@ export const SERVICES_DOCS: RouteDocs = {
     json(UNSPECIFIED),
   ),
   "POST /v2/definitions/jobs": ok("Create or replace a job", json(UNSPECIFIED), APPLY_DEFINITION),
+  "GET /v2/canaries": ok("List the updates whose canaries have not been promoted", json(UNSPECIFIED)),
+  "POST /v2/canaries/{id}/promote": ok("Promote the canaries of an app or pod", json(UNSPECIFIED), {
+    query: { force: [STRING, "`true` also promotes canaries that are not healthy."] },
+  }),
   "GET /v2/rebalance": ok("List the instances that a rebalance is moving", json(UNSPECIFIED)),
   "POST /v2/rebalance": ok(
     "Spread the instances of services over zones and agents again",

@@ -45,6 +45,8 @@ export interface Services {
     id: string,
     options: { readonly force: boolean },
   ): Promise<Result<ChangeResult | undefined, DeploymentConflict>>;
+  /** Continues an update that waits with canaries. Without `force`, they must be healthy. */
+  promote(specId: PathId, options: { readonly force: boolean }): Promise<Result<Promotion, PromotionRefusal>>;
   /** Reads the list of agents again. Absent if the core runs without masters. */
   refreshAgents?(): Promise<void>;
   /** Starts to move the instances of these run specs that spoil the spread. Omits the run specs that need no move. */
@@ -105,6 +107,15 @@ export interface ChangeResult {
   readonly deploymentId?: string;
   readonly version: string;
   readonly desired: DesiredState;
+}
+
+export interface Promotion {
+  readonly deploymentId: string;
+  readonly version: string;
+}
+
+export interface PromotionRefusal {
+  readonly kind: "no-canaries" | "unhealthy";
 }
 
 export interface KillResult {

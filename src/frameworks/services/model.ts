@@ -192,6 +192,21 @@ export interface Deployment extends Skewed {
   readonly after: ReadonlyMap<PathId, RunSpec | undefined>;
   /** The run specs whose old instances keep running, because the check of their replacements has not passed. */
   readonly held?: Readonly<Record<PathId, { readonly isRefused: boolean; readonly reason: string }>>;
+  /** The run specs whose new version has not been promoted yet. */
+  readonly canaries?: Readonly<Record<PathId, Canaries>>;
+  /** Set while the current step waits only for the promotion of healthy canaries. In steady time. */
+  readonly pausedAt?: number;
+  /** The length of the earlier pauses. They count toward no timeout. */
+  readonly pausedMs?: number;
+  /** By run spec: how many old instances a restart policy has ended. They are not repaired. */
+  readonly ended?: Readonly<Record<PathId, number>>;
+}
+
+export interface Canaries {
+  /** The version that keeps its full count until the promotion. */
+  readonly stableVersion: string;
+  /** Set while all canaries are healthy. In steady time. */
+  readonly healthySince?: number;
 }
 
 /** Why an offer was not used, in the order in which Marathon checks. */

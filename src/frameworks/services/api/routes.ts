@@ -6,6 +6,7 @@ import type { RouteSpec } from "../../shared/api/route.ts";
 import type { ApiContext, ProcessContext } from "./context.ts";
 import { deleteApp, postApp, restartApp, updateApp, updateApps } from "./handlers/app-changes.ts";
 import { getAppOrApps, listApps } from "./handlers/apps.ts";
+import { listCanaries, promoteCanaries } from "./handlers/canaries.ts";
 import { getServiceDefinition, postServiceDefinition } from "./handlers/definitions.ts";
 import { cancelDeployment, listDeployments } from "./handlers/deployments.ts";
 import {
@@ -158,6 +159,8 @@ export const SERVICE_ROUTES: readonly Route[] = [
 
   { method: "GET", path: "/v2/deployments", permission: "view", handle: listDeployments },
   { method: "DELETE", path: "/v2/deployments/{id}", permission: "change", handle: cancelDeployment },
+  { method: "GET", path: "/v2/canaries", permission: "view", handle: listCanaries },
+  { method: "POST", path: "/v2/canaries/{id+}/promote", permission: "change", handle: promoteCanaries },
   { method: "GET", path: "/v2/queue", permission: "view", handle: getQueue },
   { method: "DELETE", path: "/v2/queue/{id+}/delay", permission: "change", handle: resetDelay },
   { method: "GET", path: "/v2/rebalance", permission: "view", handle: listMoves },

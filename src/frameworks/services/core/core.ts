@@ -99,6 +99,7 @@ export interface Core {
   /** The principal whose request the current step executes. */
   user?: string | undefined;
   isSubscribed: boolean;
+  subscribedAt: number;
   /** The leading master's region. */
   homeRegion: string | undefined;
   /** Timestamp of the newest version issued. */
@@ -180,6 +181,7 @@ export function newCore(random: Random, placement: Core["placement"]): Core {
     maintenance: new Map(),
     draining: new Set(),
     isSubscribed: false,
+    subscribedAt: 0,
     homeRegion: undefined,
     versionMs: 0,
   };

@@ -119,3 +119,6 @@ export const VACANCY_MS_MAX = 300_000;
 
 /** The agents of earlier failures that the diagnosis of a crash loop names. */
 export const FAILURE_HOSTS_MAX = 5;
+
+/** After it subscribes, the scheduler needs this long to learn whether the canaries are still healthy. */
+export const PROMOTION_AFTER_FAILOVER_MS_MIN = 15_000;

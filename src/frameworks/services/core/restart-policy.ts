@@ -38,3 +38,8 @@ export function runsAtMostOnce(spec: RunSpec | undefined): boolean {
 export function hasEnded({ outcome }: Instance): boolean {
   return outcome === "complete" || outcome === "failed";
 }
+
+/** True if an additional instance would repeat work, or exceed the concurrency. */
+export function isJob(spec: RunSpec): boolean {
+  return runsAtMostOnce(spec) || (restartPolicyOf(spec)?.concurrency ?? Infinity) < Infinity;
+}

@@ -5,8 +5,15 @@ import type { VolumeRequest } from "../../../contract/named-volumes.ts";
 import { PRIORITY_LABEL } from "../../../contract/priority-label.ts";
 import { isDeepEqual } from "../../../kernel/deep-equal.ts";
 import { maxOf } from "../../../kernel/lists.ts";
+import { sharesVolumes } from "../../shared/definitions/one-writer.ts";
 import type { PathId } from "../../shared/definitions/types.ts";
-import { exclusiveStorageOf, exclusiveVolumesOf, namedVolumesOf } from "../definitions/mounted-volumes.ts";
+import {
+  exclusiveStorageOf,
+  exclusiveVolumesOf,
+  hasWritableVolume,
+  namedVolumesOf,
+  writableStorageOf,
+} from "../definitions/mounted-volumes.ts";
 import { RESIDENT_HEALTH_CAPACITY } from "../definitions/normalization/defaults.ts";
 import type { AppHealthCheck, Autoscaling, UnreachableStrategy } from "../definitions/types.ts";
 import type { RunSpec } from "../model.ts";
@@ -266,4 +273,11 @@ export function imagesOf(spec: RunSpec): readonly SpecImage[] {
 /** Apps and groups that must be deployed first. */
 export function dependenciesOf(spec: RunSpec): readonly PathId[] {
   return spec.kind === "app" ? (spec.definition.dependencies ?? []) : [];
+}
+
+/** An old version may damage the data that a new one has written. */
+export function ownsData(spec: RunSpec): boolean {
+  const { definition } = spec;
+  const writes = hasWritableVolume(definition) || writableStorageOf(definition).length > 0;
+  return isResident(spec) || stopsFirst(spec) || (writes && sharesVolumes(definition.labels) !== true);
 }

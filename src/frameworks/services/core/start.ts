@@ -17,6 +17,8 @@ import type {
   KillOptions,
   KillResult,
   MarathonEvent,
+  Promotion,
+  PromotionRefusal,
   RebalancePlan,
   ReplacementCheck,
 } from "../interfaces.ts";
@@ -26,6 +28,7 @@ import { adopt, classify } from "./adoption/adopt.ts";
 import { adjustToRestore } from "./adoption/restored-entries.ts";
 import { autoscale } from "./autoscaling/autoscale.ts";
 import { type Core, guardSpec, instancesOf, newCore, snapshotOf } from "./core.ts";
+import { promote } from "./deployments/canaries.ts";
 import {
   cancelDeployment,
   changeDesiredState,
@@ -156,6 +159,13 @@ class CoreServices implements RunningServices {
     { force }: { readonly force: boolean },
   ): Promise<Result<ChangeResult | undefined, DeploymentConflict>> {
     return ok(await this.driver.run((core) => cancelDeployment(core, id, force)));
+  }
+
+  promote(
+    specId: PathId,
+    { force }: { readonly force: boolean },
+  ): Promise<Result<Promotion, PromotionRefusal>> {
+    return this.driver.run((core) => promote(core, specId, force));
   }
 
   rebalance(specIds: readonly PathId[], { dryRun }: { readonly dryRun: boolean }): Promise<RebalancePlan> {

@@ -110,6 +110,7 @@ function onStatus(core: Core, status: TaskStatus): void {
 
 function onSubscribed(core: Core, frameworkId: string): void {
   core.isSubscribed = true;
+  core.subscribedAt = core.nowMs;
   if (core.state.frameworkId !== frameworkId) {
     core.state.frameworkId = frameworkId;
     persist(core, { kind: "framework", value: frameworkId });

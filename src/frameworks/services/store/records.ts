@@ -188,7 +188,14 @@ const deployment = record<StoredDeployment>(
     before: versions,
     after: versions,
   },
-  { skewMs: number, held: dictionary(record({ isRefused: boolean, reason: string }, {})) },
+  {
+    skewMs: number,
+    held: dictionary(record({ isRefused: boolean, reason: string }, {})),
+    canaries: dictionary(record({ stableVersion: string }, { healthySince: number })),
+    pausedAt: number,
+    pausedMs: number,
+    ended: dictionary(number),
+  },
 );
 
 const autoscaler = record<Autoscaler>(

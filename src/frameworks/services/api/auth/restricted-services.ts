@@ -11,7 +11,7 @@ import { parentsOf } from "../../../shared/definitions/paths.ts";
 import { createRejection, type Rejection } from "../../../shared/definitions/rejection.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import { dependenciesOf } from "../../core/run-spec.ts";
-import { rollbackTarget } from "../../core/state/healthy-versions.ts";
+import { rollbackTargets } from "../../core/state/healthy-versions.ts";
 import { changedKeys } from "../../definitions/edits/overlay-map.ts";
 import type {
   ChangeOptions,
@@ -19,6 +19,8 @@ import type {
   DeploymentConflict,
   KillOptions,
   KillResult,
+  Promotion,
+  PromotionRefusal,
   RebalancePlan,
   Services,
 } from "../../interfaces.ts";
@@ -47,6 +49,10 @@ export interface HandlerServices
     id: string,
     options: { readonly force: boolean },
   ): Promise<Result<ChangeResult | undefined, DeploymentConflict | Rejection>>;
+  promote(
+    specId: PathId,
+    options: { readonly force: boolean },
+  ): Promise<Result<Promotion, PromotionRefusal | Rejection>>;
 }
 
 const OUTSIDE_NAMESPACES = createRejection(
@@ -147,8 +153,8 @@ export class RestrictedServices implements HandlerServices {
     const { deployments, versions } = this.#services.state();
     const deployment = deployments.get(id);
     if (this.#rights.isMember && !this.state().deployments.has(id)) return ok(undefined);
-    const previous = options.force ? [] : [...(deployment?.before.values() ?? [])];
-    const restored = previous.map((spec) => spec && rollbackTarget(versions, spec));
+    const restored =
+      options.force || deployment === undefined ? [] : [...rollbackTargets(versions, deployment).values()];
     const requirements = combinedRequirements(restored);
     const affectedPaths = [...(deployment?.after.keys() ?? [])];
     await this.#rights.loadUserVerdicts(requirements);
@@ -157,6 +163,17 @@ export class RestrictedServices implements HandlerServices {
     return await this.#audited(
       { action: options.force ? "cancelled the deployment of" : "rolled back", about: affectedPaths },
       () => this.#services.cancelDeployment(id, options),
+    );
+  }
+
+  async promote(
+    specId: PathId,
+    options: { readonly force: boolean },
+  ): Promise<Result<Promotion, PromotionRefusal | Rejection>> {
+    const rejection = this.#checkChanges([specId]);
+    if (rejection !== undefined) return err(rejection);
+    return await this.#audited({ action: "promoted the canaries of", about: [specId] }, () =>
+      this.#services.promote(specId, options),
     );
   }
 

@@ -15,6 +15,7 @@ import type { ChangeOptions, ChangeResult, DeploymentConflict } from "../../inte
 import type { DesiredState, ServicesState } from "../../model.ts";
 import type { ApiContext } from "../context.ts";
 import { changeErrorReply } from "../deployment-replies.ts";
+import { allowsCanaries, checkCanaries, requestsCanaries, UNFINALIZED } from "../guards/canaries.ts";
 import { checkCounts } from "../guards/counts.ts";
 import { checkDefinitionSizes } from "../guards/definition-size.ts";
 import { withWarning } from "../guards/ignored-input.ts";
@@ -48,7 +49,7 @@ export async function applyEdit(
   const state = services.state();
   let isNew = false;
   let requested: DesiredState | undefined;
-  const changed = await changeWithClaims(
+  const changed = await changeIfSupported(
     context,
     (desired, version) => {
       isNew = !desired.specs.has(id) && !desired.groups.has(id);
@@ -66,6 +67,21 @@ export async function applyEdit(
     respond({ ...changed.value, id, isNew, requested: requested ?? changed.value.desired }),
     edit.value,
   );
+}
+
+/** Only a change that requests canaries asks the masters for the log format. */
+async function changeIfSupported(
+  context: ApiContext,
+  change: Edit["change"],
+  options: ChangeOptions,
+): Promise<Result<ChangeResult, Rejection | DeploymentConflict>> {
+  const withoutCanaries: Edit["change"] = (desired, version) => {
+    const next = change(desired, version);
+    return next.ok && requestsCanaries(desired, next.value) ? err(UNFINALIZED) : next;
+  };
+  const changed = await changeWithClaims(context, withoutCanaries, options);
+  if (changed.ok || changed.error !== UNFINALIZED || !(await allowsCanaries(context))) return changed;
+  return await changeWithClaims(context, change, options);
 }
 
 /** The core cannot wait for the masters, so a change that needs claims is abandoned, and repeated once it has them. */
@@ -126,7 +142,7 @@ export function checkChange(
   { namespaces }: ApiContext["settings"],
 ): Result<DesiredState, Rejection> {
   const bounded = checkDefinitionSizes(desired, checkCounts(desired, next, namespaces));
-  const checked = checkVolumesUnchanged(desired, bounded, state);
+  const checked = checkCanaries(desired, checkVolumesUnchanged(desired, bounded, state));
   return checkNamespaceRules(desired, checked, namespaces);
 }
 

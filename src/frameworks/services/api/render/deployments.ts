@@ -22,6 +22,7 @@ export function renderDeployment(state: ServicesState, deployment: Deployment): 
     currentStep: step + 1,
     totalSteps: steps.length,
     ...(held.length > 0 && { held }),
+    ...(deployment.pausedAt !== undefined && { isPaused: true }),
   };
 }
 

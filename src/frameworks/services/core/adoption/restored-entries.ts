@@ -1,5 +1,7 @@
 // Adjusts a store that was restored from a backup, before the core loads it.
+
 import { withSkew } from "../../../runtime/steady-time.ts";
+import type { Deployment } from "../../model.ts";
 import { type Core, persist } from "../core.ts";
 import type { StateEntry } from "../state/entries.ts";
 
@@ -19,11 +21,20 @@ export function adjustToRestore(core: Core, entries: Iterable<StateEntry>): Iter
  */
 function adjusted(core: Core, entry: StateEntry, idBase: number): StateEntry {
   if (entry.kind === "deployment" && entry.value !== undefined)
-    return { ...entry, value: withSkew({ ...entry.value, startedAt: core.wallMs }, core) };
+    return { ...entry, value: withSkew({ ...withoutPauses(entry.value), startedAt: core.wallMs }, core) };
   if (entry.kind === "autoscaler" && entry.value !== undefined)
     return { ...entry, value: { ...entry.value, lower: [] } };
   if (entry.kind !== "instance" || entry.value === undefined) return entry;
   const instance = { ...entry.value, idBase };
   const isRunning = instance.condition === "Running";
   return { ...entry, value: isRunning ? instance : withSkew({ ...instance, since: core.wallMs }, core) };
+}
+
+function withoutPauses({ pausedAt: _at, pausedMs: _ms, ...deployment }: Deployment): Deployment {
+  if (deployment.canaries === undefined) return deployment;
+  const canaries = Object.entries(deployment.canaries).map(([id, { healthySince: _, ...each }]) => [
+    id,
+    each,
+  ]);
+  return { ...deployment, canaries: Object.fromEntries(canaries) };
 }

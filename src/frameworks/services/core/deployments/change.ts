@@ -16,11 +16,11 @@ import type {
   KillResult,
   ReplacementCheck,
 } from "../../interfaces.ts";
-import type { DesiredState, Group, Instance, RunSpec } from "../../model.ts";
+import type { Canaries, Deployment, DesiredState, Group, Instance, RunSpec } from "../../model.ts";
 import { syncAutoscaler } from "../autoscaling/records.ts";
 import { type Core, emitEvent, instancesOf, newVersion, persist } from "../core.ts";
-import { firstChecksOf } from "../instances/converge.ts";
 import { hasVolumes, killInstance, retireInstance, wipeInstance } from "../instances/instances.ts";
+import { firstChecksOf } from "../instances/replace.ts";
 import { CHECKS_IN_FLIGHT_MAX } from "../limits.ts";
 import {
   configVersionOf,
@@ -30,8 +30,8 @@ import {
   versionOf,
   withInstanceCount,
 } from "../run-spec.ts";
-import { rollbackTarget } from "../state/healthy-versions.ts";
-import { restoresDigests, withImagePolicy } from "../state/image-policy.ts";
+import { rollbackTargets } from "../state/healthy-versions.ts";
+import { restoresDigests, rollbackSource, withImagePolicy } from "../state/image-policy.ts";
 import { ServicePorts } from "../state/service-ports.ts";
 import { forgetSkips } from "../state/skips.ts";
 import {
@@ -41,7 +41,8 @@ import {
   withCreator,
   withVersion,
 } from "../state/versions.ts";
-import { abortDeployment, remainingWorkOf, startDeployment } from "./deployments.ts";
+import { canariesOf, planCanaries } from "./canaries.ts";
+import { abortDeployment, deploymentFor, remainingWorkOf, startDeployment } from "./deployments.ts";
 import { ancestorsOf, isInside, planSteps, type UnfinishedActions } from "./plan.ts";
 
 type Specs = Map<PathId, RunSpec | undefined>;
@@ -65,7 +66,9 @@ export function changeDesiredState(
   }
   const specs = diffSpecs(desired.specs, requested.specs, restarted);
   // A deletion is never blocked by a running deployment.
-  const locked = [...specs].filter(([id, spec]) => spec !== undefined && core.deploymentOf.has(id));
+  const locked = [...specs].filter(
+    ([id, spec]) => spec !== undefined && isLocked(core, spec, restarted.has(id)),
+  );
   if (locked.length > 0 && options.force !== true) {
     return err({
       kind: "locked",
@@ -86,14 +89,27 @@ export function changeDesiredState(
     options.onChecks?.(checks);
     return ok({ version, desired });
   }
+  const rolledBack = new Set<PathId>();
   for (const [id, spec] of specs) {
+    if (spec && rollbackSource(core, spec, desired.specs.get(id))?.wasHealthy) rolledBack.add(id);
     if (spec !== undefined) specs.set(id, finalize(id, spec));
     updateServicePorts(core, desired.specs.get(id), specs.get(id));
   }
   const deleted = [...specs].flatMap(([id, spec]) => (spec === undefined ? id : []));
-  const changed = deploy(core, version, specs, requested.groups, CANCELLED_REASON);
+  const changed = deploy(core, version, specs, requested.groups, CANCELLED_REASON, rolledBack);
   if (options.deleteVolumes === true) for (const id of deleted) deleteVolumes(core, id);
   return ok(changed);
+}
+
+/** Canaries may wait for days, so their deployment allows scaling. */
+function isLocked(core: Core, spec: RunSpec, isRestarted: boolean): boolean {
+  const { id } = spec.definition;
+  const old = core.state.specs.get(id);
+  if (old === undefined || canariesOf(core, id) === undefined) return core.deploymentOf.has(id);
+  // Scaling to 0 ends the deployment, which amounts to a promotion.
+  return (
+    isRestarted || instanceCountOf(spec) === 0 || !isSameConfig(old, new ServicePorts().assign(spec, old))
+  );
 }
 
 /** The other run specs of the change may make room, so their instances count as stopped. The deployment checks again. */
@@ -176,12 +192,16 @@ export function cancelDeployment(
     abortDeployment(core, deployment, reason);
     return { version: deployment.version, desired: desiredStateOf(core) };
   }
-  const targets: Specs = new Map();
-  for (const [specId, old] of deployment.before) {
-    targets.set(specId, old && rollbackTarget(core.state.versions, old));
-    updateServicePorts(core, deployment.after.get(specId), targets.get(specId));
-  }
-  return deploy(core, newVersion(core), targets, desiredStateOf(core).groups, reason);
+  const targets = rollbackTargets(core.state.versions, deployment);
+  for (const [specId, target] of targets) updateServicePorts(core, deployment.after.get(specId), target);
+  return deploy(
+    core,
+    newVersion(core),
+    targets,
+    desiredStateOf(core).groups,
+    reason,
+    new Set(targets.keys()),
+  );
 }
 
 /**
@@ -194,15 +214,20 @@ function deploy(
   specs: Specs,
   groups: ReadonlyMap<PathId, Group>,
   reason: string,
+  rolledBack: ReadonlySet<PathId>,
 ): ChangeResult {
   const before: Specs = new Map([...specs.keys()].map((id) => [id, core.state.specs.get(id)]));
   const unfinished: UnfinishedActions = new Map();
-  for (const id of deploymentsOf(core, [...specs.keys()])) {
+  const superseded = deploymentsOf(core, [...specs.keys()]);
+  for (const id of superseded) {
     for (const [specId, remaining] of remainingWorkOf(core, id)) {
       if (!specs.has(specId)) specs.set(specId, core.state.specs.get(specId));
       before.set(specId, remaining.from);
       if (remaining.action !== undefined) unfinished.set(specId, remaining.action);
     }
+  }
+  const updateState = updateStateOf(core, specs, rolledBack);
+  for (const id of superseded) {
     const old = core.state.deployments.get(id);
     if (old !== undefined) abortDeployment(core, old, reason);
   }
@@ -219,7 +244,10 @@ function deploy(
   if (!isEmpty) {
     startDeployment(
       core,
-      withSkew({ id, version, steps, step: 0, startedAt: core.wallMs, before, after: specs }, core),
+      withSkew(
+        { id, version, steps, step: 0, startedAt: core.wallMs, before, after: specs, ...updateState },
+        core,
+      ),
     );
   }
   // After a crash between the deployment's entry and these, `load` restores the desired versions from the deployment.
@@ -231,6 +259,26 @@ function deploy(
   pruneDeletedSpecs(core);
   if (!isEmpty || changedGroups.size > 0) emitEvent(core, "group_change_success", { groupId: "/", version });
   return { ...(isEmpty ? {} : { deploymentId: id }), version, desired: desiredStateOf(core) };
+}
+
+/** The canaries of a new deployment, and the ended instances that it inherits. A rollback has neither. */
+function updateStateOf(
+  core: Core,
+  specs: Specs,
+  rolledBack: ReadonlySet<PathId>,
+): Pick<Deployment, "canaries" | "ended"> {
+  const canaries: Record<PathId, Canaries> = {};
+  const ended: Record<PathId, number> = {};
+  for (const [id, spec] of specs) {
+    if (spec === undefined || rolledBack.has(id)) continue;
+    const [planned, count] = [planCanaries(core, spec), deploymentFor(core, id)?.ended?.[id]];
+    if (planned !== undefined) canaries[id] = planned;
+    if (count !== undefined) ended[id] = count;
+  }
+  return {
+    ...(Object.keys(canaries).length > 0 && { canaries }),
+    ...(Object.keys(ended).length > 0 && { ended }),
+  };
 }
 
 export function desiredStateOf({ state }: Core): DesiredState {

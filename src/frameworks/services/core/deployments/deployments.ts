@@ -24,6 +24,16 @@ export function targetOf(core: Core, specId: PathId): Target {
   return { spec: deployment.after.get(specId), isReplacing: progress.restarted.has(specId) };
 }
 
+export function deploymentFor(core: Core, specId: PathId): Deployment | undefined {
+  return core.state.deployments.get(core.deploymentOf.get(specId) ?? "");
+}
+
+/** Replaces the record of a running deployment. */
+export function putDeployment(core: Core, value: Deployment): void {
+  core.state.deployments.set(value.id, value);
+  persist(core, { kind: "deployment", id: value.id, value });
+}
+
 export function startDeployment(core: Core, deployment: Deployment): void {
   persist(core, { kind: "deployment", id: deployment.id, value: deployment });
   resumeDeployment(core, deployment);
@@ -113,11 +123,12 @@ export function abortDeployment(core: Core, deployment: Deployment, reason: stri
 
 /**
  * Time of the automatic rollback: the earliest that the run specs' labels request. Undefined for a deployment that is
- * itself a rollback.
+ * itself a rollback, or is paused.
  */
 export function rollbackAt(deployment: Deployment): number | undefined {
-  const { after, before } = deployment;
-  const startedAt = toSteady(deployment, deployment.startedAt);
+  const { after, before, pausedAt, pausedMs = 0 } = deployment;
+  if (pausedAt !== undefined) return undefined;
+  const startedAt = toSteady(deployment, deployment.startedAt) + pausedMs;
   let earliest: number | undefined;
   for (const [id, spec] of after) {
     const old = before.get(id);
@@ -140,8 +151,7 @@ function nextStep(core: Core, id: string): void {
     return;
   }
   const next = { ...deployment, step };
-  core.state.deployments.set(id, next);
-  persist(core, { kind: "deployment", id, value: next });
+  putDeployment(core, next);
   progress.pending = idsOf(next.steps[step]);
   for (const specId of progress.pending) core.dirty.add(specId);
   emitStepEvent(core, next, "deployment_info");

@@ -5,13 +5,12 @@
 // never outlast the update. A version that has no instance left is not started again, because its data may have been migrated.
 
 import { toSteady } from "../../../runtime/steady-time.ts";
-import { sharesVolumes } from "../../../shared/definitions/one-writer.ts";
-import { hasWritableVolume, writableStorageOf } from "../../definitions/mounted-volumes.ts";
 import type { Deployment, Instance, RunSpec } from "../../model.ts";
 import { type Core, instancesOf, persist, specOf, steadySince } from "../core.ts";
+import { deploymentFor } from "../deployments/deployments.ts";
 import { requestOffers } from "../offers/revive.ts";
 import { restartPolicyOf } from "../restart-policy.ts";
-import { configVersionOf, instanceCountOf, isResident, roleOf, stopsFirst } from "../run-spec.ts";
+import { configVersionOf, instanceCountOf, ownsData } from "../run-spec.ts";
 import { delayRepairs } from "./backoff.ts";
 import { isReady, newInstance, putInstance } from "./instances.ts";
 import { inKillOrder } from "./kill-order.ts";
@@ -37,12 +36,12 @@ export function planRepairs(
   old: readonly Instance[],
   { healthyMin, readyCount }: { readonly healthyMin: number; readonly readyCount: number },
 ): Repairs | undefined {
-  const deployment = core.state.deployments.get(core.deploymentOf.get(spec.definition.id) ?? "");
+  const deployment = deploymentFor(core, spec.definition.id);
   if (deployment === undefined || readyCount > healthyMin) return undefined;
   const version = lastHealthyVersion(core, spec);
   if (version === undefined) return undefined;
   const own = old.filter((each) => configVersionOf(specOf(core, each) ?? spec) === configVersionOf(version));
-  const shortfall = Math.min(healthyMin, countBefore(deployment, spec)) - readyCount;
+  const shortfall = Math.min(healthyMin, outgoingCountOf(core, spec)) - readyCount;
   // The instances that a restart policy has ended are not known here, and a new one would run their work again.
   const mayAdd = restartPolicyOf(version) === undefined;
   const isMoving = own.some((each) => isReady(core, each) && mustMove(core, version, each));
@@ -88,13 +87,16 @@ function recovering(
   return recent;
 }
 
-/** An update that also raises the count adds only new instances. A later scale-up applies to both versions. */
-function countBefore({ before }: Deployment, spec: RunSpec): number {
-  const previous = before.get(spec.definition.id) ?? spec;
-  return instanceCountOf(configVersionOf(previous) === configVersionOf(spec) ? spec : previous);
+/** An update that also changes the count applies it only to the new version. Later scaling applies to both. */
+export function outgoingCountOf(core: Core, spec: RunSpec): number {
+  const { id } = spec.definition;
+  const deployment = deploymentFor(core, id);
+  const previous = deployment?.before.get(id) ?? spec;
+  const count = instanceCountOf(configVersionOf(previous) === configVersionOf(spec) ? spec : previous);
+  return Math.max(0, count - (deployment?.ended?.[id] ?? 0));
 }
 
-function lastHealthyVersion(core: Core, spec: RunSpec): RunSpec | undefined {
+export function lastHealthyVersion(core: Core, spec: RunSpec): RunSpec | undefined {
   const { id } = spec.definition;
   const lost = [...(core.expungedOf.get(id) ?? [])].flatMap((each) => core.expunged.get(each) ?? []);
   const inUse = new Set(
@@ -104,13 +106,5 @@ function lastHealthyVersion(core: Core, spec: RunSpec): RunSpec | undefined {
   const version = [...(core.state.versions.get(id)?.values() ?? [])].findLast(
     (each) => each.wasHealthy === true && inUse.has(configVersionOf(each)),
   );
-  if (version === undefined || roleOf(version) !== roleOf(spec)) return undefined;
-  return ownsData(spec) || ownsData(version) ? undefined : version;
-}
-
-/** An old version may damage the data that a new one has written. */
-function ownsData(spec: RunSpec): boolean {
-  const { definition } = spec;
-  const writes = hasWritableVolume(definition) || writableStorageOf(definition).length > 0;
-  return isResident(spec) || stopsFirst(spec) || (writes && sharesVolumes(definition.labels) !== true);
+  return version === undefined || ownsData(spec) || ownsData(version) ? undefined : version;
 }

@@ -6,7 +6,8 @@ import type { AdmissionVerdict } from "../../../sdk/pure.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { ReplacementCheck } from "../../interfaces.ts";
 import type { Instance, RunSpec } from "../../model.ts";
-import { type CheckState, type Core, persist, specOf } from "../core.ts";
+import { type CheckState, type Core, specOf } from "../core.ts";
+import { deploymentFor, putDeployment } from "../deployments/deployments.ts";
 import { CHECK_PENDING_RETRY_MS, CHECK_REFUSED_RETRY_MS, HELD_SPECS_RECORDED_MAX } from "../limits.ts";
 import { configVersionOf, isResident, stopsFirst, volumeRequestsOf } from "../run-spec.ts";
 import { recordSkip } from "../state/skips.ts";
@@ -111,13 +112,11 @@ export function finishChecks(core: Core, specId: PathId): number {
 
 /** `tepui why` and the API read the reason from the deployment. */
 function recordHold(core: Core, specId: PathId, verdict: AdmissionVerdict | undefined): void {
-  const deployment = core.state.deployments.get(core.deploymentOf.get(specId) ?? "");
+  const deployment = deploymentFor(core, specId);
   if (deployment === undefined || deployment.held?.[specId]?.reason === verdict?.reason) return;
   const { held: { [specId]: _, ...others } = {}, ...rest } = deployment;
   if (Object.keys(others).length >= HELD_SPECS_RECORDED_MAX) return;
   const own = verdict && { [specId]: { isRefused: verdict.status === "refused", reason: verdict.reason } };
   const held = { ...others, ...own };
-  const value = Object.keys(held).length === 0 ? rest : { ...rest, held };
-  core.state.deployments.set(value.id, value);
-  persist(core, { kind: "deployment", id: value.id, value });
+  putDeployment(core, Object.keys(held).length === 0 ? rest : { ...rest, held });
 }

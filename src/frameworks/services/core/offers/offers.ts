@@ -33,8 +33,8 @@ import {
   specOf,
 } from "../core.ts";
 import { vacatedAgents } from "../deployments/deployments.ts";
-import { vacanciesOf } from "../instances/converge.ts";
 import { isDelayed } from "../instances/delays.ts";
+import { vacanciesOf } from "../instances/every-agent.ts";
 import { hasVolumes, isIdle, newInstance, putInstance, updateAgentAddress } from "../instances/instances.ts";
 import { isAgentLeaving } from "../instances/leaving-agents.ts";
 import { withoutOutcome } from "../instances/outcomes.ts";

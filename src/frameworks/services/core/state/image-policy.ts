@@ -46,7 +46,11 @@ export function withImagePolicy(core: Core, next: RunSpec, { requested, old, isP
 }
 
 /** The older version that a change returns to. A pod has no rollback request, so it is found by its definition. */
-function rollbackSource(core: Core, requested: RunSpec, old: RunSpec | undefined): RunSpec | undefined {
+export function rollbackSource(
+  core: Core,
+  requested: RunSpec,
+  old: RunSpec | undefined,
+): RunSpec | undefined {
   if (old === undefined || versionOf(requested) === versionOf(old)) return undefined;
   if (requested.kind === "app") return stored(core, requested);
   if (isSameConfig(requested, old)) return undefined;

@@ -91,6 +91,7 @@ function pruneOldestVersion(core: Core, id: PathId): void {
   for (const spec of [core.state.specs.get(id), deployment?.before.get(id), deployment?.after.get(id)]) {
     if (spec !== undefined) used.add(versionOf(spec));
   }
+  used.add(deployment?.canaries?.[id]?.stableVersion ?? "");
   const lastHealthy = [...(core.state.versions.get(id)?.values() ?? [])].findLast((each) => each.wasHealthy);
   if (lastHealthy !== undefined) used.add(versionOf(lastHealthy));
   const oldest = [...(core.state.versions.get(id)?.keys() ?? [])]

@@ -135,6 +135,7 @@ export class FakeServices implements Services {
     return ok({ instances: ids.flatMap((id) => this.#state.instances.get(id) ?? []) });
   };
 
+  promote: Services["promote"] = async () => ({ ok: false, error: { kind: "no-canaries" } });
   cancelDeployment: Services["cancelDeployment"] = async () => ok(undefined);
 
   rebalance: Services["rebalance"] = async () => ({ moves: [], skipped: [] });

@@ -1,0 +1,60 @@
+// Rejects a definition whose canaries could not run. Its update would otherwise replace all instances without a pause.
+import { err, type Result } from "../../../../kernel/result.ts";
+import { createRejection, type Rejection } from "../../../shared/definitions/rejection.ts";
+import {
+  CANARY_LABEL,
+  canaryObstacleOf,
+  PROMOTE_AFTER_LABEL,
+  promoteAfterSecondsOf,
+  requestedCanariesOf,
+} from "../../core/canary-policy.ts";
+import { changedKeys } from "../../definitions/edits/overlay-map.ts";
+import type { DesiredState, RunSpec } from "../../model.ts";
+import type { ApiContext } from "../context.ts";
+
+/** A services process of an earlier release would continue a paused update. */
+const CANARIES_SINCE = 14;
+
+export const UNFINALIZED = createRejection(
+  409,
+  `Canaries need log format ${CANARIES_SINCE}; an admin must first run tepui upgrade finalize`,
+);
+
+export async function allowsCanaries({ secretStore }: ApiContext): Promise<boolean> {
+  return secretStore?.logFormat === undefined || ((await secretStore.logFormat()) ?? 0) >= CANARIES_SINCE;
+}
+
+export function requestsCanaries(desired: DesiredState, next: DesiredState): boolean {
+  return changedSpecs(desired, next).some((spec) => requestedCanariesOf(spec) > 0);
+}
+
+/** @param next the result of a change to `desired` */
+export function checkCanaries(
+  desired: DesiredState,
+  next: Result<DesiredState, Rejection>,
+): Result<DesiredState, Rejection> {
+  if (!next.ok) return next;
+  for (const spec of changedSpecs(desired, next.value)) {
+    const error = errorOf(spec, desired.specs.get(spec.definition.id));
+    if (error !== undefined)
+      return err(createRejection(422, "Object is not valid", [{ path: "/", errors: [error] }]));
+  }
+  return next;
+}
+
+function errorOf(spec: RunSpec, old: RunSpec | undefined): string | undefined {
+  const { id } = spec.definition;
+  if (requestedCanariesOf(spec) === 0)
+    return promoteAfterSecondsOf(spec) === undefined
+      ? undefined
+      : `${id} has no canaries to promote: ${PROMOTE_AFTER_LABEL} (--promote-after) requires ${CANARY_LABEL} (--canary)`;
+  const [own, previous] = [canaryObstacleOf(spec), old && canaryObstacleOf(old)];
+  if (own !== undefined) return `${id} cannot have canaries: it ${own}`;
+  return previous && `${id} cannot have canaries: its current version ${previous}`;
+}
+
+function changedSpecs({ specs: old }: DesiredState, { specs }: DesiredState): readonly RunSpec[] {
+  return [...changedKeys(old, specs)].flatMap((id) =>
+    old.get(id) === specs.get(id) ? [] : (specs.get(id) ?? []),
+  );
+}

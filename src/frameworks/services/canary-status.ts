@@ -1,0 +1,50 @@
+// The canaries of a service, as the API, the diagnosis and the web UI report them.
+import { canaryCountOf, promoteAfterSecondsOf } from "./core/canary-policy.ts";
+import { isServing } from "./core/instances/serving.ts";
+import { configVersionOf } from "./core/run-spec.ts";
+import type { Deployment, Instance, RunSpec } from "./model.ts";
+
+export interface CanaryStatus {
+  readonly service: string;
+  readonly deploymentId: string;
+  readonly version: string;
+  readonly stableVersion: string;
+  readonly desired: number;
+  readonly healthy: number;
+  /** All canaries are healthy, so the update waits only for the promotion. */
+  readonly isPaused: boolean;
+  readonly promoteAfterSeconds?: number;
+  /** The ids of the canaries. Their task ids start with these. */
+  readonly instances: readonly string[];
+}
+
+interface Service {
+  readonly spec: RunSpec;
+  readonly specAt: (version: string) => RunSpec | undefined;
+  readonly instances: readonly Instance[];
+  readonly deployment?: Pick<Deployment, "id" | "canaries"> | undefined;
+}
+
+/** Undefined unless the service waits for a promotion. */
+export function canaryStatusOf({ spec, specAt, instances, deployment }: Service): CanaryStatus | undefined {
+  const service = spec.definition.id;
+  const canaries = deployment?.canaries?.[service];
+  if (deployment === undefined || canaries === undefined) return undefined;
+  const version = configVersionOf(spec);
+  const own = instances.filter(({ specVersion }) => {
+    const launched = specAt(specVersion);
+    return launched !== undefined && configVersionOf(launched) === version;
+  });
+  const promoteAfterSeconds = promoteAfterSecondsOf(spec);
+  return {
+    service,
+    deploymentId: deployment.id,
+    version,
+    stableVersion: canaries.stableVersion,
+    desired: canaryCountOf(spec),
+    healthy: own.filter((each) => isServing(spec, each)).length,
+    isPaused: canaries.healthySince !== undefined,
+    ...(promoteAfterSeconds !== undefined && { promoteAfterSeconds }),
+    instances: own.map(({ id }) => id),
+  };
+}

@@ -1,0 +1,83 @@
+// The canaries of a deployment: when an update has them, when the deployment pauses, and their promotion.
+import { err, ok, type Result } from "../../../../kernel/result.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
+import type { Promotion, PromotionRefusal } from "../../interfaces.ts";
+import type { Canaries, RunSpec } from "../../model.ts";
+import { canaryCountOf, canaryObstacleOf, promoteAfterSecondsOf } from "../canary-policy.ts";
+import { type Core, emitEvent } from "../core.ts";
+import { lastHealthyVersion } from "../instances/repairs.ts";
+import { PROMOTION_AFTER_FAILOVER_MS_MIN } from "../limits.ts";
+import { configVersionOf, imagesOf, instanceCountOf, isSameConfig, versionOf } from "../run-spec.ts";
+import { deploymentFor, putDeployment, rollbackAt, targetOf } from "./deployments.ts";
+
+export function canariesOf(core: Core, specId: PathId): Canaries | undefined {
+  return deploymentFor(core, specId)?.canaries?.[specId];
+}
+
+/** Undefined unless the run spec waits for a promotion. */
+export function stableVersionOf(core: Core, specId: PathId): RunSpec | undefined {
+  const canaries = canariesOf(core, specId);
+  return canaries && core.state.versions.get(specId)?.get(canaries.stableVersion);
+}
+
+/** Call before `spec` becomes the desired version. A change of the count keeps the canaries. */
+export function planCanaries(core: Core, spec: RunSpec): Canaries | undefined {
+  const { id } = spec.definition;
+  const { spec: running } = targetOf(core, id);
+  if (running === undefined || instanceCountOf(running) === 0 || canaryCountOf(spec) === 0) return undefined;
+  if (configVersionOf(core.state.specs.get(id) ?? running) === configVersionOf(spec))
+    return canariesOf(core, id);
+  const stable = stableVersionOf(core, id) ?? lastHealthyVersion(core, spec) ?? running;
+  if ((canaryObstacleOf(spec) ?? canaryObstacleOf(stable)) !== undefined) return undefined;
+  const pulls = spec.imagePolicy?.pulls === true || imagesOf(spec).some(({ isForced }) => isForced);
+  return isSameConfig(stable, spec) && !pulls ? undefined : { stableVersion: versionOf(stable) };
+}
+
+/** Promotes the canaries once they have been healthy for the period in their label. */
+export function recordCanaryHealth(core: Core, spec: RunSpec, isHealthy: boolean): void {
+  const { id } = spec.definition;
+  const canaries = canariesOf(core, id);
+  if (canaries === undefined) return;
+  const { healthySince = core.nowMs, ...others } = canaries;
+  if (isHealthy !== (canaries.healthySince !== undefined))
+    putCanaries(core, id, isHealthy ? { ...others, healthySince } : others);
+  const seconds = promoteAfterSecondsOf(spec);
+  if (!isHealthy || seconds === undefined || !core.isSubscribed) return;
+  const confirmedAt =
+    healthySince < core.subscribedAt ? core.subscribedAt + PROMOTION_AFTER_FAILOVER_MS_MIN : 0;
+  const at = Math.max(healthySince + seconds * 1_000, confirmedAt);
+  if (core.nowMs < at) core.timers.add(at, id);
+  else promote(core, id, false);
+}
+
+/** @param force promotes canaries that are not healthy */
+export function promote(core: Core, specId: PathId, force: boolean): Result<Promotion, PromotionRefusal> {
+  const [deployment, canaries] = [deploymentFor(core, specId), canariesOf(core, specId)];
+  if (deployment === undefined || canaries === undefined) return err({ kind: "no-canaries" });
+  if (canaries.healthySince === undefined && !force) return err({ kind: "unhealthy" });
+  putCanaries(core, specId, undefined);
+  core.dirty.add(specId);
+  emitEvent(core, "canaries_promoted_event", { runSpecId: specId, deploymentId: deployment.id });
+  return ok({ deploymentId: deployment.id, version: deployment.version });
+}
+
+function putCanaries(core: Core, specId: PathId, value: Canaries | undefined): void {
+  const deployment = deploymentFor(core, specId);
+  if (deployment === undefined) return;
+  const { [specId]: _, ...others } = deployment.canaries ?? {};
+  putDeployment(core, { ...deployment, canaries: { ...others, ...(value && { [specId]: value }) } });
+}
+
+/** Call after the deployment's run specs have converged. */
+export function recordPause(core: Core, id: string): void {
+  const deployment = core.state.deployments.get(id);
+  if (deployment?.canaries === undefined) return;
+  const { pausedAt, ...others } = deployment;
+  const pending = [...(core.progress.get(id)?.pending ?? [])];
+  const isPaused = pending.every((specId) => others.canaries?.[specId]?.healthySince !== undefined);
+  if (isPaused && pausedAt === undefined) putDeployment(core, { ...others, pausedAt: core.nowMs });
+  if (isPaused || pausedAt === undefined) return;
+  const resumed = { ...others, pausedMs: (others.pausedMs ?? 0) + Math.max(0, core.nowMs - pausedAt) };
+  putDeployment(core, resumed);
+  core.timers.add(rollbackAt(resumed) ?? Number.POSITIVE_INFINITY, id);
+}

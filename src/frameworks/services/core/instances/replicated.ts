@@ -1,0 +1,98 @@
+// Converges a run spec that has an instance count: scaling, moves, rolling updates and canaries.
+
+import { partition } from "../../../../kernel/lists.ts";
+import type { Instance, RunSpec } from "../../model.ts";
+import { canaryCountOf } from "../canary-policy.ts";
+import { type Core, instancesOf } from "../core.ts";
+import { recordCanaryHealth } from "../deployments/canaries.ts";
+import { restartPolicyOf } from "../restart-policy.ts";
+import { instanceCountOf, isResident, withInstanceCount } from "../run-spec.ts";
+import { recordSkip } from "../state/skips.ts";
+import { type InstancesByGoal, instancesByGoal, isCurrent, isFailed, wantedCount } from "./by-goal.ts";
+import { isReady } from "./instances.ts";
+import { inKillOrder } from "./kill-order.ts";
+import { isLeaving, mustMove } from "./leaving-agents.ts";
+import { settledInstances } from "./min-healthy-time.ts";
+import { outgoingCountOf, planRepairs, startRepairs } from "./repairs.ts";
+import { addInstances, type Bounds, boundsOf, killOld, retireSurplus } from "./replace.ts";
+
+/** @param isOutdated selects instances to replace, besides those that must move */
+export function scale(
+  core: Core,
+  spec: RunSpec,
+  groups = instancesByGoal(core, spec),
+  isOutdated = (_: Instance) => false,
+): void {
+  const [leaving, staying] = partition(groups.live, (each) => mustMove(core, spec, each) || isOutdated(each));
+  const pinned =
+    core.draining.size + core.maintenance.size > 0 && staying.find((each) => isLeaving(core, each));
+  if (pinned) recordSkip(core, pinned.specId, "pinned-instance", pinned.place?.host);
+  const count = wantedCount(spec, groups);
+  if (leaving.length === 0) {
+    retireSurplus(core, spec, staying, staying.length - count);
+    addInstances(core, spec, groups.stopped, count - staying.length, staying.length);
+    return;
+  }
+  // Drops below the full count only if no surge is allowed.
+  const { healthyMin, max } = boundsOf(core, spec, count);
+  replaceInstances(core, spec, groups, staying, leaving, {
+    healthyMin: max > count ? count : healthyMin,
+    max,
+  });
+}
+
+export function rollingUpdate(core: Core, spec: RunSpec): void {
+  const groups = instancesByGoal(core, spec);
+  const isOld = (each: Instance): boolean => !isCurrent(core, spec, each) || mustMove(core, spec, each);
+  const [old, current] = partition(groups.live, isOld);
+  const { healthyMin, max } = boundsOf(core, spec, instanceCountOf(spec));
+  const { concurrency = Infinity } = restartPolicyOf(spec) ?? {};
+  // A failed instance counts as one that never becomes ready, and so halts the update.
+  const completed = groups.ended.filter((each) => !isFailed(each)).length;
+  const bounds = {
+    healthyMin: Math.min(healthyMin - completed, concurrency - 1),
+    max: Math.min(max - groups.ended.length, concurrency),
+  };
+  replaceInstances(core, spec, groups, current, old, bounds, planRepairs);
+}
+
+/** Replaces old instances with new ones, as many at a time as the bounds allow. */
+function replaceInstances(
+  core: Core,
+  spec: RunSpec,
+  groups: InstancesByGoal,
+  current: readonly Instance[],
+  old: readonly Instance[],
+  { healthyMin, max }: Bounds,
+  repairsFor?: typeof planRepairs,
+): void {
+  const { live, stopped, terminating } = groups;
+  const count = wantedCount(spec, groups);
+  retireSurplus(core, spec, current, current.length - count);
+  const readyCount =
+    old.filter((each) => isReady(core, each)).length + settledInstances(core, spec, current).length;
+  const repairs = repairsFor?.(core, spec, old, { healthyMin, readyCount });
+  const unwanted = inKillOrder(core, spec, old, current).filter((each) => repairs?.kept.has(each) !== true);
+  const leavingFirst = partition(unwanted, (each) => mustMove(core, spec, each)).flat();
+  const removed = killOld(core, spec, leavingFirst, readyCount - healthyMin, readyCount - count);
+  const pinned = isResident(spec) ? old.length : 0;
+  let headroom = max + (repairs?.extraSurge ?? 0) - (live.length + terminating.length - removed);
+  if (repairs !== undefined) headroom -= startRepairs(core, repairs, headroom);
+  addInstances(core, spec, stopped, Math.min(count - current.length - pinned, headroom), current.length);
+}
+
+/** Until the promotion, the stable version and the canaries are each kept at their own count. */
+export function runCanaries(core: Core, spec: RunSpec, stable: RunSpec): void {
+  const { id } = spec.definition;
+  const [canaries, old] = partition(instancesOf(core, id), (each) => isCurrent(core, spec, each));
+  const isOutdated = (each: Instance): boolean => !isCurrent(core, stable, each);
+  scale(
+    core,
+    withInstanceCount(stable, outgoingCountOf(core, spec)),
+    instancesByGoal(core, stable, old),
+    isOutdated,
+  );
+  const [groups, count] = [instancesByGoal(core, spec, canaries), canaryCountOf(spec)];
+  scale(core, withInstanceCount(spec, count), groups);
+  recordCanaryHealth(core, spec, settledInstances(core, spec, groups.live).length >= count);
+}
