@@ -26,6 +26,7 @@ api POST /v1/jobs/first/runs
 api POST /v1/scheduler/iso8601 '{"name":"chronos","command":"true","schedule":"R1//PT1H",'$SIZE'}'
 
 if [ -S "${DOCKER_HOST#unix://}" ]; then
+  held=$(tepui job submit --cpus 64 --time-limit 5m -- true) && tepui job hold "$held" && tepui job submit --after "$held" -- true
   tepui namespace create team
   api POST /v2/kubernetes '{"name":"dev"}'
   docker network create --label a=b back
