@@ -27,7 +27,7 @@ export function defineJob(
   const existing = state.jobs.get(id);
   if (existing !== undefined && mode === "create") return err({ kind: "already-exists" });
   if (existing === undefined && mode === "replace") return err({ kind: "job-not-found" });
-  // The previous release would ignore these fields.
+  // Releases up to log format 12 would ignore these fields.
   const rejection =
     (definition.run.ulimits && checkFinalized(ports, "ulimits outside docker.parameters")) ??
     (definition.run.unreachableStrategy && checkFinalized(ports, "jobs with an unreachableStrategy")) ??
