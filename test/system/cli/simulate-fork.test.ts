@@ -5,7 +5,12 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { SHOP_LOG } from "../../forks/moments.ts";
 import { eventually, freePorts, getJson, startTestCluster } from "../../support/cluster.ts";
-import { FORMAT_10_RELEASE, installVersion, PREVIOUS_RELEASE } from "../../support/old-version.ts";
+import {
+  FORMAT_10_RELEASE,
+  FORMAT_12_RELEASE,
+  installVersion,
+  PREVIOUS_RELEASE,
+} from "../../support/old-version.ts";
 import { startTepui, tepui } from "../../support/tepui.ts";
 
 const SIZE = { cpus: 0.1, mem: 32 };
@@ -57,7 +62,7 @@ async function serve(...flags: string[]) {
   return { master, run };
 }
 
-test.each([FORMAT_10_RELEASE, PREVIOUS_RELEASE])(
+test.each([FORMAT_10_RELEASE, FORMAT_12_RELEASE, PREVIOUS_RELEASE])(
   "a cluster of release %s continues, and is never dialed",
   async (release) => {
     const real = await startTestCluster({

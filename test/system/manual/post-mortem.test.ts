@@ -9,7 +9,7 @@ import type { Environment, Machine } from "../../machines/machine.ts";
 import { type SetupCluster, startSetupCluster } from "../../machines/setup-cluster.ts";
 import { eventually } from "../../support/cluster.ts";
 import { hasMarker, MARKER } from "../../support/markers.ts";
-import { installVersion, PREVIOUS_RELEASE } from "../../support/old-version.ts";
+import { FORMAT_12_RELEASE, installVersion } from "../../support/old-version.ts";
 import { examplesIn, linkBuiltPackage, ROOT } from "./examples.ts";
 
 const GUIDE = await readFile(join(ROOT, "docs/guides/post-mortem.md"), "utf8");
@@ -119,11 +119,11 @@ test("the bundle verifies, and lacks the values that an export has", async () =>
   }
 });
 
-test("neither this release nor the previous one restores a cluster from the bundle", async () => {
-  const previous = (await installVersion(PREVIOUS_RELEASE)).join(" ");
+test("neither this release nor one without bundles restores a cluster from the bundle", async () => {
+  const older = (await installVersion(FORMAT_12_RELEASE)).join(" ");
   for (const [program, error] of [
     ["tepui", "is a support bundle"],
-    [previous, "has version 2"],
+    [older, "has version 2"],
   ])
     for (const command of [
       `restore ${BUNDLE} --data-dir new --member m1=127.0.0.1:5052,127.0.0.1:5050`,

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { LocalProcess } from "../../../src/host/daemons/local-cluster.ts";
-import { FORMAT_VERSION, ROLLBACK_FORMAT } from "../../../src/state/format.ts";
+import { FORMAT_VERSION } from "../../../src/state/format.ts";
 import { launcherScript } from "../../machines/site.ts";
 import {
   eventually,
@@ -15,7 +15,7 @@ import {
   type TestCluster,
   waitUntilCaughtUp,
 } from "../../support/cluster.ts";
-import { FORMAT_11_RELEASE, installVersion, PREVIOUS_RELEASE } from "../../support/old-version.ts";
+import { FORMAT_11_RELEASE, installVersion, ROLLBACK_RELEASES } from "../../support/old-version.ts";
 import { startTepui, tepui } from "../../support/tepui.ts";
 
 const POLL = { timeout: 60_000, interval: 500 };
@@ -96,74 +96,77 @@ test("the check lists only the steps for what the cluster uses", async () => {
 
   await install(TEPUI_COMMAND);
   await restart(...cluster.masters);
-  await expect.poll(check, POLL).toMatchObject({ format: ROLLBACK_FORMAT });
+  await expect.poll(check, POLL).toMatchObject({ format: 12 });
   expect(await run("upgrade check --from-format 11")).toContain("/labeled");
 });
 
-test("the finalization waits for every process, and an export allows a rollback", async ({
-  onTestFinished,
-}) => {
-  const previous = await installVersion(PREVIOUS_RELEASE);
-  await start(PREVIOUS_RELEASE, 3);
-  const flags = [
-    "--master",
-    cluster.apis.join(","),
-    "--listen",
-    "127.0.0.1",
-    "--port",
-    `${cluster.port + 98}`,
-  ];
-  const standby = startTepui(["services", ...flags], { command: previous });
-  onTestFinished(() => void standby.child.kill());
-  await run("service run --name web -- sleep 999");
-  const tasks = await taskIds();
-  expect(tasks).toHaveLength(1);
-  expect(await refusal()).toContain("the leader runs an older release");
+test.for(ROLLBACK_RELEASES)(
+  "the finalization waits for every process, and an export allows a rollback to $commit",
+  { timeout: 400_000 },
+  async ({ commit, format, version }, { onTestFinished }) => {
+    const previous = await installVersion(commit);
+    await start(commit, 3);
+    const flags = [
+      "--master",
+      cluster.apis.join(","),
+      "--listen",
+      "127.0.0.1",
+      "--port",
+      `${cluster.port + 98}`,
+    ];
+    const standby = startTepui(["services", ...flags], { command: previous });
+    onTestFinished(() => void standby.child.kill());
+    await run("service run --name web -- sleep 999");
+    const tasks = await taskIds();
+    expect(tasks).toHaveLength(1);
+    expect(await refusal()).toContain("the leader runs an older release");
 
-  const [first, second, third] = cluster.masters;
-  await install(TEPUI_COMMAND);
-  await restart(first, second);
-  await run("members transfer m1");
-  await run("job run --name mixed -- true");
-  expect(await forcedRefusal()).toContain("A master runs an older release");
-  await restart(third);
-  await expect.poll(refusal, POLL).toMatch(/older release: services \S+ services \S+ agent /);
-  await restart(cluster.services, ...cluster.agents);
-  await expect.poll(refusal, POLL).toContain("older release: services 127.0.0.1. Upgrade");
-  expect((await attempt("doctor cluster")).stdout).toMatch(/0\.1\.0\s+on\s+services/);
-  standby.child.kill();
-  await standby.ended;
-  await third?.stop("SIGTERM");
-  await expect.poll(() => run("members list --json"), POLL).toContain('"isResponding": false');
-  expect(await forcedRefusal()).toContain("do not respond: m3");
-  await restart(third);
-  expect((await attempt("doctor cluster")).stdout).toContain("the upgrade is not finalized");
+    const [first, second, third] = cluster.masters;
+    await install(TEPUI_COMMAND);
+    await restart(first, second);
+    await run("members transfer m1");
+    await run("job run --name mixed -- true");
+    expect(await forcedRefusal()).toContain("A master runs an older release");
+    await restart(third);
+    await expect.poll(refusal, POLL).toMatch(/older release: services \S+ services \S+ agent /);
+    await restart(cluster.services, ...cluster.agents);
+    await expect.poll(refusal, POLL).toContain("older release: services 127.0.0.1. Upgrade");
+    expect((await attempt("doctor cluster")).stdout.replace(/\s+/g, " ")).toContain(`${version} on services`);
+    standby.child.kill();
+    await standby.ended;
+    await third?.stop("SIGTERM");
+    await expect.poll(() => run("members list --json"), POLL).toContain('"isResponding": false');
+    expect(await forcedRefusal()).toContain("do not respond: m3");
+    await restart(third);
+    expect((await attempt("doctor cluster")).stdout).toContain("the upgrade is not finalized");
+    expect(await check()).toMatchObject({ format });
 
-  const backup = join(directory, "before.tepui");
-  await run(`log export ${join(cluster.dataDirectory, "m1")} ${backup}`);
-  expect(await run("upgrade finalize --yes --timeout 60")).toContain(`writes log format ${FORMAT_VERSION}`);
-  expect(await run("upgrade finalize")).toContain("already");
-  expect(await run("upgrade check")).toMatch(
-    /^master +0\.\d+\.\d+ +[0-9a-f]{8} +m1, m2, m3$.*No steps remain/ms,
-  );
-  await run("job run --name finalized -- true");
+    const backup = join(directory, "before.tepui");
+    await run(`log export ${join(cluster.dataDirectory, "m1")} ${backup}`);
+    expect(await run("upgrade finalize --yes --timeout 60")).toContain(`writes log format ${FORMAT_VERSION}`);
+    expect(await run("upgrade finalize")).toContain("already");
+    expect(await run("upgrade check")).toMatch(
+      /^master +0\.\d+\.\d+ +[0-9a-f]{8} +m1, m2, m3$.*No steps remain/ms,
+    );
+    await run("job run --name finalized -- true");
 
-  const { members } = JSON.parse(await run("members list --json"));
-  const memberFlags = members.map(
-    ({ id, raftAddress, apiAddress }: Record<string, string>) =>
-      `--member ${id}=${raftAddress},${apiAddress}`,
-  );
-  const all = [cluster.services, ...cluster.masters, ...cluster.agents];
-  for (const each of all) await each?.stop("SIGTERM");
-  for (const { name } of cluster.masters) {
-    const data = join(cluster.dataDirectory, name);
-    await rm(data, { recursive: true });
-    await run(`restore ${backup} --data-dir ${data} ${memberFlags.join(" ")}`, previous);
-  }
-  await install(previous);
-  for (const each of all) each?.start();
-  await cluster.ready();
-  await eventually("a job to run", () => run("job run --name mixed", previous), POLL.timeout);
-  expect(await taskIds()).toEqual(tasks);
-  expect(await check()).toMatchObject({ format: ROLLBACK_FORMAT, isComplete: false });
-}, 400_000);
+    const { members } = JSON.parse(await run("members list --json"));
+    const memberFlags = members.map(
+      ({ id, raftAddress, apiAddress }: Record<string, string>) =>
+        `--member ${id}=${raftAddress},${apiAddress}`,
+    );
+    const all = [cluster.services, ...cluster.masters, ...cluster.agents];
+    for (const each of all) await each?.stop("SIGTERM");
+    for (const { name } of cluster.masters) {
+      const data = join(cluster.dataDirectory, name);
+      await rm(data, { recursive: true });
+      await run(`restore ${backup} --data-dir ${data} ${memberFlags.join(" ")}`, previous);
+    }
+    await install(previous);
+    for (const each of all) each?.start();
+    await cluster.ready();
+    await eventually("a job to run", () => run("job run --name mixed", previous), POLL.timeout);
+    expect(await taskIds()).toEqual(tasks);
+    expect(await check()).toMatchObject({ format, isComplete: format > 12 });
+  },
+);

@@ -1,5 +1,5 @@
 // Tasks keep their GPUs through an upgrade of their agent, a renumbering and the way back. The masters and the services stay
-// on the previous release. The GPUs are stand-ins.
+// on the release with log format 12. The GPUs are stand-ins.
 
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -7,14 +7,14 @@ import { startSetupCluster } from "../../machines/setup-cluster.ts";
 import { launcherScript } from "../../machines/site.ts";
 import { TEPUI_COMMAND } from "../../support/cluster.ts";
 import { card, gpuSpec } from "../../support/gpu-specs.ts";
-import { installVersion, PREVIOUS_RELEASE } from "../../support/old-version.ts";
+import { FORMAT_12_RELEASE, installVersion } from "../../support/old-version.ts";
 
 const POLL = { timeout: 40_000, interval: 500 };
 const SPEC = "/etc/cdi/nvidia.json";
 const specOf = (...minors: number[]) => gpuSpec("/etc/gpus", minors.map(card));
 
 test("no GPU gets a second task during an upgrade and a rollback", { timeout: 240_000 }, async () => {
-  const previous = await installVersion(PREVIOUS_RELEASE);
+  const previous = await installVersion(FORMAT_12_RELEASE);
   const cluster = await startSetupCluster({
     command: previous,
     masters: 1,

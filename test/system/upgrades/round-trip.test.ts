@@ -1,17 +1,17 @@
-// Three secured machines go from the previous release to this one, through a partition and a drain, back, and forward
+// Three secured machines go from an earlier release to this one, through a partition and a drain, back, and forward
 // again. All along, each request through the ingress writes a row to Postgres, and a job without retries runs.
 import { cp, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, beforeEach, expect, test, vi } from "vitest";
-import { type ProcessVersion, UNNUMBERED_RELEASE } from "../../../src/contract/calls/upgrade.ts";
+import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from "vitest";
+import type { ProcessVersion } from "../../../src/contract/calls/upgrade.ts";
 import { launcherCommand } from "../../../src/host/launcher.ts";
 import { DAEMONS } from "../../../src/host/setup/units.ts";
-import { FORMAT_VERSION, ROLLBACK_FORMAT } from "../../../src/state/format.ts";
+import { FORMAT_VERSION } from "../../../src/state/format.ts";
 import type { Daemon, Environment, Machine } from "../../machines/machine.ts";
 import { type SetupCluster, startSetupCluster } from "../../machines/setup-cluster.ts";
 import { eventually, TEPUI_COMMAND } from "../../support/cluster.ts";
-import { installVersion, PREVIOUS_RELEASE } from "../../support/old-version.ts";
+import { installVersion, ROLLBACK_RELEASES } from "../../support/old-version.ts";
 import { POSTGRES, pushImages, type Recipe } from "../application/images.ts";
 import { restart } from "../continuity/events/event.ts";
 
@@ -48,7 +48,6 @@ let cluster: SetupCluster;
 let developer: Environment;
 let client: Daemon;
 let firstTasks: readonly string[];
-let hasFailed = false;
 
 const run = (script: string, env = developer) => cluster.workstation.run(`set -e\n${script}`, { env });
 const asAdmin = (script: string) => run(script, cluster.admin);
@@ -113,121 +112,126 @@ async function install(
 
 vi.setConfig({ testTimeout: 400_000, hookTimeout: 400_000 });
 
-beforeAll(async () => {
-  installation = await mkdtemp(join(tmpdir(), "tepui-round-trip-"));
-  await cp(directoryOf(await installVersion(PREVIOUS_RELEASE)), installation, { recursive: true });
-  cluster = await startSetupCluster({ command: launcherCommand([], join(installation, "bin/tepui.mjs")) });
-  await pushImages(join(cluster.directory, "registry"), [POSTGRES, WEB]);
-  await asAdmin("tepui namespace create shop; tepui ingress --everywhere");
-  developer = await cluster.member("kim", "shop", "developer");
-  await run(`tepui volume create rows --agent host-1; tepui volume create flags --agent host-1
+describe.each(ROLLBACK_RELEASES)("from $commit", (previous) => {
+  let hasFailed = false;
+
+  beforeAll(async () => {
+    installation = await mkdtemp(join(tmpdir(), "tepui-round-trip-"));
+    await cp(directoryOf(await installVersion(previous.commit)), installation, { recursive: true });
+    cluster = await startSetupCluster({ command: launcherCommand([], join(installation, "bin/tepui.mjs")) });
+    await pushImages(join(cluster.directory, "registry"), [POSTGRES, WEB]);
+    await asAdmin("tepui namespace create shop; tepui ingress --everywhere");
+    developer = await cluster.member("kim", "shop", "developer");
+    await run(`tepui volume create rows --agent host-1; tepui volume create flags --agent host-1
     tepui service run --name db --image postgres:17 --mem 512 --network cluster -e POSTGRES_PASSWORD=sesame -v rows:/var/lib/postgresql/data
     tepui service run --name web --image shop/web:1 --network cluster -n 3 -p 9080:8000 --ingress --health-path /health --health-interval 2s
     tepui job run -d --name long --retries 0 --image busybox -v flags:/flags -- 'until [ -e /flags/end ]; do sleep 1; done'`);
-  await sql("create table orders (id serial primary key)");
-  await until("the ingress", () => run(`curl -fsS ${ENTRY}`));
-  await until("the job", async () => (await tasksOf(/long/)).length === 1);
-  firstTasks = await tasksOf(/shop.(db|long)/);
-  expect(firstTasks).toHaveLength(2);
-  client = cluster.workstation.start("client", ["sh", "-c", CLIENT]);
-});
-
-afterAll(async () => {
-  await cluster?.destroy();
-  await rm(installation, { recursive: true, force: true });
-});
-
-beforeEach(({ skip, onTestFailed }) => {
-  skip(hasFailed, "an earlier step failed");
-  onTestFailed(() => {
-    hasFailed = true;
+    await sql("create table orders (id serial primary key)");
+    await until("the ingress", () => run(`curl -fsS ${ENTRY}`));
+    await until("the job", async () => (await tasksOf(/long/)).length === 1);
+    firstTasks = await tasksOf(/shop.(db|long)/);
+    expect(firstTasks).toHaveLength(2);
+    client = cluster.workstation.start("client", ["sh", "-c", CLIENT]);
   });
-});
 
-test("the whole new release runs in the previous format", async () => {
-  await losesNoRequest(() =>
-    install("current", async ({ hostname }) => {
-      if (hostname !== "host-2") return;
-      expect(await asAdmin("tepui doctor cluster || true")).toContain("the versions differ");
-      await expect(asAdmin("tepui upgrade finalize --yes --force")).rejects.toThrow("older release");
-    }),
-  );
-  await vi.waitFor(
-    async () => {
-      const { client: version, format, processes, steps } = await checkUpgrade();
-      expect(format).toBe(ROLLBACK_FORMAT);
-      const kinds = ["master", "services", "agent", "ingress"];
-      expect(processes).toMatchObject(kinds.flatMap((kind) => Array(3).fill({ kind, version })));
-      // The cluster cannot tell whether the operator has followed advice, so that stays until the finalization.
-      const remaining = ["recent usage", "--ip", "emulator", "rtprio", "tepui upgrade finalize"];
-      expect(steps).toMatchObject(remaining.map((words) => ({ text: expect.stringContaining(words) })));
-    },
-    { timeout: 30_000, interval: 1_000 },
-  );
-});
-
-test("a machine is cut off until its instance is replaced, and its return loses no request", async () => {
-  expect((await tasksOf(/web/)).join()).toContain("@host-3");
-  await cluster.network.setLink("host-3", false);
-  await until(
-    "a replacement",
-    async () => (await tasksOf(/web/)).filter((each) => !each.endsWith("host-3")).length === 3,
-  );
-  await until("requests to succeed", () => responses().slice(-10).every(isRow));
-  await losesNoRequest(async () => {
-    await cluster.network.setLink("host-3", true);
-    await until("host-3 to rejoin", isSettled);
-    await until("three instances", async () => (await tasksOf(/web/)).length === 3);
+  afterAll(async () => {
+    await cluster?.destroy();
+    await rm(installation, { recursive: true, force: true });
   });
-});
 
-test("a drain loses no request, and lets a job finish", async () => {
-  const placement = { constraints: [{ attribute: "hostname", operator: "IS", value: "host-2" }] };
-  const job = {
-    id: "shop.short",
-    run: { cpus: 0.1, mem: 32, disk: 0, cmd: "sleep 15", docker: { image: "busybox" }, placement },
-  };
-  await run(
-    `echo '${JSON.stringify(job)}' > job.json; tepui job apply job.json; tepui job run -d --name short`,
-  );
-  await until("the job", async () => (await tasksOf(/short/)).length === 1);
-  expect((await tasksOf(/web/)).join()).toContain("@host-2");
-  await losesNoRequest(() => asAdmin("tepui agents drain host-2 --wait 120"));
-  await until("the job's success", async () => /succe/i.test(await run("tepui job runs short")));
-  await asAdmin("tepui agents reactivate host-2");
-});
-
-test("the previous release takes over again", async () => {
-  await losesNoRequest(async () => {
-    await install("previous");
-    await run("tepui service scale web 4");
+  beforeEach(({ skip, onTestFailed }) => {
+    skip(hasFailed, "an earlier step failed");
+    onTestFailed(() => {
+      hasFailed = true;
+    });
   });
-  const { format, processes } = await checkUpgrade();
-  expect(format).toBe(ROLLBACK_FORMAT);
-  expect(new Set(processes.map(({ version }: ProcessVersion) => version))).toEqual(
-    new Set([UNNUMBERED_RELEASE]),
-  );
-  expect(await run("tepui job runs short")).toMatch(/succe/i);
-});
 
-test("the final upgrade is finalized by an admin", async () => {
-  await losesNoRequest(async () => {
-    await install("current");
-    await expect(run("tepui upgrade finalize --yes")).rejects.toThrow("cluster-wide role");
-    await asAdmin("tepui upgrade finalize --yes --timeout 60");
-    await run("tepui service scale web 3");
+  test("the whole new release runs in the previous format", async () => {
+    await losesNoRequest(() =>
+      install("current", async ({ hostname }) => {
+        if (hostname !== "host-2") return;
+        expect(await asAdmin("tepui doctor cluster || true")).toContain("the versions differ");
+        await expect(asAdmin("tepui upgrade finalize --yes --force")).rejects.toThrow("older release");
+      }),
+    );
+    await vi.waitFor(
+      async () => {
+        const { client: version, format, processes, steps } = await checkUpgrade();
+        expect(format).toBe(previous.format);
+        const kinds = ["master", "services", "agent", "ingress"];
+        expect(processes).toMatchObject(kinds.flatMap((kind) => Array(3).fill({ kind, version })));
+        // The cluster cannot tell whether the operator has followed advice, so that stays until the finalization.
+        const advice = previous.format < 13 ? ["recent usage", "--ip", "emulator", "rtprio"] : [];
+        const remaining = [...advice, "tepui upgrade finalize"];
+        expect(steps).toMatchObject(remaining.map((words) => ({ text: expect.stringContaining(words) })));
+      },
+      { timeout: 30_000, interval: 1_000 },
+    );
   });
-  expect(await checkUpgrade()).toMatchObject({ format: FORMAT_VERSION, steps: [] });
-});
 
-test("every acknowledged row exists, and the job's first task succeeds", async () => {
-  await client.stop();
-  const acknowledged = responses().filter(isRow);
-  const stored = new Set((await sql("select id from orders")).split("\n"));
-  expect(acknowledged.length).toBeGreaterThan(50);
-  expect(new Set(acknowledged).size).toBe(acknowledged.length);
-  expect(acknowledged.filter((id) => !stored.has(id))).toEqual([]);
-  expect(await tasksOf(/shop.(db|long)/)).toEqual(firstTasks);
-  await run(`tepui exec ${(await tasksOf(/long/))[0]?.split("@")[0]} -- touch /flags/end`);
-  await until("the job's success", async () => /succe/i.test(await run("tepui job runs long")));
+  test("a machine is cut off until its instance is replaced, and its return loses no request", async () => {
+    expect((await tasksOf(/web/)).join()).toContain("@host-3");
+    await cluster.network.setLink("host-3", false);
+    await until(
+      "a replacement",
+      async () => (await tasksOf(/web/)).filter((each) => !each.endsWith("host-3")).length === 3,
+    );
+    await until("requests to succeed", () => responses().slice(-10).every(isRow));
+    await losesNoRequest(async () => {
+      await cluster.network.setLink("host-3", true);
+      await until("host-3 to rejoin", isSettled);
+      await until("three instances", async () => (await tasksOf(/web/)).length === 3);
+    });
+  });
+
+  test("a drain loses no request, and lets a job finish", async () => {
+    const placement = { constraints: [{ attribute: "hostname", operator: "IS", value: "host-2" }] };
+    const job = {
+      id: "shop.short",
+      run: { cpus: 0.1, mem: 32, disk: 0, cmd: "sleep 15", docker: { image: "busybox" }, placement },
+    };
+    await run(
+      `echo '${JSON.stringify(job)}' > job.json; tepui job apply job.json; tepui job run -d --name short`,
+    );
+    await until("the job", async () => (await tasksOf(/short/)).length === 1);
+    expect((await tasksOf(/web/)).join()).toContain("@host-2");
+    await losesNoRequest(() => asAdmin("tepui agents drain host-2 --wait 120"));
+    await until("the job's success", async () => /succe/i.test(await run("tepui job runs short")));
+    await asAdmin("tepui agents reactivate host-2");
+  });
+
+  test("the previous release takes over again", async () => {
+    await losesNoRequest(async () => {
+      await install("previous");
+      await run("tepui service scale web 4");
+    });
+    const { format, processes } = await checkUpgrade();
+    expect(format).toBe(previous.format);
+    expect(new Set(processes.map(({ version }: ProcessVersion) => version))).toEqual(
+      new Set([previous.version]),
+    );
+    expect(await run("tepui job runs short")).toMatch(/succe/i);
+  });
+
+  test("the final upgrade is finalized by an admin", async () => {
+    await losesNoRequest(async () => {
+      await install("current");
+      await expect(run("tepui upgrade finalize --yes")).rejects.toThrow("cluster-wide role");
+      await asAdmin("tepui upgrade finalize --yes --timeout 60");
+      await run("tepui service scale web 3");
+    });
+    expect(await checkUpgrade()).toMatchObject({ format: FORMAT_VERSION, steps: [] });
+  });
+
+  test("every acknowledged row exists, and the job's first task succeeds", async () => {
+    await client.stop();
+    const acknowledged = responses().filter(isRow);
+    const stored = new Set((await sql("select id from orders")).split("\n"));
+    expect(acknowledged.length).toBeGreaterThan(50);
+    expect(new Set(acknowledged).size).toBe(acknowledged.length);
+    expect(acknowledged.filter((id) => !stored.has(id))).toEqual([]);
+    expect(await tasksOf(/shop.(db|long)/)).toEqual(firstTasks);
+    await run(`tepui exec ${(await tasksOf(/long/))[0]?.split("@")[0]} -- touch /flags/end`);
+    await until("the job's success", async () => /succe/i.test(await run("tepui job runs long")));
+  });
 });
