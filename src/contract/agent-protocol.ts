@@ -379,6 +379,10 @@ export interface DrainRequest {
   readonly maxGracePeriod?: DurationInfo;
   /** Mark the agent and its tasks as gone after draining. */
   readonly markGone: boolean;
+  /** Leave the instances of services to their framework. */
+  readonly waits?: true;
+  /** Give no task its handover time. */
+  readonly isForced?: true;
 }
 
 /** Launches one task. Idempotent, so a new leader can resend it. */

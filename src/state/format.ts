@@ -143,5 +143,5 @@ export const GPU_CONDITION_SINCE = 13;
 /** The first format in which a drain can wait for replacements. */
 export const WAITING_DRAINS_SINCE = 14;
 
-/** The first format in which demand names the tasks that it replaces. */
+/** The first format in which a restart names the running task that it replaces. */
 export const MOVES_SINCE = 14;

@@ -2,7 +2,7 @@
 
 import { parseImageName } from "../../contract/images/references.ts";
 import type { Request, SchedulerCallRequest } from "../../contract/types.ts";
-import { type AgentId, asId, asWallMillis, type RoleName } from "../../kernel/ids.ts";
+import { type AgentId, asId, asWallMillis, type RoleName, type TaskId } from "../../kernel/ids.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import type { Needs } from "../../placement/needs.ts";
 import { maxPackedBytes } from "../../state/codec/packed-size.ts";
@@ -62,11 +62,12 @@ export function requestCommand(
   }
   const restarts =
     call.restarts &&
-    (call.restarts.groups ?? []).map(({ group, role, count, request_name: name = group }) => ({
+    (call.restarts.groups ?? []).map(({ group, role, count, request_name: name = group, outgoing = [] }) => ({
       group,
       role: asId<RoleName>(role),
       count,
       name,
+      ...(outgoing.length > 0 && { outgoing: outgoing.map(({ value }) => asId<TaskId>(value)) }),
     }));
   if ((restarts?.length ?? 0) > DEMANDS_MAX) return err(`More than ${DEMANDS_MAX} restarts (DEMANDS_MAX)`);
   const command = {

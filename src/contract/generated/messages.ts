@@ -1410,6 +1410,8 @@ export interface MasterCallDrainAgent {
   readonly agent_id: AgentID;
   readonly max_grace_period?: Duration;
   readonly mark_gone?: boolean;
+  readonly may_wait?: boolean;
+  readonly force?: boolean;
 }
 
 export interface MasterCallGetMetrics {
@@ -1432,6 +1434,7 @@ export interface MasterCallMarkAgentGone {
 
 export interface MasterCallReactivateAgent {
   readonly agent_id: AgentID;
+  readonly cancel_drain?: boolean;
 }
 
 export interface MasterCallReadFile {
@@ -2378,6 +2381,7 @@ export interface SchedulerCallRequestRestart {
   readonly role: string;
   readonly count: number;
   readonly request_name?: string;
+  readonly outgoing?: readonly TaskID[];
 }
 
 export interface SchedulerCallRequestRestarts {

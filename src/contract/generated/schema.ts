@@ -1275,6 +1275,8 @@ export const messageRows: Readonly<Record<string, MessageRow>> = {
     ["agent_id", 1, "required", "AgentID"],
     ["max_grace_period", 2, "optional", "Duration"],
     ["mark_gone", 3, "optional", "bool", { default: false }],
+    ["may_wait", 1000, "optional", "bool"],
+    ["force", 1001, "optional", "bool"],
   ]],
   MasterCallGetMetrics: ["mesos.v1.master.Call.GetMetrics", [
     ["timeout", 1, "optional", "DurationInfo"],
@@ -1292,6 +1294,7 @@ export const messageRows: Readonly<Record<string, MessageRow>> = {
   ]],
   MasterCallReactivateAgent: ["mesos.v1.master.Call.ReactivateAgent", [
     ["agent_id", 1, "required", "AgentID"],
+    ["cancel_drain", 1000, "optional", "bool"],
   ]],
   MasterCallReadFile: ["mesos.v1.master.Call.ReadFile", [
     ["path", 1, "required", "string"],
@@ -2105,6 +2108,7 @@ export const messageRows: Readonly<Record<string, MessageRow>> = {
     ["role", 2, "required", "string"],
     ["count", 3, "required", "uint32"],
     ["request_name", 4, "optional", "string"],
+    ["outgoing", 5, "repeated", "TaskID"],
   ]],
   SchedulerCallRequestRestarts: ["mesos.v1.scheduler.Call.Request.Restarts", [
     ["groups", 1, "repeated", "SchedulerCallRequestRestart"],

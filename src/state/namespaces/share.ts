@@ -114,6 +114,7 @@ export function findReachedLimit(
   visible: ClusterState,
   role: RoleName,
   resources: Resources,
+  credit: Resources = [],
 ): ReachedLimit | undefined {
   const state = unfilteredState(visible);
   for (const limited of withAncestors(role)) {
@@ -123,7 +124,7 @@ export function findReachedLimit(
       const allocated = entry === undefined ? 0 : (consumedQuota(entry).get(name) ?? 0);
       if (needed === 0 || allocated + needed <= limit) continue;
       const consumed = allocated - offeredIn(state, limited, name);
-      if (consumed + needed <= limit) continue;
+      if (consumed + needed <= limit + scalarOf(credit, name)) continue;
       const share = entry?.quota?.limits.has(name) === true ? undefined : shareOf(state, limited);
       return { role: limited, name, limit, consumed, needed, ...(share !== undefined && { share }) };
     }

@@ -160,13 +160,14 @@ export class Turn {
   }
 
   /**
-   * A gang, a holder and a run in a contested queue need a grant. So does a demand that may preempt, once it has waited
-   * too long for an offer.
+   * A gang, a holder, a move at a limit and a run in a contested queue need a grant. So does a demand that may preempt, once
+   * it has waited too long for an offer.
    */
   #leaveToOffers(count: number): Ordinary {
     const usesOffers =
       this.#waiting.demand.gang === undefined &&
       !this.#isHolder &&
+      !this.#search.claimant.needsCredit &&
       !this.#pass.holds.order.ranks(this.#waiting);
     this.#search.restrict(this.#pass.holds.all);
     const tasks = usesOffers ? this.#search.placeInUnused(count) : [];
@@ -271,8 +272,16 @@ export function retryGang(pass: Pass, waiting: Due): boolean {
 }
 
 function searchFor({ shares, holds, cache, now }: Pass, waiting: Waiting): Search {
-  const { framework, demand, heldOn, mayPreempt, reclaims } = waiting;
-  const options = { cache, heldOn, mayPreempt, hold: holds.of(waiting), avoided: waiting.avoided, now };
+  const { framework, demand, heldOn, mayPreempt, credit, reclaims } = waiting;
+  const options = {
+    cache,
+    heldOn,
+    mayPreempt,
+    credit,
+    hold: holds.of(waiting),
+    avoided: waiting.avoided,
+    now,
+  };
   if (reclaims === undefined) return new Search(shares, framework, demand, options);
   const shortfall = () => shortfallOf(shares, reclaims);
   return new Search(shares, framework, { ...demand, resources: shortfall() }, { ...options, shortfall });

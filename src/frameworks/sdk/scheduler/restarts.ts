@@ -17,6 +17,11 @@ export interface Restart {
   readonly count?: number;
   /** The name of the replacements' demand. Default: `group`. */
   readonly demandName?: string;
+  /**
+   * A running task, or the tasks of a task group, that will stop once a replacement is ready. They do not count against that
+   * replacement's quota. The master ignores this field unless the framework is a built-in one.
+   */
+  readonly outgoingTaskIds?: readonly string[];
 }
 
 /** Whether the offer's resources are held for the restart of another demand than the one with this name. */
@@ -31,10 +36,11 @@ export function restartFields(
   firstRole: string,
 ): SchedulerCallRequest {
   if (restarts === undefined) return {};
-  const all = restarts.map(({ group, role = firstRole, count = 1, demandName }) => ({
+  const all = restarts.map(({ group, role = firstRole, count = 1, demandName, outgoingTaskIds }) => ({
     group: group.slice(0, DEMAND_NAME_CHARACTERS_MAX),
     role,
     count,
+    ...(outgoingTaskIds !== undefined && { outgoing: outgoingTaskIds.map((value) => ({ value })) }),
     ...(demandName !== undefined && { request_name: demandName.slice(0, DEMAND_NAME_CHARACTERS_MAX) }),
   }));
   return {

@@ -47,7 +47,7 @@ const TASKS = `task tasks unreachableTasks completedTasks taskId taskIds executo
   latestState uuid unacknowledged acknowledgedUuid kill grace_period terms deadline`;
 const QUEUE = `preemption preempted statements active demand demands demandId demandKey dropped wait gang colocateBy
   excludedAgentIds acceptedRoles reservationOwner budgets taskIdPrefixes victims notices backoff backoffs launchBackoffs
-  stuckAgentIds grant unusedGrants hold holds held heldFor usedHold standing parts restarts restartHolds releases claim
+  stuckAgentIds grant unusedGrants hold holds held heldFor usedHold standing parts restarts outgoing restartHolds releases claim
   volumeId target loop crashLoops containerImages blockingUsers`;
 const ACCESS = `token tokens tokenId onlyAt claims groups tokenNamespace parentTokenId certificateId createdBy certificate
   certificates revokedCertificates holder namespaces deletedNamespaces member members confined principals

@@ -2,13 +2,14 @@
 
 import { checkPriority } from "../../../access/maxima.ts";
 import { namespaceNameOf } from "../../../access/namespaces.ts";
+import { isBuiltInFramework } from "../../built-in/principal.ts";
 import type { Context } from "../../commands.ts";
 import { accepted, type Decision, dropped } from "../../decide/decision.ts";
 import { connectedFramework } from "../../decide/frameworks.ts";
-import { PREEMPTION_SINCE, RESTART_HOLDS_SINCE } from "../../format.ts";
-import type { ClusterState } from "../../model.ts";
+import { MOVES_SINCE, PREEMPTION_SINCE, RESTART_HOLDS_SINCE } from "../../format.ts";
+import type { ClusterState, Framework } from "../../model.ts";
 import { opaqueEqual } from "../../opaque.ts";
-import type { PreemptionCommand, RequestedDemand } from "../model.ts";
+import type { PreemptionCommand, Request, RequestedDemand } from "../model.ts";
 import { inActiveFormat } from "./older-formats.ts";
 import { recordedDemands } from "./waits.ts";
 
@@ -30,8 +31,7 @@ export function decideRequest(
     command.demands.filter(({ role }) => roles.has(role)).map((each) => withAllowedPriority(state, each)),
     context.wall,
   );
-  const restarts =
-    state.format < RESTART_HOLDS_SINCE ? undefined : command.restarts?.filter(({ role }) => roles.has(role));
+  const restarts = recordedRestarts(state, found.framework, command.restarts);
   const areRestartsPartial = restarts && command.areRestartsPartial;
   const request = {
     demands: recordedDemands(state, known, requested, context),
@@ -60,4 +60,17 @@ function withAllowedPriority({ namespaces }: ClusterState, demand: RequestedDema
   return namespace === undefined || checkPriority(namespace, demand.priority) === null
     ? demand
     : { ...demand, priority: 0 };
+}
+
+function recordedRestarts(
+  state: ClusterState,
+  { spec }: Framework,
+  restarts: Request["restarts"],
+): Request["restarts"] {
+  if (state.format < RESTART_HOLDS_SINCE) return undefined;
+  const roles = new Set(spec.roles);
+  const own = restarts?.filter(({ role }) => roles.has(role));
+  // Nothing makes a team's own framework stop an outgoing task, so it could ignore its limits.
+  if (state.format >= MOVES_SINCE && isBuiltInFramework(state, spec)) return own;
+  return own?.flatMap(({ outgoing, ...rest }) => (outgoing !== undefined && rest.count === 0 ? [] : rest));
 }

@@ -10,6 +10,7 @@ import {
   offerable,
   quotaCharges,
   type Resources,
+  scalarOf,
   sum,
   without,
 } from "../../../allocator/index.ts";
@@ -21,6 +22,7 @@ import type { ClusterState, Offer } from "../../model.ts";
 import { limitsOf } from "../../namespaces/share.ts";
 import { HOLD_OFFER_INTERVAL_MS, HOLD_TIMEOUT_MS } from "../limits.ts";
 import type { Preemption } from "../model.ts";
+import { moveCreditOf } from "../restarts/moves.ts";
 import { increase } from "../shares/ledger.ts";
 import { awaitsResponses, isOffered } from "../shares/lending.ts";
 import { isRecentOffer } from "../victims/room.ts";
@@ -187,6 +189,7 @@ export class HoldOffers {
   /** Returns false if the offer would exceed a limit. The role's other offers are then rescinded to make room. */
   #charge(preemption: Preemption, resources: Resources): boolean {
     const charged = new Map<string, number>();
+    const credit = moveCreditOf(this.#state, preemption.frameworkId, preemption);
     for (const { role: limited, name, millis } of quotaCharges(preemption.role, resources)) {
       const entry = this.#state.allocator.roles.get(limited);
       const limit = limitsOf(this.#state, limited).get(name);
@@ -194,7 +197,7 @@ export class HoldOffers {
       const key = `${limited} ${name}`;
       increase(charged, key, millis);
       const consumed = (consumedQuota(entry).get(name) ?? 0) + (this.#charged.get(key) ?? 0);
-      if (consumed + (charged.get(key) ?? 0) <= limit) continue;
+      if (consumed + (charged.get(key) ?? 0) <= limit + scalarOf(credit, name)) continue;
       if (preemption.grant?.hasVictims !== false || !awaitsResponses(preemption, this.#now))
         this.#rescindIn(limited);
       return false;

@@ -319,7 +319,10 @@ export class Holds {
   #claimantOf(waiting: Waiting): Claimant {
     const claimant =
       this.#claimants.get(waiting) ??
-      new Claimant(this.#shares, waiting.framework, wholeOf(waiting.demand), { isHolder: true });
+      new Claimant(this.#shares, waiting.framework, wholeOf(waiting.demand), {
+        isHolder: true,
+        credit: waiting.credit,
+      });
     this.#claimants.set(waiting, claimant);
     return claimant;
   }

@@ -1,10 +1,12 @@
 // Adds the verdict of preemption to the reason for a wait. The verdict costs a search for victims, so it never decides.
+
 import type { FrameworkId, Millis } from "../../../kernel/ids.ts";
 import { type WaitReasons, withDetail } from "../../../placement/reason.ts";
 import type { ClusterState } from "../../model.ts";
 import { findReachedLimit } from "../../namespaces/share.ts";
 import { unfilteredState } from "../../visibility/unfiltered.ts";
 import type { Demand } from "../model.ts";
+import { moveCreditOf } from "../restarts/moves.ts";
 import { explainDemand } from "./explain.ts";
 import { Explainer, preemptionReason } from "./explainer.ts";
 import { reportProgress, reportVerdict } from "./report.ts";
@@ -21,7 +23,12 @@ export function reportDemand(
   const verdict = verdictOn(state, now, frameworkId, demand);
   const progress = reportProgress(state, demand);
   const { reasons, wait } = new Explainer(state, now).explainDemand(frameworkId, demand);
-  const limit = findReachedLimit(state, role, resources);
+  const limit = findReachedLimit(
+    state,
+    role,
+    resources,
+    moveCreditOf(unfilteredState(state), frameworkId, demand),
+  );
   const kept = reasons.find((each) => each.kind === "agent-excluded");
   const isQueued = wait.gang !== undefined || ["holding", "held", "behind"].includes(wait.kind);
   const texts = [progressesText(progress), verdict.kind === "in-progress" ? "" : verdictText(verdict, role)];

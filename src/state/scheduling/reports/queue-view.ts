@@ -69,11 +69,12 @@ export class QueueView {
   }
 
   searchFor(waiting: Waiting): Search {
-    const { framework, demand, heldOn, mayPreempt, avoided } = waiting;
+    const { framework, demand, heldOn, mayPreempt, credit, avoided } = waiting;
     const options = {
       cache: this.#cache,
       heldOn,
       mayPreempt,
+      credit,
       avoided,
       hold: this.holds.of(waiting),
       now: this.#now,

@@ -1,4 +1,5 @@
 // Reports the quota that keeps work waiting: its own limit, or the guarantees of other roles.
+
 import { isInRoleSubtree, scalarOf } from "../../../allocator/index.ts";
 import { shareNote } from "../../../kernel/quota-messages.ts";
 import { type WaitReason, waitReason } from "../../../placement/reason.ts";
@@ -7,16 +8,18 @@ import { multiply } from "../../../placement/resources/resources.ts";
 import type { ClusterState } from "../../model.ts";
 import { findReachedLimit, mostOnOneAgent, type ReachedLimit } from "../../namespaces/share.ts";
 import { visibleRoleName } from "../../visibility/hidden-roles.ts";
+import { moveCreditOf } from "../restarts/moves.ts";
 import type { Claimant } from "../shares/claimant.ts";
 import { unsatisfied } from "../shares/shares.ts";
 import type { Work } from "./agent-reasons.ts";
 import { borrowingExplanation } from "./report-text.ts";
 
-export function limitReason(state: ClusterState, { needs, gang }: Work): WaitReason | undefined {
+export function limitReason(state: ClusterState, { needs, gang, stated }: Work): WaitReason | undefined {
   // The quota is already charged for an instance's reservations.
   if (needs.reservationOwner !== undefined) return undefined;
   const whole = gang === undefined ? needs.resources : multiply(gang.task.resources, gang.size);
-  const all = whole.flatMap((each) => findReachedLimit(state, needs.role, [each]) ?? []);
+  const credit = stated && moveCreditOf(state, stated.frameworkId, stated.demand);
+  const all = whole.flatMap((each) => findReachedLimit(state, needs.role, [each], credit) ?? []);
   const exceeded = all.find((each) => isExceededAlone(state, each));
   const reached = exceeded ?? all.find(({ consumed }) => consumed > 0);
   if (reached === undefined) return undefined;

@@ -1,18 +1,22 @@
-// What the restart holds keep of a namespace's limits on tasks, addresses and host ports.
-import type { ClusterState } from "../../model.ts";
-import { addResources, NOTHING_HELD, topLevelRole } from "../../namespaces/held.ts";
+// What the restart holds keep of a namespace's limits on tasks, addresses and host ports, and what a move may exceed them by.
+import { maxOf } from "../../../kernel/lists.ts";
+import type { ClusterState, Task } from "../../model.ts";
+import { addResources, addressesOf, NOTHING_HELD, topLevelRole } from "../../namespaces/held.ts";
 import type { Held } from "../../namespaces/model.ts";
 import { demandNameOf, runningTasksOf } from "./lookups.ts";
 import { groupKey } from "./model.ts";
+import { creditedMoves } from "./moves.ts";
 
 export type KeptCounts = Readonly<Pick<Held, "tasks" | "addresses" | "hostPorts">>;
 
-export interface GroupCounts extends Held {
+interface GroupCounts extends Held {
   /** See `groupKey`. */
   readonly key: string;
   /** Of the group's demand. */
   readonly name: string;
 }
+
+type IsOwn = (group: Pick<GroupCounts, "key" | "name">) => boolean;
 
 type Index = Map<string, Map<string, GroupCounts>>;
 
@@ -20,11 +24,25 @@ type Index = Map<string, Map<string, GroupCounts>>;
 const INDEXES = new WeakMap<ClusterState, { readonly revision: number; readonly index: Index }>();
 
 /** @param isOwn selects the groups that do not count, because the launch may use what they keep */
-export function keptCounts(
-  state: ClusterState,
-  role: string,
-  isOwn: (group: GroupCounts) => boolean,
-): KeptCounts {
+export function keptCounts(state: ClusterState, role: string, isOwn: IsOwn): KeptCounts {
+  const held = heldByOthers(state, role, isOwn);
+  const moves = creditedMoves(state, role, (group) => isOwn({ key: groupKey(group), name: group.name }));
+  if (moves.length === 0) return held;
+  const credits = moves.map(({ tasks }) => countsOf(tasks));
+  const net = (name: keyof KeptCounts) => held[name] - maxOf(credits.map((each) => each[name]));
+  return { tasks: net("tasks"), addresses: net("addresses"), hostPorts: net("hostPorts") };
+}
+
+function countsOf(tasks: readonly Task[]): KeptCounts {
+  const counts = { ...NOTHING_HELD, tasks: tasks.length };
+  for (const { resources, network } of tasks) {
+    counts.addresses += addressesOf(network);
+    addResources(counts, resources);
+  }
+  return counts;
+}
+
+function heldByOthers(state: ClusterState, role: string, isOwn: IsOwn): KeptCounts {
   if (state.preemption.restartHolds.size === 0) return NOTHING_HELD;
   if (INDEXES.get(state)?.revision !== state.eventCount)
     INDEXES.set(state, { revision: state.eventCount, index: indexOf(state) });

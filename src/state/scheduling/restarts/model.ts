@@ -19,6 +19,8 @@ export interface Restart extends Omit<RestartGroup, "frameworkId"> {
   readonly count: number;
   /** The name of the replacements' demand. */
   readonly name: string;
+  /** A task, or the tasks of a task group, that will stop once a replacement is ready (moves.ts). Since format 14. */
+  readonly outgoing?: readonly TaskId[];
 }
 
 export interface RestartHold extends RestartGroup {

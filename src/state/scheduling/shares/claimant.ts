@@ -1,6 +1,6 @@
 // The rights of one waiting task: whom it may preempt, and what quota it must free first. Two roles are compared at the
 // level of the role tree where their paths diverge.
-import { type Resources, scalarOf } from "../../../allocator/index.ts";
+import { NO_RESOURCES, type Resources, scalarOf, without } from "../../../allocator/index.ts";
 import type { RoleName } from "../../../kernel/ids.ts";
 import type { Framework } from "../../model.ts";
 import type { Demand, Protection, Reason } from "../model.ts";
@@ -32,6 +32,8 @@ export interface ClaimOptions {
   readonly withheld?: Withheld | undefined;
   /** It has a hold, or is about to get one. */
   readonly isHolder?: boolean;
+  /** What the role uses for a task that this one replaces. See restarts/moves.ts. */
+  readonly credit?: Resources;
   /** A gang has the rights that it had as a whole, and is compared with victims by all that it has yet to place. */
   readonly gang?: { readonly rights: Rights; readonly unplaced: Resources } | undefined;
 }
@@ -45,6 +47,7 @@ export class Claimant {
   readonly rights: Rights;
   readonly #path: readonly RoleNode[];
   readonly #options: ClaimOptions;
+  readonly #credit: Resources;
 
   constructor(shares: Shares, framework: Framework, demand: Demand, options: ClaimOptions = {}) {
     this.ledger = shares.ledger;
@@ -52,8 +55,14 @@ export class Claimant {
     this.demand = demand;
     this.#path = this.ledger.pathOf(demand.role);
     this.#options = options;
+    this.#credit = options.credit ?? NO_RESOURCES;
     this.rights = options.gang?.rights ?? this.#findRights(shares);
-    this.debts = [...this.#limitDebts(), ...(this.rights.isGuaranteed ? [] : this.#borrowingDebts(shares))];
+    this.debts = [...this.#limitDebts(), ...(this.#borrows() ? this.#borrowingDebts(shares) : [])];
+  }
+
+  /** Whether the task is beyond a limit but for its credit, so that the allocator offers nothing for it. */
+  get needsCredit(): boolean {
+    return this.#credit.length > 0 && this.#limitDebts(NO_RESOURCES).next().done !== true;
   }
 
   /** Whether the task may preempt other roles at some level. */
@@ -87,7 +96,8 @@ export class Claimant {
     if (this.rights.reasons[level]?.kind !== "fair-share" || own === undefined || other === undefined)
       return null;
     const ownShare =
-      this.ledger.share(own, this.#options.gang?.unplaced ?? this.demand.resources) / own.weight;
+      this.ledger.share(own, this.#options.gang?.unplaced ?? without(this.demand.resources, this.#credit)) /
+      own.weight;
     return ownShare > this.ledger.share(other, resources, -1) / other.weight ? "share" : null;
   }
 
@@ -102,8 +112,14 @@ export class Claimant {
     return this.ledger.compareShares(b, a);
   }
 
+  /** A move may never finish, so its credit gives it no part of other roles' guarantees. */
+  #borrows(): boolean {
+    if (this.#credit.length === 0) return !this.rights.isGuaranteed;
+    return this.#path.every((node) => guaranteeReason(node, this.demand.resources, NO_RESOURCES) === null);
+  }
+
   #findRights(shares: Shares): Rights {
-    const guarantees = this.#path.map((node) => guaranteeReason(node, this.demand.resources));
+    const guarantees = this.#path.map((node) => guaranteeReason(node, this.demand.resources, this.#credit));
     const reasons = this.#path.map(
       (node, level) =>
         guarantees.slice(level).findLast((each) => each !== null) ?? this.#fairShareReason(shares, node),
@@ -132,16 +148,17 @@ export class Claimant {
     const fairShare = shares.fairShare(node);
     const hasCompetitors =
       fairShare < (node.parent === null ? 1 : shares.fairShare(this.ledger.nodeOf(node.parent)));
-    const isFarBelow = hasCompetitors && this.ledger.share(node) < fairShare / 2;
+    const isFarBelow = hasCompetitors && this.ledger.share(node, this.#credit, -1) < fairShare / 2;
     return isFarBelow ? { kind: "fair-share", role: node.role ?? this.demand.role } : null;
   }
 
-  *#limitDebts(): Generator<Debt> {
+  *#limitDebts(credit = this.#credit): Generator<Debt> {
     for (const scope of this.#path) {
       for (const [resource, limit] of scope.limits) {
         const needed = scalarOf(this.demand.resources, resource);
+        const growth = needed - scalarOf(credit, resource);
         if (needed > 0)
-          yield* this.#debt("limit", scope, resource, limit - needed - this.#heldQuota(scope.role, resource));
+          yield* this.#debt("limit", scope, resource, limit - growth - this.#heldQuota(scope.role, resource));
       }
     }
   }
@@ -170,12 +187,13 @@ export class Claimant {
 }
 
 /** Returns a reason if the node guarantees some of the resources, and all of those fit within the guarantee. */
-function guaranteeReason(node: RoleNode, resources: Resources): Reason | null {
+function guaranteeReason(node: RoleNode, resources: Resources, credit: Resources): Reason | null {
   const names = [...node.guarantees.keys()].filter((name) => guaranteesPartOf(node, resources, name));
   const [resource] = names;
   if (node.role === null || resource === undefined) return null;
-  if (names.some((name) => scalarOf(resources, name) > unsatisfied(node, name))) return null;
-  return { kind: "guarantee", role: node.role, resource, millis: unsatisfied(node, resource) };
+  const left = (name: string) => unsatisfied(node, name, scalarOf(credit, name));
+  if (names.some((name) => scalarOf(resources, name) > left(name))) return null;
+  return { kind: "guarantee", role: node.role, resource, millis: left(resource) };
 }
 
 /**

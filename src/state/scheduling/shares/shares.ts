@@ -135,8 +135,8 @@ export class Shares {
 }
 
 /** Returns how far the node is below its guarantee, in thousandths. */
-export function unsatisfied({ guarantees, consumedQuota }: RoleNode, name: string): number {
-  return Math.max(0, (guarantees.get(name) ?? 0) - (consumedQuota.get(name) ?? 0));
+export function unsatisfied({ guarantees, consumedQuota }: RoleNode, name: string, credit = 0): number {
+  return Math.max(0, (guarantees.get(name) ?? 0) + credit - (consumedQuota.get(name) ?? 0));
 }
 
 export function topOf(role: RoleName): RoleName {

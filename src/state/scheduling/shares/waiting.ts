@@ -17,6 +17,7 @@ import { avoidedBy, type UnloggedGrants, unusedGrantsOf } from "../demand/unused
 import { DEMAND_NAME_CHARACTERS_MAX } from "../limits.ts";
 import type { Demand, UnusedGrant } from "../model.ts";
 import type { Standing } from "../queue-model.ts";
+import { moveCreditOf } from "../restarts/moves.ts";
 import { wantedGuarantees } from "./lending.ts";
 import { standingOf } from "./order.ts";
 import { type Shares, unsatisfied } from "./shares.ts";
@@ -33,6 +34,8 @@ export interface Waiting {
   readonly standing: Standing;
   /** False without `--preemption`, after failed launches, and while the launch would be refused. */
   readonly mayPreempt: boolean;
+  /** What does not count against the next task, because it replaces a running one. */
+  readonly credit: Resources;
   /** Set if this role's guarantee is reclaimed for a framework that has never sent REQUEST. */
   readonly reclaims?: RoleName;
 }
@@ -70,6 +73,7 @@ export function toWaiting(
     heldOn,
     avoided: avoidedBy(state, unusedGrantsOf(state, frameworkId, unlogged), demand, now),
     standing: standingOf(framework, demand, now),
+    credit: moveCreditOf(state, frameworkId, demand),
     mayPreempt:
       state.policy.preemption &&
       launchBackoffOf(state.preemption, frameworkId, demand, now) === undefined &&
@@ -102,6 +106,7 @@ export function* waitingGuarantees(state: ClusterState, now: Millis): Generator<
       avoided: [],
       standing: standingOf(framework, demand, now),
       mayPreempt: true,
+      credit: [],
       reclaims,
     };
   }

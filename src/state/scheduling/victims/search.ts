@@ -50,6 +50,7 @@ export interface SearchOptions {
   /** See `Waiting`. */
   readonly avoided?: readonly { readonly agentId: AgentId }[];
   readonly mayPreempt: boolean;
+  readonly credit?: Resources;
   /** The demand's hold, for which backfilled tasks and those past their time limit are killed. */
   readonly hold?: QueueHold | undefined;
   readonly now: Millis;
@@ -488,6 +489,7 @@ export class Search {
       { ...demand, resources },
       {
         withheld: this.#withheld,
+        credit: this.#options.credit ?? NO_RESOURCES,
         isHolder: this.#options.hold !== undefined,
         gang: this.#rights && { rights: this.#rights, unplaced },
       },

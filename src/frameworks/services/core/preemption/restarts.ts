@@ -6,9 +6,11 @@ import type { Instance, RunSpec } from "../../model.ts";
 import { describeInstance } from "../../placement/demand.ts";
 import { type Core, instancesOf, specOf } from "../core.ts";
 import { targetOf } from "../deployments/deployments.ts";
+import { mustMove } from "../instances/leaving-agents.ts";
 import { REPLACEMENTS_COUNTED_MAX, VACANCY_MS_MAX } from "../limits.ts";
 import { hasEnded } from "../restart-policy.ts";
 import { configVersionOf, instanceCountOf, isOnEveryAgent, isResident, roleOf } from "../run-spec.ts";
+import { activeTasks } from "../tasks/reconcile.ts";
 
 const PLACED: ReadonlySet<Instance["condition"]> = new Set(["Provisioned", "Staging", "Starting", "Running"]);
 
@@ -18,9 +20,33 @@ export function restartsOf(core: Core): readonly Restart[] {
     const { spec, isReplacing } = targetOf(core, id);
     if (spec === undefined || (!isReplacing && isComplete(core, spec))) continue;
     const count = hasRun(core, id) ? missingCount(core, spec, isReplacing) : 0;
-    if (count > 0) restarts.push({ group: id, role: roleOf(spec), count });
+    const outgoing = outgoingInstance(core, spec, isReplacing);
+    const move = outgoing && { outgoingTaskIds: activeTasks(outgoing).map(({ taskId }) => taskId) };
+    if (count > 0 || move) restarts.push({ group: id, role: roleOf(spec), count, ...move });
   }
   return restarts;
+}
+
+/**
+ * Returns an instance that stops when a further one is ready, which therefore is not growth. There is none while the
+ * service lacks instances, and canaries replace none before their promotion.
+ */
+function outgoingInstance(core: Core, spec: RunSpec, isReplacing: boolean): Instance | undefined {
+  const { id } = spec.definition;
+  if (!isReplacing && !mayMove(core, id)) return undefined;
+  const placed = instancesOf(core, id).filter(
+    (each) => each.goal === "Running" && PLACED.has(each.condition),
+  );
+  if (isOnEveryAgent(spec) || isResident(spec) || placed.length < instanceCountOf(spec)) return undefined;
+  const leaving = placed.find((each) => mustMove(core, spec, each));
+  const hasCanaries =
+    core.state.deployments.get(core.deploymentOf.get(id) ?? "")?.canaries?.[id] !== undefined;
+  if (leaving !== undefined || !isReplacing || hasCanaries) return leaving;
+  return placed.find((each) => configVersionOf(specOf(core, each) ?? spec) !== configVersionOf(spec));
+}
+
+function mayMove({ moves, maintenance, draining }: Core, id: PathId): boolean {
+  return moves.has(id) || maintenance.size + draining.size > 0;
 }
 
 /** Returns the fields of a KILL for an instance that will be replaced. */
@@ -49,6 +75,7 @@ function isComplete(core: Core, spec: RunSpec): boolean {
   return (
     !isOnEveryAgent(spec) &&
     !core.launchQueue.has(id) &&
+    (!mayMove(core, id) || core.state.instancesOf.get(id)?.size === instanceCountOf(spec)) &&
     (core.readyCounts.get(id) ?? 0) >= instanceCountOf(spec)
   );
 }
