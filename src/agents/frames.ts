@@ -101,6 +101,8 @@ const isDuration: Check = (value) => isObject(value) && typeof value.nanoseconds
 const isDrainConfig: Check = (value) =>
   isObject(value) &&
   typeof value.markGone === "boolean" &&
+  isOptionalBoolean(value.waits) &&
+  isOptionalBoolean(value.isForced) &&
   (value.maxGracePeriod === undefined || isDuration(value.maxGracePeriod));
 
 const isPolicy: Check = (value) =>

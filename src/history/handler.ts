@@ -26,6 +26,7 @@ import { agentDetail, agentRows } from "./views/agents.ts";
 import { definitionView } from "./views/definition.ts";
 import { findDeployers } from "./views/deployers.ts";
 import { diagnoseByName } from "./views/diagnoses.ts";
+import { drainPlan } from "./views/drains/plan.ts";
 import { frameworkDetail, frameworkRows } from "./views/frameworks.ts";
 import { jobDetail, jobRows } from "./views/jobs.ts";
 import { maintenanceView } from "./views/maintenance.ts";
@@ -150,6 +151,7 @@ const DETAILS: Readonly<
 > = {
   waiting: findPendingWorkload,
   agents: agentDetail,
+  drain: drainPlan,
   frameworks: frameworkDetail,
   services: serviceDetail,
   jobs: (state, id, inflate, _decoders, query) => jobDetail(state, id, inflate, query.embed !== "taskCounts"),

@@ -238,7 +238,9 @@ type CommandBody =
       readonly executorId: ExecutorId;
       readonly data: Uint8Array;
     }
-  | { readonly kind: "deactivate-agent" | "reactivate-agent"; readonly agentId: AgentId }
+  | { readonly kind: "deactivate-agent"; readonly agentId: AgentId }
+  /** As in Mesos, it is rejected during a drain, unless it `cancelsDrain`. */
+  | { readonly kind: "reactivate-agent"; readonly agentId: AgentId; readonly cancelsDrain?: boolean }
   | { readonly kind: "drain-agent"; readonly agentId: AgentId; readonly config: DrainConfig }
   | MarkAgentGone
   /** Machines are unique and no window is empty. */

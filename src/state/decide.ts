@@ -296,7 +296,7 @@ function decideForOperator(state: ClusterState, command: OperatorCommand, contex
     case "deactivate-agent":
       return decideDeactivate(state, command.agentId);
     case "reactivate-agent":
-      return decideReactivate(state, command.agentId);
+      return decideReactivate(state, command);
     case "drain-agent":
       return decideDrain(state, command, context);
     case "mark-agent-gone":

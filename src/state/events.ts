@@ -296,7 +296,8 @@ export interface AgentRemoved {
  */
 export type AgentAvailabilityEvent =
   | { readonly kind: "AgentDeactivated"; readonly agentId: AgentId }
-  | { readonly kind: "AgentReactivated"; readonly agentId: AgentId }
+  /** `cancelsDrain` is recorded since format 14. */
+  | { readonly kind: "AgentReactivated"; readonly agentId: AgentId; readonly cancelsDrain?: true }
   /** Also deactivates the agent. Restarts a drain that is running or finished. */
   | { readonly kind: "AgentDrainStarted"; readonly agentId: AgentId; readonly config: DrainConfig }
   /** The agent has no tasks left. */

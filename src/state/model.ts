@@ -476,6 +476,10 @@ export interface DrainConfig {
   readonly maxGraceNanos: bigint | null;
   /** Marks the agent gone once it is drained. */
   readonly markGone: boolean;
+  /** The agent leaves the instances of services to their framework. This and `isForced` exist since format 14. */
+  readonly waits?: true;
+  /** No task gets its handover time. */
+  readonly isForced?: true;
 }
 
 /** The net effect of all operations on an agent's declared resources. */

@@ -28,6 +28,8 @@ export interface Policy extends Required<OfferRules> {
   readonly preemptionNoticeMs: number;
   /** Fair share spares a task whose time limit ends within this time. At 0, it also ignores lost work. Since format 13. */
   readonly fairShareProtectionMs: number;
+  /** Drains from the CLI and the web UI wait rather than take a service below its minimum. Since format 14. */
+  readonly waitingDrains: boolean;
 }
 
 /** A subset of the settings in log form: plain data, with sets as lists. */
@@ -56,6 +58,7 @@ const SETTINGS: { readonly [Name in keyof Policy]: Setting<Policy[Name]> } = {
   preemption: plain<Policy["preemption"]>(false),
   preemptionNoticeMs: plain<Policy["preemptionNoticeMs"]>(1_000),
   fairShareProtectionMs: plain<Policy["fairShareProtectionMs"]>(TIME_LIMIT_HORIZON_MS),
+  waitingDrains: plain<Policy["waitingDrains"]>(false),
 };
 
 /** The default role. */

@@ -13,6 +13,7 @@ import type {
 import type { ReencryptionResult, StoreKeysView } from "../../../src/contract/calls/store-keys.ts";
 import type { UpgradeView } from "../../../src/contract/calls/upgrade.ts";
 import type { NetworkMembership } from "../../../src/contract/cluster-network.ts";
+import type { DrainPlan } from "../../../src/contract/drains/plan.ts";
 import type { VolumeInfo, VolumeListing, VolumeMovePlan } from "../../../src/contract/named-volumes.ts";
 import type {
   NamespaceChanges,
@@ -230,6 +231,7 @@ export interface Bodies {
   HistoryFramework: AtPosition<Returned<typeof frameworkDetail>>;
   HistoryTasks: AtPosition<Returned<typeof taskList>>;
   HistoryTask: AtPosition<Returned<typeof taskDetail>>;
+  HistoryDrain: AtPosition<DrainPlan>;
   HistoryWorkloadTasks: AtPosition<Returned<typeof workloadTasks>>;
   HistoryDockerProjects: AtPosition<Returned<(typeof POOL_VIEWS)["docker-projects"]>>;
   HistoryDockerContainers: AtPosition<Returned<(typeof POOL_VIEWS)["docker-containers"]>>;

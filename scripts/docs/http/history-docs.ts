@@ -58,6 +58,7 @@ const VIEW_DOCS: Readonly<Record<string, OperationDoc>> = {
   "jobs/{id}": view("Get a job", "HistoryJob", {
     embed: [oneOf("taskCounts"), "Leaves the runs' lists of tasks empty."],
   }),
+  "drain/{id}": view("Plan the drain of an agent, or explain why it waits", "HistoryDrain"),
   "workload-tasks/{id}": view(
     "List the newest tasks of a service or job, and its last failure",
     "HistoryWorkloadTasks",

@@ -3,17 +3,14 @@
 // master repeats it at every registration.
 
 import type { DrainRequest } from "../../contract/agent-protocol.ts";
+import { DRAIN_CANCELED, handoverMsOf } from "../../contract/drains/handover.ts";
 import { durationMs } from "../../contract/durations.ts";
-import { HANDOVER_LABEL } from "../../contract/handover-label.ts";
-import { labelTextsOf, readLabel } from "../../contract/labels.ts";
 import type { KillPolicy } from "../../contract/types.ts";
 import { isTerminal, type TaskRecord, taskKey } from "../checkpoints/records.ts";
 import { type Core, containerOf, saveDrain, saveTask, setSteadyDeadline } from "./core.ts";
 import { enqueueStatus } from "./status-streams.ts";
 import { agentStatus } from "./statuses.ts";
 import { killTask } from "./termination.ts";
-
-const MS_PER_SECOND = 1_000;
 
 /** @param config null to cancel the drain */
 export function setDrain(core: Core, config: DrainRequest | null): void {
@@ -29,7 +26,9 @@ export function setDrain(core: Core, config: DrainRequest | null): void {
 /** Called when the deadline `drain:<task key>` expires. */
 export function onHandoverExpired(core: Core, key: string): void {
   const task = core.tasks.get(key);
-  if (task !== undefined && core.drain !== null) killDrainedTask(core, task, core.drain);
+  if (task === undefined || core.drain === null) return;
+  // The deadline may be that of an earlier drain.
+  if (Number.isFinite(handoverMs(core, task, core.drain))) killDrainedTask(core, task, core.drain);
 }
 
 function drainTask(core: Core, task: TaskRecord, config: DrainRequest): void {
@@ -39,38 +38,41 @@ function drainTask(core: Core, task: TaskRecord, config: DrainRequest): void {
     killDrainedTask(core, task, config);
     return;
   }
-  setSteadyDeadline(core, `drain:${taskKey(task.frameworkId, task.taskId)}`, endsAtMs);
+  if (Number.isFinite(endsAtMs))
+    setSteadyDeadline(core, `drain:${taskKey(task.frameworkId, task.taskId)}`, endsAtMs);
   if (task.drainsSinceMs === undefined) announceHandover(core, task, sinceMs);
 }
 
 /** Returns how long the task may keep running. Handover time plus grace period must not exceed the drain's maximum. */
-function handoverMs(core: Core, task: TaskRecord, { maxGracePeriod }: DrainRequest): number {
-  const requestedMs = (readLabel(labelTextsOf(task.info), HANDOVER_LABEL) ?? 0) * MS_PER_SECOND;
+function handoverMs(core: Core, task: TaskRecord, config: DrainRequest): number {
+  const { maxGracePeriod } = config;
+  const requestedMs = handoverMsOf(task.info, config);
   if (task.state !== "TASK_RUNNING" || requestedMs === 0) return 0;
   if (maxGracePeriod === undefined) return requestedMs;
   return Math.min(requestedMs, durationMs(maxGracePeriod, 0) - graceMsOf(core, task));
 }
 
-/**
- * Repeats the task's latest status with the draining reason, so that a framework that keeps only the latest status
- * loses nothing.
- */
 function announceHandover(core: Core, task: TaskRecord, sinceMs: number): void {
   task.drainsSinceMs = sinceMs;
   saveTask(core, task);
-  const fields = {
+  repeatStatus(core, task, {
     state: "TASK_RUNNING",
     reason: "REASON_AGENT_DRAINING",
     message: "The agent is draining",
-  } as const;
-  const newest = task.updates.at(-1) ?? task.settled?.at(-1);
-  enqueueStatus(core, task, { ...newest, ...agentStatus(core, task, fields) });
+  });
 }
 
 function cancelHandover(core: Core, task: TaskRecord): void {
   if (task.drainsSinceMs === undefined) return;
   delete task.drainsSinceMs;
   saveTask(core, task);
+  if (task.state === "TASK_RUNNING") repeatStatus(core, task, DRAIN_CANCELED);
+}
+
+/** Repeats the task's latest status with another reason, so that a framework that keeps only the latest loses nothing. */
+function repeatStatus(core: Core, task: TaskRecord, fields: Parameters<typeof agentStatus>[2]): void {
+  const newest = task.updates.at(-1) ?? task.settled?.at(-1);
+  enqueueStatus(core, task, { ...newest, ...agentStatus(core, task, fields) });
 }
 
 function killDrainedTask(core: Core, task: TaskRecord, config: DrainRequest): void {

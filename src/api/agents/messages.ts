@@ -125,8 +125,8 @@ export function toDrainRequest(config: DrainConfig): DrainRequest;
 export function toDrainRequest(config: DrainConfig | null): DrainRequest | null;
 export function toDrainRequest(config: DrainConfig | null): DrainRequest | null {
   if (config === null) return null;
-  const { maxGraceNanos, markGone } = config;
-  return maxGraceNanos === null ? { markGone } : { maxGracePeriod: { nanoseconds: maxGraceNanos }, markGone };
+  const { maxGraceNanos, ...rest } = config;
+  return maxGraceNanos === null ? rest : { maxGracePeriod: { nanoseconds: maxGraceNanos }, ...rest };
 }
 
 /** Returns the FrameworkInfo with its id filled in. */

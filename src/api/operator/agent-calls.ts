@@ -1,7 +1,9 @@
 // The operator calls DEACTIVATE_AGENT, REACTIVATE_AGENT, DRAIN_AGENT and MARK_AGENT_GONE.
+import { readsFormat } from "../../contract/calls/upgrade.ts";
 import type { Duration, MasterCall } from "../../contract/types.ts";
 import { type AgentId, asId } from "../../kernel/ids.ts";
 import type { Command } from "../../state/commands.ts";
+import { WAITING_DRAINS_SINCE } from "../../state/format.ts";
 import { replyToOutcome } from "../context.ts";
 import { badRequest, empty, type Reply } from "../http/reply.ts";
 import type { OperatorExchange } from "./exchange.ts";
@@ -21,7 +23,11 @@ export function reactivateAgent(
   exchange: OperatorExchange,
   { reactivate_agent }: MasterCall,
 ): Promise<Reply> {
-  return submit(exchange, { kind: "reactivate-agent", agentId: idOf(reactivate_agent) });
+  return submit(exchange, {
+    kind: "reactivate-agent",
+    agentId: idOf(reactivate_agent),
+    ...(reactivate_agent?.cancel_drain === true && { cancelsDrain: true }),
+  });
 }
 
 export function markAgentGone(exchange: OperatorExchange, { mark_agent_gone }: MasterCall): Promise<Reply> {
@@ -29,11 +35,23 @@ export function markAgentGone(exchange: OperatorExchange, { mark_agent_gone }: M
 }
 
 export function drainAgent(exchange: OperatorExchange, { drain_agent }: MasterCall): Reply | Promise<Reply> {
-  const { max_grace_period: grace, mark_gone: markGone = false } = drain_agent ?? {};
+  const {
+    max_grace_period: grace,
+    mark_gone: markGone = false,
+    may_wait: mayWait = false,
+    force: isForced = false,
+  } = drain_agent ?? {};
   const maxGraceNanos = grace === undefined ? null : nanosOf(grace);
   if (maxGraceNanos !== null && maxGraceNanos < 0n) return badRequest("'max_grace_period' is negative");
-  const config = { maxGraceNanos, markGone };
-  return submit(exchange, { kind: "drain-agent", agentId: idOf(drain_agent), config });
+  const [state, agentId] = [exchange.context.master.state(), idOf(drain_agent)];
+  const waits = mayWait && state.policy.waitingDrains && !isForced && maxGraceNanos === null;
+  const spec = state.agents.get(agentId)?.spec;
+  if ((waits || isForced) && spec !== undefined && !readsFormat(spec.version, WAITING_DRAINS_SINCE))
+    return badRequest(
+      `Agent ${spec.hostname} runs an older release. Upgrade it, or drain it with --max-grace instead`,
+    );
+  const config = { maxGraceNanos, markGone, ...(waits && { waits }), ...(isForced && { isForced }) };
+  return submit(exchange, { kind: "drain-agent", agentId, config });
 }
 
 async function submit({ context, target }: OperatorExchange, command: Command): Promise<Reply> {

@@ -29,6 +29,7 @@ const LABELS: Readonly<Record<Cause["kind"], string>> = {
   starting: "starting",
   stopping: "stopping",
   "claim-conflict": "conflict",
+  draining: "drain",
   "update-held": "update held back",
   "unreadable-record": "unreadable record",
   quota: "quota",
@@ -142,6 +143,7 @@ function formatCause(cause: Cause): string {
       return cause.reason;
     case "claim-conflict":
     case "update-held":
+    case "draining":
     case "unreadable-record":
     case "on-hold":
     case "predecessor":

@@ -2,12 +2,13 @@
 // state.
 
 import { partition } from "../../kernel/lists.ts";
+import { formatCount } from "../../kernel/text/format-count.ts";
 import { matchRegex } from "../../placement/constraints/regex.ts";
 import { isOnRootDisk, selectDisks } from "../../placement/disks.ts";
 import type { RecordedFailure } from "../services/core/instances/failures.ts";
 import { isServing } from "../services/core/instances/serving.ts";
 import { holdsStorage } from "../services/core/instances/writers.ts";
-import { hasEnded, restartPolicyOf } from "../services/core/restart-policy.ts";
+import { hasEnded, restartPolicyOf, runsAtMostOnce } from "../services/core/restart-policy.ts";
 import {
   configVersionOf,
   hasHealthChecks,
@@ -15,6 +16,7 @@ import {
   instanceCountOf,
   isOnEveryAgent,
   isPinned,
+  stopsFirst,
   unreachableTimeoutsOf,
   volumeRequestsOf,
 } from "../services/core/run-spec.ts";
@@ -22,7 +24,7 @@ import { exclusiveStorageOf } from "../services/definitions/mounted-volumes.ts";
 import type { Delay, Deployment, Instance, RunSpec } from "../services/model.ts";
 import { describeInstance } from "../services/placement/demand.ts";
 import { volumesOf } from "../services/placement/resources/volumes.ts";
-import { peersAmong } from "../services/placement/spec-constraints.ts";
+import { countsLeavingPeers, peersAmong } from "../services/placement/spec-constraints.ts";
 import type { Environment, WaitingTask } from "./environment.ts";
 import { failureCause } from "./failure.ts";
 import { type Cause, type Diagnosis, isTransient, relevantCauses } from "./model.ts";
@@ -55,6 +57,7 @@ export function diagnoseService(service: ServiceRecords, environment: Environmen
   const causes = relevantCauses([
     ...(hold === undefined ? [] : [{ kind: "update-held", message: hold.reason } as const]),
     ...dependencyCauses(service, environment),
+    ...drainCauses(service, present, environment),
     ...absenceCauses(spec, [...new Set([...lost, ...absentWriters])], environment),
     ...writers.flatMap((each) => writerCauses(service, each, environment)),
     // A process that crashes also fails its checks.
@@ -230,6 +233,41 @@ function isUnplaced(service: ServiceRecords, live: readonly Instance[]): boolean
   // A rolling update launches more instances only after the new ones are ready and the old ones have exited.
   const isPaused = live.length < instances.length || current.some((each) => !isServing(spec, each));
   return !isPaused && current.length < count;
+}
+
+/** The replacement of an instance on a draining agent is not persisted until it is placed. */
+function drainCauses(
+  service: PlacedService,
+  present: readonly Instance[],
+  environment: Environment,
+): readonly Cause[] {
+  const [leaving, staying] = partition(
+    present.filter(({ condition }) => condition === "Running" || STARTING.has(condition)),
+    ({ place }) => place?.isDraining === true,
+  );
+  const [first] = leaving;
+  if (first === undefined) return [];
+  const hosts = [...new Set(leaving.map(({ place }) => place?.host))].join(", ");
+  const subject = `${formatCount(leaving.length, "instance")} must leave ${hosts}`;
+  if (runsAtMostOnce(service.spec))
+    return [{ kind: "draining", message: `${subject}, and the restart policy allows no replacement` }];
+  const ofVersion = { ...service, spec: service.specAt(first.specVersion) ?? service.spec };
+  const isPlaced =
+    staying.filter((each) => isCurrent(ofVersion, each.specVersion)).length >= instanceCountOf(service.spec);
+  return [
+    { kind: "draining", message: `${subject}, and no replacement is ready yet` },
+    ...(isPlaced ? [] : environment.placement(replacementTask(ofVersion, leaving))),
+  ];
+}
+
+/** Returns the task that replaces one of the instances that leave their agents. */
+export function replacementTask(service: PlacedService, leaving: readonly Instance[]): WaitingTask {
+  const { spec, instances } = service;
+  const peers =
+    countsLeavingPeers(spec) && !stopsFirst(spec)
+      ? instances
+      : instances.filter((each) => !leaving.includes(each));
+  return taskOf({ ...service, instances: peers }, undefined);
 }
 
 /** Whether a replacement for the first instance could start on another agent now. */

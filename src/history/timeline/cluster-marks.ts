@@ -103,13 +103,13 @@ function agentContent(event: Event, state: ClusterState): Content | null {
     case "AgentRemoved":
       return mark(REMOVALS[event.cause], "warning");
     case "AgentDrainStarted":
-      return mark("drain started");
+      return mark(event.config.isForced ? "drain forced" : "drain started");
     case "AgentDrained":
       return mark("drained");
     case "AgentDeactivated":
       return mark("deactivated");
     case "AgentReactivated":
-      return mark("reactivated");
+      return mark(event.cancelsDrain ? "drain canceled" : "reactivated");
     default:
       return null;
   }

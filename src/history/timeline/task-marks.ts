@@ -13,7 +13,7 @@ import { atPath, hostOf, type Owned, ownedFramework, ownedJob, ownerOfTask } fro
 export function taskMark(event: Event, state: ClusterState): MarkContent | null {
   switch (event.kind) {
     case "TaskStatusUpdated":
-      return isFailure(event.status.state) ? failureMark(event, state) : null;
+      return isFailure(event.status.state) ? failureMark(event, state) : drainMark(event, state);
     case "TaskUnreachable":
       return lossMark(event, state);
     case "TaskKillRequested":
@@ -52,6 +52,28 @@ function failureMark(event: EventOf<"TaskStatusUpdated">, state: ClusterState): 
   const outcome = isFailed ? "failed" : "lost";
   const action = type === "task" ? outcome : `task ${outcome}`;
   return { ...content, kind: "failure", severity: "critical", action, host, detail: `on ${host}` };
+}
+
+/** An instance that its framework stops after a move gets no mark. */
+function drainMark(event: EventOf<"TaskStatusUpdated">, state: ClusterState): MarkContent | null {
+  const found =
+    event.status.state === "TASK_KILLED" && state.draining.size > 0 ? findTask(state, event) : undefined;
+  if (found === undefined || !state.draining.has(found.task.agentId)) return null;
+  const { task, host, content } = found;
+  if (
+    content.subject.type !== "service" ||
+    task.kill !== null ||
+    task.unacknowledged?.state === "TASK_KILLED"
+  )
+    return null;
+  return {
+    ...content,
+    kind: "failure",
+    severity: "warning",
+    action: "task stopped by a drain",
+    host,
+    detail: `on ${host}`,
+  };
 }
 
 function lossMark(event: EventOf<"TaskUnreachable">, state: ClusterState): MarkContent | null {

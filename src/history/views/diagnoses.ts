@@ -88,21 +88,27 @@ export function serviceDiagnoser(state: ClusterState, inflate: Inflate, wallMs?:
       : undefined;
 }
 
+/** Returns the instances of each service, and a reader of their versions. */
+export function instancesByService(state: ClusterState, inflate: Inflate) {
+  const all = [...readRecords(state, "marathon", "instance/", inflate)].map(([, each]) => each);
+  return [...groupBy(all, ({ specId }) => specId)].map(([id, instances]) => ({
+    id,
+    instances,
+    specAt: (version = "") => readRecord(state, "marathon", `spec/${id}@${version}`, inflate),
+  }));
+}
+
 /** The services whose instances all run on one agent, although another agent could run one of them. */
 export function unspreadServices(state: ClusterState, inflate: Inflate) {
   if (state.agents.size < 2) return [];
-  const values = <Prefix extends string>(prefix: Prefix) =>
-    [...readRecords(state, "marathon", prefix, inflate)].map(([, each]) => each);
-  const deploying = new Set(
-    values("deployment/").flatMap(({ steps }) => steps.flat().map(({ specId }) => specId)),
-  );
-  const live = values("instance/").filter(({ goal }) => goal === "Running");
+  const deployments = [...readRecords(state, "marathon", "deployment/", inflate)];
+  const deploying = new Set(deployments.flatMap(([, { steps }]) => steps.flat().map(({ specId }) => specId)));
   const environment = createDiagnosisEnvironment(state, "marathon");
-  return [...groupBy(live, ({ specId }) => specId)]
-    .filter(([id, instances]) => !deploying.has(id) && shareAgent(instances))
+  return instancesByService(state, inflate)
+    .map((each) => ({ ...each, instances: each.instances.filter(({ goal }) => goal === "Running") }))
+    .filter(({ id, instances }) => !deploying.has(id) && shareAgent(instances))
     .slice(0, SPREAD_MATCHES_MAX / state.agents.size)
-    .flatMap(([id, instances]) => {
-      const specAt = (version = "") => readRecord(state, "marathon", `spec/${id}@${version}`, inflate);
+    .flatMap(({ id, instances, specAt }) => {
       const spec = specAt(readRecord(state, "marathon", `wanted/${id}`, inflate));
       const isUnspread = spec !== undefined && canSpread({ spec, specAt, instances }, environment);
       return isUnspread ? [{ id, count: instances.length, host: instances[0]?.place?.host }] : [];

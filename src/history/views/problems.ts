@@ -32,6 +32,7 @@ import {
 } from "../limits.ts";
 import { backupProblems } from "./backup-problems.ts";
 import { diagnoseByName, jobDiagnosis, unspreadServices } from "./diagnoses.ts";
+import { stuckDrainProblems } from "./drains/problems.ts";
 import {
   faultProblems,
   fullStoreProblems,
@@ -76,6 +77,7 @@ const KINDS = {
   "dns-blocked": ["agents", "agents cannot serve DNS to their containers"],
   "gpus-withdrawn": ["agents", "agents have a problem with their GPUs"],
   "deployment-stuck": ["services", "services have a stuck deployment"],
+  "drain-stuck": ["maintenance", "drains wait for a service"],
   "not-spread": ["services", "services run all their instances on one agent"],
   "grant-unused": ["queue", "workloads did not use the resources that they were granted"],
   "job-failed": ["jobs", "jobs failed in their last run"],
@@ -362,9 +364,11 @@ function serviceProblems(state: ClusterState, wallMs: number, inflate: Inflate):
   for (const [, { steps, step, startedAt }] of readRecords(state, "marathon", "deployment/", inflate))
     if (wallMs - startedAt >= DEPLOYMENT_STUCK_MS)
       for (const { specId } of steps[step] ?? []) stuckSince.set(specId, startedAt);
-  return diagnoseByName(state, "", inflate).flatMap(
+  const diagnoses = diagnoseByName(state, "", inflate);
+  const own = diagnoses.flatMap(
     (diagnosis) => failureProblem(diagnosis) ?? stuckProblem(diagnosis, stuckSince.get(diagnosis.name)) ?? [],
   );
+  return [...own, ...stuckDrainProblems(state, wallMs, diagnoses)];
 }
 
 function failureProblem({ name, causes, running }: DiagnosisReport): Problem | null {

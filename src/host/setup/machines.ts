@@ -24,6 +24,7 @@ export interface ClusterPlan {
   readonly region?: string | undefined;
   /** Set for clusters that were created with preemption, so that masters that are added later match the others. */
   readonly preemption?: true | undefined;
+  readonly waitingDrains?: true | undefined;
   /** In seconds. Absent for clusters that were created with the masters' default. */
   readonly agentReconnectTimeout?: number | undefined;
   readonly encryptNetwork?: true | undefined;
@@ -113,6 +114,7 @@ export async function masterFiles(
     "backup-count": BACKUP_COUNT_DEFAULT,
     ...(plan.region !== undefined && { domain: { fault_domain: { region: plan.region, zone: "default" } } }),
     ...(plan.preemption && { preemption: true }),
+    ...(plan.waitingDrains && { "waiting-drains": true }),
     ...(plan.agentReconnectTimeout !== undefined && {
       "agent-reconnect-timeout": plan.agentReconnectTimeout,
     }),

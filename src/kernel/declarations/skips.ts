@@ -57,6 +57,11 @@ const REASONS = {
     noun: "agent",
     lasts: true,
   },
+  "drain-waits": {
+    text: "did not leave a draining agent because no replacement was ready",
+    noun: "agent",
+    lasts: true,
+  },
   "rebalance-timeout": { text: "gave up a rebalance because no replacement became ready in time" },
   "host-silent": {
     text: "did not kill an unhealthy task because the network may be partitioned",

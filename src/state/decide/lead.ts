@@ -3,7 +3,7 @@
 
 import type { Command, Context } from "../commands.ts";
 import type { Event } from "../events.ts";
-import { ACCOUNTING_SINCE, PREEMPTION_SINCE, TIME_LIMITS_SINCE } from "../format.ts";
+import { ACCOUNTING_SINCE, PREEMPTION_SINCE, TIME_LIMITS_SINCE, WAITING_DRAINS_SINCE } from "../format.ts";
 import { REREGISTRATION_MS_PER_THOUSAND_AGENTS } from "../limits.ts";
 import { after } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
@@ -69,11 +69,13 @@ export function decideSetPolicy(state: ClusterState, policy: Policy): Decision {
 function policyChanged(state: ClusterState, policy: Policy): readonly Event[] {
   const { preemption, preemptionNoticeMs } = state.format >= PREEMPTION_SINCE ? policy : state.policy;
   const { fairShareProtectionMs } = state.format >= TIME_LIMITS_SINCE ? policy : state.policy;
+  const { waitingDrains } = state.format >= WAITING_DRAINS_SINCE ? policy : state.policy;
   const changes = policyChanges(state.policy, {
     ...policy,
     preemption,
     preemptionNoticeMs,
     fairShareProtectionMs,
+    waitingDrains,
   });
   return Object.keys(changes).length === 0 ? [] : [{ kind: "PolicyChanged", changes }];
 }

@@ -1,4 +1,5 @@
 // Agent and executor events: registration, removal, deactivation and draining.
+
 import { formatResources } from "../../allocator/index.ts";
 import { formatAddress } from "../../kernel/address.ts";
 import type { AgentId, FrameworkId } from "../../kernel/ids.ts";
@@ -32,7 +33,7 @@ import {
 import { executorExited, executorsOn } from "../evolve/executors.ts";
 import { RESUMPTION_SINCE } from "../format.ts";
 import { agentOf, findExecutor, findTask, frameworkOf } from "../lookups.ts";
-import type { AgentSpec, ClusterState, DrainConfig } from "../model.ts";
+import type { AgentSpec, ClusterState, Drain, DrainConfig } from "../model.ts";
 import { firstPairs, pairsOf } from "../pairs.ts";
 import { groupsOn } from "../task-groups.ts";
 import type { EventKinds } from "./event-kind.ts";
@@ -136,7 +137,7 @@ export const AGENT_EVENTS = {
     evolve: agentReactivated,
     preserve: (cow, { agentId }) => preserveAgent(cow, agentId),
     effects: ({ agentId }, state) => drainEffects(state, agentId, null),
-    text: (e) => e.agentId,
+    text: (e) => `${e.agentId}${e.cancelsDrain ? ", drain canceled" : ""}`,
     subjects: ({ agentId }) => [agentId],
   },
   AgentDrainStarted: {
@@ -176,9 +177,12 @@ function registeredMessage(
   state: ClusterState,
 ): Effect {
   const drain = agentOf(state, agentId).deactivation?.drain ?? null;
-  const { maxGraceNanos = null, markGone = false } = drain ?? {};
-  const drainField = drain === null ? {} : { drain: { maxGraceNanos, markGone } };
+  const drainField = drain === null ? {} : { drain: configOf(drain) };
   return { to: "connection", connectionId, message: { kind: "registered", agentId, ...drainField } };
+}
+
+function configOf({ state: _state, since: _since, ...config }: Drain): DrainConfig {
+  return config;
 }
 
 function reregisteredEffects(event: AgentReregistered, state: ClusterState): readonly Effect[] {
@@ -334,9 +338,10 @@ function correctionsText({ corrections }: AgentCorrections): string {
   return parts.length === 0 ? "" : `: ${parts.join(", ")}`;
 }
 
-function drainText({ maxGraceNanos, markGone }: DrainConfig): string {
+function drainText({ maxGraceNanos, markGone, waits, isForced }: DrainConfig): string {
   const grace = maxGraceNanos === null ? "" : `, max grace period ${Number(maxGraceNanos) / 1e9} s`;
-  return `${grace}${markGone ? ", then mark gone" : ""}`;
+  const mode = waits ? ", waiting for replacements" : isForced ? ", forced" : "";
+  return `${mode}${grace}${markGone ? ", then mark gone" : ""}`;
 }
 
 function agentAddress({ hostname: host, port }: AgentSpec): string {

@@ -159,3 +159,9 @@ export const SPARE_PORTS_MIN = 100;
 
 /** How many agents with withdrawn GPUs the reason for a wait names. */
 export const GPU_AGENTS_NAMED_MAX = 3;
+
+/** The work for the plan of one drain: about one unit for each agent and instance. */
+export const PLANNED_MOVES_WORK_MAX = 1_000_000;
+
+/** The tasks that one response reads to name the holders of a resource. */
+export const HOLDER_TASKS_READ_MAX = 20_000;

@@ -9,7 +9,7 @@ import type { ClusterWorld } from "../world.ts";
 /** A leader that dies never responds. */
 const RESPONSE_TIMEOUT_MS = 5_000;
 
-/** @returns a function that reactivates the agent, once the drain has finished */
+/** @returns a function that reactivates the agent, once the drain has finished. It cancels a drain that waits */
 export function drainAgent(world: ClusterWorld, hostname: string): () => void {
   let isOver = false;
   const named = [...world.state().agents.values()].filter(({ spec }) => spec.hostname === hostname);
@@ -27,11 +27,11 @@ async function drainAndReactivate(
 ): Promise<void> {
   await submit(world, { kind: "deactivate-agent", agentId });
   await moveVolumes(world, agentId, isOver);
-  await submit(world, { kind: "drain-agent", agentId, config: { maxGraceNanos: null, markGone: false } });
-  await world.operator.until(
-    () => isOver() && world.state().agents.get(agentId)?.deactivation?.drain?.state !== "draining",
-  );
-  await submit(world, { kind: "reactivate-agent", agentId });
+  const { waitingDrains: waits } = world.state().policy;
+  const config = { maxGraceNanos: null, markGone: false, ...(waits && { waits }) };
+  await submit(world, { kind: "drain-agent", agentId, config });
+  await world.operator.until(() => isOver() && (waits || !world.state().draining.has(agentId)));
+  await submit(world, { kind: "reactivate-agent", agentId, cancelsDrain: true });
 }
 
 /** A volume that cannot move stays, as with `--keep-volumes`. */

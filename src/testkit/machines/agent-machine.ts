@@ -8,6 +8,7 @@ import type { Resource } from "../../contract/types.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import type { Clock, Random } from "../../kernel/ports.ts";
 import { seededRandom } from "../../kernel/random.ts";
+import { FORMAT_VERSION } from "../../state/format.ts";
 import type { Incarnation } from "../virtual/event-loop.ts";
 import { steadyMs } from "../virtual/sim-clock.ts";
 import type { DiskImage } from "../virtual/sim-disk.ts";
@@ -147,7 +148,7 @@ export class AgentMachine extends Machine {
       ...(clusterNetwork === undefined ? {} : { clusterNetwork }),
       logger: this.logger(),
       masters: membersOf(options).map(({ apiAddress }) => apiAddress),
-      version: "0.0.0",
+      version: `0.${FORMAT_VERSION}.0`,
       settings: { ...this.#settings(), machineIdentity: { machineId: null, bootId: this.#bootId } },
       onExit: ({ reason, refused }) => {
         if (refused !== true || !this.isMisconfigured) {

@@ -1,7 +1,9 @@
 // An agent of the quick cluster. Its tasks are timers, and only their terminal updates need an acknowledgement.
-import { HANDOVER_LABEL } from "../../contract/handover-label.ts";
+
+import { decodeStored } from "../../contract/codec/encoded.ts";
+import { DRAIN_CANCELED, handoverMsOf } from "../../contract/drains/handover.ts";
+import { messageTypes } from "../../contract/message-types.ts";
 import type { TaskStatus } from "../../contract/types.ts";
-import { readTaskLabel } from "../../kernel/declarations/task-labels.ts";
 import type { AgentId, ExecutorId, FrameworkId } from "../../kernel/ids.ts";
 import type { Timer } from "../../kernel/ports.ts";
 import type { Decision } from "../../state/decide.ts";
@@ -14,7 +16,7 @@ import { isTerminal } from "../../state/statuses.ts";
 import type { QuickCluster } from "./cluster.ts";
 import { TASK_START_MS_DEFAULT } from "./limits.ts";
 
-export type Status = Pick<TaskStatus, "state" | "reason" | "message" | "labels" | "healthy">;
+export type Status = Pick<TaskStatus, "state" | "source" | "reason" | "message" | "labels" | "healthy">;
 
 /** The times of a task that is already running count from the start of the simulation. */
 export interface QuickBehavior {
@@ -42,6 +44,8 @@ interface Process {
   readonly connection: number;
   status: Status;
   isStopping: boolean;
+  /** Set from the announcement of a drain. */
+  drainsSinceMs?: number | undefined;
 }
 
 const KILLED: Status = { state: "TASK_KILLED" };
@@ -170,9 +174,9 @@ export class QuickAgent {
   }
 
   resumeDrain(): void {
-    const config = this.#cluster.state.agents.get(this.id)?.deactivation?.drain;
-    if (config == null) return;
-    for (const process of this.#processes) this.#later(process, 0, () => this.#drain(process, config));
+    for (const process of this.#processes)
+      if (this.#drainConfig() != null || process.drainsSinceMs !== undefined)
+        this.#later(process, 0, () => this.#drain(process));
   }
 
   endIdleExecutor(frameworkId: FrameworkId, executorId: ExecutorId): void {
@@ -213,20 +217,32 @@ export class QuickAgent {
     });
   }
 
+  #drainConfig(): DrainConfig | null | undefined {
+    return this.#cluster.state.agents.get(this.id)?.deactivation?.drain;
+  }
+
   /** A task with a handover time is told of the drain first, so that its framework can replace it. */
-  #drain(process: Process, { maxGraceNanos }: DrainConfig): void {
+  #drain(process: Process): void {
     if (process.isStopping || isTerminal(process.status.state)) return;
-    const seconds =
-      process.status.state === "TASK_RUNNING" ? Number(readTaskLabel(process.task.wire, HANDOVER_LABEL)) : 0;
-    const handoverMs = Math.min(
-      1_000 * (seconds || 0),
-      Number(maxGraceNanos ?? Number.POSITIVE_INFINITY) / 1e6,
-    );
-    if (handoverMs > 0) this.#set(process, { ...process.status, ...DRAINING });
-    this.#later(process, handoverMs, () => {
+    const [config, { now }, wasTold] = [
+      this.#drainConfig(),
+      this.#cluster,
+      process.drainsSinceMs !== undefined,
+    ];
+    if (config == null) {
+      process.drainsSinceMs = undefined;
+      if (wasTold) this.#set(process, { ...process.status, ...DRAIN_CANCELED });
+      return;
+    }
+    process.drainsSinceMs ??= now;
+    const leftMs = process.drainsSinceMs + handoverOf(process, config) - now;
+    if (leftMs > 0) {
+      this.#set(process, { ...process.status, ...DRAINING });
+      this.#later(process, leftMs, () => this.#drain(process));
+    } else {
       this.#stop(process, { ...KILLED, ...DRAINING });
       this.#set(process, { state: "TASK_KILLING", ...DRAINING });
-    });
+    }
   }
 
   #stop(process: Process, status: Status): void {
@@ -275,4 +291,10 @@ export class QuickAgent {
 
 function cancelTimers({ timers }: Process): void {
   for (const timer of timers.splice(0)) timer.cancel();
+}
+
+function handoverOf({ task, status }: Process, config: DrainConfig): number {
+  if (status.state !== "TASK_RUNNING") return 0;
+  const info = decodeStored(messageTypes.TaskInfo, task.wire) ?? {};
+  return Math.min(handoverMsOf(info, config), Number(config.maxGraceNanos ?? Number.POSITIVE_INFINITY) / 1e6);
 }

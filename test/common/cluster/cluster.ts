@@ -20,7 +20,12 @@ const BACKENDS = {
   real: async () => (await import("./real.ts")).startRealBackend,
   "in-process": async () => (await import("./in-process/backend.ts")).startInProcessBackend,
 };
-const SETUP_FLAGS = ["--preemption", "--agent-reconnect-timeout", `${NEW_CLUSTER.agentReconnectTimeout}`];
+const SETUP_FLAGS = [
+  "--preemption",
+  "--waiting-drains",
+  "--agent-reconnect-timeout",
+  `${NEW_CLUSTER.agentReconnectTimeout}`,
+];
 const PLAIN_PROCESSES = "--allow plain-processes --allow host-network --allow root=all";
 
 export type BackendName = keyof typeof BACKENDS;

@@ -38,6 +38,7 @@ const OTHER: Policy = {
   listedRoles: new Set(["eng", "ops"]),
   regexLimits: { memoryBytes: 9_000, programSize: 7 },
   preemption: true,
+  waitingDrains: true,
   preemptionNoticeMs: 3_000,
   fairShareProtectionMs: 0,
 };

@@ -3,6 +3,7 @@
 import { operatorCall } from "../api/proxy.ts";
 import { formatCount } from "../format.ts";
 import { Action } from "./action.tsx";
+import { DrainedServices } from "./drained-services.tsx";
 import { DrainedVolumes } from "./drained-volumes.tsx";
 import { OwnerNote } from "./owner-note.tsx";
 
@@ -17,11 +18,11 @@ interface AgentActionsProps {
 export function AgentActions({ id, host, tasks, isDeactivated }: AgentActionsProps) {
   const agent_id = { value: id };
   const drain = async (): Promise<string> => {
-    await operatorCall("leader", "DRAIN_AGENT", { agent_id });
+    await operatorCall("leader", "DRAIN_AGENT", { agent_id, may_wait: true });
     return `Draining ${host}. The drain is complete when its last task has exited.`;
   };
   const reactivate = async (): Promise<string> => {
-    await operatorCall("leader", "REACTIVATE_AGENT", { agent_id });
+    await operatorCall("leader", "REACTIVATE_AGENT", { agent_id, cancel_drain: true });
     return `Reactivated ${host}.`;
   };
   // Both actions stay mounted, so that one's result dialog stays open when the other's button appears.
@@ -34,7 +35,9 @@ export function AgentActions({ id, host, tasks, isDeactivated }: AgentActionsPro
         isAvailable={isDeactivated}
         run={reactivate}
       >
-        <p>The agent's free resources will be offered to frameworks again.</p>
+        <p>
+          The agent's free resources will be offered to frameworks again. A drain in progress is canceled.
+        </p>
       </Action>
       <Action
         title="Drain"
@@ -43,7 +46,12 @@ export function AgentActions({ id, host, tasks, isDeactivated }: AgentActionsPro
         isDangerous
         isAvailable={!isDeactivated}
         run={drain}
-        preview={<DrainedVolumes id={id} host={host} />}
+        preview={
+          <>
+            <DrainedVolumes id={id} host={host} />
+            <DrainedServices id={id} />
+          </>
+        }
       >
         <p>
           {tasks === 0

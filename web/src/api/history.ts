@@ -125,6 +125,7 @@ const DEPENDENCIES: Readonly<Record<string, readonly string[]>> = {
   services: ["agents", "roles", "stores"],
   jobs: ["stores"],
   definitions: ["stores"],
+  drain: ["agents", "stores", "tasks"],
   "workload-tasks": ["stores", "tasks"],
   maintenance: ["maintenance", "agents", "tasks"],
   marks: ["marks"],

@@ -17,7 +17,8 @@ import { type Setting, withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
-import { type AgentRow, formatAgentState } from "./agents.ts";
+import type { AgentRow } from "./agent-calls.ts";
+import { formatAgentState } from "./agents.ts";
 
 const settings: readonly Setting[] = [
   mastersSetting,

@@ -27,12 +27,18 @@ export interface OfferFlags {
   readonly optimisticOffersAfter?: number;
   readonly filterGpuResources: "true" | "false";
   readonly preemption?: boolean;
+  readonly waitingDrains?: boolean;
   readonly preemptionNotice: number;
   readonly fairShareProtection?: number;
   readonly roles?: string;
   readonly offerConstraintsRe2MaxMem: string;
   readonly offerConstraintsRe2MaxProgramSize: number;
 }
+
+export const waitingDrainsSetting: Setting = {
+  flags: "--waiting-drains",
+  description: "let drains from the CLI and the web UI wait rather than take a service below its minimum",
+};
 
 export const preemptionSettings: readonly Setting[] = [
   {
@@ -77,6 +83,7 @@ export const offerSettings: readonly Setting[] = [
     parse: parseDelay,
   },
   ...preemptionSettings,
+  waitingDrainsSetting,
   {
     flags: "--min-allocatable-resources <text>",
     description: 'minimum resources in an offer; separate alternatives with "|", or use "" for no minimum',
@@ -158,6 +165,7 @@ export function policyOverrides(flags: Partial<OfferFlags>): Partial<Policy> {
     filterGpuResources: parseIfSet(flags.filterGpuResources, (text) => text === "true"),
     regexLimits: regexLimits(flags),
     preemption: flags.preemption,
+    waitingDrains: flags.waitingDrains,
     fairShareProtectionMs: parseIfSet(flags.fairShareProtection, (seconds) => Math.round(seconds * 1_000)),
     preemptionNoticeMs: parseIfSet(flags.preemptionNotice, (seconds) => Math.round(seconds * 1_000)),
   };

@@ -1,4 +1,5 @@
 // `tepui up`: starts a local cluster of real processes and runs the example job.
+
 import { mkdtemp, rm } from "node:fs/promises";
 import { cpus, tmpdir, totalmem } from "node:os";
 import { join, resolve } from "node:path";
@@ -21,7 +22,7 @@ import { DEFAULT_PORT, parsePort } from "../../flags/common-settings.ts";
 import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
 import { print } from "../../output/terminal.ts";
 import { untilStopped } from "../../stop-signal.ts";
-import { preemptionSettings } from "../daemons/offer-settings.ts";
+import { preemptionSettings, waitingDrainsSetting } from "../daemons/offer-settings.ts";
 import { openDataDirectory, storeKeyPath, waitForAgents, waitForFormerServices } from "./data-directory.ts";
 import { runPiJob, waitForLeader } from "./pi-job.ts";
 import { BLOCKED_PORTS, webUiUrl } from "./web-ui-address.ts";
@@ -89,6 +90,7 @@ const settings: readonly Setting[] = [
     defaultText: "docker.sock in the data directory",
   },
   ...preemptionSettings,
+  waitingDrainsSetting,
   { flags: "--once", description: "exit when the example job finishes, with code 0 if it succeeded" },
   {
     flags: "--log-level <level>",
@@ -113,6 +115,7 @@ interface UpFlags {
   readonly dockerSocket?: string;
   readonly once?: boolean;
   readonly preemption?: boolean;
+  readonly waitingDrains?: boolean;
   readonly preemptionNotice: number;
   readonly fairShareProtection?: number;
   readonly logLevel: LogLevel;
@@ -324,10 +327,11 @@ function clusterOptions(
     "--log-format",
     logsToTerminal ? "text" : "json",
   ];
-  const preemptionFlags =
+  const policyFlags =
     flags.preemption === true ? ["--preemption", "--preemption-notice", String(flags.preemptionNotice)] : [];
   if (flags.fairShareProtection !== undefined)
-    preemptionFlags.push("--fair-share-protection", String(flags.fairShareProtection));
+    policyFlags.push("--fair-share-protection", String(flags.fairShareProtection));
+  if (flags.waitingDrains === true) policyFlags.push("--waiting-drains");
   const socket = dockerSocketOf(flags, dataDirectory);
   const servicesFlags = [...logFlags, ...(socket === undefined ? [] : ["--docker-socket", socket])];
   return {
@@ -336,7 +340,7 @@ function clusterOptions(
     agents: flags.agents,
     port: flags.port,
     dataDirectory,
-    masterFlags: [...logFlags, ...preemptionFlags, "--store-key", storeKeyPath(dataDirectory)],
+    masterFlags: [...logFlags, ...policyFlags, "--store-key", storeKeyPath(dataDirectory)],
     agentFlags: [
       ...logFlags,
       ...runtime.agentFlags,

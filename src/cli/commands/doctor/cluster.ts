@@ -22,7 +22,7 @@ import { credentialsFor } from "../../client/agents.ts";
 import { AccessDeniedError } from "../../client/http.ts";
 import type { MasterStatus } from "../../client/master-status.ts";
 import { fetchAnyStatus, fetchMemberStatus, UnverifiedError } from "../../client/masters.ts";
-import type { AgentRow } from "../cluster/agents.ts";
+import type { AgentRow } from "../cluster/agent-calls.ts";
 import { delayedRemovalsNotice } from "../cluster/delayed-removals.ts";
 import { type ClusterVersions, fetchVersions } from "../upgrade/versions.ts";
 import { checkNamespaceLimits } from "./namespaces.ts";

@@ -7,8 +7,8 @@ import { type OfferFlags, offerSettings, policyOverrides } from "../daemons/offe
 
 export type PolicyFlags = Partial<OfferFlags>;
 
-/** These flags apply only at subscription, and the frameworks in a log have already been admitted. */
-const EXCLUDED_FLAGS = /^--(offer-constraints-|roles )/;
+/** These flags apply only to requests, and the frameworks and drains in a log have already been admitted. */
+const EXCLUDED_FLAGS = /^--(offer-constraints-|roles |waiting-drains)/;
 
 /** Unlike a master, a replay must also be able to turn preemption off. */
 const OPTIONAL_BOOLEAN = { flags: "--preemption [boolean]", parse: parseBoolean };

@@ -50,6 +50,7 @@ const SAVED_FIELDS = [
   "agents",
   "region",
   "preemption",
+  "waitingDrains",
   "agentReconnectTimeout",
   "encryptNetwork",
   "servicesPort",
@@ -154,13 +155,14 @@ async function setup(name: string, flags: SetupFlags): Promise<void> {
   if (reused !== undefined)
     throw new Error(`${name}/${reused.name} exists: a machine cannot have the name of a removed one`);
   const region = isNew ? newRegion(flags, cluster, masters) : existing.region;
-  const { preemption, agentReconnectTimeout } = isNew ? NEW_CLUSTER : existing;
+  const { preemption, waitingDrains, agentReconnectTimeout } = isNew ? NEW_CLUSTER : existing;
   const plan: ClusterPlan = {
     cluster,
     masters,
     agents,
     region,
     preemption,
+    waitingDrains,
     agentReconnectTimeout,
     encryptNetwork: flags.encryptNetwork === true || existing.encryptNetwork,
     servicesPort: isNew ? newServicesPort(flags, masters, agents) : existing.servicesPort,

@@ -1,5 +1,8 @@
 // What each release asks of the operator beyond the rolling upgrade, and how to tell whether a cluster is affected.
 // docs/reference/older-releases.md gives the reasons, and the changes that a cluster's state does not reveal.
+
+import { writerWarningOf } from "../../../frameworks/services/core/writer-warning.ts";
+import type { RunSpec } from "../../../frameworks/services/model.ts";
 import { DOCKER_FRAMEWORK } from "../../../kernel/built-in/frameworks.ts";
 import type { Mounts, Survey, Workload } from "./survey.ts";
 
@@ -184,7 +187,23 @@ export const RELEASE_STEPS: readonly ReleaseStep[] = [
         /^https:\/\/(?!master\.mesos)/.test(String(env?.TRAEFIK_PROVIDERS_HTTP_ENDPOINT)),
       ),
   },
+  {
+    since: 14,
+    when: "after",
+    text: 'A drain stops an instance after 10 minutes, even without a replacement. To make drains wait, add "waiting-drains": true to the settings of all masters after the finalization, and restart them one at a time.',
+    find: async ({ apps }) => (await apps()).length > 0,
+  },
+  {
+    since: 14,
+    when: "after",
+    text: "These services have one instance, but can have two writers on their shared storage. tepui service show prints the remedy.",
+    find: async ({ apps }) => (await apps()).filter(mayHaveTwoWriters).map(({ id }) => id),
+  },
 ];
+
+function mayHaveTwoWriters(app: Workload): boolean {
+  return writerWarningOf({ kind: "app", definition: app } as RunSpec) !== undefined;
+}
 
 async function names(list: () => Promise<readonly { readonly name: string }[]>): Promise<readonly string[]> {
   return (await list()).map(({ name }) => name);

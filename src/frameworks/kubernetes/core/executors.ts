@@ -1,6 +1,7 @@
 // What control plane replicas and nodes have in common: launch, storage, status updates, backoff and stop.
 
 import { CLUSTER_NETWORK } from "../../../contract/cluster-network.ts";
+import { cancelsDrain } from "../../../contract/drains/handover.ts";
 import type { Offer, TaskStatus } from "../../../contract/types.ts";
 import { formatAddress } from "../../../kernel/address.ts";
 import type { KillCause } from "../../../kernel/declarations/kill-cause.ts";
@@ -151,6 +152,11 @@ export function onExecutorStatus(step: Step, executor: Executor, status: TaskSta
   const isLeaving = status.reason === "REASON_AGENT_DRAINING" || status.state === "TASK_KILLING";
   executor.isBeingStopped ||= isLeaving;
   if (isLeaving && record.goal === "running") setGoal(step, executor, "leaving");
+  if (!cancelsDrain(status)) return;
+  executor.isBeingStopped = false;
+  // A node has begun to evict its pods, so it is replaced.
+  const isNeeded = record.kind === "control-plane" && step.state.replicaWantedSince !== undefined;
+  if (isNeeded && record.goal === "leaving") setGoal(step, executor, "running");
 }
 
 /** A replica that still waits for its replacement stays, if an offer shows that its agent's maintenance was canceled. */

@@ -6,7 +6,7 @@ import { selectorOf } from "../../sdk/placement/needs.ts";
 import type { AppConstraint, Constraint } from "../../shared/definitions/types.ts";
 import { partsOf, subjectOf } from "../../shared/placement/offer-constraints.ts";
 import { siteOfPlace } from "../../shared/placement/place-of.ts";
-import { configVersionOf } from "../core/run-spec.ts";
+import { configVersionOf, isResident } from "../core/run-spec.ts";
 import type { Instance, RunSpec } from "../model.ts";
 
 /** Run specs without a region constraint run only in the masters' region. */
@@ -38,4 +38,9 @@ export function peersAmong(spec: RunSpec, instances: readonly Instance[]): Peers
 export function constraintsOf({ kind, definition }: RunSpec): readonly (Constraint | AppConstraint)[] {
   const constraints = kind === "app" ? definition.constraints : definition.scheduling?.placement?.constraints;
   return constraints ?? [];
+}
+
+/** GROUP_BY balances the instances that remain after a drain. Hard limits also count those that are leaving. */
+export function countsLeavingPeers(spec: RunSpec): boolean {
+  return isResident(spec) || peerRulesOf(spec).some(({ operator }) => operator !== "GROUP_BY");
 }

@@ -1,4 +1,5 @@
 // Explains the tasks of the built-in frameworks with the cluster's state.
+
 import type { Environment, WaitingTask } from "../../../frameworks/diagnosis/environment.ts";
 import { isTransient } from "../../../frameworks/diagnosis/model.ts";
 import { volumeReason } from "../../../frameworks/diagnosis/named-volumes.ts";
@@ -22,6 +23,7 @@ import {
 } from "../../../state/scheduling/reports/agent-reasons.ts";
 import { verdictOn, withVerdict } from "../../../state/scheduling/reports/demand-report.ts";
 import { Explainer } from "../../../state/scheduling/reports/explainer.ts";
+import { Holders } from "../../../state/scheduling/reports/holders.ts";
 import { DEMANDS_EXPLAINED_MAX, visibleDemands } from "../../../state/scheduling/reports/report.ts";
 import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
 import { findMountedVolume } from "../pool/volume-causes.ts";
@@ -45,9 +47,10 @@ export function createDiagnosisEnvironment(state: ClusterState, frameworkName: s
     ({ demand }) => demand.name,
   );
   const explainer = new Explainer(state);
+  const holders = new Holders(state);
   let verdicts = 0;
   const explain = (work: Work): WaitReasons =>
-    withVerdict(explainer.explain(work).reasons, work.needs.role, () =>
+    withVerdict(holders.addTo(explainer.explain(work).reasons, work), work.needs.role, () =>
       work.stated && verdicts++ < DEMANDS_EXPLAINED_MAX
         ? verdictOn(state, state.time, work.stated.frameworkId, work.stated.demand)
         : undefined,
@@ -96,7 +99,7 @@ export function closedReasonOf(state: ClusterState, task: WaitingTask): WaitReas
 }
 
 /** Also returns the task's volumes that exist. `work` is undefined if no agent can mount them. */
-function workOf(state: ClusterState, task: WaitingTask) {
+export function workOf(state: ClusterState, task: WaitingTask) {
   const { demand } = task;
   const names = [...new Set(demand.namedVolumes?.map(({ name }) => name))];
   const volumes = names

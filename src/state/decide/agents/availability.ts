@@ -1,13 +1,16 @@
 // Operator calls that deactivate, reactivate or drain an agent, or mark it gone. Error messages follow Mesos.
+
 import type { AgentId, WallMillis } from "../../../kernel/ids.ts";
 import { pushAll } from "../../../kernel/lists.ts";
 import type { Command, Context, MarkAgentGone } from "../../commands.ts";
 import type { Event } from "../../events.ts";
+import { WAITING_DRAINS_SINCE } from "../../format.ts";
 import { TASKS_AT_ONCE_MAX } from "../../limits.ts";
 import { agentOf } from "../../lookups.ts";
 import { findMaintenance, machineText } from "../../machines.ts";
 import type { Agent, ClusterState, DrainConfig } from "../../model.ts";
 import { accepted, type Decision, dropped, partiallyAccepted, rejected } from "../decision.ts";
+import { NOT_FINALIZED } from "../format.ts";
 import { disconnectionEvents, planAgentRemoval, type RemovalNotice, rescissionEvents } from "./removal.ts";
 
 type CommandOf<Kind extends Command["kind"]> = Extract<Command, { kind: Kind }>;
@@ -25,13 +28,18 @@ export function decideDeactivate(state: ClusterState, agentId: AgentId): Decisio
   ]);
 }
 
-export function decideReactivate(state: ClusterState, agentId: AgentId): Decision {
+export function decideReactivate(
+  state: ClusterState,
+  { agentId, cancelsDrain }: CommandOf<"reactivate-agent">,
+): Decision {
   const deactivation = state.agents.get(agentId)?.deactivation;
   if (deactivation === undefined) return rejected("agent-state-conflict", "Agent is not deactivated");
-  if (deactivation.drain?.state === "draining") {
+  const isDraining = deactivation.drain?.state === "draining";
+  if (isDraining && cancelsDrain !== true) {
     return rejected("agent-state-conflict", "Agent is still in the DRAINING state");
   }
-  return accepted([{ kind: "AgentReactivated", agentId }]);
+  const isRecorded = isDraining && state.format >= WAITING_DRAINS_SINCE;
+  return accepted([{ kind: "AgentReactivated", agentId, ...(isRecorded && { cancelsDrain: true }) }]);
 }
 
 /**
@@ -47,6 +55,8 @@ export function decideDrain(
   if (agent === undefined) return rejected("agent-unknown", "Unknown agent");
   const error = validateDrain(state, agent);
   if (error !== null) return rejected("agent-state-conflict", error);
+  if ((config.waits || config.isForced) && state.format < WAITING_DRAINS_SINCE)
+    return rejected("masters-too-old", NOT_FINALIZED);
   return accepted([
     ...rescissionEvents(state, agent, "agent-deactivated"),
     { kind: "AgentDrainStarted", agentId, config },

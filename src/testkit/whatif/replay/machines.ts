@@ -56,6 +56,8 @@ export class ReplayedMachines {
     else if (event.kind === "AgentUnreachable") this.#timeOut(agentId);
     else if (event.kind === "AgentRemoved") this.#remove(event);
     else if (event.kind === "AgentDeactivated") cluster.submit({ kind: "deactivate-agent", agentId });
+    else if (event.kind === "AgentReactivated" && event.cancelsDrain)
+      cluster.submit({ kind: "reactivate-agent", agentId, cancelsDrain: true });
     else if (event.kind === "AgentReactivated") this.#reactivate(agentId);
     else if (event.kind === "AgentDrainStarted")
       noteRefusal(this.#replay, cluster.submit({ kind: "drain-agent", agentId, config: event.config }));

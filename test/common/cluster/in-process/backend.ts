@@ -24,7 +24,7 @@ import { NodeProcess } from "./node-process.ts";
 import { Tasks } from "./tasks.ts";
 
 /** In virtual time. */
-const SCENARIO_TIMEOUT_MS = 600_000;
+const SCENARIO_TIMEOUT_MS = 1_800_000;
 
 export async function startInProcessBackend(options: BackendOptions): Promise<Backend> {
   const command = masterCommand();

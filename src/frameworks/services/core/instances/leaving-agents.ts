@@ -65,6 +65,13 @@ export function detectReturnedAgents(core: Core, offers: readonly Offer[]): void
   }
 }
 
+/** A full agent is not offered, so its status update is the only sign that the drain is over. */
+export function cancelDrain(core: Core, agentId: string): void {
+  core.draining.delete(agentId);
+  clearDrain(core, agentId);
+  markAgentDirty(core, agentId);
+}
+
 /** Clears the drain flag of the agent's instances, so that a later drain is noticed. */
 function clearDrain(core: Core, agentId: string): void {
   for (const id of [...(core.instancesByAgent.get(agentId) ?? [])]) {

@@ -1,9 +1,10 @@
 // The instances that a run spec's rules about other instances, such as UNIQUE, count.
+
 import type { Peers } from "../../../../placement/peers.ts";
 import type { Instance, RunSpec } from "../../model.ts";
-import { peerRulesOf, peersAmong } from "../../placement/spec-constraints.ts";
+import { countsLeavingPeers, peerRulesOf, peersAmong } from "../../placement/spec-constraints.ts";
 import { type Core, instancesOf, specOf } from "../core.ts";
-import { configVersionOf, isResident } from "../run-spec.ts";
+import { configVersionOf } from "../run-spec.ts";
 import { hasVolumes, isIdle } from "./instances.ts";
 import { isLeaving } from "./leaving-agents.ts";
 
@@ -17,10 +18,8 @@ export function peersOf(core: Core, spec: RunSpec, stopping: readonly Instance[]
 }
 
 export function peerInstancesOf(core: Core, spec: RunSpec): readonly Instance[] {
-  const rules = peerRulesOf(spec);
-  if (rules.length === 0) return [];
-  // GROUP_BY balances the instances that remain after a drain. Hard limits also count those that are leaving.
-  const countsLeaving = isResident(spec) || rules.some(({ operator }) => operator !== "GROUP_BY");
+  if (peerRulesOf(spec).length === 0) return [];
+  const countsLeaving = countsLeavingPeers(spec);
   return instancesOf(core, spec.definition.id).filter((instance) => {
     if (!countsLeaving && isLeaving(core, instance)) return false;
     const instanceSpec = specOf(core, instance);

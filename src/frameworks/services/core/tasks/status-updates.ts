@@ -1,6 +1,7 @@
 // Applies task status updates. An update can be duplicated, late, or about an expunged task. Unknown running tasks are
 // killed.
 
+import { cancelsDrain } from "../../../../contract/drains/handover.ts";
 import type { NetworkInfo, TaskStatus } from "../../../../contract/types.ts";
 import {
   endFields,
@@ -22,7 +23,7 @@ import {
   removeInstance,
   requeueOrRemove,
 } from "../instances/instances.ts";
-import { recordDrain } from "../instances/leaving-agents.ts";
+import { cancelDrain, recordDrain } from "../instances/leaving-agents.ts";
 import { applyRestartPolicy, isCrashedPod } from "../instances/outcomes.ts";
 import { hasEnded, runsAtMostOnce } from "../restart-policy.ts";
 import { recordSkip } from "../state/skips.ts";
@@ -82,6 +83,7 @@ const PRE_RUNNING_STATES: ReadonlySet<string | undefined> = new Set([
 
 export function handleStatusUpdate(core: Core, status: TaskStatus): void {
   if (core.expunged.size > 0 && handleExpungedStatus(core, status)) return;
+  if (cancelsDrain(status)) cancelDrain(core, status.agent_id?.value ?? "");
   const taskId = status.task_id.value;
   const found = findTask(core, taskId);
   if (found === undefined || isIdle(found.instance)) killUnknownTask(core, status);

@@ -1,6 +1,6 @@
 // Builds task and executor labels: the definition's own, the priority, and the handover time for agent drains.
 
-import { HANDOVER_LABEL } from "../../../../contract/handover-label.ts";
+import { DEFAULT_HANDOVER, HANDOVER_LABEL } from "../../../../contract/handover-label.ts";
 import { readLabel } from "../../../../contract/labels.ts";
 import { PRIORITY_LABEL } from "../../../../contract/priority-label.ts";
 import type { Labels } from "../../../../contract/types.ts";
@@ -12,9 +12,6 @@ import { labelsOf } from "../../../shared/tasks/labels.ts";
 import { isOnEveryAgent, isPinned, priorityOf, volumeRequestsOf } from "../../core/run-spec.ts";
 import type { PlacementRequest } from "../../interfaces.ts";
 import { describeInstance } from "../demand.ts";
-
-/** How long a task may stay on a draining agent. By then its replacement is ready or cannot be placed. */
-const HANDOVER_SECONDS = 600;
 
 /** Instances that are pinned to their agent get no handover time, because they cannot be replaced elsewhere. */
 export function taskLabelsOf(
@@ -37,9 +34,12 @@ export function taskLabelsOf(
     ...(placement && { [placement.key]: placement.value }),
   };
   if (isPinned(spec) || isOnEveryAgent(spec)) return labelsOf(labels);
-  const seconds =
-    readLabel(labels, HANDOVER_LABEL) ??
-    readLabel(spec.definition.labels, HANDOVER_LABEL) ??
-    HANDOVER_SECONDS;
-  return labelsOf({ ...labels, [HANDOVER_LABEL]: String(seconds) });
+  const seconds = readLabel(labels, HANDOVER_LABEL) ?? readLabel(spec.definition.labels, HANDOVER_LABEL);
+  return labelsOf({ ...labels, [HANDOVER_LABEL]: handoverText(seconds) });
+}
+
+/** The agent tells a deadline that the user has set from the default by its text. */
+function handoverText(seconds: number | undefined): string {
+  if (seconds === undefined) return DEFAULT_HANDOVER;
+  return String(seconds) === DEFAULT_HANDOVER ? seconds.toFixed(1) : String(seconds);
 }

@@ -1,13 +1,9 @@
 // Argument parsing and output of `tepui agents`.
+
 import { describe, expect, it } from "vitest";
-import {
-  type AgentRow,
-  agentsTable,
-  formatAgentState,
-  parseSeconds,
-  resolveAgentId,
-  toDuration,
-} from "../../../../../src/cli/commands/cluster/agents.ts";
+import { type AgentRow, resolveAgentId } from "../../../../../src/cli/commands/cluster/agent-calls.ts";
+import { agentsTable, formatAgentState } from "../../../../../src/cli/commands/cluster/agents.ts";
+import { parseSeconds, toDuration } from "../../../../../src/cli/commands/cluster/drain.ts";
 
 const agent: AgentRow = { id: "c-S0", hostname: "h", port: 5051, active: true, deactivated: false };
 const draining: AgentRow = {

@@ -1,0 +1,90 @@
+import { formatAddress } from "../../../kernel/address.ts";
+import { RejectedError } from "../../client/http.ts";
+import { clusterTarget, operatorUpdate, queryLeader } from "../../client/masters.ts";
+import type { OperatorFlags } from "../../flags/client-settings.ts";
+import { printNotice } from "../../output/terminal.ts";
+import type { TasksState } from "./drain-batch.ts";
+import type { DrainedAgent } from "./drain-volumes.ts";
+
+export const LIST_COMMAND = "tepui agents list";
+
+/** The fields of the `/state` response that this command reads. */
+export interface AgentsState extends TasksState {
+  readonly slaves: readonly AgentRow[];
+  readonly unreachable_slaves?: number;
+}
+
+export interface AgentRow extends DrainedAgent {
+  readonly hostname: string;
+  readonly port: number;
+  readonly resources?: { readonly gpus?: number };
+  readonly used_resources?: { readonly gpus?: number };
+  readonly attributes?: Readonly<Record<string, string | number>>;
+  readonly domain?: {
+    readonly fault_domain?: Readonly<Record<"region" | "zone", { readonly name: string }>>;
+  };
+  /** Mesos omits unreachable agents from `/state`; `list` adds them. */
+  readonly unreachable?: true;
+  readonly drain_info?: {
+    readonly state: string;
+    readonly config: {
+      readonly max_grace_period?: { readonly nanoseconds: number };
+      readonly mark_gone?: boolean;
+    };
+  };
+  readonly estimated_drain_start_time_seconds?: number;
+}
+
+export async function updateAgent(
+  type: string,
+  agentName: string,
+  fields: object,
+  flags: OperatorFlags,
+  idempotent: boolean,
+): Promise<string> {
+  const id = resolveAgentId(agentName, await withUnreachable(await fetchAgentsState(flags), flags));
+  const call = { type, [type.toLowerCase()]: { agent_id: { value: id }, ...fields } };
+  try {
+    await operatorUpdate(call, clusterTarget(flags), { idempotent, checkWith: LIST_COMMAND });
+  } catch (error) {
+    if (!(error instanceof RejectedError && error.code === "agent-not-found")) throw error;
+    throw new Error(`agent "${agentName}" not found; see ${LIST_COMMAND}`, { cause: error });
+  }
+  return id;
+}
+
+/** A name that matches no agent is treated as an ID. @throws Error if the name is ambiguous */
+export function resolveAgentId(agentName: string, { slaves }: AgentsState): string {
+  const namesOf = ({ id, hostname: host, port }: AgentRow) => [id, host, formatAddress({ host, port })];
+  const exact = slaves.filter((agent) => namesOf(agent).includes(agentName));
+  const matches = exact.length > 0 ? exact : slaves.filter(({ id }) => id.endsWith(`-${agentName}`));
+  if (matches.length < 2) return matches[0]?.id ?? agentName;
+  throw new Error(
+    `"${agentName}" matches ${matches.length} agents; use an ID (${matches.map(({ id }) => id).join(", ")})`,
+  );
+}
+
+export async function fetchAgentsState(flags: OperatorFlags): Promise<AgentsState> {
+  return (await queryLeader("/state", clusterTarget(flags))) as AgentsState;
+}
+
+export async function withUnreachable(state: AgentsState, flags: OperatorFlags): Promise<AgentsState> {
+  if ((state.unreachable_slaves ?? 0) === 0) return state;
+  const path = "/tepui/v1/history/agents?state=unreachable&limit=1000";
+  const response = await queryLeader(path, clusterTarget(flags)).catch((error: Error) => {
+    printNotice(`cannot list ${state.unreachable_slaves} unreachable agents: ${error.message}`);
+    return { rows: [] };
+  });
+  const { rows } = response as { readonly rows: readonly { id: string; host: string; port: number }[] };
+  const unreachable = rows.map(
+    ({ id, host, port }): AgentRow => ({
+      id,
+      hostname: host,
+      port,
+      active: false,
+      deactivated: false,
+      unreachable: true,
+    }),
+  );
+  return { ...state, slaves: [...state.slaves, ...unreachable] };
+}

@@ -1,0 +1,22 @@
+// The response of /tepui/v1/history/drain/{id}: what a drain of the agent does with its long-running tasks.
+
+export interface DrainPlan {
+  /** Whether the masters run with --waiting-drains. */
+  readonly waits: boolean;
+  readonly workloads: readonly DrainedWorkload[];
+}
+
+/** An instance of a service, or a Docker container. */
+export interface DrainedWorkload {
+  readonly kind: "service" | "container";
+  readonly name: string;
+  /**
+   * `blocked`: no replacement can start, or, during a drain, none is ready yet. `stops`: it stops without a replacement, even
+   * in a drain that waits. `unchecked`: the plan has reached its limit.
+   */
+  readonly outcome: "moves" | "blocked" | "stops" | "unchecked";
+  /** The hostname of the replacement's agent. */
+  readonly to?: string;
+  /** One sentence. */
+  readonly text: string;
+}

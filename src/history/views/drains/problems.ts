@@ -1,0 +1,30 @@
+// The drains that have waited for a long time.
+
+import type { DiagnosisReport } from "../../../frameworks/diagnosis/format.ts";
+import { agentOf, findTask } from "../../../state/lookups.ts";
+import type { ClusterState } from "../../../state/model.ts";
+import { pairsOf } from "../../../state/pairs.ts";
+import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
+import { DEPLOYMENT_STUCK_MS } from "../../limits.ts";
+import { pathsOf } from "./plan.ts";
+
+export function stuckDrainProblems(
+  state: ClusterState,
+  wallMs: number,
+  diagnoses: readonly DiagnosisReport[],
+) {
+  const waiting = new Set(
+    diagnoses.flatMap(({ name, causes }) => (causes.some(({ kind }) => kind === "draining") ? name : [])),
+  );
+  return [...(waiting.size === 0 ? [] : state.draining.keys())].flatMap((id) => {
+    const { spec, tasks, deactivation } = agentOf(unfilteredState(state), id);
+    const since = deactivation?.drain?.since ?? wallMs;
+    const own = [...pairsOf(tasks)].flatMap(
+      ([frameworkId, taskId]) => findTask(state, frameworkId, taskId) ?? [],
+    );
+    const name = pathsOf(state, own, "service").find((path) => waiting.has(path));
+    if (name === undefined || wallMs - since < DEPLOYMENT_STUCK_MS) return [];
+    const text = `The drain of ${spec.hostname} waits for service ${name.slice(1)}: see \`tepui why ${name}\`.`;
+    return { kind: "drain-stuck", severity: "warning", text, view: "services", id: name, since } as const;
+  });
+}

@@ -1,0 +1,32 @@
+// Shows where a drain would move an agent's services, and what cannot move.
+
+import type { DrainPlan } from "../../../src/contract/drains/plan.ts";
+import { useHistoryQuery } from "../api/history.ts";
+
+/** A drain affects all namespaces, whichever the page shows. */
+export function DrainedServices({ id }: { readonly id: string }) {
+  const { data, error } = useHistoryQuery<DrainPlan>(
+    `drain/${encodeURIComponent(id)}`,
+    { namespace: "" },
+    true,
+  );
+  if (error !== null) return <p className="error">Cannot check where the services would go: {error}</p>;
+  if (data === null) return <p className="muted">Looking for room on the other agents…</p>;
+  if (data.workloads.length === 0) return null;
+  return (
+    <>
+      <ul>
+        {[...new Set(data.workloads.map(({ text }) => text))].map((text) => (
+          <li key={text}>{text}</li>
+        ))}
+      </ul>
+      {data.workloads.some(({ outcome }) => outcome === "blocked") && (
+        <p className="notice">
+          {data.waits
+            ? "The drain waits rather than take a service below its minimum. Reactivate the agent to cancel it."
+            : "Instances that cannot move stop after 10 minutes, because the masters run without --waiting-drains."}
+        </p>
+      )}
+    </>
+  );
+}
