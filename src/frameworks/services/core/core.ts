@@ -96,6 +96,8 @@ export interface Core {
   readonly maintenance: Map<string, Set<string>>;
   /** Draining agents. They let instances run for a while so that replacements can start first. */
   readonly draining: Set<string>;
+  /** By run spec and instance: since when it has been on a draining agent. A failover starts the wait again. */
+  readonly handovers: Map<PathId, ReadonlyMap<string, number>>;
   /** The principal whose request the current step executes. */
   user?: string | undefined;
   isSubscribed: boolean;
@@ -131,7 +133,20 @@ export interface DeploymentProgress {
   /** For each run spec that runs on every agent: the agents whose old instance was killed before a new one was ready. */
   readonly vacated: Map<PathId, Set<string | undefined>>;
   /** For each run spec whose outgoing version fails too: that version's backoff, in steady time. */
-  readonly repairDelays: Map<PathId, { readonly ms: number; readonly until: number }>;
+  readonly repairDelays: Map<
+    PathId,
+    { readonly ms: number; readonly until: number; readonly failures: number }
+  >;
+  /** For each run spec whose repairs wait for room. */
+  readonly repairWaits: Map<PathId, RepairWait>;
+  /** For each run spec on every agent: the vacated agents that the new version's constraints exclude. */
+  readonly abandoned: Map<PathId, Set<string>>;
+}
+
+export interface RepairWait {
+  /** `yielding`: the new version stops instances and launches none. `futile`: that has not made enough room. */
+  readonly phase: "waiting" | "yielding" | "futile";
+  readonly until: number;
 }
 
 export function newCore(random: Random, placement: Core["placement"]): Core {
@@ -180,6 +195,7 @@ export function newCore(random: Random, placement: Core["placement"]): Core {
     notices: new Map(),
     maintenance: new Map(),
     draining: new Set(),
+    handovers: new Map(),
     isSubscribed: false,
     subscribedAt: 0,
     homeRegion: undefined,

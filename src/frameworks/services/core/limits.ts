@@ -122,3 +122,15 @@ export const FAILURE_HOSTS_MAX = 5;
 
 /** After it subscribes, the scheduler needs this long to learn whether the canaries are still healthy. */
 export const PROMOTION_AFTER_FAILOVER_MS_MIN = 15_000;
+
+/** How long a repair waits for room before the update stops a new instance that is not ready. */
+export const REPAIR_WAIT_MS = 10_000;
+/** That wait grows by this factor with each consecutive failure of the old version. */
+export const REPAIR_WAIT_FACTOR = 3;
+/** An old instance that runs and is unhealthy counts as this many failures, because a restart takes long to disprove it. */
+export const UNHEALTHY_REPAIR_FAILURES = 3;
+/** The longest such wait. */
+export const REPAIR_WAIT_MS_MAX = 1_800_000;
+
+/** After this long, autoscaling resumes during an update, and a repair that is unhealthy is stopped. */
+export const UPDATE_STALLED_MS = 300_000;

@@ -135,6 +135,6 @@ function onTime(core: Core): void {
       const reasons = diagnoseDeployment(snapshotOf(core), deployment);
       const reason = `The deployment timed out and is being rolled back. ${reasons.join(". ")}`;
       cancelDeployment(core, due, false, reason);
-    }
+    } else core.timers.add(rollbackAt(deployment) ?? Number.POSITIVE_INFINITY, due);
   }
 }

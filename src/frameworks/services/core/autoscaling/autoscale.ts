@@ -2,21 +2,26 @@
 // lock the service against its users for as long as the new instances wait for resources.
 
 import type { SkipReason } from "../../../../kernel/declarations/skips.ts";
+import { toSteady } from "../../../runtime/steady-time.ts";
 import { SHARING_HINT } from "../../../shared/definitions/one-writer.ts";
 import { exclusiveVolumesOf } from "../../definitions/mounted-volumes.ts";
 import type { Autoscaler, Instance, RunSpec } from "../../model.ts";
 import { type Core, instancesOf } from "../core.ts";
-import { isReady } from "../instances/instances.ts";
+import { canariesOf } from "../deployments/canaries.ts";
+import { deploymentFor, targetOf } from "../deployments/deployments.ts";
+import { isCurrent } from "../instances/by-goal.ts";
+import { isIdle, isReady } from "../instances/instances.ts";
 import {
   AUTOSCALING_DECISIONS_MAX,
   SCALE_UP_INSTANCES_MIN,
   STABILIZATION_SECONDS_DEFAULT,
+  UPDATE_STALLED_MS,
 } from "../limits.ts";
 import type { UsageReport } from "../ports.ts";
-import { instanceCountOf, withInstanceCount, withinBounds, withoutMoreWriters } from "../run-spec.ts";
+import { instanceCountOf, withinBounds, withoutMoreWriters } from "../run-spec.ts";
 import { recordSkip } from "../state/skips.ts";
 import { type Reading, type Recommendation, recommend } from "./recommend.ts";
-import { amendDefinition, putAutoscaler } from "./records.ts";
+import { amendCount, putAutoscaler } from "./records.ts";
 import { stableCount, withRecommendation } from "./window.ts";
 
 interface Verdict extends Pick<Autoscaler, "lower" | "status"> {
@@ -33,7 +38,7 @@ export function autoscale(core: Core, report: UsageReport): void {
   const { policy, version, decisions } = record;
   const from = instanceCountOf(spec);
   const made = scale === undefined ? [] : [{ at: core.wallMs, from, to: scale.count, reason: scale.reason }];
-  if (scale !== undefined) amendDefinition(core, specId, (each) => withInstanceCount(each, scale.count));
+  if (scale !== undefined) amendCount(core, specId, scale.count);
   const latest = [...decisions, ...made].slice(-AUTOSCALING_DECISIONS_MAX);
   putAutoscaler(core, specId, { policy, version, ...verdict, decisions: latest });
 }
@@ -53,7 +58,7 @@ function decideForOneWriter(core: Core, spec: RunSpec, record: Autoscaler, repor
 function decide(core: Core, spec: RunSpec, record: Autoscaler, report: UsageReport): Verdict {
   const { policy, lower } = record;
   const current = instanceCountOf(spec);
-  if (core.deploymentOf.has(report.specId)) return { lower: [], status: "paused during the deployment" };
+  if (isDeploying(core, report.specId)) return { lower: [], status: "paused during the deployment" };
   if (current === 0) return { lower: [], status: "paused while the service is scaled to 0" };
   const bounded = withinBounds(policy, current);
   if (bounded !== current) {
@@ -74,6 +79,26 @@ function decide(core: Core, spec: RunSpec, record: Autoscaler, report: UsageRepo
     : shrink(core, record, current, wanted);
 }
 
+/** False for an update that has canaries or has stalled, because it can last for days. */
+function isDeploying(core: Core, specId: string): boolean {
+  const deployment = deploymentFor(core, specId);
+  if (deployment?.before.get(specId) === undefined) return deployment !== undefined;
+  const { startedAt, pausedMs = 0, canaries } = deployment;
+  const isStalled = core.nowMs - toSteady(deployment, startedAt) - pausedMs >= UPDATE_STALLED_MS;
+  return !isStalled && canaries?.[specId] === undefined;
+}
+
+/** Omits canaries, which are not part of the count, and the new instances of an update that are not ready. */
+function scaledInstances(core: Core, specId: string): readonly Instance[] {
+  const live = instancesOf(core, specId).filter(
+    ({ goal, condition }) => goal === "Running" && condition !== "Killing",
+  );
+  const { spec, isReplacing } = targetOf(core, specId);
+  if (spec === undefined || !isReplacing) return live;
+  const hasCanaries = canariesOf(core, specId) !== undefined;
+  return live.filter((each) => !isCurrent(core, spec, each) || (!hasCanaries && isReady(core, each)));
+}
+
 function grow(
   core: Core,
   { policy }: Autoscaler,
@@ -84,7 +109,8 @@ function grow(
   if (current === policy.maxInstances)
     return { lower: [], status: "the use is above the target at the maximum", skip: "autoscaling-maximum" };
   // The masters enforce quotas and limits when they launch, so a queued instance shows that one is reached.
-  const obstacle = core.launchQueue.has(specId) ? "earlier ones are still waiting to be launched" : refusal;
+  const isQueued = scaledInstances(core, specId).some(isIdle);
+  const obstacle = isQueued ? "earlier ones are still waiting to be launched" : refusal;
   if (obstacle !== undefined)
     return { lower: [], status: `cannot add instances: ${obstacle}`, skip: "autoscaling-blocked" };
   const step = Math.max(current, SCALE_UP_INSTANCES_MIN);
@@ -106,9 +132,7 @@ function shrink(core: Core, record: Autoscaler, current: number, wanted: Recomme
 }
 
 function readingsOf(core: Core, { specId, tasks }: UsageReport): readonly Reading[] {
-  return instancesOf(core, specId)
-    .filter(({ goal, condition }) => goal === "Running" && condition !== "Killing")
-    .map((instance) => readingOf(core, instance, tasks));
+  return scaledInstances(core, specId).map((instance) => readingOf(core, instance, tasks));
 }
 
 function readingOf(core: Core, instance: Instance, usage: UsageReport["tasks"]): Reading {

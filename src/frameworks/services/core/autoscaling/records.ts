@@ -1,10 +1,12 @@
 // Keeps one record for each autoscaled run spec. The record repeats the policy, because a process of an older release
 // drops that field from every definition that it changes, but leaves the keys alone that it does not know.
+
 import { isDeepEqual } from "../../../../kernel/deep-equal.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Autoscaler, RunSpec } from "../../model.ts";
 import { type Core, persist } from "../core.ts";
-import { versionOf } from "../run-spec.ts";
+import { deploymentFor } from "../deployments/deployments.ts";
+import { versionOf, withInstanceCount } from "../run-spec.ts";
 
 export function putAutoscaler(core: Core, id: PathId, value: Autoscaler | undefined): void {
   if (isDeepEqual(core.autoscalers.get(id), value)) return;
@@ -40,13 +42,32 @@ function withPolicy<Spec extends RunSpec>(spec: Spec, autoscaling: Autoscaler["p
 }
 
 /** Changes the current version in place. It starts no deployment, and adds nothing to the history of versions. */
-export function amendDefinition(core: Core, id: PathId, amend: (spec: RunSpec) => RunSpec): void {
+function amendDefinition(core: Core, id: PathId, amend: (spec: RunSpec) => RunSpec): void {
   const spec = core.state.specs.get(id);
   if (spec === undefined) return;
-  const version = versionOf(spec);
-  const value = amend(core.state.versions.get(id)?.get(version) ?? spec);
   core.state.specs.set(id, amend(spec));
+  amendVersion(core, spec, amend);
+  core.dirty.add(id);
+}
+
+export function amendVersion(core: Core, spec: RunSpec, amend: (spec: RunSpec) => RunSpec): RunSpec {
+  const [id, version] = [spec.definition.id, versionOf(spec)];
+  const value = amend(core.state.versions.get(id)?.get(version) ?? spec);
   core.state.replaceVersion(id, version, value);
   persist(core, { kind: "spec", id, version, value });
-  core.dirty.add(id);
+  return amend(spec);
+}
+
+/** During an update, both versions get the count. The deployment's record has only their names, so it does not change. */
+export function amendCount(core: Core, id: PathId, count: number): void {
+  const amend = (spec: RunSpec): RunSpec => withInstanceCount(spec, count);
+  amendDefinition(core, id, amend);
+  const deployment = deploymentFor(core, id);
+  const previous = deployment?.before.get(id);
+  if (deployment === undefined || previous === undefined) return;
+  core.state.deployments.set(deployment.id, {
+    ...deployment,
+    before: new Map(deployment.before).set(id, amendVersion(core, previous, amend)),
+    after: new Map(deployment.after).set(id, core.state.specs.get(id)),
+  });
 }

@@ -17,9 +17,10 @@ import type {
   ReplacementCheck,
 } from "../../interfaces.ts";
 import type { Canaries, Deployment, DesiredState, Group, Instance, RunSpec } from "../../model.ts";
-import { syncAutoscaler } from "../autoscaling/records.ts";
+import { amendVersion, syncAutoscaler } from "../autoscaling/records.ts";
 import { type Core, emitEvent, instancesOf, newVersion, persist } from "../core.ts";
 import { hasVolumes, killInstance, retireInstance, wipeInstance } from "../instances/instances.ts";
+import { countBefore } from "../instances/repairs.ts";
 import { firstChecksOf } from "../instances/replace.ts";
 import { CHECKS_IN_FLIGHT_MAX } from "../limits.ts";
 import {
@@ -193,7 +194,16 @@ export function cancelDeployment(
     return { version: deployment.version, desired: desiredStateOf(core) };
   }
   const targets = rollbackTargets(core.state.versions, deployment);
-  for (const [specId, target] of targets) updateServicePorts(core, deployment.after.get(specId), target);
+  for (const [specId, target] of targets) {
+    const spec = deployment.after.get(specId);
+    updateServicePorts(core, spec, target);
+    // The stable version keeps the count to which it was scaled beside the canaries.
+    if (spec !== undefined && target !== undefined && deployment.canaries?.[specId] !== undefined)
+      targets.set(
+        specId,
+        amendVersion(core, target, (each) => withInstanceCount(each, countBefore(core, spec))),
+      );
+  }
   return deploy(
     core,
     newVersion(core),

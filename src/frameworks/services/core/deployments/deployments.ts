@@ -2,7 +2,7 @@
 import { toSteady } from "../../../runtime/steady-time.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Deployment, DeploymentAction, RunSpec } from "../../model.ts";
-import { type Core, emitEvent, persist } from "../core.ts";
+import { type Core, type DeploymentProgress, emitEvent, persist } from "../core.ts";
 import { healthChecksOf, rollbackMsOf, versionOf } from "../run-spec.ts";
 
 /** The state that a run spec should converge to now. */
@@ -26,6 +26,10 @@ export function targetOf(core: Core, specId: PathId): Target {
 
 export function deploymentFor(core: Core, specId: PathId): Deployment | undefined {
   return core.state.deployments.get(core.deploymentOf.get(specId) ?? "");
+}
+
+export function progressOf(core: Core, specId: PathId): DeploymentProgress | undefined {
+  return core.progress.get(core.deploymentOf.get(specId) ?? "");
 }
 
 /** Replaces the record of a running deployment. */
@@ -60,6 +64,8 @@ export function resumeDeployment(core: Core, deployment: Deployment): void {
     pending,
     vacated: new Map(),
     repairDelays: new Map(),
+    repairWaits: new Map(),
+    abandoned: new Map(),
   });
   for (const specId of deployment.after.keys()) {
     core.deploymentOf.set(specId, deployment.id);
@@ -78,12 +84,12 @@ export function completeAction(core: Core, specId: PathId): void {
 
 /** Whether the current step of a deployment waits for the run spec. */
 export function isAwaited(core: Core, specId: PathId): boolean {
-  return core.progress.get(core.deploymentOf.get(specId) ?? "")?.pending.has(specId) === true;
+  return progressOf(core, specId)?.pending.has(specId) === true;
 }
 
 /** The agents that the run spec's current deployment has vacated. Empty without a deployment. */
 export function vacatedAgents(core: Core, specId: PathId): Set<string | undefined> {
-  const { vacated } = core.progress.get(core.deploymentOf.get(specId) ?? "") ?? {};
+  const { vacated } = progressOf(core, specId) ?? {};
   const agents = vacated?.get(specId) ?? new Set();
   vacated?.set(specId, agents);
   return agents;

@@ -48,13 +48,17 @@ export function recordOutgoingExit(core: Core, instance: Instance): void {
 }
 
 /** The outgoing version has a backoff of its own, so that neither version delays the other. A failover resets it. */
-export function delayRepairs(core: Core, spec: RunSpec): void {
+export function delayRepairs(core: Core, spec: RunSpec, failures = 1): void {
   const { id } = spec.definition;
   const previous = repairDelaysOf(core, id)?.get(id);
   if (previous !== undefined && core.nowMs < previous.until) return;
   const { ms: initialMs, factor, msMax } = backoffOf(spec);
   const ms = Math.min(previous === undefined ? initialMs : Math.max(previous.ms, 1) * factor, msMax);
-  repairDelaysOf(core, id)?.set(id, { ms, until: core.nowMs + ms });
+  repairDelaysOf(core, id)?.set(id, {
+    ms,
+    until: core.nowMs + ms,
+    failures: (previous?.failures ?? 0) + failures,
+  });
 }
 
 /**

@@ -17,10 +17,13 @@ import { instancesByGoal, isCurrent, isFailed, wantedCount } from "./by-goal.ts"
 import { nextDelayEnd } from "./delays.ts";
 import { convergeEveryAgent, trackEveryAgentSpec } from "./every-agent.ts";
 import { pruneExpunged } from "./expunged.ts";
+import { expireHandovers } from "./handover.ts";
 import { isIdle, isReady, requeueOrRemove, retireInstance } from "./instances.ts";
 import { isLeaving, mustMove } from "./leaving-agents.ts";
 import { stableInstances } from "./min-healthy-time.ts";
 import { withoutOutcome } from "./outcomes.ts";
+import { makeRoomForRepairs } from "./repair-room.ts";
+import { recordEnded } from "./repairs.ts";
 import { SCALE_DOWN } from "./replace.ts";
 import { finishChecks } from "./replacement-checks.ts";
 import { rollingUpdate, runCanaries, scale } from "./replicated.ts";
@@ -55,6 +58,8 @@ function converge(core: Core, specId: PathId): void {
   else if (stable !== undefined) runCanaries(core, spec, stable);
   else if (target.isReplacing) rollingUpdate(core, spec);
   else scale(core, spec);
+  if (spec !== undefined && target.isReplacing) makeRoomForRepairs(core, spec);
+  expireHandovers(core, specId, spec);
   if (spec !== undefined && stable === undefined) recordHealth(core, spec);
   core.timers.add(Math.min(wakeAt, nextDelayEnd(core, specId), finishChecks(core, specId)), specId);
   if (stable === undefined && isAwaited(core, specId) && hasReachedTarget(core, specId, target)) {
@@ -75,6 +80,7 @@ function forgetOutcomes(core: Core, specId: PathId, spec: RunSpec | undefined): 
   const room =
     !isWanted || isOnEveryAgent(spec) ? Infinity : Math.max(0, instanceCountOf(spec) - live.length);
   const ended = current.filter(hasEnded).sort((a, b) => Number(isFailed(a)) - Number(isFailed(b)));
+  recordEnded(core, specId, old.filter(hasEnded));
   for (const instance of [...old, ...ended.slice(room)])
     if (instance.outcome !== undefined) requeueOrRemove(core, withoutOutcome(instance), "Scheduled");
 }

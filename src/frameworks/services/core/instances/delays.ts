@@ -3,7 +3,7 @@ import { minOf } from "../../../../kernel/lists.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { RunSpec } from "../../model.ts";
 import { type Core, type DeploymentProgress, delayedUntil, specOf } from "../core.ts";
-import { type Target, targetOf } from "../deployments/deployments.ts";
+import { progressOf, type Target, targetOf } from "../deployments/deployments.ts";
 import { configVersionOf } from "../run-spec.ts";
 
 /** The end of the outgoing version's latest backoff, or undefined if that version is not failing. */
@@ -12,7 +12,7 @@ export function repairsDelayedUntil(core: Core, specId: PathId): number | undefi
 }
 
 export function repairDelaysOf(core: Core, specId: PathId): DeploymentProgress["repairDelays"] | undefined {
-  return core.progress.get(core.deploymentOf.get(specId) ?? "")?.repairDelays;
+  return progressOf(core, specId)?.repairDelays;
 }
 
 export function isOutgoing(core: Core, spec: RunSpec): boolean {
@@ -21,8 +21,10 @@ export function isOutgoing(core: Core, spec: RunSpec): boolean {
 
 export function isDelayed(core: Core, spec: RunSpec): boolean {
   const { id } = spec.definition;
-  const until = isOutgoing(core, spec) ? repairsDelayedUntil(core, id) : delayedUntil(core, id);
-  return (until ?? 0) > core.nowMs;
+  if (isOutgoing(core, spec)) return (repairsDelayedUntil(core, id) ?? 0) > core.nowMs;
+  return (
+    delayedUntil(core, id) > core.nowMs || progressOf(core, id)?.repairWaits.get(id)?.phase === "yielding"
+  );
 }
 
 /** Whether the run spec has a queued instance that no backoff delays. */

@@ -9,6 +9,7 @@ import { requestOffers } from "../offers/revive.ts";
 import { hasEnded, restartPolicyOf } from "../restart-policy.ts";
 import { instanceCountOf, isOnEveryAgent, isResident } from "../run-spec.ts";
 import { instancesByGoal, isCurrent, isFailed } from "./by-goal.ts";
+import { keptRepairs } from "./every-agent-repairs.ts";
 import { hasVolumes, isReady, retireInstance } from "./instances.ts";
 import { inKillOrder } from "./kill-order.ts";
 import { settledInstances } from "./min-healthy-time.ts";
@@ -38,7 +39,9 @@ export function convergeEveryAgent(core: Core, spec: RunSpec, isReplacing: boole
   for (const agentId of served) vacated.delete(agentId);
   const { healthyMin } = boundsOf(core, spec, new Set([...occupied, ...vacated]).size);
   const readyCount = others.filter((each) => isReady(core, each)).length + stable.size;
-  killOld(core, spec, inKillOrder(core, spec, others), readyCount - healthyMin, 0);
+  const kept = keptRepairs(core, spec, others, healthyMin - readyCount);
+  const unwanted = others.filter((each) => !kept.has(each));
+  killOld(core, spec, inKillOrder(core, spec, unwanted), readyCount - healthyMin, 0);
   for (const { id, place } of others) {
     if (core.state.instances.get(id)?.goal === "Decommissioned") vacated.add(place?.agentId);
   }

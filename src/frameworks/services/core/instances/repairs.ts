@@ -4,14 +4,18 @@
 // more while an old instance has to leave its agent. Each new instance that becomes ready ends a repair, so the repairs
 // never outlast the update. A version that has no instance left is not started again, because its data may have been migrated.
 
+import { partition } from "../../../../kernel/lists.ts";
 import { toSteady } from "../../../runtime/steady-time.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Deployment, Instance, RunSpec } from "../../model.ts";
 import { type Core, instancesOf, persist, specOf, steadySince } from "../core.ts";
-import { deploymentFor } from "../deployments/deployments.ts";
+import { deploymentFor, putDeployment } from "../deployments/deployments.ts";
+import { UNHEALTHY_REPAIR_FAILURES, UPDATE_STALLED_MS } from "../limits.ts";
 import { requestOffers } from "../offers/revive.ts";
-import { restartPolicyOf } from "../restart-policy.ts";
+import { isJob } from "../restart-policy.ts";
 import { configVersionOf, instanceCountOf, ownsData } from "../run-spec.ts";
 import { delayRepairs } from "./backoff.ts";
+import { isCurrent } from "./by-goal.ts";
 import { isReady, newInstance, putInstance } from "./instances.ts";
 import { inKillOrder } from "./kill-order.ts";
 import { mustMove } from "./leaving-agents.ts";
@@ -24,6 +28,8 @@ export interface Repairs {
   readonly missing: number;
   /** 1 during a move, because new instances that never become ready may use the whole surge. */
   readonly extraSurge: number;
+  /** How many moves are complete. The version may have fewer instances than the minimum, which alone would never let them stop. */
+  readonly moved: number;
 }
 
 /**
@@ -40,17 +46,17 @@ export function planRepairs(
   if (deployment === undefined || readyCount > healthyMin) return undefined;
   const version = lastHealthyVersion(core, spec);
   if (version === undefined) return undefined;
-  const own = old.filter((each) => configVersionOf(specOf(core, each) ?? spec) === configVersionOf(version));
+  const own = old.filter((each) => isCurrent(core, version, each));
   const shortfall = Math.min(healthyMin, outgoingCountOf(core, spec)) - readyCount;
-  // The instances that a restart policy has ended are not known here, and a new one would run their work again.
-  const mayAdd = restartPolicyOf(version) === undefined;
-  const isMoving = own.some((each) => isReady(core, each) && mustMove(core, version, each));
-  const extraSurge = Number(mayAdd && isMoving && shortfall >= 0);
+  const mayAdd = !isJob(version);
+  const moving = own.filter((each) => isReady(core, each) && mustMove(core, version, each)).length;
+  const extraSurge = Number(mayAdd && moving > 0 && shortfall >= 0);
+  const moved = Math.min(moving, -shortfall);
   const wanted = Math.max(0, shortfall) + extraSurge;
   const kept = inKillOrder(core, version, recovering(core, version, own, deployment))
     .toReversed()
     .slice(0, wanted);
-  return { version, kept: new Set(kept), missing: mayAdd ? wanted - kept.length : 0, extraSurge };
+  return { version, kept: new Set(kept), missing: mayAdd ? wanted - kept.length : 0, extraSurge, moved };
 }
 
 /** @returns how many instances were created */
@@ -71,8 +77,8 @@ export function startRepairs(core: Core, { version, kept, missing }: Repairs, he
   return count;
 }
 
-/** An instance that was failing before the update is stopped, because the update may be the fix and need its room. */
-function recovering(
+/** An instance that stays unhealthy, or was failing before the update, is stopped, because the update may be the fix and need its room. */
+export function recovering(
   core: Core,
   version: RunSpec,
   own: readonly Instance[],
@@ -82,18 +88,53 @@ function recovering(
     (each) => !isReady(core, each) && each.condition !== "Unreachable" && !mustMove(core, version, each),
   );
   const startedAt = toSteady(deployment, deployment.startedAt);
-  const recent = unready.filter((each) => steadySince(each) >= startedAt);
-  if (recent.length < unready.length) delayRepairs(core, version);
+  const [failed, recent] = partition(
+    unready,
+    (each) => steadySince(each) < startedAt || staysUnhealthy(core, each),
+  );
+  if (failed.length > 0)
+    delayRepairs(core, version, failed.some(isUnhealthy) ? UNHEALTHY_REPAIR_FAILURES : 1);
   return recent;
 }
 
-/** An update that also changes the count applies it only to the new version. Later scaling applies to both. */
+/** A check that never kills would let the repair keep its room forever. */
+function staysUnhealthy(core: Core, instance: Instance): boolean {
+  if (!isUnhealthy(instance)) return false;
+  const deadline = steadySince(instance) + UPDATE_STALLED_MS;
+  if (core.nowMs < deadline) core.timers.add(deadline, instance.specId);
+  return core.nowMs >= deadline;
+}
+
+function isUnhealthy({ condition, tasks }: Instance): boolean {
+  return condition === "Running" && Object.values(tasks).some(({ health }) => health?.isHealthy === false);
+}
+
+/** How many instances the outgoing version may have. */
 export function outgoingCountOf(core: Core, spec: RunSpec): number {
   const { id } = spec.definition;
-  const deployment = deploymentFor(core, id);
-  const previous = deployment?.before.get(id) ?? spec;
-  const count = instanceCountOf(configVersionOf(previous) === configVersionOf(spec) ? spec : previous);
-  return Math.max(0, count - (deployment?.ended?.[id] ?? 0));
+  return Math.max(0, countBefore(core, spec) - (deploymentFor(core, id)?.ended?.[id] ?? 0));
+}
+
+/** An update that also changes the count applies it only to the new version. Later scaling applies to both. */
+export function countBefore(core: Core, spec: RunSpec): number {
+  const { id } = spec.definition;
+  const previous = deploymentFor(core, id)?.before.get(id) ?? spec;
+  return instanceCountOf(configVersionOf(previous) === configVersionOf(spec) ? spec : previous);
+}
+
+/** An update removes the old instances that their restart policy has ended. A repair must not run their work again. */
+export function recordEnded(core: Core, specId: PathId, ended: readonly Instance[]): void {
+  const deployment = deploymentFor(core, specId);
+  const spec = deployment?.after.get(specId);
+  if (ended.length === 0 || deployment === undefined || spec === undefined) return;
+  const stable = core.state.versions.get(specId)?.get(deployment.canaries?.[specId]?.stableVersion ?? "");
+  const version = stable ?? lastHealthyVersion(core, spec);
+  const count = version === undefined ? 0 : ended.filter((each) => isCurrent(core, version, each)).length;
+  if (count > 0)
+    putDeployment(core, {
+      ...deployment,
+      ended: { ...deployment.ended, [specId]: (deployment.ended?.[specId] ?? 0) + count },
+    });
 }
 
 export function lastHealthyVersion(core: Core, spec: RunSpec): RunSpec | undefined {

@@ -9,8 +9,16 @@ import type { Instance, RunSpec } from "../../model.ts";
 import { type CheckState, type Core, specOf } from "../core.ts";
 import { deploymentFor, putDeployment } from "../deployments/deployments.ts";
 import { CHECK_PENDING_RETRY_MS, CHECK_REFUSED_RETRY_MS, HELD_SPECS_RECORDED_MAX } from "../limits.ts";
-import { configVersionOf, isResident, stopsFirst, volumeRequestsOf } from "../run-spec.ts";
+import {
+  configVersionOf,
+  instanceCountOf,
+  isResident,
+  stopsFirst,
+  versionOf,
+  volumeRequestsOf,
+} from "../run-spec.ts";
 import { recordSkip } from "../state/skips.ts";
+import { isCurrent } from "./by-goal.ts";
 import { isReady } from "./instances.ts";
 import { peersOf } from "./peers.ts";
 
@@ -29,7 +37,9 @@ export function checksFor(
   const [ready, others] = partition(stopping, (each) => isReady(core, each));
   // A database that fails its checks may be recovering.
   const isSoleWriter = isResident(spec) || stopsFirst(spec);
-  const running = isSoleWriter ? others.filter(({ condition }) => condition === "Running") : [];
+  const running = isSoleWriter
+    ? others.filter((each) => each.condition === "Running" || mayReturn(core, spec, each))
+    : [];
   const byAgent = groupBy([...running, ...ready.slice(Math.max(0, replaced))], (each) =>
     keepsAgent(core, spec, each) ? each.place?.agentId : undefined,
   );
@@ -41,6 +51,22 @@ export function checksFor(
     instances,
     agentId,
   }));
+}
+
+/** A healthy version's instance that has exited starts again while its replacement cannot, unless another version may have had its data. */
+function mayReturn(core: Core, spec: RunSpec, instance: Instance): boolean {
+  const { specId, specVersion, condition, incarnation } = instance;
+  if (incarnation === 0 || condition === "Unreachable" || isCurrent(core, spec, instance)) return false;
+  const versions = [...(core.state.versions.get(specId)?.values() ?? [])];
+  if (!versions.some((each) => each.wasHealthy === true && isCurrent(core, each, instance))) return false;
+  // An instance gets the new version before that is launched on its persistent volumes.
+  if (isResident(spec)) return true;
+  // Without a surge, the update creates no instance while the only one exists.
+  const later = versions.filter((each) => versionOf(each) > specVersion);
+  return (
+    core.state.instancesOf.get(specId)?.size === 1 &&
+    [spec, ...later].every((each) => stopsFirst(each) && instanceCountOf(each) === 1)
+  );
 }
 
 function keepsAgent(core: Core, spec: RunSpec, instance: Instance): boolean {

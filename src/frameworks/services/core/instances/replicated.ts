@@ -13,6 +13,7 @@ import { isReady } from "./instances.ts";
 import { inKillOrder } from "./kill-order.ts";
 import { isLeaving, mustMove } from "./leaving-agents.ts";
 import { settledInstances } from "./min-healthy-time.ts";
+import { stopUnready } from "./repair-room.ts";
 import { outgoingCountOf, planRepairs, startRepairs } from "./repairs.ts";
 import { addInstances, type Bounds, boundsOf, killOld, retireSurplus } from "./replace.ts";
 
@@ -74,10 +75,16 @@ function replaceInstances(
   const repairs = repairsFor?.(core, spec, old, { healthyMin, readyCount });
   const unwanted = inKillOrder(core, spec, old, current).filter((each) => repairs?.kept.has(each) !== true);
   const leavingFirst = partition(unwanted, (each) => mustMove(core, spec, each)).flat();
-  const removed = killOld(core, spec, leavingFirst, readyCount - healthyMin, readyCount - count);
+  const above = (bound: number): number => Math.max(readyCount - bound, repairs?.moved ?? 0);
+  const removed = killOld(core, spec, leavingFirst, above(healthyMin), above(count));
   const pinned = isResident(spec) ? old.length : 0;
   let headroom = max + (repairs?.extraSurge ?? 0) - (live.length + terminating.length - removed);
-  if (repairs !== undefined) headroom -= startRepairs(core, repairs, headroom);
+  if (repairs !== undefined && repairs.missing > 0) {
+    // New instances that were ready once, or that a scale-down has left, can use the whole surge.
+    const isSettled = current.length <= count && unwanted.every((each) => isReady(core, each));
+    if (isSettled) stopUnready(core, spec, current, repairs.missing - headroom - terminating.length);
+    headroom -= startRepairs(core, repairs, headroom);
+  }
   addInstances(core, spec, stopped, Math.min(count - current.length - pinned, headroom), current.length);
 }
 

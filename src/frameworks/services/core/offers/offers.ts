@@ -32,9 +32,9 @@ import {
   sendCall,
   specOf,
 } from "../core.ts";
-import { vacatedAgents } from "../deployments/deployments.ts";
 import { isDelayed } from "../instances/delays.ts";
 import { vacanciesOf } from "../instances/every-agent.ts";
+import { excludeAgent, placeRepairs } from "../instances/every-agent-repairs.ts";
 import { hasVolumes, isIdle, newInstance, putInstance, updateAgentAddress } from "../instances/instances.ts";
 import { isAgentLeaving } from "../instances/leaving-agents.ts";
 import { withoutOutcome } from "../instances/outcomes.ts";
@@ -171,7 +171,7 @@ function placeAll(core: Core, batch: Batch): boolean {
     if (isUsedUp) rejections += plans.length;
   }
   for (const [specId, spec] of core.everyAgentSpecs) {
-    if (!isDelayed(core, spec)) guardSpec(core, specId, () => placeOnEveryAgent(core, spec, batch.staying));
+    guardSpec(core, specId, () => placeOnEveryAgent(core, spec, batch.staying));
   }
   return true;
 }
@@ -306,6 +306,13 @@ function onSuccessor({ place, ...instance }: Instance, { attributes }: Place): I
 
 function placeOnEveryAgent(core: Core, spec: RunSpec, plans: readonly OfferPlan[]): void {
   const { id } = spec.definition;
+  placeRepairs(
+    core,
+    spec,
+    plans,
+    (version, plan) => tryPlace(core, newInstance(core, version), peersOf(core, version), plan) === "placed",
+  );
+  if (isDelayed(core, spec)) return;
   const isVacant = vacanciesOf(core, spec);
   const all = restartPolicyOf(spec) === undefined ? [] : instancesOf(core, id);
   const restarting = new Map(
@@ -319,9 +326,7 @@ function placeOnEveryAgent(core: Core, spec: RunSpec, plans: readonly OfferPlan[
     const earlier = restarting.get(agentId);
     const instance = earlier && ({ ...withoutOutcome(earlier), goal: "Running" } as const);
     const result = tryPlace(core, instance ?? newInstance(core, spec), peers, plan);
-    // The new version's constraints exclude this agent, so the update must not wait for a replacement there.
-    if (result === "UnfulfilledConstraint") core.vacancies.get(id)?.delete(agentId);
-    if (result === "UnfulfilledConstraint" && vacatedAgents(core, id).delete(agentId)) core.dirty.add(id);
+    if (result === "UnfulfilledConstraint") excludeAgent(core, id, agentId);
   }
 }
 

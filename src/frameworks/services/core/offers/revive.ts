@@ -2,6 +2,7 @@
 
 import type { RunSpec } from "../../model.ts";
 import { type Core, sendCall } from "../core.ts";
+import { deploymentFor } from "../deployments/deployments.ts";
 import { mayLaunch } from "../instances/delays.ts";
 import { roleOf } from "../run-spec.ts";
 
@@ -24,7 +25,10 @@ export function reviveOrSuppress(core: Core): void {
 /** Roles with a launchable instance, a run spec for every agent, or volumes to destroy. */
 function rolesNeedingOffers(core: Core): ReadonlySet<string> {
   const roles = new Set(core.queuedRoles.launchable((specId) => mayLaunch(core, specId)));
-  for (const spec of core.everyAgentSpecs.values()) roles.add(roleOf(spec));
+  for (const [id, spec] of core.everyAgentSpecs) {
+    // The repairs of an update use the previous role.
+    roles.add(roleOf(spec)).add(roleOf(deploymentFor(core, id)?.before.get(id) ?? spec));
+  }
   for (const [id, { role, untilMs }] of core.orphanedVolumes) {
     if (core.nowMs < untilMs) roles.add(role);
     else core.orphanedVolumes.delete(id);

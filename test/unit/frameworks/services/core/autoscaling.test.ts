@@ -6,7 +6,7 @@ import {
 } from "../../../../../src/frameworks/services/core/autoscaling/recommend.ts";
 import type { AppDefinition } from "../../../../../src/frameworks/services/definitions/types.ts";
 import { Requests, sleep } from "../definitions/samples.ts";
-import { definitionOf, failOver, running, SECOND, skipsOf, taskIdsOf, web } from "./scenario.ts";
+import { definitionOf, failOver, idOf, running, SECOND, skipsOf, taskIdsOf, web } from "./scenario.ts";
 import { World } from "./world.ts";
 
 const POLICY = { minInstances: 1, maxInstances: 10, targetCpuPercent: 50, stabilizationWindowSeconds: 60 };
@@ -221,4 +221,18 @@ describe("a service with a writable volume", () => {
     const app = { id: "/db", container: container("RW"), autoscaling: { ...POLICY, minInstances: 2 } };
     expect(requests.post(app) ?? requests.app("/db")?.instances).toBe(1);
   });
+});
+
+test.each([
+  ["has stalled", {}, 300],
+  ["has canaries", { TEPUI_CANARY: "1" }, 0],
+])("it scales the healthy version during an update that %s", async (_, labels, seconds) => {
+  const world = await autoscaled();
+  await world.clock.advance(5 * SECOND);
+  const id = idOf(await world.change(web({ cpus: 64, labels, autoscaling: POLICY })));
+  await world.clock.advance(seconds * SECOND);
+  expect([await load(world, 200, 20), taskIdsOf(world).length]).toEqual([4, 4]);
+  await world.runUntilSettled(world.services.cancelDeployment(id, { force: false }));
+  await world.settle();
+  expect(taskIdsOf(world)).toHaveLength(4);
 });

@@ -1,41 +1,24 @@
 // While an update does not succeed, the last healthy version keeps the service at its minimum.
 import { describe, expect, test } from "vitest";
-import type { AppDefinition } from "../../../../../src/frameworks/services/definitions/types.ts";
 import { below, pick, seededRandom } from "../../../../../src/kernel/random.ts";
-import { deployed, failOver, SECOND, web, webPod } from "./scenario.ts";
+import {
+  CHECKED,
+  crashOld,
+  type Fields,
+  healthy,
+  launched,
+  NO_SURGE,
+  serving,
+  update,
+} from "../instances/versions.ts";
+import { deployed, failOver, SECOND, webPod } from "./scenario.ts";
 import { World } from "./world.ts";
 
-type Fields = Partial<AppDefinition>;
-
-const CHECKED: Fields = { healthChecks: [{ protocol: "HTTP" }] };
-const NO_SURGE: Fields = { upgradeStrategy: { minimumHealthCapacity: 0.5, maximumOverCapacity: 0 } };
 const FAULTS: readonly [string, Fields][] = [
   ["never becomes healthy", { cmd: "new", ...CHECKED }],
   ["crashes and is in a long backoff", { cmd: "crash", backoffSeconds: 300 }],
   ["fits nowhere", { cmd: "new", cpus: 64 }],
 ];
-
-const launched = (world: World, cmd = "old") =>
-  [...world.cluster.tasks.values()].filter(({ info }) => info.command?.value === cmd);
-const serving = (world: World, cmd = "old") =>
-  launched(world, cmd).filter(({ state }) => state === "TASK_RUNNING");
-
-async function healthy(fields: Fields = {}, world = new World()): Promise<World> {
-  world.behave = ({ command }) => [command?.value === "crash" ? "TASK_FAILED" : "TASK_RUNNING"];
-  await deployed(web({ cmd: "old", instances: 2, ...fields }), world);
-  await world.clock.advance(40 * SECOND);
-  return world;
-}
-
-async function update(world: World, fields: Fields): Promise<void> {
-  await world.change(web({ instances: 2, ...fields }), { force: true });
-  await world.clock.advance(10 * SECOND);
-}
-
-async function crashOld(world: World): Promise<void> {
-  for (const { id } of serving(world)) world.cluster.setTaskState(id, "TASK_FAILED");
-  await world.clock.advance(10 * SECOND);
-}
 
 describe.each(FAULTS)("a version that %s", (_, broken) => {
   async function stalled(fields: Fields = {}): Promise<World> {
@@ -74,6 +57,46 @@ describe.each(FAULTS)("a version that %s", (_, broken) => {
     }
     expect(world.cluster.alive("a0")).toEqual([]);
     expect(launched(world)).toHaveLength(8);
+  });
+
+  test("a service on every agent returns on each agent, and the next update ends it", async () => {
+    const labels = { TEPUI_EVERY_AGENT: "true" };
+    const world = await stalled({ labels });
+    failOver(world);
+    await crashOld(world);
+    expect(
+      serving(world)
+        .map(({ agentId }) => agentId)
+        .sort(),
+    ).toEqual(["a0", "a1", "a2"]);
+    expect(launched(world)).toHaveLength(6);
+    await update(world, { cmd: "fixed", labels });
+    await world.settle();
+    expect(world.cluster.alive().map(({ info }) => info.command?.value)).toEqual(["fixed", "fixed", "fixed"]);
+  });
+
+  test.each(["drain", "disconnectAgent"] as const)(
+    "with a restart policy, %s replaces all but the completed instances",
+    async (fault) => {
+      const world = await stalled({ instances: 3, labels: { TEPUI_RESTART: "on-failure" } });
+      const [done, other] = serving(world);
+      world.cluster.setTaskState(done?.id ?? "", "TASK_FINISHED");
+      await world.clock.advance(5 * SECOND);
+      failOver(world);
+      await world.clock.advance(5 * SECOND);
+      world.cluster[fault](other?.agentId ?? "");
+      await world.clock.advance(30 * SECOND);
+      expect(serving(world).filter(({ agentId }) => agentId !== other?.agentId)).toHaveLength(2);
+      if (fault === "drain") expect(world.cluster.alive(other?.agentId)).toEqual([]);
+    },
+  );
+
+  test("the old version returns in its own role", async () => {
+    const world = await healthy({ role: "before" });
+    await update(world, { ...broken, role: "after" });
+    failOver(world);
+    await crashOld(world);
+    expect(serving(world)).toHaveLength(2);
   });
 
   test("scaling applies to the old version", async () => {
@@ -185,5 +208,89 @@ test.each([
     expect(serving(world, "new")).toHaveLength(2);
     await crashOld(world);
     expect(serving(world)).toHaveLength(count);
+  },
+);
+
+test.each([{}, { TEPUI_CANARY: "2" }])(
+  "on a full cluster, new instances that are not ready give their room to a repair: %o",
+  async (labels) => {
+    const world = await healthy({
+      cpus: 3,
+      unreachableStrategy: { inactiveAfterSeconds: 0, expungeAfterSeconds: 0 },
+    });
+    await update(world, { cmd: "new", cpus: 2, labels, ...CHECKED });
+    const lost = serving(world)[0]?.agentId ?? "";
+    expect(serving(world, "new")).toHaveLength(2);
+    world.cluster.disconnectAgent(lost);
+    await world.clock.advance(40 * SECOND);
+    expect(serving(world).filter(({ agentId }) => agentId !== lost)).toHaveLength(2);
+  },
+);
+
+test("a repair that fits nowhere stops the new instances only once", async () => {
+  const world = await healthy({ constraints: [["hostname", "LIKE", "host-a0"]] });
+  world.cluster.deactivate("a0");
+  await update(world, { cmd: "new", ...CHECKED });
+  await crashOld(world);
+  await world.clock.advance(200 * SECOND);
+  expect([launched(world, "new").length, serving(world, "new").length]).toEqual([4, 2]);
+});
+
+test("new instances that use the whole surge give way to a repair", async () => {
+  const world = await healthy({ instances: 8, ...NO_SURGE });
+  for (const instances of [8, 4]) await update(world, { cmd: "new", instances, ...CHECKED, ...NO_SURGE });
+  const lost = serving(world)[0]?.agentId ?? "";
+  world.cluster.disconnectAgent(lost);
+  await world.clock.advance(20 * SECOND);
+  expect(serving(world).filter(({ agentId }) => agentId !== lost)).toHaveLength(2);
+});
+
+test.each([
+  { name: "data", containerPath: "/data" },
+  { containerPath: "data", persistent: { size: 10 } },
+])("the one writer of %o returns until the new version can launch", async (volume) => {
+  let status: "refused" | "passed" = "refused";
+  const container = { type: "MESOS", docker: { image: "db" }, volumes: [{ ...volume, mode: "RW" }] } as const;
+  const fields: Fields = { instances: 1, role: "db", container, ...NO_SURGE };
+  const world = await healthy(fields, new World({ checkReplacement: async () => ({ status, reason: "" }) }));
+  await update(world, { ...fields, cmd: "crash" });
+  await crashOld(world);
+  expect([serving(world).length, launched(world, "crash").length]).toEqual([1, 0]);
+  status = "passed";
+  await world.clock.advance(20 * SECOND);
+  status = "refused";
+  await update(world, { ...fields, cmd: "crash", mem: 77 });
+  expect(launched(world).map(({ state }) => state)).toEqual(["TASK_FAILED", "TASK_KILLED"]);
+});
+
+test("on a full cluster, an old version that crashes twice gets its room back", async () => {
+  const fields = { cpus: 3, instances: 1, backoffSeconds: 5 };
+  const world = await healthy(fields, new World({ agents: 1 }));
+  await update(world, { ...fields, cmd: "new", ...CHECKED });
+  await crashOld(world);
+  await crashOld(world);
+  await world.clock.advance(10 * SECOND);
+  expect([launched(world, "new").length, serving(world).length]).toEqual([1, 1]);
+});
+
+test.each([
+  [60, 70],
+  [120, 600],
+])(
+  "on a full cluster, a fix that needs %d s replaces an unhealthy version within %d s",
+  async (seconds, limit) => {
+    const world = new World({ agents: 1 });
+    const fields: Fields = { cpus: 3, instances: 1, ...CHECKED };
+    world.isHealthy = () => true;
+    await healthy(fields, world);
+    const checks: string[] = [];
+    world.isHealthy = (id) => {
+      checks.push(id);
+      return serving(world, "fixed").length > 0 && checks.at(-seconds) === id;
+    };
+    await world.clock.advance(5 * SECOND);
+    await update(world, { ...fields, cmd: "fixed" });
+    await world.settle(limit * SECOND);
+    expect(serving(world, "fixed")).toHaveLength(1);
   },
 );
