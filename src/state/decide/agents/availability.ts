@@ -56,7 +56,7 @@ export function decideDrain(
   const error = validateDrain(state, agent);
   if (error !== null) return rejected("agent-state-conflict", error);
   if ((config.waits || config.isForced) && state.format < WAITING_DRAINS_SINCE)
-    return rejected("masters-too-old", NOT_FINALIZED);
+    return rejected("masters-too-old", `${NOT_FINALIZED}, or drain with --max-grace instead`);
   return accepted([
     ...rescissionEvents(state, agent, "agent-deactivated"),
     { kind: "AgentDrainStarted", agentId, config },
