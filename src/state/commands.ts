@@ -512,6 +512,8 @@ export interface ChangeStore {
   readonly usesReserve?: boolean;
   /** The client reported no version, like the services processes up to log format 12. */
   readonly isUnversioned?: boolean;
+  /** The client reported a version that has no canaries. */
+  readonly lacksCanaries?: boolean;
   /** Records the claims of work that already runs, even if they conflict. */
   readonly forceClaims?: true;
 }

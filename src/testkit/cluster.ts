@@ -2,7 +2,7 @@
 
 import type { MasterResponseGetState } from "../contract/types.ts";
 import { describeEvent } from "../debugger/index.ts";
-import { applyFile, startJob } from "./built-ins/requests.ts";
+import { applyFile, endCanaries, startJob } from "./built-ins/requests.ts";
 import type {
   ApplyOptions,
   ApplyResult,
@@ -88,6 +88,14 @@ export class SimulatedCluster implements Cluster {
   async apply(file: string | URL | object, options: ApplyOptions = {}): Promise<ApplyResult> {
     checkOptions("cluster.apply()", options);
     return await applyFile(this.#world, file, options);
+  }
+
+  async promote(name: string): Promise<void> {
+    await endCanaries(this.#world, this.service(name).path, "promote");
+  }
+
+  async rollback(name: string): Promise<void> {
+    await endCanaries(this.#world, this.service(name).path, "rollback");
   }
 
   async startJob(name: string, parameters: JobParameters = {}): Promise<string> {

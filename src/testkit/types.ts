@@ -242,12 +242,18 @@ export interface Cluster {
 
   /**
    * Deploys a file of services and jobs, like `tepui apply`, and advances virtual time until the
-   * deployment has completed. If the services processes are not running yet, it starts them, and restarts the masters and the
+   * deployment has completed or paused with canaries. If the services processes are not running yet, it starts them, and restarts the masters and the
    * agents with the settings of `tepui setup`.
    * @param file a path, a file URL, or the definition itself
    * @throws Error if the file is invalid or refused, or with the reason if the deployment does not complete in time
    */
   apply(file: string | URL | object, options?: ApplyOptions): Promise<ApplyResult>;
+
+  /** Promotes a service's canaries, and waits for the deployment. @throws Error if it has none, or they are not healthy */
+  promote(name: string): Promise<void>;
+
+  /** Rolls back the deployment of a service's canaries, and waits for that. @throws Error if it has none */
+  rollback(name: string): Promise<void>;
 
   /** Starts a run of a job, without waiting for it. Returns the run's id. */
   startJob(name: string, parameters?: JobParameters): Promise<string>;

@@ -67,6 +67,14 @@ export function swarmCases(current: () => DockerCluster): void {
     expect(await page()).toMatch(/ 1$/);
   });
 
+  test("a label gives an update a canary, and a rollback does not pause", async () => {
+    const state = "docker service inspect --format '{{.UpdateStatus.State}}' blog_web";
+    await run("docker service update --detach --label-add TEPUI_CANARY=1 blog_web");
+    await soon(state).toBe("paused");
+    await run("tepui service promote blog/web; docker service update --detach --args true blog_web");
+    await soon(state).toBe("rollback_completed");
+  });
+
   test("changes through Tepui show in docker, and removing a stack keeps only its volume", async () => {
     await run(
       "docker service update --detach --args one blog_store; docker service update --detach --args two blog_store",

@@ -1,7 +1,9 @@
 // /tepui/v1/stores/NAME: the HTTP API of the key-value store for frameworks. GET lists entries or, with `watch`,
 // streams changes. POST changes several keys atomically. DELETE removes a store.
 
+import { readsFormat } from "../../contract/calls/upgrade.ts";
 import type { Chunks } from "../../contract/codec/composer.ts";
+import { CANARIES_SINCE } from "../../kernel/declarations/entry.ts";
 import { diskOutage } from "../../master/leader/disk-outage.ts";
 import type { Outcome } from "../../master/types.ts";
 import { checkClaims } from "../../state/claims/check.ts";
@@ -65,8 +67,9 @@ export function changeStore(context: ApiContext, request: PathRequest): Reply | 
   const refusal = put.length === 0 ? undefined : whyFull(context, principal, store, usesReserve);
   if (refusal !== undefined) return errorJson(413, { kind: "too-large", message: refusal });
   const [adopts, isUnversioned] = [context.gate.isSecured, !query.has("client-version")];
+  const lacksCanaries = !isUnversioned && !readsFormat(query.get("client-version"), CANARIES_SINCE);
   return context.master
-    .submit({ kind: "change-store", store, adopts, usesReserve, isUnversioned, ...sealed })
+    .submit({ kind: "change-store", store, adopts, usesReserve, isUnversioned, lacksCanaries, ...sealed })
     .then((outcome) => replyToChange(context, outcome, { target, principal }, store));
 }
 

@@ -51,6 +51,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ],
   ],
   "service update": [
+    ["Try a new image on one extra instance", "tepui service update web --image nginx:1.27 --canary 1"],
     ["Let preemption take up to half of the instances", "tepui service update web --min-healthy 50%"],
     [
       "Roll out a new image and environment variable",
@@ -69,6 +70,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   "service show": [["Show the instances and versions of a service", "tepui service show web"]],
   "service scale": [["Scale a service to five instances", "tepui service scale web 5"]],
   "service restart": [["Replace all instances in a rolling restart", "tepui service restart web"]],
+  "service promote": [["Continue an update after checking its canaries", "tepui service promote web"]],
   "service rollback": [["Roll back to the last healthy version", "tepui service rollback web"]],
   "service rm": [
     ["Delete a service", "tepui service rm web"],

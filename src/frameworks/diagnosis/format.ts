@@ -1,8 +1,10 @@
 // Formats a diagnosis. Reports include this text, so that the CLI, the debugger and the web UI show the same wording.
+
 import { jobName } from "../../kernel/built-in/task-ids.ts";
 import { formatSize } from "../../kernel/volumes/backup-texts.ts";
 import { absenceText } from "../../placement/reason.ts";
 import { timeText } from "../../placement/refusal-text.ts";
+import { canaryLines } from "../services/canary-status.ts";
 import { type Cause, type Diagnosis, type FailureCause, isPrimary } from "./model.ts";
 
 export type DescribedCause = Cause & { readonly label: string; readonly text: string };
@@ -107,6 +109,7 @@ export function causeLine(cause: DescribedCause): string {
 export function reportLines({
   summary,
   causes,
+  canaries,
   autoscaling = [],
   skips = [],
 }: DiagnosisReport): readonly string[] {
@@ -120,6 +123,7 @@ export function reportLines({
       ]),
     ...skips.map(({ text }) => `  ${text}`),
     ...autoscaling.map((line) => `  autoscaling: ${line}`),
+    ...(canaries === undefined ? [] : canaryLines(canaries)),
   ];
 }
 

@@ -4,6 +4,7 @@
 import type { EndCause, TaskExit } from "../../kernel/declarations/launch-failure.ts";
 import type { DescribedSkip } from "../../kernel/declarations/skips.ts";
 import type { AbsentAgent, WaitReason } from "../../placement/reason.ts";
+import type { CanaryStatus } from "../services/canary-status.ts";
 import { CAUSES_PER_KIND_MAX } from "./limits.ts";
 
 export interface Diagnosis {
@@ -21,6 +22,8 @@ export interface Diagnosis {
   readonly running: number;
   /** The most specific cause first; empty if nothing is wrong. */
   readonly causes: readonly Cause[];
+  /** For a service whose update has not been promoted yet. */
+  readonly canaries?: CanaryStatus;
   /** For an autoscaled service: its policy, why it holds the count, and its latest decisions. */
   readonly autoscaling?: readonly string[];
   /** What its scheduler and the master have recently decided not to do. Omitted if there is nothing. */

@@ -5,6 +5,8 @@ import { partition } from "../../kernel/lists.ts";
 import { formatCount } from "../../kernel/text/format-count.ts";
 import { matchRegex } from "../../placement/constraints/regex.ts";
 import { isOnRootDisk, selectDisks } from "../../placement/disks.ts";
+import { canaryStatusOf } from "../services/canary-status.ts";
+import { canaryCountOf } from "../services/core/canary-policy.ts";
 import type { RecordedFailure } from "../services/core/instances/failures.ts";
 import { isServing } from "../services/core/instances/serving.ts";
 import { holdsStorage } from "../services/core/instances/writers.ts";
@@ -34,7 +36,7 @@ export interface ServiceRecords {
   readonly spec: RunSpec;
   readonly specAt: (version: string) => RunSpec | undefined;
   readonly instances: readonly Instance[];
-  readonly deployment: Pick<Deployment, "steps" | "step" | "held"> | undefined;
+  readonly deployment: Pick<Deployment, "steps" | "step" | "held" | "id" | "canaries" | "ended"> | undefined;
   readonly failure: RecordedFailure | undefined;
   readonly delay: Delay | undefined;
 }
@@ -67,6 +69,7 @@ export function diagnoseService(service: ServiceRecords, environment: Environmen
   ]);
   const completed = instances.filter(({ outcome }) => outcome === "complete").length;
   const wanted = isOnEveryAgent(spec) ? null : Math.max(0, instanceCountOf(spec) - completed);
+  const canaries = canaryStatusOf(service);
   const isUnexplained = causes.length === 0 && running.length < (wanted ?? 0);
   return {
     kind: "service",
@@ -74,6 +77,7 @@ export function diagnoseService(service: ServiceRecords, environment: Environmen
     wanted,
     running: running.length,
     causes: isUnexplained ? stoppingCauses(instances) : causes,
+    ...(canaries && { canaries }),
   };
 }
 
@@ -214,16 +218,39 @@ function pendingCauses(
         : { kind: "volume-agent-absent", agent, taskIds: [] };
     },
   );
-  if (repair === undefined) return causes;
-  const spec = service.specAt(repair.specVersion) ?? service.spec;
+  const version = repair?.specVersion ?? unplacedStableVersion(service, live);
+  if (version === undefined) return causes;
+  const spec = service.specAt(version) ?? service.spec;
   return [...causes, ...environment.placement(taskOf({ ...service, spec }, undefined))];
+}
+
+/** How many instances of the current version should run now. */
+function dueCountOf({ spec, deployment }: ServiceRecords): number {
+  return deployment?.canaries?.[spec.definition.id] === undefined
+    ? instanceCountOf(spec)
+    : canaryCountOf(spec);
+}
+
+/** Like any instance, one of the stable version shows only as a shortfall until it is placed. */
+function unplacedStableVersion(service: ServiceRecords, live: readonly Instance[]): string | undefined {
+  const { spec, deployment, specAt } = service;
+  const { id } = spec.definition;
+  const version = deployment?.canaries?.[id]?.stableVersion;
+  const stable = specAt(version ?? "");
+  if (stable === undefined) return undefined;
+  const isScaled = spec.definition.version !== configVersionOf(spec);
+  const count = instanceCountOf(isScaled ? spec : stable) - (deployment?.ended?.[id] ?? 0);
+  const old = live.filter(
+    (each) => each.condition !== "UnreachableInactive" && !isCurrent(service, each.specVersion),
+  );
+  return old.length < Math.min(count, instanceCountOf(spec)) ? version : undefined;
 }
 
 /** An instance that has never been placed is not persisted, so it shows only as a shortfall. */
 function isUnplaced(service: ServiceRecords, live: readonly Instance[]): boolean {
   const { spec, deployment, instances } = service;
   const { concurrency = Infinity } = restartPolicyOf(spec) ?? {};
-  const count = Math.min(instanceCountOf(spec) - instances.filter(hasEnded).length, concurrency);
+  const count = Math.min(dueCountOf(service) - instances.filter(hasEnded).length, concurrency);
   if (isInLaterStep(service) || deployment?.held?.[spec.definition.id] !== undefined) return false;
   if (isOnEveryAgent(spec)) return count > 0 && live.length === 0;
   const action = deployment?.steps[deployment.step]?.find(({ specId }) => specId === spec.definition.id);

@@ -1,4 +1,7 @@
 // The canaries of a service, as the API, the diagnosis and the web UI report them.
+
+import { partition } from "../../kernel/lists.ts";
+import { formatCount } from "../../kernel/text/format-count.ts";
 import { canaryCountOf, promoteAfterSecondsOf } from "./core/canary-policy.ts";
 import { isServing } from "./core/instances/serving.ts";
 import { configVersionOf } from "./core/run-spec.ts";
@@ -11,6 +14,8 @@ export interface CanaryStatus {
   readonly stableVersion: string;
   readonly desired: number;
   readonly healthy: number;
+  /** The healthy instances that are not canaries. */
+  readonly stableHealthy: number;
   /** All canaries are healthy, so the update waits only for the promotion. */
   readonly isPaused: boolean;
   readonly promoteAfterSeconds?: number;
@@ -31,7 +36,7 @@ export function canaryStatusOf({ spec, specAt, instances, deployment }: Service)
   const canaries = deployment?.canaries?.[service];
   if (deployment === undefined || canaries === undefined) return undefined;
   const version = configVersionOf(spec);
-  const own = instances.filter(({ specVersion }) => {
+  const [own, others] = partition(instances, ({ specVersion }) => {
     const launched = specAt(specVersion);
     return launched !== undefined && configVersionOf(launched) === version;
   });
@@ -43,8 +48,28 @@ export function canaryStatusOf({ spec, specAt, instances, deployment }: Service)
     stableVersion: canaries.stableVersion,
     desired: canaryCountOf(spec),
     healthy: own.filter((each) => isServing(spec, each)).length,
+    stableHealthy: others.filter((each) => isServing(specAt(each.specVersion) ?? spec, each)).length,
     isPaused: canaries.healthySince !== undefined,
     ...(promoteAfterSeconds !== undefined && { promoteAfterSeconds }),
     instances: own.map(({ id }) => id),
   };
+}
+
+/** The state of the canaries, and what the user can do next. */
+export function canaryLines(status: CanaryStatus): readonly string[] {
+  const { service, healthy, desired, stableHealthy, isPaused, promoteAfterSeconds } = status;
+  const counts = `${healthy} of ${desired} canaries healthy, beside ${formatCount(stableHealthy, "stable instance")}`;
+  return [
+    `${service} ${isPaused ? "is paused" : "waits for its canaries"}: ${counts}`,
+    ...(promoteAfterSeconds === undefined
+      ? []
+      : [`  the update continues once the canaries have been healthy for ${promoteAfterSeconds} s`]),
+    ...(isPaused ? [`  to continue: tepui service promote ${service}`] : []),
+    `  to cancel:   tepui service rollback ${service}`,
+  ];
+}
+
+/** @param id of an instance or of one of its tasks */
+export function isCanary({ instances }: CanaryStatus, id: string): boolean {
+  return instances.some((each) => id.startsWith(each));
 }

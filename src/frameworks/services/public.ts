@@ -1,6 +1,7 @@
 // The services' public API: all that another framework may import. Docker's Swarm mode runs its services as apps.
 export { instancesOf, specOf } from "./api/render/specs.ts";
 export type { LocalServicesApi } from "./api/server.ts";
+export { withoutCanaryLabels } from "./core/canary-policy.ts";
 export { UPDATE_DELAY_LABEL } from "./core/instances/min-healthy-time.ts";
 export { isServing } from "./core/instances/serving.ts";
 export { hasEnded, RESTART_LABELS } from "./core/restart-policy.ts";

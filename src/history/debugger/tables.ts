@@ -43,7 +43,7 @@ function* lazyServices(state: ClusterState, inflate: Inflate): Generator<LazySer
 
 function services(inflate: Inflate) {
   const field =
-    (name: keyof ServiceRow) =>
+    (name: Exclude<keyof ServiceRow, "canaries">) =>
     ({ row }: LazyService): Value =>
       row()?.[name] ?? null;
   return defineTable<LazyService>({

@@ -37,6 +37,7 @@ export function serviceMarks(change: StoreChange): readonly MarkContent[] {
     ...skipMarks(change.changes("skips/"), SERVICES_RECORDS.skips, (id) => atPath("service", id)),
     ...change.changes("instance/").flatMap((each) => replacementMark(change, each) ?? []),
     ...change.changes("deployment/").flatMap((each) => completionMarks(change, each)),
+    ...change.changes("deployment/").flatMap(canaryMarks),
   ];
 }
 
@@ -174,4 +175,20 @@ function completionMarks(change: StoreChange, { before, after }: KeyChange): rea
     severity: "success",
     action: "deployment finished",
   }));
+}
+
+function canaryMarks({ before, after }: KeyChange): readonly MarkContent[] {
+  if (after === undefined || before?.includes('"canaries"') !== true) return [];
+  const [old, next] = [before, after].map((text) => tryDecode(SERVICES_RECORDS.deployment, text)?.canaries);
+  if (old === undefined || next === undefined) return [];
+  return Object.entries(old).flatMap(([id, { healthySince }]): readonly MarkContent[] => {
+    const mark = { ...atPath("service", id), kind: "deployment" } as const;
+    const own = next[id];
+    if (own === undefined)
+      return [{ ...mark, severity: "neutral", action: "canaries promoted", change: { kind: "operation" } }];
+    if (own.healthySince === healthySince) return [];
+    return own.healthySince === undefined
+      ? [{ ...mark, severity: "warning", action: "canaries no longer healthy" }]
+      : [{ ...mark, severity: "success", action: "paused with healthy canaries" }];
+  });
 }

@@ -83,6 +83,7 @@ const ACTIONS = new Map([
   ["changed networks of container", "networks changed"],
   ["got a kubeconfig for Kubernetes", "kubeconfig requested"],
   ["rolled back", "rolled back"],
+  ["promoted the canaries of", "canaries promoted"],
 ]);
 
 /** Turns "kim stopped container /shop/db" into "shop/db stopped by kim". */

@@ -361,9 +361,12 @@ function storeKeyProblems(state: ClusterState): readonly Problem[] {
 /** Each service has at most one problem: a failure also explains why its deployment is stuck. */
 function serviceProblems(state: ClusterState, wallMs: number, inflate: Inflate): readonly Problem[] {
   const stuckSince = new Map<string, number>();
-  for (const [, { steps, step, startedAt }] of readRecords(state, "marathon", "deployment/", inflate))
-    if (wallMs - startedAt >= DEPLOYMENT_STUCK_MS)
-      for (const { specId } of steps[step] ?? []) stuckSince.set(specId, startedAt);
+  for (const [, deployment] of readRecords(state, "marathon", "deployment/", inflate)) {
+    const { steps, step, startedAt, canaries, pausedAt, pausedMs = 0 } = deployment;
+    if (pausedAt !== undefined || wallMs - startedAt - pausedMs < DEPLOYMENT_STUCK_MS) continue;
+    for (const { specId } of steps[step] ?? [])
+      if (canaries?.[specId]?.healthySince === undefined) stuckSince.set(specId, startedAt);
+  }
   const diagnoses = diagnoseByName(state, "", inflate);
   const own = diagnoses.flatMap(
     (diagnosis) => failureProblem(diagnosis) ?? stuckProblem(diagnosis, stuckSince.get(diagnosis.name)) ?? [],

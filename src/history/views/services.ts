@@ -149,7 +149,13 @@ function serviceRow(
     (definition.instances ?? definition.scaling?.instances ?? 0) - count("complete"),
   );
   const due = Math.min(wanted - count("failed"), readLabel(definition.labels, "TEPUI_CONCURRENCY") || wanted);
-  const unplaced = Math.max(0, due - countAccountedFor(definition, instances, deployments, wanted));
+  const canaries = diagnosis?.canaries;
+  const unplaced = Math.max(
+    0,
+    canaries === undefined
+      ? due - countAccountedFor(definition, instances, deployments, wanted)
+      : canaries.desired - canaries.instances.length,
+  );
   const waiting = live.filter(({ condition }) => condition === WAITING).length + unplaced;
   const isDeploying = deployments.some((each) => affectsService(each, definition.id));
   return {
@@ -161,6 +167,7 @@ function serviceRow(
         ? "failing"
         : stateOf({ wanted, running: running.length, waiting, unhealthy, isDeploying }),
     cause: cause?.label ?? null,
+    ...(canaries && { canaries }),
     wanted,
     running: diagnosis?.running ?? running.length,
     waiting,

@@ -16,8 +16,11 @@ export interface DeploymentView {
     readonly app?: string;
     readonly pod?: string;
   }[];
+  readonly steps: readonly { readonly actions: DeploymentView["currentActions"] }[];
   readonly currentStep: number;
   readonly totalSteps: number;
+  /** It waits only for the promotion of healthy canaries. */
+  readonly isPaused?: true;
   readonly held?: readonly { readonly id: string; readonly isRefused: boolean; readonly reason: string }[];
 }
 

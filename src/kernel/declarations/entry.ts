@@ -88,6 +88,10 @@ export function chargeTo(namespace: string | undefined): { readonly declares?: D
 /** An item of `needs`. The releases up to log format 12 would start a held or dependent run at once. */
 export const SUBMISSIONS_FEATURE = "a submission or a held run";
 
+/** An item of `needs`. The releases before this log format would continue a paused update. */
+export const CANARIES_FEATURE = "canaries";
+export const CANARIES_SINCE = 14;
+
 /** The field for an entry whose workload mounts shared storage or a subpath. */
 export function needsVolumeOptions(isUsed: boolean): Pick<Declaration, "needs"> {
   return isUsed ? { needs: ["shared storage or a subpath"] } : {};

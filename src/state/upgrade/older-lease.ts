@@ -2,7 +2,7 @@
 // would ignore. It would mount an empty local volume in place of shared storage, for example.
 
 import { DOCKER_FRAMEWORK, JOBS_FRAMEWORK, SERVICES_FRAMEWORK } from "../../kernel/built-in/frameworks.ts";
-import { SUBMISSIONS_FEATURE } from "../../kernel/declarations/entry.ts";
+import { CANARIES_FEATURE, SUBMISSIONS_FEATURE } from "../../kernel/declarations/entry.ts";
 import type { ChangeStore } from "../commands.ts";
 import type { ClusterState } from "../model.ts";
 import { findStore, storeIdOf } from "../stores.ts";
@@ -16,9 +16,9 @@ export function servicesStoreId({ stores, builtInPrincipal = "" }: ClusterState)
 }
 
 /** Services processes always use the store's reserve since log format 11, and report their version since format 13. */
-function isOlderLeaseWrite({ store, put, usesReserve, isUnversioned }: ChangeStore): boolean {
+function isOlderLeaseWrite({ store, put, usesReserve, isUnversioned, lacksCanaries }: ChangeStore): boolean {
   return (
-    (usesReserve !== true || isUnversioned === true) &&
+    (usesReserve !== true || isUnversioned === true || lacksCanaries === true) &&
     store.name === SERVICES_FRAMEWORK &&
     put.some(({ key }) => key === SERVICES_LEASE_KEY)
   );
@@ -30,7 +30,10 @@ export function checkOlderLease({ stores }: ClusterState, change: ChangeStore): 
   for (const name of [SERVICES_FRAMEWORK, JOBS_FRAMEWORK, DOCKER_FRAMEWORK])
     for (const { key, declares } of findStore(stores, { ...change.store, name })?.entries.values() ?? []) {
       const feature = declares?.needs?.find(
-        (each) => change.usesReserve !== true || each === SUBMISSIONS_FEATURE,
+        (each) =>
+          change.usesReserve !== true ||
+          each === CANARIES_FEATURE ||
+          (change.isUnversioned === true && each === SUBMISSIONS_FEATURE),
       );
       if (feature !== undefined)
         return `Upgrade this services process: ${declares?.paths?.[0] ?? key} uses ${feature}, which its release ignores`;

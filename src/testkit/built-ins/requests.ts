@@ -83,6 +83,24 @@ export async function applyFile(
   return { changed: [...changed], warnings };
 }
 
+/** If a request is applied but its response is lost, the retry has nothing to do. */
+export async function endCanaries(
+  world: ClusterWorld,
+  path: string,
+  how: "promote" | "rollback",
+): Promise<void> {
+  const views = new WorkloadViews(world);
+  const hasCanaries = () => views.deploymentOf(path)?.canaries?.[path] !== undefined;
+  if (!hasCanaries())
+    throw new Error(`${path} has no canaries; the label TEPUI_CANARY makes an update start them`);
+  await withRetries(world, async (client) => {
+    if (!hasCanaries()) return;
+    if (how === "promote") await client.send("POST", `/v2/canaries${path}/promote`);
+    else await client.send("DELETE", `/v2/deployments/${views.deploymentOf(path)?.id}`);
+  });
+  await waitForDeployments(world, [path], TIMEOUT_MS);
+}
+
 /** Is not retried, because that could start two runs. @returns the id of the run */
 export async function startJob(
   world: ClusterWorld,
@@ -125,7 +143,11 @@ async function waitForDeployments(
   withinMs: number,
 ): Promise<void> {
   const views = new WorkloadViews(world);
-  const deploying = () => ids.filter((id) => views.isDeploying(id));
+  const deploying = () =>
+    ids.filter((id) => {
+      const deployment = views.deploymentOf(id);
+      return deployment !== undefined && deployment.pausedAt === undefined;
+    });
   if (await world.operator.until(() => deploying().length === 0, withinMs)) return;
   const reasons = deploying().flatMap((id) => views.diagnose(id));
   throw new Error(

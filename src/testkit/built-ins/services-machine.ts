@@ -19,6 +19,7 @@ import { NamespaceCache } from "../../frameworks/shared/caches/namespace-cache.t
 import { SecretCache } from "../../frameworks/shared/caches/secret-cache.ts";
 import { SERVICES_STORE } from "../../frameworks/shared/tasks/secrets.ts";
 import type { Clock, Logger, Network, Random } from "../../kernel/ports.ts";
+import { FORMAT_VERSION } from "../../state/format.ts";
 import { type ClusterEnvironment, Machine } from "../machines/machine.ts";
 import { membersOf } from "../machines/master-machine.ts";
 import { SimTransport } from "../machines/sdk-transport.ts";
@@ -87,7 +88,12 @@ export class ServicesMachine extends Machine {
     namespaces.start();
     const ports = { masters, platform, clock, network, logger, namespaces };
     this.ports = ports;
-    const store = new Store({ masters, name: SERVICES_STORE, platform });
+    const store = new Store({
+      masters,
+      name: SERVICES_STORE,
+      platform,
+      clientVersion: `0.${FORMAT_VERSION}.0`,
+    });
     const {
       info,
       secrets = new SecretCache({ store, clock, logger, resolvesReferences: async () => true }),

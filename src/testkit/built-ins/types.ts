@@ -16,7 +16,7 @@ export interface ApplyOptions {
   readonly namespace?: string;
   /** Cancels conflicting deployments, like `--force`. Default: false. */
   readonly force?: boolean;
-  /** Whether to wait until the deployment has completed. Default: true. */
+  /** Whether to wait until the deployment has completed or paused. Default: true. */
   readonly wait?: boolean;
   /** Timeout of that wait, as a `Duration` of virtual time. Default: 10 minutes. */
   readonly within?: string | number;
@@ -57,6 +57,10 @@ export interface ServiceView {
   readonly waiting: number;
   /** Whether a deployment of the service is in progress. */
   readonly deploying: boolean;
+  /** The canaries that count as `healthy`, until they are promoted or rolled back. */
+  readonly canaries: number;
+  /** Whether its deployment waits only for the promotion of healthy canaries. */
+  readonly paused: boolean;
   /** The hostname of each running instance's agent, sorted. */
   readonly agents: readonly string[];
   /** The current definition, with its defaults. `cluster.apply` accepts a changed copy. */

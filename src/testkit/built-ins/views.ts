@@ -1,10 +1,12 @@
 // What a test sees of services, jobs, volumes and the queue: the web UI's views of the masters' state. They need no running
 // services process.
+
 import { inflateValue as inflate } from "../../api/store/inflate.ts";
 import { reportLines } from "../../frameworks/diagnosis/format.ts";
 import { ConfigStore, configKeysIn, hasConfigs } from "../../frameworks/runtime/config-store.ts";
 import { isServing } from "../../frameworks/services/core/instances/serving.ts";
 import type { Instance } from "../../frameworks/services/model.ts";
+import type { StoredDeployment } from "../../frameworks/services/store/records.ts";
 import { absolutePath } from "../../frameworks/shared/definitions/paths.ts";
 import { diagnoseByName, queueView } from "../../history/index.ts";
 import { jobRows } from "../../history/views/jobs.ts";
@@ -48,14 +50,16 @@ export class WorkloadViews {
       running: running.length,
       healthy: healthy.length,
       waiting: row.waiting,
-      deploying: this.isDeploying(path),
+      deploying: this.deploymentOf(path) !== undefined,
+      canaries: healthy.filter(({ id }) => row.canaries?.instances.includes(id)).length,
+      paused: this.deploymentOf(path)?.pausedAt !== undefined,
       agents: running.map(({ agent }) => agent).sort(),
       definition,
     };
   }
 
-  isDeploying(path: string): boolean {
-    return this.#deploying(this.#world.state()).has(path);
+  deploymentOf(path: string): StoredDeployment | undefined {
+    return this.#deploying(this.#world.state()).get(path);
   }
 
   job(name: string): JobView {
@@ -132,6 +136,7 @@ function readServices(state: ClusterState) {
     // A container of a pod may finish while the others keep serving.
     const tasks = Object.values(instance.tasks).filter((task) => task.state !== "TASK_FINISHED");
     return {
+      id: instance.id,
       agent: instance.place?.host ?? "",
       taskIds: tasks.map(({ id }) => id),
       isServing: spec === undefined || isServing(spec, instance),
@@ -161,9 +166,11 @@ function withConfigContents<Definition>(state: ClusterState, definition: Definit
   return JSON.parse(inlined?.value ?? value);
 }
 
-function readDeploying(state: ClusterState): ReadonlySet<string> {
+function readDeploying(state: ClusterState): ReadonlyMap<string, StoredDeployment> {
   const deployments = [...readRecords(state, "marathon", "deployment/", inflate)];
-  return new Set(deployments.flatMap(([, { steps }]) => steps.flat().map(({ specId }) => specId)));
+  return new Map(
+    deployments.flatMap(([, each]) => each.steps.flat().map(({ specId }) => [specId, each] as const)),
+  );
 }
 
 function readJobs(state: ClusterState): ReadonlyMap<string, JobView> {

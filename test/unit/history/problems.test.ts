@@ -17,10 +17,11 @@ import { masterProblems } from "../../../web/src/health/master-problems.ts";
 import { liveMasters, type MasterStatus, recordedMasters } from "../../../web/src/health/masters.ts";
 import { completeRecord } from "../../records/complete.ts";
 import { app } from "../frameworks/services/placement/samples.ts";
+import { Lab } from "../state/queue/lab.ts";
 import { Cluster, scalars } from "../state/support/cluster.ts";
 import { joinNetwork, networkReport } from "../state/support/network.ts";
 
-function problemsOf({ state }: Cluster, laterMs = 0) {
+function problemsOf({ state }: Pick<Cluster, "state">, laterMs = 0) {
   const { problems } = problemsView(state, state.wall + laterMs, (packed) => packed);
   return problems.map(({ severity, kind, count = 1 }) => `${severity} ${kind} ${count}`);
 }
@@ -78,7 +79,7 @@ function withServices() {
   return { cluster, ids, subscribe };
 }
 
-function doctorFailures({ state }: Cluster, laterMs = FRAMEWORK_DOWN_MS) {
+function doctorFailures({ state }: Pick<Cluster, "state">, laterMs = FRAMEWORK_DOWN_MS) {
   const findings = checkProblems(problemsView(state, state.wall + laterMs, (packed) => packed).problems);
   return findings
     .filter(({ status }) => status !== "ok")
@@ -286,4 +287,16 @@ test.each([
   expect(problemsOf(cluster)).toEqual([]);
   cluster.agent(scalars({ cpus: 1, mem: 256 }));
   expect(problemsOf(cluster)).toEqual(expected);
+});
+
+test.each([
+  ["is healthy", {}, []],
+  ["has no room", { cpus: 3 }, ["warning deployment-stuck 1"]],
+])("the problems of a deployment whose canary %s", async (_, fields, problems) => {
+  const lab = new Lab({ cpus: [4], hasStores: true });
+  for (const change of [{}, { cmd: "new", ...fields }]) {
+    lab.putService("/a/web", { role: "a", cpus: 1, instances: 2, labels: { TEPUI_CANARY: "1" }, ...change });
+    await lab.run(20);
+  }
+  expect(problemsOf(lab.cluster, DEPLOYMENT_STUCK_MS)).toEqual(problems);
 });

@@ -314,3 +314,22 @@ test("applies a file with a service and a job", async () => {
     ]);
   });
 });
+
+test("apply returns when canaries pause, and the test promotes them or rolls them back", async () => {
+  await run({}, async (cluster) => {
+    const deploy = (cmd: string) =>
+      cluster.apply({ ...WEB, cmd, instances: 2, labels: { TEPUI_CANARY: "1" } });
+    await deploy("one");
+    cluster.always(() => cluster.service("web").healthy >= 2);
+    for (const [end, cmd] of [
+      ["rollback", "one"],
+      ["promote", "two"],
+    ] as const) {
+      await deploy("two");
+      expect(cluster.service("web")).toMatchObject({ healthy: 3, canaries: 1, waiting: 0, paused: true });
+      await cluster[end]("web");
+      expect(cluster.service("web")).toMatchObject({ healthy: 2, canaries: 0, definition: { cmd } });
+    }
+    await expect(cluster.promote("web")).rejects.toThrow("has no canaries");
+  });
+});

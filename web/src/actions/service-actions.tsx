@@ -61,17 +61,32 @@ export function ServiceActions({ service }: { readonly service: Service }) {
 export function DeploymentActions({
   id,
   deploymentId,
+  canaries,
 }: {
   readonly id: string;
   readonly deploymentId: string;
+  readonly canaries?: { readonly isPaused: boolean };
 }) {
   const permissions = usePermissions(id);
   const cancel = (force: boolean) => async (): Promise<string> => {
     await proxyRequest(`services/v2/deployments/${deploymentId}?force=${force}`, "DELETE");
     return force ? "Stopped the deployment." : "Started the rollback.";
   };
+  const promote = async (): Promise<string> => {
+    await proxyRequest(`services/v2/canaries${id}/promote`, "POST");
+    return "Promoted the canaries.";
+  };
   return (
     <span className="actions">
+      <Action
+        title="Promote"
+        heading={`Promote the canaries of ${id.slice(1)}?`}
+        permissions={permissions}
+        isAvailable={canaries?.isPaused === true}
+        run={promote}
+      >
+        <p>A rolling update replaces the stable instances with the new version.</p>
+      </Action>
       <Action
         title="Roll back"
         heading={`Roll back ${id.slice(1)}?`}
@@ -87,6 +102,7 @@ export function DeploymentActions({
         title="Stop deployment"
         heading="Stop the deployment?"
         permissions={permissions}
+        isAvailable={canaries === undefined}
         run={cancel(true)}
       >
         <p>

@@ -1,10 +1,13 @@
 // The output of all current and previous tasks of a service or job, in order of time.
+
 import { useQueries } from "@tanstack/react-query";
 import { memo, useDeferredValue, useLayoutEffect, useRef, useState } from "react";
+import { useView } from "../api/history.ts";
 import { Link } from "../components/link.tsx";
 import { Loading } from "../components/status.tsx";
 import { formatCount, formatDateTime, formatNumber, formatState, formatTimestamp } from "../format.ts";
 import { useUiLocation } from "../navigation.ts";
+import type { Canaries } from "../services/types.ts";
 import { LineText } from "../task/file-view.tsx";
 import { toSearchText } from "../task/line-search.ts";
 import { shortTaskId } from "../task/task-state.tsx";
@@ -32,6 +35,8 @@ export function MergedLogs({ id }: { readonly id: string }) {
   const { query } = useUiLocation();
   const selection = Object.fromEntries(Object.entries(query).filter(([name]) => SELECTORS.includes(name)));
   const { data, error, until } = useWorkloadTasks(id, selection);
+  const diagnoses = useView<{ diagnoses: readonly { canaries?: Canaries }[] }>("diagnoses", { search: id })
+    .data?.diagnoses;
   const [stream, setStream] = useState(STREAMS.find((name) => name === query.stream) ?? null);
   const [search, setSearch] = useState("");
   const [isFollowing, setIsFollowing] = useState(true);
@@ -81,6 +86,7 @@ export function MergedLogs({ id }: { readonly id: string }) {
       <Unavailable tasks={tasks} errors={results.map((result) => result.error?.message)} />
       <Entries
         entries={entries.slice(-LINES_SHOWN_MAX)}
+        canaries={diagnoses?.[0]?.canaries?.instances ?? []}
         term={term}
         isFollowing={isFollowing}
         onScrolled={setIsFollowing}
@@ -159,12 +165,14 @@ function Unavailable(props: {
 interface EntriesProps {
   readonly entries: readonly Entry[];
   readonly term: string;
+  /** The ids of their instances. */
+  readonly canaries: readonly string[];
   readonly emptyMessage: string;
   readonly isFollowing: boolean;
   onScrolled(isAtEnd: boolean): void;
 }
 
-function Entries({ entries, term, emptyMessage, isFollowing, onScrolled }: EntriesProps) {
+function Entries({ entries, canaries, term, emptyMessage, isFollowing, onScrolled }: EntriesProps) {
   const container = useRef<HTMLElement>(null);
   const previousTop = useRef(0);
   useLayoutEffect(() => {
@@ -194,6 +202,7 @@ function Entries({ entries, term, emptyMessage, isFollowing, onScrolled }: Entri
           time={time}
           line={line}
           term={term}
+          isCanary={canaries.some((id) => task.id.startsWith(id))}
           isFirstOfTask={task !== entries[i - 1]?.task}
         />
       ))}
@@ -202,9 +211,9 @@ function Entries({ entries, term, emptyMessage, isFollowing, onScrolled }: Entri
 }
 
 const EntryRow = memo(function EntryRow(
-  props: Entry & { readonly term: string; readonly isFirstOfTask: boolean },
+  props: Entry & { readonly term: string; readonly isFirstOfTask: boolean; readonly isCanary: boolean },
 ) {
-  const { task, time, line, term, isFirstOfTask } = props;
+  const { task, time, line, term, isFirstOfTask, isCanary } = props;
   const ending = task.termination?.isFailure === true ? "ending failure" : "ending";
   return (
     <div className={`log-entry ${line?.stream ?? ending}${isFirstOfTask ? " first" : ""}`}>
@@ -215,6 +224,7 @@ const EntryRow = memo(function EntryRow(
         {isFirstOfTask && <TaskLink task={task} />}
       </span>
       <span className="line">
+        {isCanary && <span className="gap">(canary) </span>}
         {line?.isAfterGap === true && <span className="gap">{"(output skipped)\n"}</span>}
         {line === null ? endingText(task) : <LineText text={line.text} term={term === "" ? null : term} />}
       </span>

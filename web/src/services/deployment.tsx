@@ -3,7 +3,7 @@ import { DeploymentActions } from "../actions/service-actions.tsx";
 import { Meter } from "../components/meter.tsx";
 import { formatCount, formatNumber, formatTimestamp } from "../format.ts";
 import { useUiLocation } from "../navigation.ts";
-import type { Deployment, Service } from "./types.ts";
+import type { Canaries, Deployment, Service } from "./types.ts";
 
 export function DeploymentProgress({
   service,
@@ -14,7 +14,9 @@ export function DeploymentProgress({
 }) {
   const { at } = useUiLocation();
   const { step, steps, startedAt, actions } = deployment;
-  const { id, updated, wanted } = service;
+  const { id, updated, wanted, canaries } = service;
+  if (canaries !== undefined)
+    return <CanaryProgress id={id} deploymentId={deployment.id} canaries={canaries} />;
   const progress = `${formatNumber(Math.min(updated, wanted))} of ${formatCount(wanted, "instance")} up to date`;
   const current = actions
     .map(({ action, specId }) => `${formatAction(action)} ${specId.slice(1)}`)
@@ -29,6 +31,30 @@ export function DeploymentProgress({
         {at === "" && <DeploymentActions id={id} deploymentId={deployment.id} />}
       </header>
       <Meter label={progress} parts={[updated]} total={wanted} />
+    </div>
+  );
+}
+
+function CanaryProgress(props: {
+  readonly id: string;
+  readonly deploymentId: string;
+  readonly canaries: Canaries;
+}) {
+  const { at } = useUiLocation();
+  const { healthy, desired, stableHealthy, isPaused, promoteAfterSeconds } = props.canaries;
+  const progress = `${formatNumber(healthy)} of ${formatNumber(desired)} canaries healthy`;
+  return (
+    <div className="notice deployment">
+      <header>
+        <span>
+          <strong>{isPaused ? "Deployment paused" : "Waiting for the canaries"}</strong>: {progress}, beside{" "}
+          {formatCount(stableHealthy, "stable instance")}.
+          {promoteAfterSeconds !== undefined &&
+            ` The update continues once the canaries have been healthy for ${formatNumber(promoteAfterSeconds)} s.`}
+        </span>
+        {at === "" && <DeploymentActions {...props} />}
+      </header>
+      <Meter label={progress} parts={[healthy]} total={healthy + stableHealthy} />
     </div>
   );
 }

@@ -48,7 +48,7 @@ export function InstanceTable({ service }: { readonly service: Service }) {
                       <Link page={`agents/${encodeURIComponent(item.agentId)}`}>{item.host}</Link>
                     )}
                   </td>
-                  <td className="optional">{versionName(service, item.version)}</td>
+                  <td className="optional">{versionName(service, item)}</td>
                   <td className="number">{formatNumber(item.restarts)}</td>
                   <td className="number optional">
                     <time title={formatDateTime(item.since)}>{formatTime(item.since)}</time>
@@ -65,9 +65,14 @@ export function InstanceTable({ service }: { readonly service: Service }) {
 }
 
 /** Numbered as in the table of versions. */
-function versionName({ versions, version: current }: Service, version: string): string {
+function versionName(
+  { versions, version: current, canaries }: Service,
+  { id, version }: Service["instances"][number],
+): string {
   const index = versions.findIndex((each) => each.version === version);
   if (index === -1) return version === current ? "current" : "earlier";
+  if (canaries !== undefined)
+    return `v${versions.length - index} (${canaries.instances.includes(id) ? "canary" : "stable"})`;
   return `v${versions.length - index}${version === current ? "" : " (earlier)"}`;
 }
 

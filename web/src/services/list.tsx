@@ -19,7 +19,7 @@ const SERVICE_COLUMNS: readonly Column<ServiceRow>[] = [
     field: "state",
     title: "State",
     width: 2.05,
-    render: ({ state, cause }) => <StateLabel name={statusName(state, cause)} />,
+    render: (row) => <StateLabel name={statusName(row)} />,
   },
   { field: "running", title: "Instances", width: 1.7, render: (row) => <InstanceGauge row={row} /> },
   {

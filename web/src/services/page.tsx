@@ -21,12 +21,12 @@ export function ServicePage({ id }: { readonly id: string }) {
   const { at } = useUiLocation();
   const { data, error } = useView<Service>(`services/${encodeURIComponent(id)}`);
   if (data === null) return <Loading error={error} />;
-  const { state, cause, deployments } = data;
+  const { deployments } = data;
   return (
     <section>
       <header className="page-header">
         <h1>{id.slice(1)}</h1>
-        <StateLabel name={statusName(state, cause)} />
+        <StateLabel name={statusName(data)} />
         {at === "" && <ServiceActions service={data} />}
       </header>
       <ErrorMessage error={error} />

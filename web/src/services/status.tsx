@@ -4,7 +4,8 @@ import { formatNumber } from "../format.ts";
 import type { ServiceRow } from "./types.ts";
 
 /** The API keeps the label "health check" for compatibility. */
-export function statusName(state: string, cause: string | null): string {
+export function statusName({ state, cause, canaries }: ServiceRow): string {
+  if (cause === null && canaries?.isPaused === true) return "awaiting promotion";
   return cause === "health check" ? "unhealthy" : (cause ?? state);
 }
 

@@ -6,6 +6,7 @@ export interface ServiceRow {
   readonly runs: string;
   readonly state: string;
   readonly cause: string | null;
+  readonly canaries?: Canaries;
   readonly wanted: number;
   readonly running: number;
   readonly waiting: number;
@@ -14,6 +15,16 @@ export interface ServiceRow {
   readonly mem: number;
   readonly role: string;
   readonly version: string;
+}
+
+export interface Canaries {
+  readonly stableVersion: string;
+  readonly desired: number;
+  readonly healthy: number;
+  readonly stableHealthy: number;
+  readonly isPaused: boolean;
+  readonly promoteAfterSeconds?: number;
+  readonly instances: readonly string[];
 }
 
 export interface Service extends ServiceRow {

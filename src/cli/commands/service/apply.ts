@@ -2,6 +2,7 @@
 // before anything is sent.
 
 import type { Command } from "commander";
+import { type CanaryStatus, canaryLines } from "../../../frameworks/services/canary-status.ts";
 import { instanceCountOf } from "../../../frameworks/services/core/run-spec.ts";
 import type { DesiredState, RunSpec } from "../../../frameworks/services/model.ts";
 import { describeInstance } from "../../../frameworks/services/placement/demand.ts";
@@ -10,7 +11,9 @@ import type { DefinitionItem } from "../../../host/definitions/definition-files.
 import { checkClaims, formatIgnored, type Preview, previewLines } from "../../../host/definitions/preview.ts";
 import { qualifyDefinition } from "../../../host/definitions/relative-names.ts";
 import { planServices, sendServices } from "../../../host/definitions/service-plan.ts";
-import { createServicesClient } from "../../client/services.ts";
+import type { DeploymentView } from "../../../host/definitions/service-types.ts";
+import { pushAll } from "../../../kernel/lists.ts";
+import { createServicesClient, type ServicesClient } from "../../client/services.ts";
 import { jsonSetting, serviceSettings } from "../../flags/client-settings.ts";
 import { readFiles, withFiles } from "../../flags/definition-files.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
@@ -85,7 +88,8 @@ export async function applyServices(
   const deployments =
     preview.changes.length === 0 && flags.pull !== true ? [] : await sendServices(client, resolved, flags);
   if (items.some(({ place }) => place === "--name")) reportDropped(preview);
-  for (const deployed of deployments) await followDeployment(client, deployed, flags);
+  const canaries: CanaryStatus[] = [];
+  for (const deployed of deployments) pushAll(canaries, await followDeployment(client, deployed, flags));
   await reportRetainedVolumes(client, deleted);
   for (const notice of namedVolumeNotices(current.desired, deleted)) printNotice(notice);
   if (flags.pull !== true && unchanged.length > 0) {
@@ -94,8 +98,13 @@ export async function applyServices(
   }
   const ids = deployments.map(({ deploymentId }) => deploymentId);
   return {
-    json: { ...preview, ...warnings, deployments },
-    lines: flags.detach === true ? ids : resultLines(preview, deployments.length > 0),
+    json: { ...preview, ...warnings, deployments, ...(canaries.length > 0 && { canaries }) },
+    lines:
+      flags.detach === true
+        ? ids
+        : canaries.length > 0
+          ? await pausedLines(client, preview, canaries)
+          : resultLines(preview, deployments.length > 0),
   };
 }
 
@@ -127,4 +136,25 @@ function resultLines({ changes }: Preview, isDeployed: boolean): readonly string
   if (changes.length === 0) return [isDeployed ? "restarted with the current image" : "no changes"];
   const labels = { new: "is running", changed: "is updated", deleted: "is deleted" };
   return changes.map(({ id, kind }) => `${id} ${labels[kind]}`);
+}
+
+/** The services in the later steps of a paused deployment have not changed yet. */
+async function pausedLines(
+  client: ServicesClient,
+  preview: Preview,
+  canaries: readonly CanaryStatus[],
+): Promise<readonly string[]> {
+  const deployments = await client.get<readonly DeploymentView[]>("/v2/deployments");
+  const actions = deployments.flatMap(({ steps, currentStep }) =>
+    steps.slice(currentStep).flatMap((step) => step.actions),
+  );
+  const later = new Set(actions.map(({ app, pod }) => app ?? pod));
+  const lines = preview.changes
+    .filter(({ id }) => canaries.every(({ service }) => service !== id))
+    .flatMap((change) =>
+      later.has(change.id)
+        ? `${change.id} waits for the promotion`
+        : resultLines({ ...preview, changes: [change] }, true),
+    );
+  return [...lines, ...canaries.flatMap(canaryLines)];
 }

@@ -1,6 +1,8 @@
 // Follows a deployment until it completes, with a progress bar and the reasons for any delay.
+
 import { setTimeout as sleep } from "node:timers/promises";
 import { causeLine } from "../../../frameworks/diagnosis/format.ts";
+import { type CanaryStatus, canaryLines } from "../../../frameworks/services/canary-status.ts";
 import type { DeploymentResult, DeploymentView } from "../../../host/definitions/service-types.ts";
 import { EXIT } from "../../../host/exit-codes.ts";
 import type { ServicesClient } from "../../client/services.ts";
@@ -8,8 +10,9 @@ import type { ServiceFlags } from "../../flags/client-settings.ts";
 import { parseSeconds } from "../../flags/health-flags.ts";
 import type { Setting } from "../../flags/settings.ts";
 import { createProgressBar, type ProgressBar } from "../../output/progress-bar.ts";
-import { printNotice } from "../../output/terminal.ts";
+import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { fetchCausesLine, fetchDiagnoses } from "../explain/diagnosis.ts";
+import { fetchCanaries } from "./canaries.ts";
 import { fetchProgress, type Progress } from "./progress.ts";
 
 const MS_PER_SECOND = 1_000;
@@ -38,13 +41,18 @@ export interface FollowFlags extends ServiceFlags {
   readonly force?: boolean;
 }
 
-/** @throws Error if the deployment was superseded or rolled back */
+/**
+ * @param isSettled returns false to keep waiting during a pause
+ * @returns the canaries for whose promotion the deployment has paused, or none if it has completed
+ * @throws Error if the deployment was superseded or rolled back
+ */
 export async function followDeployment(
   client: ServicesClient,
   deployed: DeploymentResult,
   flags: FollowFlags,
-): Promise<void> {
-  if (flags.detach === true) return;
+  isSettled = (_: CanaryStatus) => true,
+): Promise<readonly CanaryStatus[]> {
+  if (flags.detach === true) return [];
   const onInterrupt = (): void => {
     printNotice("the deployment continues in the background; check its progress with tepui service ls");
     process.exit(EXIT.interrupted);
@@ -53,9 +61,14 @@ export async function followDeployment(
   try {
     const seconds = flags.rollbackAfter ?? Number.POSITIVE_INFINITY;
     const follower = new DeploymentFollower(client, deployed, flags.master);
-    const isDone = await follower.waitUntilDone(seconds, (view) => refusalIn(view) === undefined);
+    let paused: readonly CanaryStatus[] = [];
+    const isDone = await follower.waitUntilDone(seconds, async (view) => {
+      const canaries = await pausedCanaries(client, view);
+      if (canaries.every(isSettled)) paused = canaries;
+      return paused.length === 0 && refusalIn(view) === undefined;
+    });
     const refusal = isDone ? refusalIn(follower.last) : undefined;
-    if (isDone && refusal === undefined) return;
+    if (isDone && refusal === undefined) return paused;
     // A rollback would stop what the deployment has started.
     if (refusal !== undefined && follower.hasOtherWork && flags.rollbackAfter === undefined)
       throw new Error(
@@ -73,6 +86,36 @@ export async function followDeployment(
   } finally {
     process.removeListener("SIGINT", onInterrupt);
   }
+}
+
+async function pausedCanaries(
+  client: ServicesClient,
+  { id, isPaused }: DeploymentView,
+): Promise<readonly CanaryStatus[]> {
+  const all = isPaused === true ? await fetchCanaries(client) : undefined;
+  return all?.filter((each) => each.deploymentId === id && each.isPaused) ?? [];
+}
+
+/** @param lines the result of a deployment that the command has waited for */
+export function reportDeployment(
+  deployed: DeploymentResult,
+  flags: FollowFlags,
+  lines: readonly string[],
+  canaries: readonly CanaryStatus[] = [],
+): void {
+  if (flags.json === true) printJson({ ...deployed, ...(canaries.length > 0 && { canaries }) });
+  else print(flags.detach === true ? deployed.deploymentId : [...lines, ...canaries.flatMap(canaryLines)]);
+}
+
+/** Waits for the deployment. Prints `message` if it completes, or the next steps if it pauses. */
+export async function finishDeployment(
+  client: ServicesClient,
+  deployed: DeploymentResult,
+  flags: FollowFlags,
+  message: string,
+): Promise<void> {
+  const canaries = await followDeployment(client, deployed, flags);
+  reportDeployment(deployed, flags, canaries.length === 0 ? [message] : [], canaries);
 }
 
 function refusalIn(deployment: DeploymentView | undefined): string | undefined {
@@ -130,12 +173,15 @@ class DeploymentFollower {
   }
 
   /** @param isAwaited returns false for a step that need not be waited for @returns false on timeout */
-  async waitUntilDone(seconds: number, isAwaited = (_: DeploymentView) => true): Promise<boolean> {
+  async waitUntilDone(
+    seconds: number,
+    isAwaited = (_: DeploymentView): boolean | Promise<boolean> => true,
+  ): Promise<boolean> {
     const deadlineMs = performance.now() + seconds * MS_PER_SECOND;
     try {
       for (;;) {
         const current = await this.#current();
-        if (current !== undefined && !isAwaited(current)) return true;
+        if (current !== undefined && !(await isAwaited(current))) return true;
         const progress = await this.#show(current ?? this.#last);
         this.#done = progress.done;
         if (current === undefined && (await this.#isComplete(progress))) return true;

@@ -13,8 +13,18 @@ import { RejectedError } from "../../client/http.ts";
 import { createServicesClient, type ServicesClient } from "../../client/services.ts";
 import { jsonSetting, serviceSettings } from "../../flags/client-settings.ts";
 import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
-import { print, printJson, printNotice } from "../../output/terminal.ts";
-import { type FollowFlags, followDeployment, followSettings, waitUntilStopped } from "./follow-deployment.ts";
+import { printNotice } from "../../output/terminal.ts";
+import { fetchCanaries, fetchCanariesOf } from "./canaries.ts";
+import {
+  type FollowFlags,
+  finishDeployment,
+  followDeployment,
+  followSettings,
+  forceSetting,
+  reportDeployment,
+  waitUntilStopped,
+} from "./follow-deployment.ts";
+import { olderReleaseError } from "./new-fields.ts";
 import { serviceNotFound } from "./not-found.ts";
 import { undefinedIfNotFound } from "./progress.ts";
 import { confirmWriters, type WriterFlags, warnOfStoredWriters, yesSetting } from "./second-writer.ts";
@@ -48,6 +58,15 @@ export function addLifecycleCommands(parent: Command): void {
   );
   withSettings(
     parent
+      .command("promote")
+      .description("continue an update that has paused with canaries")
+      .argument("<name>", NAME_HELP)
+      .option("--force", "promote the canaries even if they are not healthy")
+      .action(promote),
+    settings.filter((each) => each !== forceSetting),
+  );
+  withSettings(
+    parent
       .command("rollback")
       .description("roll back to the last version that was fully healthy")
       .argument("<name>", NAME_HELP)
@@ -75,19 +94,14 @@ function parseInstances(text: string): number {
   return wholeNumber(0, INSTANCES_MAX)(text);
 }
 
-async function finish(
-  client: ServicesClient,
-  deployed: DeploymentResult,
-  flags: FollowFlags,
-  message: string,
-): Promise<void> {
-  await followDeployment(client, deployed, flags);
-  report(deployed, flags, message);
-}
-
-function report(deployed: DeploymentResult, flags: FollowFlags, message: string): void {
-  if (flags.json === true) printJson(deployed);
-  else print(flags.detach === true ? deployed.deploymentId : message);
+async function promote(name: string, flags: FollowFlags): Promise<void> {
+  const client = await createServicesClient(flags);
+  const id = absolutePath(name);
+  if ((await fetchCanaries(client)) === undefined) throw olderReleaseError("canaries");
+  const path = `/v2/canaries${id}/promote?force=${flags.force === true}`;
+  const deployed = await undefinedIfNotFound(client.send<DeploymentResult>("POST", path));
+  if (deployed === undefined) throw await serviceNotFound(client, id);
+  reportDeployment(deployed, flags, [`${id} is promoted`], await followDeployment(client, deployed, flags));
 }
 
 async function scale(name: string, instances: number, flags: FollowFlags & WriterFlags): Promise<void> {
@@ -103,7 +117,13 @@ async function scale(name: string, instances: number, flags: FollowFlags & Write
     found !== undefined
       ? await client.send<DeploymentResult>("PUT", `/v2/apps${id}?${query}`, { instances })
       : await scalePod(client, id, instances, query, confirm);
-  await finish(client, deployed, flags, `${id} is scaled to ${formatCount(instances, "instance")}`);
+  const canaries = await followDeployment(
+    client,
+    deployed,
+    flags,
+    ({ service, stableHealthy }) => service !== id || stableHealthy === instances,
+  );
+  reportDeployment(deployed, flags, [`${id} is scaled to ${formatCount(instances, "instance")}`], canaries);
 }
 
 async function scalePod(
@@ -127,7 +147,7 @@ async function restart(name: string, flags: FollowFlags & { readonly pull?: bool
   await warnOfStoredWriters(client, id);
   const path = `/v2/apps${id}/restart?force=${flags.force === true}${flags.pull === true ? "&pull=true" : ""}`;
   const deployed = await undefinedIfNotFound(client.send<DeploymentResult>("POST", path));
-  if (deployed !== undefined) return await finish(client, deployed, flags, `${id} is restarted`);
+  if (deployed !== undefined) return await finishDeployment(client, deployed, flags, `${id} is restarted`);
   if ((await undefinedIfNotFound(client.get(`/v2/pods${id}`))) === undefined)
     throw await serviceNotFound(client, id);
   throw new RejectedError(
@@ -144,20 +164,20 @@ async function rollback(name: string, flags: RollbackFlags): Promise<void> {
   const client = await createServicesClient(flags);
   const id = absolutePath(name);
   const response = await undefinedIfNotFound(client.get<{ readonly app: AppView }>(`/v2/apps${id}`));
-  if (response === undefined) return await rollbackPod(client, id, flags);
-  const [running] = response.app.deployments ?? [];
+  const running = response?.app.deployments?.[0]?.id ?? (await fetchCanariesOf(client, id))?.deploymentId;
   if (running !== undefined && flags.to === undefined) {
-    const canceled = await client.send<DeploymentResult>("DELETE", `/v2/deployments/${running.id}`);
+    const canceled = await client.send<DeploymentResult>("DELETE", `/v2/deployments/${running}`);
     await warnOfStoredWriters(client, id);
-    return await finish(client, canceled, flags, `${id} is rolled back`);
+    return await finishDeployment(client, canceled, flags, `${id} is rolled back`);
   }
+  if (response === undefined) return await rollbackPod(client, id, flags);
   const list = async (query: string) =>
     (await client.get<{ readonly versions: readonly string[] }>(`/v2/apps${id}/versions${query}`)).versions;
   const version = flags.to ?? (await rollbackVersion(id, response.app.version, list));
   const path = `/v2/apps${id}?force=${flags.force === true}`;
   const deployed = await client.send<DeploymentResult>("PUT", path, { version });
   await warnOfStoredWriters(client, id);
-  await finish(client, deployed, flags, `${id} is rolled back to ${version}`);
+  await finishDeployment(client, deployed, flags, `${id} is rolled back to ${version}`);
 }
 
 async function rollbackVersion(
@@ -186,7 +206,7 @@ async function rollbackPod(client: ServicesClient, id: string, flags: RollbackFl
   const older = await client.get<PodView>(`/v2/pods${id}::versions/${version}`);
   const deployed = await sendPod(client, { ...older }, `force=${flags.force === true}`);
   await warnOfStoredWriters(client, id);
-  await finish(client, deployed, flags, `${id} is rolled back to ${version}`);
+  await finishDeployment(client, deployed, flags, `${id} is rolled back to ${version}`);
 }
 
 async function removeAll(
@@ -207,7 +227,7 @@ async function removeAll(
       (await undefinedIfNotFound(client.send<DeploymentResult>("DELETE", `/v2/groups${id}?${query}`)));
     if (deployed === undefined) throw await serviceNotFound(client, id);
     if (flags.detach !== true) await waitUntilStopped(client, deployed, flags);
-    report(deployed, flags, `${id} is deleted`);
+    reportDeployment(deployed, flags, [`${id} is deleted`]);
     if (keepVolumes) await reportRetainedVolumes(client, [id]);
   }
   if (before !== undefined) for (const notice of namedVolumeNotices(before.desired, ids)) printNotice(notice);

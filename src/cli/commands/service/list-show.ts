@@ -3,6 +3,7 @@
 import type { Command } from "commander";
 import { type DiagnosisReport, displayLabel } from "../../../frameworks/diagnosis/format.ts";
 import { isPrimary } from "../../../frameworks/diagnosis/model.ts";
+import { isCanary } from "../../../frameworks/services/canary-status.ts";
 import { hasEveryAgentLabel } from "../../../frameworks/services/core/run-spec.ts";
 import type { App, Pod } from "../../../frameworks/services/definitions/types.ts";
 import type { LabelError } from "../../../frameworks/services/discovery/ports.ts";
@@ -97,6 +98,7 @@ function formatStatus(diagnosis: DiagnosisReport | undefined): string {
   // Beside an absent agent, the volume's own cause only adds the remedies.
   const isAbsent = causes.some(({ kind }) => kind === "volume-agent-absent");
   const labels = causes.filter(({ kind }) => !isAbsent || kind !== "named-volume").map(displayLabel);
+  if (diagnosis?.canaries?.isPaused === true) labels.push("awaiting promotion");
   return [...new Set(labels)].join(", ");
 }
 
@@ -158,7 +160,7 @@ async function show(name: string, flags: ServiceFlags): Promise<void> {
     ...(await causeLines(diagnosis, flags)),
     ...virtualAddressLines(virtualAddresses),
     "",
-    ...table(["INSTANCE", "HOST", "STATE", "SINCE"], rows),
+    ...instanceTable("HOST", rows, diagnosis),
     ...digestLines(pod.imageDigests),
     ...configLines([pod.spec, ...pod.spec.containers].flatMap(({ configs }) => configs ?? [])),
   ]);
@@ -188,11 +190,24 @@ async function showApp(client: ServicesClient, app: AppView, flags: ServiceFlags
     ...(await causeLines(diagnosis, flags)),
     ...(await labelErrorLines(client, app)),
     ...virtualAddressLines(virtualAddresses),
-    ...(rows.length === 0 ? [] : ["", ...table(["INSTANCE", "ADDRESS", "STATE", "SINCE"], rows)]),
+    ...(rows.length === 0 ? [] : ["", ...instanceTable("ADDRESS", rows, diagnosis)]),
     ...digestLines(app.imageDigests),
     ...configLines(app.configs),
     ...(older.length === 0 ? [] : ["", `older versions: ${older.slice(0, VERSIONS_LISTED_MAX).join(", ")}`]),
   ]);
+}
+
+function instanceTable(
+  place: string,
+  rows: readonly (readonly string[])[],
+  diagnosis: DiagnosisReport | undefined,
+): readonly Line[] {
+  const [header, canaries] = [["INSTANCE", place, "STATE", "SINCE"], diagnosis?.canaries];
+  if (canaries === undefined) return table(header, rows);
+  return table(
+    [...header, "VERSION"],
+    rows.map((row) => [...row, isCanary(canaries, row[0] ?? "") ? "canary" : "stable"]),
+  );
 }
 
 function digestLines(digests: AppView["imageDigests"]): readonly Line[] {
@@ -220,7 +235,9 @@ async function causeLines(
       "",
       "no diagnosis available: it requires up-to-date masters and permission to read the cluster's history",
     ];
-  const isQuiet = diagnosis.causes.length === 0 && (diagnosis.autoscaling ?? diagnosis.skips) === undefined;
+  const isQuiet =
+    diagnosis.causes.length === 0 &&
+    (diagnosis.canaries ?? diagnosis.autoscaling ?? diagnosis.skips) === undefined;
   return isQuiet ? [] : ["", ...(await linesWithStderr(diagnosis, master))];
 }
 

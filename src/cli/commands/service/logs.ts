@@ -1,4 +1,5 @@
 // `tepui service logs`: prints the output of all instances of a service, including those that start later.
+
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Command } from "commander";
 import { absolutePath } from "../../../frameworks/shared/definitions/paths.ts";
@@ -13,6 +14,7 @@ import { type LogFlags, timeSettings } from "../../flags/log-flags.ts";
 import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
 import { print, printNotice } from "../../output/terminal.ts";
 import { LogPrinter } from "../task/log-printer.ts";
+import { TaskVersions } from "./task-versions.ts";
 
 const POLL_MS = 500;
 const TIMEOUT_SECONDS = 10;
@@ -40,6 +42,7 @@ export function addLogs(parent: Command): void {
         "print the output of a service's running instances and of the one that crashed most recently",
       )
       .argument("<name>", "service name, such as shop/web")
+      .option("--canary", "print only the output of the canaries")
       .action(logs),
     [
       {
@@ -57,22 +60,36 @@ export function addLogs(parent: Command): void {
   );
 }
 
-async function logs(name: string, flags: LogsFlags): Promise<void> {
+async function logs(name: string, flags: LogsFlags & { readonly canary?: boolean }): Promise<void> {
   const id = absolutePath(name);
   const which = flags.previous === true ? "terminated instances" : "instances";
   const select =
     flags.previous === true
       ? (tasks: readonly ClusterTask[]) => previousInstance(id, tasks)
       : followInstances(id);
-  await copyLogs(select, `no ${which} of ${id} found; see tepui service ls`, flags);
+  const versions = new TaskVersions(id, flags.master);
+  const selectByVersion: SelectTasks = async (tasks) => {
+    await versions.learn(allInstances(id, tasks));
+    if (flags.canary !== true) return await select(tasks);
+    if (!versions.hasCanaries) throw new Error(`${id} has no canaries; see tepui service show ${id}`);
+    return await select(tasks.filter((task) => versions.of(task.id) === "canary"));
+  };
+  await copyLogs(selectByVersion, `no ${which} of ${id} found; see tepui service ls`, {
+    ...flags,
+    labelOf: (taskId) => versions.of(taskId),
+  });
 }
 
 export interface CopyFlags extends Pick<LogsFlags, "master">, LogFlags, LogSelection {
   /** Keeps streaming while this is, or returns, true. */
   readonly follow?: boolean | (() => boolean);
+  /** Follows the task ID in its header. */
+  readonly labelOf?: (taskId: string) => string | undefined;
 }
 
-type SelectTasks = (tasks: readonly ClusterTask[]) => readonly ClusterTask[];
+type SelectTasks = (
+  tasks: readonly ClusterTask[],
+) => readonly ClusterTask[] | Promise<readonly ClusterTask[]>;
 
 /** @param notFoundMessage the error if no task matches */
 export async function copyLogs(
@@ -80,12 +97,12 @@ export async function copyLogs(
   notFoundMessage: string,
   flags: CopyFlags,
 ): Promise<void> {
-  const printHeader = headerPrinter();
+  const printHeader = headerPrinter(flags);
   const logs = new Map<string, InstanceLog>();
   // A task that starts later is printed in full.
   for (let selection = flags; ; selection = { ...flags, tail: undefined }) {
     const isFollowing = typeof flags.follow === "function" ? flags.follow() : flags.follow === true;
-    const tasks = selectTasks(await fetchTasks(clusterTarget({ ...flags, timeout: TIMEOUT_SECONDS })));
+    const tasks = await selectTasks(await fetchTasks(clusterTarget({ ...flags, timeout: TIMEOUT_SECONDS })));
     if (tasks.length === 0 && logs.size === 0 && !isFollowing) throw new Error(notFoundMessage);
     for (const task of tasks) {
       const log = logs.get(task.id) ?? new InstanceLog(selection, () => printHeader(task.id));
@@ -153,10 +170,12 @@ function followInstances(id: string): SelectTasks {
 }
 
 /** Returns a function that prints a header with the task ID whenever the output switches to another task. */
-function headerPrinter(): (taskId: string) => void {
+function headerPrinter({ labelOf }: CopyFlags): (taskId: string) => void {
   let lastTaskId = "";
   return (taskId) => {
-    if (lastTaskId !== taskId) print(`==> ${taskId} <==`, process.stderr);
+    const label = labelOf?.(taskId);
+    if (lastTaskId !== taskId)
+      print(`==> ${taskId}${label === undefined ? "" : ` (${label})`} <==`, process.stderr);
     lastTaskId = taskId;
   };
 }

@@ -1,7 +1,9 @@
 // Keeps a definition from a services process of an older release, which would ignore some of its fields.
+import { CANARY_LABEL } from "../../../frameworks/services/core/canary-policy.ts";
 import { isObject } from "../../../kernel/is-object.ts";
 import { RejectedError } from "../../client/http.ts";
 import type { ServicesClient } from "../../client/services.ts";
+import { fetchCanaries } from "./canaries.ts";
 import { undefinedIfNotFound } from "./progress.ts";
 
 /** @param definitions apps, pods, groups or jobs @throws RejectedError */
@@ -9,10 +11,19 @@ export async function requireNewFields(
   client: ServicesClient,
   definitions: readonly unknown[],
 ): Promise<void> {
-  const [feature] = definitions.flatMap(featuresIn);
+  const features = definitions.flatMap(featuresIn);
+  if (features.includes("canaries") && (await fetchCanaries(client)) === undefined)
+    throw olderReleaseError("canaries");
+  const [feature] = features;
   // The release that added these fields also added this route.
   if (feature === undefined || (await undefinedIfNotFound(client.get("/v2/rebalance"))) !== undefined) return;
-  throw new RejectedError(`the active services process runs an older release without ${feature}; upgrade it`);
+  throw olderReleaseError(feature);
+}
+
+export function olderReleaseError(feature: string): RejectedError {
+  return new RejectedError(
+    `the active services process runs an older release without ${feature}; upgrade it`,
+  );
 }
 
 function featuresIn(definition: unknown): readonly string[] {
@@ -22,6 +33,7 @@ function featuresIn(definition: unknown): readonly string[] {
   return [
     ...(isObject(autoscaling) ? ["autoscaling"] : []),
     ...(isObject(driverOptions) ? ["shared storage"] : []),
+    ...(isObject(definition.labels) && CANARY_LABEL in definition.labels ? ["canaries"] : []),
     ...(subpath ? ["subpaths"] : []),
     ...[apps, pods, groups, run, container, containers, volumes].flat().flatMap(featuresIn),
   ];

@@ -24,19 +24,22 @@ import { jsonSetting, serviceSettings } from "../../flags/client-settings.ts";
 import { configFileSetting } from "../../flags/config-files.ts";
 import { addVolume } from "../../flags/container-flags.ts";
 import { type GpuFlags, gpuSettings, toGpuConstraints } from "../../flags/gpu-flags.ts";
+import { parseSeconds } from "../../flags/health-flags.ts";
 import { minHealthySetting, prioritySetting } from "../../flags/priority-flags.ts";
-import { positiveNumber, withSettings } from "../../flags/settings.ts";
+import { positiveNumber, wholeNumber, withSettings } from "../../flags/settings.ts";
 import { megabytes } from "../../flags/sizes.ts";
 import { toMounts } from "../../flags/workload-flags.ts";
-import { print, printJson } from "../../output/terminal.ts";
-import { type FollowFlags, followDeployment, followSettings } from "./follow-deployment.ts";
+import { type CanaryFlags, withCanaryLabels } from "./canaries.ts";
+import { type FollowFlags, finishDeployment, followSettings } from "./follow-deployment.ts";
 import { requireNewFields } from "./new-fields.ts";
 import { serviceNotFound } from "./not-found.ts";
 import { confirmWriters, type WriterFlags, yesSetting } from "./second-writer.ts";
 
+const CANARIES_MAX = 1_000_000;
+
 type Pair = readonly [string, string];
 
-interface UpdateFlags extends FollowFlags, AutoscalingFlags, WriterFlags, GpuFlags {
+interface UpdateFlags extends FollowFlags, AutoscalingFlags, WriterFlags, GpuFlags, CanaryFlags {
   readonly autoscaling?: boolean;
   readonly image?: string;
   readonly pull?: boolean;
@@ -63,6 +66,16 @@ export function addUpdate(parent: Command): void {
     .argument("[command...]", "after --: a new shell command line, or a program and its arguments")
     .option("--image <image>", "new image")
     .option("--pull", "use the image that the tag points to now")
+    .option(
+      "--canary <n>",
+      "start this many new instances and pause until tepui service promote, in later updates too; 0 turns that off",
+      wholeNumber(0, CANARIES_MAX),
+    )
+    .option(
+      "--promote-after <time>",
+      "promote the canaries once they have been healthy for this long, such as 10m",
+      parseSeconds,
+    )
     .option("--cpus <n>", "CPUs per instance", positiveNumber)
     .option("--mem <size>", "memory per instance, in MB or as in 4G", megabytes)
     .option(prioritySetting.flags, prioritySetting.description, prioritySetting.parse)
@@ -150,9 +163,7 @@ async function update(
   await confirmWriters(spec, updatedSpec(spec.definition, body), flags);
   const path = `/v2/apps${id}?partialUpdate=false&force=${flags.force === true}${flags.pull === true ? "&pull=true" : ""}`;
   const deployed = await client.send<DeploymentResult>("PUT", path, withMinHealthy(body, flags.minHealthy));
-  await followDeployment(client, deployed, flags);
-  if (flags.json === true) printJson(deployed);
-  else print(flags.detach === true ? deployed.deploymentId : `${id} is updated`);
+  await finishDeployment(client, deployed, flags, `${id} is updated`);
 }
 
 /** An app without a strategy gets one that stops first if it has a writable volume. */
@@ -164,6 +175,7 @@ function updatedSpec({ autoscaling: _autoscaling, ...app }: AppDefinition, body:
 function changedFields(app: AppDefinition, argv: readonly string[], flags: UpdateFlags): Partial<App> {
   const { cpus, mem, gpus, image, priority } = flags;
   const container = image === undefined ? undefined : withImage(app, image);
+  const labels = editMap(app.labels, flags.label, flags.labelRm, `${app.id} has no label`);
   return omitUndefined({
     cpus,
     mem,
@@ -176,7 +188,7 @@ function changedFields(app: AppDefinition, argv: readonly string[], flags: Updat
     container: withVolumes(app.id, container ?? app.container, flags) ?? container,
     configs: editByPath(app.configs, flags.configFile, flags.configFileRm, `${app.id} has no config file at`),
     env: editMap(app.env, flags.env, flags.envRm, `${app.id} has no variable`),
-    labels: editMap(app.labels, flags.label, flags.labelRm, `${app.id} has no label`),
+    labels: withCanaryLabels(labels ?? app.labels, flags) ?? labels,
   });
 }
 

@@ -55,6 +55,12 @@ export function isDeploying({ state, appId }: Service): boolean {
   return [...state.deployments.values()].some(({ after }) => after.has(appId));
 }
 
+export function awaitsPromotion({ state, appId }: Service): boolean {
+  return [...state.deployments.values()].some(
+    ({ canaries }) => canaries?.[appId]?.healthySince !== undefined,
+  );
+}
+
 /** Why the update stops no task: the check of their replacements has not passed. */
 export function holdOf({ state, appId }: Service) {
   return [...state.deployments.values()].flatMap(({ held }) => held?.[appId] ?? [])[0];

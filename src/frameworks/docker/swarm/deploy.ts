@@ -1,5 +1,5 @@
 // Sends a service's app to the services' API.
-import { type AppDefinition, UPDATE_DELAY_LABEL } from "../../services/public.ts";
+import { type AppDefinition, UPDATE_DELAY_LABEL, withoutCanaryLabels } from "../../services/public.ts";
 import type { Engine } from "../engine.ts";
 import type { Caller } from "../http/caller.ts";
 import { hasStatus } from "../images/catalog.ts";
@@ -70,13 +70,14 @@ export async function deployApp(
   if (config === undefined) return void (instances === app?.instances || (await put({ instances }, "true")));
   const settings = update?.rollback === undefined ? spec.UpdateConfig : spec.RollbackConfig;
   const delay = settings?.Delay && { [UPDATE_DELAY_LABEL]: String(secondsOf(settings.Delay)) };
+  const labels = update?.rollback === undefined ? config.labels : withoutCanaryLabels(config.labels);
   const body = {
     ...config,
     id: appId,
     instances,
     upgradeStrategy: upgradeStrategyOf(isJob(spec) ? {} : settings, replicasOf(spec) ?? taskCount),
     ...reschedulingOf(config.container.volumes, config.labels),
-    labels: { ...config.labels, ...(delay || {}), [SERVICE_ID_LABEL]: id, [REVISION_LABEL]: digest },
+    labels: { ...labels, ...(delay || {}), [SERVICE_ID_LABEL]: id, [REVISION_LABEL]: digest },
   };
   await (app === undefined
     ? callServices(engine, caller, { method: "POST", path: "/v2/apps", body })

@@ -4,7 +4,14 @@ import { type Caller, visibleTo } from "../http/caller.ts";
 import type { Network } from "../networks/model.ts";
 import { redactMount } from "../volumes/model.ts";
 import { type Addresses, attachmentsOf, virtualIpsOf } from "./addresses.ts";
-import { holdOf, isDeploying, needsRollback, readyInstancesOf, updateFailureOf } from "./app-state.ts";
+import {
+  awaitsPromotion,
+  holdOf,
+  isDeploying,
+  needsRollback,
+  readyInstancesOf,
+  updateFailureOf,
+} from "./app-state.ts";
 import { timeOf } from "./find.ts";
 import type { Service, SwarmTask } from "./model.ts";
 import { LOG_OPTIONS } from "./spec/container.ts";
@@ -82,6 +89,8 @@ function updateStatusOf(service: Service): object | undefined {
       ...status(`${prefix}completed`, `${kind} completed`),
       CompletedAt: completedAt && timeOf(completedAt),
     };
+  if (awaitsPromotion(service))
+    return status("paused", `the canaries are healthy; continue with tepui service promote ${service.appId}`);
   const failure = updateFailureOf(service);
   if (failure !== undefined)
     return status(`${prefix}paused`, `${kind} paused because a task failed: ${failure.message}`);

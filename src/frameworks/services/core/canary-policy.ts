@@ -30,3 +30,8 @@ export function canaryObstacleOf(spec: RunSpec): string | undefined {
     ? "has TEPUI_RESTART=none or TEPUI_CONCURRENCY, which allow no extra instance"
     : undefined;
 }
+
+export function withoutCanaryLabels(labels: Readonly<Record<string, string>>): Record<string, string> {
+  const { [CANARY_LABEL]: _count, [PROMOTE_AFTER_LABEL]: _seconds, ...others } = labels;
+  return others;
+}

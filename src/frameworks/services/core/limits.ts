@@ -134,3 +134,6 @@ export const REPAIR_WAIT_MS_MAX = 1_800_000;
 
 /** After this long, autoscaling resumes during an update, and a repair that is unhealthy is stopped. */
 export const UPDATE_STALLED_MS = 300_000;
+
+/** An instance that stays on a draining agent for this long is reported in the events. */
+export const DRAIN_WAIT_REPORTED_MS = 30_000;

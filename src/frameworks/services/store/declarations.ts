@@ -1,6 +1,7 @@
 // What the masters need to know about the core's entries: whose they are, which tasks are not ready, and which images to keep.
 
 import {
+  CANARIES_FEATURE,
   DECLARATION_ITEMS_MAX,
   digestsIn,
   needsVolumeOptions,
@@ -47,9 +48,10 @@ function instanceDeclaration(instance: Instance, spec: RunSpec | undefined): Dec
 }
 
 /** A deployment of more services than a declaration can list is hidden from users who may view only some paths. */
-function deploymentDeclaration({ steps }: Deployment): Declaration {
+function deploymentDeclaration({ steps, canaries = {} }: Deployment): Declaration {
   const paths = [...new Set(steps.flat().map(({ specId }) => specId))];
-  return paths.length === 0 || paths.length > DECLARATION_ITEMS_MAX ? {} : { paths };
+  const needs = Object.keys(canaries).length === 0 ? {} : { needs: [CANARIES_FEATURE] };
+  return paths.length === 0 || paths.length > DECLARATION_ITEMS_MAX ? needs : { paths, ...needs };
 }
 
 function pinnedImages(spec: RunSpec): readonly string[] {

@@ -67,6 +67,8 @@ const services = allow(
     before: names,
     after: names,
     held: dictionary(hiddenValues),
+    canaries: dictionary(allow("stableVersion")),
+    ended: names,
     tasks: dictionary(withEndCodes(instanceTask)),
     decisions: allow("reason"),
     message: statusMessage,

@@ -166,7 +166,8 @@ class LogReader {
     ];
     this.#observer.services.readRecords(entries, at);
     const change = this.#services.read(entries, at);
-    if (change.specs.size + change.groups.length > 0) this.#inputs.push({ at, kind: "services", change });
+    if (change.specs.size + change.groups.length > 0 || change.promoted !== undefined)
+      this.#inputs.push({ at, kind: "services", change });
   }
 }
 

@@ -1,7 +1,7 @@
 // Recovers the deployments, and the health of each instance, from the changes of the services' records.
 import { configVersionOf, containerHasHealthCheck } from "../../../frameworks/services/core/run-spec.ts";
 import type { StateEntry } from "../../../frameworks/services/core/state/entries.ts";
-import type { Group, Instance, RunSpec } from "../../../frameworks/services/model.ts";
+import type { Deployment, Group, Instance, RunSpec } from "../../../frameworks/services/model.ts";
 import type { Millis } from "../../../kernel/ids.ts";
 import { addHealth, type TaskLife } from "./task-lives.ts";
 
@@ -9,6 +9,8 @@ export interface ServiceChange {
   /** By path. Undefined deletes the service. */
   readonly specs: ReadonlyMap<string, RunSpec | undefined>;
   readonly groups: readonly Group[];
+  /** The services whose canaries were promoted. */
+  readonly promoted?: readonly string[];
 }
 
 /** What only the services know about a task. */
@@ -33,6 +35,8 @@ export class ServiceChangeReader {
   readonly tasks: Map<string, ServiceTask> = new Map();
   readonly #versions = new Map<string, RunSpec>();
   readonly #desired = new Map<string, RunSpec | undefined>();
+  /** By deployment: the services that have canaries. */
+  readonly #canaries = new Map<string, readonly string[]>();
 
   constructor(initial: readonly StateEntry[], at: Millis) {
     this.initial = this.read(initial, at).specs;
@@ -49,7 +53,21 @@ export class ServiceChangeReader {
     for (const [id, spec] of specs) this.#desired.set(id, spec);
     for (const entry of entries)
       if (entry.kind === "instance" && entry.value) this.#readInstance(entry.value, at);
-    return { specs, groups: entries.flatMap((entry) => (entry.kind === "group" ? (entry.value ?? []) : [])) };
+    const promoted = entries.flatMap((entry) =>
+      entry.kind === "deployment" && entry.value ? this.#readPromotions(entry.value) : [],
+    );
+    return {
+      specs,
+      ...(promoted.length > 0 && { promoted }),
+      groups: entries.flatMap((entry) => (entry.kind === "group" ? (entry.value ?? []) : [])),
+    };
+  }
+
+  #readPromotions({ id, canaries }: Deployment): readonly string[] {
+    if (canaries === undefined) return [];
+    const before = this.#canaries.get(id) ?? [];
+    this.#canaries.set(id, Object.keys(canaries));
+    return before.filter((specId) => canaries[specId] === undefined);
   }
 
   #readInstance({ specId, specVersion, tasks, condition, goal, notice }: Instance, at: Millis): void {

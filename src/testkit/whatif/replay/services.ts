@@ -45,9 +45,10 @@ export class ReplayedServices {
     });
   }
 
-  change({ specs: all, groups }: ServiceChange): void {
+  change({ specs: all, groups, promoted = [] }: ServiceChange): void {
     const services = this.process.scheduler?.start();
     if (services === undefined) return;
+    for (const id of promoted) void services.promote(id, { force: true });
     const specs = [...all].filter(([id]) => !this.#isApplied(id));
     const restart: string[] = [];
     for (const [id, spec] of specs) {

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { SUBMISSIONS_FEATURE } from "../../../../src/kernel/declarations/entry.ts";
+import { CANARIES_FEATURE, SUBMISSIONS_FEATURE } from "../../../../src/kernel/declarations/entry.ts";
 import type { ChangeStore } from "../../../../src/state/commands.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
 import { STORE_OWNER_CHARACTERS_MAX, STORE_RESERVE_CHARACTERS_MAX } from "../../../../src/state/limits.ts";
@@ -189,7 +189,7 @@ test("a store behaves like a Map, also after a restore, and its changes reproduc
   );
 });
 
-test("a services process of log format 12 gets no lease while a submission exists", () => {
+test("a services process of log format 12 gets no lease while a submission exists, nor one of 13 with canaries", () => {
   const cluster = clusterAtLatestFormat();
   const lease = change({ store: { ...WEB, name: "marathon" }, ...put("lease"), usesReserve: true });
   const acquire = (isUnversioned: boolean) => cluster.try({ ...lease, isUnversioned }).decision.kind;
@@ -201,6 +201,10 @@ test("a services process of log format 12 gets no lease while a submission exist
   expect(acquire(true)).toBe("accepted");
   need("b", SUBMISSIONS_FEATURE);
   expect([acquire(true), acquire(false)]).toEqual(["rejected", "accepted"]);
+  const acquireAs13 = () => cluster.try({ ...lease, lacksCanaries: true }).decision.kind;
+  expect(acquireAs13()).toBe("accepted");
+  need("c", CANARIES_FEATURE);
+  expect([acquireAs13(), acquire(false)]).toEqual(["rejected", "accepted"]);
 });
 
 test("an older services process gets no lease while an entry needs a newer one", () => {

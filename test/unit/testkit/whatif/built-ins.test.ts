@@ -202,6 +202,20 @@ describe("without a change", () => {
     expectReproduced(report);
   });
 
+  test("canaries are promoted at the recorded time", async () => {
+    const lab = newLab([8]);
+    const log = lab.record();
+    for (const cmd of ["v1", "v2"]) {
+      lab.putService("/a/web", { role: "a", cpus: 1, cmd, instances: 3, labels: { TEPUI_CANARY: "1" } });
+      await lab.run(100);
+    }
+    void lab.services.api?.promote("/a/web", { force: false });
+    await endAfter(lab, 100);
+    const report = await ask(log);
+    expect(rowOf(report.baseline, "/a/web")?.started).toBe(6);
+    expectReproduced(report);
+  });
+
   test("a crashed instance keeps its restart hold", async () => {
     const lab = newLab([2]);
     const log = lab.record();

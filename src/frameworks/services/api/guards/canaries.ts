@@ -1,4 +1,5 @@
 // Rejects a definition whose canaries could not run. Its update would otherwise replace all instances without a pause.
+import { CANARIES_SINCE } from "../../../../kernel/declarations/entry.ts";
 import { err, type Result } from "../../../../kernel/result.ts";
 import { createRejection, type Rejection } from "../../../shared/definitions/rejection.ts";
 import {
@@ -11,9 +12,6 @@ import {
 import { changedKeys } from "../../definitions/edits/overlay-map.ts";
 import type { DesiredState, RunSpec } from "../../model.ts";
 import type { ApiContext } from "../context.ts";
-
-/** A services process of an earlier release would continue a paused update. */
-const CANARIES_SINCE = 14;
 
 export const UNFINALIZED = createRejection(
   409,

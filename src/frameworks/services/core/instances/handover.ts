@@ -8,7 +8,9 @@ import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Instance, RunSpec } from "../../model.ts";
 import { type Core, specOf } from "../core.ts";
 import { stableVersionOf } from "../deployments/canaries.ts";
+import { DRAIN_WAIT_REPORTED_MS } from "../limits.ts";
 import { healthyMinOf, instanceCountOf, isOnEveryAgent } from "../run-spec.ts";
+import { recordSkip } from "../state/skips.ts";
 import { instancesByGoal, isCurrent } from "./by-goal.ts";
 import { isReady, retireInstance } from "./instances.ts";
 import { mustMove } from "./leaving-agents.ts";
@@ -21,14 +23,15 @@ export function expireHandovers(core: Core, specId: PathId, spec: RunSpec | unde
   if (spec === undefined || core.draining.size === 0 || isOnEveryAgent(spec)) return;
   const { live } = instancesByGoal(core, spec);
   const leaving = live.filter(
-    (each) =>
-      core.draining.has(each.place?.agentId ?? "") && mustMove(core, specOf(core, each) ?? spec, each),
+    (each) => each.condition === "Running" && core.draining.has(each.place?.agentId ?? ""),
   );
   if (leaving.length === 0) return;
   const sinceOf = ({ id }: Instance): number => earlier?.get(id) ?? core.nowMs;
   core.handovers.set(specId, new Map(leaving.map((each) => [each.id, sinceOf(each)])));
+  for (const instance of leaving) reportWait(core, instance, sinceOf(instance));
+  const movable = leaving.filter((each) => mustMove(core, specOf(core, each) ?? spec, each));
   const endOf = (each: Instance): number => sinceOf(each) + handoverMsOf(specOf(core, each) ?? spec);
-  const [overdue, others] = partition(leaving, (each) => endOf(each) <= core.nowMs);
+  const [overdue, others] = partition(movable, (each) => endOf(each) <= core.nowMs);
   core.timers.add(minOf(others.map(endOf)), specId);
   const { counted, healthyMin } = minimumOf(core, spec, live);
   for (const instance of overdue) {
@@ -36,6 +39,12 @@ export function expireHandovers(core: Core, specId: PathId, spec: RunSpec | unde
     counted.delete(instance);
     retireInstance(core, instance, { cause: "drain" });
   }
+}
+
+function reportWait(core: Core, { specId, place }: Instance, since: number): void {
+  const at = since + DRAIN_WAIT_REPORTED_MS;
+  if (core.nowMs < at) core.timers.add(at, specId);
+  else recordSkip(core, specId, "drain-waits", place?.host);
 }
 
 /** Canaries do not count toward the minimum. */

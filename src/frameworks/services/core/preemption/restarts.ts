@@ -4,8 +4,9 @@ import { DEMANDS_MAX, type Restart } from "../../../sdk/pure.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Instance, RunSpec } from "../../model.ts";
 import { describeInstance } from "../../placement/demand.ts";
+import { canaryCountOf } from "../canary-policy.ts";
 import { type Core, instancesOf, specOf } from "../core.ts";
-import { targetOf } from "../deployments/deployments.ts";
+import { deploymentFor, targetOf } from "../deployments/deployments.ts";
 import { mustMove } from "../instances/leaving-agents.ts";
 import { REPLACEMENTS_COUNTED_MAX, VACANCY_MS_MAX } from "../limits.ts";
 import { hasEnded } from "../restart-policy.ts";
@@ -39,8 +40,7 @@ function outgoingInstance(core: Core, spec: RunSpec, isReplacing: boolean): Inst
   );
   if (isOnEveryAgent(spec) || isResident(spec) || placed.length < instanceCountOf(spec)) return undefined;
   const leaving = placed.find((each) => mustMove(core, spec, each));
-  const hasCanaries =
-    core.state.deployments.get(core.deploymentOf.get(id) ?? "")?.canaries?.[id] !== undefined;
+  const hasCanaries = deploymentFor(core, id)?.canaries?.[id] !== undefined;
   if (leaving !== undefined || !isReplacing || hasCanaries) return leaving;
   return placed.find((each) => configVersionOf(specOf(core, each) ?? spec) !== configVersionOf(spec));
 }
@@ -98,12 +98,15 @@ function missingCount(core: Core, spec: RunSpec, isReplacing: boolean): number {
     );
     return vacantAgentsOf(core, spec).length + away.length;
   }
+  const { id } = spec.definition;
+  // Beside canaries, the old instances stay.
+  const hasCanaries = isReplacing && deploymentFor(core, id)?.canaries?.[id] !== undefined;
   const settled = instancesOf(core, spec.definition.id).filter(
     (each) =>
       (hasEnded(each) || (each.goal === "Running" && PLACED.has(each.condition))) &&
-      isStaying(core, spec, each, isReplacing),
+      isStaying(core, spec, each, isReplacing && !hasCanaries),
   );
-  return instanceCountOf(spec) - settled.length;
+  return instanceCountOf(spec) + (hasCanaries ? canaryCountOf(spec) : 0) - settled.length;
 }
 
 function isStaying(core: Core, spec: RunSpec, instance: Instance, isReplacing: boolean): boolean {

@@ -1,0 +1,39 @@
+// Reads the canaries of services, and converts the canary flags to labels.
+import type { CanaryStatus } from "../../../frameworks/services/canary-status.ts";
+import {
+  CANARY_LABEL,
+  PROMOTE_AFTER_LABEL,
+  withoutCanaryLabels,
+} from "../../../frameworks/services/core/canary-policy.ts";
+import type { ServicesClient } from "../../client/services.ts";
+import { undefinedIfNotFound } from "./progress.ts";
+
+export interface CanaryFlags {
+  readonly canary?: number;
+  /** Seconds. */
+  readonly promoteAfter?: number;
+}
+
+type Labels = Readonly<Record<string, string>>;
+
+/** Undefined if the services process runs a release without canaries. */
+export async function fetchCanaries(client: ServicesClient): Promise<readonly CanaryStatus[] | undefined> {
+  return (
+    await undefinedIfNotFound(client.get<{ readonly canaries: readonly CanaryStatus[] }>("/v2/canaries"))
+  )?.canaries;
+}
+
+export async function fetchCanariesOf(client: ServicesClient, id: string): Promise<CanaryStatus | undefined> {
+  return (await fetchCanaries(client))?.find(({ service }) => service === id);
+}
+
+/** `--canary` replaces both labels, so that an earlier `--promote-after` promotes nothing. Undefined without the flags. */
+export function withCanaryLabels(labels: Labels, { canary, promoteAfter }: CanaryFlags): Labels | undefined {
+  if (canary === undefined && promoteAfter === undefined) return undefined;
+  const count = canary ?? labels[CANARY_LABEL];
+  return {
+    ...withoutCanaryLabels(labels),
+    ...(count ? { [CANARY_LABEL]: String(count) } : {}),
+    ...(promoteAfter ? { [PROMOTE_AFTER_LABEL]: String(promoteAfter) } : {}),
+  };
+}
