@@ -14,8 +14,8 @@ const HELP = `Usage: npm run sim -- [options]
   --ticks N     length of the fault phase, in ticks of ${TICK_MS} ms of virtual time (default: derived from the seed)
   --runs N      number of consecutive seeds: S, S+1, … (default: 1)
   --world W     cluster: a whole cluster; raft: Raft members with register clients; workloads: all
-                frameworks on a full cluster, with features that each seed draws; services, preemption, queue
-                and mixed: that world with some features fixed; repairs: services through long outages of
+                frameworks on a full cluster, with features that each seed draws; services, preemption, queue,
+                rollouts and mixed: that world with some features fixed; repairs: services through long outages of
                 agents and of the leader's API; kubernetes: the Kubernetes framework with a model of
                 Kubernetes; backups: backups, moves and restores of volumes, with a model of restic
                 (default: cluster)

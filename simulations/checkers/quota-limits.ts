@@ -9,8 +9,15 @@ import { type Check, createCheck } from "./check.ts";
 
 const check: Check = createCheck("quota-limits");
 
-/** @param state the state after the entry; checked only if the entry's last event made offers */
-export function checkQuotaLimits({ allocator }: ClusterState, { index, events }: HistoryEntry): void {
+/**
+ * @param state the state after the entry; checked only if the entry's last event made offers
+ * @param moving the thousandths by which a move lets the role exceed its limit
+ */
+export function checkQuotaLimits(
+  { allocator }: ClusterState,
+  { index, events }: HistoryEntry,
+  moving: (role: string) => number = () => 0,
+): void {
   const last = events.at(-1);
   if (last?.kind !== "OffersMade") return;
   for (const { id, role, resources } of last.offers) {
@@ -19,13 +26,17 @@ export function checkQuotaLimits({ allocator }: ClusterState, { index, events }:
       const limit = entry?.quota?.limits.get(charge.name);
       if (entry === undefined || limit === undefined) continue;
       const consumed = consumedQuota(entry).get(charge.name) ?? 0;
-      check(consumed <= limit, "a role is offered more than its limit", () => ({
-        index,
-        id,
-        ...charge,
-        consumed,
-        limit,
-      }));
+      check(
+        consumed <= limit || consumed <= limit + moving(charge.role),
+        "a role is offered more than its limit",
+        () => ({
+          index,
+          id,
+          ...charge,
+          consumed,
+          limit,
+        }),
+      );
     }
   }
 }

@@ -10,6 +10,7 @@ import { PLACEMENT_MUTANTS } from "./catalogue/placement.ts";
 import { PREEMPTION_MUTANTS } from "./catalogue/preemption.ts";
 import { QUEUE_MUTANTS } from "./catalogue/queue.ts";
 import { REPLICATION_MUTANTS } from "./catalogue/replication.ts";
+import { ROLLOUT_MUTANTS } from "./catalogue/rollouts.ts";
 import { STATE_MUTANTS } from "./catalogue/state.ts";
 import { bugOf, type ImpossibleBug, type Mutant } from "./mutant.ts";
 
@@ -22,6 +23,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...PREEMPTION_MUTANTS,
   ...QUEUE_MUTANTS,
   ...PLACEMENT_MUTANTS,
+  ...ROLLOUT_MUTANTS,
   ...KUBERNETES_MUTANTS,
   ...MIXED_MUTANTS,
   ...ETCD_MUTANTS,

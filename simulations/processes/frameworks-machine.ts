@@ -11,6 +11,7 @@ import {
   ServicesMachine,
 } from "../../src/testkit/built-ins/services-machine.ts";
 import type { ClusterEnvironment } from "../../src/testkit/machines/machine.ts";
+import type { TaskProbes } from "../../src/testkit/task-probes.ts";
 import type { ApiServer } from "../actors/kubernetes/api-server.ts";
 import { type SimDriver, simulatedKubernetes } from "./kubernetes-machine.ts";
 
@@ -27,8 +28,9 @@ class NoAgentClient extends AgentClient {
   }
 }
 
-/** The frameworks that run beside the services and the jobs. */
+/** The frameworks that run beside the services and the jobs, and what responds to the services' health checks. */
 interface Hosted {
+  readonly probes: TaskProbes;
   readonly hasDocker: boolean;
   readonly kubernetes: { readonly api: ApiServer; spec(): ClusterSpec } | undefined;
 }
@@ -39,7 +41,10 @@ export class FrameworksMachine extends ServicesMachine {
   #kubernetes: { readonly core: SimDriver | undefined } | undefined;
 
   constructor(name: string, world: ClusterEnvironment, hosted: Hosted) {
-    super(name, world, () => ({ secrets: NO_SECRETS }));
+    super(name, world, ({ clock }) => ({
+      secrets: NO_SECRETS,
+      probeTask: hosted.probes.forScheduler(name, clock),
+    }));
     this.#hosted = hosted;
   }
 

@@ -49,6 +49,7 @@ export const WORLDS = {
   services: workloads("services"),
   preemption: workloads("preemption"),
   queue: workloads("queue"),
+  rollouts: workloads("rollouts"),
   mixed: workloads("mixed"),
 } satisfies Record<string, Create>;
 

@@ -50,12 +50,11 @@ export class JobsUser extends User<RunningJobs> {
   #runs = new Map<string, UserObject>();
 
   constructor(options: UserOptions) {
-    const { volumes, nestedRoles, cron, gangs } = options.has;
+    const { volumes, nestedRoles, cron, gangs, oneService } = options.has;
     super(options, [
       ...(cron ? [objectOf("job", "*", CRON)] : []),
       ...(gangs ? trainingRoles(nestedRoles).map((role, at) => objectOf("job", role, TRAINING + at)) : []),
-      objectOf("job", LAB, "report"),
-      objectOf("job", SHOP, "report", volumes),
+      ...(oneService ? [] : [objectOf("job", LAB, "report"), objectOf("job", SHOP, "report", volumes)]),
       objectOf("job", "*", "report"),
     ]);
   }
@@ -63,7 +62,11 @@ export class JobsUser extends User<RunningJobs> {
   /** Fills the cluster, or a role's quota. */
   startArray(): void {
     const { random, has } = this.options;
-    const role = pick(random, [LAB, SHOP, "*", ...trainingRoles(has.nestedRoles)]);
+    const role = pick(random, [
+      ...(has.oneService ? [] : [LAB, SHOP]),
+      "*",
+      ...trainingRoles(has.nestedRoles),
+    ]);
     const object = objectOf("job", role, ARRAY + this.goals.size);
     this.want(object, { work: this.define(object, this.#drawTimes(ARRAY_RUN_MS)), count: ARRAY_TASKS });
   }

@@ -11,6 +11,7 @@ export const FIXED_PORT = 31_000;
 export const GRACE_SECONDS = 2;
 
 const MARKER = "SIM_OBJECT";
+export const DEFECT = "SIM_DEFECT";
 
 export interface UserObject {
   readonly kind: "app" | "job" | "container" | "pod" | "group";
@@ -46,6 +47,11 @@ export interface Work extends UserObject {
   readonly termMs?: number;
   /** Of an app. */
   readonly upgradeStrategy?: { readonly minimumHealthCapacity: number; readonly maximumOverCapacity: number };
+  /** What runs an app's health check. */
+  readonly healthCheck?: "agent" | "scheduler" | undefined;
+  /** This version of an app never serves a request. */
+  readonly defect?: "unhealthy" | "crashes" | undefined;
+  readonly canary?: { readonly count: number; readonly promoteAfterSeconds?: number } | undefined;
   /** The disruption budget of a group. */
   readonly minHealthy?: number;
   /** This and the rest are fields of a job. */
@@ -56,7 +62,12 @@ export interface Work extends UserObject {
 }
 
 /** What a user wants. Null removes the object. */
-export type Goal = { readonly work: Work; readonly count: number } | null;
+export type Goal = {
+  readonly work: Work;
+  readonly count: number;
+  /** The user acts on an app's deployment, and sends no definition. */
+  readonly action?: "promote" | "rollback";
+} | null;
 
 /** Tasks that a user waits for. */
 export interface Waiting {
@@ -67,6 +78,10 @@ export interface Waiting {
   readonly hostname?: string | undefined;
   /** The id of a task that may stop first. */
   readonly replaces?: string | undefined;
+  /** The id of a task that stops once this one is healthy, and whose quota this one may use. */
+  readonly moves?: string;
+  /** An instance of the last healthy version, for a service that is below its minimum. */
+  readonly isRepair?: boolean;
 }
 
 /** The roles that run only jobs. */
@@ -112,6 +127,7 @@ export function environmentOf(work: Work): Record<string, string> {
     [MARKER]: markerOf(work),
     [COMMAND_VARIABLES.runMs]: `${runMs}`,
     [COMMAND_VARIABLES.termMs]: `${termMs}`,
+    ...(work.defect && { [DEFECT]: work.defect }),
   };
 }
 

@@ -42,11 +42,11 @@ export abstract class User<Core> {
   protected readonly goals = new Map<UserObject, Goal>();
   /** The goals that the store must have. An object is absent while the result of a request is unknown. */
   protected acknowledged = new Map<UserObject, Goal>();
+  protected isStopped = false;
   readonly #objects: readonly UserObject[];
   readonly #inFlight = new Set<UserObject>();
   readonly #failures = new Map<UserObject, { readonly count: number; readonly retryAt: number }>();
   #life: Incarnation = { name: "user", alive: true };
-  #isStopped = false;
   #releases = 0;
 
   /** @param objects the first request is for the first one */
@@ -79,7 +79,7 @@ export abstract class User<Core> {
 
   /** Only repeats requests from now on. */
   stop(): void {
-    this.#isStopped = true;
+    this.isStopped = true;
   }
 
   /** @returns a function to call at the restore of a backup that is taken now. The user then waits for `resume`. */
@@ -155,11 +155,21 @@ export abstract class User<Core> {
     return this.options.view.define({ ...object, release: ++this.#releases, cpus: 1, mem: 32, ...fields });
   }
 
+  /** A version that needs the same room. */
+  protected nextVersion(object: UserObject, { work, count }: NonNullable<Goal>): Goal {
+    const { release: _, ...same } = work;
+    return { work: this.define(object, same), count };
+  }
+
   /** The user sends the request at its next turn. */
   protected want(object: UserObject, goal: Goal): void {
     this.goals.set(object, goal);
     this.acknowledged.delete(object);
     this.#failures.delete(object);
+  }
+
+  protected change(object: UserObject): void {
+    this.want(object, this.#draw(object));
   }
 
   #act(): void {
@@ -168,7 +178,7 @@ export abstract class User<Core> {
     if (active.length === 0) return;
     const changed = pick(random, this.#objects.slice(0, this.goals.size * 2 + 1));
     const before = new Map(this.acknowledged);
-    if (!this.#isStopped && !this.#inFlight.has(changed)) this.want(changed, this.#draw(changed));
+    if (!this.isStopped && !this.#inFlight.has(changed)) this.change(changed);
     for (const [object, goal] of this.goals)
       if (this.#isDue(object)) this.#request(pick(random, active), object, goal, before.get(object));
   }
@@ -191,11 +201,8 @@ export abstract class User<Core> {
     const now = this.goals.get(object) ?? null;
     if (now !== null && chance(random, 1 / 8)) return null;
     if (now !== null && (!has.updates || chance(random, 1 / 3)))
-      return { ...now, count: this.drawCount(now.work) };
-    if (now !== null && chance(random, 1 / 2)) {
-      const { release: _, ...same } = now.work;
-      return { ...now, work: this.define(object, same) };
-    }
+      return { work: now.work, count: this.drawCount(now.work) };
+    if (now !== null && chance(random, 1 / 2)) return this.nextVersion(object, now);
     const termMs = pick(random, [0, 0, 500, -1]);
     const work = this.define(object, {
       termMs,

@@ -17,7 +17,7 @@ export class Changes {
     this.#nowMs = nowMs;
   }
 
-  /** @param subject an object's id, the role of Kubernetes, "operator", "reboot", "failover" or "faults" */
+  /** @param subject an object's id, the role of Kubernetes, "operator", "rebalance", "reboot", "failover" or "faults" */
   touch(subject: string): void {
     this.#touchedMs.set(subject, this.#nowMs());
   }

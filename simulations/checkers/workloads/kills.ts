@@ -178,6 +178,7 @@ export class Kills {
     const hasCause =
       isUnwanted ||
       view.agent(agentId)?.isDraining === true ||
+      view.drainOf(id) !== undefined ||
       view.changes.isTouchedSince(view.nowMs - DETECTION_MS, "faults");
     checkCause(hasCause, "a task is killed that its user wants", () => ({ id, work }));
   }

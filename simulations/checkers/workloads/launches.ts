@@ -48,5 +48,7 @@ function situationsOf({ constraints = [], ...work }: Work): readonly (readonly [
     ["a task starts with a volume", work.hasVolume],
     ["a task starts on the cluster network", work.usesClusterNetwork],
     ["a task of a gang starts", work.gang],
+    ["a version starts that is never healthy", work.defect === "unhealthy"],
+    ["a version starts that crashes", work.defect === "crashes"],
   ];
 }

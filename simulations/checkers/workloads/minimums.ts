@@ -1,11 +1,12 @@
-// A service is below its minimum only through a fault, and not for long. The scheduler stops no instance that the minimum
-// needs. After a crash, a reboot or the stop for an update, a service or a container gets back what it had.
+// A service is below its minimum only through a fault, and not for long. Neither the scheduler nor a drain that waits stops
+// an instance that the minimum needs. After a crash, a reboot or the stop for an update, a service or a container gets back
+// what it had.
 import { minOf } from "../../../src/kernel/lists.ts";
 import type { Event } from "../../../src/state/events.ts";
 import { idOf, minimumOf, type Work } from "../../actors/users/objects.ts";
 import { type Check, createCheck } from "../check.ts";
 import { fitsAgents, suits } from "./room.ts";
-import { type ClusterView, isSame, type SeenTask } from "./view.ts";
+import { type ClusterView, isSame, isServing, type SeenTask } from "./view.ts";
 
 const checkKept: Check = createCheck("minimum-is-kept");
 const checkReturns: Check = createCheck("service-returns");
@@ -17,12 +18,13 @@ const DELAY_MS = 4_000;
 /** The time that the cluster takes to notice all consequences of the faults. */
 const RECOVERY_MS = 30_000;
 const FAILED: readonly string[] = ["TASK_FAILED", "TASK_LOST", "TASK_GONE", "TASK_DROPPED"];
+const KILLED: readonly string[] = ["TASK_KILLING", "TASK_KILLED"];
 
 interface Outage {
   readonly atMs: number;
-  readonly cause: "crash" | "stop";
+  readonly cause: "crash" | "crash during an update" | "stop";
   readonly taskId: string;
-  /** The definition that must start. */
+  /** The definition that the user wants. */
   readonly work: Work;
   /** The number of tasks that ends the outage. */
   needed: number;
@@ -43,7 +45,8 @@ export class Minimums {
   /** Sees the state before the event. */
   observe(event: Event): void {
     const isCrash = event.kind === "TaskStatusUpdated" && FAILED.includes(event.status.state);
-    if (!isCrash && event.kind !== "TaskKillRequested") return;
+    const isKilled = event.kind === "TaskStatusUpdated" && KILLED.includes(event.status.state);
+    if (!isCrash && !isKilled && event.kind !== "TaskKillRequested") return;
     const view = this.#view;
     const task = view.task(event.taskId);
     if (
@@ -54,6 +57,9 @@ export class Minimums {
       return;
     if (isCrash && (task.work.kind === "app" || task.work.kind === "container"))
       this.#crashed(task, task.work);
+    // A forced drain has ended the instance, or it was already dead when the scheduler stopped it.
+    else if (isKilled ? view.drainOf(task.id) === "forced" : !view.probes.isRunning(task.id))
+      view.changes.touch(`crash ${idOf(task.work)}`);
     else if (task.work.kind === "app") this.#stopped(task, task.work);
   }
 
@@ -71,10 +77,12 @@ export class Minimums {
 
   #stopped(task: SeenTask, work: Work): void {
     const view = this.#view;
-    const { isDraining, hasMaintenance } = view.agent(task.agentId) ?? {};
+    const { isDraining, hasWaitingDrain, hasMaintenance } = view.agent(task.agentId) ?? {};
     if (hasMaintenance) view.note("an instance leaves an agent in maintenance");
     if (isDraining) view.note("an instance leaves a draining agent");
-    if (isDraining || view.nowMs < task.launchedMs + DELAY_MS) return;
+    if (hasWaitingDrain) view.note("an instance leaves an agent whose drain waits");
+    if (this.#isLastOfVersion(task, work)) view.healthyVersions.retired(work);
+    if (view.drainOf(task.id) === "forced" || view.nowMs < task.launchedMs + DELAY_MS) return;
     const goals = view.changes.goalsSince(view.nowMs - DELAY_MS, work);
     const [minimum, left] = [minOf(goals.map(minimumOf)), this.#serving(work) - 1];
     const hasCrashed = view.changes.isTouchedSince(view.nowMs - DELAY_MS, `crash ${idOf(work)}`);
@@ -92,6 +100,12 @@ export class Minimums {
       goals,
     }));
     this.#expectReturn(task, work, "stop");
+  }
+
+  /** The instances of other versions keep the minimum. */
+  #isLastOfVersion({ id }: SeenTask, work: Work): boolean {
+    const others = this.#view.servingOf(work).filter((task) => task.id !== id);
+    return others.length > 0 && others.every((task) => task.work !== work);
   }
 
   #hasAgent(work: Work): boolean {
@@ -113,36 +127,43 @@ export class Minimums {
       .every((goal) => goal?.work === work && goal.count > 0);
     const { hostname } = view.agent(task.agentId) ?? {};
     const peers = view.tasksOf(work).filter(({ id }) => id !== task.id);
-    if (isCurrent && task.preempted === undefined && fitsAgents(view, { work, together: 1, hostname }, peers))
-      this.#expectReturn(task, work, "crash");
-    // The replacement of an old version may not fit, so earlier outages cannot count on it.
+    const mayReturn =
+      task.preempted === undefined && fitsAgents(view, { work, together: 1, hostname }, peers);
+    const fallback = view.healthyVersions.fallbackOf(work);
+    if (mayReturn && isCurrent) this.#expectReturn(task, work, "crash");
+    else if (mayReturn && fallback?.work === work && this.#serving(work) <= fallback.minimum)
+      this.#expectReturn(task, work, "crash during an update");
+    // The replacement may not fit, so earlier outages cannot count on it.
     else for (const outage of this.#outages) if (isSame(outage.work, work)) outage.needed--;
   }
 
   #expectReturn({ id: taskId }: SeenTask, work: Work, cause: Outage["cause"]): void {
     const view = this.#view;
     const goal = view.changes.goalsSince(view.nowMs, work).at(-1);
-    // A drain ends its instances, whether or not they have a replacement.
-    const needed = view
-      .tasksOf(work)
-      .filter((task) => isServing(task) && !view.agent(task.agentId)?.isDraining).length;
+    const needed = view.servingOf(work).filter(({ id }) => view.drainOf(id) !== "forced").length;
     if (goal == null || needed > Math.max(1, minimumOf(goal))) return;
+    // The strategy has allowed the stop, and only a start reveals the defect.
+    if (cause === "stop" && goal.work.defect) return;
     if (cause === "stop") view.note("an update stops an instance first");
     this.#outages.push({ atMs: view.nowMs, cause, taskId, work: goal.work, needed });
   }
 
-  #isExcused({ atMs, work, needed }: Outage): boolean {
+  #isExcused({ atMs, work, needed, cause }: Outage): boolean {
     const { changes } = this.#view;
     const isChanged = changes
       .goalsSince(atMs, work)
       .slice(-1)
-      .some((goal) => goal?.work !== work || goal.count < needed);
+      .some(
+        (goal) =>
+          goal?.work !== work || (cause === "crash during an update" ? minimumOf(goal) : goal.count) < needed,
+      );
     return isChanged || changes.isTouchedSince(atMs - DELAY_MS, "operator");
   }
 
-  #hasEnded({ work, needed, atMs }: Outage): boolean {
+  #hasEnded({ work, needed, atMs, cause }: Outage): boolean {
     const view = this.#view;
     if (this.#serving(work) < needed) return false;
+    if (cause === "crash during an update") view.note("the last healthy version returns during an update");
     const isContested = [...view.state.preemption.statements.values()].some(
       ({ demands }) => demands.length > 0,
     );
@@ -154,10 +175,6 @@ export class Minimums {
   }
 
   #serving(work: Work): number {
-    return this.#view.tasksOf(work).filter(isServing).length;
+    return this.#view.servingOf(work).length;
   }
-}
-
-function isServing({ state, kill }: SeenTask): boolean {
-  return state === "TASK_RUNNING" && kill === null;
 }

@@ -39,6 +39,21 @@ export const SITUATIONS = [
   "a container restarts while other work waits",
   "long-running work returns after a reboot",
   "a task survives a restore",
+  "a version starts that is never healthy",
+  "a version starts that crashes",
+  "the last healthy version returns during an update",
+  "a deployment is rolled back",
+  "a service moves at its limit",
+  "a service moves at its guarantee on a full cluster",
+  "a canary starts",
+  "canaries are promoted by hand",
+  "canaries are promoted by time",
+  "canaries are rolled back",
+  "an agent is lost during an update",
+  "an instance leaves an agent whose drain waits",
+  "a drain waits for more than ten minutes",
+  "a drain is canceled",
+  "a waiting drain is forced",
 ] as const;
 
 export type Situation = (typeof SITUATIONS)[number];

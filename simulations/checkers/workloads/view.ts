@@ -1,9 +1,10 @@
 // What a user can see of the cluster: its agents, its tasks and the definitions that they belong to.
 import { taskInfoOf } from "../../../src/contract/codec/encoded.ts";
 import type { AgentId } from "../../../src/kernel/ids.ts";
-import type { Event } from "../../../src/state/events.ts";
+import type { Event, TaskLaunched } from "../../../src/state/events.ts";
 import { findMaintenance } from "../../../src/state/machines.ts";
-import type { ClusterState, Task } from "../../../src/state/model.ts";
+import type { ClusterState, DrainConfig, Task } from "../../../src/state/model.ts";
+import type { TaskProbes } from "../../../src/testkit/task-probes.ts";
 import type { EventLoop } from "../../../src/testkit/virtual/event-loop.ts";
 import {
   findMarker,
@@ -17,7 +18,9 @@ import type { Host } from "../../worlds/workloads/agents.ts";
 import type { WorkloadsOptions } from "../../worlds/workloads/options.ts";
 import { LogReplica } from "../log-replica.ts";
 import { liveTasks } from "../preemption/usage.ts";
+import { Canaries } from "./canaries.ts";
 import { Changes } from "./changes.ts";
+import { HealthyVersions } from "./healthy-versions.ts";
 import { SITUATIONS, type Situation } from "./situations.ts";
 
 interface Launch {
@@ -34,6 +37,8 @@ export interface SeenAgent extends Host {
   readonly isConnected: boolean;
   readonly isDeactivated: boolean;
   readonly isDraining: boolean;
+  /** Any other drain is forced: it ends its instances, whether or not they have a replacement. */
+  readonly hasWaitingDrain: boolean;
   /** A window is in the schedule, now or at another time. */
   readonly hasMaintenance: boolean;
   readonly isInMaintenance: boolean;
@@ -42,19 +47,25 @@ export interface SeenAgent extends Host {
 export class ClusterView {
   readonly replica = new LogReplica();
   readonly changes = new Changes(() => this.nowMs);
+  readonly healthyVersions: HealthyVersions = new HealthyVersions(this);
+  readonly canaries: Canaries = new Canaries(this);
   readonly situations = Object.fromEntries(SITUATIONS.map((name) => [name, 0])) as Record<Situation, number>;
   readonly options: WorkloadsOptions;
+  /** The containers as they are, which the masters may not know yet. */
+  readonly probes: TaskProbes;
   readonly #loop: EventLoop;
   /** By marker. */
   readonly #works = new Map<string, Work>();
   /** By task id. */
   readonly #launches = new Map<string, Launch>();
+  readonly #drains = new Map<string, "waiting" | "forced">();
   readonly #latest = new Map<
     Work | undefined,
     { readonly atMs: number; readonly hostname: string | undefined }
   >();
 
-  constructor(options: WorkloadsOptions, loop: EventLoop) {
+  constructor(options: WorkloadsOptions, loop: EventLoop, probes: TaskProbes) {
+    this.probes = probes;
     this.options = options;
     this.#loop = loop;
   }
@@ -77,8 +88,25 @@ export class ClusterView {
   }
 
   observe(event: Event): void {
-    if (event.kind !== "TaskLaunched") return;
-    const { taskId, role, wire, agentId } = event;
+    if (event.kind === "TaskLaunched") this.#launched(event);
+    if (event.kind === "AgentReactivated" && event.cancelsDrain) this.note("a drain is canceled");
+    if (event.kind === "AgentDrainStarted") this.#drained(event.agentId, event.config);
+  }
+
+  /** The operator moves no volumes, as with `--keep-volumes`, which stops their tasks. */
+  #drained(agentId: AgentId, { waits, isForced }: DrainConfig): void {
+    if (isForced) this.note("a waiting drain is forced");
+    for (const { id } of liveTasks(this.state).filter((task) => task.agentId === agentId))
+      if (this.#drains.get(id) !== "forced")
+        this.#drains.set(id, waits && !this.workOf(id)?.hasVolume ? "waiting" : "forced");
+  }
+
+  /** The strictest drain that the task has met. A cancellation may come too late for it. */
+  drainOf(taskId: string): "waiting" | "forced" | undefined {
+    return this.#drains.get(taskId);
+  }
+
+  #launched({ taskId, role, wire, agentId }: TaskLaunched): void {
     const work =
       this.workIn(taskInfoOf(wire, role).command) ?? this.#works.get(`<group:/${taskId.split(".")[0]}#0>`);
     this.#launches.set(taskId, { work, launchedMs: this.nowMs });
@@ -127,6 +155,10 @@ export class ClusterView {
       .map((task) => this.#see(task));
   }
 
+  servingOf(object: UserObject): readonly SeenTask[] {
+    return this.tasksOf(object).filter(isServing);
+  }
+
   agents(): readonly SeenAgent[] {
     return [...this.state.agents.keys()].flatMap((id) => this.agent(id) ?? []);
   }
@@ -142,6 +174,7 @@ export class ClusterView {
       isConnected: connection?.kind === "connected",
       isDeactivated: deactivation !== undefined,
       isDraining: deactivation?.drain != null,
+      hasWaitingDrain: deactivation?.drain?.waits === true,
       hasMaintenance: window !== undefined,
       isInMaintenance: elapsedNs >= 0 && elapsedNs < Number(window?.duration ?? Infinity),
       ...(this.options.hosts[spec.hostname] as Host),
@@ -152,6 +185,10 @@ export class ClusterView {
     const { work, launchedMs = 0 } = this.#launches.get(task.id) ?? {};
     return { work, launchedMs, ...task };
   }
+}
+
+export function isServing({ state, kill, work }: SeenTask): boolean {
+  return state === "TASK_RUNNING" && kill === null && work?.defect === undefined;
 }
 
 export function isSame(one: UserObject | undefined, other: UserObject | undefined): boolean {

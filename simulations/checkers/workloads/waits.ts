@@ -19,6 +19,14 @@ const DEADLINES = {
   // Covers the backoff after crashes.
   "guarantee-reclaimed": { ms: 180_000, message: "a guarantee is not reclaimed although victims exist" },
   "entitled-demand-starts": { ms: 600_000, message: "smaller tasks pass a job for ever" },
+  "last-healthy-version-runs": {
+    ms: 30_000,
+    message: "a service stays below its minimum beside room for its last healthy version",
+  },
+  "entitled-move-happens": {
+    ms: 60_000,
+    message: "an instance does not move although it is entitled to room",
+  },
 };
 type Room = keyof typeof DEADLINES;
 
@@ -26,6 +34,7 @@ type Room = keyof typeof DEADLINES;
 const SHORT_MS_MAX = 60_000;
 /** Five minutes, less the grace period. */
 const SHORT_LIMIT_SECONDS_MAX = 300 - GRACE_SECONDS;
+const NO_ROLE = "" as SeenTask["role"];
 
 export class Waits {
   readonly #view: ClusterView;
@@ -63,18 +72,49 @@ export class Waits {
     const executors = this.#executors();
     const uses = [...tasks, ...executors];
     if (!fitsAgents(view, waiting, [])) return this.#note(waiting, "work fits no agent");
+    if (waiting.isRepair) return this.#mayRepair(waiting, tasks) ? ["last-healthy-version-runs"] : [];
+    if (waiting.moves) return this.#mayMove(waiting, tasks) ? ["entitled-move-happens"] : [];
     if (!isWithinLimits(view, waiting, uses)) this.#note(waiting, "work waits at a limit");
     const isFree = hasRoom(view, waiting, uses);
     const isHeld = isFree && !hasRoom(view, waiting, [...uses, ...this.#heldForOthers(waiting)]);
     if (isHeld) this.#note(waiting, "work waits beside held room");
-    const rooms: Record<Room, boolean> = {
+    const { work, replaces } = waiting;
+    const isUpdate =
+      replaces !== undefined || tasks.some((task) => isSame(task.work, work) && task.work !== work);
+    const rooms: Partial<Record<Room, boolean>> = {
       "room-is-used": isFree && !isHeld,
       "holds-end": isHeld && view.options.has.longHolds && !tasks.some(hasLongLimit) && !tasks.some(isShort),
       "idle-holds-are-bounded": isHeld && this.#mayPassOpenHolds(waiting, uses),
-      "guarantee-reclaimed": !isFree && this.#mayReclaim(waiting, tasks, executors),
+      "guarantee-reclaimed": !isFree && !isUpdate && this.#mayReclaim(waiting, tasks, executors),
       "entitled-demand-starts": this.#getsTurn(waiting, uses),
     };
     return (Object.keys(rooms) as Room[]).filter((room) => rooms[room]);
+  }
+
+  #mayStart(waiting: Waiting, tasks: readonly SeenTask[]): boolean {
+    const executors = this.#executors();
+    return hasRoom(this.#view, waiting, [...tasks, ...executors])
+      ? hasRoom(this.#view, waiting, [...tasks, ...executors, ...this.#heldForOthers(waiting)])
+      : this.#mayReclaim(waiting, tasks, executors);
+  }
+
+  /** The room of the service's broken instances counts as free. */
+  #mayRepair(waiting: Waiting, tasks: readonly SeenTask[]): boolean {
+    return this.#mayStart(
+      waiting,
+      tasks.filter(({ work }) => !(work?.defect && isSame(work, waiting.work))),
+    );
+  }
+
+  /** A move is not growth: the old instance takes room on its agent, but none of its role's quota. */
+  #mayMove(waiting: Waiting, tasks: readonly SeenTask[]): boolean {
+    const view = this.#view;
+    const uncharged = tasks.map((task) => (task.id === waiting.moves ? { ...task, role: NO_ROLE } : task));
+    if (!this.#mayStart(waiting, uncharged)) return false;
+    if (!isWithinLimits(view, waiting, tasks)) this.#note(waiting, "a service moves at its limit");
+    if (!fitsAgents(view, waiting, tasks) && !isGuaranteed(view, waiting, tasks))
+      this.#note(waiting, "a service moves at its guarantee on a full cluster");
+    return true;
   }
 
   #mayPassOpenHolds(waiting: Waiting, uses: readonly Use[]): boolean {
@@ -89,8 +129,6 @@ export class Waits {
     // The master reclaims a silent framework's guarantee as a total, which may be spread over the agents.
     if (!view.options.has.preemption || work.role === SILENT_ROLE || !isGuaranteed(view, waiting, tasks))
       return false;
-    // An update that stops first preempts nothing.
-    if (tasks.some((task) => isSame(task.work, work) && task.work !== work) || waiting.replaces) return false;
     if (work.kind === "app") this.#note(waiting, "a service waits within its guarantee");
     return view.agents().some(({ id }) => {
       let kept = tasks;

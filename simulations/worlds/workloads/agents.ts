@@ -1,18 +1,27 @@
 // The agents of the workloads world, which differ in everything that placement considers.
+import type { CheckOutcome } from "../../../src/agents/checks/outcome.ts";
+import type { ServerProbe } from "../../../src/agents/checks/probe.ts";
 import type { Resource } from "../../../src/contract/types.ts";
 import { parseAttributes } from "../../../src/host/config/agent-resources.ts";
+import type { ContainerId } from "../../../src/kernel/ids.ts";
 import type { Random } from "../../../src/kernel/ports.ts";
 import { between, chance, pick, seededRandom } from "../../../src/kernel/random.ts";
 import { expandAgentSpecs } from "../../../src/testkit/agent-specs.ts";
 import { createAgentFakes } from "../../../src/testkit/machines/agent-fakes.ts";
 import type { AgentMachineOptions } from "../../../src/testkit/machines/agent-machine.ts";
-import type { ContainerObserver } from "../../../src/testkit/virtual/sim-runtime.ts";
-import { FIXED_PORT, SHOP } from "../../actors/users/objects.ts";
+import type { CommandBehavior, ContainerObserver } from "../../../src/testkit/virtual/sim-runtime.ts";
+import { DEFECT, FIXED_PORT, SHOP } from "../../actors/users/objects.ts";
 import type { SimOptions } from "../cluster/options.ts";
 import { agentOptions } from "../kubernetes/options.ts";
 import type { Features } from "./features.ts";
 
 export const REGION = "home";
+
+const DEFECTS: Readonly<Record<string, Partial<CommandBehavior>>> = {
+  unhealthy: { isHealthy: () => false },
+  // Without a health check, an instance that runs for two seconds counts as healthy.
+  crashes: { isHealthy: () => false, runMs: 800, exitCode: 1 },
+};
 
 export interface Host {
   readonly cpus: number;
@@ -49,8 +58,10 @@ export function drawHosts(random: Random, has: Features): Hosts {
   );
 }
 
+type Probe = (hostname: string, container: ContainerId, probe: ServerProbe) => CheckOutcome;
+
 /** The agents run containers with images, networks and volumes, and the executors of Kubernetes. */
-export function agentOptionsFor(hosts: Hosts) {
+export function agentOptionsFor(hosts: Hosts, probe: Probe) {
   return (options: SimOptions, observer: ContainerObserver, name: string): AgentMachineOptions => {
     const host = hosts[name] as Host;
     const { clusterNetwork, ...base } = agentOptions(options, observer, name);
@@ -61,9 +72,10 @@ export function agentOptionsFor(hosts: Hosts) {
       ...(host.hasClusterNetwork && clusterNetwork && { clusterNetwork }),
       name: "containerd",
       networks: { ...base.networks, ...createAgentFakes(Number(name.slice(1))).networks },
+      probes: { ...base.probes, probeContainer: (id, request) => probe(name, id, request) },
       // The tasks of an array must not end together, or a large task would start without a hold.
       behavior(spec) {
-        const behavior = base.behavior(spec);
+        const behavior = { ...base.behavior(spec), ...DEFECTS[spec.environment[DEFECT] ?? ""] };
         return { ...behavior, runMs: (behavior.runMs * between(random, 40, 100)) / 100 };
       },
     };

@@ -13,6 +13,7 @@ import { Kills } from "../../checkers/workloads/kills.ts";
 import { checkLaunch } from "../../checkers/workloads/launches.ts";
 import { Minimums } from "../../checkers/workloads/minimums.ts";
 import { NamespaceUsage } from "../../checkers/workloads/namespaces.ts";
+import { movingCpusOf } from "../../checkers/workloads/replacements.ts";
 import { RunsOnce } from "../../checkers/workloads/runs-once.ts";
 import { Survivors } from "../../checkers/workloads/survivors.ts";
 import { Waits } from "../../checkers/workloads/waits.ts";
@@ -54,6 +55,8 @@ export class Checkers {
     this.#isRoutine = true;
     this.#context.loop.schedule(SAMPLE_US, { name: "checkers", alive: true }, () => {
       this.#context.guard(() => {
+        this.#context.view.healthyVersions.sample();
+        this.#context.view.canaries.sample();
         this.kills.sample();
         this.#minimums.sample();
         this.#waits.sample(this.#tenants.waiting());
@@ -64,7 +67,12 @@ export class Checkers {
 
   /** Null if no deadline is running. */
   whyUndecided(): string | null {
-    return this.kills.whyUndecided() ?? this.#minimums.whyUndecided() ?? this.#waits.whyUndecided();
+    return (
+      this.kills.whyUndecided() ??
+      this.#minimums.whyUndecided() ??
+      this.#waits.whyUndecided() ??
+      this.#context.view.canaries.whyUndecided()
+    );
   }
 
   restored(): void {
@@ -79,7 +87,7 @@ export class Checkers {
       (event) => this.#after(event),
       (event) => this.#before(event, entry.wall),
     );
-    checkQuotaLimits(view.state, entry);
+    checkQuotaLimits(view.state, entry, (role) => movingCpusOf(view, role));
     this.kills.checkGangs();
   }
 
@@ -97,13 +105,17 @@ export class Checkers {
     this.#preemptions.observe(event, wall);
     if (event.kind === "TaskLaunched") checkLaunch(view, event);
     if (this.#isRoutine)
-      for (const checker of [this.kills, this.#jobsEnd, this.#minimums, this.#backfill])
+      for (const checker of [this.kills, this.#jobsEnd, this.#minimums, this.#backfill, view.canaries])
         checker.observe(event);
   }
 
   #after(event: Event): void {
     const { kubernetes, users } = this.#tenants;
-    this.#counters.observe(event, this.#context.view.state);
+    const { view } = this.#context;
+    const work =
+      this.#isRoutine && event.kind === "TaskStatusUpdated" ? view.workOf(event.taskId) : undefined;
+    if (work?.kind === "app") for (const each of [view.canaries, view.healthyVersions]) each.update(work);
+    this.#counters.observe(event, view.state);
     for (const checker of [this.runsOnce, this.#namespaces, this.survivors, kubernetes?.ledger])
       checker?.observe(event);
     if (event.kind === "StoreChanged") users.find(({ store }) => store === event.store.name)?.checkStore();

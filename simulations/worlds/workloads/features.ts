@@ -50,11 +50,27 @@ const PROBABILITIES = {
   skewedTakeover: 1 / 3,
   /** The run waits until holds expire, which takes minutes. */
   longHolds: 1 / 8,
+
+  /** Planned changes of services that cannot simply complete. The remaining features need this one. */
+  rollouts: 1 / 3,
+  healthChecks: 2 / 3,
+  brokenVersions: 1 / 2,
+  canaries: 1 / 2,
+  /** Drains that wait for the services, until the operator cancels or forces them. */
+  waitingDrains: 1 / 2,
+  /** A drain that has no room lasts for longer than the ten minutes after which other drains kill an instance. */
+  longDrains: 1 / 6,
+  /** One service has a namespace to itself, and its user watches each change for a while. */
+  oneService: 2 / 3,
+  /** With `oneService`: it uses exactly its guarantee or its limit. */
+  atQuota: 1 / 2,
+  /** With `oneService`: an agent of an old instance is lost during an update, and returns only in the last phase. */
+  lostAgent: 1 / 4,
 };
 
 export type Features = Readonly<Record<keyof typeof PROBABILITIES, boolean>>;
 
-const ALONE = { containers: false, kubernetes: false, restore: false };
+const ALONE = { containers: false, kubernetes: false, restore: false, rollouts: false };
 const NO_TEAMS = { teams: false, silentTeam: false };
 
 /** The features that each name of `--world` fixes. */
@@ -73,6 +89,16 @@ export const PRESETS = {
     crashes: true,
     faults: true,
     restore: true,
+    rollouts: false,
+  },
+  rollouts: {
+    ...ALONE,
+    ...NO_TEAMS,
+    apps: true,
+    rollouts: true,
+    cron: false,
+    longHolds: false,
+    faults: false,
   },
 } satisfies Record<string, Partial<Features>>;
 
@@ -87,11 +113,19 @@ export function drawFeatures(seed: string, fixed: Partial<Features>): Features {
   const has: Features = { ...Object.fromEntries(drawn), ...fixed };
   return {
     ...has,
-    apps: has.apps || !(has.jobs || has.teams),
+    apps: has.apps || has.rollouts || !(has.jobs || has.teams),
     arrays: has.arrays && !has.idleHold && !has.gangVictim,
     preemption: has.preemption || has.setup,
     restore: has.restore && has.faults,
     clockSteps: has.clockSteps && has.faults,
     skewedTakeover: has.skewedTakeover && has.clockSteps && has.faults,
+    healthChecks: has.healthChecks && has.rollouts,
+    brokenVersions: has.brokenVersions && has.rollouts,
+    canaries: has.canaries && has.rollouts,
+    longDrains: has.longDrains && has.waitingDrains && has.rollouts,
+    waitingDrains: has.waitingDrains && has.rollouts,
+    oneService: has.oneService && has.rollouts,
+    lostAgent: has.lostAgent && has.oneService && has.rollouts,
+    atQuota: has.atQuota && has.oneService && has.rollouts,
   };
 }

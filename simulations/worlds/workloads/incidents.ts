@@ -1,8 +1,10 @@
 // What happens beside the users' requests: crashes, reboots, failovers, maintenance and drains.
+import type { AgentId } from "../../../src/kernel/ids.ts";
 import type { Random } from "../../../src/kernel/ports.ts";
 import { between, chance, pick, seededRandom } from "../../../src/kernel/random.ts";
 import type { Command } from "../../../src/state/commands.ts";
 import { machineOf } from "../../../src/state/machines.ts";
+import type { DrainConfig } from "../../../src/state/model.ts";
 import type { Machine } from "../../../src/testkit/machines/machine.ts";
 import type { Incarnation } from "../../../src/testkit/virtual/event-loop.ts";
 import { scheduleFaults } from "../../faults/schedule.ts";
@@ -21,6 +23,7 @@ export class Incidents {
   readonly #tenants: Tenants;
   readonly #random: Random;
   #life: Incarnation = { name: "incidents", alive: false };
+  #lost: Machine | undefined;
   #arrays = 0;
   #hasInterrupted = false;
 
@@ -47,12 +50,14 @@ export class Incidents {
     void this.#context.masters.find(({ master }) => master?.status().ready === true)?.master?.submit(command);
   }
 
-  /** Ends maintenance, and reactivates the agents. A drain cannot be canceled, and may take ten minutes. */
+  /** Ends maintenance, and reactivates the agents. It cancels only the drains that would wait for ever. */
   reopenAgents(): void {
     const { maintenance, agents } = this.#context.view.state;
+    if (this.#lost?.life === null) this.#lost.start();
     if (maintenance.machines.size > 0) this.submit({ kind: "update-maintenance-schedule", windows: [] });
     for (const { id: agentId, deactivation } of agents.values())
-      if (deactivation !== undefined && deactivation.drain?.state !== "draining")
+      if (deactivation?.drain?.waits) this.#cancelDrain(agentId);
+      else if (deactivation !== undefined && deactivation.drain?.state !== "draining")
         this.submit({ kind: "reactivate-agent", agentId });
   }
 
@@ -87,10 +92,12 @@ export class Incidents {
       kubectl: [has.kubernetes, pauseMs, () => this.#useKubectl()],
       rebalanced: [has.updates && mayMove, 30_000, () => apps?.rebalance()],
       "container-crashed": [has.crashes, 5_000, () => this.#crashContainer()],
+      "old-instance-crashed": [has.rollouts && !hasFaults, 10_000, () => this.#crashOldInstance()],
       "agent-rebooted": [has.reboots && !hasFaults, 25_000, () => this.#reboot()],
       "failed-over": [has.failovers && !hasFaults, 12_000, () => this.#failOver()],
       "maintenance-changed": [has.maintenance && mayMove, 12_000, () => this.#scheduleMaintenance()],
       "drain-changed": [has.drains && mayMove, 12_000, () => this.#drain()],
+      "waiting-drain-changed": [has.waitingDrains && mayMove, 8_000, () => this.#changeWaitingDrain()],
       "services-paused": [
         hasFaults,
         30_000,
@@ -123,6 +130,25 @@ export class Incidents {
     const container = pick(this.#random, candidates);
     if (isExecutor(container.spec)) this.#context.view.changes.touch(KUBERNETES_ROLE);
     runtime.exit(container, 1);
+  }
+
+  #crashOldInstance(): void {
+    const { agents, view } = this.#context;
+    const old = agents.flatMap((machine) =>
+      machine.runtime.running().flatMap((container) => {
+        const work = view.workOf(container.taskId);
+        return work && view.healthyVersions.fallbackOf(work)?.work === work ? { machine, container } : [];
+      }),
+    );
+    if (old.length === 0) return;
+    const { machine, container } = pick(this.#random, old);
+    if (!this.#context.options.has.lostAgent) machine.runtime.exit(container, 1);
+    else if (this.#lost === undefined) {
+      this.#lost = machine;
+      view.changes.touch("reboot");
+      view.note("an agent is lost during an update");
+      machine.losePower();
+    }
   }
 
   #reboot(): void {
@@ -174,6 +200,29 @@ export class Incidents {
           ? { kind: "deactivate-agent", agentId }
           : { kind: "drain-agent", agentId, config },
       );
+  }
+
+  /** One such drain at a time, of an agent that runs an instance. */
+  #changeWaitingDrain(): void {
+    const [{ view }, random] = [this.#context, this.#random];
+    const agent = [...view.state.agents.values()].find(
+      ({ deactivation }) => deactivation?.drain?.maxGraceNanos === null,
+    );
+    const instances = view.tasks().filter(({ work }) => work?.kind === "app");
+    if (agent === undefined) {
+      if (instances.length > 0) this.#drainWithoutDeadline(pick(random, instances).agentId, { waits: true });
+    } else if (agent.deactivation?.drain?.state !== "draining" || chance(random, 1 / 5))
+      this.#cancelDrain(agent.id);
+    else if (chance(random, 1 / 4)) this.#drainWithoutDeadline(agent.id, { isForced: true });
+  }
+
+  #drainWithoutDeadline(agentId: AgentId, mode: Pick<DrainConfig, "waits" | "isForced">): void {
+    this.#context.view.changes.touch("operator");
+    this.submit({ kind: "drain-agent", agentId, config: { maxGraceNanos: null, markGone: false, ...mode } });
+  }
+
+  #cancelDrain(agentId: AgentId): void {
+    this.submit({ kind: "reactivate-agent", agentId, cancelsDrain: true });
   }
 
   /** The clock stays wrong after healing. A schedule repeats occurrences only after a step of more than a day. */

@@ -66,7 +66,8 @@ export class Tenants {
     this.machines = named(
       "s",
       options.frameworks,
-      (name) => new FrameworksMachine(name, context, { hasDocker: has.containers, kubernetes }),
+      (name) =>
+        new FrameworksMachine(name, context, { probes: view.probes, hasDocker: has.containers, kubernetes }),
     );
     if (options.hasEtcdClients)
       this.etcd = new EtcdWorkload({ ...context, seed, hosts: this.machines.map(({ name }) => name) });
@@ -82,7 +83,11 @@ export class Tenants {
   }
 
   waiting(): readonly Waiting[] {
-    return [...[...this.users, this.teams].flatMap((user) => user.waiting()), ...this.#waitingPods()];
+    return [
+      ...[...this.users, this.teams].flatMap((user) => user.waiting()),
+      ...(this.apps?.replacements() ?? []),
+      ...this.#waitingPods(),
+    ];
   }
 
   whyNotActive(): string | null {

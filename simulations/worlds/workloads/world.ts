@@ -3,7 +3,8 @@
 // 1. Faults, in some seeds: those of the cluster world, clock steps and a restore. Only safety is checked.
 // 2. Routine: updates, crashes, reboots, failovers, maintenance and drains. The checkers now also have deadlines.
 // 3. Nothing changes any more, but the cluster stays full until every deadline is met or missed.
-// 4. The endless batch work is removed and the agents are reopened. Exactly what the users want must run, if it fits.
+// 4. The endless batch work is removed, stalled rollouts are ended and the agents are reopened. Exactly what the users want
+//    must run, if it fits.
 import { JOBS_STORE } from "../../../src/frameworks/jobs/place-task.ts";
 import { FINDING_PREFIX } from "../../../src/frameworks/runtime/survivors.ts";
 import { minOf } from "../../../src/kernel/lists.ts";
@@ -11,6 +12,7 @@ import type { Random } from "../../../src/kernel/ports.ts";
 import { between, pick, seededRandom } from "../../../src/kernel/random.ts";
 import type { HistoryEntry } from "../../../src/master/types.ts";
 import { roleCommands } from "../../../src/testkit/roles.ts";
+import { TaskProbes } from "../../../src/testkit/task-probes.ts";
 import { steadyMs } from "../../../src/testkit/virtual/sim-clock.ts";
 import type { SimContainer } from "../../../src/testkit/virtual/sim-runtime.ts";
 import { LAB, ownerOf, SHOP } from "../../actors/users/objects.ts";
@@ -27,6 +29,8 @@ import { Tenants } from "./tenants.ts";
 
 /** Longer than every deadline of the checkers. */
 const SETTLE_TICKS_MAX = 70_000;
+/** Longer than the time after which a drain that does not wait kills an instance. */
+const HANDOVER_TICKS = 61_000;
 /** How long the frameworks work after a restore before their users return. */
 const QUIET_TICKS = 600;
 /** Usually long enough to store a task's failure, and shorter than its first backoff. */
@@ -43,9 +47,16 @@ export class WorkloadsWorld extends FrameworkWorld {
   readonly #checkers: Checkers;
 
   constructor(options: WorkloadsOptions, print: Printer | null = null) {
-    super(options, print, agentOptionsFor(options.hosts));
+    super(
+      options,
+      print,
+      agentOptionsFor(options.hosts, (hostname, id, probe) => {
+        const agent = this.agents.find(({ name }) => name === hostname);
+        return this.#view.probes.probeFromAgent(agent?.runtime.containers.get(id), probe);
+      }),
+    );
     const { environment, masters, agents } = this;
-    const view = new ClusterView(options, this.loop);
+    const view = new ClusterView(options, this.loop, new TaskProbes(this.loop, environment.network));
     const guard = (check: () => void): void => this.verdict.guard(check);
     const context = { ...environment, options, masters, agents, view, guard };
     this.#options = options;
@@ -64,7 +75,11 @@ export class WorkloadsWorld extends FrameworkWorld {
     await this.#start();
     if (has.faults) await this.#runFaults(faultTicks);
     await this.#runRoutine(ticks - faultTicks);
-    await this.#settle("the full cluster did not settle", () => this.#checkers.whyUndecided());
+    await this.#settle(
+      "the full cluster did not settle",
+      () => this.#whyLossIsUnseen() ?? this.#checkers.whyUndecided(),
+    );
+    if (has.longDrains && this.#hasWaitingDrain()) await this.#outlastHandover();
     await this.#finish();
     const { runsOnce, kills } = this.#checkers;
     const counts = {
@@ -80,6 +95,7 @@ export class WorkloadsWorld extends FrameworkWorld {
   }
 
   protected containerStarted(container: SimContainer): void {
+    this.#view.probes.add(container);
     this.#tenants.kubernetes?.containerStarted(container);
     this.#checkers.containerStarted(container);
   }
@@ -125,6 +141,19 @@ export class WorkloadsWorld extends FrameworkWorld {
     await this.runFor(200);
   }
 
+  #hasWaitingDrain(): boolean {
+    const view = this.#view;
+    return view
+      .tasks()
+      .some(({ work, agentId }) => work?.kind === "app" && view.agent(agentId)?.hasWaitingDrain);
+  }
+
+  async #outlastHandover(): Promise<void> {
+    for (let ticks = 0; ticks < HANDOVER_TICKS && this.#hasWaitingDrain(); ticks += QUIET_TICKS)
+      await this.runFor(QUIET_TICKS);
+    if (this.#hasWaitingDrain()) this.#view.note("a drain waits for more than ten minutes");
+  }
+
   async #finish(): Promise<void> {
     const tenants = this.#tenants;
     this.trace.line("world", "the batch work is removed");
@@ -134,6 +163,7 @@ export class WorkloadsWorld extends FrameworkWorld {
     await this.runFor(400);
     await this.#settle("the users did not get what they want", () => {
       this.#incidents.reopenAgents();
+      tenants.apps?.endRollouts();
       return tenants.whyNotDone() ?? this.#whyTasksDiffer() ?? this.#checkers.whyUndecided();
     });
     this.verdict.guard(() => tenants.etcd?.check());
@@ -142,6 +172,12 @@ export class WorkloadsWorld extends FrameworkWorld {
 
   #settle(message: string, whyNot: () => string | null): Promise<void> {
     return this.until("convergence", whyNot, SETTLE_TICKS_MAX, message);
+  }
+
+  #whyLossIsUnseen(): string | null {
+    const [view, lost] = [this.#view, this.agents.find(({ life }) => life === null)];
+    const isUnseen = view.tasks().some(({ agentId }) => view.agent(agentId)?.hostname === lost?.name);
+    return this.#options.has.lostAgent && isUnseen ? "the masters have not noticed the lost agent" : null;
   }
 
   #whyTasksDiffer(): string | null {

@@ -1,0 +1,90 @@
+// Bugs of updates, canaries and drains.
+import type { Edit, Mutant } from "../mutant.ts";
+
+const ONE_UPDATED = { oneService: true, updates: true };
+const FEATURES: Readonly<Record<string, Mutant["features"]>> = {
+  "56a": { ...ONE_UPDATED, brokenVersions: true, lostAgent: false },
+  "56b": { ...ONE_UPDATED, brokenVersions: true, lostAgent: true },
+  "56c": {
+    ...ONE_UPDATED,
+    brokenVersions: true,
+    healthChecks: true,
+    atQuota: true,
+    crashes: true,
+    lostAgent: false,
+  },
+  "57a": { longDrains: true, jobs: false, brokenVersions: false },
+  "57b": { longDrains: true, jobs: false, brokenVersions: false },
+  "58a": { atQuota: true, waitingDrains: true, updates: false, jobs: true, arrays: true, preemption: true },
+  "58b": { ...ONE_UPDATED, atQuota: true, jobs: false },
+  "59a": { ...ONE_UPDATED, canaries: true },
+};
+
+const INSTANCES = "frameworks/services/core/instances";
+
+function edit(file: string, old: string, replacement: string): Edit {
+  return { file: `src/${file}.ts`, old, new: replacement };
+}
+
+function mutant(id: string, seed: number, why: string, ...edits: readonly Edit[]): Mutant {
+  return { id, why, edits, world: "rollouts", seed, ticks: 4_000, features: FEATURES[id] ?? {} };
+}
+
+export const ROLLOUT_MUTANTS: readonly Mutant[] = [
+  mutant(
+    "56a",
+    1,
+    "An update restarts only the new version.",
+    edit(`${INSTANCES}/replicated`, "bounds, planRepairs)", "bounds)"),
+  ),
+  mutant(
+    "56b",
+    1,
+    "An update does not replace the old instances of a lost agent.",
+    edit(`${INSTANCES}/repairs`, "made < count;", "made < 0;"),
+  ),
+  mutant(
+    "56c",
+    1,
+    "Instances that are never healthy keep the room that the last healthy version needs.",
+    edit(`${INSTANCES}/converge`, "makeRoomForRepairs(core, spec)", "void 0"),
+  ),
+  mutant(
+    "57a",
+    1,
+    "An agent kills an instance at the end of its handover time, although the drain waits.",
+    edit("contract/drains/handover", "drain.waits &&", "false &&"),
+  ),
+  mutant(
+    "57b",
+    1,
+    "The scheduler stops an instance at the end of its handover time, although the minimum needs it.",
+    edit(`${INSTANCES}/handover`, "< Math.max(1, healthyMin)", "< 0"),
+  ),
+  mutant(
+    "58a",
+    1,
+    "A replacement counts as growth beyond the guarantee, so it preempts nothing.",
+    edit(
+      "state/scheduling/shares/claimant",
+      "options.credit ?? NO_RESOURCES",
+      "this.#path.some(({ guarantees }) => guarantees.size > 0) ? NO_RESOURCES : (options.credit ?? NO_RESOURCES)",
+    ),
+  ),
+  mutant(
+    "58b",
+    1,
+    "The scheduler declares no moves, so a replacement waits at the limit.",
+    edit(
+      "frameworks/services/core/preemption/restarts",
+      "= outgoingInstance(core, spec, isReplacing)",
+      "= undefined",
+    ),
+  ),
+  mutant(
+    "59a",
+    1,
+    "Healthy canaries are promoted at once.",
+    edit("frameworks/services/core/deployments/canaries", "= promoteAfterSecondsOf(spec);", "= 0;"),
+  ),
+];
