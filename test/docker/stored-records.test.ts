@@ -1,4 +1,4 @@
-// A developer's service, job and container on a secured cluster. The previous release reads their records, and an
+// A developer's service, job and container on a secured cluster. Earlier releases read their records, and an
 // unreadable record costs them no task and no volume, and stops nothing else.
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
@@ -9,9 +9,10 @@ import type { StoreEntry } from "../../src/frameworks/sdk/index.ts";
 import { decodeEntries } from "../../src/frameworks/services/store/codec.ts";
 import { assertDefined } from "../../src/kernel/assert.ts";
 import { shellWord } from "../../src/kernel/text/shell-word.ts";
+import { ROLLBACK_FORMAT } from "../../src/state/format.ts";
 import { TYPES_BY_STORE } from "../records/recorded.ts";
 import { eventually } from "../support/cluster.ts";
-import { unpackVersion } from "../support/old-version.ts";
+import { PREVIOUS_RELEASE, unpackVersion } from "../support/old-version.ts";
 import type { DockerClient } from "./client.ts";
 import { type DockerCluster, startDockerCluster } from "./cluster.ts";
 
@@ -39,6 +40,11 @@ const api = (user: DockerClient, method: string, path: string, body?: object) =>
   );
 const stored = async (store: string): Promise<readonly StoreEntry[]> =>
   JSON.parse(await admin(`tepui store ls ${store} --owner services --json`));
+const inFormat = async (store: string, format: number) =>
+  (await stored(store)).flatMap((entry) => {
+    const type = entry.secret ? undefined : typeOfKey(TYPES_BY_STORE[store] ?? {}, entry.key);
+    return type ? { ...entry, value: encodeRecord(type, entry.key, decodeRecord(type, entry), format) } : [];
+  });
 const put = (store: string, key: string, value: string) =>
   admin(`tepui store put ${store} ${key} --owner services ${shellWord(value)}`);
 const volumes = () =>
@@ -83,15 +89,10 @@ afterAll(() => cluster?.destroy());
 test("the decoders of f4763dd8 read what this release writes in log format 12", async () => {
   const sources = await unpackVersion("f4763dd8", join(cluster.directory, "old"));
   const old = (file: string) => import(join(sources, "src/frameworks", file));
-  const inFormat12 = async (store: string) =>
-    (await stored(store)).flatMap((entry) => {
-      const type = entry.secret ? undefined : typeOfKey(TYPES_BY_STORE[store] ?? {}, entry.key);
-      return type ? { ...entry, value: encodeRecord(type, entry.key, decodeRecord(type, entry), 12) } : [];
-    });
   const [services, jobs, containers] = [
-    await inFormat12("marathon"),
-    await inFormat12("jobs"),
-    await inFormat12("docker"),
+    await inFormat("marathon", 12),
+    await inFormat("jobs", 12),
+    await inFormat("docker", 12),
   ];
   expect((await old("services/store/codec.ts")).decodeEntries(services)).toEqual(decodeEntries(services));
   expect((await old("docker/core/store-entries.ts")).parseStore(containers)).toEqual(parseStore(containers));
@@ -99,6 +100,19 @@ test("the decoders of f4763dd8 read what this release writes in log format 12", 
   const { parseStoreEntry: oldParse } = await old("jobs/core/store-entries.ts");
   for (const { key, value } of jobs)
     expect(oldParse(key, JSON.parse(value))).toEqual(parseStoreEntry(key, value));
+});
+
+test("the previous release reads what this one writes in its log format", async () => {
+  const paths = ["src", "package.json", "test/records"];
+  const sources = await unpackVersion(PREVIOUS_RELEASE, join(cluster.directory, "previous"), paths);
+  const codec = await import(join(sources, "src/frameworks/runtime/records/codec.ts"));
+  const { TYPES_BY_STORE: oldTypes } = await import(join(sources, "test/records/recorded.ts"));
+  for (const store of ["marathon", "jobs", "docker"]) {
+    const entries = await inFormat(store, ROLLBACK_FORMAT);
+    expect(entries).not.toEqual([]);
+    for (const { key, value } of entries)
+      expect(codec.readStored(codec.typeOfKey(oldTypes[store], key), value), key).toMatchObject({ ok: true });
+  }
 });
 
 const DAMAGE = [
