@@ -1,5 +1,7 @@
 // Reads labels of a task or of its status as the masters store them.
+
 import { type StoredTaskInfo, toEncodedMessage } from "../encoded-message.ts";
+import { type Cursor, nextField } from "./encoded-fields.ts";
 
 /** Protobuf tags of length-delimited fields of TaskInfo, TaskStatus, Labels and Label. */
 const TAGS = {
@@ -43,13 +45,6 @@ function decodedLabels({ labels }: Labeled, names: readonly string[]): Values {
   });
 }
 
-/** A position in a message with one character per byte. The latest field's value lies from `start` to `at`. */
-interface Cursor {
-  readonly message: string;
-  start: number;
-  at: number;
-}
-
 /** Skips the other fields without decoding them, because every launch and every row of a task list comes here. */
 function encodedLabels(message: string, labelsTag: number, names: readonly string[]): Values {
   const cursor = { message, start: 0, at: 0 };
@@ -74,28 +69,4 @@ function readLabel(cursor: Cursor, names: readonly string[], values: (string | u
     else if (tag === TAGS.value) value = cursor.message.slice(cursor.start, cursor.at);
   }
   if (index >= 0) values[index] = value;
-}
-
-/** Moves past one field and returns its tag. An unknown wire type ends the message. */
-function nextField(cursor: Cursor): number {
-  const tag = readVarint(cursor);
-  const wireType = tag % 8;
-  if (wireType === 0) readVarint(cursor);
-  else if (wireType === 1 || wireType === 5) cursor.at += wireType === 1 ? 8 : 4;
-  else if (wireType === 2) {
-    const length = readVarint(cursor);
-    cursor.start = cursor.at;
-    cursor.at += length;
-  } else cursor.at = cursor.message.length;
-  return tag;
-}
-
-function readVarint(cursor: Cursor): number {
-  let value = 0;
-  for (let factor = 1; cursor.at < cursor.message.length; factor *= 128) {
-    const byte = cursor.message.charCodeAt(cursor.at++);
-    value += (byte & 127) * factor;
-    if (byte < 128) break;
-  }
-  return value;
 }

@@ -1,7 +1,9 @@
 // When the leader may decide differently although the state has not changed. Each function returns a cluster time, or
 // infinity. A timeout that is missing here takes effect at the quick cluster's next idle pass.
+
 import { nextFilterExpiry } from "../../allocator/index.ts";
 import { minOf } from "../../kernel/lists.ts";
+import { isRetained } from "../../state/decide/agents/retention.ts";
 import type { ClusterState } from "../../state/model.ts";
 import {
   DISCONNECTED_HOLD_MS,
@@ -17,17 +19,12 @@ import { RESTART_REVIEW_MS } from "./limits.ts";
 
 const NEVER = Number.POSITIVE_INFINITY;
 
-export function nextExpiry({
-  allocator,
-  absentAgents,
-  absentFrameworks,
-  offers,
-  policy,
-}: ClusterState): number {
+export function nextExpiry(state: ClusterState): number {
+  const { allocator, absentAgents, absentFrameworks, offers, policy } = state;
   const [oldest] = offers.values();
   return Math.min(
     nextFilterExpiry(allocator) ?? NEVER,
-    minOf(absentAgents.values()),
+    minOf([...absentAgents].flatMap(([id, deadline]) => (isRetained(state, id) ? [] : deadline))),
     minOf(absentFrameworks.values()),
     (oldest?.madeAt ?? NEVER) + (policy.offerTimeoutMs ?? NEVER),
   );

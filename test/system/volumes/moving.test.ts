@@ -116,6 +116,18 @@ test("a Docker container follows its volume with its own files, whether it runs 
   await shop.run("docker rm -f app");
 });
 
+test("a drain stops a service of Compose that cannot move only if the operator says so", async () => {
+  const project = { services: { web: { image: "busybox", command: "sleep 600", stop_grace_period: "1s" } } };
+  await shop.run(`echo '${JSON.stringify(project)}' | docker compose -p site -f - up -d`);
+  const [host] = /host-\d/.exec(await shop.run("tepui ps | grep site-web")) ?? [];
+  await expect(asAdmin(`tepui agents drain ${host}`)).rejects.toThrow(
+    /site-web-1 cannot move.*nothing was stopped/s,
+  );
+  expect(await asAdmin("tepui agents list")).not.toMatch(/deactivated|drain/);
+  await asAdmin(`tepui agents drain ${host} --stop-containers --wait 60 && tepui agents reactivate ${host}`);
+  await shop.run("docker compose -p site down");
+});
+
 test("a drain whose move fails says why, and leaves the agent active", async () => {
   await shop.run("docker run --rm -v large:/data busybox dd if=/dev/zero of=/data/file bs=1M count=8");
   const source = await hostOf("large");

@@ -1,5 +1,6 @@
 // Limits the rate at which disconnected agents are marked unreachable (Mesos' --agent_removal_rate_limit). The limiter
 // reads only the replicated state, so a new leader continues at the same rate.
+
 import type { AgentId, Millis } from "../../../kernel/ids.ts";
 import type { AgentRemovalLimit } from "../../commands.ts";
 import type { Event } from "../../events.ts";
@@ -11,6 +12,7 @@ import {
   UNREACHABLE_AGENT_MS_MAX,
 } from "../../limits.ts";
 import type { ClusterState } from "../../model.ts";
+import { isRetained } from "./retention.ts";
 
 export interface DueAgents {
   /** Agents whose deadline has passed and that may be marked unreachable or pruned now. */
@@ -22,7 +24,8 @@ export interface DueAgents {
 
 export function dueAgents(state: ClusterState, now: Millis, limit: AgentRemovalLimit | undefined): DueAgents {
   const expired: AgentId[] = [];
-  for (const [id, deadline] of state.absentAgents) if (deadline <= now) expired.push(id);
+  for (const [id, deadline] of state.absentAgents)
+    if (deadline <= now && !isRetained(state, id)) expired.push(id);
   if (expired.length === 0 || limit === undefined || !(limit.isPaused || applies(state, now, limit)))
     return { due: expired, delayed: 0, isLimited: false };
   let permits = Math.min(

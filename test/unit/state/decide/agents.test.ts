@@ -1,5 +1,11 @@
 // Agent registration, disconnection, reregistration and removal, and the events that frameworks receive.
+
 import { describe, expect, it } from "vitest";
+import { encodeProtobuf } from "../../../../src/contract/codec/codec.ts";
+import { messageTypes } from "../../../../src/contract/message-types.ts";
+import { namedVolume } from "../../../../src/contract/named-volumes.ts";
+import { mountsSharedStorage } from "../../../../src/kernel/declarations/shared-storage.ts";
+import { toEncodedMessage } from "../../../../src/kernel/encoded-message.ts";
 import { asId, type FrameworkId } from "../../../../src/kernel/ids.ts";
 import { UNREACHABLE_AGENT_MS_MAX } from "../../../../src/state/limits.ts";
 import type { FrameworkCapability, TaskStateName } from "../../../../src/state/model.ts";
@@ -242,6 +248,27 @@ describe("an agent that stays disconnected", () => {
     expect(frameworkEvents(cluster.do({ kind: "expire" }))).toEqual([]);
     expect(cluster.state.agents.has(agentId)).toBe(false);
     expect(cluster.framework(id).completedTasks).toMatchObject([{ id: "t1", state: "TASK_UNREACHABLE" }]);
+  });
+
+  it.each([
+    ["stays known while a task may write to NFS", { type: "nfs", device: "nas:/db" }, true],
+    ["is removed despite a tmpfs", { type: "tmpfs", device: "tmpfs" }, false],
+  ] as const)("%s", (_, driverOptions, isKept) => {
+    const { cluster, id, agentId } = unreachable();
+    const volumes = [namedVolume({ name: "data", containerPath: "/data", driverOptions })];
+    const info = {
+      name: "db",
+      task_id: { value: "t1" },
+      agent_id: { value: agentId },
+      container: { type: "MESOS", volumes },
+    } as const;
+    expect(mountsSharedStorage(info)).toBe(isKept);
+    Object.assign(cluster.task(id, "t1"), {
+      wire: toEncodedMessage(encodeProtobuf(messageTypes.TaskInfo, info)),
+    });
+    cluster.wait(10 * UNREACHABLE_AGENT_MS_MAX);
+    cluster.do({ kind: "expire" });
+    expect(cluster.state.agents.has(agentId)).toBe(isKept);
   });
 
   it("cannot report statuses until it has registered again", () => {
