@@ -10,7 +10,13 @@ test.real(
     await cluster.createNamespace("shop", "--max share=100");
     const kim = await cluster.member("kim", "shop");
     const healthChecks = [
-      { protocol: "COMMAND", command: { value: "test -e ready" }, intervalSeconds: 2, timeoutSeconds: 1 },
+      {
+        protocol: "COMMAND",
+        command: { value: "test -e ready" },
+        delaySeconds: 0,
+        intervalSeconds: 2,
+        timeoutSeconds: 1,
+      },
     ];
     const app = { id: "/shop/web", instances: 2, cpus: 0.1, mem: 32, healthChecks };
     type Task = { id: string; slaveId: string; healthCheckResults?: { alive: boolean }[] };

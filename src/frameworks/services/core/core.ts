@@ -137,7 +137,7 @@ export interface DeploymentProgress {
     PathId,
     { readonly ms: number; readonly until: number; readonly failures: number }
   >;
-  /** For each run spec whose repairs wait for room. */
+  /** For each run spec whose repairs are pending. */
   readonly repairWaits: Map<PathId, RepairWait>;
   /** For each run spec on every agent: the vacated agents that the new version's constraints exclude. */
   readonly abandoned: Map<PathId, Set<string>>;

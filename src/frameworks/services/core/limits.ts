@@ -123,7 +123,7 @@ export const FAILURE_HOSTS_MAX = 5;
 /** After it subscribes, the scheduler needs this long to learn whether the canaries are still healthy. */
 export const PROMOTION_AFTER_FAILOVER_MS_MIN = 15_000;
 
-/** How long a repair waits for room before the update stops a new instance that is not ready. */
+/** How long a repair is pending before the update stops a new instance that is not ready. */
 export const REPAIR_WAIT_MS = 10_000;
 /** That wait grows by this factor with each consecutive failure of the old version. */
 export const REPAIR_WAIT_FACTOR = 3;
