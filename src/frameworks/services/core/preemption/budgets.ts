@@ -9,7 +9,7 @@ import { targetOf } from "../deployments/deployments.ts";
 import { instanceIdPrefix, isReady } from "../instances/instances.ts";
 import { healthChecksOf, healthyMinOf, instanceCountOf, isOnEveryAgent, isResident } from "../run-spec.ts";
 import { noticeOf } from "./notice.ts";
-import { restartsOf } from "./restarts.ts";
+import { restartsOf } from "./stated-restarts.ts";
 
 export function budgetsOf(core: Core): DisruptionBudgets {
   const budgets = [...core.state.specs.keys()].flatMap((id) => budgetOf(core, id) ?? []);

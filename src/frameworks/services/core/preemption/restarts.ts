@@ -1,53 +1,21 @@
-// Tells the master which instances will be replaced, so that it holds their resources and their quota.
+// Decides which instances will be replaced, so that the master holds their resources and their quota.
 
-import { DEMANDS_MAX, type Restart } from "../../../sdk/pure.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Instance, RunSpec } from "../../model.ts";
 import { describeInstance } from "../../placement/demand.ts";
 import { canaryCountOf } from "../canary-policy.ts";
 import { type Core, instancesOf, specOf } from "../core.ts";
 import { deploymentFor, targetOf } from "../deployments/deployments.ts";
-import { mustMove } from "../instances/leaving-agents.ts";
 import { REPLACEMENTS_COUNTED_MAX, VACANCY_MS_MAX } from "../limits.ts";
 import { hasEnded } from "../restart-policy.ts";
-import { configVersionOf, instanceCountOf, isOnEveryAgent, isResident, roleOf } from "../run-spec.ts";
-import { activeTasks } from "../tasks/reconcile.ts";
+import { configVersionOf, instanceCountOf, isOnEveryAgent, isResident } from "../run-spec.ts";
 
-const PLACED: ReadonlySet<Instance["condition"]> = new Set(["Provisioned", "Staging", "Starting", "Running"]);
-
-export function restartsOf(core: Core): readonly Restart[] {
-  const restarts: Restart[] = [];
-  for (const id of core.state.specs.keys()) {
-    const { spec, isReplacing } = targetOf(core, id);
-    if (spec === undefined || (!isReplacing && isComplete(core, spec))) continue;
-    const count = hasRun(core, id) ? missingCount(core, spec, isReplacing) : 0;
-    const outgoing = outgoingInstance(core, spec, isReplacing);
-    const move = outgoing && { outgoingTaskIds: activeTasks(outgoing).map(({ taskId }) => taskId) };
-    if (count > 0 || move) restarts.push({ group: id, role: roleOf(spec), count, ...move });
-  }
-  return restarts;
-}
-
-/**
- * Returns an instance that stops when a further one is ready, which therefore is not growth. There is none while the
- * service lacks instances, and canaries replace none before their promotion.
- */
-function outgoingInstance(core: Core, spec: RunSpec, isReplacing: boolean): Instance | undefined {
-  const { id } = spec.definition;
-  if (!isReplacing && !mayMove(core, id)) return undefined;
-  const placed = instancesOf(core, id).filter(
-    (each) => each.goal === "Running" && PLACED.has(each.condition),
-  );
-  if (isOnEveryAgent(spec) || isResident(spec) || placed.length < instanceCountOf(spec)) return undefined;
-  const leaving = placed.find((each) => mustMove(core, spec, each));
-  const hasCanaries = deploymentFor(core, id)?.canaries?.[id] !== undefined;
-  if (leaving !== undefined || !isReplacing || hasCanaries) return leaving;
-  return placed.find((each) => configVersionOf(specOf(core, each) ?? spec) !== configVersionOf(spec));
-}
-
-function mayMove({ moves, maintenance, draining }: Core, id: PathId): boolean {
-  return moves.has(id) || maintenance.size + draining.size > 0;
-}
+export const PLACED: ReadonlySet<Instance["condition"]> = new Set([
+  "Provisioned",
+  "Staging",
+  "Starting",
+  "Running",
+]);
 
 /** Returns the fields of a KILL for an instance that will be replaced. */
 export function restartOnKill(
@@ -69,29 +37,8 @@ export function restartOnKill(
   return { restart, ...(restartOn !== undefined && { restartOn }) };
 }
 
-/** Avoids reading the instances of most run specs. */
-function isComplete(core: Core, spec: RunSpec): boolean {
-  const { id } = spec.definition;
-  return (
-    !isOnEveryAgent(spec) &&
-    !core.launchQueue.has(id) &&
-    (!mayMove(core, id) || core.state.instancesOf.get(id)?.size === instanceCountOf(spec)) &&
-    (core.readyCounts.get(id) ?? 0) >= instanceCountOf(spec)
-  );
-}
-
-/** Keeps a large deployment of new run specs out of the statement. */
-function hasRun(core: Core, id: PathId): boolean {
-  const [first, second] = core.state.versions.get(id)?.values() ?? [];
-  if (first?.wasHealthy === true || second !== undefined || core.state.lastFailures.has(id)) return true;
-  if (core.deploymentOf.size > DEMANDS_MAX && core.deploymentOf.has(id)) return false;
-  return instancesOf(core, id).some(
-    ({ incarnation, condition }) => incarnation > 0 && !PLACED.has(condition),
-  );
-}
-
 /** How many instances of the target have yet to be launched. */
-function missingCount(core: Core, spec: RunSpec, isReplacing: boolean): number {
+export function missingCount(core: Core, spec: RunSpec, isReplacing: boolean): number {
   if (isOnEveryAgent(spec)) {
     const away = instancesOf(core, spec.definition.id).filter(({ condition }) =>
       condition.startsWith("Unreachable"),
