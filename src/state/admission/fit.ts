@@ -88,6 +88,19 @@ export class Fit {
     return this.#roomAfterStop()?.checkQuota() ?? null;
   }
 
+  /** Returns one of the agents on which the tasks' guarantee lets them preempt enough. Call it after all other checks. */
+  findReclaimable(agents: readonly Agent[]): Agent | undefined {
+    const suitable = new Map(
+      agents.filter((agent) => this.checkAgent(agent) === null).map((agent) => [agent.id, agent]),
+    );
+    const [first] = suitable.values();
+    if (first === undefined || this.#whole === undefined) return undefined;
+    const amounts = amountsOf(this.#state, this.#launch.tasks, first);
+    const excludedAgentIds = [...this.#state.agents.keys()].filter((id) => !suitable.has(id));
+    const found = this.#roomAfterStop()?.reclaim({ ...this.#whole, ...amounts, excludedAgentIds });
+    return found && suitable.get(found);
+  }
+
   /** Sorts the best agent first. Tasks stay on a preferred agent even if it has GPUs. */
   rank(agents: readonly Agent[], describe: (agent: Agent) => Omit<Candidate, "place">): readonly Agent[] {
     const avoids = this.#whole === undefined || avoidsGpus(this.#whole);

@@ -1,5 +1,6 @@
 // Selects the agent on which a framework's tasks could start after it has stopped the tasks that they replace.
 import type { AgentId, Millis } from "../../kernel/ids.ts";
+import { findMaintenance } from "../machines.ts";
 import type { Agent, ClusterState, Task } from "../model.ts";
 import { findNamedVolume } from "../named-volumes/model.ts";
 import { Fit } from "./fit.ts";
@@ -38,7 +39,20 @@ export function selectReplacementAgent(
     (agent) => refusalMessage(agent, fit.checkRoom(agent)),
   );
   if (typeof target === "object") return { target, tasks, replaced };
+  // A move is not growth. It could otherwise wait for ever, because its framework states no demand before the stop.
+  const reclaimable = isLeaving(state, replaced) ? fit.findReclaimable(agents) : undefined;
+  if (reclaimable !== undefined) return { target: reclaimable, tasks, replaced };
   return listRefusals(refusals, target) ?? "The cluster has no agent for the tasks";
+}
+
+function isLeaving(state: ClusterState, replaced: readonly Task[]): boolean {
+  return replaced.some(({ agentId }) => {
+    const agent = state.agents.get(agentId);
+    return (
+      agent !== undefined &&
+      (agent.deactivation !== undefined || findMaintenance(state, agent.spec) !== undefined)
+    );
+  });
 }
 
 /** The move has checked its target for the old task, and not for the new one. */

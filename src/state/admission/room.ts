@@ -11,12 +11,14 @@ import { checkRoom, type RoomNeeds, usableBy } from "../../placement/room.ts";
 import type { ClusterState, Framework, Task } from "../model.ts";
 import { DemandFit } from "../scheduling/demand/fit.ts";
 import { Holds } from "../scheduling/holds/holds.ts";
+import { PASS_WORK_MAX } from "../scheduling/limits.ts";
 import type { Demand } from "../scheduling/model.ts";
 import { Claimant } from "../scheduling/shares/claimant.ts";
 import { Ledger } from "../scheduling/shares/ledger.ts";
 import { Shares } from "../scheduling/shares/shares.ts";
 import { toWaiting, waitingDemands } from "../scheduling/shares/waiting.ts";
 import type { Withheld } from "../scheduling/shares/withheld.ts";
+import { Search, type SearchOptions } from "../scheduling/victims/search.ts";
 import type { AdmissionRefusal, QuotaRefusal } from "./refusals.ts";
 import { type Launch, resourcesOf } from "./tasks.ts";
 
@@ -25,6 +27,7 @@ export class RoomAfterStop {
   readonly #claimant: Claimant;
   readonly #withheld: Withheld;
   readonly #fit: DemandFit;
+  readonly #searchOptions: SearchOptions;
   readonly #released: Resources;
   /** The agents on which a restart hold will cover the task, so that it passes the holds of the queue. */
   readonly #isKeptOn: (agentId: AgentId) => boolean;
@@ -48,7 +51,9 @@ export class RoomAfterStop {
     const holds = new Holds(shares, { now, wall: asWallMillis(wall) }, cache, [
       ...waitingDemands(state, now),
     ]);
-    this.#withheld = holds.accessOf(toWaiting(state, framework.id, demand, [], now)).withheld;
+    const waiting = toWaiting(state, framework.id, demand, [], now);
+    this.#withheld = holds.accessOf(waiting).withheld;
+    this.#searchOptions = { cache, heldOn: [], mayPreempt: waiting.mayPreempt, now };
     this.#fit = new DemandFit(state, framework, demand, cache, now);
     // A reservation counts against the quota whether or not a task uses it.
     const resources = without(demand.resources, unreserved(this.#released.filter(({ meta }) => meta !== "")));
@@ -75,6 +80,15 @@ export class RoomAfterStop {
         };
     }
     return null;
+  }
+
+  /** Returns an agent on which the task's guarantee lets it preempt enough. It changes the accounts, so call it last. */
+  reclaim(demand: Demand): AgentId | undefined {
+    const { framework, rights } = this.#claimant;
+    if (!rights.isGuaranteed || !this.#searchOptions.mayPreempt) return undefined;
+    const search = new Search(this.#shares, framework, demand, this.#searchOptions);
+    search.restrict(this.#withheld);
+    return search.placeWithVictims(1, 0, PASS_WORK_MAX)[0]?.agentId;
   }
 
   /** @param promised what else will start on the agent, and is in no account yet */

@@ -33,6 +33,26 @@ test.real("a drain and an update preempt batch tasks before the instance stops",
   await lee.run("job stop filler");
 });
 
+test("a service without a surge stops first, but only if its guarantee frees room", async ({
+  admin,
+  agents,
+}) => {
+  const upgradeStrategy = { minimumHealthCapacity: 0, maximumOverCapacity: 0 };
+  await kim.run("service apply -", sleeper("web", 2, { upgradeStrategy }));
+  for (const { hostname } of agents) await admin.attempt(`agents reactivate ${hostname}`);
+  await lee.run("job run filler -d -n 6 --cpus 2 --mem 32 --time-limit 1h -- sleep 3000");
+  await admin.shows("agents list", /active +2.*active +2/s);
+  await admin.run("quota remove shop");
+  const before = await runningTasks(kim, "web");
+  await admin.run(`agents drain ${before[0]?.host}`);
+  await sleep(30_000);
+  expect(await runningTasks(kim, "web")).toEqual(before);
+  await admin.run("quota set shop --guarantee cpus:2 --limit cpus:2");
+  await admin.shows("agents list", "drained");
+  await until(async () => expect(await hostsOf("web")).toHaveLength(1));
+  await lee.run("job stop filler");
+});
+
 test("a rebalance and a restart work at the limits of CPUs and of tasks", async ({ admin, agents }) => {
   await kim.run("service rm web");
   await kim.run("service apply -", sleeper("web", 1, { instances: 2 }));

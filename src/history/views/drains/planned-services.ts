@@ -114,7 +114,7 @@ function moveOf(state: ClusterState, source: AgentId, leaving: Leaving): Planned
       priority: priorityOf(spec),
       outgoing,
       replicas: elsewhere.flatMap(({ place }) => (place === undefined ? [] : asId<AgentId>(place.agentId))),
-      mayPreempt: !stopsFirst(spec),
+      stopsFirst: stopsFirst(spec),
     }
   );
 }

@@ -28,8 +28,8 @@ export interface PlannedMove {
   readonly outgoing: readonly [Task, ...Task[]];
   /** The agents of the workload's other tasks. */
   readonly replicas: readonly AgentId[];
-  /** False if the framework states no demand before it stops the task. */
-  readonly mayPreempt: boolean;
+  /** The check before the stop counts on preemption only within a guarantee. */
+  readonly stopsFirst: boolean;
 }
 
 export type MoveForecast =
@@ -57,7 +57,8 @@ export class MovePlanner {
     const search = this.#view.searchFor(waiting);
     search.restrict(holds.accessOf(waiting).withheld);
     const [chosen] = this.#placeInUnused(search, move);
-    const [plan] = chosen ? [chosen] : search.placeWithVictims(1, 0, PLANNED_MOVES_WORK_MAX);
+    const mayPreempt = !move.stopsFirst || search.claimant.rights.isGuaranteed;
+    const [plan] = chosen || !mayPreempt ? [chosen] : search.placeWithVictims(1, 0, PLANNED_MOVES_WORK_MAX);
     this.#work += search.work + this.#state.agents.size;
     if (plan === undefined) return { obstacle: this.#obstacleOf(move, search.claimant) };
     const freed = quotaUsedBy(shares.ledger.state, move.outgoing);
@@ -66,7 +67,7 @@ export class MovePlanner {
     return { agentId: plan.agentId, victims: taskCount(plan) };
   }
 
-  #waitingOf({ work: { needs, check }, name, priority, outgoing, mayPreempt }: PlannedMove): Waiting {
+  #waitingOf({ work: { needs, check }, name, priority, outgoing, stopsFirst }: PlannedMove): Waiting {
     const { state } = this.#view.shares.ledger;
     const [{ frameworkId }] = outgoing;
     const excludedAgentIds = [...state.agents.values()].flatMap((agent) =>
@@ -83,8 +84,8 @@ export class MovePlanner {
     });
     return {
       ...waiting,
-      mayPreempt: mayPreempt && state.policy.preemption,
-      credit: state.format >= MOVES_SINCE || !mayPreempt ? quotaUsedBy(state, outgoing) : [],
+      mayPreempt: state.policy.preemption,
+      credit: state.format >= MOVES_SINCE || stopsFirst ? quotaUsedBy(state, outgoing) : [],
     };
   }
 
