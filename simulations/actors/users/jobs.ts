@@ -68,7 +68,9 @@ export class JobsUser extends User<RunningJobs> {
       ...trainingRoles(has.nestedRoles),
     ]);
     const object = objectOf("job", role, ARRAY + this.goals.size);
-    this.want(object, { work: this.define(object, this.#drawTimes(ARRAY_RUN_MS)), count: ARRAY_TASKS });
+    // Tasks that end would give a move room without preemption.
+    const times = this.#drawTimes(has.atQuota ? ARRAY_RUN_MS.slice(-1) : ARRAY_RUN_MS);
+    this.want(object, { work: this.define(object, times), count: ARRAY_TASKS });
   }
 
   /** Each call takes the next step that is due: an endless task, a job for its whole agent, and then two small jobs. */

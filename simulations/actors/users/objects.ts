@@ -82,6 +82,8 @@ export interface Waiting {
   readonly moves?: string;
   /** An instance of the last healthy version, for a service that is below its minimum. */
   readonly isRepair?: boolean;
+  /** Extends the deadlines. */
+  readonly delayMs?: number;
 }
 
 /** The roles that run only jobs. */

@@ -8,6 +8,8 @@ const PROOF_MS = 5_000;
 interface HealthyVersion {
   readonly work: Work;
   isProved: boolean;
+  /** During updates. */
+  crashes: number;
   /** Since when all of its instances have run without a break. */
   sinceMs: number;
   /** The latest goal, and how many of that goal's instances this version stands in for. */
@@ -38,6 +40,15 @@ export class HealthyVersions {
     return { work: version.work, minimum: Math.min(version.count, minimumOf(version.goal)) };
   }
 
+  crashed(work: Work): void {
+    const version = this.#versions.get(idOf(work));
+    if (version?.work === work && version.goal.work !== work) version.crashes++;
+  }
+
+  hasFailedAgain(service: UserObject): boolean {
+    return (this.of(service)?.crashes ?? 0) > 1;
+  }
+
   /** A version whose last instance was stopped does not start again. */
   retired(work: Work): void {
     const version = this.#versions.get(idOf(work));
@@ -60,7 +71,7 @@ export class HealthyVersions {
     const own = view.servingOf(work).filter((task) => task.work === work).length;
     const isComplete = own >= count && !view.canaries.isPaused(work);
     if (isComplete && this.#versions.get(idOf(work))?.work !== work)
-      this.#versions.set(idOf(work), { work, isProved: false, sinceMs: view.nowMs, goal, count });
+      this.#versions.set(idOf(work), { work, isProved: false, crashes: 0, sinceMs: view.nowMs, goal, count });
     const version = this.#versions.get(idOf(work));
     if (version === undefined) return;
     // An update that also raises the count adds only new instances.

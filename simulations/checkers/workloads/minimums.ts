@@ -122,6 +122,7 @@ export class Minimums {
   #crashed(task: SeenTask, work: Work): void {
     const view = this.#view;
     view.changes.touch(`crash ${idOf(work)}`);
+    view.healthyVersions.crashed(work);
     const isCurrent = view.changes
       .goalsSince(view.nowMs - DELAY_MS, work)
       .every((goal) => goal?.work === work && goal.count > 0);
@@ -149,7 +150,9 @@ export class Minimums {
   }
 
   #isExcused({ atMs, work, needed, cause }: Outage): boolean {
-    const { changes } = this.#view;
+    const { changes, healthyVersions } = this.#view;
+    // waits.ts has a longer deadline for this case.
+    if (cause === "crash during an update" && healthyVersions.hasFailedAgain(work)) return true;
     const isChanged = changes
       .goalsSince(atMs, work)
       .slice(-1)

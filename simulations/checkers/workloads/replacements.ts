@@ -4,6 +4,9 @@ import { type Goal, minimumOf, type Waiting } from "../../actors/users/objects.t
 import { isWithin } from "../preemption/usage.ts";
 import type { ClusterView, SeenTask } from "./view.ts";
 
+/** If the old version keeps failing, the update may be the fix, and gets this long to become healthy. */
+const FIX_MS_MAX = 90_000;
+
 type ServiceGoal = NonNullable<Goal>;
 
 export function replacementsOf(view: ClusterView, goal: ServiceGoal): readonly Waiting[] {
@@ -13,7 +16,8 @@ export function replacementsOf(view: ClusterView, goal: ServiceGoal): readonly W
 function repairsOf(view: ClusterView, { work }: ServiceGoal): readonly Waiting[] {
   const fallback = view.healthyVersions.fallbackOf(work);
   if (fallback === undefined || view.servingOf(work).length >= fallback.minimum) return [];
-  return [{ work: fallback.work, together: 1, isRepair: true }];
+  const delayMs = view.healthyVersions.hasFailedAgain(work) ? FIX_MS_MAX : 0;
+  return [{ work: fallback.work, together: 1, isRepair: true, delayMs }];
 }
 
 /** An instance moves to leave its agent, or to get a new version. One with a volume must stop first. */

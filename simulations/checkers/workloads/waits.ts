@@ -61,7 +61,7 @@ export class Waits {
       )) {
         const key = `${room} ${markerOf(waiting.work)}`;
         const sinceMs = Math.max(before.get(key) ?? view.nowMs, view.lastLaunchMsOf(waiting.work));
-        if (view.nowMs - sinceMs > DEADLINES[room].ms)
+        if (view.nowMs - sinceMs > DEADLINES[room].ms + (waiting.delayMs ?? 0))
           throw new CheckFailure(room, DEADLINES[room].message, { ...waiting, sinceMs });
         this.#sinceMs.set(key, sinceMs);
       }

@@ -1,9 +1,18 @@
 // Bugs of updates, canaries and drains.
 import type { Edit, Mutant } from "../mutant.ts";
 
-const ONE_UPDATED = { oneService: true, updates: true };
+const ONE_UPDATED = { oneService: true, updates: true, longDrains: false };
+const DRAINED_WHEN_FULL = {
+  atQuota: true,
+  waitingDrains: true,
+  updates: false,
+  jobs: true,
+  arrays: true,
+  preemption: true,
+  longDrains: false,
+};
 const FEATURES: Readonly<Record<string, Mutant["features"]>> = {
-  "56a": { ...ONE_UPDATED, brokenVersions: true, lostAgent: false },
+  "56a": { ...ONE_UPDATED, brokenVersions: true, lostAgent: false, canaries: false, jobs: false },
   "56b": { ...ONE_UPDATED, brokenVersions: true, lostAgent: true },
   "56c": {
     ...ONE_UPDATED,
@@ -11,13 +20,22 @@ const FEATURES: Readonly<Record<string, Mutant["features"]>> = {
     healthChecks: true,
     atQuota: true,
     crashes: true,
+    jobs: false,
     lostAgent: false,
   },
   "57a": { longDrains: true, jobs: false, brokenVersions: false },
   "57b": { longDrains: true, jobs: false, brokenVersions: false },
-  "58a": { atQuota: true, waitingDrains: true, updates: false, jobs: true, arrays: true, preemption: true },
+  "58a": {
+    ...DRAINED_WHEN_FULL,
+    gangs: false,
+    crashes: false,
+    constraints: false,
+    drains: false,
+    maintenance: false,
+  },
   "58b": { ...ONE_UPDATED, atQuota: true, jobs: false },
-  "59a": { ...ONE_UPDATED, canaries: true },
+  "58c": DRAINED_WHEN_FULL,
+  "59a": { ...ONE_UPDATED, canaries: true, brokenVersions: false, jobs: false },
 };
 
 const INSTANCES = "frameworks/services/core/instances";
@@ -33,37 +51,37 @@ function mutant(id: string, seed: number, why: string, ...edits: readonly Edit[]
 export const ROLLOUT_MUTANTS: readonly Mutant[] = [
   mutant(
     "56a",
-    1,
+    285,
     "An update restarts only the new version.",
     edit(`${INSTANCES}/replicated`, "bounds, planRepairs)", "bounds)"),
   ),
   mutant(
     "56b",
-    1,
+    6,
     "An update does not replace the old instances of a lost agent.",
     edit(`${INSTANCES}/repairs`, "made < count;", "made < 0;"),
   ),
   mutant(
     "56c",
-    1,
+    516,
     "Instances that are never healthy keep the room that the last healthy version needs.",
     edit(`${INSTANCES}/converge`, "makeRoomForRepairs(core, spec)", "void 0"),
   ),
   mutant(
     "57a",
-    1,
+    94,
     "An agent kills an instance at the end of its handover time, although the drain waits.",
     edit("contract/drains/handover", "drain.waits &&", "false &&"),
   ),
   mutant(
     "57b",
-    1,
+    94,
     "The scheduler stops an instance at the end of its handover time, although the minimum needs it.",
     edit(`${INSTANCES}/handover`, "< Math.max(1, healthyMin)", "< 0"),
   ),
   mutant(
     "58a",
-    1,
+    166,
     "A replacement counts as growth beyond the guarantee, so it preempts nothing.",
     edit(
       "state/scheduling/shares/claimant",
@@ -73,7 +91,7 @@ export const ROLLOUT_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "58b",
-    1,
+    120,
     "The scheduler declares no moves, so a replacement waits at the limit.",
     edit(
       "frameworks/services/core/preemption/restarts",
@@ -82,8 +100,14 @@ export const ROLLOUT_MUTANTS: readonly Mutant[] = [
     ),
   ),
   mutant(
+    "58c",
+    165,
+    "The check before a stop never counts on preemption, so a service without a surge stays on its agent.",
+    edit("state/admission/replacement", "isLeaving(state, replaced) ?", "false ?"),
+  ),
+  mutant(
     "59a",
-    1,
+    246,
     "Healthy canaries are promoted at once.",
     edit("frameworks/services/core/deployments/canaries", "= promoteAfterSecondsOf(spec);", "= 0;"),
   ),
