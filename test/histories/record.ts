@@ -111,6 +111,7 @@ function simulate(seed: string): History {
     answerInverseOffer,
     endMaintenance,
     toggleAgentActivation,
+    drainAndCancel,
     retryOperations,
     adoptStore,
     revokeCertificate,
@@ -311,6 +312,17 @@ function toggleAgentActivation(cluster: Cluster): boolean {
   if (agent === undefined || agent.deactivation !== undefined) return false;
   cluster.do({ kind: "deactivate-agent", agentId: agent.id });
   cluster.do({ kind: "reactivate-agent", agentId: agent.id });
+  return true;
+}
+
+function drainAndCancel(cluster: Cluster): boolean {
+  const agentId = [...cluster.state.agents.values()].find(({ tasks }) => tasks.size > 0)?.id;
+  if (agentId === undefined) return false;
+  for (const mode of [{ waits: true }, { isForced: true }] as const) {
+    const config = { maxGraceNanos: null, markGone: false, ...mode };
+    if (cluster.try({ kind: "drain-agent", agentId, config }).decision.kind === "rejected") return false;
+  }
+  cluster.do({ kind: "reactivate-agent", agentId, cancelsDrain: true });
   return true;
 }
 

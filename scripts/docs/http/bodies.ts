@@ -13,7 +13,6 @@ import type {
 import type { ReencryptionResult, StoreKeysView } from "../../../src/contract/calls/store-keys.ts";
 import type { UpgradeView } from "../../../src/contract/calls/upgrade.ts";
 import type { NetworkMembership } from "../../../src/contract/cluster-network.ts";
-import type { DrainPlan } from "../../../src/contract/drains/plan.ts";
 import type { VolumeInfo, VolumeListing, VolumeMovePlan } from "../../../src/contract/named-volumes.ts";
 import type {
   NamespaceChanges,
@@ -82,6 +81,7 @@ import type { serviceDetail, serviceRows } from "../../../src/history/views/serv
 import type { workloadTasks } from "../../../src/history/views/task-status/workload-tasks.ts";
 import type { taskDetail, taskList } from "../../../src/history/views/tasks.ts";
 import type { ReachabilityReport } from "../../../src/http/reachability.ts";
+import type { DrainPlan } from "../../../src/kernel/agents/drain-plan.ts";
 import type { RemainsListing } from "../../../src/kernel/declarations/remains.ts";
 import type { BackupPolicy } from "../../../src/kernel/volumes/backup-policy.ts";
 import type { WaitReason } from "../../../src/placement/reason.ts";

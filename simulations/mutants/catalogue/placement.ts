@@ -12,7 +12,15 @@ const FEATURES: Readonly<Record<string, Mutant["features"]>> = {
     teams: false,
     faults: false,
   },
-  "48a": { apps: true, jobs: true, arrays: true, crashes: true, preemption: false, faults: false },
+  "48a": {
+    apps: true,
+    rollouts: false,
+    jobs: true,
+    arrays: true,
+    crashes: true,
+    preemption: false,
+    faults: false,
+  },
 };
 
 function edit(file: string, old: string, replacement: string): Edit {

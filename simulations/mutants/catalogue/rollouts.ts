@@ -27,9 +27,7 @@ const FEATURES: Readonly<Record<string, Mutant["features"]>> = {
   "57b": { longDrains: true, jobs: false, brokenVersions: false },
   "58a": {
     ...DRAINED_WHEN_FULL,
-    gangs: false,
     crashes: false,
-    constraints: false,
     drains: false,
     maintenance: false,
   },
@@ -71,7 +69,7 @@ export const ROLLOUT_MUTANTS: readonly Mutant[] = [
     "57a",
     94,
     "An agent kills an instance at the end of its handover time, although the drain waits.",
-    edit("contract/drains/handover", "drain.waits &&", "false &&"),
+    edit("contract/handover", "drain.waits &&", "false &&"),
   ),
   mutant(
     "57b",
@@ -81,7 +79,7 @@ export const ROLLOUT_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "58a",
-    166,
+    4720,
     "A replacement counts as growth beyond the guarantee, so it preempts nothing.",
     edit(
       "state/scheduling/shares/claimant",

@@ -85,7 +85,11 @@ export class Incidents {
     // A restore would continue the backup's drains, and thus kill tasks.
     const mayMove = !(hasFaults && has.restore);
     return {
-      "array-started": [has.arrays, 8_000, () => this.#arrays++ < 2 && this.#tenants.jobs?.startArray()],
+      "array-started": [
+        has.arrays,
+        has.atQuota ? 2_000 : 8_000,
+        () => this.#arrays++ < 2 && this.#tenants.jobs?.startArray(),
+      ],
       "hold-provoked": [has.idleHold && !hasFaults, 1_000, () => this.#tenants.jobs?.provokeIdleHold()],
       "gang-provoked": [has.gangVictim && !hasFaults, 500, () => this.#provokeGangVictim()],
       "team-scaled": [teams.machines.length > 0, pauseMs / 3, () => teams.act()],
@@ -209,6 +213,8 @@ export class Incidents {
       ({ deactivation }) => deactivation?.drain?.maxGraceNanos === null,
     );
     const instances = view.tasks().filter(({ work }) => work?.kind === "app");
+    // The move must stay due until its deadline.
+    if (view.options.has.atQuota && agent?.deactivation?.drain?.state === "draining") return;
     if (agent === undefined) {
       if (instances.length > 0) this.#drainWithoutDeadline(pick(random, instances).agentId, { waits: true });
     } else if (agent.deactivation?.drain?.state !== "draining" || chance(random, 1 / 5))

@@ -104,7 +104,8 @@ function drawRoles(random: Random, has: Features, cpus: number): WorkloadsOption
     has.nestedRoles || chance(random, 2 / 3) ? weighted() : limited(),
   ]);
   return {
-    [SHOP]: guaranteed(),
+    // Fair share would give a move room without its guarantee.
+    [SHOP]: { ...guaranteed(), ...(has.atQuota && { weight: 0.1 }) },
     [LAB]: { limits: { cpus: 3 } },
     ...Object.fromEntries(training),
     ...(has.nestedRoles && {

@@ -3,8 +3,8 @@
 // master repeats it at every registration.
 
 import type { DrainRequest } from "../../contract/agent-protocol.ts";
-import { DRAIN_CANCELED, handoverMsOf } from "../../contract/drains/handover.ts";
 import { durationMs } from "../../contract/durations.ts";
+import { DRAIN_CANCELED, handoverMsOf } from "../../contract/handover.ts";
 import type { KillPolicy } from "../../contract/types.ts";
 import { isTerminal, type TaskRecord, taskKey } from "../checkpoints/records.ts";
 import { type Core, containerOf, saveDrain, saveTask, setSteadyDeadline } from "./core.ts";

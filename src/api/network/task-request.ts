@@ -15,7 +15,6 @@ import {
 } from "../../contract/cluster-network.ts";
 import { requestedAddresses } from "../../contract/container-options/delegated-network.ts";
 import { SHARED_PREFIX } from "../../contract/container-options/network-spec.ts";
-import { HANDOVER_LABEL } from "../../contract/handover-label.ts";
 import type {
   ContainerInfo,
   ExecutorInfo,
@@ -25,6 +24,7 @@ import type {
   TaskInfo,
 } from "../../contract/types.ts";
 import { ipVersionOf } from "../../kernel/address.ts";
+import { HANDOVER_LABEL } from "../../kernel/declarations/handover-label.ts";
 import type { NetworkRequest, RequestedNetwork, RequestedVip } from "../../state/network/commands.ts";
 
 /** Networks that every agent serves itself. */

@@ -183,8 +183,15 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   "agents deactivate": [["Stop offering an agent's resources", "tepui agents deactivate host-7"]],
   "agents reactivate": [["Resume offering an agent's resources", "tepui agents reactivate host-7"]],
   "agents drain": [
-    ["Drain an agent and wait up to five minutes", "tepui agents drain host-7 --max-grace 60 --wait 300"],
+    ["Show what would move where", "tepui agents drain host-7 --dry-run"],
+    ["Drain an agent and wait up to five minutes", "tepui agents drain host-7 --wait 300"],
   ],
+  "maintenance list": [["List the maintenance windows", "tepui maintenance list"]],
+  "maintenance show": [["Show a host's window", "tepui maintenance show host-7"]],
+  "maintenance schedule": [
+    ["Announce two hours of maintenance", "tepui maintenance schedule host-7 --start 22:00 --duration 2h"],
+  ],
+  "maintenance end": [["End or cancel a host's maintenance", "tepui maintenance end host-7"]],
   "agents mark-gone": [["Mark an agent as permanently gone", "tepui agents mark-gone host-7"]],
   "agents release": [["Let a reinstalled host reuse its agent ID", "tepui agents release host-7"]],
   "frameworks list": [["List the frameworks", "tepui frameworks list"]],

@@ -1,7 +1,7 @@
 // An agent of the quick cluster. Its tasks are timers, and only their terminal updates need an acknowledgement.
 
 import { decodeStored } from "../../contract/codec/encoded.ts";
-import { DRAIN_CANCELED, handoverMsOf } from "../../contract/drains/handover.ts";
+import { DRAIN_CANCELED, handoverMsOf } from "../../contract/handover.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { TaskStatus } from "../../contract/types.ts";
 import type { AgentId, ExecutorId, FrameworkId } from "../../kernel/ids.ts";

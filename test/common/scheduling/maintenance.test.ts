@@ -85,6 +85,7 @@ test("end brings up a machine that is down", async ({ admin }) => {
   });
   await admin.post("/machine/down", [gone]);
   expect(await admin.run("maintenance list")).toMatch(/gone +- +down +19/);
+  expect(await admin.run("maintenance show GONE")).toMatch(/state: +down/);
   await admin.run("maintenance end gone other");
   expect(await windowsOf(admin)).toEqual([]);
 });

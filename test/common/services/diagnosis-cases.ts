@@ -64,7 +64,7 @@ export async function expectCauseInCli(
     cli("debug", dataDirectory, "--at", at, "why", name),
   ]);
   for (const output of outputs) {
-    const causes = output.split("\n").filter((line) => /^ {2}[a-z ]+: /.test(line));
+    const causes = output.split("\n").filter((line) => /^ {2}[a-z][a-z ]*: /.test(line));
     expect(causes, output).toEqual([expect.stringMatching(text)]);
     expect(causes[0]).toContain(`  ${label}: `);
   }

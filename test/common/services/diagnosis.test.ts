@@ -42,7 +42,7 @@ test("a pending job has the same placement causes", async () => {
   await cli("job", "run", "--name", "batch", "--role", "small", "--cpus", "0.2", "-d", "--", "true");
   await diagnosed("batch", ({ causes }) => causes.length > 0);
   expect(await cli("why", "batch")).toMatch(
-    /^Job \/batch: 0 running\.\n {2}quota: role small [^\n]*\nLast change: batch job created.*\n$/,
+    /^Job \/batch: 0 running\.\n {2}quota: role small [^\n]*\n {4}in use in role small: service \/small\/quota .*\nLast change: batch job created.*\n$/,
   );
 });
 

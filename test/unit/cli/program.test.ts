@@ -103,7 +103,7 @@ describe("synonyms", () => {
   const LIST = ["ls", "list"];
   const SHOW = ["show", "inspect", "describe", "get", "info", "status"];
   const REMOVE = ["rm", "remove", "delete"];
-  const WITHOUT_PLURAL = ["docker", "kubernetes", "dns", "log", "upgrade", "rotate", "spark"];
+  const WITHOUT_PLURAL = ["docker", "kubernetes", "dns", "log", "upgrade", "rotate", "spark", "maintenance"];
   const namesOf = (command: Command) => [command.name(), ...command.aliases()];
   const groups = commands.filter((command) => command.commands.length > 0);
 

@@ -1,6 +1,6 @@
 // Shows where a drain would move an agent's services, and what cannot move.
 
-import type { DrainPlan } from "../../../src/contract/drains/plan.ts";
+import type { DrainPlan } from "../../../src/kernel/agents/drain-plan.ts";
 import { useHistoryQuery } from "../api/history.ts";
 
 /** A drain affects all namespaces, whichever the page shows. */

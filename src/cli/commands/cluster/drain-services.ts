@@ -1,6 +1,6 @@
 // What `tepui agents drain` says about the services and the containers on an agent.
 
-import type { DrainPlan } from "../../../contract/drains/plan.ts";
+import type { DrainPlan } from "../../../kernel/agents/drain-plan.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { groupBy } from "../../../kernel/lists.ts";
 import { clusterTarget, queryLeader } from "../../client/masters.ts";

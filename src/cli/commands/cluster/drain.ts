@@ -2,8 +2,8 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { InvalidArgumentError } from "commander";
-import type { DrainPlan } from "../../../contract/drains/plan.ts";
 import type { MaintenanceSchedule } from "../../../contract/types.ts";
+import type { DrainPlan } from "../../../kernel/agents/drain-plan.ts";
 import { clusterTarget, queryLeader } from "../../client/masters.ts";
 import { namesOf } from "../../client/volume-moves.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";

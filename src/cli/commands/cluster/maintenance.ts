@@ -1,4 +1,5 @@
 // `tepui maintenance`: schedules, lists and ends the maintenance windows of hosts.
+
 import { Command } from "commander";
 import type { MachineID, MaintenanceClusterStatus, MaintenanceSchedule } from "../../../contract/types.ts";
 import { formatInZone } from "../../../host/log-position/typed-time.ts";
@@ -12,6 +13,7 @@ import { type Setting, withSettings } from "../../flags/settings.ts";
 import { parseTimeLimit } from "../../flags/time-limit-flags.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
+import { addShow } from "../show.ts";
 
 const HOSTS = ["<host...>", "hostname or IP address; a window applies to all agents of the host"] as const;
 const EFFECT =
@@ -47,6 +49,7 @@ export function maintenanceCommand(): Command {
   const add = (name: string, description: string, settings: readonly Setting[] = operatorSettings) =>
     withSettings(group.command(name).description(description), settings);
   add("list", "list the hosts that have a maintenance window").action(list);
+  withSettings(showCommand(group), operatorSettings);
   add("schedule", "set or replace the maintenance window of hosts", scheduleSettings)
     .argument(...HOSTS)
     .action(schedule);
@@ -54,6 +57,23 @@ export function maintenanceCommand(): Command {
     .argument(...HOSTS)
     .action(end);
   return group;
+}
+
+function showCommand(group: Command): Command {
+  return addShow(group, {
+    noun: "maintenance window",
+    description: "show the maintenance window of a host",
+    argument: ["<host>", "hostname or IP address"],
+    fetch: fetchWindows,
+    namesOf: ({ hostname = "", ip = "" }) => [hostname.toLowerCase(), ip],
+    resolve: (host) => host.toLowerCase(),
+    advice: () => "use the IP address",
+    fieldsOf: ({ startMs, endMs, ...rest }) => ({ ...rest, start: time(startMs), end: time(endMs) }),
+  });
+}
+
+function time(ms: number | null): string {
+  return ms === null ? "-" : formatInZone(ms, localTimeZone());
 }
 
 async function schedule(hosts: readonly string[], flags: ScheduleFlags): Promise<void> {
@@ -92,7 +112,6 @@ async function change(flags: OperatorFlags, method: string, query: string, body?
 
 async function list(flags: OperatorFlags): Promise<void> {
   const windows = await fetchWindows(flags);
-  const time = (ms: number | null) => (ms === null ? "-" : formatInZone(ms, localTimeZone()));
   const toRow = ({ hostname = "-", ip = "-", state, startMs, endMs }: Window) => [
     hostname,
     ip,

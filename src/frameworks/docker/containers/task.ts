@@ -3,11 +3,11 @@
 import { TIME_LIMIT_LABEL } from "../../../contract/batch-tasks.ts";
 import { SHARED_PREFIX } from "../../../contract/container-options/network-spec.ts";
 import { RUN_OPTIONS_PARAMETER } from "../../../contract/container-options/run-options.ts";
-import { BATCH_LABEL } from "../../../contract/handover-label.ts";
 import { layerParameters } from "../../../contract/layers/request.ts";
 import { isOnAgent, namedVolume, type VolumeRequest } from "../../../contract/named-volumes.ts";
 import type { CommandInfo, ContainerInfo, Labels, TaskInfo } from "../../../contract/types.ts";
 import { architectureConstraint } from "../../../kernel/agents/architecture.ts";
+import { BATCH_LABEL } from "../../../kernel/declarations/handover-label.ts";
 import { RESTART_GROUP_LABEL } from "../../../kernel/declarations/restart-group.ts";
 import { CREATOR_LABEL, WORKLOAD_LABEL, workloadLabel } from "../../../kernel/declarations/workload.ts";
 import {

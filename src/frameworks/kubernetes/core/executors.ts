@@ -1,7 +1,7 @@
 // What control plane replicas and nodes have in common: launch, storage, status updates, backoff and stop.
 
 import { CLUSTER_NETWORK } from "../../../contract/cluster-network.ts";
-import { cancelsDrain } from "../../../contract/drains/handover.ts";
+import { cancelsDrain } from "../../../contract/handover.ts";
 import type { Offer, TaskStatus } from "../../../contract/types.ts";
 import { formatAddress } from "../../../kernel/address.ts";
 import type { KillCause } from "../../../kernel/declarations/kill-cause.ts";

@@ -2,9 +2,9 @@
 
 import { durationOfMs } from "../../../contract/durations.ts";
 import { TASK_CGROUP_LABEL } from "../../../contract/executor-labels.ts";
-import { BATCH_LABEL, HANDOVER_LABEL } from "../../../contract/handover-label.ts";
 import { PRIORITY_LABEL } from "../../../contract/priority-label.ts";
 import type { ExecutorInfo, KillPolicy, Resource, TaskInfo } from "../../../contract/types.ts";
+import { BATCH_LABEL, HANDOVER_LABEL } from "../../../kernel/declarations/handover-label.ts";
 import { creatorLabels } from "../../../kernel/declarations/workload.ts";
 import type { Random } from "../../../kernel/ports.ts";
 import { placementLabel, restartGroupLabel, workloadLabel } from "../../sdk/pure.ts";

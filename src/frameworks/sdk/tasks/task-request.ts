@@ -1,6 +1,5 @@
 // A task description for framework authors, and its conversion to a Mesos TaskInfo.
 
-import { BATCH_LABEL } from "../../../contract/handover-label.ts";
 import {
   isOnAgent,
   namedVolume,
@@ -20,6 +19,7 @@ import type {
   TaskInfo,
 } from "../../../contract/types.ts";
 import { formatAddress } from "../../../kernel/address.ts";
+import { BATCH_LABEL } from "../../../kernel/declarations/handover-label.ts";
 import { restartGroupLabel } from "../../../kernel/declarations/restart-group.ts";
 import { creatorLabels, type Workload, workloadLabel } from "../../../kernel/declarations/workload.ts";
 import { choosePorts } from "../../../placement/resources/ports.ts";

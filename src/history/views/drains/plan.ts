@@ -1,8 +1,8 @@
 // The drain view: where the services of an agent would go or, during its drain, why they are still there.
 
-import type { DrainedWorkload, DrainPlan } from "../../../contract/drains/plan.ts";
-import { BATCH_LABEL } from "../../../contract/handover-label.ts";
 import { causeLine } from "../../../frameworks/diagnosis/format.ts";
+import type { DrainedWorkload, DrainPlan } from "../../../kernel/agents/drain-plan.ts";
+import { BATCH_LABEL } from "../../../kernel/declarations/handover-label.ts";
 import { readTaskLabel } from "../../../kernel/declarations/task-labels.ts";
 import { type AgentId, asId } from "../../../kernel/ids.ts";
 import { workloadOf } from "../../../state/declarations/workloads.ts";

@@ -1,7 +1,5 @@
 // Places a replacement for each instance on an agent, in the order of the services' priorities.
 
-import type { DrainedWorkload } from "../../../contract/drains/plan.ts";
-import { DEFAULT_HANDOVER, HANDOVER_LABEL } from "../../../contract/handover-label.ts";
 import { replacementTask } from "../../../frameworks/diagnosis/service.ts";
 import { runsAtMostOnce } from "../../../frameworks/services/core/restart-policy.ts";
 import {
@@ -12,6 +10,8 @@ import {
 } from "../../../frameworks/services/core/run-spec.ts";
 import type { Instance, RunSpec } from "../../../frameworks/services/model.ts";
 import type { Place } from "../../../frameworks/shared/placement/place.ts";
+import type { DrainedWorkload } from "../../../kernel/agents/drain-plan.ts";
+import { DEFAULT_HANDOVER, HANDOVER_LABEL } from "../../../kernel/declarations/handover-label.ts";
 import { readTaskLabel } from "../../../kernel/declarations/task-labels.ts";
 import { type AgentId, asId } from "../../../kernel/ids.ts";
 import { partition } from "../../../kernel/lists.ts";

@@ -1,8 +1,8 @@
 // Stops an instance on a draining agent that has had no replacement for its handover time, if the service keeps its
 // minimum without it. Otherwise the instance keeps running, and the drain waits.
 
-import { DEFAULT_HANDOVER, HANDOVER_LABEL } from "../../../../contract/handover-label.ts";
 import { readLabel } from "../../../../contract/labels.ts";
+import { DEFAULT_HANDOVER, HANDOVER_LABEL } from "../../../../kernel/declarations/handover-label.ts";
 import { minOf, partition } from "../../../../kernel/lists.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Instance, RunSpec } from "../../model.ts";

@@ -1,7 +1,7 @@
 // Applies task status updates. An update can be duplicated, late, or about an expunged task. Unknown running tasks are
 // killed.
 
-import { cancelsDrain } from "../../../../contract/drains/handover.ts";
+import { cancelsDrain } from "../../../../contract/handover.ts";
 import type { NetworkInfo, TaskStatus } from "../../../../contract/types.ts";
 import {
   endFields,

@@ -1,9 +1,9 @@
 // Builds task and executor labels: the definition's own, the priority, and the handover time for agent drains.
 
-import { DEFAULT_HANDOVER, HANDOVER_LABEL } from "../../../../contract/handover-label.ts";
 import { readLabel } from "../../../../contract/labels.ts";
 import { PRIORITY_LABEL } from "../../../../contract/priority-label.ts";
 import type { Labels } from "../../../../contract/types.ts";
+import { DEFAULT_HANDOVER, HANDOVER_LABEL } from "../../../../kernel/declarations/handover-label.ts";
 import { CREATOR_LABEL } from "../../../../kernel/declarations/workload.ts";
 import { placementLabelFor } from "../../../sdk/placement/label.ts";
 import { workloadLabel } from "../../../sdk/pure.ts";

@@ -1,11 +1,11 @@
 // How long a task keeps running on a draining agent, and the status updates with which the agent tells its framework.
 
-import { parseWorkload, WORKLOAD_LABEL } from "../../kernel/declarations/workload.ts";
-import type { DrainRequest } from "../agent-protocol.ts";
-import { isBatchTask } from "../batch-tasks.ts";
-import { DEFAULT_HANDOVER, HANDOVER_LABEL } from "../handover-label.ts";
-import { labelTextsOf, readLabel } from "../labels.ts";
-import type { TaskInfo, TaskStatus } from "../types.ts";
+import { DEFAULT_HANDOVER, HANDOVER_LABEL } from "../kernel/declarations/handover-label.ts";
+import { parseWorkload, WORKLOAD_LABEL } from "../kernel/declarations/workload.ts";
+import type { DrainRequest } from "./agent-protocol.ts";
+import { isBatchTask } from "./batch-tasks.ts";
+import { labelTextsOf, readLabel } from "./labels.ts";
+import type { TaskInfo, TaskStatus } from "./types.ts";
 
 /** A status update with these fields withdraws the announcement of a drain. */
 export const DRAIN_CANCELED = {
