@@ -12,6 +12,8 @@ import type { Cause } from "./model.ts";
 export interface Environment {
   /** Null if the agent is connected. */
   readonly absence: (place: Pick<Place, "agentId" | "host">) => AbsentAgent | null;
+  /** Whether the agent is in the maintenance schedule, if the caller knows that. */
+  readonly hasMaintenance?: (agentId: string) => boolean;
   /** Returns why the task waits, with the deciding cause first. */
   readonly placement: (task: WaitingTask) => readonly Cause[];
   /** The services that the current step of the deployment waits for, if the caller knows them. */

@@ -67,7 +67,7 @@ export type InstanceCause =
   | { readonly kind: "claim-conflict"; readonly message: string }
   /** The old instances keep running, because the check of their replacements has not passed. */
   | { readonly kind: "update-held"; readonly message: string }
-  /** Instances still run on a draining agent. */
+  /** Instances still run on an agent that is draining or scheduled for maintenance. */
   | { readonly kind: "draining"; readonly message: string }
   /** The framework does not manage the workload, because it cannot read a stored record. */
   | { readonly kind: "unreadable-record"; readonly message: string }

@@ -5,6 +5,8 @@ import { partition } from "../../kernel/lists.ts";
 import { formatCount } from "../../kernel/text/format-count.ts";
 import { matchRegex } from "../../placement/constraints/regex.ts";
 import { isOnRootDisk, selectDisks } from "../../placement/disks.ts";
+import { checkMaintenance, type Site } from "../../placement/feasible.ts";
+import type { Refusal } from "../../placement/refusal.ts";
 import { canaryStatusOf } from "../services/canary-status.ts";
 import { canaryCountOf } from "../services/core/canary-policy.ts";
 import type { RecordedFailure } from "../services/core/instances/failures.ts";
@@ -262,20 +264,22 @@ function isUnplaced(service: ServiceRecords, live: readonly Instance[]): boolean
   return !isPaused && current.length < count;
 }
 
-/** The replacement of an instance on a draining agent is not persisted until it is placed. */
+/** The replacement of an instance that leaves its agent is not persisted until it is placed. */
 function drainCauses(
   service: PlacedService,
   present: readonly Instance[],
   environment: Environment,
 ): readonly Cause[] {
+  const canMove = !isPinned(service.spec) && !isOnEveryAgent(service.spec);
   const [leaving, staying] = partition(
     present.filter(({ condition }) => condition === "Running" || STARTING.has(condition)),
-    ({ place }) => place?.isDraining === true,
+    ({ place }) =>
+      place?.isDraining === true || (canMove && environment.hasMaintenance?.(place?.agentId ?? "") === true),
   );
   const [first] = leaving;
   if (first === undefined) return [];
   const hosts = [...new Set(leaving.map(({ place }) => place?.host))].join(", ");
-  const subject = `${formatCount(leaving.length, "instance")} must leave ${hosts}`;
+  const subject = `${formatCount(leaving.length, "instance")} must leave ${hosts}${first.place?.isDraining ? "" : " for its maintenance"}`;
   if (runsAtMostOnce(service.spec))
     return [{ kind: "draining", message: `${subject}, and the restart policy allows no replacement` }];
   const ofVersion = { ...service, spec: service.specAt(first.specVersion) ?? service.spec };
@@ -294,7 +298,13 @@ export function replacementTask(service: PlacedService, leaving: readonly Instan
     countsLeavingPeers(spec) && !stopsFirst(spec)
       ? instances
       : instances.filter((each) => !leaving.includes(each));
-  return taskOf({ ...service, instances: peers }, undefined);
+  const { demand, check } = taskOf({ ...service, instances: peers }, undefined);
+  return { demand, check: (site, total) => checkSchedule(site) ?? check?.(site, total) ?? null };
+}
+
+/** The services avoid an agent for as long as it is in the maintenance schedule. */
+function checkSchedule({ maintenance }: Site): Refusal | null {
+  return checkMaintenance({ maintenanceLeadMs: Infinity }, maintenance, 0);
 }
 
 /** Whether a replacement for the first instance could start on another agent now. */

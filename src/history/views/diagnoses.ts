@@ -218,7 +218,7 @@ function containerDiagnoses(
 
 /**
  * Diagnoses the service, the job and the container with this name. With an empty name, returns all services whose diagnosis has a
- * cause. A name that ends in a slash is a group, and returns all of its services and its first containers.
+ * cause or canaries. A name that ends in a slash is a group, and returns all of its services and its first containers.
  * @param wallMs the current time, for the ages of backups
  */
 export function diagnoseByName(
@@ -232,7 +232,7 @@ export function diagnoseByName(
   if (path.endsWith("/")) {
     const ids = [...readRecords(state, "marathon", "wanted/", inflate)].map(([id]) => id);
     const all = ids.filter((id) => id.startsWith(path)).flatMap((id) => diagnose(id) ?? []);
-    if (name === "") return all.filter(({ causes }) => causes.length > 0);
+    if (name === "") return all.filter(({ causes, canaries }) => causes.length > 0 || canaries !== undefined);
     return [...all, ...containerDiagnoses(state, (each) => each.startsWith(path), inflate, wallMs)];
   }
   const both = [diagnose(path), jobDiagnosis(state, name, inflate, wallMs)];

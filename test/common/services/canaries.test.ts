@@ -19,6 +19,7 @@ test.real(
     );
     await cluster.restart([...cluster.masters, ...cluster.services]);
     expect(await kim.run("service scale web 3")).toContain("beside 3 stable instances");
+    await kim.shows("service ls", "awaiting promotion");
     const shown = await kim.run("service show web");
     expect(shown).toMatch(/awaiting promotion.+no problem found.+tepui service promote/s);
     expect(shown.match(/(canary|stable)$/gm)?.sort()).toEqual(["canary", "stable", "stable", "stable"]);

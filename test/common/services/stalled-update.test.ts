@@ -38,6 +38,7 @@ test.real(
     await healthy(2, ({ slaveId }) => slaveId !== first?.slaveId);
     await kim.run("service scale web 3 --force -d");
     await healthy(3);
+    expect(await kim.run("service show web")).toMatch(/running, healthy .* old\n/);
     await kim.run("service rollback web");
     expect(await kim.run("service ls")).toMatch(/2\/2 +touch ready/);
   },

@@ -31,7 +31,7 @@ test.real("the dry run says what cannot move, and changes nothing", async ({ adm
 
 test.real("the drain waits and says why, also after a restart of all daemons", async (cluster) => {
   expect(await cluster.admin.fails(`agents drain ${here} --wait 1`)).toContain(
-    "The drain waits for service /shop/web",
+    "Service /shop/web has not moved yet",
   );
   const daemons = [...cluster.masters, ...cluster.services, ...cluster.agents];
   await Promise.all(daemons.map((each) => each.stop("SIGKILL")));
@@ -109,6 +109,14 @@ test("the plan counts its earlier moves, and the drain ends when there is room",
   await admin.run("service rm /payroll");
   await admin.shows("agents list", "drained");
   expect(await runningTasks(kim, "web")).toMatchObject([{ host: other }, { host: other }]);
+});
+
+test("the plan and why know that services avoid a host with a maintenance window", async ({ admin }) => {
+  await admin.run(`agents reactivate ${here}`);
+  await admin.run(`maintenance schedule ${here} --start 3d`);
+  expect(await admin.run(`agents drain ${other} --dry-run`)).toMatch(/Cannot move .*maintenance/);
+  await admin.run(`maintenance schedule ${other} --start 3d`);
+  await kim.shows("why web", `2 instances must leave ${other} for its maintenance`);
 });
 
 test("a member's plan has nothing of other namespaces", async (cluster) => {

@@ -56,7 +56,7 @@ export function AgentActions({ id, host, tasks, isDeactivated }: AgentActionsPro
         <p>
           {tasks === 0
             ? "The agent has no tasks."
-            : `This kills ${formatCount(tasks, "task")}. Frameworks can launch replacements on other agents.`}
+            : `The agent has ${formatCount(tasks, "task")}. Services move to other agents where they can, and other tasks are killed.`}
         </p>
         {tasks > 0 && (
           <p>

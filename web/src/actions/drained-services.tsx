@@ -23,7 +23,7 @@ export function DrainedServices({ id }: { readonly id: string }) {
       {data.workloads.some(({ outcome }) => outcome === "blocked") && (
         <p className="notice">
           {data.waits
-            ? "The drain waits rather than take a service below its minimum. Reactivate the agent to cancel it."
+            ? "The drain waits rather than take a service below its minimum. Reactivate the agent to cancel it, or run tepui agents drain --force."
             : "Instances that cannot move stop after 10 minutes, because the masters run without --waiting-drains."}
         </p>
       )}

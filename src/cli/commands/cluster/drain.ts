@@ -179,7 +179,7 @@ async function waitUntilDrained(agentId: string, flags: OperatorFlags, deadlineM
     if (agent === undefined || agent.drain_info?.state === "DRAINED") return;
     if (performance.now() > deadlineMs) {
       const plan = await fetchDrainPlan(agentId, flags);
-      for (const line of drainPlanLines(plan, agent.hostname, flags)) printNotice(line);
+      for (const { text } of plan?.workloads ?? []) printNotice(text);
       throw new Error(
         `timed out waiting for agent ${agentId} to drain; check with ${LIST_COMMAND}, or run the command again to keep waiting`,
       );

@@ -95,6 +95,7 @@ async function end(hosts: readonly string[], flags: OperatorFlags): Promise<void
   const query = others.map((host) => `host=${encodeURIComponent(host)}`).join("&");
   if (others.length > 0) await change(flags, "DELETE", `?${query}`);
   if (down.length > 0) await sendToLeader(clusterTarget(flags), "POST", "/machine/up", down);
+  printNotice(`ended the maintenance of ${hosts.join(", ")}`);
   await list(flags);
 }
 

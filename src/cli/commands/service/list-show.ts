@@ -190,7 +190,7 @@ async function showApp(client: ServicesClient, app: AppView, flags: ServiceFlags
     ...(await causeLines(diagnosis, flags)),
     ...(await labelErrorLines(client, app)),
     ...virtualAddressLines(virtualAddresses),
-    ...(rows.length === 0 ? [] : ["", ...instanceTable("ADDRESS", rows, diagnosis)]),
+    ...(rows.length === 0 ? [] : ["", ...instanceTable("ADDRESS", rows, diagnosis, versionsInUpdate(app))]),
     ...digestLines(app.imageDigests),
     ...configLines(app.configs),
     ...(older.length === 0 ? [] : ["", `older versions: ${older.slice(0, VERSIONS_LISTED_MAX).join(", ")}`]),
@@ -201,13 +201,26 @@ function instanceTable(
   place: string,
   rows: readonly (readonly string[])[],
   diagnosis: DiagnosisReport | undefined,
+  versions: readonly string[] = [],
 ): readonly Line[] {
   const [header, canaries] = [["INSTANCE", place, "STATE", "SINCE"], diagnosis?.canaries];
-  if (canaries === undefined) return table(header, rows);
+  const labels =
+    canaries === undefined
+      ? versions
+      : rows.map(([id = ""]) => (isCanary(canaries, id) ? "canary" : "stable"));
+  if (labels.length === 0) return table(header, rows);
   return table(
     [...header, "VERSION"],
-    rows.map((row) => [...row, isCanary(canaries, row[0] ?? "") ? "canary" : "stable"]),
+    rows.map((row, at) => [...row, labels[at] ?? ""]),
   );
+}
+
+/** One for each task, or none if all tasks have the current configuration. */
+function versionsInUpdate({ tasks = [], versionInfo }: AppView): readonly string[] {
+  const versions = tasks.map(({ version }) =>
+    version < (versionInfo?.lastConfigChangeAt ?? "") ? "old" : "new",
+  );
+  return versions.includes("old") ? versions : [];
 }
 
 function digestLines(digests: AppView["imageDigests"]): readonly Line[] {

@@ -1,6 +1,7 @@
 // `tepui service update`: changes the named fields of an app and leaves all others as they are.
 
 import { type Command, InvalidArgumentError } from "commander";
+import { CANARY_LABEL } from "../../../frameworks/services/core/canary-policy.ts";
 import { exclusiveStorageOf } from "../../../frameworks/services/definitions/mounted-volumes.ts";
 import {
   defaultStrategiesOf,
@@ -29,6 +30,7 @@ import { minHealthySetting, prioritySetting } from "../../flags/priority-flags.t
 import { positiveNumber, wholeNumber, withSettings } from "../../flags/settings.ts";
 import { megabytes } from "../../flags/sizes.ts";
 import { toMounts } from "../../flags/workload-flags.ts";
+import { printNotice } from "../../output/terminal.ts";
 import { type CanaryFlags, withCanaryLabels } from "./canaries.ts";
 import { type FollowFlags, finishDeployment, followSettings } from "./follow-deployment.ts";
 import { requireNewFields } from "./new-fields.ts";
@@ -141,6 +143,10 @@ async function update(
     flags.autoscaling !== false
   )
     return command.error("error: specify a field to change, such as --image");
+  if (flags.canary === undefined && CANARY_LABEL in (spec.definition.labels ?? {}))
+    printNotice(
+      `${id} has the label ${CANARY_LABEL}, so a new version starts as a canary; --canary 0 removes it`,
+    );
   const {
     version: _version,
     versionInfo: _info,

@@ -39,7 +39,7 @@ function remainingServices(
   return pathsOf(state, tasks, "service").map((name) => {
     const causes = diagnose(name)?.causes ?? [];
     const cause = causes.find(({ kind }) => kind !== "draining") ?? causes[0];
-    const text = `The drain waits for service ${name}${cause === undefined ? "" : ` (${causeLine(cause)})`}.`;
+    const text = `Service ${name} has not moved yet${cause === undefined ? "" : ` (${causeLine(cause)})`}.`;
     return { kind: "service", name, outcome: "blocked", text };
   });
 }

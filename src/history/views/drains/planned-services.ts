@@ -10,6 +10,7 @@ import {
 } from "../../../frameworks/services/core/run-spec.ts";
 import type { Instance, RunSpec } from "../../../frameworks/services/model.ts";
 import type { Place } from "../../../frameworks/shared/placement/place.ts";
+import { formatAddress } from "../../../kernel/address.ts";
 import type { DrainedWorkload } from "../../../kernel/agents/drain-plan.ts";
 import { DEFAULT_HANDOVER, HANDOVER_LABEL } from "../../../kernel/declarations/handover-label.ts";
 import { readTaskLabel } from "../../../kernel/declarations/task-labels.ts";
@@ -80,13 +81,14 @@ function outcomeOf(state: ClusterState, planner: MovePlanner, source: AgentId, l
   if ("obstacle" in forecast) return blocked(leaving, forecast.obstacle);
   const place = placeOn(unfilteredState(state), forecast.agentId);
   instances[instances.indexOf(instance)] = { ...instance, place };
+  const target = agentNameOf(unfilteredState(state), forecast.agentId);
   const victims =
     forecast.victims === 0 ? "" : `, and preempt ${formatCount(forecast.victims, "task")} there`;
   const outage = stopsFirst(spec) ? " It stops first, because its volume allows one writer." : "";
   return {
     outcome: "moves",
     to: place.host,
-    text: `Would move ${subject} to ${place.host}${victims}.${outage}`,
+    text: `Would move ${subject} to ${target}${victims}.${outage}`,
   };
 }
 
@@ -117,6 +119,15 @@ function moveOf(state: ClusterState, source: AgentId, leaving: Leaving): Planned
       stopsFirst: stopsFirst(spec),
     }
   );
+}
+
+/** Adds the port if the host has several agents. */
+function agentNameOf(state: ClusterState, agentId: AgentId): string {
+  const { hostname: host, port } = agentOf(state, agentId).spec;
+  const isShared = [...state.agents.values()].some(
+    ({ id, spec }) => id !== agentId && spec.hostname === host,
+  );
+  return isShared ? formatAddress({ host, port }) : host;
 }
 
 function placeOn(state: ClusterState, agentId: AgentId): Place {

@@ -4,12 +4,14 @@ import type { Environment, WaitingTask } from "../../../frameworks/diagnosis/env
 import { isTransient } from "../../../frameworks/diagnosis/model.ts";
 import { volumeReason } from "../../../frameworks/diagnosis/named-volumes.ts";
 import { needsOf, withVolumes } from "../../../frameworks/sdk/placement/needs.ts";
+import { asId } from "../../../kernel/ids.ts";
 import { groupBy } from "../../../kernel/lists.ts";
 import type { Needs } from "../../../placement/needs.ts";
 import { type WaitReason, type WaitReasons, withDetail } from "../../../placement/reason.ts";
 import type { Refusal } from "../../../placement/refusal.ts";
 import { avoidsGpus } from "../../../placement/room.ts";
 import { agentOf } from "../../../state/lookups.ts";
+import { findMaintenance } from "../../../state/machines.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import { scarceRoomOn } from "../../../state/named-volumes/agent-share.ts";
 import { volumeStatus } from "../../../state/named-volumes/model.ts";
@@ -57,6 +59,10 @@ export function createDiagnosisEnvironment(state: ClusterState, frameworkName: s
     );
   return {
     absence: ({ agentId, host }) => absenceOf(state, agentId, host),
+    hasMaintenance(agentId) {
+      const agent = whole.maintenance.machines.size === 0 ? undefined : whole.agents.get(asId(agentId));
+      return agent !== undefined && findMaintenance(whole, agent.spec) !== undefined;
+    },
     placement(task) {
       if (isDisconnected) return [{ kind: "scheduler-disconnected" }];
       const { work, volumes } = workOf(state, task);
