@@ -2,7 +2,10 @@
 import type { Event } from "../../../src/state/events.ts";
 import type { Goal, Work } from "../../actors/users/objects.ts";
 import { type Check, createCheck } from "../check.ts";
-import type { ClusterView, SeenTask } from "./view.ts";
+import type { HealthyVersions } from "./healthy-versions.ts";
+import type { Seen, SeenTask } from "./seen.ts";
+
+type View = Seen & { readonly healthyVersions: HealthyVersions };
 
 const check: Check = createCheck("canaries-wait");
 
@@ -16,11 +19,11 @@ interface Health {
 }
 
 export class Canaries {
-  readonly #view: ClusterView;
+  readonly #view: View;
   readonly #health = new Map<Work, Health>();
   readonly #promoted = new Set<Work>();
 
-  constructor(view: ClusterView) {
+  constructor(view: View) {
     this.#view = view;
   }
 

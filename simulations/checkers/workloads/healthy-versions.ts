@@ -1,6 +1,8 @@
 // The last healthy version of each service, as its user can tell: the latest one that ran all of its instances.
 import { type Goal, idOf, minimumOf, type UserObject, type Work } from "../../actors/users/objects.ts";
-import type { ClusterView } from "./view.ts";
+import type { Seen } from "./seen.ts";
+
+type View = Seen & { readonly canaries: Record<"isPaused" | "mayBePaused", (work: Work) => boolean> };
 
 /** After this time, the framework has certainly seen that the instances are healthy. */
 const PROOF_MS = 5_000;
@@ -18,11 +20,11 @@ interface HealthyVersion {
 }
 
 export class HealthyVersions {
-  readonly #view: ClusterView;
+  readonly #view: View;
   /** By the service's id. */
   readonly #versions = new Map<string, HealthyVersion>();
 
-  constructor(view: ClusterView) {
+  constructor(view: View) {
     this.#view = view;
   }
 

@@ -2,7 +2,8 @@
 // out: a task keeps its time limit unless it has opted in, and each attempt gets more time than all earlier ones together.
 import type { Event } from "../../../src/state/events.ts";
 import { type Check, createCheck } from "../check.ts";
-import type { ClusterView, SeenTask } from "./view.ts";
+import type { SeenTask } from "./seen.ts";
+import type { ClusterView } from "./view.ts";
 
 const check: Check = createCheck("jobs-end");
 

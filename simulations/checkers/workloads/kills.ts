@@ -6,7 +6,8 @@ import { idOf, type UserObject } from "../../actors/users/objects.ts";
 import { SILENT_ROLE } from "../../actors/users/teams.ts";
 import { type Check, createCheck } from "../check.ts";
 import { totalCpus } from "../preemption/usage.ts";
-import { type ClusterView, isSame, type SeenTask } from "./view.ts";
+import type { SeenTask } from "./seen.ts";
+import { type ClusterView, isSame } from "./view.ts";
 
 const checkUsed: Check = createCheck("victims-are-used");
 const checkGrant: Check = createCheck("grants-are-used");

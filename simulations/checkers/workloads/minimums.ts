@@ -6,7 +6,8 @@ import type { Event } from "../../../src/state/events.ts";
 import { idOf, minimumOf, type Work } from "../../actors/users/objects.ts";
 import { type Check, createCheck } from "../check.ts";
 import { fitsAgents, suits } from "./room.ts";
-import { type ClusterView, isSame, isServing, type SeenTask } from "./view.ts";
+import type { SeenTask } from "./seen.ts";
+import { type ClusterView, isSame, isServing } from "./view.ts";
 
 const checkKept: Check = createCheck("minimum-is-kept");
 const checkReturns: Check = createCheck("service-returns");
@@ -17,6 +18,7 @@ const OUTAGE_MS_MAX = 20_000;
 const DELAY_MS = 4_000;
 /** The time that the cluster takes to notice all consequences of the faults. */
 const RECOVERY_MS = 30_000;
+const HANDOVER_MS = 600_000;
 const FAILED: readonly string[] = ["TASK_FAILED", "TASK_LOST", "TASK_GONE", "TASK_DROPPED"];
 const KILLED: readonly string[] = ["TASK_KILLING", "TASK_KILLED"];
 
@@ -92,6 +94,8 @@ export class Minimums {
       goals,
     }));
     if (task.preempted !== undefined || goals.includes(null)) return;
+    // After the handover time, a drain waits only for the instances that the minimum needs, and for the last one.
+    if (hasWaitingDrain && left > 0 && view.nowMs >= task.launchedMs + HANDOVER_MS) return;
     const isReplaceable = goals.some(
       (goal) => goal === null || left >= goal.count || this.#hasAgent(goal.work),
     );

@@ -2,7 +2,8 @@
 import { maxOf } from "../../../src/kernel/lists.ts";
 import { type Goal, minimumOf, type Waiting } from "../../actors/users/objects.ts";
 import { isWithin } from "../preemption/usage.ts";
-import type { ClusterView, SeenTask } from "./view.ts";
+import type { SeenTask } from "./seen.ts";
+import type { ClusterView } from "./view.ts";
 
 /** If the old version keeps failing, the update may be the fix, and gets this long to become healthy. */
 const FIX_MS_MAX = 90_000;

@@ -3,7 +3,8 @@
 import type { Task } from "../../../src/state/model.ts";
 import { type Constraint, FIXED_PORT, SHOP, type Waiting, type Work } from "../../actors/users/objects.ts";
 import { isWithin, lineageOf } from "../preemption/usage.ts";
-import { type ClusterView, isSame, type SeenAgent } from "./view.ts";
+import type { SeenAgent } from "./seen.ts";
+import { type ClusterView, isSame } from "./view.ts";
 
 /** The part of the cluster that a namespace may use by default. */
 const NAMESPACE_SHARE = 0.8;

@@ -21,28 +21,8 @@ import { liveTasks } from "../preemption/usage.ts";
 import { Canaries } from "./canaries.ts";
 import { Changes } from "./changes.ts";
 import { HealthyVersions } from "./healthy-versions.ts";
+import type { Launch, SeenAgent, SeenTask } from "./seen.ts";
 import { SITUATIONS, type Situation } from "./situations.ts";
-
-interface Launch {
-  /** Undefined for the tasks of Kubernetes. */
-  readonly work: Work | undefined;
-  readonly launchedMs: number;
-}
-
-export type SeenTask = Task & Launch;
-
-export interface SeenAgent extends Host {
-  readonly id: AgentId;
-  readonly hostname: string;
-  readonly isConnected: boolean;
-  readonly isDeactivated: boolean;
-  readonly isDraining: boolean;
-  /** Any other drain is forced: it ends its instances, whether or not they have a replacement. */
-  readonly hasWaitingDrain: boolean;
-  /** A window is in the schedule, now or at another time. */
-  readonly hasMaintenance: boolean;
-  readonly isInMaintenance: boolean;
-}
 
 export class ClusterView {
   readonly replica = new LogReplica();

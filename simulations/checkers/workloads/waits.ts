@@ -7,8 +7,9 @@ import { SILENT_ROLE } from "../../actors/users/teams.ts";
 import { CheckFailure } from "../check.ts";
 import { isWithin, lineageOf } from "../preemption/usage.ts";
 import { fitsAgents, hasRoom, isGuaranteed, isWithinLimits, type Use, unusedGuarantee } from "./room.ts";
+import type { SeenTask } from "./seen.ts";
 import type { Situation } from "./situations.ts";
-import { type ClusterView, isSame, type SeenTask } from "./view.ts";
+import { type ClusterView, isSame } from "./view.ts";
 
 /** By checker. */
 const DEADLINES = {

@@ -54,7 +54,7 @@ export const PLACEMENT_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "48a",
-    92,
+    143,
     "A task's resources and quota are free for other work until its replacement starts.",
     edit("decide", "withRestartHolds(state, command, context, decision)", "decision"),
   ),

@@ -13,7 +13,15 @@ const DRAINED_WHEN_FULL = {
 };
 const FEATURES: Readonly<Record<string, Mutant["features"]>> = {
   "56a": { ...ONE_UPDATED, brokenVersions: true, lostAgent: false, canaries: false, jobs: false },
-  "56b": { ...ONE_UPDATED, brokenVersions: true, lostAgent: true },
+  "56b": {
+    ...ONE_UPDATED,
+    brokenVersions: true,
+    lostAgent: true,
+    canaries: false,
+    jobs: false,
+    constraints: false,
+    sizes: false,
+  },
   "56c": {
     ...ONE_UPDATED,
     brokenVersions: true,
@@ -92,7 +100,7 @@ export const ROLLOUT_MUTANTS: readonly Mutant[] = [
     120,
     "The scheduler declares no moves, so a replacement waits at the limit.",
     edit(
-      "frameworks/services/core/preemption/restarts",
+      "frameworks/services/core/preemption/stated-restarts",
       "= outgoingInstance(core, spec, isReplacing)",
       "= undefined",
     ),
