@@ -63,7 +63,7 @@ export const ROLLOUT_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "56b",
-    6,
+    367,
     "An update does not replace the old instances of a lost agent.",
     edit(`${INSTANCES}/repairs`, "made < count;", "made < 0;"),
   ),
@@ -97,7 +97,7 @@ export const ROLLOUT_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "58b",
-    120,
+    177,
     "The scheduler declares no moves, so a replacement waits at the limit.",
     edit(
       "frameworks/services/core/preemption/stated-restarts",

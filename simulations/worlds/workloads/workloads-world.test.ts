@@ -9,6 +9,7 @@ import { WorkloadsWorld } from "./world.ts";
 const RUNS: readonly (readonly [Preset, seed: string, Situation])[] = [
   ["queue", "1", "resources are held"],
   ["preemption", "1", "a task of an SDK framework starts"],
+  ["rollouts", "246", "a canary starts"],
   ["mixed", "1", "a task survives a restore"],
 ];
 
