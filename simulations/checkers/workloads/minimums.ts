@@ -32,6 +32,10 @@ interface Outage {
   needed: number;
 }
 
+function isMove(event: Event): boolean {
+  return event.kind === "TaskKillRequested" && ["drain", "rebalance"].includes(event.reason?.cause ?? "");
+}
+
 export class Minimums {
   readonly #view: ClusterView;
   #outages: Outage[] = [];
@@ -62,7 +66,7 @@ export class Minimums {
     // A forced drain has ended the instance, or it was already dead when the scheduler stopped it.
     else if (isKilled ? view.drainOf(task.id) === "forced" : !view.probes.isRunning(task.id))
       view.changes.touch(`crash ${idOf(task.work)}`);
-    else if (task.work.kind === "app") this.#stopped(task, task.work);
+    else if (task.work.kind === "app") this.#stopped(task, task.work, isMove(event));
   }
 
   sample(): void {
@@ -77,7 +81,7 @@ export class Minimums {
       );
   }
 
-  #stopped(task: SeenTask, work: Work): void {
+  #stopped(task: SeenTask, work: Work, isMoved: boolean): void {
     const view = this.#view;
     const { isDraining, hasWaitingDrain, hasMaintenance } = view.agent(task.agentId) ?? {};
     if (hasMaintenance) view.note("an instance leaves an agent in maintenance");
@@ -86,7 +90,9 @@ export class Minimums {
     if (this.#isLastOfVersion(task, work)) view.healthyVersions.retired(work);
     if (view.drainOf(task.id) === "forced" || view.nowMs < task.launchedMs + DELAY_MS) return;
     const goals = view.changes.goalsSince(view.nowMs - DELAY_MS, work);
-    const [minimum, left] = [minOf(goals.map(minimumOf)), this.#serving(work) - 1];
+    // An update that also raises the count adds only new instances, so the move of an old one keeps the old count.
+    const own = isMoved ? view.changes.goalsSince(0, work).findLast((goal) => goal?.work === work) : null;
+    const [minimum, left] = [minOf(goals.map(minimumOf), own?.count), this.#serving(work) - 1];
     const hasCrashed = view.changes.isTouchedSince(view.nowMs - DELAY_MS, `crash ${idOf(work)}`);
     checkKept(left >= minimum || hasCrashed, "an instance is stopped that its service needs", () => ({
       id: task.id,
