@@ -87,7 +87,8 @@ export function recovering(
   const unready = own.filter(
     (each) => !isReady(core, each) && each.condition !== "Unreachable" && !mustMove(core, version, each),
   );
-  const startedAt = toSteady(deployment, deployment.startedAt);
+  // Steady time follows a small step back of the wall clock. Each new repair would then be stopped at once, without end.
+  const startedAt = Math.min(core.nowMs, toSteady(deployment, deployment.startedAt));
   const [failed, recent] = partition(
     unready,
     (each) => steadySince(each) < startedAt || staysUnhealthy(core, each),

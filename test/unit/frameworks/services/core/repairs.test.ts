@@ -11,7 +11,7 @@ import {
   serving,
   update,
 } from "../instances/versions.ts";
-import { deployed, failOver, SECOND, webPod } from "./scenario.ts";
+import { deployed, failOver, SECOND, web, webPod } from "./scenario.ts";
 import { World } from "./world.ts";
 
 const FAULTS: readonly [string, Fields][] = [
@@ -294,3 +294,11 @@ test.each([
     expect(serving(world, "fixed")).toHaveLength(1);
   },
 );
+
+test("old instances return if the clock steps back to before the start of the update", async () => {
+  const world = await healthy();
+  await world.change(web({ instances: 2, cmd: "new", ...CHECKED }));
+  world.wallOffsetMs -= 900;
+  await crashOld(world);
+  expect(serving(world)).toHaveLength(2);
+});
