@@ -98,7 +98,7 @@ export class MovePlanner {
       isLastResort: avoidsGpus(work.needs) && state.allocator.agents.get(agentId)?.gpu === true,
     }));
     const [best] = ranked(candidates, replicas.filter((id) => state.allocator.agents.has(id)).map(placeOf));
-    return best === undefined ? [] : search.placeOn(best.place.agentId);
+    return best === undefined || search.claimant.debts.length > 0 ? [] : search.placeOn(best.place.agentId);
   }
 
   #obstacleOf({ work }: PlannedMove, claimant: Claimant): string {

@@ -137,7 +137,9 @@ export class Search {
   placeOn(agentId: AgentId): readonly Chosen[] {
     this.#homes.add(agentId);
     const agent = this.#shares.ledger.state.allocator.agents.get(agentId);
-    const isAllowed = agent !== undefined && this.claimant.debts.length === 0 && this.#allows(agentId, agent);
+    // The held room is of no use to the guarantees of other roles.
+    const isAtLimit = this.claimant.debts.some(({ cause }) => cause === "limit");
+    const isAllowed = agent !== undefined && !isAtLimit && this.#allows(agentId, agent);
     this.work++;
     return isAllowed && this.placement.fitsInto(this.#room(agentId))
       ? [this.#record({ agentId, victims: [] })]

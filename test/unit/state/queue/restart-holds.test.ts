@@ -290,3 +290,15 @@ test.each([
   cluster.request(other, { demands: [demand("shop", cpus)] });
   expect(queueView(cluster.state, cluster.state.wall, {}, String).rows[0]?.message).toMatch(text);
 });
+
+test("a task gets its own room back although a drain has left too little for another role's guarantee", () => {
+  const { cluster, owner, crash } = setUp(STATED, {}, new PreemptingCluster({ preemption: false }));
+  const agentId = cluster.cpuAgent(4);
+  cluster.quota("bank", { cpus: 6 });
+  cluster.do({ kind: "drain-agent", agentId, config: { maxGraceNanos: null, markGone: false } });
+  crash();
+  cluster.request(owner, { ...STATED, demands: [demand("shop", 1, { name: "db" })] });
+  cluster.tick();
+  cluster.tick();
+  expect(cluster.offersOf(owner)).toHaveLength(1);
+});
