@@ -210,3 +210,6 @@ export const CHUNK_BYTES_TARGET = 256 * 1024;
 export const SUGGESTED_NAME_CHARACTERS_MAX = 64;
 /** The number of names that `tepui why` compares with a name that it does not find. */
 export const SUGGESTION_CANDIDATES_MAX = 4_000;
+
+/** The failover timeout with which the built-in frameworks of every release subscribe: a week. */
+export const BUILT_IN_FAILOVER_MS_MIN = 7 * 24 * 60 * 60 * 1_000;

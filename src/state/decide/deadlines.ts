@@ -2,7 +2,7 @@
 // Also finds finished drains and inverse offers that are due.
 
 import { nextFilterExpiry } from "../../allocator/index.ts";
-import type { Millis } from "../../kernel/ids.ts";
+import type { FrameworkId, Millis } from "../../kernel/ids.ts";
 import { pushAll } from "../../kernel/lists.ts";
 import type { AgentRemovalLimit, Context } from "../commands.ts";
 import type { Event } from "../events.ts";
@@ -23,13 +23,14 @@ import { dueAgents, markRateLimited } from "./agents/removal-rate.ts";
 import { type Accepted, accepted, partiallyAccepted } from "./decision.ts";
 import { decideFrameworkRemoval, frameworkRemovalEvents, taskCount } from "./framework-removal.ts";
 import { operationsDue } from "./resources/operation-feedback.ts";
+import { retainsFramework } from "./retention.ts";
 import { expiredTokens } from "./token-expiry.ts";
 
 /** Handles frameworks first. If their tasks do not fit in one entry, a follow-up `expire` continues. */
 export function decideExpire(state: ClusterState, context: Context): Accepted {
   const events: Event[] = [];
   let tasks = 0;
-  for (const id of dueIds(state.absentFrameworks, context.now)) {
+  for (const id of dueFrameworks(state, context.now)) {
     const framework = frameworkOf(state, id);
     tasks += taskCount(framework);
     if (tasks > TASKS_AT_ONCE_MAX) {
@@ -47,7 +48,7 @@ export function decideExpire(state: ClusterState, context: Context): Accepted {
 function otherExpiries(state: ClusterState, context: Context): readonly Event[] {
   const { now } = context;
   const events: Event[] = [];
-  const removed = new Set(dueIds(state.absentFrameworks, now));
+  const removed = new Set(dueFrameworks(state, now));
   let budget = EXPIRY_EVENTS_MAX - removed.size;
   const { due, isLimited } = dueAgents(state, now, context.settings.agentRemovalLimit);
   for (const id of due.slice(0, EXPIRIES_PER_COMMAND_MAX)) {
@@ -74,7 +75,7 @@ function otherExpiries(state: ClusterState, context: Context): readonly Event[] 
 
 /** A cheap check that returns false if `expire` would produce no events. */
 export function hasExpired(state: ClusterState, now: Millis, limit?: AgentRemovalLimit): boolean {
-  if (isDue(state.absentFrameworks, now) || dueAgents(state, now, limit).due.length > 0) return true;
+  if (dueFrameworks(state, now).length > 0 || dueAgents(state, now, limit).due.length > 0) return true;
   if (hasDrained(state) || hasDueInverseOffers(state, now) || isRestoreDone(state, now)) return true;
   const filters = nextFilterExpiry(state.allocator);
   if (filters !== null && filters <= now) return true;
@@ -82,15 +83,10 @@ export function hasExpired(state: ClusterState, now: Millis, limit?: AgentRemova
   return expiredOffers(state, now).length > 0 || operationsDue(state, now).length > 0;
 }
 
-function isDue(deadlines: ReadonlyMap<unknown, Millis>, now: Millis): boolean {
-  for (const deadline of deadlines.values()) if (deadline <= now) return true;
-  return false;
-}
-
-function dueIds<Id>(deadlines: ReadonlyMap<Id, Millis>, now: Millis): readonly Id[] {
-  const ids: Id[] = [];
-  for (const [id, deadline] of deadlines) {
-    if (deadline <= now) ids.push(id);
+function dueFrameworks(state: ClusterState, now: Millis): readonly FrameworkId[] {
+  const ids: FrameworkId[] = [];
+  for (const [id, deadline] of state.absentFrameworks) {
+    if (deadline <= now && !retainsFramework(state, id)) ids.push(id);
     if (ids.length === EXPIRIES_PER_COMMAND_MAX) break;
   }
   return ids;

@@ -3,7 +3,7 @@
 
 import { nextFilterExpiry } from "../../allocator/index.ts";
 import { minOf } from "../../kernel/lists.ts";
-import { isRetained } from "../../state/decide/agents/retention.ts";
+import { retainsAgent, retainsFramework } from "../../state/decide/retention.ts";
 import type { ClusterState } from "../../state/model.ts";
 import {
   DISCONNECTED_HOLD_MS,
@@ -24,8 +24,8 @@ export function nextExpiry(state: ClusterState): number {
   const [oldest] = offers.values();
   return Math.min(
     nextFilterExpiry(allocator) ?? NEVER,
-    minOf([...absentAgents].flatMap(([id, deadline]) => (isRetained(state, id) ? [] : deadline))),
-    minOf(absentFrameworks.values()),
+    minOf([...absentAgents].flatMap(([id, deadline]) => (retainsAgent(state, id) ? [] : deadline))),
+    minOf([...absentFrameworks].flatMap(([id, deadline]) => (retainsFramework(state, id) ? [] : deadline))),
     (oldest?.madeAt ?? NEVER) + (policy.offerTimeoutMs ?? NEVER),
   );
 }

@@ -12,7 +12,7 @@ import {
   UNREACHABLE_AGENT_MS_MAX,
 } from "../../limits.ts";
 import type { ClusterState } from "../../model.ts";
-import { isRetained } from "./retention.ts";
+import { retainsAgent } from "../retention.ts";
 
 export interface DueAgents {
   /** Agents whose deadline has passed and that may be marked unreachable or pruned now. */
@@ -25,7 +25,7 @@ export interface DueAgents {
 export function dueAgents(state: ClusterState, now: Millis, limit: AgentRemovalLimit | undefined): DueAgents {
   const expired: AgentId[] = [];
   for (const [id, deadline] of state.absentAgents)
-    if (deadline <= now && !isRetained(state, id)) expired.push(id);
+    if (deadline <= now && !retainsAgent(state, id)) expired.push(id);
   if (expired.length === 0 || limit === undefined || !(limit.isPaused || applies(state, now, limit)))
     return { due: expired, delayed: 0, isLimited: false };
   let permits = Math.min(

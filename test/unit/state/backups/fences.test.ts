@@ -120,6 +120,9 @@ test.each(["marked gone", "expired"])("an agent that is %s is fenced as a whole,
   if (how === "marked gone") cluster.do({ kind: "mark-agent-gone", agentId: a });
   else
     for (const _ of ["unreachable", "removed"]) {
+      // An agent expires only without volumes.
+      for (const { owner, name, agentId } of [...cluster.state.namedVolumes.values()])
+        if (agentId === a) cluster.try({ kind: "remove-volume", owner, name });
       cluster.wait(UNREACHABLE_AGENT_MS_MAX);
       cluster.do({ kind: "expire" });
     }

@@ -1,10 +1,10 @@
 // Named volumes in the cluster state: created once, bound to their agent, and never replaced by an empty one.
+
 import { expect, test } from "vitest";
 import type { AgentId, FrameworkId } from "../../../../src/kernel/ids.ts";
 import { agentTotal } from "../../../../src/state/agent-resources.ts";
 import type { TaskSpec } from "../../../../src/state/commands.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
-import { UNREACHABLE_AGENT_MS_MAX } from "../../../../src/state/limits.ts";
 import { agentOf } from "../../../../src/state/lookups.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../../../src/state/snapshot.ts";
 import {
@@ -18,6 +18,7 @@ import {
   statusFields,
   taskSpec,
 } from "../support/cluster.ts";
+import { expireAsOlderRelease } from "../support/older-expiry.ts";
 
 const RESOURCES = scalars({ cpus: 2, disk: 100, mem: 1024 });
 const DATA = { volumes: [{ name: "shop/data", sizeMb: 30 }] };
@@ -125,8 +126,7 @@ test("the volume of an unreachable, removed or newly registered agent is not rep
   cluster.do({ kind: "expire" });
   expect(statusFields(launch("two", b))[0]?.message).toContain("which is unreachable");
   expect(cluster.try(REMOVE).decision.kind).toBe("rejected");
-  cluster.wait(UNREACHABLE_AGENT_MS_MAX + 1);
-  cluster.do({ kind: "expire" });
+  expireAsOlderRelease(cluster, a);
   cluster.register(RESOURCES, [], a);
   for (const agentId of agents) {
     expect(statusFields(launch("two", agentId))[0]?.message).toMatch(

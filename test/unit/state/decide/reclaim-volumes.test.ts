@@ -1,10 +1,12 @@
 // An agent returns under a new id with the named volumes of its former one.
+
 import { expect, test } from "vitest";
 import { assertDefined } from "../../../../src/kernel/assert.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
 import { UNREACHABLE_AGENT_MS_MAX } from "../../../../src/state/limits.ts";
 import { findNamedVolume, volumeStatus } from "../../../../src/state/named-volumes/model.ts";
 import { allAgentMessages, Cluster, scalars } from "../support/cluster.ts";
+import { expireAsOlderRelease } from "../support/older-expiry.ts";
 
 const NAME = { owner: "", name: "data" };
 
@@ -46,13 +48,22 @@ test.each(["unregistered", "was missed by the masters"])(
   },
 );
 
-test("the volume returns with an agent that was removed after a long absence", () => {
-  const { cluster, former, copy, status } = withVolume();
+test("an agent keeps its volume however long it is away", () => {
+  const { cluster, former, status } = withVolume();
   cluster.disconnectAgent(former);
-  while (cluster.state.agents.has(former)) {
+  for (let period = 0; period < 3; period++) {
     cluster.wait(UNREACHABLE_AGENT_MS_MAX);
     cluster.do({ kind: "expire" });
   }
+  expect(status().status).toBe("unavailable");
+  cluster.register(scalars({ cpus: 1, disk: 100 }), [], former);
+  expect(status()).toEqual({ status: "available" });
+});
+
+test("the volume returns with an agent that an older release removed after a long absence", () => {
+  const { cluster, former, copy, status } = withVolume();
+  cluster.disconnectAgent(former);
+  expireAsOlderRelease(cluster, former);
   cluster.register(scalars({ cpus: 1, disk: 100 }), [], former);
   expect(status().status).toBe("lost");
   cluster.do({ kind: "reclaim-volumes", agentId: former, volumes: [copy] });
