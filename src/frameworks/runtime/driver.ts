@@ -1,11 +1,12 @@
 // The step driver runs a framework's pure core for one term. It turns inputs, requests and the timer into steps, persists
 // each step's entries, and then performs its effects. After an exception, the core's memory cannot be trusted: nothing
 // more is persisted or performed, and the next term recovers from the store.
+
 import { type Deferred, deferred } from "../../kernel/deferred.ts";
 import type { Timer } from "../../kernel/ports.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
 import type { Guard, RuntimePorts, Supervisor } from "./core.ts";
-import { setAside, stepFailed } from "./errors.ts";
+import { StoreLimitError, setAside, stepFailed } from "./errors.ts";
 import { type Kinded, nameOfEvent, offersOf, partsOf } from "./input-names.ts";
 import { CHECKED_RECORDS_PER_STEP, SET_ASIDE_REFUSE_SECONDS, TIMER_MS_MAX } from "./limits.ts";
 import { Outbox, type StepOutput } from "./outbox.ts";
@@ -84,6 +85,11 @@ export class StepDriver<Step, Input extends Kinded, Entry, Effect> {
   /** Whether `checkRoom` fails for any namespace. */
   lacksRoom(): boolean {
     return this.#supervisor.storeRefusal(null) !== undefined;
+  }
+
+  /** Whether the namespace, or the whole store, has reached its size limit. */
+  isAtStoreLimit(namespace: string): boolean {
+    return this.#supervisor.storeRefusal([namespace]) instanceof StoreLimitError;
   }
 
   /** For a request that only its step can classify. Others use `addsDataTo`. @throws RequestError 507 */

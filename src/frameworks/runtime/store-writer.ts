@@ -1,10 +1,11 @@
 // Fenced writes to a framework's store. Every write is conditional on the version of a fencing key, so a former leader cannot
 // write after a new leader has started.
+
 import { storeLimitMessage } from "../../contract/auth/namespaces.ts";
 import { declarationSize } from "../../kernel/declarations/entry.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
 import type { KeyStore, StoreChanged, StoreRejection, StoreValue } from "../sdk/index.ts";
-import { RequestError, storeFull } from "./errors.ts";
+import { type RequestError, StoreLimitError, storeFull } from "./errors.ts";
 import { LEASE_KEY } from "./lease.ts";
 import { CHANGE_CHARACTERS_MAX, CHANGE_KEYS_MAX } from "./limits.ts";
 
@@ -71,7 +72,7 @@ export class StoreWriter {
     const { isFull, reason, fullNamespaces } = this.#space;
     if (isFull === true) return storeFull(reason);
     const full = fullNamespaces?.find((name) => namespaces?.includes(name) ?? true);
-    return full === undefined ? undefined : new RequestError(507, storeLimitMessage(full));
+    return full === undefined ? undefined : new StoreLimitError(507, storeLimitMessage(full));
   }
 
   /** Notices when another writer has freed space. Call it periodically; it sends a request only while the store is full. */

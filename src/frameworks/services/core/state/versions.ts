@@ -1,13 +1,14 @@
 // Assigns versions to run specs and maintains their version history.
 
 import { namespaceNameOf } from "../../../../contract/auth/namespaces.ts";
+import { compareText } from "../../../../kernel/ids.ts";
 import { takeInTurns } from "../../../../kernel/lists.ts";
 import { parseTimestamp } from "../../../../kernel/timestamps.ts";
 import { type Namespaces, namespaceOf } from "../../../shared/definitions/namespaces.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { RunSpec } from "../../model.ts";
 import { type Core, instancesOf, persist } from "../core.ts";
-import { DELETED_SPECS_MAX, VERSIONS_MAX } from "../limits.ts";
+import { DELETED_SPECS_MAX, HISTORY_PRUNED_SHARE, VERSIONS_MAX } from "../limits.ts";
 import { configVersionOf, isSameConfig, versionOf } from "../run-spec.ts";
 
 /** @param isRestarted treat it as a configuration change even if the definition is unchanged */
@@ -85,19 +86,44 @@ export function pruneFormerSpecs(core: Core, { since }: Namespaces): void {
   }
 }
 
+/**
+ * Deletes the oldest part of the history in the full namespaces. A larger part than necessary keeps them below their limit for
+ * a while. @returns false if there was nothing to delete
+ */
+export function pruneForRoom(core: Core, isFull: (namespace: string) => boolean): boolean {
+  const all = [...core.state.versions.keys()]
+    .filter((id) => isFull(namespaceNameOf(id)))
+    .flatMap((id) => dispensableVersions(core, id).map((version) => ({ id, version })))
+    .sort((a, b) => compareText(a.version, b.version));
+  for (const { id, version } of all.slice(0, Math.ceil(all.length * HISTORY_PRUNED_SHARE)))
+    deleteVersion(core, id, version);
+  return all.length > 0;
+}
+
 function pruneOldestVersion(core: Core, id: PathId): void {
-  const deployment = core.state.deployments.get(core.deploymentOf.get(id) ?? "");
-  const used = new Set(instancesOf(core, id).map(({ specVersion }) => specVersion));
-  for (const spec of [core.state.specs.get(id), deployment?.before.get(id), deployment?.after.get(id)]) {
-    if (spec !== undefined) used.add(versionOf(spec));
-  }
-  used.add(deployment?.canaries?.[id]?.stableVersion ?? "");
-  const lastHealthy = [...(core.state.versions.get(id)?.values() ?? [])].findLast((each) => each.wasHealthy);
-  if (lastHealthy !== undefined) used.add(versionOf(lastHealthy));
-  const oldest = [...(core.state.versions.get(id)?.keys() ?? [])]
-    .slice(0, -1)
-    .find((each) => !used.has(each));
+  const [oldest] = dispensableVersions(core, id);
   if (oldest !== undefined) deleteVersion(core, id, oldest);
+}
+
+/** The versions that no instance, deployment or rollback needs, oldest first. */
+function dispensableVersions(core: Core, id: PathId): readonly string[] {
+  const history = [...(core.state.versions.get(id)?.values() ?? [])];
+  const [current, instances] = [core.state.specs.get(id), instancesOf(core, id)];
+  const deployment = core.state.deployments.get(core.deploymentOf.get(id) ?? "");
+  if (current === undefined && deployment === undefined && instances.length === 0)
+    return history.map(versionOf);
+  const older = history.filter((each) => current !== undefined && versionOf(each) < versionOf(current));
+  const needed = [
+    ...[current, history.at(-1), deployment?.before.get(id), deployment?.after.get(id)],
+    history.findLast((each) => each.wasHealthy),
+    older.findLast((each) => each.wasHealthy) ?? older.at(-1),
+  ];
+  const used = new Set([
+    ...needed.map((each) => each && versionOf(each)),
+    ...instances.map(({ specVersion }) => specVersion),
+    deployment?.canaries?.[id]?.stableVersion,
+  ]);
+  return history.map(versionOf).filter((each) => !used.has(each));
 }
 
 function deleteVersion(core: Core, id: PathId, version: string): void {
