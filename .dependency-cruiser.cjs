@@ -2,6 +2,7 @@
 const allowedImports = {
   kernel: [],
   placement: [],
+  files: [],
   access: [],
   log: [],
   raft: [],
@@ -13,8 +14,8 @@ const allowedImports = {
   debugger: ["log", "raft", "state", "allocator"],
   history: ["access", "log", "raft", "state", "allocator", "debugger", "frameworks"],
   api: ["access", "contract", "http", "state", "master", "allocator"],
-  agents: ["access", "contract", "http"],
-  frameworks: ["contract", "http"],
+  agents: ["access", "contract", "files", "http"],
+  frameworks: ["contract", "files", "http"],
   dns: ["contract", "http"],
   testkit: [
     "access",
@@ -33,6 +34,7 @@ const allowedImports = {
     "frameworks",
   ],
   host: [
+    "files",
     "access",
     "log",
     "raft",
@@ -49,6 +51,7 @@ const allowedImports = {
     "dns",
   ],
   cli: [
+    "files",
     "access",
     "host",
     "contract",

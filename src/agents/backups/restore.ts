@@ -1,9 +1,10 @@
 // Fills a new volume from a backup, or scratch space for a verification.
+
 import { execFile } from "node:child_process";
 import { mkdir, rename, rm, statfs } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { syncDir } from "../volumes/host-volumes.ts";
+import { syncDir } from "../../files/replace.ts";
 import { takeFingerprint } from "./fingerprint.ts";
 import { VERIFICATION_RESERVE_BYTES_MAX, VERIFICATION_RESERVE_FRACTION } from "./limits.ts";
 import type { Fingerprint } from "./ports.ts";

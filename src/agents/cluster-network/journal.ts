@@ -1,9 +1,11 @@
 // Persists the agent's table, so that the agent can rebuild the network while the masters are down. The file has one
 // frame per line: the configuration, a snapshot, then the changes since. It is not synced, because the leader sends a
 // new snapshot at every registration.
-import { appendFile, mkdir, readFile, rename, writeFile } from "node:fs/promises";
+
+import { appendFile, mkdir, readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { NetworkChangesFrame, NetworkConfigFrame } from "../../contract/cluster-network.ts";
+import { replaceFile } from "../../files/replace.ts";
 import { JOURNAL_APPENDED_BYTES_MIN } from "./limits.ts";
 import { NetworkTable } from "./table.ts";
 
@@ -76,7 +78,6 @@ export class Journal {
     const text = frames.map((frame) => `${JSON.stringify(frame)}\n`).join("");
     this.#room = Math.max(text.length, JOURNAL_APPENDED_BYTES_MIN);
     await mkdir(dirname(this.#file), { recursive: true });
-    await writeFile(`${this.#file}.new`, text);
-    await rename(`${this.#file}.new`, this.#file);
+    await replaceFile(this.#file, text, { isDurable: false });
   }
 }

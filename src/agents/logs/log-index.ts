@@ -1,9 +1,11 @@
 // A log index records when a task's output was written. It is a file of rows of three doubles: a time and the sizes of
 // `stdout` and `stderr` at that time. The first row instead has the offsets at which the retained output starts.
 // Calls are synchronous: they do not wait for the disk, and the order of the rows must be that of the calls.
-import { closeSync, mkdirSync, openSync, readFileSync, renameSync, writeFileSync, writeSync } from "node:fs";
+
+import { closeSync, mkdirSync, openSync, readFileSync, writeSync } from "node:fs";
 import { dirname } from "node:path";
 import type { LogOffsets } from "../../contract/task-logs.ts";
+import { replaceFileSync } from "../../files/replace.ts";
 
 export interface IndexRecord extends Readonly<LogOffsets> {
   /** Milliseconds since the epoch. Never decreases within an index. */
@@ -100,8 +102,7 @@ export function writeRecord(path: string, position: number, record: IndexRecord)
 
 export function replaceIndex(path: string, start: LogOffsets, records: readonly IndexRecord[]): boolean {
   return attempt(() => {
-    writeFileSync(`${path}.tmp`, encode([{ time: 0, ...start }, ...records]), { mode: 0o600 });
-    renameSync(`${path}.tmp`, path);
+    replaceFileSync(path, encode([{ time: 0, ...start }, ...records]), { mode: 0o600, isDurable: false });
   });
 }
 

@@ -1,8 +1,10 @@
 // The resolv.conf for containers on the host network. It points to the agent's DNS server on a loopback address, so
 // that these containers can resolve task names like containers with their own network namespace.
+
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
-import { readFile, rename, writeFile } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
+import { replaceFile } from "../../files/replace.ts";
 import type { DnsServers } from "../ports.ts";
 import { overrideResolvConf, parseResolvConfLines } from "./resolv-conf.ts";
 
@@ -54,8 +56,7 @@ export class HostResolver {
       : hostNetworkResolvConf(hostFile, servers);
     if (text === (await readFile(this.#file, "utf8").catch(() => null))) return this.#file;
     // Replace by rename, so that running containers keep the file that they have mounted.
-    await writeFile(`${this.#file}.new`, text, { mode: 0o644 });
-    await rename(`${this.#file}.new`, this.#file);
+    await replaceFile(this.#file, text, { mode: 0o644, isDurable: false });
     return this.#file;
   }
 }

@@ -1,6 +1,6 @@
 // Replaces the small files that an agent writes at every start. The agent must also start on a full disk, because only
 // it can delete volumes and sandboxes.
-import { rename, rm, writeFile } from "node:fs/promises";
+import { replaceFile } from "../../files/replace.ts";
 import { isDiskFull } from "../../kernel/errors.ts";
 
 /**
@@ -9,12 +9,10 @@ import { isDiskFull } from "../../kernel/errors.ts";
  */
 export async function replaceUnlessFull(path: string, text: string): Promise<boolean> {
   try {
-    await writeFile(`${path}.tmp`, text, { mode: 0o600 });
-    await rename(`${path}.tmp`, path);
+    await replaceFile(path, text, { mode: 0o600, isDurable: false });
     return true;
   } catch (error) {
     if (!isDiskFull(error)) throw error;
-    await rm(`${path}.tmp`, { force: true });
     return false;
   }
 }

@@ -1,7 +1,8 @@
 // Persistent volumes as host directories.
-import { constants } from "node:fs";
-import { lstat, mkdir, open, readdir, rmdir, stat, statfs, unlink } from "node:fs/promises";
+
+import { lstat, mkdir, readdir, rmdir, stat, statfs, unlink } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
+import { syncDir } from "../../files/replace.ts";
 import { errorMessage, hasCode } from "../../kernel/errors.ts";
 import type { Volumes } from "../ports.ts";
 import { diskUsage } from "../runtimes/disk-usage.ts";
@@ -96,13 +97,4 @@ async function removeVolume(dir: string): Promise<void> {
     await rmdir(dir);
   } else await unlink(dir);
   await syncDir(dirname(dir));
-}
-
-export async function syncDir(path: string): Promise<void> {
-  const dir = await open(path, constants.O_RDONLY | constants.O_DIRECTORY);
-  try {
-    await dir.sync();
-  } finally {
-    await dir.close();
-  }
 }

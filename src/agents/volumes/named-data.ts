@@ -1,9 +1,10 @@
 // Creates a named volume's data directory on first use.
+
 import { chmod, mkdir } from "node:fs/promises";
 import { dirname } from "node:path";
+import { syncDir } from "../../files/replace.ts";
 import type { NamedVolumeMount } from "../runtime.ts";
 import { DIR_MODE, exists } from "./contents/handles.ts";
-import { syncDir } from "./host-volumes.ts";
 
 /** The work in progress, by key: several containers may start at once. */
 const inProgress = new Map<string, Promise<unknown>>();

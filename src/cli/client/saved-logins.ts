@@ -1,9 +1,10 @@
 // The tokens that `tepui login` saves, one per cluster, in a file that only the user can read.
 
-import { mkdir, readFile, rename, writeFile } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import { homedir } from "node:os";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import { isLocal } from "../../contract/known-masters.ts";
+import { writePrivately } from "../../files/replace.ts";
 import { rememberMasters } from "../../host/net/saved-masters.ts";
 
 export interface Login {
@@ -54,12 +55,8 @@ export async function saveLogin(cluster: string, login: Login | null): Promise<v
   const others = Object.fromEntries(
     Object.entries(rest).filter(([, each]) => !matchesAnyMaster(login, each.masters)),
   );
-  const file = loginsFile();
-  await mkdir(dirname(file), { recursive: true, mode: 0o700 });
-  const partial = `${file}.${process.pid}.partial`;
   const logins = { ...others, ...(login === null ? {} : { [cluster]: login }) };
-  await writeFile(partial, `${JSON.stringify(logins, null, 2)}\n`, { mode: 0o600 });
-  await rename(partial, file);
+  await writePrivately(loginsFile(), `${JSON.stringify(logins, null, 2)}\n`);
 }
 
 export function configDirectory(): string {

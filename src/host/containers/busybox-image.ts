@@ -3,10 +3,11 @@
 
 import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
-import { mkdir, readFile, rename, writeFile } from "node:fs/promises";
+import { mkdir, readFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { promisify } from "node:util";
 import { findInstalled } from "../../agents/runtimes/programs.ts";
+import { replaceFile } from "../../files/replace.ts";
 import { ociArchitecture } from "../../kernel/agents/architecture.ts";
 
 const BLOCK_BYTES = 512;
@@ -70,8 +71,7 @@ export async function writeImageArchive(
     layout,
   ]);
   await mkdir(dirname(path), { recursive: true });
-  await writeFile(`${path}.tmp`, archive);
-  await rename(`${path}.tmp`, path);
+  await replaceFile(path, archive);
 }
 
 async function rootFiles(): Promise<readonly TarFile[]> {

@@ -1,7 +1,8 @@
 // Connects an agent's GPU inventory to the machine.
-import { rename, writeFile } from "node:fs/promises";
+
 import type { GpuHost } from "../../agents/gpus/model.ts";
 import { createGpuScanner } from "../../agents/gpus/scanner.ts";
+import { replaceFile } from "../../files/replace.ts";
 
 export function createGpuHost(specDirs: readonly string[], offersAll: boolean): GpuHost {
   let published = "";
@@ -11,8 +12,7 @@ export function createGpuHost(specDirs: readonly string[], offersAll: boolean): 
     async publish(gpus) {
       const text = JSON.stringify(gpus);
       if (gpus.file === undefined || text === published) return;
-      await writeFile(`${gpus.file}.new`, text);
-      await rename(`${gpus.file}.new`, gpus.file);
+      await replaceFile(gpus.file, text, { isDurable: false });
       published = text;
     },
   };

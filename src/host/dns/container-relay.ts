@@ -4,7 +4,7 @@
 // see no external queries. Where possible, a process that outlives the agent has the sockets (see dns-relay.ts).
 
 import { lookup, Resolver } from "node:dns/promises";
-import { readFile, rename, writeFile } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import type { NetworkTable } from "../../agents/cluster-network/table.ts";
 import { isInSubnet } from "../../agents/networks/default-bridge.ts";
 import { ownAddresses } from "../../agents/networks/host-interfaces.ts";
@@ -13,6 +13,7 @@ import type { DnsContact } from "../../contract/agent-protocol.ts";
 import { searchDomains } from "../../contract/cluster-network.ts";
 import { Bindings } from "../../dns/protocol/bindings.ts";
 import { openBoth, type SocketPair } from "../../dns/protocol/listener.ts";
+import { replaceFile } from "../../files/replace.ts";
 import { ipVersionOf } from "../../kernel/address.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import { isLoopback, isOwnAddress } from "../net/host-ip.ts";
@@ -159,8 +160,7 @@ class Relay implements ContainerDnsRelay {
 
   async #save(contact: DnsContact): Promise<void> {
     try {
-      await writeFile(`${this.#file}.new`, JSON.stringify(contact));
-      await rename(`${this.#file}.new`, this.#file);
+      await replaceFile(this.#file, JSON.stringify(contact), { isDurable: false });
     } catch (error) {
       this.#logger.warn("dns.settings-not-saved", { error: String(error) });
     }

@@ -10,6 +10,7 @@ import { once } from "node:events";
 import { fchmodSync, fstatSync } from "node:fs";
 import { type FileHandle, lstat, mkdir, open, readdir, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { syncDir } from "../../files/replace.ts";
 import { hasCode } from "../../kernel/errors.ts";
 import {
   ChunkCompressor,
@@ -403,10 +404,4 @@ async function writeToStdout(bytes: Uint8Array): Promise<void> {
 
 function summaryOf({ files, id = "" }: Manifest): LogExportSummary {
   return { files: files.length, bytes: files.reduce((sum, { bytes }) => sum + bytes, 0), id };
-}
-
-async function syncDir(path: string): Promise<void> {
-  const dir = await open(path, "r");
-  await dir.sync();
-  await dir.close();
 }

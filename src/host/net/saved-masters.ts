@@ -1,8 +1,10 @@
 // Keeps what a process has learned about the masters in a file, for its next start.
+
 import { createHash } from "node:crypto";
-import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type KnownMasters, knownMasters, type MastersRecord } from "../../contract/known-masters.ts";
+import { replaceFileSync } from "../../files/replace.ts";
 
 /** Each list of seeds has its own file, so that a changed `--master` setting is not overruled. */
 export function rememberMasters(seeds: readonly string[], directory: string): KnownMasters {
@@ -16,8 +18,7 @@ export function rememberMasters(seeds: readonly string[], directory: string): Kn
     if (JSON.stringify(record) === JSON.stringify(saved)) return;
     try {
       mkdirSync(directory, { recursive: true, mode: 0o700 });
-      writeFileSync(`${file}.${process.pid}`, JSON.stringify(record), { flush: true });
-      renameSync(`${file}.${process.pid}`, file);
+      replaceFileSync(file, JSON.stringify(record), { isShared: true });
       saved = record;
     } catch {
       // The disk is full or read-only. The next report repeats the write.

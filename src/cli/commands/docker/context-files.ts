@@ -1,8 +1,10 @@
 // Reads and writes the files in which Docker's CLI keeps its contexts. Other contexts and settings stay as they are.
+
 import { createHash } from "node:crypto";
-import { mkdir, readFile, realpath, rename, rm, writeFile } from "node:fs/promises";
+import { readFile, rm } from "node:fs/promises";
 import { homedir } from "node:os";
-import { dirname, join, resolve } from "node:path";
+import { join, resolve } from "node:path";
+import { writePrivately } from "../../../files/replace.ts";
 import { hasCode } from "../../../kernel/errors.ts";
 import { isObject } from "../../../kernel/is-object.ts";
 import { type ProxyPaths, proxyDirectory, proxyPaths } from "./proxy/control.ts";
@@ -54,9 +56,9 @@ export async function writeContext(
   { name, description, host, masters = [], files, proxy }: DockerContext,
 ): Promise<void> {
   const directory = proxy?.certificates ?? certificateDirectory(config, name);
-  for (const [file, pem] of Object.entries(files)) await write(join(directory, `${file}.pem`), pem);
-  if (proxy !== undefined) await write(join(directory, SERVER_FILE), host.replace("tcp://", ""));
-  if (proxy !== undefined) await write(join(directory, MASTERS_FILE), masters.join());
+  for (const [file, pem] of Object.entries(files)) await writePrivately(join(directory, `${file}.pem`), pem);
+  if (proxy !== undefined) await writePrivately(join(directory, SERVER_FILE), host.replace("tcp://", ""));
+  if (proxy !== undefined) await writePrivately(join(directory, MASTERS_FILE), masters.join());
   const meta = {
     Name: name,
     Metadata: { Description: `${DESCRIPTION_PREFIX}: ${description}` },
@@ -64,7 +66,7 @@ export async function writeContext(
       docker: { Host: proxy === undefined ? host : `unix://${proxy.socket}`, SkipTLSVerify: false },
     },
   };
-  await write(metaPath(config, name), JSON.stringify(meta));
+  await writePrivately(metaPath(config, name), JSON.stringify(meta));
   if (proxy !== undefined)
     return await rm(contextDirectory(config, "tls", name), { recursive: true, force: true });
   // Without its socket, a former proxy exits. The list of its containers stays for its return.
@@ -80,7 +82,10 @@ export async function selectedContext(config: string): Promise<string | undefine
 /** @param name undefined for Docker's default context */
 export async function selectContext(config: string, name: string | undefined): Promise<void> {
   const path = join(config, "config.json");
-  await write(path, `${JSON.stringify({ ...(await readJson(path)), currentContext: name }, null, "\t")}\n`);
+  await writePrivately(
+    path,
+    `${JSON.stringify({ ...(await readJson(path)), currentContext: name }, null, "\t")}\n`,
+  );
 }
 
 export async function removeContext(config: string, name: string): Promise<void> {
@@ -110,13 +115,4 @@ async function readJson(path: string): Promise<Readonly<Record<string, unknown>>
     // The parser's message would quote the file, which holds registry passwords.
   }
   throw new Error(`cannot update ${path}: it is not a JSON object`);
-}
-
-/** Atomic, and keeps a symlink. */
-async function write(path: string, text: string): Promise<void> {
-  const target = await realpath(path).catch(() => path);
-  const temporary = `${target}.${process.pid}.tmp`;
-  await mkdir(dirname(target), { recursive: true, mode: 0o700 });
-  await writeFile(temporary, text, { mode: 0o600 });
-  await rename(temporary, target);
 }

@@ -1,11 +1,13 @@
 // `tepui join`: configures and starts the packaged agent on this machine.
+
 import { execFile } from "node:child_process";
-import { mkdir, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { mkdir, readFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { text as readStream } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { Command } from "commander";
+import { replaceFile } from "../../../files/replace.ts";
 import {
   configuredResources,
   parseAttributes,
@@ -100,9 +102,7 @@ async function join(argument: string, flags: AgentSettings & { readonly wait: nu
   const joined = flags.wait === 0 ? null : await redeemUntil(redeem, deadline);
   await mkdir(dirname(SETTINGS_FILE), { recursive: true });
   // An existing file would keep its mode, and the invitation is a credential.
-  await rm(`${SETTINGS_FILE}.new`, { force: true });
-  await writeFile(`${SETTINGS_FILE}.new`, text, { flag: "wx", mode: 0o600 });
-  await rename(`${SETTINGS_FILE}.new`, SETTINGS_FILE);
+  await replaceFile(SETTINGS_FILE, text, { mode: 0o600, isShared: true });
   await systemctl("enable");
   await systemctl("restart");
   if (joined === null) return print(`Started ${UNIT}. It joins the cluster as soon as a master responds.`);

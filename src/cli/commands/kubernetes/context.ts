@@ -2,6 +2,7 @@
 
 import { randomInt } from "node:crypto";
 import { rm } from "node:fs/promises";
+import { writePrivately } from "../../../files/replace.ts";
 import { LAUNCHER } from "../../../host/launcher.ts";
 import { trustFromEnvironment } from "../../../http/client.ts";
 import { listenAndProxy } from "../../../http/tcp-proxy.ts";
@@ -9,7 +10,7 @@ import { assertDefined } from "../../../kernel/assert.ts";
 import { configDirectory } from "../../client/saved-logins.ts";
 import type { IssuedConfig, PlainKubeconfig } from "./client.ts";
 import { EXEC_API, type ForwarderFile, LOOPBACK, PLUGIN_COMMAND } from "./forwarder.ts";
-import { forwarderPathOf, mergeKubeconfig, writePrivately } from "./kubeconfig-file.ts";
+import { forwarderPathOf, mergeKubeconfig } from "./kubeconfig-file.ts";
 import { FORWARDER_PORT_ATTEMPTS_MAX, FORWARDER_PORT_MAX, FORWARDER_PORT_MIN } from "./limits.ts";
 
 export interface ContextFlags {

@@ -1,9 +1,11 @@
 // Adds a cluster's context to the user's kubeconfig, and removes it. Other entries stay as they are.
+
 import { existsSync } from "node:fs";
-import { mkdir, readFile, realpath, rename, rm, writeFile } from "node:fs/promises";
+import { readFile, rm } from "node:fs/promises";
 import { homedir } from "node:os";
-import { delimiter, dirname, join, resolve } from "node:path";
+import { delimiter, join, resolve } from "node:path";
 import { parse, stringify } from "yaml";
+import { writePrivately } from "../../../files/replace.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { isObject } from "../../../kernel/is-object.ts";
 
@@ -78,13 +80,4 @@ async function read(path: string): Promise<Kubeconfig> {
 
 function write(path: string, config: Kubeconfig): Promise<void> {
   return writePrivately(path, formatKubeconfig(config));
-}
-
-/** Atomic, and keeps a symlink. */
-export async function writePrivately(path: string, text: string): Promise<void> {
-  const target = await realpath(path).catch(() => path);
-  const temporary = `${target}.${process.pid}.tmp`;
-  await mkdir(dirname(target), { recursive: true, mode: 0o700 });
-  await writeFile(temporary, text, { mode: 0o600 });
-  await rename(temporary, target);
 }

@@ -1,5 +1,7 @@
 // Persists the framework id in a file, so that a restarted scheduler recovers its tasks.
-import { readFile, rename, rm, writeFile } from "node:fs/promises";
+
+import { readFile, rm } from "node:fs/promises";
+import { replaceFile } from "../../../files/replace.ts";
 import { hasCode } from "../../../kernel/errors.ts";
 import type { PlatformFiles } from "../platform.ts";
 
@@ -13,8 +15,7 @@ export const realFiles: PlatformFiles = {
     }
   },
   async write(path, text) {
-    await writeFile(`${path}.new`, text);
-    await rename(`${path}.new`, path);
+    await replaceFile(path, text);
   },
   remove: (path) => rm(path, { force: true }),
 };

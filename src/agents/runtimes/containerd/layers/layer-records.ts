@@ -1,10 +1,9 @@
-// The records of writable layers: one file each, next to the snapshot that containerd keeps.
-import { mkdir, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { replaceFile } from "../../../../files/replace.ts";
 import type { ContainerId } from "../../../../kernel/ids.ts";
 import type { FileSettings, LayerOwner } from "../../../files/container-files.ts";
 import { ignoreMissing } from "../../../files/file-tree.ts";
-import { syncDir } from "../../../volumes/host-volumes.ts";
 import type { ReadyImage } from "../images/image-store.ts";
 
 export interface LayerRecord {
@@ -63,9 +62,7 @@ export class LayerRecords {
   async write(record: LayerRecord, isDurable: boolean): Promise<void> {
     const path = this.#path(record.id);
     await mkdir(this.#directory, { recursive: true, mode: 0o700 });
-    await writeFile(`${path}.tmp`, JSON.stringify(record), { mode: 0o600, flush: isDurable });
-    await rename(`${path}.tmp`, path);
-    if (isDurable) await syncDir(this.#directory);
+    await replaceFile(path, JSON.stringify(record), { mode: 0o600, isDurable });
   }
 
   async remove(id: string): Promise<void> {

@@ -1,5 +1,7 @@
 // The proxy's files, each of which has one map as JSON.
-import { readFileSync, renameSync, writeFileSync } from "node:fs";
+
+import { readFileSync } from "node:fs";
+import { replaceFileSync } from "../../../../files/replace.ts";
 import { errorMessage, hasCode } from "../../../../kernel/errors.ts";
 
 export function readMap<Value>(file: string): Map<string, Value> {
@@ -14,6 +16,5 @@ export function readMap<Value>(file: string): Map<string, Value> {
 }
 
 export function writeMap(file: string, map: ReadonlyMap<string, unknown>): void {
-  writeFileSync(`${file}.tmp`, JSON.stringify([...map]), { mode: 0o600, flush: true });
-  renameSync(`${file}.tmp`, file);
+  replaceFileSync(file, JSON.stringify([...map]), { mode: 0o600 });
 }

@@ -1,7 +1,7 @@
 // The proxy's connections to the cluster's Docker API.
 
 import { once } from "node:events";
-import { readFile, rename, writeFile } from "node:fs/promises";
+import { readFile } from "node:fs/promises";
 import type { ClientRequest, IncomingMessage, OutgoingHttpHeaders } from "node:http";
 import type { Agent } from "node:https";
 import { join } from "node:path";
@@ -9,6 +9,7 @@ import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { type ConnectionOptions, connect, createSecureContext, type TLSSocket } from "node:tls";
 import { TCP_KEEPALIVE_DELAY_MS } from "../../../../contract/limits.ts";
+import { replaceFile } from "../../../../files/replace.ts";
 import { EngineError } from "../../../../frameworks/docker/http/errors.ts";
 import { rememberMasters } from "../../../../host/net/saved-masters.ts";
 import { parseAddressOrThrow } from "../../../../host/net/tcp-network.ts";
@@ -94,8 +95,7 @@ export class Upstream {
     if (servers.length === 0 || servers.includes(server) || (await isListening(server))) return;
     for (const next of servers) {
       if (!(await isListening(next)) || this.#server !== server) continue;
-      await writeFile(`${file}.partial`, next, { mode: 0o600 });
-      await rename(`${file}.partial`, file);
+      await replaceFile(file, next, { mode: 0o600 });
       return await this.reload();
     }
   }
