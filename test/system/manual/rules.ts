@@ -57,6 +57,11 @@ export const RULES: readonly Rule[] = [
   { command: /^tepui rotate /, skip: "needs its files copied between the steps; rotation.test.ts runs it" },
   { command: /^tepui (store reencrypt|upgrade)/, admin: true },
   { command: /record\.json$/, skip: "needs a damaged record; docker/stored-records.test.ts repairs some" },
+  // The registry has one tag, and a paused update would block the later examples.
+  {
+    command: / --canary 1$/,
+    fill: [/--image .*/, "-e CANARY=1 --canary 1 && tepui service rollback web > /dev/null"],
+  },
   // Earlier examples leave batch tasks that never end.
   { command: /^tepui agents drain .*--wait 600/, fill: [/--wait 600/, "--wait 600 --max-grace 5"] },
   { command: /login --sso/, skip: "needs an identity provider and a browser; sign-in.test.ts has both" },
