@@ -9,7 +9,7 @@ import { pairsOf } from "../pairs.ts";
 import type { Demand } from "../scheduling/model.ts";
 import { type KeptCounts, keptCounts } from "../scheduling/restarts/counts.ts";
 import { launchedGroupOf } from "../scheduling/restarts/lookups.ts";
-import { movesIn } from "../scheduling/restarts/moves.ts";
+import { creditsIn } from "../scheduling/restarts/moves.ts";
 import { addResources, addressesOf, NOTHING_HELD, topLevelRole } from "./held.ts";
 import { NAMESPACE_AGENT_ADDRESSES_MAX } from "./limits.ts";
 import type { Held } from "./model.ts";
@@ -41,8 +41,7 @@ export function holdWithinLimits(context: LimitContext, events: readonly Event[]
   const inCall = withLaunch(context.held, events);
   const needsAddress = needed.addresses > 0 || events.some(({ kind }) => kind === "VirtualAddressAssigned");
   const isPlain =
-    context.state.preemption.restartHolds.size + movesIn(context.state, topLevelRole(context.role)).length ===
-    0;
+    context.state.preemption.restartHolds.size + creditsIn(context.state, context.role).length === 0;
   const groups = isPlain ? [] : events.map(launchedGroupOf);
   const kept = keptCounts(
     context.state,

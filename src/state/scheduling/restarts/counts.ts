@@ -5,7 +5,7 @@ import { addResources, addressesOf, NOTHING_HELD, topLevelRole } from "../../nam
 import type { Held } from "../../namespaces/model.ts";
 import { demandNameOf, runningTasksOf } from "./lookups.ts";
 import { groupKey } from "./model.ts";
-import { creditedMoves } from "./moves.ts";
+import { creditsIn } from "./moves.ts";
 
 export type KeptCounts = Readonly<Pick<Held, "tasks" | "addresses" | "hostPorts">>;
 
@@ -26,9 +26,15 @@ const INDEXES = new WeakMap<ClusterState, { readonly revision: number; readonly 
 /** @param isOwn selects the groups that do not count, because the launch may use what they keep */
 export function keptCounts(state: ClusterState, role: string, isOwn: IsOwn): KeptCounts {
   const held = heldByOthers(state, role, isOwn);
-  const moves = creditedMoves(state, role, (group) => isOwn({ key: groupKey(group), name: group.name }));
+  const moves = [
+    ...new Set(
+      creditsIn(state, role)
+        .filter(isOwn)
+        .map((each) => each.moves),
+    ),
+  ].flat();
   if (moves.length === 0) return held;
-  const credits = moves.map(({ tasks }) => countsOf(tasks));
+  const credits = moves.map(countsOf);
   const net = (name: keyof KeptCounts) => held[name] - maxOf(credits.map((each) => each[name]));
   return { tasks: net("tasks"), addresses: net("addresses"), hostPorts: net("hostPorts") };
 }

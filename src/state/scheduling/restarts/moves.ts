@@ -5,21 +5,31 @@
 
 import { add, NO_RESOURCES, type Resources, sum, without } from "../../../allocator/index.ts";
 import type { FrameworkId, RoleName } from "../../../kernel/ids.ts";
+import { groupBy } from "../../../kernel/lists.ts";
 import { findExecutor, findTask, frameworkOf } from "../../lookups.ts";
 import type { ClusterState, Task } from "../../model.ts";
 import { topLevelRole } from "../../namespaces/held.ts";
 import { demandNameOf } from "./lookups.ts";
 import type { Restart, RestartGroup } from "./model.ts";
+import { groupKey } from "./model.ts";
 
-interface Move extends RestartGroup {
-  /** Of the replacement's demand. */
+/** A task, or the tasks of a task group. */
+type Outgoing = readonly Task[];
+
+interface Credit extends RestartGroup {
+  /** See `groupKey`. */
+  readonly key: string;
+  /** Of the group's demand. */
   readonly name: string;
-  /** A task, or the tasks of a task group. */
-  readonly tasks: readonly Task[];
+  /** The largest of these does not count. */
+  readonly moves: readonly Outgoing[];
 }
 
-type IsOwn = (group: Omit<Move, "tasks">) => boolean;
+type Index = ReadonlyMap<string, readonly Credit[]>;
 
+/** Every demand and launch asks. The live state changes in place, so the revision is part of the key. */
+const INDEXES = new WeakMap<ClusterState, { readonly revision: number; readonly index: Index }>();
+const LARGEST = new WeakMap<Credit["moves"], Resources>();
 /** Statements are immutable, and few of their restarts are moves. */
 const STATED = new WeakMap<readonly Restart[], readonly Restart[]>();
 
@@ -29,21 +39,35 @@ export function moveCreditOf(
   frameworkId: FrameworkId,
   { role, name }: { readonly role: RoleName; readonly name: string },
 ): Resources {
-  return creditedMoves(state, role, (each) => each.frameworkId === frameworkId && each.name === name)
-    .map(({ tasks }) => quotaUsedBy(state, tasks))
-    .reduce((largest, each) => add(largest, without(each, largest)), NO_RESOURCES);
+  const { moves } =
+    creditsIn(state, role).find((each) => each.name === name && each.frameworkId === frameworkId) ?? {};
+  if (moves === undefined) return NO_RESOURCES;
+  const largest =
+    LARGEST.get(moves) ??
+    moves.reduce((most, tasks) => add(most, without(quotaUsedBy(state, tasks), most)), NO_RESOURCES);
+  LARGEST.set(moves, largest);
+  return largest;
 }
 
-/**
- * Returns the moves of which the largest is credited. For the restart of a task, those are all moves of its team: one of
- * them may have taken the team beyond its limit, and must not keep the task down.
- */
-export function creditedMoves(state: ClusterState, role: string, isOwn: IsOwn): readonly Move[] {
-  const moves = movesIn(state, topLevelRole(role));
-  if (moves.length === 0) return moves;
-  for (const hold of state.preemption.restartHolds.values())
-    if (hold.role === role && isOwn({ ...hold, name: demandNameOf(state, hold) })) return moves;
-  return moves.filter((each) => each.role === role && isOwn(each));
+/** Returns one entry for each group of the role that has credit. */
+export function creditsIn(state: ClusterState, role: string): readonly Credit[] {
+  if (INDEXES.get(state)?.revision !== state.eventCount)
+    INDEXES.set(state, { revision: state.eventCount, index: indexOf(state) });
+  return INDEXES.get(state)?.index.get(role) ?? [];
+}
+
+/** A restart gets credit for any move of its team, which may have taken the team beyond its limit. */
+function indexOf(state: ClusterState): Index {
+  const credits = new Map(ownCredits(state).map((each) => [each.key, each]));
+  const teams = groupBy(credits.values(), ({ role }) => topLevelRole(role));
+  const byTeam = new Map([...teams].map(([top, own]) => [top, own.flatMap(({ moves }) => moves)]));
+  for (const hold of credits.size === 0 ? [] : state.preemption.restartHolds.values()) {
+    const { frameworkId, role, group } = hold;
+    const [key, moves] = [groupKey(hold), byTeam.get(topLevelRole(role))];
+    if (moves !== undefined)
+      credits.set(key, { frameworkId, role, group, key, name: demandNameOf(state, hold), moves });
+  }
+  return groupBy(credits.values(), ({ role }) => role);
 }
 
 /** Includes the executor of a task group. A reservation counts against the quota whether or not a task uses it. */
@@ -58,19 +82,25 @@ export function quotaUsedBy(state: ClusterState, tasks: readonly Task[]): Resour
   );
 }
 
-/** @param top a top-level role */
-export function movesIn(state: ClusterState, top: string): readonly Move[] {
-  const moves: Move[] = [];
+function ownCredits(state: ClusterState): readonly Credit[] {
+  const credits: Credit[] = [];
   for (const { frameworkId, restarts } of state.preemption.statements.values())
     for (const { group, role, name, outgoing = [] } of restarts === undefined ? [] : statedMoves(restarts)) {
-      if (topLevelRole(role) !== top) continue;
       // What a victim frees is another task's already.
       const tasks = outgoing
         .flatMap((id) => findTask(state, frameworkId, id) ?? [])
         .filter((task) => task.role === role && task.holdsResources && task.preempted === undefined);
-      if (tasks.length > 0) moves.push({ frameworkId, role, group, name, tasks });
+      if (tasks.length > 0)
+        credits.push({
+          frameworkId,
+          role,
+          group,
+          key: groupKey({ frameworkId, role, group }),
+          name,
+          moves: [tasks],
+        });
     }
-  return moves;
+  return credits;
 }
 
 function statedMoves(restarts: readonly Restart[]): readonly Restart[] {
