@@ -196,7 +196,7 @@ export const RELEASE_STEPS: readonly ReleaseStep[] = [
   {
     since: 14,
     when: "after",
-    text: "These services have one instance, but can have two writers on their shared storage. tepui service show prints the remedy.",
+    text: "These services have one instance, but can have two writers on their shared storage. For one writer, run tepui service update NAME --label TEPUI_SHARED_VOLUMES=false, which restarts the instance.",
     find: async ({ apps }) => (await apps()).filter(mayHaveTwoWriters).map(({ id }) => id),
   },
 ];
