@@ -4,6 +4,7 @@ import { constants, write } from "node:fs";
 import type { FileHandle } from "node:fs/promises";
 import { mkdir, open, readdir, readFile, rename, rm } from "node:fs/promises";
 import { dirname, join, relative, resolve, sep } from "node:path";
+import { syncDir } from "../../files/replace.ts";
 import { assert } from "../../kernel/assert.ts";
 import { hasCode } from "../../kernel/errors.ts";
 import type { Disk, DiskFile } from "../../kernel/ports.ts";
@@ -24,7 +25,7 @@ export function createNodeDisk(root: string): Disk {
     rename: (from, to) => rename(resolveInside(rootDir, from), resolveInside(rootDir, to)),
     remove: (path) => rm(resolveInside(rootDir, path), { force: true }),
     makeDirectory: (directory) => makeDurableDirectory(resolveInside(rootDir, directory)),
-    syncDirectory: (directory) => syncDirectory(resolveInside(rootDir, directory)),
+    syncDirectory: (directory) => syncDir(resolveInside(rootDir, directory)),
   };
 }
 
@@ -102,17 +103,8 @@ async function makeDurableDirectory(path: string): Promise<void> {
   if (first === undefined) return;
   const stop = dirname(first);
   for (let each = dirname(path); each.length >= stop.length; each = dirname(each)) {
-    await syncDirectory(each);
+    await syncDir(each);
     if (each === stop) return;
-  }
-}
-
-async function syncDirectory(path: string): Promise<void> {
-  const handle = await open(path, "r");
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
   }
 }
 

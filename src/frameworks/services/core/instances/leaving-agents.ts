@@ -58,16 +58,15 @@ export function restoreLeavingAgents(core: Core): void {
  */
 export function detectReturnedAgents(core: Core, offers: readonly Offer[]): void {
   for (const { agent_id, unavailability } of offers) {
-    const wasDraining = core.draining.delete(agent_id.value);
-    if (wasDraining) clearDrain(core, agent_id.value);
+    cancelDrain(core, agent_id.value);
     const isCancelled = unavailability === undefined && core.maintenance.delete(agent_id.value);
-    if (wasDraining || isCancelled) markAgentDirty(core, agent_id.value);
+    if (isCancelled) markAgentDirty(core, agent_id.value);
   }
 }
 
-/** A full agent is not offered, so its status update is the only sign that the drain is over. */
+/** An offer shows that a drain is over. So does a status update, because a full agent is not offered. */
 export function cancelDrain(core: Core, agentId: string): void {
-  core.draining.delete(agentId);
+  if (!core.draining.delete(agentId)) return;
   clearDrain(core, agentId);
   markAgentDirty(core, agentId);
 }

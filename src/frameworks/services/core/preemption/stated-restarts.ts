@@ -4,7 +4,8 @@ import { DEMANDS_MAX, type Restart } from "../../../sdk/pure.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Instance, RunSpec } from "../../model.ts";
 import { type Core, instancesOf, specOf } from "../core.ts";
-import { deploymentFor, targetOf } from "../deployments/deployments.ts";
+import { canariesOf } from "../deployments/canaries.ts";
+import { targetOf } from "../deployments/deployments.ts";
 import { mustMove } from "../instances/leaving-agents.ts";
 import { configVersionOf, instanceCountOf, isOnEveryAgent, isResident, roleOf } from "../run-spec.ts";
 import { activeTasks } from "../tasks/reconcile.ts";
@@ -35,7 +36,7 @@ function outgoingInstance(core: Core, spec: RunSpec, isReplacing: boolean): Inst
   );
   if (isOnEveryAgent(spec) || isResident(spec) || placed.length < instanceCountOf(spec)) return undefined;
   const leaving = placed.find((each) => mustMove(core, spec, each));
-  const hasCanaries = deploymentFor(core, id)?.canaries?.[id] !== undefined;
+  const hasCanaries = canariesOf(core, id) !== undefined;
   if (leaving !== undefined || !isReplacing || hasCanaries) return leaving;
   return placed.find((each) => configVersionOf(specOf(core, each) ?? spec) !== configVersionOf(spec));
 }

@@ -8,6 +8,7 @@ import { type Namespaces, namespaceOf } from "../../../shared/definitions/namesp
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { RunSpec } from "../../model.ts";
 import { type Core, instancesOf, persist } from "../core.ts";
+import { deploymentFor } from "../deployments/deployments.ts";
 import { DELETED_SPECS_MAX, HISTORY_PRUNED_SHARE, VERSIONS_MAX } from "../limits.ts";
 import { configVersionOf, isSameConfig, versionOf } from "../run-spec.ts";
 
@@ -109,7 +110,7 @@ function pruneOldestVersion(core: Core, id: PathId): void {
 function dispensableVersions(core: Core, id: PathId): readonly string[] {
   const history = [...(core.state.versions.get(id)?.values() ?? [])];
   const [current, instances] = [core.state.specs.get(id), instancesOf(core, id)];
-  const deployment = core.state.deployments.get(core.deploymentOf.get(id) ?? "");
+  const deployment = deploymentFor(core, id);
   if (current === undefined && deployment === undefined && instances.length === 0)
     return history.map(versionOf);
   const older = history.filter((each) => current !== undefined && versionOf(each) < versionOf(current));
