@@ -97,6 +97,7 @@ const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
   NAMESPACE_NETWORKS_MAX: "state/decide/namespaced-networks.test.ts",
   NAMESPACE_PUBLISHED_PORTS_MAX: "frameworks/docker/ports.test.ts",
   NAMESPACE_VIRTUAL_ADDRESSES_MAX: "state/decide/namespaced-networks.test.ts",
+  PLANNED_MOVES_WORK_MAX: "state/queue/moves.test.ts",
   VOLUME_PLACEMENT_WORK_MAX: "state/decide/volume-moves.test.ts",
   DELETED_BACKUPS_MAX: "state/backups/backups.test.ts",
   OWNER_MOVES_PER_AGENT_MAX: "state/decide/volume-moves.test.ts",

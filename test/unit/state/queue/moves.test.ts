@@ -3,6 +3,8 @@
 import { expect, test } from "vitest";
 import { asId, type RoleName, type TaskId } from "../../../../src/kernel/ids.ts";
 import { MOVES_SINCE } from "../../../../src/state/format.ts";
+import { PLANNED_MOVES_WORK_MAX } from "../../../../src/state/scheduling/limits.ts";
+import { MovePlanner } from "../../../../src/state/scheduling/reports/planned-moves.ts";
 import { demand, PreemptingCluster } from "../support/preempting-cluster.ts";
 
 /** The role "shop" runs "old" with 2 of 8 CPUs, and wants two more such tasks. Returns how many it is granted. */
@@ -36,3 +38,25 @@ test.each([
 ])("there is no credit for %s", (_, options) => {
   expect(grants(options)).toBe(0);
 });
+
+test("the plan of a drain ends after about one unit of work for each agent and instance", () => {
+  const cluster = new PreemptingCluster();
+  const owner = cluster.team("shop");
+  cluster.run(owner, cluster.cpuAgent(1), { old: 1 });
+  while (cluster.state.agents.size < 100) cluster.cpuAgent(1);
+  const planner = new MovePlanner(cluster.state);
+  const outgoing = [cluster.task(owner, "old")] as const;
+  const move = {
+    work: { needs: demand("shop", 2) },
+    name: "web",
+    priority: 0,
+    outgoing,
+    replicas: [],
+    stopsFirst: true,
+  };
+  const most = PLANNED_MOVES_WORK_MAX / cluster.state.agents.size;
+  let planned = 0;
+  for (; !planner.isExhausted && planned <= most; planned++) planner.place(move);
+  expect(planned).toBeLessThanOrEqual(most);
+  expect(planned).toBeGreaterThan(most / 2);
+}, 60_000);
