@@ -16,21 +16,42 @@ interface ReplaceOptions {
   readonly isShared?: boolean;
 }
 
-export async function replaceFile(
+export function replaceFile(
   path: string,
   data: string | Uint8Array,
+  options?: ReplaceOptions,
+): Promise<void> {
+  return replaceFiles({ [path]: data }, options);
+}
+
+/**
+ * For files that belong together, such as a key and its certificate. All are written before the first is renamed, so a
+ * full disk changes none of them.
+ * @param files the contents by path
+ */
+export async function replaceFiles(
+  files: Readonly<Record<string, string | Uint8Array>>,
   options: ReplaceOptions = {},
 ): Promise<void> {
   const { mode, isDurable = true } = options;
-  const temporary = temporaryPath(path, options);
+  const paths = Object.keys(files);
   try {
-    await writeFile(temporary, data, { mode, flush: isDurable });
-    await rename(temporary, path);
+    for (const [path, data] of Object.entries(files))
+      await writeFile(temporaryPath(path, options), data, { mode, flush: isDurable });
+    for (const path of paths) await rename(temporaryPath(path, options), path);
   } catch (error) {
-    await rm(temporary, { force: true }).catch(() => undefined);
+    for (const path of paths) await rm(temporaryPath(path, options), { force: true }).catch(() => undefined);
     throw error;
   }
-  if (isDurable) await syncDir(dirname(path));
+  if (isDurable) for (const directory of new Set(paths.map(dirname))) await syncDir(directory);
+}
+
+/** Durably replaces `path` with a file that the caller has streamed to the same file system. */
+export async function moveIntoPlace(temporary: string, path: string): Promise<void> {
+  const file = await open(temporary, "r+");
+  await file.sync().finally(() => file.close());
+  await rename(temporary, path);
+  await syncDir(dirname(path));
 }
 
 export function replaceFileSync(path: string, data: string | Uint8Array, options: ReplaceOptions = {}): void {

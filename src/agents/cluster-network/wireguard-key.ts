@@ -1,7 +1,8 @@
 // The agent's WireGuard key. The private key is in a file that only root can read, and never leaves the host.
 import { createPrivateKey, createPublicKey, randomBytes } from "node:crypto";
-import { mkdir, readFile, rename, writeFile } from "node:fs/promises";
+import { mkdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
+import { replaceFiles } from "../../files/replace.ts";
 import type { OwnKey } from "./wireguard.ts";
 
 const KEY_BYTES = 32;
@@ -29,15 +30,11 @@ export async function readKey(dir: string): Promise<StoredKey | null> {
 export async function ensureKey(dir: string, revision: number): Promise<StoredKey | null> {
   const stored = await readKey(dir);
   if (stored !== null && stored.revision >= revision) return stored;
-  const file = join(dir, "wireguard.key");
   await mkdir(dir, { recursive: true });
-  await writeFile(`${file}.new`, `${randomBytes(KEY_BYTES).toString("base64")}\n`, {
-    mode: 0o600,
-    flush: true,
-  });
-  // The steps that need disk space come first, so that a full disk leaves the old key.
-  await writeFile(join(dir, "wireguard.revision.new"), `${revision}\n`);
-  await rename(`${file}.new`, file);
-  await rename(join(dir, "wireguard.revision.new"), join(dir, "wireguard.revision"));
+  const files = {
+    [join(dir, "wireguard.key")]: `${randomBytes(KEY_BYTES).toString("base64")}\n`,
+    [join(dir, "wireguard.revision")]: `${revision}\n`,
+  };
+  await replaceFiles(files, { mode: 0o600 });
   return await readKey(dir);
 }

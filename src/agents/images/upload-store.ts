@@ -2,11 +2,12 @@
 // images do, but need no container runtime.
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
-import { mkdir, open, readdir, rename, rm, stat } from "node:fs/promises";
+import { mkdir, readdir, rm, stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { Readable } from "node:stream";
 import { isDigest } from "../../contract/images/frames.ts";
 import { UPLOAD_ARCHIVE_BYTES_MAX } from "../../contract/uploads/limits.ts";
+import { moveIntoPlace } from "../../files/replace.ts";
 import type { NewImage } from "../../kernel/images/stored-image.ts";
 import { withUpload } from "./upload.ts";
 
@@ -46,11 +47,10 @@ export class UploadStore {
   /** @param admit called before the archive is kept; rejects to discard it */
   add(archive: AsyncIterable<Uint8Array>, admit: (digest: string) => Promise<void>): Promise<StoredUpload> {
     const keep = async (path: string): Promise<StoredUpload> => {
-      const [digest, { size }] = await Promise.all([digestOf(path), stat(path), sync(path)]);
+      const [digest, { size }] = await Promise.all([digestOf(path), stat(path)]);
       await admit(digest);
       await mkdir(this.#directory, { recursive: true, mode: 0o700 });
-      await rename(path, join(this.#directory, digest));
-      await sync(this.#directory);
+      await moveIntoPlace(path, join(this.#directory, digest));
       this.#digests.add(digest);
       return { digest, bytes: size };
     };
@@ -96,9 +96,4 @@ async function digestOf(path: string): Promise<string> {
   const hash = createHash("sha256").update("upload\n");
   for await (const chunk of createReadStream(path)) hash.update(chunk);
   return `sha256:${hash.digest("hex")}`;
-}
-
-async function sync(path: string): Promise<void> {
-  const file = await open(path);
-  await file.sync().finally(() => file.close());
 }

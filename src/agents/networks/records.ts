@@ -1,9 +1,10 @@
 // The on-disk record of a container's network, one directory per container. It is written before setup starts.
 
-import { mkdir, open, readdir, readFile, rename, rm } from "node:fs/promises";
+import { mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { DelegatedNetwork } from "../../contract/container-options/delegated-network.ts";
 import type { JoinedNetwork } from "../../contract/container-options/network-types.ts";
+import { replaceFile } from "../../files/replace.ts";
 import { hasCode } from "../../kernel/errors.ts";
 import type { TaskScope } from "../../kernel/namespaced-names.ts";
 import type { Attachment } from "./attachment.ts";
@@ -34,15 +35,7 @@ export async function readRecord(dir: string): Promise<NetworkRecord | null> {
 /** Atomic and durable, because IPAM plugins also persist their address leases. */
 export async function writeRecord(dir: string, record: NetworkRecord): Promise<void> {
   await mkdir(dir, { recursive: true, mode: 0o755 });
-  const path = join(dir, FILE);
-  const file = await open(`${path}.new`, "w", 0o600);
-  try {
-    await file.writeFile(JSON.stringify(record));
-    await file.datasync();
-  } finally {
-    await file.close();
-  }
-  await rename(`${path}.new`, path);
+  await replaceFile(join(dir, FILE), JSON.stringify(record), { mode: 0o600 });
 }
 
 export async function removeRecord(dir: string): Promise<void> {

@@ -10,7 +10,7 @@ import { once } from "node:events";
 import { fchmodSync, fstatSync } from "node:fs";
 import { type FileHandle, lstat, mkdir, open, readdir, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { syncDir } from "../../files/replace.ts";
+import { moveIntoPlace, syncDir } from "../../files/replace.ts";
 import { hasCode } from "../../kernel/errors.ts";
 import {
   ChunkCompressor,
@@ -368,11 +368,9 @@ async function openOutput(file: string): Promise<Output> {
   return {
     write: (bytes) => handle.writeFile(bytes),
     async finish() {
-      await handle.sync();
       await handle.close();
       if (await exists(file)) throw new Error(`${file} was created by another process during the export`);
-      await rename(partial, file);
-      await syncDir(dirname(file));
+      await moveIntoPlace(partial, file);
     },
     async discard() {
       await handle.close().catch(() => undefined);

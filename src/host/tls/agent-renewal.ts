@@ -8,17 +8,12 @@ import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { detectMachine } from "../../agents/detect-machine.ts";
 import { certificateId, certificateInfo } from "../../contract/auth/certificate-info.ts";
+import { replaceFiles } from "../../files/replace.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import { isOwnAddress } from "../net/host-ip.ts";
 import type { ApiTls } from "./api-tls.ts";
-import {
-  AUTHORITY_PATH,
-  fetchText,
-  obtainCertificate,
-  replaceFiles,
-  tryEachMaster,
-} from "./certificate-requests.ts";
+import { AUTHORITY_PATH, fetchText, obtainCertificate, tryEachMaster } from "./certificate-requests.ts";
 import { isIssuedBy, isValidFor, parseBundle } from "./certificates.ts";
 import { readTlsFiles, requireAllTlsPaths, type TlsFiles, type TlsPaths } from "./files.ts";
 import { hostsOf, type MachineOverrides } from "./join.ts";
@@ -125,7 +120,7 @@ class Renewal {
       fetchText(master, AUTHORITY_PATH, { trust: { ca }, onHeaders }),
     );
     if (parseBundle(bundle).length === 0 || bundle === String(ca)) return ca;
-    await replaceFiles({ [this.#paths.ca]: bundle });
+    await replaceFiles({ [this.#paths.ca]: bundle }, { mode: 0o600 });
     return Buffer.from(bundle);
   }
 
@@ -153,11 +148,11 @@ class Renewal {
     );
     this.#nextRenewalAt = performance.now() + this.#backoffMs;
     this.#backoffMs = Math.min(2 * this.#backoffMs, RENEWAL_BACKOFF_MS.max);
-    if (isInvited) return await replaceFiles({ [target.key]: key, [target.cert]: cert });
+    if (isInvited) return await replaceFiles({ [target.key]: key, [target.cert]: cert }, { mode: 0o600 });
     const dir = dirname(target.cert);
     await mkdir(dir, { recursive: true, mode: 0o700 });
     for (const file of await readdir(dir))
       if (file.startsWith(MOVED_PREFIX) && join(dir, file) !== target.cert) await rm(join(dir, file));
-    await replaceFiles({ [target.cert]: cert + key });
+    await replaceFiles({ [target.cert]: cert + key }, { mode: 0o600 });
   }
 }

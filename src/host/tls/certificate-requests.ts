@@ -1,6 +1,5 @@
 // An agent's requests to the masters for its certificate and the CAs.
 
-import { rename, writeFile } from "node:fs/promises";
 import { KnownMasters, knownMasters } from "../../contract/known-masters.ts";
 import { resolvePlatform } from "../../frameworks/sdk/default-platform.ts";
 import type { TransportResponse } from "../../frameworks/sdk/platform.ts";
@@ -33,14 +32,6 @@ export async function obtainCertificate(masters: readonly string[], self: Member
     fetchText(master, "/tepui/v1/certificates", { ...spec, body }),
   );
   return { cert, key };
-}
-
-/** @param files the contents by path */
-export async function replaceFiles(files: Readonly<Record<string, string>>): Promise<void> {
-  for (const [path, text] of Object.entries(files))
-    await writeFile(`${path}.partial`, text, { mode: 0o600, flush: true });
-  // Rename the files back to back, because a mismatched key and certificate are unusable.
-  for (const path of Object.keys(files)) await rename(`${path}.partial`, path);
 }
 
 export async function tryEachMaster(

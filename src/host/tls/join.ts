@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { type DetectedMachine, detectMachine } from "../../agents/detect-machine.ts";
 import { authorizationHeaders, formatAuthorization } from "../../contract/auth/authorization-header.ts";
 import { certificateInfo } from "../../contract/auth/certificate-info.ts";
+import { replaceFiles } from "../../files/replace.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import { detectAgentAddress } from "../net/agent-address.ts";
 import {
@@ -12,7 +13,6 @@ import {
   fetchText,
   type Member,
   obtainCertificate,
-  replaceFiles,
   tryEachMaster,
 } from "./certificate-requests.ts";
 import { findByDigest, parseBundle } from "./certificates.ts";
@@ -97,7 +97,7 @@ async function redeemInvitation(invitation: Invitation, tls: TlsPaths, self: Mem
   const { masters } = invitation;
   const ca = await tryEachMaster(masters, (master) => fetchCa(master, invitation));
   const { cert, key } = await obtainCertificate(masters, self, credentialOf(invitation, ca));
-  await replaceFiles({ [tls.ca]: ca, [tls.key]: key, [tls.cert]: cert });
+  await replaceFiles({ [tls.ca]: ca, [tls.key]: key, [tls.cert]: cert }, { mode: 0o600 });
 }
 
 function credentialOf(invitation: Invitation, ca: string) {

@@ -1,7 +1,7 @@
 // The files that the agent provides to custom executors outside their sandboxes: a script that runs the agent's own
 // `tepui`, and a private directory for each executor.
 
-import { chmodSync, chownSync, existsSync, mkdirSync, renameSync, writeFileSync } from "node:fs";
+import { chmodSync, chownSync, existsSync, mkdirSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import {
@@ -9,6 +9,7 @@ import {
   COMMAND_VARIABLE,
   PRIVATE_DIR_VARIABLE,
 } from "../../../contract/executor-labels.ts";
+import { replaceFileSync } from "../../../files/replace.ts";
 import type { ContainerId } from "../../../kernel/ids.ts";
 import { removeTree } from "../../sandboxes/untrusted-tree.ts";
 import type { Account } from "../accounts.ts";
@@ -62,7 +63,8 @@ export async function removePrivateDir({ directory }: ExecutorFilesOptions, id: 
 
 function writeCommand({ directory, command }: ExecutorFilesOptions): void {
   const path = join(directory, "tepui");
-  writeFileSync(`${path}.new`, `#!/bin/sh\nexec ${command.map(quote).join(" ")} "$@"\n`);
-  chmodSync(`${path}.new`, 0o755);
-  renameSync(`${path}.new`, path);
+  const script = `#!/bin/sh\nexec ${command.map(quote).join(" ")} "$@"\n`;
+  replaceFileSync(path, script, { mode: 0o755, isDurable: false });
+  // Executors of all users run it, whatever the agent's umask is.
+  chmodSync(path, 0o755);
 }

@@ -1,8 +1,9 @@
 // Installs and removes the Tepui driver jar in a Spark installation.
 import { execFile } from "node:child_process";
-import { copyFile, readdir, rename, rm } from "node:fs/promises";
+import { chmod, readdir, readFile, rename, rm } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { promisify } from "node:util";
+import { replaceFile } from "../../../files/replace.ts";
 
 const TEPUI_JAR = /^tepui-mesos-.+\.jar$/;
 const MESOS_JAR = /^mesos-.+\.jar$/;
@@ -38,9 +39,9 @@ export async function setUpSpark(home: string, driver: string): Promise<SparkSet
     throw new Error(`${home} was built without Mesos support, which Spark removed in 4.0: use Spark 3.5`);
   const jar = basename(driver);
   // Renames the copy into place before removing the old jar, so that Spark always finds a complete driver.
-  const partial = join(dir, `${jar}.partial`);
-  await copyFile(driver, partial);
-  await rename(partial, join(dir, jar));
+  await replaceFile(join(dir, jar), await readFile(driver));
+  // Every user of Spark reads it, whatever the umask is.
+  await chmod(join(dir, jar), 0o644);
   for (const old of installed.filter((name) => name !== jar)) await rm(join(dir, old));
   if (replaced === undefined) return { jar };
   await rename(join(dir, replaced), join(dir, replaced + DISABLED_SUFFIX));

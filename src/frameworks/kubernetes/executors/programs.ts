@@ -1,12 +1,13 @@
 // Finds Kubernetes' programs on an agent, or downloads them.
 import { createHash } from "node:crypto";
 import { constants, createReadStream, createWriteStream } from "node:fs";
-import { access, mkdir, rename, rm, stat } from "node:fs/promises";
+import { access, mkdir, rm, stat } from "node:fs/promises";
 import { delimiter, join, resolve } from "node:path";
 import type { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { AGENT_PATH_VARIABLE } from "../../../contract/executor-labels.ts";
 import { redactUri } from "../../../contract/redact-uri.ts";
+import { moveIntoPlace } from "../../../files/replace.ts";
 import { OutgoingClient } from "../../../http/outgoing/client.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { NODE_PROGRAMS, NODE_TOOLS, type ProgramName, type ProgramSources } from "../model.ts";
@@ -103,7 +104,7 @@ async function download(
     for await (const chunk of createReadStream(partial)) hash.update(chunk);
     const actual = hash.digest("hex");
     if (actual !== sha256.trim().toLowerCase()) throw new Error(`its SHA-256 is ${actual}, not ${sha256}`);
-    await rename(partial, path);
+    await moveIntoPlace(partial, path);
     return path;
   } catch (error) {
     await rm(partial, { force: true });
