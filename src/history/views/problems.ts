@@ -89,6 +89,7 @@ const KINDS = {
   "backup-prune-failed": ["volumes", "repositories were not pruned"],
   restore: ["agents", "agents have objects that were not adopted"],
   orphan: ["tasks", "definitions were lost in a restore"],
+  "nearly-full": ["namespaces", "limits are nearly reached"],
   "disk-low": ["agents", "agents are low on disk space"],
   expiry: ["masters", "certificates and tokens expire soon"],
 } as const;
@@ -134,6 +135,7 @@ export function problemsView(
     ...unusedGrantProblems(state, wallMs),
     ...fullStoreProblems(state),
     ...kubernetesStoreProblems(state),
+    ...capacityProblems(state),
     ...lostMajorityProblems(state, wallMs),
     ...absentAgentProblems(state),
     ...diskProblems(state),
@@ -461,10 +463,11 @@ function orphanProblems(state: ClusterState, inflate: Inflate): readonly Problem
 function expiryProblems(state: ClusterState, wallMs: number): readonly Problem[] {
   return expiriesAt(state, wallMs).map(({ what, name, at }) => {
     const days = Math.round((at - wallMs) / DAY_MS);
+    const when = days < 2 ? "within two days" : `in ${days} days`;
     return {
       kind: "expiry",
       severity: at - wallMs < EXPIRY_CRITICAL_MS ? "critical" : "warning",
-      text: `The ${what} of ${name} expires ${days < 2 ? "within two days" : `in ${days} days`}.`,
+      text: `The ${what} of ${name} ${at <= wallMs ? "has expired" : `expires ${when}`}.`,
       view: "masters",
     };
   });

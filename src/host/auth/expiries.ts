@@ -29,9 +29,10 @@ export async function watchExpiries(
     const now = Date.now();
     const found = await Promise.all(Object.entries(files).map(([flag, path]) => expiryOf(flag, path, now)));
     expiringSoon = [...found.flat(), ...others()];
+    for (const [key, at] of lastWarnedAt) if (now - at >= REPEAT_WARNING_MS) lastWarnedAt.delete(key);
     for (const { what, name, at } of expiringSoon) {
       const key = `${what} ${name}`;
-      if (now - (lastWarnedAt.get(key) ?? 0) < REPEAT_WARNING_MS) continue;
+      if (lastWarnedAt.has(key)) continue;
       lastWarnedAt.set(key, now);
       logger.warn("expires soon", { what, name, at: new Date(at).toISOString() });
     }

@@ -1,5 +1,5 @@
 // Finds tokens and certificates that expire soon, so that operators are warned before a client is locked out.
-import { INVITED_AGENTS } from "../../access/principal.ts";
+import { newestByName } from "../evolve/certificates.ts";
 import type { ClusterState } from "../model.ts";
 import { EXPIRY_WARNING_MS, LOGIN_TTL_MS } from "./limits.ts";
 
@@ -29,16 +29,14 @@ export function expiresSoon({ at, since }: Pick<Lifetime, "at" | "since">, wallM
 
 /** @param nowMs the cluster's clock, which token expiry is measured on */
 export function credentialExpiries(state: ClusterState, nowMs: number, wallMs: number): readonly Expiry[] {
-  const all = [...tokenExpiries(state, nowMs, wallMs), ...certificateExpiries(state)];
-  return all
-    .filter((each) => each.at > wallMs && expiresSoon(each, wallMs))
-    .map(({ since: _since, ...expiry }) => expiry);
+  const all = [...tokenExpiries(state, nowMs, wallMs), ...certificateExpiries(state, wallMs)];
+  return all.filter((each) => expiresSoon(each, wallMs)).map(({ since: _since, ...expiry }) => expiry);
 }
 
 /** Skips logins and invitations, which are meant to expire. A longer-lived token may have been forgotten. */
 function tokenExpiries({ tokens }: ClusterState, nowMs: number, wallMs: number): readonly Lifetime[] {
   return [...tokens.values()].flatMap(({ id, principal, createdAt, expiry }) => {
-    if (expiry === null) return [];
+    if (expiry === null || expiry <= nowMs) return [];
     const at = wallMs + expiry - nowMs;
     return at - createdAt <= LOGIN_TTL_MS + CLOCK_SKEW_MS
       ? []
@@ -49,12 +47,18 @@ function tokenExpiries({ tokens }: ClusterState, nowMs: number, wallMs: number):
 /** The tolerated skew between the cluster's clock and the wall clock. */
 const CLOCK_SKEW_MS = 24 * 60 * 60 * 1_000;
 
-/** Considers only the latest-expiring certificate of each name, because renewal supersedes the others. */
-function certificateExpiries({ certificates }: ClusterState): readonly Lifetime[] {
-  const newest = new Map<string, Lifetime>();
-  for (const { name, expiresAt: at, seenAt: since } of certificates.values())
-    if (at >= (newest.get(name)?.at ?? 0)) newest.set(name, { what: "certificate", name, at, since });
-  // Invitations are meant to expire.
-  newest.delete(INVITED_AGENTS);
-  return [...newest.values()];
+/**
+ * An agent's certificate counts only while the cluster has that agent, which also leaves out invitations. If it has
+ * expired, it counts while the agent is connected, because the agent cannot connect again.
+ */
+function certificateExpiries({ certificates, agents }: ClusterState, wallMs: number): readonly Lifetime[] {
+  const [known, connected] = [new Set<string>(), new Set<string>()];
+  for (const { holder, connection } of agents.values())
+    if (holder !== undefined) (connection.kind === "connected" ? connected : known).add(holder);
+  return [...newestByName(certificates).values()]
+    .filter(
+      ({ name, role, expiresAt }) =>
+        connected.has(name) || (expiresAt > wallMs && (role !== "agent" || known.has(name))),
+    )
+    .map(({ name, expiresAt: at, seenAt: since }) => ({ what: "certificate", name, at, since }));
 }

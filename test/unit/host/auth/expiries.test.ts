@@ -29,7 +29,7 @@ test("logs only the certificate files that expire soon", async () => {
   expect(watch.expiringSoon()).toMatchObject([{ what: "--tls-cert" }]);
 });
 
-test("reports long-lived tokens and each principal's newest certificate", () => {
+test("reports long-lived tokens and each principal's newest certificate, unless its agent has left", () => {
   const cluster = new Cluster();
   cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
   const token = (id: string, days: number) =>
@@ -43,7 +43,10 @@ test("reports long-lived tokens and each principal's newest certificate", () => 
       kind: "note-certificate",
       certificate: { id, name, role: "agent", expiresAt: asWallMillis(cluster.now + days * DAY_MS) },
     });
+  for (const name of ["renewed", "lone", "short"])
+    cluster.register(undefined, [], null, [], null, null, `agent:${name}`);
   token("lasting", 90);
+  certificate("retired", "agent:retired", 90);
   certificate("old", "agent:renewed", 90);
   certificate("new", "agent:renewed", 365);
   certificate("lone", "agent:lone", 90);
@@ -56,4 +59,28 @@ test("reports long-lived tokens and each principal's newest certificate", () => 
     "token ci (lasting)",
     "certificate agent:lone",
   ]);
+});
+
+test("an expired certificate is removed and forgotten, unless a connected agent has no newer one", () => {
+  const cluster = new Cluster();
+  cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
+  const note = (id: string, name: string, role: string) =>
+    cluster.do({
+      kind: "note-certificate",
+      certificate: { id, name, role, expiresAt: asWallMillis(cluster.now + 365 * DAY_MS) },
+    });
+  const warned = () => credentialExpiries(cluster.state, cluster.now, cluster.now).map(({ name }) => name);
+  const kept = () => [...cluster.state.certificates.keys()];
+  cluster.register(undefined, [], null, [], null, null, "agent:a1");
+  note("forgotten", "agent:a1", "agent");
+  note("departed", "kim", "admin");
+  cluster.wait(364 * DAY_MS);
+  expect(warned()).toEqual(["agent:a1", "kim"]);
+  cluster.wait(3 * DAY_MS);
+  expect(warned()).toEqual(["agent:a1"]);
+  note("lee", "lee", "admin");
+  expect([warned(), kept()]).toEqual([["agent:a1"], ["forgotten", "lee"]]);
+  note("renewed", "agent:a1", "agent");
+  note("ada", "ada", "admin");
+  expect([warned(), kept()]).toEqual([[], ["lee", "renewed", "ada"]]);
 });
