@@ -105,6 +105,14 @@ groups:
           summary: "The store of Kubernetes {{ $labels.name }} is {{ $value | humanizePercentage }} full"
           description: Delete unused objects, such as old Helm releases. `tepui kubernetes show` has the usage.
 
+      - alert: TepuiLimitNearlyReached
+        expr: max by (limit, role) (tepui_limit_used_ratio and on (instance) tepui_master_leading == 1) >= 0.9
+        for: 15m
+        labels: { severity: ticket }
+        annotations:
+          summary: 'The limit {{ $labels.limit }} of {{ or $labels.role "the cluster" }} is {{ $value | humanizePercentage }} used'
+          description: "`tepui doctor cluster` names the remedy."
+
       - alert: TepuiBackupStale
         expr: tepui_backup_stale == 1
         for: 5m
@@ -190,11 +198,11 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: "{{ $labels.what }} {{ $labels.name }} expires in {{ $value | humanizeDuration }}"
-          description: Clients that use this credential will fail to authenticate. Renew certificates with `tepui setup DIR --renew`, or create a token with `tepui tokens create`.
+          description: Clients that use this credential will fail to authenticate. Renew certificates with `tepui setup DIR --renew`, and replace a CA with `tepui rotate ca`. Replace a token with `tepui tokens create`, and revoke the old one.
 
       - alert: TepuiExpiresNow
         expr: tepui_expires_in_seconds < 2 * 86400
         labels: { severity: page }
         annotations:
           summary: "{{ $labels.what }} {{ $labels.name }} expires in {{ $value | humanizeDuration }}"
-          description: Clients that use this credential will fail to authenticate. Renew certificates with `tepui setup DIR --renew`, or create a token with `tepui tokens create`.
+          description: Clients that use this credential will fail to authenticate. Renew certificates with `tepui setup DIR --renew`, and replace a CA with `tepui rotate ca`. Replace a token with `tepui tokens create`, and revoke the old one.
