@@ -62,7 +62,8 @@ function unauthorized(reason: Extract<RequestCredential, string> | "invalid"): A
   const text = {
     missing: `This cluster requires authentication. ${LOGIN_HINT}`,
     malformed: "The Authorization header is neither Basic nor Bearer",
-    invalid: "The credentials, token or certificate are unknown, expired or revoked",
+    invalid:
+      "The credentials, token or certificate are unknown, expired or revoked. A new token comes from `tepui login` or `tepui tokens create`",
     ...CERTIFICATE_FAULTS,
   }[reason];
   return { isAccepted: false, denial: { status: 401, text } };

@@ -23,7 +23,7 @@ import {
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as const;
 const DAY_MS = 86_400_000;
 const CA_DAYS = 3_650;
-const CERTIFICATE_DAYS = 365;
+export const CERTIFICATE_DAYS = 365;
 /** Certificates are backdated to allow for clock skew. */
 const BACKDATE_MS = 3_600_000;
 const SERIAL_BYTES = 16;

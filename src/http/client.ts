@@ -1,10 +1,12 @@
 // The HTTP client for masters and agents. Uses HTTPS if the cluster's CA is configured, otherwise plain HTTP.
+import { errorMonitor } from "node:events";
 import { readFileSync } from "node:fs";
 import type { ClientRequest, IncomingMessage, RequestOptions } from "node:http";
 import type * as Https from "node:https";
 import { createRequire } from "node:module";
 import type * as Tls from "node:tls";
 import { errorMessage } from "../kernel/errors.ts";
+import { explainExpiredServer } from "../kernel/text/renewal-advice.ts";
 import { request } from "./node-http.ts";
 
 const RELOAD_MS = 1_000;
@@ -99,7 +101,7 @@ export function requestCluster(
   // A connection pool tells its connections apart by `ca`, `cert` and `key`, so these stay in the options.
   const settings = { ...trust, ...options };
   const withContext = { ...settings, secureContext: secureContextOf(settings) };
-  return https().request(secure, withContext, onResponse);
+  return https().request(secure, withContext, onResponse).on(errorMonitor, explainExpiredServer);
 }
 
 const recentContexts: (Tls.SecureContextOptions & { readonly context: Tls.SecureContext })[] = [];

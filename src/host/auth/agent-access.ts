@@ -23,6 +23,7 @@ import type { Logger } from "../../kernel/ports.ts";
 import { watchFile } from "../config/watched-file.ts";
 import { nodeClock } from "../node/clock.ts";
 import type { RevocableTlsPort } from "../tls/port.ts";
+import { presentRenewals } from "../tls/present-renewals.ts";
 import { rejectRevokedServers } from "../tls/revoked-servers.ts";
 import { type AccessPaths, digest, watchAccessFiles } from "./access-files.ts";
 import { parseCredentialFile } from "./credential-file.ts";
@@ -95,6 +96,10 @@ export async function openAgentAccess(
   const authorization = () =>
     credentialFile === null ? undefined : formatAuthorization(credentialFile.content());
   const lookUp = withPrincipalCache((path) => ask({ path, authorization: authorization() }));
+  const stopPresenting = presentRenewals(
+    () => trust()?.cert,
+    () => authenticateAtLeader(contact, authorization()),
+  );
   const confirm = createLocalConfirmation(lookUp, () => masters.hasNamespaces?.() === true);
   const authenticator: Authenticator = {
     digest,
@@ -131,6 +136,7 @@ export async function openAgentAccess(
     },
     isRevoked: (id) => revoked.has(id),
     stop() {
+      stopPresenting();
       files.stop();
       credentialFile?.stop();
     },
@@ -226,6 +232,11 @@ function createWhoamiClient(masters: MastersContact): (whoami: WhoamiRequest) =>
       return principal;
     }).finally(() => inFlight--);
   };
+}
+
+async function authenticateAtLeader(masters: MastersContact, authorization?: string): Promise<boolean> {
+  const leader = masters.leader();
+  return leader !== null && (await askMaster(leader, { path: WHOAMI_PATH, authorization }, masters)) !== null;
 }
 
 function askMaster(

@@ -15,6 +15,11 @@ export const RENEW: Remedy = {
   commands: ["tepui setup DIRECTORY --renew"],
 };
 
+export const ROTATE_CA: Remedy = {
+  fix: "Create a new CA and reissue all certificates from it. If tepui setup created the cluster in DIRECTORY, begin with:",
+  commands: ["tepui rotate ca DIRECTORY trust"],
+};
+
 export const REISSUE: Remedy = {
   fix: "Issue a certificate from the cluster's CA that lists the address under which other machines reach this one.",
 };
@@ -86,8 +91,5 @@ async function checkFiles(
 }
 
 function withCaRemedy({ check, status, message }: Finding): Finding {
-  return finding(check, status, message, {
-    fix: "Create a new CA and reissue all certificates from it. If tepui setup created the cluster in DIRECTORY, begin with:",
-    commands: ["tepui rotate ca DIRECTORY trust"],
-  });
+  return finding(check, status, message, ROTATE_CA);
 }

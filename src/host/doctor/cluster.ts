@@ -3,7 +3,7 @@ import type { ProcessVersion } from "../../contract/calls/upgrade.ts";
 import type { ProbeResult } from "../../http/reachability.ts";
 import { groupBy } from "../../kernel/lists.ts";
 import type { Result } from "../../kernel/result.ts";
-import { checkValidity, expiryFinding } from "./certificates.ts";
+import { checkValidity, expiryFinding, RENEW, ROTATE_CA } from "./certificates.ts";
 import { checkSkew } from "./clock.ts";
 import { checkFreeSpace, checkSyncTime } from "./disk.ts";
 import { type Check, type Finding, finding, listNames, orOk } from "./finding.ts";
@@ -137,9 +137,14 @@ function checkServedCertificates(reports: readonly ProcessReport[], nowMs: numbe
       .map(({ what, name: holder, at }) =>
         what === "token"
           ? expiryFinding(`the token of ${holder}`, at, nowMs, {
-              fix: "Replace it: see tepui tokens create.",
+              fix: "Replace it: see tepui tokens create. Then revoke it, which ends this warning.",
             })
-          : expiryFinding(`${what} ${holder}, reported by ${name},`, at, nowMs),
+          : expiryFinding(
+              `${what} ${holder}, reported by ${name},`,
+              at,
+              nowMs,
+              what.endsWith("-ca") ? ROTATE_CA : RENEW,
+            ),
       ),
   ]);
   const count = reports.filter(({ probe }) => probe.kind === "up" && probe.certificate !== null).length;
@@ -166,7 +171,8 @@ function checkDisks(reports: readonly ProcessReport[]): readonly Finding[] {
 
 function checkDiskMetrics(name: string, metrics: string): readonly Finding[] {
   const gauge = (metric: string) => Number(new RegExp(`^${metric} (\\S+)$`, "m").exec(metrics)?.[1]);
-  const space = { freeBytes: gauge("tepui_disk_free_bytes"), sizeBytes: gauge("tepui_disk_size_bytes") };
+  const inodes = { total: gauge("tepui_disk_inodes"), free: gauge("tepui_disk_free_inodes") };
+  const space = { freeBytes: gauge("tepui_disk_free_bytes"), sizeBytes: gauge("tepui_disk_size_bytes"), ...(inodes.total > 0 && { inodes }) };
   const free = Number.isNaN(space.freeBytes)
     ? finding("disk", "skipped", `${name} does not report its free space`)
     : checkFreeSpace(`the disk of ${name}`, space);

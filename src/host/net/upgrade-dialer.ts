@@ -8,6 +8,7 @@ import { setConnectTimeout } from "../../http/connect-timeout.ts";
 import { request } from "../../http/node-http.ts";
 import { DEFAULT_PORTS, parseAddress } from "../../kernel/address.ts";
 import type { Connection, ConnectionHandler, Network } from "../../kernel/ports.ts";
+import { explainExpiredServer, RENEW_ADVICE } from "../../kernel/text/renewal-advice.ts";
 import type { LiveTlsFiles } from "../tls/live-files.ts";
 import { rejectRevokedServers } from "../tls/revoked-servers.ts";
 
@@ -37,7 +38,7 @@ export function createUpgradeDialer(options: UpgradeDialerOptions = {}): Pick<Ne
 
 function describeFailedUpgrade(status: number | undefined): string {
   if (status === 401)
-    return "the master could not authenticate this agent, or its certificate is revoked: use --credential or --join";
+    return `the master could not authenticate this agent, or its certificate is revoked: use --credential or --join. The certificate may also have expired. ${RENEW_ADVICE}`;
   if (status === 403) return "this agent's principal may not register agents (register_agents)";
   return `the master responded with ${status} instead of upgrading`;
 }
@@ -85,6 +86,7 @@ class DialedConnection implements Connection {
       this.fail(describeFailedUpgrade(response.statusCode));
     });
     upgrade.on("timeout", () => this.fail("request timed out"));
+    upgrade.on("error", explainExpiredServer);
     upgrade.on("error", (error) => this.fail(error.message));
     upgrade.end();
   }

@@ -2,8 +2,10 @@
 // as failed connections.
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { readFile } from "node:fs/promises";
+import { certificateInfo } from "../../contract/auth/certificate-info.ts";
 import { decodeText } from "../../contract/decode-text.ts";
 import { errorMessage } from "../../kernel/errors.ts";
+import { REJOIN_ADVICE, RENEW_ADVICE } from "../../kernel/text/renewal-advice.ts";
 
 export interface TlsPaths {
   readonly cert: string;
@@ -51,7 +53,9 @@ export async function readTlsFiles(
     throw new Error(`--${flags}-key ${paths.key} is not the key of --${flags}-cert ${paths.cert}`);
   }
   if (nowMs > Date.parse(certificate.validTo)) {
-    throw new Error(`--${flags}-cert ${paths.cert} expired at ${certificate.validTo}`);
+    const advice =
+      certificateInfo(certificate)?.role === "agent" ? `${RENEW_ADVICE}. ${REJOIN_ADVICE}` : RENEW_ADVICE;
+    throw new Error(`--${flags}-cert ${paths.cert} expired at ${certificate.validTo}. ${advice}`);
   }
   return { cert, key, ca };
 }

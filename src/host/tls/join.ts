@@ -7,6 +7,7 @@ import { authorizationHeaders, formatAuthorization } from "../../contract/auth/a
 import { certificateInfo } from "../../contract/auth/certificate-info.ts";
 import { replaceFiles } from "../../files/replace.ts";
 import { errorMessage } from "../../kernel/errors.ts";
+import { REJOIN_ADVICE } from "../../kernel/text/renewal-advice.ts";
 import { detectAgentAddress } from "../net/agent-address.ts";
 import {
   AUTHORITY_PATH,
@@ -87,10 +88,21 @@ async function joinCluster(text: string, dir: string, self: Member): Promise<Joi
     await writeFile(usedTokenPath, token, { mode: 0o600 });
   } catch (error) {
     // An existing member continues, and retries the invitation at its next start.
-    if (!isMember)
-      throw Object.assign(error as Error, { message: `failed to join the cluster: ${errorMessage(error)}` });
+    if (!isMember) {
+      const message = `failed to join the cluster: ${errorMessage(error)}${await expiryNote(tls.cert)}`;
+      throw Object.assign(error as Error, { message });
+    }
   }
   return { masters, tls };
+}
+
+/** A machine that was switched off for months retries its first invitation, whose rejection does not name the cause. */
+async function expiryNote(cert: string): Promise<string> {
+  const validTo = await readFile(cert)
+    .then((pem) => new X509Certificate(pem).validTo)
+    .catch(() => null);
+  if (validTo === null || Date.parse(validTo) > Date.now()) return "";
+  return `. This agent's certificate expired at ${validTo}. ${REJOIN_ADVICE}`;
 }
 
 async function redeemInvitation(invitation: Invitation, tls: TlsPaths, self: Member): Promise<void> {

@@ -30,6 +30,7 @@ import { errorMessage } from "../../../kernel/errors.ts";
 import { parsePort } from "../../flags/common-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { print, printNotice } from "../../output/terminal.ts";
+import { checkCaLifetimes } from "./ca-lifetimes.ts";
 import { hoursSetting, type InstallFlags, installSettings, toInstallOptions } from "./cloud-settings.ts";
 import { forgetMasters, selectMachines } from "./remove-machines.ts";
 import { copySteps, nextSteps, removalSteps } from "./setup-steps.ts";
@@ -219,9 +220,11 @@ async function runRenewal(
     throw new Error(
       "--renew cannot be combined with --masters, --agents or --remove; change machines in a separate run",
     );
+  await checkCaLifetimes(name, Date.now());
   await renew(dir, plan);
   await savePlan(dir, plan, install);
   print(await copySteps(name, dir, plan, RENEWAL));
+  print(["", ...AFTER_RENEWAL]);
   print(await writeCloudFiles(name, plan, install, flags.hours));
 }
 
@@ -317,6 +320,12 @@ const RENEWAL = {
   masterFiles: "{tls,raft,services}.{pem,key}",
   agentFiles: "tls.*",
 };
+
+const AFTER_RENEWAL = [
+  "A machine that is switched off needs its files when it returns.",
+  "Replace any copies of the admin's certificate. If a Docker context uses it, run tepui docker context again.",
+  "To check the result:  tepui doctor cluster",
+];
 
 export async function renew(dir: string, plan: ClusterPlan): Promise<void> {
   const secrets = await loadOrCreateSecrets(join(dir, "authority"), plan.cluster);

@@ -57,9 +57,13 @@ export async function loadOrCreateAuthority(store: KeyStore, nowMs: number): Pro
 
 /** Identifies a services process to clients and to other processes. The key stays in memory, so it needs no renewal. */
 export function issueProcessCertificate({ ca }: Authority, hosts: readonly string[], nowMs: number) {
-  const days = (Date.parse(new X509Certificate(ca.cert).validTo) - nowMs) / DAY_MS;
+  const days = daysLeft(ca, nowMs);
   const subject = { name: "tepui-services", role: PROCESS_ROLE, hosts: [LEADER_SERVER_NAME, ...hosts], days };
   return issueCertificate(ca, subject, nowMs);
+}
+
+function daysLeft({ cert }: KeyPair, nowMs: number): number {
+  return (Date.parse(new X509Certificate(cert).validTo) - nowMs) / DAY_MS;
 }
 
 export function isProcessCertificate(certificate: X509Certificate): boolean {
@@ -81,7 +85,8 @@ export function signClientCertificate(
   const cipher = createCipheriv(CIPHER, Buffer.from(grantKey, "base64"), iv);
   const encrypted = Buffer.concat([cipher.update(JSON.stringify(grant)), cipher.final()]);
   const uri = GRANT_SCHEME + Buffer.concat([iv, cipher.getAuthTag(), encrypted]).toString("base64url");
-  const days = (grant.expiresAt - nowMs) / DAY_MS;
+  // Every request is checked against the grant's expiry. Unlike a failed handshake, that response can name the remedy.
+  const days = daysLeft(ca, nowMs);
   return signRequest(ca, request, { name, hosts: [], uri, days, isClientOnly: true }, nowMs);
 }
 

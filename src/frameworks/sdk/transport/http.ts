@@ -22,8 +22,12 @@ export function openTransport(trust: Trust | null, streamOptions: RequestOptions
   const options = { keepAlive: true, maxSockets: CALLS_AT_ONCE_MAX };
   const agent = trust === null ? new Agent(options) : new (https().Agent)(options);
   let pipeline: Pipeline | undefined;
+  let pipelineCert: Trust["cert"];
   const sendPipelined = (request: TransportRequest): Promise<TransportResponse> => {
-    if (pipeline?.isOpenTo(request.master) !== true) {
+    // A busy connection never closes, and the master rejects its calls once the certificate of its handshake expires.
+    const { cert } = { ...trust };
+    if (pipeline?.isOpenTo(request.master) !== true || cert !== pipelineCert) {
+      pipelineCert = cert;
       pipeline?.close();
       pipeline = new Pipeline(request.master, trust);
     }

@@ -54,6 +54,24 @@ test("renews the certificates of all hosts and leaves their other files unchange
   expect(new X509Certificate(after[0] ?? "").verify(ca.publicKey)).toBe(true);
 });
 
+test("a renewal warns in the CA's last year, and is refused after it", async () => {
+  const dir = join((await prepare()).parent, "c");
+  const setup = (...args: string[]) => setupCommand().parseAsync([dir, ...args], { from: "user" });
+  await setup("--masters", "127.0.0.1");
+  const [start, now] = [Date.now(), vi.spyOn(Date, "now")];
+  const notices = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+  onTestFinished(() => void vi.restoreAllMocks());
+  const renewAfter = (years: number) => {
+    now.mockReturnValue(start + years * 365 * 86_400_000);
+    return setup("--renew");
+  };
+  await renewAfter(8.9);
+  expect(notices).not.toHaveBeenCalled();
+  await renewAfter(9.1);
+  expect(notices.mock.calls.join("")).toMatch(/CA expires at .*tepui rotate ca \S+ trust/);
+  await expect(renewAfter(10.1)).rejects.toThrow(/CA expired at .*reissue --force/);
+});
+
 test("a master that is added later gets the same credentials as the others, if they have any", async () => {
   const { parent, printed } = await prepare();
   const add = (host: string) =>

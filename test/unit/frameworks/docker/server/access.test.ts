@@ -1,4 +1,3 @@
-// Client certificates, authorization and standbys of the Engine API.
 import { X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { connect } from "node:net";
@@ -84,6 +83,8 @@ test("a certificate expires with the cluster certificate for which it stands", a
     certificate: { name: "kim", role: "member", id: "1", expiresAt },
   });
   expect(issued.expiresAt).toBe(new Date(expiresAt).toISOString());
+  // TLS uses the real clock, and a failed handshake would hide the response.
+  expect(Date.parse(new X509Certificate(issued.certificate).validTo)).toBeGreaterThan(expiresAt + 86_400_000);
   expect(await call(open(), "GET /things/a")).toMatchObject({ status: 200 });
   clock.advance(60_001);
   expect(await call(open(), "GET /things/a")).toEqual(refusal(403, "has expired"));
