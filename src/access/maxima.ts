@@ -80,7 +80,7 @@ export function limitMessage(namespace: string, name: MaximumName, maximum: numb
 export function storeLimitMessage(namespace: string): string {
   return (
     `Namespace '${namespace}' has reached its limit in the store (limit store). ` +
-    `Delete unused services, jobs, containers, configs or secrets, or ask ${raiseHint(namespace, "store")}`
+    `Delete unused services, jobs, submissions, containers, configs or secrets, or ask ${raiseHint(namespace, "store")}`
   );
 }
 

@@ -2,9 +2,11 @@
 
 import type { Chunks } from "../../contract/codec/composer.ts";
 import type { Clock } from "../../kernel/ports.ts";
+import { isCrowded } from "../../kernel/retention/fill.ts";
+import { STORE_OWNER_CHARACTERS_MAX } from "../../state/limits.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { fullNamespaces } from "../../state/namespaces/store-usage.ts";
-import { findStore, isFull, type StoredEntry, type StoreName } from "../../state/stores.ts";
+import { crowdedNamespaces, fullNamespaces } from "../../state/namespaces/store-usage.ts";
+import { charactersOf, findStore, isFull, type StoredEntry, type StoreName } from "../../state/stores.ts";
 import { PAGE_BYTES } from "../limits.ts";
 import { createTimeSlicer } from "../metrics/time-slicer.ts";
 import { type SecretBox, secretLocation } from "./secrets.ts";
@@ -78,10 +80,13 @@ export function listingHead({ eventCount, restore }: ClusterState, more = ""): s
  */
 export function changedJson(state: ClusterState, name: StoreName, revision: number, outage?: string): string {
   const { owner } = findStore(state.stores, name) ?? name;
-  const full = fullNamespaces(state, owner);
+  const crowded = crowdedNamespaces(state, owner);
+  const full = crowded.length === 0 ? [] : fullNamespaces(state, owner);
   return JSON.stringify({
     revision,
     ...((outage !== undefined || isFull(state.stores, owner)) && { isFull: true, reason: outage }),
     ...(full.length > 0 && { fullNamespaces: full }),
+    ...(isCrowded(charactersOf(state.stores, owner), STORE_OWNER_CHARACTERS_MAX) && { isCrowded: true }),
+    ...(crowded.length > 0 && { crowdedNamespaces: crowded }),
   });
 }

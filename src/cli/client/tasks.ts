@@ -51,6 +51,7 @@ interface LegacyState {
 interface LegacyFramework {
   readonly id: string;
   readonly name: string;
+  readonly active?: boolean;
   readonly tasks: readonly LegacyTask[];
   readonly unreachable_tasks: readonly LegacyTask[];
   readonly completed_tasks: readonly LegacyTask[];
@@ -97,7 +98,16 @@ interface PortMapping {
 
 /** Running tasks first, then newest first. @throws as `queryLeader` */
 export async function fetchTasks(target: ClusterTarget): Promise<readonly ClusterTask[]> {
-  return tasksFromState((await queryLeader("/state", target)) as LegacyState, target.namespace);
+  return (await fetchTaskListing(target)).tasks;
+}
+
+/** Like `fetchTasks`, and tells whether the jobs framework is connected, and so can be asked for older tasks. */
+export async function fetchTaskListing(
+  target: ClusterTarget,
+): Promise<{ readonly tasks: readonly ClusterTask[]; readonly hasJobs: boolean }> {
+  const state = (await queryLeader("/state", target)) as LegacyState;
+  const hasJobs = state.frameworks.some(({ name, active }) => name === "jobs" && active === true);
+  return { tasks: tasksFromState(state, target.namespace), hasJobs };
 }
 
 /** A task as its framework has recorded it. */
@@ -241,7 +251,11 @@ export function matchesAll(terms: readonly string[], task: ClusterTask): boolean
 const CANDIDATES_MAX = 5;
 
 /** Finds tasks by ID, then by name, then by a substring of either. Running tasks take precedence over terminated ones. */
-export function matchTasks(query: string, tasks: readonly ClusterTask[]): readonly ClusterTask[] {
+export function matchTasks(
+  query: string,
+  tasks: readonly ClusterTask[],
+  { isExact = false } = {},
+): readonly ClusterTask[] {
   if (query === "") return [];
   const segments = query.split("/").filter(Boolean);
   const matchers: readonly ((task: ClusterTask) => boolean)[] = [
@@ -257,7 +271,7 @@ export function matchTasks(query: string, tasks: readonly ClusterTask[]): readon
       ),
     // The tasks of the job /shop/report are named shop.report.
     ({ name, framework }) => framework.name === "jobs" && name === segments.join("."),
-    ({ id, name }) => id.includes(query) || name.includes(query),
+    ({ id, name }) => !isExact && (id.includes(query) || name.includes(query)),
   ];
   const matches = matchers.map((matcher) => tasks.filter(matcher)).find((found) => found.length > 0) ?? [];
   const live = matches.filter(({ isOver }) => !isOver);

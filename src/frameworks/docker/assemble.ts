@@ -9,6 +9,7 @@ import { reportAttachments } from "./networks/events.ts";
 import { DockerNetworks } from "./networks/networks.ts";
 import { type OpenClaims, PublishedPorts, type Publishing } from "./ports/ports.ts";
 import { ApiSockets, type ServeConnection } from "./socket/sockets.ts";
+import { forgetDeletedNamespaces } from "./state/deleted-namespaces.ts";
 import { trackAttachments } from "./streams/attachments.ts";
 import { ExecRegistry } from "./streams/execs.ts";
 import { ServiceContainers } from "./swarm/containers/task-containers.ts";
@@ -48,6 +49,7 @@ export function assemble(
   removeAbandonedBuilders(engine);
   followApps(engine);
   collectMirrors(engine);
+  forgetDeletedNamespaces(engine);
   new ApiSockets(engine, serveSocket).start();
   return engine;
 }

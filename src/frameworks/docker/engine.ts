@@ -36,6 +36,8 @@ export interface EngineBase {
   readonly logger: Logger;
   readonly namespaces: NamespaceCache;
   readonly servicesApi: LocalServicesApi;
+  /** Removes old service versions and finished runs if the namespace's store is full. */
+  makeRoom?(namespace: string): Promise<void>;
   /** @throws RequestError if the namespace may add nothing to the store */
   checkRoom(namespace: string): void;
   /** Ends the term. For the exceptions of background work, which would otherwise end the process. */
@@ -106,6 +108,7 @@ export interface Events {
   listen(listener: (event: RecordedEvent) => void): () => void;
   /** The namespace's latest events of this term, oldest first. */
   recent(namespace: string): readonly RecordedEvent[];
+  forget(namespace: string): void;
 }
 
 export interface Attachments {

@@ -109,6 +109,7 @@ function startTerm(
     agents: cachedAgents(() => fetchAgents(masters, platform), clock),
     signal: term.signal,
     quarantine: ports.quarantine,
+    makeRoom: (namespace) => core.makeRoom(namespace),
     checkRoom: (namespace) => core.checkRoom(namespace),
     frameworkId: () => core.state.frameworkId,
     table: openTables(DOCKER_RECORDS, tables, write),

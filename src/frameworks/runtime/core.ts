@@ -49,7 +49,21 @@ export interface Supervisor {
   isSetAside(name: string): boolean;
   /** See `StoreWriter.refusalFor`. */
   storeRefusal(namespaces: readonly string[] | null): Error | undefined;
+  /** See `HistoryPruner.makeRoom`. */
+  makeRoom?(): Promise<void>;
+  setHistory?(history: History): void;
 }
+
+/** Something that a core keeps only for convenience, and that has reached its minimum age. */
+export interface HistoryItem {
+  readonly ageMs: number;
+}
+
+/** Lists a core's history in the crowded namespaces. The list is valid only until the core's next step. */
+export type History = (isCrowded: (namespace: string) => boolean) => {
+  readonly items: readonly HistoryItem[];
+  remove(due: ReadonlySet<HistoryItem>): Promise<void>;
+};
 
 /**
  * Runs a step's work on one object, such as `service /shop`. An exception is blamed on that object instead of the step's

@@ -5,8 +5,8 @@
 import { type Deferred, deferred } from "../../kernel/deferred.ts";
 import type { Timer } from "../../kernel/ports.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
-import type { Guard, RuntimePorts, Supervisor } from "./core.ts";
-import { StoreLimitError, setAside, stepFailed } from "./errors.ts";
+import type { Guard, History, HistoryItem, RuntimePorts, Supervisor } from "./core.ts";
+import { setAside, stepFailed } from "./errors.ts";
 import { type Kinded, nameOfEvent, offersOf, partsOf } from "./input-names.ts";
 import { CHECKED_RECORDS_PER_STEP, SET_ASIDE_REFUSE_SECONDS, TIMER_MS_MAX } from "./limits.ts";
 import { Outbox, type StepOutput } from "./outbox.ts";
@@ -29,21 +29,29 @@ export interface StepCore<Step, Input extends Kinded, Entry, Effect> {
   check?(): number;
   /** Names the core's own inputs. An input without a name is never set aside. */
   nameOf?(input: Input): string | undefined;
+  /** Lists what the core may remove from the namespaces whose store is crowded. */
+  history?(isCrowded: (namespace: string) => boolean, now: Now): readonly Removable<Step>[];
   /** Limits a write, so that its effects do not wait for a long backlog. */
   readonly batchEntriesMax?: number;
   /** The inputs of one event-loop tick share a step. */
   readonly batchesInputs?: boolean;
 }
 
+export interface Removable<Step> extends HistoryItem {
+  remove(step: Step): void;
+}
+
 export interface RunOptions {
   /** Goes to the audit log if the step writes anything, and names the request if it fails. */
   readonly audit?: UserRequest | undefined;
   /**
-   * The namespace to which the request adds data, or "". It is refused while the store has no room for that. Deletions and
-   * the bookkeeping of existing work must not set it.
+   * The namespace to which the request adds data, or "". If the store has no room for that, the step waits for the removal of
+   * history, and is refused if that does not help. Deletions and the bookkeeping of existing work must not set it.
    */
   readonly addsDataTo?: string;
 }
+
+const PRUNING = "the removal of history";
 
 /** Without a runner, as in a unit test, an exception is reported as an unhandled rejection. */
 const UNSUPERVISED: Supervisor = {
@@ -75,6 +83,7 @@ export class StepDriver<Step, Input extends Kinded, Entry, Effect> {
       send: (effects) => this.#perform(effects),
       batchEntriesMax: core.batchEntriesMax,
     });
+    if (core.history !== undefined) this.#supervisor.setHistory?.(this.#history);
   }
 
   /** Set once the term has ended. */
@@ -82,14 +91,14 @@ export class StepDriver<Step, Input extends Kinded, Entry, Effect> {
     return this.#outbox.error;
   }
 
-  /** Whether `checkRoom` fails for any namespace. */
-  lacksRoom(): boolean {
-    return this.#supervisor.storeRefusal(null) !== undefined;
+  /** Whether `checkRoom` fails. @param namespaces null for any */
+  lacksRoom(namespaces: readonly string[] | null = null): boolean {
+    return this.#supervisor.storeRefusal(namespaces) !== undefined;
   }
 
-  /** Whether the namespace, or the whole store, has reached its size limit. */
-  isAtStoreLimit(namespace: string): boolean {
-    return this.#supervisor.storeRefusal([namespace]) instanceof StoreLimitError;
+  /** Removes the history of all frameworks from the crowded namespaces, as far as necessary. */
+  async makeRoom(): Promise<void> {
+    await this.#supervisor.makeRoom?.();
   }
 
   /** For a request that only its step can classify. Others use `addsDataTo`. @throws RequestError 507 */
@@ -117,7 +126,10 @@ export class StepDriver<Step, Input extends Kinded, Entry, Effect> {
   async run<Value>(apply: (step: Step) => Value, options: RunOptions = {}): Promise<Value> {
     const { audit = this.#currentRequest, addsDataTo } = options;
     const name = audit && `the request "${audit.action} ${audit.about.join(", ")}" of ${audit.principal}`;
-    if (addsDataTo !== undefined) this.checkRoom([addsDataTo]);
+    if (addsDataTo !== undefined && this.lacksRoom([addsDataTo])) {
+      await this.makeRoom();
+      this.checkRoom([addsDataTo]);
+    }
     if (name !== undefined && this.#supervisor.isSetAside(name)) throw setAside(name);
     let value!: Value;
     this.#handleQueued();
@@ -125,6 +137,8 @@ export class StepDriver<Step, Input extends Kinded, Entry, Effect> {
       value = apply(step);
     };
     await this.#step(applyAndKeep, () => name, audit);
+    // The masters refuse a secret without asking the frameworks for room.
+    if (addsDataTo !== undefined && this.lacksRoom([addsDataTo])) await this.makeRoom();
     return value;
   }
 
@@ -152,6 +166,29 @@ export class StepDriver<Step, Input extends Kinded, Entry, Effect> {
   stop(cause?: Error): void {
     this.#timer?.timer.cancel();
     this.#outbox.close(cause);
+  }
+
+  readonly #history: History = (isCrowded) => {
+    const items = this.#listHistory(isCrowded);
+    return {
+      items,
+      remove: (due) => {
+        const removeAll = (step: Step): void => {
+          for (const item of items) if (due.has(item)) item.remove(step);
+        };
+        return this.#step(removeAll, () => PRUNING);
+      },
+    };
+  };
+
+  #listHistory(isCrowded: (namespace: string) => boolean): readonly Removable<Step>[] {
+    if (this.error !== undefined || this.#supervisor.isSetAside(PRUNING)) return [];
+    try {
+      return this.#core.history?.(isCrowded, this.#ports.clock.now()) ?? [];
+    } catch (error) {
+      this.#fail(error, PRUNING);
+      return [];
+    }
   }
 
   #nameOf(input: Input): string | undefined {

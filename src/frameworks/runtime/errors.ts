@@ -26,13 +26,10 @@ export function setAside(name: string): RequestError {
   return new RequestError(500, `the framework has set aside ${name} after repeated failures`);
 }
 
-/** The store or a namespace has reached its size limit, so deleting entries helps. */
-export class StoreLimitError extends RequestError {}
-
 /** @param reason set if the cause is not the size limit */
 export function storeFull(reason?: string): RequestError {
   if (reason !== undefined) return new RequestError(507, reason);
-  return new StoreLimitError(
+  return new RequestError(
     507,
     "the store is full (STORE_OWNER_CHARACTERS_MAX): delete unused services, jobs, containers or Kubernetes objects",
   );

@@ -20,6 +20,10 @@ export const CHALLENGE_INTERVAL_MS = 30_000;
 export const STORE_RETRY_MS = 500;
 /** Between two checks whether a full store has space again. Milliseconds. */
 export const STORE_RECHECK_MS = 1_000;
+/** The share of a crowded namespace's history that is removed at once, which keeps it below its limit for a while. */
+export const HISTORY_PRUNED_SHARE = 0.25;
+/** Between two checks whether history must give way, unless a request needs room. Milliseconds. */
+export const HISTORY_PRUNE_INTERVAL_MS = 10_000;
 /** Head start for the other processes after the leader abdicates. Milliseconds. */
 export const ABDICATION_PAUSE_MS = 1_000;
 /** Before a failed framework is restarted under the same lease. Milliseconds. */

@@ -10,6 +10,7 @@ import { Adoption, type AdoptionOptions } from "./adoption.ts";
 import type { RunningCore, RuntimePorts, Supervisor } from "./core.ts";
 import { RequestError, stepFailed } from "./errors.ts";
 import { encodeFaults, FAULTS_KEY, Faults } from "./faults.ts";
+import type { HistoryPruner, StoreUser } from "./history-pruner.ts";
 import { STORE_RECHECK_MS } from "./limits.ts";
 import { fetchInventory } from "./master-queries.ts";
 import { decodeRecord, describeRecord, RecordError } from "./records/codec.ts";
@@ -57,6 +58,10 @@ export interface RunnerOptions {
   readonly logger: Logger;
   /** Set if the framework's store holds the lease. Called when a write shows that another process has taken it. */
   readonly onLeaseLost?: () => void;
+  /** Shared by the frameworks of one process. */
+  readonly pruner?: HistoryPruner;
+  /** Secrets or Kubernetes' objects count toward the same limits, so the framework's own writes do not show all growth. */
+  readonly hasOtherWriters?: boolean;
   /** Receives every exception of a core, so that a simulation can fail instead of recovering. */
   readonly onException?: (error: unknown) => void;
 }
@@ -122,9 +127,10 @@ export class FrameworkRunner<Entry, Core> {
     if (attempt.isOver) return;
     const { leaseVersion } = attempt;
     const { store, scheduler: settings } = this.#framework;
-    const { random, logger, onLeaseLost } = this.#options;
+    const { random, logger, onLeaseLost, pruner } = this.#options;
     const writer = await StoreWriter.claim(store, leaseVersion, { holdsLease: onLeaseLost !== undefined });
-    const supervisor = this.#supervisorOf(attempt, writer);
+    const storeUser: StoreUser = { writer };
+    const supervisor = this.#supervisorOf(attempt, writer, storeUser);
     const localClock = guardedClock(this.#options.clock, supervisor.onException);
     const { clock, saveOffset } = await openTermClock(localClock, store, writer);
     const listing = await store.list();
@@ -164,6 +170,7 @@ export class FrameworkRunner<Entry, Core> {
     const stopRechecking = repeat(clock, recheck);
     const stop = (): void => {
       stopRechecking();
+      pruner?.users.delete(storeUser);
       adoption?.stop();
       recovered.stop(attempt.writeError);
     };
@@ -172,6 +179,7 @@ export class FrameworkRunner<Entry, Core> {
       throw error;
     });
     if (attempt.isOver) return stop();
+    pruner?.users.add(storeUser);
     scheduler = new Scheduler({
       settings,
       frameworkId,
@@ -213,13 +221,17 @@ export class FrameworkRunner<Entry, Core> {
       });
   }
 
-  #supervisorOf(attempt: Attempt, writer: StoreWriter): Supervisor {
+  #supervisorOf(attempt: Attempt, writer: StoreWriter, storeUser: StoreUser): Supervisor {
     const faults = this.#faults;
     return {
       onException: (error, name) => this.#onException(attempt, error, name),
       isWary: () => faults.isWary,
       isSetAside: (name) => faults.isSetAside(name),
       storeRefusal: (namespaces) => writer.refusalFor(namespaces),
+      makeRoom: async () => await this.#options.pruner?.makeRoom(),
+      setHistory(history) {
+        storeUser.history = history;
+      },
     };
   }
 
@@ -238,6 +250,8 @@ export class FrameworkRunner<Entry, Core> {
   /** Notices what others have changed: free space, a finalized upgrade or a repaired record. */
   async #recheck(attempt: Attempt, records: TermRecords<Entry>, writer: StoreWriter): Promise<void> {
     void writer.recheckSpace();
+    const { pruner, clock, hasOtherWriters = false } = this.#options;
+    if (hasOtherWriters || writer.isCrowded()) pruner?.makeRoomIfDue(clock.monotonicMs());
     await records.refreshFormat();
     if ((await records.isRepaired()) && !attempt.isOver)
       this.#endAndRestart(attempt, new Error("it is reading a repaired record"));

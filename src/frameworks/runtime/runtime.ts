@@ -2,6 +2,7 @@
 // The lease is in the primary framework's store. A framework that fails restarts alone, under the same lease.
 
 import { errorMessage } from "../../kernel/errors.ts";
+import { HistoryPruner } from "./history-pruner.ts";
 import { Lease, type LeaseOptions } from "./lease.ts";
 import { ABDICATION_PAUSE_MS, STOP_TIMEOUT_MS } from "./limits.ts";
 import { type BuiltInFramework, FrameworkRunner, type RunnerOptions } from "./runner.ts";
@@ -26,8 +27,8 @@ export class FrameworkRuntime<Entry, Core> {
   #stopping: Promise<unknown> = Promise.resolve();
 
   constructor(primary: BuiltInFramework<Entry, Core>, options: RuntimeOptions) {
-    this.#options = options;
-    this.#primary = new FrameworkRunner(primary, { ...options, onLeaseLost: () => this.abdicate() });
+    this.#options = { pruner: new HistoryPruner(), ...options };
+    this.#primary = new FrameworkRunner(primary, { ...this.#options, onLeaseLost: () => this.abdicate() });
     this.#lease = new Lease({
       ...options,
       store: primary.store,

@@ -5,7 +5,7 @@ import { storeLimitMessage } from "../../contract/auth/namespaces.ts";
 import { declarationSize } from "../../kernel/declarations/entry.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
 import type { KeyStore, StoreChanged, StoreRejection, StoreValue } from "../sdk/index.ts";
-import { type RequestError, StoreLimitError, storeFull } from "./errors.ts";
+import { RequestError, storeFull } from "./errors.ts";
 import { LEASE_KEY } from "./lease.ts";
 import { CHANGE_CHARACTERS_MAX, CHANGE_KEYS_MAX } from "./limits.ts";
 
@@ -27,7 +27,7 @@ export class StoreWriter {
   readonly #store: KeyStore;
   readonly #fence: Readonly<Record<string, number>>;
   /** The response to the last write. */
-  #space: Omit<StoreChanged, "revision"> = {};
+  #space: StoreChanged = { revision: 0 };
   #isRechecking = false;
 
   /**
@@ -72,15 +72,36 @@ export class StoreWriter {
     const { isFull, reason, fullNamespaces } = this.#space;
     if (isFull === true) return storeFull(reason);
     const full = fullNamespaces?.find((name) => namespaces?.includes(name) ?? true);
-    return full === undefined ? undefined : new StoreLimitError(507, storeLimitMessage(full));
+    return full === undefined ? undefined : new RequestError(507, storeLimitMessage(full));
+  }
+
+  /** Whether history must give way. Older masters report only a full store. @param namespace any by default */
+  isCrowded(namespace?: string): boolean {
+    const {
+      isFull,
+      reason,
+      fullNamespaces = [],
+      isCrowded,
+      crowdedNamespaces = fullNamespaces,
+    } = this.#space;
+    if (isCrowded === true || (isFull === true && reason === undefined)) return true;
+    return namespace === undefined ? crowdedNamespaces.length > 0 : crowdedNamespaces.includes(namespace);
+  }
+
+  /** Learns what other writers have taken or freed. */
+  async refreshSpace(): Promise<void> {
+    const before = this.#space;
+    const result = await this.#store.change({}).catch(() => undefined);
+    // The response to a later request may have arrived first.
+    if (result?.ok && (this.#space === before || result.value.revision >= this.#space.revision))
+      this.#space = result.value;
   }
 
   /** Notices when another writer has freed space. Call it periodically; it sends a request only while the store is full. */
   async recheckSpace(): Promise<void> {
     if (!(this.#space.isFull ?? this.#space.fullNamespaces) || this.#isRechecking) return;
     this.#isRechecking = true;
-    const result = await this.#store.change({}).catch(() => undefined);
-    if (result?.ok) this.#space = result.value;
+    await this.refreshSpace();
     this.#isRechecking = false;
   }
 

@@ -100,6 +100,10 @@ export interface StoreChanged {
   readonly reason?: string;
   /** The namespaces that have reached their limit in the owner's stores. */
   readonly fullNamespaces?: readonly string[];
+  /** Set if the owner's stores use over 80% of their size limit. A framework should then delete its oldest history. */
+  readonly isCrowded?: true;
+  /** The namespaces that use over 80% of their limit in the owner's stores. */
+  readonly crowdedNamespaces?: readonly string[];
 }
 
 /** Why a change was rejected. A rejected change has no effect. */

@@ -24,6 +24,8 @@ export type RunSpec = (
 ) & {
   /** On a stored version: the root group version in which the run spec was deleted. */
   readonly deletedAt?: string;
+  /** On a stored version: the oldest of the versions directly before it that were removed from the history. */
+  readonly removedSince?: string;
   /**
    * On a stored version: all its instances were once healthy and ready at the same time. Older releases did not record
    * it.

@@ -208,6 +208,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     random,
     logger,
     address,
+    hasOtherWriters: true,
     newId: randomUUID,
     probe: createProbe(tls === null ? null : withoutCertificate(trust)),
   });

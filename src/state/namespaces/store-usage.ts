@@ -1,5 +1,6 @@
 // What each namespace takes of the stores. A limit applies per owner, because the stores of one owner share their space.
 import { maxOf } from "../../kernel/lists.ts";
+import { isCrowded } from "../../kernel/retention/fill.ts";
 import { builtInPrincipalOf } from "../built-in/principal.ts";
 import type { ClusterState } from "../model.ts";
 import { chargedOwnerOf } from "../secrets/store.ts";
@@ -22,6 +23,17 @@ export function fullNamespaces(state: ClusterState, owner: string): readonly str
   if (state.namespaces.size === 0) return [];
   const remaining = remainingCharacters(state, owner);
   return [...state.namespaces.keys()].filter((name) => remaining(name) <= 0);
+}
+
+/** The namespaces in which the owner's history must give way. */
+export function crowdedNamespaces(state: ClusterState, owner: string): readonly string[] {
+  if (state.namespaces.size === 0) return [];
+  const remaining = remainingCharacters(state, owner);
+  return [...state.namespaces].flatMap(([name, { policy }]) => {
+    if (policy.max?.store === undefined) return [];
+    const maximum = policy.max.store * CHARACTERS_PER_MB;
+    return isCrowded(maximum - remaining(name), maximum) ? name : [];
+  });
 }
 
 /**

@@ -190,13 +190,19 @@ class InstanceLog {
   }
 
   /**
-   * Copies the output written since the last call. Skips a task whose agent was removed.
+   * Copies the output written since the last call.
    * @param mayFail print a notice instead of throwing if the agent is unreachable
    */
-  async copy({ id, agent, sandbox, isOver }: ClusterTask, mayFail: boolean): Promise<void> {
-    if (agent.address === null || this.#finalReads >= FINAL_READS) return;
+  async copy({ id, agent, sandbox, isOver, state }: ClusterTask, mayFail: boolean): Promise<void> {
+    if (this.#finalReads >= FINAL_READS) return;
     try {
-      await this.#reader.copy({ agent: agent.address, path: sandbox });
+      const exists =
+        agent.address !== null && (await this.#reader.copy({ agent: agent.address, path: sandbox }));
+      // A task in another state may never have had a sandbox.
+      if (!exists && this.#finalReads === 0 && (state === "TASK_FINISHED" || state === "TASK_FAILED")) {
+        const cause = agent.address === null ? "has left the cluster" : "has removed the sandbox";
+        printNotice(`the output of ${id} is unavailable because its agent ${cause}`);
+      }
       this.isFailing = false;
       if (isOver) this.#finalReads += 1;
     } catch (error) {

@@ -3,9 +3,9 @@ import { parseTaskId } from "../../../frameworks/jobs/core/step.ts";
 import { isRunId } from "../../../kernel/built-in/task-ids.ts";
 import { jobPath, type RunView } from "../../client/jobs.ts";
 import { clusterTarget } from "../../client/masters.ts";
-import { fetchRuns, OlderServicesError } from "../../client/runs.ts";
+import { fetchRuns, OlderServicesError, throwErrors } from "../../client/runs.ts";
 import { createServicesClient } from "../../client/services.ts";
-import { type ClusterTask, fetchTasks, findTask } from "../../client/tasks.ts";
+import { type ClusterTask, fetchTasks, findTask, matchTasks } from "../../client/tasks.ts";
 import type { OperatorFlags } from "../../flags/client-settings.ts";
 import { locateRunTasks } from "../job/logs.ts";
 
@@ -22,7 +22,10 @@ export async function findTasksToCopy(
   const byId = new Map(listed.map((task) => [task.id, task]));
   // The masters retain fewer finished tasks than the runs do.
   const runId = isRunId(name) ? name : byId.has(name) ? undefined : parseTaskId(name)?.runId;
-  const run = runId === undefined ? undefined : await fetchRun(runId, flags.master);
+  const run =
+    runId === undefined
+      ? undefined
+      : await fetchRun(runId, flags.master, matchTasks(name, listed).length === 0);
   const tasks = run?.tasks.map((task) => byId.get(task.id) ?? task) ?? listed;
   if (run === undefined || runId !== name) {
     if (flags.task !== undefined)
@@ -36,12 +39,14 @@ export async function findTasksToCopy(
   return task;
 }
 
-async function fetchRun(id: string, master: readonly string[]) {
+/** @param isRequired throw the reason if the run is unknown */
+async function fetchRun(id: string, master: readonly string[], isRequired: boolean) {
   const client = await createServicesClient({ master });
-  const [found] = await fetchRuns(client, [id]).then(
-    ({ runs }) => runs,
-    (error: unknown) => (error instanceof OlderServicesError ? [] : Promise.reject(error)),
+  const response = await fetchRuns(client, [id]).catch((error: unknown) =>
+    error instanceof OlderServicesError ? undefined : Promise.reject(error),
   );
+  const found = response?.runs[0];
+  if (response !== undefined && isRequired) throwErrors(response);
   if (found === undefined) return undefined;
   const run = await client.get<RunView>(jobPath(found.jobId, `/runs/${id}`));
   const count = Object.values(run.counts ?? {}).reduce((sum, each) => sum + each, 0);

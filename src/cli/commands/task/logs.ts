@@ -10,7 +10,7 @@ import { AccessDeniedError } from "../../client/http.ts";
 import { clusterTarget } from "../../client/masters.ts";
 import { assertNotPod } from "../../client/pod-tasks.ts";
 import { AgentTooOldError, TaskLogReader } from "../../client/task-log.ts";
-import { type ClusterTask, displayName, fetchTasks, findTask, matchTasks } from "../../client/tasks.ts";
+import { type ClusterTask, displayName, fetchTaskListing, findTask, matchTasks } from "../../client/tasks.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { type LogFlags, timeSettings } from "../../flags/log-flags.ts";
 import { withNamespace } from "../../flags/namespace-scope.ts";
@@ -56,7 +56,7 @@ export function logsCommand(): Command {
 }
 
 async function logs(taskName: string, flags: LogsFlags): Promise<void> {
-  const tasks = await fetchTasks(clusterTarget(flags));
+  const tasks = await fetchCandidates(taskName, flags);
   const selection = { ...flags, stream: flags.stderr === true ? ("stderr" as const) : undefined };
   const matches = matchTasks(taskName, tasks);
   if (flags.previous !== true && matches.length > 1) {
@@ -76,6 +76,17 @@ async function logs(taskName: string, flags: LogsFlags): Promise<void> {
   else if (!(await reader.copy(sandbox)))
     throw new Error(`the sandbox of task ${task.id} no longer exists on agent ${address}`);
   printer.end();
+}
+
+/** The masters may have dropped some or all of a finished job's tasks. */
+async function fetchCandidates(query: string, flags: LogsFlags): Promise<readonly ClusterTask[]> {
+  const { tasks, hasJobs } = await fetchTaskListing(clusterTarget(flags));
+  const isFound = ({ id, isOver }: ClusterTask) => id === query || !isOver;
+  const isOfOtherFramework = matchTasks(query, tasks).some(({ framework }) => framework.name !== "jobs");
+  if (!hasJobs || isOfOtherFramework || matchTasks(query, tasks, { isExact: true }).some(isFound))
+    return tasks;
+  const { withRecordedTasks } = await import("./recorded-tasks.ts");
+  return await withRecordedTasks(query, tasks, flags);
 }
 
 /**

@@ -20,7 +20,9 @@ export async function copyWorkloadLogs(
   const selected = new Set(currentTasks(workload, matches).map(({ id }) => id));
   let isActive = true;
   const select = (all: readonly ClusterTask[]) => {
-    const own = all.filter((task) => workloadOf(task) === workload);
+    const listed = new Set(all.map(({ id }) => id));
+    const dropped = matches.filter(({ id, isOver }) => isOver && !listed.has(id));
+    const own = [...all, ...dropped.toReversed()].filter((task) => workloadOf(task) === workload);
     for (const { id, isOver } of matchTasks(query, own)) if (!isOver) selected.add(id);
     const tasks = own.filter(({ id }) => selected.has(id));
     isActive = tasks.some(({ isOver }) => !isOver);

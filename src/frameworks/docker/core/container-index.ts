@@ -36,5 +36,6 @@ export class ContainerIndex<Item extends Container> {
   delete({ id, namespace, name }: Item): void {
     this.#byId.delete(id);
     this.#byName.get(namespace)?.delete(name);
+    if (this.count(namespace) === 0) this.#byName.delete(namespace);
   }
 }

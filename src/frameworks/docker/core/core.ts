@@ -93,6 +93,10 @@ export class DockerCore implements RunningCore {
     });
   }
 
+  async makeRoom(namespace: string): Promise<void> {
+    if (this.#driver.lacksRoom([namespace])) await this.#driver.makeRoom();
+  }
+
   checkRoom(namespace: string): void {
     this.#driver.checkRoom([namespace]);
   }

@@ -11,7 +11,7 @@ export function checkInvariants({ containers, waiting, volumeUsers, tasksPerAgen
     records++;
   }
   for (const agentId of new Set([...tasks.keys(), ...tasksPerAgent.keys()]))
-    assert((tasks.get(agentId) ?? 0) === tasksPerAgent.get(agentId), "an agent's tasks are miscounted", {
+    assert(tasks.get(agentId) === tasksPerAgent.get(agentId), "an agent's tasks are miscounted", {
       agentId,
     });
   for (const id of waiting.keys()) {

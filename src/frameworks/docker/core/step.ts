@@ -118,6 +118,7 @@ function updateIndexes(step: Step, before: Tracked | undefined, after: Tracked |
     if (container?.task === undefined || container.home === undefined) return;
     const { agentId } = container.home;
     tasksPerAgent.set(agentId, (tasksPerAgent.get(agentId) ?? 0) + delta);
+    if (tasksPerAgent.get(agentId) === 0) tasksPerAgent.delete(agentId);
   };
   count(before, -1);
   count(after, 1);

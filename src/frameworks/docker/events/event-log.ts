@@ -19,6 +19,7 @@ export function createEventLog(clock: Pick<Clock, "wallMs">): Events {
       listeners.add(listener);
       return () => void listeners.delete(listener);
     },
+    forget: (namespace) => void retained.delete(namespace),
     recent: (namespace) => retained.get(namespace) ?? [],
   };
 }

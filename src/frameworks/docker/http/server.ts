@@ -120,6 +120,7 @@ export class EngineServer {
     const engine = session.engine();
     const quarantined = engine.quarantine?.refusalFor(caller.namespace);
     if (quarantined !== undefined) throw quarantined;
+    if (route.addsData || route.access === "change") await engine.makeRoom?.(caller.namespace);
     if (route.addsData) engine.checkRoom(caller.namespace);
     let body: Promise<Uint8Array> | undefined;
     const bytes = () => (body ??= isReleased ? readReleasedBody(request) : readRequestBody(request));

@@ -5,7 +5,7 @@ import { ok, type Result } from "../../../kernel/result.ts";
 import { errorReply, json, message, type Reply } from "../../shared/api/reply.ts";
 import { type ApiRequest, bodyOf, queryFlag } from "../../shared/api/request.ts";
 import type { Rejection } from "../../shared/definitions/rejection.ts";
-import { lostRunMessage } from "../core/adoption.ts";
+import { unknownRunMessage } from "../core/adoption.ts";
 import type { Job } from "../core/model.ts";
 import type { JobRejection, RunningJobs } from "../core/ports.ts";
 import { activeRuns } from "../core/runs.ts";
@@ -181,7 +181,9 @@ function parametersOf(request: ApiRequest): Result<RunParameters, Rejection> {
 
 export async function retryRun(jobs: RunningJobs, request: ApiRequest): Promise<Reply> {
   const run = jobs.state().runs.get(request.params.run ?? "")?.run;
-  if (run === undefined || run.jobId !== idOf(request)) return runNotFound(request);
+  if (run === undefined)
+    return runNotFound(request, unknownRunMessage(jobs.restore, request.params.run ?? ""));
+  if (run.jobId !== idOf(request)) return runNotFound(request);
   const body = request.body.length === 0 ? ok({}) : bodyOf(request);
   const retry = body.ok ? parseRetry(body.value) : body;
   if (!retry.ok) return errorReply(retry.error);
@@ -205,7 +207,7 @@ function runReply(jobs: RunningJobs, request: ApiRequest, runId: string, status:
   const { runs, frameworkId } = jobs.state();
   const runState = runs.get(runId);
   if (runState?.run.jobId !== idOf(request))
-    return runNotFound(request, runState ? undefined : lostRunMessage(jobs.restore, runId));
+    return runNotFound(request, runState ? undefined : unknownRunMessage(jobs.restore, runId));
   return json({ ...renderRun(runState, hasTasks(request)), frameworkId }, status);
 }
 

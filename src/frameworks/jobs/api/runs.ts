@@ -5,7 +5,7 @@ import { errorReply, json, type Reply } from "../../shared/api/reply.ts";
 import { type ApiRequest, bodyOf } from "../../shared/api/request.ts";
 import type { RequestScope } from "../../shared/api/route.ts";
 import type { Rejection } from "../../shared/definitions/rejection.ts";
-import { lostRunMessage } from "../core/adoption.ts";
+import { unknownRunMessage } from "../core/adoption.ts";
 import type { Run, RunState } from "../core/model.ts";
 import type { JobRejection, RunningJobs } from "../core/ports.ts";
 import { parseRunIds, parseRunUpdate, parseSubmission, type RunIds } from "../definitions/run-requests.ts";
@@ -104,7 +104,7 @@ async function resultOf(
 
 /** A run that the client may not view gets the same error. */
 function notFound(id: string, jobs?: RunningJobs): RunError {
-  return { id, status: 404, message: lostRunMessage(jobs?.restore, id) ?? `run ${id} not found` };
+  return { id, status: 404, message: unknownRunMessage(jobs?.restore, id) ?? `run ${id} not found` };
 }
 
 function runsReply(results: readonly (RunState | RunError)[], { rights }: RequestScope): Reply {

@@ -14,6 +14,7 @@ import {
   type Survivors,
   variableOf,
 } from "../../runtime/survivors.ts";
+import { removedRunReason } from "./history.ts";
 import type { Job, JobsState, Run, RunCause, RunState, Task } from "./model.ts";
 import { PARAMETERS_VARIABLE, parametersIn, withParameters } from "./parameters.ts";
 import { addRun, refreshWaiting } from "./runs.ts";
@@ -93,7 +94,13 @@ function timeOfRunId(id: string): number {
   return parseTimestamp(`${date.slice(0, 3).join("-")}T${date.slice(3).join(":")}.000Z`);
 }
 
-/** Explains why a run is unknown, if its id dates from between the backup and the restore. */
+/** Explains why a run is unknown. Undefined if the text is not a run's id. */
+export function unknownRunMessage(restore: Restore | undefined, id: string): string | undefined {
+  const reason = removedRunReason(id);
+  return lostRunMessage(restore, id) ?? (reason && `run ${id} not found: ${reason}`);
+}
+
+/** For an id that dates from between the backup and the restore. */
 export function lostRunMessage(restore: Restore | undefined, id: string): string | undefined {
   const createdAt = timeOfRunId(id);
   if (restore === undefined || createdAt + 1_000 <= restore.backupAt || createdAt > restore.at)

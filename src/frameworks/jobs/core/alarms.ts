@@ -2,6 +2,7 @@
 
 import { heapPop } from "../../../kernel/heap.ts";
 import type { Now } from "../../runtime/steady-time.ts";
+import { expiredRuns } from "./history.ts";
 import { ALARMS_PER_STEP_MAX, ORPHAN_DELETES_PER_STEP_MAX } from "./limits.ts";
 import type { Alarm, JobsState, RunState } from "./model.ts";
 import { deleteRun, handleLaunchTimeout, refreshWaiting, refreshWantedRoles } from "./runs.ts";
@@ -9,12 +10,11 @@ import { runDueSchedule } from "./schedules.ts";
 import { handleUnreachableTimeout } from "./status-updates.ts";
 import { isEarlier, retryAtOf, type Step, setAlarm } from "./step.ts";
 import { reviewPredecessors } from "./submissions/predecessors.ts";
-import { expiredSubmissions } from "./submissions/retention.ts";
 
 /** Handles one batch. If more alarms are due, the next step runs immediately. */
 export function handleAlarms(step: Step): void {
   refreshWantedRoles(step.state);
-  for (const id of expiredSubmissions(step.state, step.nowMs)) deleteRun(step, id);
+  for (const id of expiredRuns(step)) deleteRun(step, id);
   for (let handled = 0; handled < ALARMS_PER_STEP_MAX; handled++) {
     const { alarms, inMs } = nextAlarms(step.state, step);
     if (inMs > 0) return;

@@ -6,6 +6,12 @@ export const FINISHED_RUNS_MAX = 10;
 export const FINISHED_SUBMISSIONS_MAX = 1_000;
 /** A finished submission is deleted after this time. */
 export const FINISHED_SUBMISSION_MS_MAX = 7 * 24 * 3_600_000;
+/** A run that a user has requested or submitted stays for this long after its end, however many others finish. */
+export const RESULT_MS_MIN = 24 * 3_600_000;
+/** A crowded or full store removes no run that has finished more recently. */
+export const FULL_STORE_RESULT_MS_MIN = 3_600_000;
+/** Between two searches for the jobs' runs that only their minimum age had kept. */
+export const HISTORY_CHECK_MS = 600_000;
 /** The runs that one request names, including those that a submission waits for. */
 export const RUNS_PER_REQUEST_MAX = 500;
 /** The tasks of one namespace's finished runs, which its limit `store` does not count. The oldest runs are deleted. */

@@ -21,6 +21,8 @@ export interface JobsState {
   readonly successors: Map<string, Set<string>>;
   /** By owner: the ids of the finished submissions, in the order in which they finished. */
   readonly finishedSubmissions: Map<string | undefined, Set<string>>;
+  /** When `expiredRuns` next visits the jobs, in steady time. */
+  nextHistoryCheckMs?: number;
   /** The runs that have tasks waiting for an offer. */
   readonly waiting: Set<string>;
   /** The roles of the waiting runs. It may have further roles until the next offer or timer. */

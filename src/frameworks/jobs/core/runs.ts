@@ -7,8 +7,9 @@ import { below } from "../../../kernel/random.ts";
 import { toSteady, withSkew } from "../../runtime/steady-time.ts";
 import { withDefaultTimeLimit } from "../definitions/namespaces.ts";
 import type { RunParameters } from "../definitions/types.ts";
+import { surplusRuns } from "./history.ts";
 import { launchDeadlineOf, NO_DEADLINE, setLaunchAlarm } from "./launch-deadline.ts";
-import { CLOCK_AHEAD_MS_MAX, FINISHED_RUNS_MAX } from "./limits.ts";
+import { CLOCK_AHEAD_MS_MAX } from "./limits.ts";
 import type { Job, JobsState, Run, RunCause, RunResult, RunState, Task } from "./model.ts";
 import { writersAmong } from "./one-writer.ts";
 import { parentParameters, withParameters } from "./parameters.ts";
@@ -24,7 +25,7 @@ import {
   setAlarm,
   taskIdOf,
 } from "./step.ts";
-import { addToHistory, removeFromHistory } from "./submissions/retention.ts";
+import { addToHistory, expiredSubmissions, removeFromHistory } from "./submissions/retention.ts";
 
 const SECOND_MS = 1_000;
 const ID_ALPHABET = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
@@ -204,7 +205,8 @@ function finishRun(step: Step, runState: RunState, result: RunResult): void {
   state.waiting.delete(runState.run.id);
   notifySuccessors(step, runState.run);
   if (runState.run.isSubmission) {
-    for (const id of addToHistory(state, runState.run)) deleteRun(step, id);
+    addToHistory(state, runState.run);
+    for (const id of expiredSubmissions(state, step.nowMs)) deleteRun(step, id);
     for (const id of step.room.onFinished(state, runState)) deleteRun(step, id);
     return;
   }
@@ -215,7 +217,7 @@ function finishRun(step: Step, runState: RunState, result: RunResult): void {
   }
   recordResult(step, job, result);
   for (const next of activeRuns(state, jobId)) refreshWaiting(step, next);
-  pruneHistory(step, jobId, runState.run.id);
+  for (const id of surplusRuns(step, jobId, runState.run)) deleteRun(step, id);
   for (const id of step.room.onFinished(state, runState)) deleteRun(step, id);
   if (result.outcome === "succeeded") startDependents(step, jobId, runState.run.id);
   else
@@ -268,20 +270,6 @@ export function startDependents(step: Step, jobId: string, runId?: string): void
     if (isComplete && (step.room.allowsOverlap(id) || activeRuns(step.state, id).length === 0))
       createRun(step, next, { cause: { kind: "dependencies" }, parameters: parentParameters(runs, jobId) });
     else if (isComplete) recordSkip(step, id, skipAt(step.wallMs, "store-full"));
-  }
-}
-
-/** While the store is full, the run that has finished replaces the oldest one. */
-function pruneHistory(step: Step, jobId: string, finishedId: string): void {
-  const { runs, runsByJob } = step.state;
-  const finished = [...(runsByJob.get(jobId) ?? [])].filter((id) => runs.get(id)?.run.end !== undefined);
-  const succeeded = finished.filter((id) => runs.get(id)?.run.end?.outcome === "succeeded");
-  const others = finished.filter((id) => !succeeded.includes(id));
-  for (const list of [succeeded, others]) {
-    const isReplacing = list.length > 1 && list.includes(finishedId) && step.room.isFull(jobId);
-    const surplus = Math.max(Number(isReplacing), list.length - FINISHED_RUNS_MAX);
-    // A run that has waited or was retried may be the oldest.
-    for (const id of list.filter((each) => each !== finishedId).slice(0, surplus)) deleteRun(step, id);
   }
 }
 

@@ -1,10 +1,12 @@
 // Puts the jobs core on the step driver, and offers its operations to the API.
 
+import { err } from "../../../kernel/result.ts";
 import type { SchedulerAction } from "../../runtime/core.ts";
 import { StepDriver } from "../../runtime/driver.ts";
 import { adjustToRestore, adopt, classify } from "./adoption.ts";
 import { handleAlarms, nextAlarms } from "./alarms.ts";
 import { demandOf } from "./demand.ts";
+import { removableRuns } from "./history.ts";
 import { checkInvariants } from "./invariants.ts";
 import { SLEEP_MS_MAX } from "./limits.ts";
 import { confineRoles } from "./namespace-roles.ts";
@@ -14,6 +16,7 @@ import type { JobsInput, JobsPorts, RunningJobs } from "./ports.ts";
 import { liveTasks, onSubscribed } from "./reconciliation.ts";
 import { restoreJobsState } from "./restore.ts";
 import { retryRun } from "./retry.ts";
+import { deleteRun } from "./runs.ts";
 import { resetFutureCheckpoints } from "./schedules.ts";
 import { handleStatusUpdate } from "./status-updates.ts";
 import type { Step } from "./step.ts";
@@ -22,6 +25,8 @@ import { namespaceOfJob, StoreRoom } from "./store-room.ts";
 import { removeSubmission } from "./submissions/submit.ts";
 import { transactionsOf } from "./transactions.ts";
 import { updateRun } from "./update-run.ts";
+
+const CHANGED = { kind: "conflict", reason: "another request has changed the job; try again" } as const;
 
 /** @param entries the whole store, in any order */
 export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): RunningJobs {
@@ -56,6 +61,11 @@ export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): 
         return Math.min(nextAlarms(state, now).inMs, dueAt - now.nowMs, sleepMsMax);
       },
       check: () => checkInvariants(state),
+      history: (isCrowded, { nowMs }) =>
+        removableRuns(state, isCrowded, nowMs).map(({ id, ageMs }) => ({
+          ageMs,
+          remove: (step) => deleteRun(step, id),
+        })),
       perform(actions) {
         room.onPersisted();
         for (const action of actions) ports.send(action);
@@ -79,7 +89,13 @@ export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): 
     define(definition, mode) {
       const refusal = ports.quarantine?.refusalFor(definition.id);
       if (refusal !== undefined) return Promise.reject(refusal);
-      return driver.run((step) => defineJob(step, definition, mode), addsTo(definition.id));
+      const stored = () => state.jobs.get(definition.id)?.definition;
+      const before = stored();
+      // The step may wait for room, and the caller has derived the definition from the stored one.
+      return driver.run(
+        (step) => (stored() === before ? defineJob(step, definition, mode) : err(CHANGED)),
+        addsTo(definition.id),
+      );
     },
     remove: (id, { stopRuns = false } = {}) => driver.run((step) => removeJob(step, id, stopRuns)),
     start: (id, parameters) => driver.run((step) => startJob(step, id, parameters), addsTo(id)),

@@ -3,6 +3,7 @@
 
 import { namespaceNameOf } from "../../../contract/auth/namespaces.ts";
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
+import { dueForRemoval } from "../../../kernel/retention/removal.ts";
 import type { Supervisor } from "../../runtime/core.ts";
 import { type Namespaces, NO_NAMESPACES } from "../../shared/definitions/namespaces.ts";
 import {
@@ -11,6 +12,7 @@ import {
   UNPERSISTED_RUNS_CHARACTERS_MAX,
 } from "./limits.ts";
 import type { JobsState, Run, RunState } from "./model.ts";
+import { endOf } from "./submissions/retention.ts";
 
 export function namespaceOfJob(jobId: string): string {
   return namespaceNameOf(pathOfJob(jobId));
@@ -50,14 +52,19 @@ export class StoreRoom {
     const uncounted = (this.#uncounted.get(namespace) ?? 0) + tasks.size;
     this.#uncounted.set(namespace, uncounted % FINISHED_TASKS_PER_COUNT);
     if (uncounted < FINISHED_TASKS_PER_COUNT) return [];
-    const newestFirst = [...runs.values()]
-      .filter((each) => each.run.end !== undefined && namespaceOfJob(each.run.jobId) === namespace)
-      .sort((a, b) => (b.run.end?.at ?? 0) - (a.run.end?.at ?? 0));
-    let total = 0;
-    return newestFirst.flatMap((each) => {
-      total += each.tasks.size;
-      return total > NAMESPACE_FINISHED_TASKS_MAX ? each.run.id : [];
-    });
+    const finished = [...runs.values()].filter(
+      (each) => each.run.end !== undefined && namespaceOfJob(each.run.jobId) === namespace,
+    );
+    let total = finished.reduce((sum, each) => sum + each.tasks.size, 0);
+    // There is no minimum age, because only this bound keeps a namespace's tasks from filling the store of all.
+    const rule = { needsRoom: () => total > NAMESPACE_FINISHED_TASKS_MAX };
+    return Array.from(
+      dueForRemoval(finished, (each) => endOf(run) - endOf(each.run), rule),
+      ({ item }) => {
+        total -= item.tasks.size;
+        return item.run.id;
+      },
+    );
   }
 
   onPersisted(): void {

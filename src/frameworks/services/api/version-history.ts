@@ -8,9 +8,21 @@ import type { DesiredState, Group, RunSpec, ServicesState } from "../model.ts";
 export function versionHistoryOf(state: ServicesState): VersionHistory {
   return {
     spec: (id, version) => state.versions.get(id)?.get(version),
+    removal: (id, version) => removalMessage(state, id, version),
     desiredState: (version) =>
       groupVersionsOf(state, "/").includes(version) ? desiredStateAt(state, version) : undefined,
   };
+}
+
+/** See `VersionHistory.removal`. */
+export function removalMessage({ versions }: ServicesState, path: PathId, at: string): string | undefined {
+  for (const [id, history] of versions) {
+    if (!isWithin(id, path) || history.has(at)) continue;
+    for (const [version, { removedSince = version }] of history)
+      if (removedSince <= at && at < version)
+        return `The version that '${id}' had at ${at} was removed from the history to make room. The next one that remains is ${version}`;
+  }
+  return undefined;
 }
 
 /** Returns the root group's versions since the group first had content, newest first. */

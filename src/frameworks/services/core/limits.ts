@@ -137,6 +137,3 @@ export const UPDATE_STALLED_MS = 300_000;
 
 /** An instance that stays on a draining agent for this long is reported in the events. */
 export const DRAIN_WAIT_REPORTED_MS = 30_000;
-
-/** The part of their history that the services delete at a time while the store is full. */
-export const HISTORY_PRUNED_SHARE = 0.25;

@@ -56,7 +56,7 @@ import { planRebalance } from "./spread/rebalance.ts";
 import { keyOf, type StateEntry } from "./state/entries.ts";
 import { load } from "./state/load.ts";
 import { checkQuarantine } from "./state/quarantine.ts";
-import { pruneForRoom } from "./state/versions.ts";
+import { removableVersions } from "./state/versions.ts";
 import { finishStep, handleInput } from "./step.ts";
 
 export const startServices: StartServices = (ports, entries) => new CoreServices(ports, entries);
@@ -72,7 +72,6 @@ class CoreServices implements RunningServices {
   private readonly listeners = new Set<(event: MarathonEvent) => void>();
   private readonly driver: StepDriver<Core, Input, StateEntry, Action>;
   private cachedState: ServicesState | undefined;
-  private pruning: Promise<void> | undefined;
 
   constructor(ports: CorePorts, entries: Iterable<StateEntry>) {
     const core = newCore(ports.random, ports);
@@ -97,6 +96,7 @@ class CoreServices implements RunningServices {
           for (const action of actions) this.send(action);
         },
         check: () => checkInvariants(core),
+        history: (isCrowded, { wallMs }) => removableVersions(core, isCrowded, wallMs),
         nameOf: nameOfInput,
         batchEntriesMax: ENTRIES_PER_WRITE_MAX,
         batchesInputs: true,
@@ -124,7 +124,7 @@ class CoreServices implements RunningServices {
     options?: ChangeOptions,
   ): Promise<Result<ChangeResult, ChangeError | DeploymentConflict>> {
     const audit = this.driver.currentRequest;
-    if (this.driver.lacksRoom()) await this.makeRoom();
+    if (this.driver.lacksRoom()) await this.driver.makeRoom();
     let outcome: Result<DesiredState, ChangeError> | Error | undefined;
     // The callback does not touch the core, so an exception fails only this request.
     const next = (desired: DesiredState, version: string): DesiredState | undefined => {
@@ -144,8 +144,8 @@ class CoreServices implements RunningServices {
       }
     };
     const changed = await this.driver.run((core) => changeDesiredState(core, next, options), { audit });
-    // The namespace's jobs, containers and secrets need the room too.
-    if (this.driver.lacksRoom()) await this.makeRoom().catch(() => undefined);
+    // The masters refuse a secret without asking the frameworks for room.
+    if (this.driver.lacksRoom()) await this.driver.makeRoom();
     if (!changed.ok) return changed;
     if (changed.value !== undefined) return ok(changed.value);
     if (outcome instanceof Error) throw outcome;
@@ -232,21 +232,6 @@ class CoreServices implements RunningServices {
 
   stop(cause?: Error): void {
     this.driver.stop(cause);
-  }
-
-  /** Old versions give way before a full store refuses a change. Only a write tells whether that was enough. */
-  private makeRoom(): Promise<void> {
-    const prune = (core: Core) => pruneForRoom(core, (namespace) => this.driver.isAtStoreLimit(namespace));
-    const repeat = async (): Promise<void> => {
-      if (await this.driver.run(prune)) await repeat();
-    };
-    // The steps start outside the request, so that the audit log does not attribute them to its user.
-    this.pruning ??= Promise.resolve()
-      .then(repeat)
-      .finally(() => {
-        this.pruning = undefined;
-      });
-    return this.pruning;
   }
 
   /** Every prefix of the entries is a consistent state, so each entry is a group of its own. */

@@ -70,6 +70,7 @@ const pod = definition(storedPodSchema, ["executorResources", "role", "scaling",
 
 const versionFields = {
   deletedAt: string,
+  removedSince: string,
   wasHealthy: flag,
   imagePolicy: record<ImagePolicy>({}, { hasImageDefaults: flag, pulls: flag, digests: stringMap }),
   createdBy: string,

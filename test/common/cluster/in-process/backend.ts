@@ -23,8 +23,8 @@ import { patchNode } from "./node-patches.ts";
 import { NodeProcess } from "./node-process.ts";
 import { Tasks } from "./tasks.ts";
 
-/** In virtual time. */
-const SCENARIO_TIMEOUT_MS = 1_800_000;
+/** In virtual time. A scenario may wait for an hour. */
+const SCENARIO_TIMEOUT_MS = 4_500_000;
 
 export async function startInProcessBackend(options: BackendOptions): Promise<Backend> {
   const command = masterCommand();

@@ -5,10 +5,12 @@ import type { Offer, TaskState, TaskStatus } from "../../../../src/contract/type
 import {
   DECLINE_SECONDS,
   FINISHED_RUNS_MAX,
+  HISTORY_CHECK_MS,
   LAUNCHES_PER_STEP_MAX,
   LOST_LAUNCHES_MAX,
   ORPHAN_DELETES_PER_STEP_MAX,
   RECONCILE_INTERVAL_MS,
+  RESULT_MS_MIN,
   REVIVE_INTERVAL_MS,
   UNREACHABLE_MS_MAX,
 } from "../../../../src/frameworks/jobs/core/limits.ts";
@@ -404,6 +406,8 @@ describe("a run", () => {
       await core.status((await core.launch())[0], state);
       await core.clock.advance(1);
     }
+    expect(core.runs()).toHaveLength(ids.length);
+    await core.clock.advance(RESULT_MS_MIN + HISTORY_CHECK_MS);
     core.failOver();
     expect(core.runs().map(({ id }) => id)).toEqual(ids.toSpliced(1, 1));
     expect([...core.store.values()].filter(({ kind }) => kind === "task")).toHaveLength(
@@ -681,6 +685,7 @@ it("bounds the history of failed runs, and never drops an active run", async () 
     await core.jobs.start("a");
     await core.status((await core.launch())[0], "TASK_FAILED");
   }
+  await core.clock.advance(RESULT_MS_MIN + HISTORY_CHECK_MS);
   expect([core.runs()[0]?.id, core.runs().length]).toEqual([runId, FINISHED_RUNS_MAX + 1]);
 });
 

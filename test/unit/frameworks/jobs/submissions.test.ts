@@ -3,6 +3,7 @@ import { beforeEach, expect, test, vi } from "vitest";
 import {
   FINISHED_SUBMISSION_MS_MAX,
   FINISHED_SUBMISSIONS_MAX,
+  RESULT_MS_MIN,
 } from "../../../../src/frameworks/jobs/core/limits.ts";
 import type { Run } from "../../../../src/frameworks/jobs/core/model.ts";
 import type { JobRejection } from "../../../../src/frameworks/jobs/core/ports.ts";
@@ -166,9 +167,15 @@ test("finished submissions are bounded for each owner, and expire", async () => 
   for (const id of [...jobs().state().runs.keys()]) void jobs().stopRun("many", id);
   await world.advance(5);
   restart();
+  await world.advance(20);
+  expect(jobs().state().runs.size).toBe(FINISHED_SUBMISSIONS_MAX + 7);
+  world.crash();
+  await world.advance(RESULT_MS_MIN / 1_000 - 21);
+  world.start();
+  await world.advance(1);
   expect([jobs().state().runs.size, current(kims)?.id]).toEqual([FINISHED_SUBMISSIONS_MAX + 2, kims.id]);
   world.crash();
-  await world.advance(FINISHED_SUBMISSION_MS_MAX / 1_000 - 100);
+  await world.advance((FINISHED_SUBMISSION_MS_MAX - RESULT_MS_MIN) / 1_000 - 100);
   world.start();
   await world.advance(20);
   expect(current(kims)).toBeDefined();

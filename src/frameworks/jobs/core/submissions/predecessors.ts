@@ -1,4 +1,5 @@
 // A submission starts after its predecessors, the runs in its `after`, have succeeded. It fails if one of them does not.
+import { removedRunReason } from "../history.ts";
 import type { JobsState, Run, RunState } from "../model.ts";
 import type { JobRejection } from "../ports.ts";
 import { dropSucceededPredecessors, stopRun } from "../runs.ts";
@@ -12,7 +13,8 @@ export function checkPredecessors(state: JobsState, after: readonly string[]): J
 function findObstacle({ runs }: JobsState, after: readonly string[]): string | undefined {
   for (const id of after) {
     const run = runs.get(id)?.run;
-    if (run === undefined) return `run ${id}, which does not exist`;
+    if (run === undefined)
+      return [`run ${id}, which does not exist`, removedRunReason(id) ?? []].flat().join(": ");
     if (run.end?.outcome === "failed") return `run ${id}, which failed`;
     if (run.end?.outcome === "stopped") return `run ${id}, which was stopped`;
   }

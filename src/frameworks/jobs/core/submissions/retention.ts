@@ -1,14 +1,18 @@
 // Decides for how long finished submissions are kept. Each owner has a separate history, so that a colleague's workflow
 // does not displace it.
+import { removalCause } from "../../../../kernel/retention/removal.ts";
 import { toSteady } from "../../../runtime/steady-time.ts";
-import { FINISHED_SUBMISSION_MS_MAX, FINISHED_SUBMISSIONS_MAX } from "../limits.ts";
+import { FINISHED_SUBMISSION_MS_MAX, FINISHED_SUBMISSIONS_MAX, RESULT_MS_MIN } from "../limits.ts";
 import type { JobsState, Run } from "../model.ts";
 
-/** @returns the ids of the owner's submissions that no longer fit */
-export function addToHistory({ finishedSubmissions }: JobsState, { id, createdBy }: Run): readonly string[] {
-  const ids = finishedSubmissions.get(createdBy) ?? new Set();
-  finishedSubmissions.set(createdBy, ids.add(id));
-  return ids.size > FINISHED_SUBMISSIONS_MAX ? [...ids].slice(0, -FINISHED_SUBMISSIONS_MAX) : [];
+const RULE = {
+  ageMsMin: RESULT_MS_MIN,
+  ageMsMax: FINISHED_SUBMISSION_MS_MAX,
+  countMax: FINISHED_SUBMISSIONS_MAX,
+};
+
+export function addToHistory({ finishedSubmissions }: JobsState, { id, createdBy }: Run): void {
+  finishedSubmissions.set(createdBy, (finishedSubmissions.get(createdBy) ?? new Set<string>()).add(id));
 }
 
 export function removeFromHistory({ finishedSubmissions }: JobsState, { id, createdBy }: Run): void {
@@ -27,15 +31,18 @@ export function expiredSubmissions(
   nowMs: number,
 ): readonly string[] {
   const expired: string[] = [];
-  for (const ids of finishedSubmissions.values())
+  for (const ids of finishedSubmissions.values()) {
+    let count = ids.size;
     for (const id of ids) {
       const run = runs.get(id)?.run;
-      if (run === undefined || nowMs < endOf(run) + FINISHED_SUBMISSION_MS_MAX) break;
+      if (run === undefined || removalCause(RULE, nowMs - endOf(run), count--) === undefined) break;
       expired.push(id);
     }
+  }
   return expired;
 }
 
-function endOf(run: Run): number {
+/** In steady time. */
+export function endOf(run: Run): number {
   return toSteady(run, run.end?.at ?? run.createdAt);
 }

@@ -1,7 +1,7 @@
 // Handlers that read and change the group tree under `/v2/groups`.
 
 import { ok } from "../../../../kernel/result.ts";
-import { errorReply, json, jsonPieces, type Reply } from "../../../shared/api/reply.ts";
+import { errorReply, json, jsonPieces, notFound, type Reply } from "../../../shared/api/reply.ts";
 import { type ApiRequest, bodyOf, idParam, locationOf, queryFlag } from "../../../shared/api/request.ts";
 import { stepsBetween } from "../../core/deployments/dry-run.ts";
 import { changeGroup, createGroup, type Edit, patchGroup, remove } from "../../definitions/index.ts";
@@ -12,7 +12,7 @@ import { treeOf } from "../group-tree.ts";
 import { appParts } from "../render/apps.ts";
 import { renderSteps } from "../render/deployments.ts";
 import { type GroupView, groupParts, renderGroup } from "../render/groups.ts";
-import { groupVersionsOf, versionHistoryOf } from "../version-history.ts";
+import { groupVersionsOf, removalMessage, versionHistoryOf } from "../version-history.ts";
 import { applyEdit, checkChange, deleteOptions } from "./apply-edit.ts";
 import { appListReply, appRendererOf, unknownGroup } from "./apps.ts";
 import { invalidTimestamp, versionParam } from "./versions.ts";
@@ -30,6 +30,8 @@ export function listGroupVersions({ services }: ApiContext, request: ApiRequest)
 export function getGroupVersion(context: ApiContext, request: ApiRequest): Reply {
   const version = versionParam(request);
   if (version === null) return invalidTimestamp(request);
+  const removal = removalMessage(context.services.state(), idParam(request), version);
+  if (removal !== undefined) return notFound(removal);
   const desired = versionHistoryOf(context.services.state()).desiredState(version);
   return desired === undefined ? unknownGroup(idParam(request)) : groupReply(context, request, desired);
 }

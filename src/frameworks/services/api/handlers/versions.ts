@@ -5,6 +5,7 @@ import { type ApiRequest, idParam, queryFlag } from "../../../shared/api/request
 import { renderAppDefinition, renderPodDefinition } from "../../definitions/index.ts";
 import type { RunSpec } from "../../model.ts";
 import type { ApiContext } from "../context.ts";
+import { removalMessage } from "../version-history.ts";
 import { appOf, podOf } from "./apply-edit.ts";
 import { unknownApp } from "./apps.ts";
 
@@ -31,7 +32,10 @@ export function getAppVersion({ services }: ApiContext, request: ApiRequest): Re
   if (version === null) return invalidTimestamp(request);
   const id = idParam(request);
   const spec = services.state().versions.get(id)?.get(version);
-  if (spec?.kind !== "app") return notFound(`App '${id}' does not exist in version ${version}`);
+  if (spec?.kind !== "app")
+    return notFound(
+      removalMessage(services.state(), id, version) ?? `App '${id}' does not exist in version ${version}`,
+    );
   return json(renderAppDefinition(spec.definition));
 }
 
@@ -45,7 +49,9 @@ export function getPodVersion({ services }: ApiContext, request: ApiRequest): Re
   const version = versionParam(request);
   if (version === null) return invalidTimestamp(request);
   const spec = services.state().versions.get(idParam(request))?.get(version);
-  return spec?.kind === "pod" ? json(renderPodDefinition(spec.definition)) : unknownPod(idParam(request));
+  if (spec?.kind === "pod") return json(renderPodDefinition(spec.definition));
+  const removal = removalMessage(services.state(), idParam(request), version);
+  return removal === undefined ? unknownPod(idParam(request)) : notFound(removal);
 }
 
 export function unknownPod(id: string): Reply {

@@ -56,13 +56,14 @@ export class MutableState {
   }
 
   /** Adds the version as the newest, or moves it to the end. */
-  putVersion(id: PathId, version: string, spec: RunSpec): void {
+  /** The version becomes the last of the history, unless it `keepsPlace`. */
+  putVersion(id: PathId, version: string, spec: RunSpec, { keepsPlace = false } = {}): void {
     const existing = this.versions.get(id);
     const versions =
       existing !== undefined && this.unshared.has(existing)
         ? (existing as Map<string, RunSpec>)
         : new Map(existing);
-    versions.delete(version);
+    if (!keepsPlace) versions.delete(version);
     versions.set(version, spec);
     this.unshared.add(versions);
     this.versions.set(id, versions);

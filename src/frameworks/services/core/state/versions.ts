@@ -1,15 +1,15 @@
 // Assigns versions to run specs and maintains their version history.
 
 import { namespaceNameOf } from "../../../../contract/auth/namespaces.ts";
-import { compareText } from "../../../../kernel/ids.ts";
 import { takeInTurns } from "../../../../kernel/lists.ts";
 import { parseTimestamp } from "../../../../kernel/timestamps.ts";
+import type { Removable } from "../../../runtime/driver.ts";
 import { type Namespaces, namespaceOf } from "../../../shared/definitions/namespaces.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { RunSpec } from "../../model.ts";
 import { type Core, instancesOf, persist } from "../core.ts";
 import { deploymentFor } from "../deployments/deployments.ts";
-import { DELETED_SPECS_MAX, HISTORY_PRUNED_SHARE, VERSIONS_MAX } from "../limits.ts";
+import { DELETED_SPECS_MAX, VERSIONS_MAX } from "../limits.ts";
 import { configVersionOf, isSameConfig, versionOf } from "../run-spec.ts";
 
 /** @param isRestarted treat it as a configuration change even if the definition is unchanged */
@@ -87,23 +87,25 @@ export function pruneFormerSpecs(core: Core, { since }: Namespaces): void {
   }
 }
 
-/**
- * Deletes the oldest part of the history in the full namespaces. A larger part than necessary keeps them below their limit for
- * a while. @returns false if there was nothing to delete
- */
-export function pruneForRoom(core: Core, isFull: (namespace: string) => boolean): boolean {
-  const all = [...core.state.versions.keys()]
-    .filter((id) => isFull(namespaceNameOf(id)))
-    .flatMap((id) => dispensableVersions(core, id).map((version) => ({ id, version })))
-    .sort((a, b) => compareText(a.version, b.version));
-  for (const { id, version } of all.slice(0, Math.ceil(all.length * HISTORY_PRUNED_SHARE)))
-    deleteVersion(core, id, version);
-  return all.length > 0;
+/** The versions that give way in a crowded store. */
+export function removableVersions(
+  core: Core,
+  isCrowded: (namespace: string) => boolean,
+  wallMs: number,
+): readonly Removable<Core>[] {
+  return [...core.state.versions.keys()]
+    .filter((id) => isCrowded(namespaceNameOf(id)))
+    .flatMap((id) =>
+      dispensableVersions(core, id).map((version) => ({
+        ageMs: wallMs - parseTimestamp(version),
+        remove: () => pruneVersion(core, id, version),
+      })),
+    );
 }
 
 function pruneOldestVersion(core: Core, id: PathId): void {
   const [oldest] = dispensableVersions(core, id);
-  if (oldest !== undefined) deleteVersion(core, id, oldest);
+  if (oldest !== undefined) pruneVersion(core, id, oldest);
 }
 
 /** The versions that no instance, deployment or rollback needs, oldest first. */
@@ -125,6 +127,19 @@ function dispensableVersions(core: Core, id: PathId): readonly string[] {
     deployment?.canaries?.[id]?.stableVersion,
   ]);
   return history.map(versionOf).filter((each) => !used.has(each));
+}
+
+/** The next version records the gap. A rollback of the group would otherwise conclude that the run spec did not exist. */
+function pruneVersion(core: Core, id: PathId, version: string): void {
+  const history = core.state.versions.get(id) ?? new Map<string, RunSpec>();
+  const [next = ""] = [...history.keys()].filter((each) => each > version).sort();
+  const successor = history.get(next);
+  if (successor !== undefined) {
+    const value = { ...successor, removedSince: history.get(version)?.removedSince ?? version };
+    core.state.putVersion(id, next, value, { keepsPlace: true });
+    persist(core, { kind: "spec", id, version: next, value });
+  }
+  deleteVersion(core, id, version);
 }
 
 function deleteVersion(core: Core, id: PathId, version: string): void {

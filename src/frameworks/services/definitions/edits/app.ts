@@ -204,5 +204,5 @@ function rolledBackApp(
   const older = history.spec(id, version);
   return older?.kind === "app"
     ? ok(older.definition)
-    : err(createRejection(404, `App '${id}' does not exist`));
+    : err(createRejection(404, history.removal?.(id, version) ?? `App '${id}' does not exist`));
 }

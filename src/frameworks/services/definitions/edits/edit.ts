@@ -22,4 +22,6 @@ export interface VersionHistory {
   readonly spec: (id: PathId, version: string) => RunSpec | undefined;
   /** The desired state as of that version. */
   readonly desiredState: (version: string) => DesiredState | undefined;
+  /** Says so if the history no longer has what this run spec, or one in this group, was at that version. */
+  readonly removal?: (id: PathId, version: string) => string | undefined;
 }

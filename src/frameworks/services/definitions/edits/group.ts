@@ -292,6 +292,8 @@ function rolledBackGroup(
   version: string,
   history: VersionHistory,
 ): Result<DesiredState, Rejection> {
+  const removal = history.removal?.(id, version);
+  if (removal !== undefined) return err(createRejection(422, removal));
   const previous = history.desiredState(version);
   if (previous?.groups.has(id) !== true) {
     return err(createRejection(422, `Group ${id} not available in version ${version}`));
