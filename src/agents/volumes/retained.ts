@@ -22,7 +22,8 @@ export function infoWithFormerIds(core: Core): AgentInfo {
 
 export function reportRetained(core: Core): void {
   const all = [...core.volumes.values()].flatMap(({ phase, named, identity }): readonly RetainedVolume[] => {
-    if (phase !== "kept" || named === undefined) return [];
+    // Masters up to format 13 forgot an agent after two weeks. It then returns with its id, and does not notice.
+    if (phase === "removing" || named === undefined) return [];
     const { owner, name, initialized } = named;
     return [{ owner, name, initialized, persistenceId: identity.id, since: identity.since }];
   });

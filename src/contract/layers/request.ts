@@ -1,8 +1,9 @@
 // How a task requests a writable layer that outlives it. The request consists of Docker parameters rather than labels,
 // because an agent of an older release rejects an unknown parameter but would ignore a label.
+import { LAYER_PARAMETER } from "../../kernel/declarations/persistent-layer.ts";
 import type { Parameter } from "../types.ts";
 
-export const LAYER_PARAMETER = "tepui-layer";
+export { LAYER_PARAMETER };
 export const LAYER_EXISTS_PARAMETER = "tepui-layer-exists";
 export const LAYER_ONLY_PARAMETER = "tepui-layer-only";
 export const LAYER_ID = /^[A-Za-z0-9][\w.-]{0,127}$/;

@@ -115,7 +115,8 @@ export function volumeStatus(state: ClusterState, volume: NamedVolume, wallMs?: 
   const agent = state.agents.get(agentId);
   if (agent === undefined || persistentVolumeOf(state, volume) === undefined) {
     const data = `Its data may still be in ${dataPathOf(volume)} in that agent's work directory`;
-    if (state.goneAgents.get(agentId)?.cause === "unregistered") {
+    const cause = state.goneAgents.get(agentId)?.cause;
+    if (cause === "unregistered" || (cause === undefined && agent === undefined)) {
       const remedy = `Start the agent again with that directory, and the volume returns. If the directory is gone: ${startOver()}`;
       return {
         status: "lost",

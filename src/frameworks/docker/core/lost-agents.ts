@@ -33,7 +33,7 @@ export function handleProbe(step: Step, { task_id, agent_id, state }: TaskStatus
     if (isGone) leaveFormerHome(step, container);
     else if (state === "TASK_UNREACHABLE") explainWait(step, container, message);
   } else if (container?.home !== undefined && container.home.agentId === agent_id?.value) {
-    if (isGone) leaveGoneAgent(step, container);
+    if (isGone) leaveGoneAgent(step, container, state === "TASK_UNKNOWN");
     else if (state === "TASK_UNREACHABLE")
       explainWait(step, container, unreachableRefusal(container).message);
   } else if (isGone) {
@@ -43,7 +43,7 @@ export function handleProbe(step: Step, { task_id, agent_id, state }: TaskStatus
 }
 
 /** A restart policy says that running matters more than the layer, unless the container has data on the agent. */
-function leaveGoneAgent(step: Step, container: Tracked): void {
+function leaveGoneAgent(step: Step, container: Tracked, mayReturn: boolean): void {
   const { layerAgentId, home, definition } = container;
   const isStateless = step.builder.volumesOf(container).length === 0 && definition.agentIds === undefined;
   if (layerAgentId === undefined || (isStateless && definition.hostConfig.RestartPolicy.Name !== "no")) {
@@ -53,6 +53,6 @@ function leaveGoneAgent(step: Step, container: Tracked): void {
   }
   const message =
     `the container's files were on agent ${home?.hostname}, which was removed from the cluster; ` +
-    "remove the container and create it again";
+    `${mayReturn ? "start that agent again to get them back, or " : ""}remove the container and create it again`;
   failGoal(step, container, { status: 409, message, exitCode: START_FAILED_EXIT_CODE });
 }

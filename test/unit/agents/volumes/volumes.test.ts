@@ -490,3 +490,27 @@ describe("a crash at any disk or volume operation", () => {
     };
   }
 });
+
+test("an agent that the masters have forgotten reports its named volumes, and gets them back with their data", async () => {
+  const rig = await startRig();
+  const named = { owner: "services", name: "db", initialized: true };
+  await sendVolumes(rig, { ...volume("v1"), named });
+  rig.volumes.write(PATH, "file");
+  const { agentId, silenceMsMax } = rig.master;
+  rig.master.onRegister = (_frame, reply) =>
+    reply({ kind: "registered", agentId, silenceMsMax, takesRetained: true });
+  rig.kill();
+  await rig.startAgent();
+  expect(rig.master.frames).toContainEqual({
+    kind: "retained",
+    volumes: [{ ...named, persistenceId: "v1", since: 1 }],
+  });
+  rig.master.send({
+    kind: "volumes",
+    registration: "cluster-S0 2",
+    asOf: AS_OF,
+    volumes: [{ ...volume("v1"), named, isAdopted: true }],
+  });
+  await rig.run(running("t", "exit:0", use("v1")));
+  expect([rig.master.states("t").at(-1), rig.volumes.dirs.get(PATH)]).toEqual(["TASK_FINISHED", ["file"]]);
+});

@@ -271,6 +271,26 @@ describe("an agent that stays disconnected", () => {
     expect(cluster.state.agents.has(agentId)).toBe(isKept);
   });
 
+  it("stays known while it has a container with a persistent layer, until that is killed", () => {
+    const { cluster, id, agentId } = unreachable();
+    const docker = { image: "db", parameters: [{ key: "tepui-layer", value: "l1" }] };
+    const info = {
+      name: "db",
+      task_id: { value: "t1" },
+      agent_id: { value: agentId },
+      container: { type: "DOCKER", docker },
+    } as const;
+    Object.assign(cluster.task(id, "t1"), {
+      wire: toEncodedMessage(encodeProtobuf(messageTypes.TaskInfo, info)),
+    });
+    cluster.wait(10 * UNREACHABLE_AGENT_MS_MAX);
+    cluster.do({ kind: "expire" });
+    expect(cluster.state.agents.has(agentId)).toBe(true);
+    cluster.do({ kind: "kill", frameworkId: id, taskId: asId("t1"), agentId, policy: null });
+    cluster.do({ kind: "expire" });
+    expect(cluster.state.agents.has(agentId)).toBe(false);
+  });
+
   it("cannot report statuses until it has registered again", () => {
     const { cluster, id, agentId } = unreachable();
     const update = { kind: "update-status", agentId, frameworkId: id, taskId: asId<never>("t1") } as const;

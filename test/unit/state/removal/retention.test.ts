@@ -22,3 +22,15 @@ test.each([
   cluster.do({ kind: "expire" });
   expect(cluster.state.frameworks.get(id)?.tasks.size === 1).toBe(isKept);
 });
+
+test("a built-in framework without tasks keeps its id as long as it has a store", () => {
+  const cluster = new Cluster();
+  cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
+  const put = [{ key: "lease", value: "0" }];
+  cluster.do({ kind: "change-store", store: { owner: "", name: "marathon" }, expect: [], put, deleted: [] });
+  for (const name of ["marathon", "kubernetes-deleted"])
+    cluster.disconnectFramework(cluster.subscribe({ name, failoverTimeoutMs: BUILT_IN_FAILOVER_MS_MIN }));
+  cluster.wait(8 * 86_400_000);
+  cluster.do({ kind: "expire" });
+  expect([...cluster.state.frameworks.values()].map(({ spec }) => spec.name)).toEqual(["marathon"]);
+});
