@@ -54,3 +54,7 @@ export const ARCHIVE_RETRY_MS_MIN = 1000;
 export const ARCHIVE_RETRY_MS_MAX = 300_000;
 /** The upper bound on a chunk's size after compression. */
 export const COMPRESSED_CHUNK_BYTES_MAX = 2 * MIB;
+/** How often the archive checks the free space of its disk. */
+export const ARCHIVE_CHECK_MS = 10_000;
+/** A full disk deletes no younger history, which may explain the outage: a week. */
+export const ARCHIVE_AGE_MS_MIN = 7 * 86_400_000;

@@ -2,6 +2,8 @@
 // consensus-link.ts starts it, and it exits with the process.
 
 import { parentPort, workerData } from "node:worker_threads";
+import { DISK_FULL_BYTES } from "../../contract/limits.ts";
+import { diskSpace } from "../../contract/metrics/machine.ts";
 import { THREAD_POOL_SHARE } from "../../http/connections/limits.ts";
 import { connections } from "../../http/connections/process-pool.ts";
 import { assert } from "../../kernel/assert.ts";
@@ -49,7 +51,12 @@ async function open(config: ConsensusConfig): Promise<StartupResult> {
       network: raft.network,
       disk: openDisk(config, logger),
       directory: "log",
-      archive: { ...archive, compressor: compressors()[0], clock: nodeClock },
+      archive: {
+        ...archive,
+        compressor: compressors()[0],
+        clock: nodeClock,
+        needsRoom: () => isNearlyFull(config),
+      },
       raftListenAddress: raft.listenAddress,
       lag: startLagMonitor().lag,
       logger,
@@ -63,6 +70,12 @@ async function open(config: ConsensusConfig): Promise<StartupResult> {
   // A pause would delay a leader's heartbeats.
   collectStartupGarbage(() => member.raft.status().role === "follower");
   return { kind: "opened", opened: { snapshotIndex: member.snapshotIndex, status: member.status } };
+}
+
+/** The margin lets the archive shrink before the master refuses work. A low disk only raises a warning. */
+async function isNearlyFull({ dataDirectory }: ConsensusConfig): Promise<boolean> {
+  const space = await diskSpace(dataDirectory);
+  return space !== null && space.freeBytes < 2 * DISK_FULL_BYTES;
 }
 
 function openDisk({ dataDirectory, reserveBytes = 0 }: ConsensusConfig, logger: Logger): Disk {

@@ -1,10 +1,12 @@
 // Archives the files that compaction would otherwise delete. They are moved to the archive directory immediately and
-// compressed in the background. The oldest are deleted when the size or age limit is exceeded. An archive error can
-// lose history but never affects the log, and is retried (health.ts).
+// compressed in the background. The oldest are deleted when the size or age limit is exceeded, or the disk is nearly
+// full. An archive error can lose history but never affects the log, and is retried (health.ts).
 
 import { maxOf } from "../../kernel/lists.ts";
-import type { Clock, Disk, Logger } from "../../kernel/ports.ts";
+import type { Clock, Disk, Logger, Timer } from "../../kernel/ports.ts";
+import { type RemovalCause, removalCause } from "../../kernel/retention/removal.ts";
 import type { Compressor } from "../compression.ts";
+import { ARCHIVE_AGE_MS_MIN, ARCHIVE_CHECK_MS } from "../limits.ts";
 import type { Segment } from "../recovery/replay-segments.ts";
 import { snapshotName } from "../snapshots/format.ts";
 import type { LogPoint } from "../types.ts";
@@ -18,6 +20,8 @@ export interface ArchiveOptions {
   readonly bytesMax: number;
   /** How long a file is retained after it was archived. */
   readonly ageMsMax: number;
+  /** Whether the disk is so full that the master will soon refuse work. Must not reject. */
+  readonly needsRoom?: () => Promise<boolean>;
   readonly compressor: Compressor;
   readonly clock: Clock;
 }
@@ -46,6 +50,7 @@ export class Archive {
   #isListed = false;
   #work: Promise<void> = Promise.resolve();
   #isStopped = false;
+  #timer: Timer | undefined;
 
   private constructor(context: ArchiveContext, options: ArchiveOptions) {
     this.#context = context;
@@ -62,6 +67,7 @@ export class Archive {
       archive.#health.recordFailure(error);
     }
     archive.#schedulePass();
+    if (options.needsRoom !== undefined) archive.#checkLater();
     return archive;
   }
 
@@ -97,6 +103,7 @@ export class Archive {
   async close(): Promise<void> {
     this.#isStopped = true;
     this.#health.stop();
+    this.#timer?.cancel();
     await this.#work;
   }
 
@@ -139,11 +146,20 @@ export class Archive {
   /** A failing archive may be unable to free space, so it accepts files only while within its limits. */
   #canAccept(): boolean {
     if (!this.#isListed || this.#options.bytesMax === 0 || this.#health.isDiskFull) return false;
-    return !this.#health.isFailing || !this.#exceedsLimits();
+    return !this.#health.isFailing || this.#removalCause(false) === undefined;
   }
 
   #add(sized: SizedFile): void {
     if (!this.#files.some(({ file }) => file.path === sized.file.path)) this.#files.push(sized);
+  }
+
+  /** Other programs can fill the disk while nothing is archived. */
+  #checkLater(): void {
+    if (this.#isStopped) return;
+    this.#timer = this.#options.clock.after(ARCHIVE_CHECK_MS, () => {
+      this.#schedulePass();
+      void this.#work.then(() => this.#checkLater());
+    });
   }
 
   #schedulePass(): void {
@@ -234,9 +250,15 @@ export class Archive {
 
   /** Deletes the oldest files until the limits are met, along with snapshots whose following segments are gone. */
   async #enforceRetention(): Promise<void> {
-    while (this.#exceedsLimits()) {
-      const oldest = this.#oldest();
-      if (oldest === undefined) return;
+    while (this.#files.length > 0) {
+      const needsRoom = this.#options.needsRoom !== undefined && (await this.#options.needsRoom());
+      const [oldest, cause] = [this.#oldest(), this.#removalCause(needsRoom)];
+      if (oldest === undefined || cause === undefined) return;
+      if (needsRoom)
+        this.#context.logger.warn("log.archiveShortened", {
+          path: oldest.file.path,
+          why: "the disk is nearly full",
+        });
       await this.#drop(oldest);
       const next = this.#files.find(({ file }) => file.kind === "segment");
       const firstUsefulIndex = next === undefined ? 0 : next.file.detail - 1;
@@ -257,9 +279,11 @@ export class Archive {
     return this.#files.find(({ file }) => file.kind === "segment") ?? this.#files[0];
   }
 
-  #exceedsLimits(): boolean {
+  #removalCause(needsRoom: boolean): RemovalCause | undefined {
+    const { clock, bytesMax, ageMsMax } = this.#options;
     const bytes = this.#files.reduce((sum, sized) => sum + sized.bytes, 0);
-    const sinceMs = this.#oldest()?.file.sinceMs ?? Number.POSITIVE_INFINITY;
-    return bytes > this.#options.bytesMax || this.#options.clock.wallMs() - sinceMs > this.#options.ageMsMax;
+    const ageMs = clock.wallMs() - (this.#oldest()?.file.sinceMs ?? Number.POSITIVE_INFINITY);
+    const isInTheWay = bytes > bytesMax || (needsRoom && ageMs >= ARCHIVE_AGE_MS_MIN);
+    return removalCause({ ageMsMax, needsRoom: () => isInTheWay }, ageMs, this.#files.length);
   }
 }

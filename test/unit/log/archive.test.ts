@@ -18,14 +18,15 @@ const compressors = [gzip];
 interface Bounds {
   readonly bytesMax?: number;
   readonly ageMsMax?: number;
+  readonly needsRoom?: () => Promise<boolean>;
 }
 
 async function open(
   machine: Machine,
-  { bytesMax = 1e9, ageMsMax = 1e9 }: Bounds = {},
+  { bytesMax = 1e9, ageMsMax = 1e9, ...rest }: Bounds = {},
   logger: Logger = silentLogger,
 ): Promise<Log> {
-  const archive = { bytesMax, ageMsMax, compressor: gzip, clock: machine.clock };
+  const archive = { bytesMax, ageMsMax, ...rest, compressor: gzip, clock: machine.clock };
   const opening = openLog({ disk: machine.sim.mount(), directory, limits: smallLimits, archive, logger });
   return (await machine.run(opening)).log;
 }
@@ -90,6 +91,25 @@ it("reading from an index skips the segments that end before it", async () => {
 });
 
 describe("the archive", () => {
+  it("gives up its oldest files on a nearly full disk, but not those of the last week", async () => {
+    const machine = new Machine();
+    const first = await open(machine);
+    await appendAndCompact(machine, first, 1, 60);
+    await machine.run(first.close());
+    await pause(machine, 8 * 86_400_000);
+    let filesMax = Infinity;
+    const log = await open(machine, { needsRoom: async () => archived(machine).length > filesMax });
+    await appendAndCompact(machine, log, 61, 120);
+    const firstIndexWithin = async (files: number) => {
+      filesMax = files;
+      await pause(machine, 11_000);
+      return indexes(await records(machine))[0] ?? 0;
+    };
+    const shortened = await firstIndexWithin(archived(machine).length - 1);
+    const shortest = await firstIndexWithin(0);
+    expect([shortened > 1, shortest > shortened, shortest <= 61]).toEqual([true, true, true]);
+  });
+
   it("keeps the whole history readable and compressed", async () => {
     const machine = new Machine();
     await appendAndCompact(machine, await open(machine), 1, 60);
