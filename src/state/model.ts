@@ -85,7 +85,7 @@ export interface ClusterState {
   /** Agents with an unfinished drain, for `expire`. */
   draining: Map<AgentId, true>;
   maintenance: Maintenance;
-  /** Every weight ever set, in thousandths, even if reset to 1000. At most WEIGHTS_MAX. */
+  /** In thousandths. Those that were reset to 1000 stay until their room is needed. At most WEIGHTS_MAX. */
   weights: Map<RoleName, number>;
   /** The offer policy, as of the latest PolicyChanged. */
   policy: Policy;

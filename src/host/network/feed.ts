@@ -19,12 +19,7 @@ import { namespacesKey } from "../../state/network/task-namespace.ts";
 import { DirtySet } from "../dns/feed.ts";
 import { HealthFeed } from "../dns/health-feed.ts";
 import { FenceRows } from "./fences.ts";
-import {
-  ADDRESS_COLLECTION_MS,
-  NETWORK_BATCH_MS,
-  NETWORK_POLL_MS,
-  NETWORK_STEPS_PER_TURN_MAX,
-} from "./limits.ts";
+import { NETWORK_BATCH_MS, NETWORK_POLL_MS, NETWORK_STEPS_PER_TURN_MAX } from "./limits.ts";
 import { Publisher } from "./publisher.ts";
 import { NetworkRows, type Row } from "./rows.ts";
 
@@ -106,7 +101,6 @@ class TermFeed {
   readonly #publisher: Publisher;
   readonly #health = new HealthFeed();
   readonly #unwatch: () => void;
-  readonly #collectionTimer: NodeJS.Timeout;
   #batchTimer: NodeJS.Timeout | undefined;
   #dirty = new DirtySet();
   /** Callers of `whenPublished` that wait for the next run. */
@@ -124,11 +118,7 @@ class TermFeed {
     this.#fences = new FenceRows(this.#state.network);
     this.#publisher = new Publisher(links.subscribers);
     this.#unwatch = master.watch((event) => this.#record(event));
-    const collect = () => void master.submit({ kind: "collect-virtual-addresses" });
-    this.#collectionTimer = setInterval(collect, ADDRESS_COLLECTION_MS).unref();
     const problem = rangesProblem(this.#state.network, ranges);
-    // The timer alone would never fire if leaders changed more often than it does.
-    if (this.#state.network.addresses.size > 0 || this.#fences.hasChanges()) collect();
     if (problem !== null) logger.error("cluster network settings refused", { problem });
     this.#start(this.#fullSync());
   }
@@ -162,7 +152,6 @@ class TermFeed {
     this.#phase = "stopped";
     for (const resolve of this.#waiting) resolve();
     this.#unwatch();
-    clearInterval(this.#collectionTimer);
     clearTimeout(this.#batchTimer);
     this.#publisher.stop();
   }

@@ -4,8 +4,6 @@
 export const NETWORK_BATCH_MS = 20;
 /** How often to check whether this master leads a cluster that uses the network. Milliseconds. */
 export const NETWORK_POLL_MS = 250;
-/** How often unused virtual addresses are collected. Milliseconds. */
-export const ADDRESS_COLLECTION_MS = 3_600_000;
 /** Steps between yields to the event loop: a few milliseconds of work. */
 export const NETWORK_STEPS_PER_TURN_MAX = 200;
 /** A snapshot pauses while the agent's connection has more unsent bytes. */

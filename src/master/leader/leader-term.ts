@@ -23,6 +23,7 @@ import type { Effect } from "../../state/effects.ts";
 import type { Event } from "../../state/events.ts";
 import { wouldRecordSkip } from "../../state/health/skips.ts";
 import type { ClusterState } from "../../state/model.ts";
+import { isCollectionDue } from "../../state/network/collection.ts";
 import { type Policy, policyChanges } from "../../state/policy.ts";
 import { ELECTION_AGENT_WAIT_MS } from "../../state/scheduling/limits.ts";
 import { hasDisconnectedAgents, hasPreemptionWork } from "../../state/scheduling/pass.ts";
@@ -73,6 +74,8 @@ export class LeaderTerm {
   /** When the next preemption pass may start, on the monotonic clock. */
   private preemptAt = 0;
   private leadingSince = 0;
+  /** Each term starts with a collection, because leaders may change more often than its interval. */
+  private collectedAt = Number.NEGATIVE_INFINITY;
   private phase: "starting" | "leading" | "abandoned" = "starting";
   /** The last policy submitted, or null to submit it again. */
   private policy: Policy | null = null;
@@ -214,6 +217,7 @@ export class LeaderTerm {
       this.syncPolicy();
       this.raiseFormat();
       this.expire();
+      this.collectAddresses();
       this.preempt();
     });
     this.timers.every(this.state().policy.allocationIntervalMs, () => this.requestCycle());
@@ -285,6 +289,13 @@ export class LeaderTerm {
     const limit = agentLoss.settingsAt(now).agentRemovalLimit;
     this.recordDelayedRemovals(dueAgents(state, now, limit).delayed);
     if (hasExpired(state, now, limit)) this.submitInternal({ kind: "expire" });
+  }
+
+  private collectAddresses(): void {
+    const now = this.options.replica.now();
+    if (!isCollectionDue(this.state(), now - this.collectedAt)) return;
+    this.collectedAt = now;
+    this.submitInternal({ kind: "collect-virtual-addresses" });
   }
 
   private preempt(): void {

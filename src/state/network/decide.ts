@@ -2,24 +2,17 @@
 
 import { namespacesOfOwner, prefixOf } from "../../kernel/namespaced-names.ts";
 import type { Context } from "../commands.ts";
-import { accepted, type Decision, partiallyAccepted, rejected } from "../decide/decision.ts";
-import type { Event } from "../events.ts";
+import { accepted, type Decision, rejected } from "../decide/decision.ts";
 import type { ClusterState } from "../model.ts";
 import { changeTaskNetworks } from "./change-task.ts";
+import { collectAddresses } from "./collection.ts";
 import type { NetworkCommand } from "./commands.ts";
 import { declareBackends } from "./declared-backends.ts";
 import { decideAdvanceEncryption, decideChangeEncryption } from "./encryption.ts";
-import { liftExpiredFences } from "./fences.ts";
-import {
-  ADDRESSES_PER_EVENT_MAX,
-  NAMED_NETWORKS_MAX,
-  NAMESPACE_NETWORKS_MAX,
-  VIRTUAL_ADDRESS_RENEWAL_MS,
-  VIRTUAL_ADDRESS_UNUSED_MS_MAX,
-} from "./limits.ts";
+import { NAMED_NETWORKS_MAX, NAMESPACE_NETWORKS_MAX } from "./limits.ts";
 import { virtualAddressNames } from "./model.ts";
 import { activeRanges, decideReportNetwork } from "./subnets.ts";
-import { attachedTasks, findAttachedTask } from "./usage.ts";
+import { countNetworks, findAttachedTask } from "./usage.ts";
 
 interface Owned {
   readonly name: string;
@@ -61,22 +54,21 @@ function createNetwork(state: ClusterState, { name, owner }: Owned, { settings }
   if (network.networks.size >= NAMED_NETWORKS_MAX)
     return rejected(
       "network-conflict",
-      `The cluster already has ${NAMED_NETWORKS_MAX} networks (NAMED_NETWORKS_MAX)`,
+      `The cluster already has ${NAMED_NETWORKS_MAX} networks (NAMED_NETWORKS_MAX): delete unused networks`,
     );
   const error = validateNamespaces(state, { name, owner });
   if (error !== null) return rejected("network-conflict", error);
   return accepted([{ kind: "NetworkCreated", name, owner }]);
 }
 
-function validateNamespaces({ namespaces, network }: ClusterState, { name, owner }: Owned): string | null {
-  const unknown = namespacesOfOwner(owner).find((each) => !namespaces.has(each));
+function validateNamespaces(state: ClusterState, { name, owner }: Owned): string | null {
+  const unknown = namespacesOfOwner(owner).find((each) => !state.namespaces.has(each));
   if (unknown !== undefined) return `Namespace '${unknown}' does not exist`;
   const namespace = prefixOf(name);
   if (namespace === "") return null;
-  return [...network.networks.keys()].filter((each) => prefixOf(each) === namespace).length <
-    NAMESPACE_NETWORKS_MAX
+  return countNetworks(state, namespace) < NAMESPACE_NETWORKS_MAX
     ? null
-    : `Namespace '${namespace}' already has ${NAMESPACE_NETWORKS_MAX} networks (NAMESPACE_NETWORKS_MAX)`;
+    : `Namespace '${namespace}' already has ${NAMESPACE_NETWORKS_MAX} networks (NAMESPACE_NETWORKS_MAX): delete unused networks`;
 }
 
 function deleteNetwork(state: ClusterState, { name, owner }: Owned): Decision {
@@ -95,24 +87,4 @@ function releaseAddress(state: ClusterState, { name, owner }: Owned): Decision {
   if (backend !== null)
     return rejected("network-conflict", `Virtual address '${name}' is in use by task ${backend.id}`);
   return accepted([{ kind: "VirtualAddressesReleased", names: [name] }]);
-}
-
-function collectAddresses(state: ClusterState, { now }: Context): Decision {
-  const used = new Set<string>();
-  for (const [, network] of attachedTasks(state))
-    for (const name of virtualAddressNames(network)) used.add(name);
-  const due: string[] = [];
-  for (const { name, usedAt, declared } of state.network.addresses.values()) {
-    if (declared !== undefined) continue;
-    if (now - usedAt >= (used.has(name) ? VIRTUAL_ADDRESS_RENEWAL_MS : VIRTUAL_ADDRESS_UNUSED_MS_MAX))
-      due.push(name);
-    if (due.length === ADDRESSES_PER_EVENT_MAX) break;
-  }
-  const events: Event[] = [
-    { kind: "VirtualAddressesRenewed", names: due.filter((name) => used.has(name)) } as const,
-    { kind: "VirtualAddressesReleased", names: due.filter((name) => !used.has(name)) } as const,
-  ].filter(({ names }) => names.length > 0);
-  return due.length < ADDRESSES_PER_EVENT_MAX
-    ? accepted([...events, ...liftExpiredFences(state, now)])
-    : partiallyAccepted(events, { kind: "collect-virtual-addresses" });
 }

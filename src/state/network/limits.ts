@@ -11,6 +11,11 @@ export const NAMESPACE_NETWORKS_MAX = 100;
 export const NETWORK_NAMES_PER_TASK_MAX = 64;
 /** A virtual address that no task has named for this long is released: 30 days. */
 export const VIRTUAL_ADDRESS_UNUSED_MS_MAX = 30 * 86_400_000;
+/** A younger one stays even if addresses are scarce: its service may be restarting. It exceeds the renewal interval. */
+export const VIRTUAL_ADDRESS_UNUSED_MS_MIN = 26 * 3_600_000;
+/** Between two collections of virtual addresses, normally and while they are scarce. */
+export const ADDRESS_COLLECTION_MS = 3_600_000;
+export const SCARCE_ADDRESS_COLLECTION_MS = 10_000;
 /** How often the log records that a virtual address is still in use: daily. */
 export const VIRTUAL_ADDRESS_RENEWAL_MS = 86_400_000;
 /** Names in one event that renews or releases virtual addresses. */

@@ -1,4 +1,5 @@
 // Finds the tasks that use the cluster network. These scans serve rare requests only, so the state keeps no index.
+import { prefixOf } from "../../kernel/namespaced-names.ts";
 import type { ClusterState, Task } from "../model.ts";
 import { isTerminal } from "../statuses.ts";
 import type { TaskNetwork } from "./model.ts";
@@ -18,4 +19,8 @@ export function findAttachedTask(
 ): Task | null {
   for (const [task, network] of attachedTasks(state)) if (matches(network)) return task;
   return null;
+}
+
+export function countNetworks({ network }: ClusterState, namespace: string): number {
+  return [...network.networks.keys()].filter((each) => prefixOf(each) === namespace).length;
 }

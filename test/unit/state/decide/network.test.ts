@@ -1,20 +1,24 @@
 // Subnets, virtual addresses and named networks in the state machine.
+
 import { describe, expect, it } from "vitest";
-import { type AgentId, asId, asTerm, type FrameworkId } from "../../../../src/kernel/ids.ts";
+import { type AgentId, asId, asMillis, asTerm, type FrameworkId } from "../../../../src/kernel/ids.ts";
 import type { Settings } from "../../../../src/state/commands.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
+import { isCollectionDue } from "../../../../src/state/network/collection.ts";
 import type { NetworkRequest } from "../../../../src/state/network/commands.ts";
 import { addVirtualAddress, networkCreated } from "../../../../src/state/network/evolve.ts";
 import {
   NAMED_NETWORKS_MAX,
   NETWORK_NAMES_PER_TASK_MAX,
   VIRTUAL_ADDRESS_UNUSED_MS_MAX,
+  VIRTUAL_ADDRESS_UNUSED_MS_MIN,
   VIRTUAL_ADDRESSES_MAX,
 } from "../../../../src/state/network/limits.ts";
 import { networkAttributesOf } from "../../../../src/state/network/offer-attributes.ts";
 import { rangesProblem } from "../../../../src/state/network/subnets.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../../../src/state/snapshot.ts";
 import { agentSpec, Cluster, launchGroup, taskSpec } from "../support/cluster.ts";
+import { createNamespace } from "../support/namespaces.ts";
 import {
   changeTaskNetworks,
   declaredPorts,
@@ -199,6 +203,30 @@ describe("virtual addresses", () => {
       null,
     ]);
     expect(addresses(cluster)).toEqual({ "1.2.3.4": "1.2.3.4" });
+  });
+
+  it.each([
+    ["a namespace", 10, "10.8.0.0/16", 8],
+    ["the range", 2_000, "10.8.0.0/28", 11],
+  ])("the oldest unused addresses give way before %s is full", (_, maximum, virtualRange, kept) => {
+    const { cluster } = withAgent({ network: { ...SMALL, virtualRange } });
+    const { state } = cluster;
+    cluster.do(createNamespace("shop", { policy: { max: { addresses: maximum } } }));
+    const names = Array.from({ length: kept + 2 }, (_, n) => `preview-${n}.shop.svc`);
+    for (const [n, name] of [...names.entries()].reverse())
+      addVirtualAddress(state.network, {
+        name,
+        address: `10.8.0.${n + 1}`,
+        owner: "",
+        usedAt: asMillis(state.time - 100 + n),
+      });
+    expect(isCollectionDue(state, 10_000)).toBe(true);
+    cluster.do({ kind: "collect-virtual-addresses" });
+    expect(state.network.addresses.size).toBe(kept + 2);
+    cluster.wait(VIRTUAL_ADDRESS_UNUSED_MS_MIN);
+    cluster.do({ kind: "collect-virtual-addresses" });
+    expect(Object.keys(addresses(cluster)).reverse()).toEqual(names.slice(2));
+    expect([10_000, 3_600_000].map((ms) => isCollectionDue(state, ms))).toEqual([false, true]);
   });
 
   it("an address is released by request or after a long time, but never while in use", () => {

@@ -94,6 +94,18 @@ describe("UPDATE_WEIGHTS", () => {
     expect(frameworkEvents(set(cluster, weight("r0", 1_000)))).toEqual([]);
   });
 
+  it.each([
+    [13, "rejected"],
+    [14, "accepted"],
+  ])("in format %i, a new weight in place of one that was reset is %s", (format, kind) => {
+    const cluster = new Cluster();
+    cluster.do({ kind: "raise-format", format });
+    set(cluster, ...Array.from({ length: WEIGHTS_MAX }, (_, n) => weight(`r${n}`, 2_000)));
+    set(cluster, weight("r7", 1_000));
+    expect(cluster.try({ kind: "update-weights", weights: [weight("new", 2_000)] }).decision.kind).toBe(kind);
+    expect(cluster.state.weights.has(asId("r7"))).toBe(kind === "rejected");
+  });
+
   it("rescinds the oldest offers when there are very many", () => {
     const cluster = withAgents(1, ["dev"]);
     const [offer] = cluster.allocate();
