@@ -15,6 +15,7 @@ import type { Backlog } from "../http/backlog.ts";
 import { addFrameworkMetrics } from "./mesos-frameworks.ts";
 import { mesosMetrics } from "./mesos-metrics.ts";
 import { clusterMetrics } from "./prometheus-cluster.ts";
+import { limitMetric } from "./prometheus-limits.ts";
 import { masterMetrics } from "./prometheus-master.ts";
 import { resourceMetrics } from "./prometheus-resources.ts";
 import { type MetricsSample, type ThreadMonitor, usageOf } from "./sample.ts";
@@ -65,7 +66,8 @@ export class MasterMetrics {
   async exposition(): Promise<Exposition> {
     const sample = await this.#sample();
     const metrics = [...masterMetrics(sample), ...clusterMetrics(sample), ...resourceMetrics(sample)];
-    return this.#renderer.render(metrics, createTimeSlicer(this.#sources.context.clock));
+    const pause = createTimeSlicer(this.#sources.context.clock);
+    return this.#renderer.render([...metrics, await limitMetric(sample.state, pause)], pause);
   }
 
   async #sample(): Promise<MetricsSample> {

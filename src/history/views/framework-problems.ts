@@ -1,4 +1,4 @@
-// The failures that the framework runtime records in a framework's store, full stores, and unused grants.
+// The failures that the framework runtime records in a framework's store, full stores and limits, and unused grants.
 
 import { isStoreFull, storeWarningOf } from "../../frameworks/kubernetes/core/summary.ts";
 import { FAULTS, FAULTS_KEY, type Fault } from "../../frameworks/runtime/faults.ts";
@@ -6,13 +6,16 @@ import { FAULT_CHARACTERS_MAX, SET_ASIDE_MAX } from "../../frameworks/runtime/li
 import { tryDecode } from "../../frameworks/runtime/records/codec.ts";
 import { SERVICES_FRAMEWORK } from "../../kernel/built-in/frameworks.ts";
 import { asMillis } from "../../kernel/ids.ts";
+import { FILL_RATIO_WARNING } from "../../kernel/retention/fill.ts";
 import { kubernetesStoreUsage } from "../../state/built-in/objects.ts";
 import { builtInPrincipalOf } from "../../state/built-in/principal.ts";
+import { clusterCapacities, namespaceCapacities } from "../../state/health/capacities.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { reportedUnusedGrants } from "../../state/scheduling/demand/unused-grants.ts";
 import { visibleDemands } from "../../state/scheduling/reports/report.ts";
 import { unusedGrantsText } from "../../state/scheduling/reports/unused-grants.ts";
 import { isFull, storeIdOf } from "../../state/stores.ts";
+import { isMemberState } from "../../state/visibility/hidden-roles.ts";
 import { unfilteredState } from "../../state/visibility/unfiltered.ts";
 
 export function faultProblems({ stores }: ClusterState, wallMs: number) {
@@ -43,6 +46,22 @@ export function fullStoreProblems({ stores }: ClusterState) {
     .map((owner) => {
       const text = `The stores of ${owner === "" ? "anonymous clients" : owner} are full: new work is refused until something is deleted.`;
       return { kind: "store-full", severity: "critical", text, view: "frameworks" } as const;
+    });
+}
+
+/** A member sees only the limits of the member's namespaces. */
+export function capacityProblems(state: ClusterState) {
+  const whole = unfilteredState(state);
+  const all = [
+    ...(isMemberState(state) ? [] : clusterCapacities(whole)),
+    ...[...state.namespaces.values()].flatMap((namespace) => namespaceCapacities(whole, namespace)),
+  ];
+  return all
+    .filter(({ used, maximum }) => used >= maximum * FILL_RATIO_WARNING)
+    .map(({ limit, namespace, used, maximum, remedy }) => {
+      const subject = namespace === undefined ? "The cluster" : `Namespace ${namespace}`;
+      const text = `${subject} uses ${Math.floor((100 * used) / maximum)}% of its limit ${limit}. ${remedy}.`;
+      return { kind: "nearly-full", severity: "warning", text, view: "namespaces" } as const;
     });
 }
 

@@ -34,6 +34,7 @@ import { backupProblems } from "./backup-problems.ts";
 import { diagnoseByName, jobDiagnosis, unspreadServices } from "./diagnoses.ts";
 import { stuckDrainProblems } from "./drains/problems.ts";
 import {
+  capacityProblems,
   faultProblems,
   fullStoreProblems,
   kubernetesStoreProblems,

@@ -70,7 +70,9 @@ function validateSubscription(
   if (known === undefined) {
     return state.frameworks.size < FRAMEWORKS_MAX
       ? null
-      : invalid(`The cluster has reached the limit of ${FRAMEWORKS_MAX} frameworks (FRAMEWORKS_MAX)`);
+      : invalid(
+          `The cluster has reached the limit of ${FRAMEWORKS_MAX} frameworks (FRAMEWORKS_MAX): tear down unused frameworks`,
+        );
   }
   // A framework without a principal adopts the authenticated one.
   const mayChange = known.spec.principal === null || gainsPrefix(state, known.spec, spec.principal);

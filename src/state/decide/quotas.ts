@@ -84,7 +84,7 @@ function isLimitedOrGuaranteed({ allocator }: ClusterState, role: RoleName): boo
 
 function validatePlan(plan: QuotaPlan): string | null {
   return plan.size > QUOTAS_MAX
-    ? `At most ${QUOTAS_MAX} roles can have a quota (QUOTAS_MAX)`
+    ? `At most ${QUOTAS_MAX} roles can have a quota (QUOTAS_MAX): remove unused quotas`
     : plan.validate();
 }
 

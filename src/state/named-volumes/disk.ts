@@ -40,7 +40,7 @@ export function newPlace(state: ClusterState, agent: Agent, spec: VolumeSpec, ea
 /** @param added the number of new volumes */
 export function checkVolumeLimits(state: ClusterState, total: Resources, added: number): string | null {
   if (state.namedVolumes.size + added > NAMED_VOLUMES_MAX)
-    return `The cluster has reached the limit of ${NAMED_VOLUMES_MAX} named volumes (NAMED_VOLUMES_MAX)`;
+    return `The cluster has reached the limit of ${NAMED_VOLUMES_MAX} named volumes (NAMED_VOLUMES_MAX): delete unused volumes`;
   return total.length + added > AGENT_RESOURCES_MAX
     ? `The agent would have more than ${AGENT_RESOURCES_MAX} different resources (AGENT_RESOURCES_MAX)`
     : null;

@@ -72,7 +72,7 @@ export function checkNamespaceVolumes(
 ): string | null {
   const all = [...sizesMb, ...sizesOf(state, namespace, replaced)];
   if (all.length > NAMESPACE_VOLUMES_MAX)
-    return `Namespace '${namespace}' has reached the limit of ${NAMESPACE_VOLUMES_MAX} named volumes (NAMESPACE_VOLUMES_MAX)`;
+    return `Namespace '${namespace}' has reached the limit of ${NAMESPACE_VOLUMES_MAX} named volumes (NAMESPACE_VOLUMES_MAX): delete unused volumes`;
   const role = asId<RoleName>(namespace);
   const limit = limitsOf(state, role).get("disk") ?? Infinity;
   const totalMb = all.reduce((sum, each) => sum + each, 0);
@@ -82,6 +82,10 @@ export function checkNamespaceVolumes(
   return share === undefined || state.allocator.roles.get(role)?.quota?.limits.has("disk") === true
     ? excess
     : limitMessage(namespace, "share", share, `${excess}. Request less`);
+}
+
+export function countVolumes(state: ClusterState, namespace: string): number {
+  return sizesOf(state, namespace).length;
 }
 
 function sizesOf(state: ClusterState, namespace: string, omitted?: NamedVolume): readonly number[] {

@@ -108,7 +108,7 @@ function decideCreate(
   if (state.namespaces.size >= NAMESPACES_MAX)
     return rejected(
       "namespace-conflict",
-      `A cluster can have at most ${NAMESPACES_MAX} namespaces (NAMESPACES_MAX)`,
+      `A cluster can have at most ${NAMESPACES_MAX} namespaces (NAMESPACES_MAX): delete unused namespaces`,
     );
   if (unlistedRoles(state.policy, [name]).length > 0)
     return rejected("namespace-conflict", `The masters' --roles setting does not list the role '${name}'`);

@@ -150,6 +150,18 @@ tests:
           - { labels: '{alertname="TepuiKubernetesStoreNearlyFull", name="dev"}', value: 1 }
           - { labels: '{alertname="TepuiKubernetesStoreFull", name="dev"}', value: 1 }
 
+  - name: a namespace nears a limit
+    interval: 1m
+    input_series:
+      - { series: 'tepui_master_leading{instance="m1"}', values: "1x20" }
+      - { series: 'tepui_limit_used_ratio{instance="m1", limit="store", role="shop"}', values: "0.95x20" }
+      - { series: 'tepui_limit_used_ratio{instance="m1", limit="store"}', values: "0.8x20" }
+    promql_expr_test:
+      - expr: count by (alertname, role) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="TepuiLimitNearlyReached", role="shop"}', value: 1 }
+
   - name: no master reports metrics
     interval: 1m
     input_series: []
