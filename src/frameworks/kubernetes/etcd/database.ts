@@ -103,7 +103,8 @@ export class Database {
   }
 
   /** @throws GrpcError */
-  put({ key, value, lease }: PutRequest): void {
+  put(request: PutRequest): void {
+    const { key, value, lease } = withOwnMemory(request);
     if (lease !== 0 && lease <= this.#options.clock.now().nowMs) throw etcdError("leaseNotFound");
     if (this.#batchBytes > UNCOMMITTED_BYTES_MAX) throw etcdError("tooManyRequests");
     const name = nameOf(key);
@@ -191,4 +192,12 @@ export class Database {
     if (!this.#isClosed) this.#options.onFailure(error);
     this.close();
   }
+}
+
+/** A request's fields are views of Node's buffer pool, so a stored object of any size would retain a whole slab. */
+function withOwnMemory({ key, value, lease }: PutRequest): PutRequest {
+  const bytes = Buffer.allocUnsafeSlow(key.length + value.length);
+  bytes.set(key);
+  bytes.set(value, key.length);
+  return { key: bytes.subarray(0, key.length), value: bytes.subarray(key.length), lease };
 }

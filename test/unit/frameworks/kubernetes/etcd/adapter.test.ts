@@ -354,3 +354,12 @@ test("unsupported requests are refused by name", async () => {
   watch.stream.write({ create: { ...range, filters: [1] } });
   expect((await watch.failure).message).toContain("filters in Watch");
 });
+
+test("a stored object does not retain the buffer in which it arrived", async () => {
+  const database = await setUp().open();
+  const received = Buffer.alloc(65_536, "/key=value");
+  database.put({ key: received.subarray(0, 4), value: received.subarray(5, 10), lease: 0 });
+  const { key, value } = database.keyspace.get("/key") ?? {};
+  expect([String(key), String(value)]).toEqual(["/key", "value"]);
+  expect([key?.buffer.byteLength, value?.buffer.byteLength]).toEqual([9, 9]);
+});
