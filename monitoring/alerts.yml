@@ -111,7 +111,7 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: 'The limit {{ $labels.limit }} of {{ or $labels.role "the cluster" }} is {{ $value | humanizePercentage }} used'
-          description: "`tepui doctor cluster` names the remedy."
+          description: "`tepui doctor cluster` names the remedy. For the limit disk, remove stopped containers or raise it."
 
       - alert: TepuiBackupStale
         expr: tepui_backup_stale == 1

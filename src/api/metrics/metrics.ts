@@ -66,8 +66,12 @@ export class MasterMetrics {
   async exposition(): Promise<Exposition> {
     const sample = await this.#sample();
     const metrics = [...masterMetrics(sample), ...clusterMetrics(sample), ...resourceMetrics(sample)];
-    const pause = createTimeSlicer(this.#sources.context.clock);
-    return this.#renderer.render([...metrics, await limitMetric(sample.state, pause)], pause);
+    const { clock, namespaceReports } = this.#sources.context;
+    const pause = createTimeSlicer(clock);
+    return this.#renderer.render(
+      [...metrics, await limitMetric(sample.state, namespaceReports, pause)],
+      pause,
+    );
   }
 
   async #sample(): Promise<MetricsSample> {

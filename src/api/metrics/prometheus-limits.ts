@@ -2,14 +2,26 @@
 
 import { gauge, type MetricFamily } from "../../contract/metrics/metric.ts";
 import { pushAll } from "../../kernel/lists.ts";
-import { clusterCapacities, namespaceCapacities } from "../../state/health/capacities.ts";
+import { type Capacity, clusterCapacities, namespaceCapacities } from "../../state/health/capacities.ts";
 import type { ClusterState } from "../../state/model.ts";
+import type { NamespaceReports } from "../health/namespace-reports.ts";
 
 /** A namespace has the label `role`, as in the metrics of its quota. */
-export async function limitMetric(state: ClusterState, pause: () => unknown): Promise<MetricFamily> {
-  const all = [...clusterCapacities(state)];
+export async function limitMetric(
+  state: ClusterState,
+  reports: NamespaceReports | undefined,
+  pause: () => unknown,
+): Promise<MetricFamily> {
+  const all: Omit<Capacity, "remedy">[] = [...clusterCapacities(state)];
   for (const namespace of state.namespaces.values()) {
     pushAll(all, namespaceCapacities(state, namespace));
+    const {
+      name,
+      policy: { max },
+    } = namespace;
+    // Only the leader gets the agents' reports.
+    const used = reports?.highest(name, state.agents, max).disk ?? 0;
+    if (max?.disk !== undefined) all.push({ limit: "disk", namespace: name, used, maximum: max.disk });
     await pause();
   }
   return gauge(
