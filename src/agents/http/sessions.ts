@@ -163,10 +163,11 @@ function notRunning(path: ContainerPath): TextResponse {
   };
 }
 
+/** Node 20 never frees a signal of `AbortSignal.any` that has a listener, even after the abort. */
 function aborted(signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     if (signal.aborted) resolve();
-    else signal.addEventListener("abort", () => resolve());
+    else signal.addEventListener("abort", () => resolve(), { once: true });
   });
 }
 

@@ -67,7 +67,7 @@ export class Builder {
     const channel = await this.#daemon.connect();
     const ended = AbortSignal.any([signal, this.#stopped.signal]);
     if (ended.aborted) channel.destroy();
-    ended.addEventListener("abort", () => channel.destroy());
+    else ended.addEventListener("abort", () => channel.destroy(), { once: true });
     return channel;
   }
 
