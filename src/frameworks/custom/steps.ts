@@ -20,7 +20,10 @@ export function handleInput(step: Step, input: Input): void {
   else if (input.kind === "offers") handleOffers(step, input.offers, input.volumes);
   else if (input.kind === "rescinded") state.offers.delete(input.offerId);
   else if (input.kind === "status") handleStatus(step, input.status);
-  else if (input.kind === "namespaces") state.namespaces = input.namespaces;
+  else if (input.kind === "namespaces") {
+    state.namespaces = input.namespaces;
+    state.offerControl.onNamespaces(input.namespaces.policies);
+  }
 }
 
 function onSubscribed(step: Step, frameworkId: string): void {

@@ -135,6 +135,7 @@ function startTerm(
     else if (notification.kind === "moved-layer") onMovedLayer(notification.id).catch(() => undefined);
     else onOverdue(notification).catch(() => undefined);
   }
+  const unwatch = namespaces.watch(({ policies }) => core.state.offerControl.onNamespaces(policies));
   const openClaims: OpenClaims = (inUse) => {
     const hasNamespaces = () => namespaces.current.policies.size > 0;
     const claims = new Claims({ store: options.store, stored: entries, clock, logger, hasNamespaces, inUse });
@@ -156,6 +157,7 @@ function startTerm(
     demand: (volumes) => core.demand(volumes),
     budgets: () => core.budgets(),
     stop(cause) {
+      unwatch();
       unfollow();
       core.stop(cause);
       term.abort();

@@ -1,5 +1,6 @@
 // Decides when a core revives and suppresses offers, role by role. A REVIVE costs the master an allocation run, so it is
 // sent only for new work while filters may be in place. Any call can be lost, so both calls are repeated if they have no effect.
+import { namespaceNameOf } from "../../contract/auth/namespaces.ts";
 import type { Offer } from "../../contract/types.ts";
 import type { SchedulerAction } from "./core.ts";
 import { CALL_EFFECT_MS } from "./limits.ts";
@@ -30,8 +31,9 @@ export class OfferControl {
   /** If false, a REVIVE without an offer is never repeated. */
   isPeriodic = true;
   readonly #options: OfferControlOptions;
-  /** A role is never removed, because other work may need it soon. */
+  /** A role is removed only with its namespace, because other work may need it soon. */
   readonly #roles = new Map<string, Role>();
+  #namespaces: ReadonlyMap<string, unknown> = new Map();
   #isSubscribed = false;
   /** Undefined if the master may not know all roles. */
   #rolesSentAt: number | undefined;
@@ -70,6 +72,17 @@ export class OfferControl {
     if (this.#roles.has(name)) return;
     this.#roles.set(name, { phase: "suppressed", since: NEVER, request: undefined, wasOffered: false });
     this.#rolesSentAt = undefined;
+  }
+
+  /** Removes the roles of the namespaces that were deleted since the last call. A framework needs one role. */
+  onNamespaces(byName: ReadonlyMap<string, unknown>): void {
+    for (const role of this.#roles.keys()) {
+      const name = namespaceNameOf(role);
+      if (byName.has(name) || !this.#namespaces.has(name) || this.#roles.size === 1) continue;
+      this.#roles.delete(role);
+      this.#rolesSentAt = undefined;
+    }
+    this.#namespaces = byName;
   }
 
   /** The role has new work, which may fit offers that were declined. */

@@ -128,6 +128,7 @@ function handleInput(step: Step, input: JobsInput): void {
   if (input.kind === "subscribed") onSubscribed(step, input.frameworkId);
   else if (input.kind === "namespaces") {
     step.room.namespaces = input.namespaces;
+    step.state.offerControl.onNamespaces(input.namespaces.policies);
     confineRoles(step, input.namespaces);
   } else if (input.kind === "offers") handleOffers(step, input.offers, input.volumes);
   else handleStatusUpdate(step, input.status);

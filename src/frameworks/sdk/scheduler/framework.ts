@@ -387,7 +387,11 @@ export class Framework {
   }
 
   private async updatePreferencesNow(preferences: OfferPreferences): Promise<void> {
-    const options = { ...this.options, ...preferences };
+    // The master refuses to suppress a role that the framework gives up.
+    const kept = currentSuppressedRoles(this.options).filter(
+      (role) => preferences.roles?.includes(role) ?? true,
+    );
+    const options = { ...this.options, suppressedRoles: kept, ...preferences };
     const { info, suppressedRoles, offerConstraints } = subscribeParams(options);
     const id = this.frameworkId === undefined ? {} : { id: { value: this.frameworkId } };
     await this.call({

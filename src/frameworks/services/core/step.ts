@@ -76,6 +76,7 @@ export function handleInput(core: Core, input: Input): void {
       break;
     case "namespaces":
       setNamespaces(core, input.namespaces);
+      core.offerControl.onNamespaces(input.namespaces.policies);
       pruneFormerSpecs(core, input.namespaces);
       confineRoles(core, input.namespaces);
       break;

@@ -32,6 +32,15 @@ describe("offer control", () => {
     expect(control.flush(A, 3)).toEqual([]);
   });
 
+  it("gives up the roles of a deleted namespace", () => {
+    const control = subscribed(NONE);
+    control.onNamespaces(new Map(Object.entries({ lab: {}, shop: {} })));
+    for (const role of ["lab", "shop", "shop/web"]) control.addRole(role);
+    control.flush(NONE, 1);
+    control.onNamespaces(new Map([["lab", {}]]));
+    expect(control.flush(NONE, 2)).toEqual([{ kind: "roles", roles: ["a", "lab"] }]);
+  });
+
   it("adds a role before it revives it", () => {
     expect(subscribed(A).flush(new Set(["b"]), 1)).toEqual([
       { kind: "roles", roles: ["a", "b"] },

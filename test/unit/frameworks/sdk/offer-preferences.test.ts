@@ -101,6 +101,13 @@ test("keeps suppressed roles suppressed, and revived roles revived, after a resu
   expect((await resubscribe(master))?.suppressed_roles).toEqual(["a"]);
 });
 
+test("gives up a suppressed role", async () => {
+  const { master, framework } = await started({ roles: ["a", "b", "c"] });
+  await framework.suppress(["a", "b"]);
+  await framework.updatePreferences({ roles: ["b", "c"] });
+  expect(master.ofType("UPDATE_FRAMEWORK")[0]?.update_framework?.suppressed_roles).toEqual(["b"]);
+});
+
 test("keeps updated preferences, and ignores a rejected update", async () => {
   const { master, framework } = await started({ roles: ["a"], minimumOffers: { a: [{ cpus: 1 }] } });
   await framework.updatePreferences({ offerConstraints: { a: [[{ attribute: "rack", exists: true }]] } });
