@@ -11,6 +11,7 @@ import {
 } from "../contract/admission/frames.ts";
 import { isArchivePath, normalizeReference } from "../contract/container-options/image-reference.ts";
 import { DISK_FULL_BYTES } from "../contract/limits.ts";
+import { inodePressureOf } from "../contract/metrics/disk-pressure.ts";
 import { errorMessage } from "../kernel/errors.ts";
 import { err, ok, type Result } from "../kernel/result.ts";
 import type { AgentOptions } from "./agent-types.ts";
@@ -95,6 +96,8 @@ export class AgentAdmission {
   async #checkSpace(bytes: number): Promise<AgentVerdict> {
     const space = await this.#options.volumes.space?.();
     if (space === undefined) return { status: "passed", reason: "" };
+    if (inodePressureOf(space) === "full")
+      return { ...refused("has run out of inodes on its disk"), freeBytes: 0 };
     const { freeBytes, sizeBytes } = space;
     const spareBytes = Math.min(DISK_FULL_BYTES, sizeBytes * LAUNCH_DISK_FRACTION_MIN);
     if (freeBytes >= bytes + spareBytes) return { status: "passed", reason: "", freeBytes };

@@ -72,7 +72,10 @@ export interface AgentOptions {
   /** If omitted, the agent gets no frames of the cluster network. */
   readonly clusterNetwork?: ClusterNetworkLink;
   /** If omitted, the agent holds no cluster images. */
-  readonly images?: Pick<ClusterImages, "start" | "connect" | "receive" | "stop" | "openUpload">;
+  readonly images?: Pick<
+    ClusterImages,
+    "start" | "connect" | "receive" | "stop" | "openUpload" | "dropCachedUploads" | "releaseUploads"
+  >;
   /** If omitted, the agent keeps no usage history. */
   readonly usageHistory?: Pick<UsageHistory, "start" | "wake" | "connect" | "receive" | "stop">;
   /** If omitted, the agent neither backs up nor restores volumes. */
@@ -180,7 +183,7 @@ export interface Agent {
    * @param excluded references of images to keep
    * @returns the names of the removed images
    */
-  pruneImages(excluded: readonly string[]): Promise<readonly string[]>;
+  pruneImages(excluded: readonly string[], needsRoom?: () => Promise<boolean>): Promise<readonly string[]>;
 }
 
 /** Serves the calls that launch containers without a task and the calls that attach to containers. */

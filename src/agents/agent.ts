@@ -46,7 +46,8 @@ import { evictOnDiskPressure } from "./sandboxes/disk-eviction.ts";
 import { DiskRoom } from "./sandboxes/disk-room.ts";
 import { DiskWatch } from "./sandboxes/disk-watch.ts";
 import { withFillRoom } from "./sandboxes/fill-room.ts";
-import { collectOnLowDisk } from "./sandboxes/low-disk.ts";
+import { evictOnInodePressure } from "./sandboxes/inode-eviction.ts";
+import { LowDiskCollector } from "./sandboxes/low-disk.ts";
 import { findContainer } from "./supervisor/container-calls.ts";
 import { type ClockReading, type Core, createCore, isPausing, loadRecords } from "./supervisor/core.ts";
 import type { CallReply, Effect, Input, MasterFrame } from "./supervisor/effects.ts";
@@ -102,8 +103,8 @@ class AgentDriver implements Agent {
   readonly #backgroundJobs = new Set<Promise<void>>();
   readonly #diskWatch: DiskWatch;
   readonly #room: DiskRoom;
-  #stopEviction: () => void = () => undefined;
-  #stopLowDiskCollector: () => void = () => undefined;
+  #evictionStops: readonly (() => void)[] = [];
+  readonly #lowDisk: LowDiskCollector;
   #finishBatchWait: () => void = () => undefined;
   #stopNamespaceWatch: (() => void) | undefined;
   #exitWaiters: (() => void)[] = [];
@@ -138,8 +139,15 @@ class AgentDriver implements Agent {
         this.#enqueueInput(input);
       },
     });
+    this.#lowDisk = new LowDiskCollector(this.#core, {
+      ...options,
+      headroom: options.settings.gcDiskHeadroom ?? 0,
+      steadyMs: () => this.#readClocks().steadyMs,
+      onRemoved: (path) => this.#enqueueInput({ kind: "sandbox-removed", path }),
+    });
     this.#fetches = new FetchQueue({
       ...options,
+      makeRoom: this.#lowDisk.makeRoom,
       withRoom: (container, fetch) => {
         const destination = toContainer(this.#core, container);
         return this.#room.write((reserve) => fetch((bytes) => reserve(destination, bytes)));
@@ -219,7 +227,7 @@ class AgentDriver implements Agent {
     await this.#options.runtime.start((exit) => this.#enqueueInput({ kind: "exited", exit }));
     if (this.#gpus !== undefined) await this.#gpus.start();
     await this.#checkCompatibility();
-    await this.#options.images?.start(this.#options.runtime.images);
+    await this.#options.images?.start(this.#options.runtime.images, this.#lowDisk.makeRoom);
     const found = await this.#recoverContainers();
     this.#phase = "running";
     this.#core.now = this.#readClocks();
@@ -230,12 +238,13 @@ class AgentDriver implements Agent {
     this.#options.usageHistory?.start(this.#core);
     this.#diskWatch.start();
     this.#evictOnDiskPressure();
-    this.#collectOnLowDisk();
+    this.#lowDisk.start();
     const groups = this.#options.runtime.namespaceGroups;
     this.#stopNamespaceWatch = groups && watchNamespaceGroups(this.#core, groups, this.#options);
     this.#link.start();
     // Runs in the background, so that registration is not delayed.
     this.#runInBackground("kill orphans", this.#killOrphans());
+    void this.#options.sandboxes.removeLeftovers?.(() => this.#phase !== "running");
   }
 
   #evictOnDiskPressure(): void {
@@ -244,18 +253,10 @@ class AgentDriver implements Agent {
     const onEvicted = (id: ContainerId, reason: string) =>
       this.#enqueueInput({ kind: "disk-exceeded", id, reason });
     const options = { diskStatus: () => null, ...this.#options, intervalMs, onEvicted };
-    this.#stopEviction = evictOnDiskPressure(this.#core, options);
-  }
-
-  #collectOnLowDisk(): void {
-    const headroom = this.#options.settings.gcDiskHeadroom ?? 0;
-    if (headroom === 0) return;
-    this.#stopLowDiskCollector = collectOnLowDisk(this.#core, {
-      ...this.#options,
-      headroom,
-      steadyMs: () => this.#readClocks().steadyMs,
-      onRemoved: (path) => this.#enqueueInput({ kind: "sandbox-removed", path }),
-    });
+    this.#evictionStops = [
+      evictOnDiskPressure(this.#core, options),
+      evictOnInodePressure(this.#core, { ...options, collect: () => this.#lowDisk.restoreHeadroom() }),
+    ];
   }
 
   async stop(): Promise<void> {
@@ -336,8 +337,11 @@ class AgentDriver implements Agent {
     await this.containers.call({ do: "record-limits", path: [id], limits });
   }
 
-  async pruneImages(excluded: readonly string[]): Promise<readonly string[]> {
-    return (await this.#options.runtime.pruneImages?.(excluded)) ?? [];
+  async pruneImages(
+    excluded: readonly string[],
+    needsRoom?: () => Promise<boolean>,
+  ): Promise<readonly string[]> {
+    return (await this.#options.runtime.pruneImages?.(excluded, needsRoom)) ?? [];
   }
 
   /** Rejects if the configuration is incompatible with the running workloads. Runs before any container is modified. */
@@ -537,8 +541,8 @@ class AgentDriver implements Agent {
     this.#timer?.cancel();
     this.#purgeTimer?.cancel();
     this.#diskWatch.stop();
-    this.#stopEviction();
-    this.#stopLowDiskCollector();
+    for (const stop of this.#evictionStops) stop();
+    this.#lowDisk.stop();
     this.#options.logs?.stop();
     this.#options.images?.stop();
     this.#finishBatchWait();

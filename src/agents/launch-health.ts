@@ -1,7 +1,7 @@
 // Finds out whether the agent can launch tasks at all. A failed launch proves nothing, because the task's definition may
 // be wrong. It only starts a probe, which launches a container that no user has defined.
 import { DISK_FULL_BYTES } from "../contract/limits.ts";
-import type { DiskStatus } from "../contract/metrics/disk-pressure.ts";
+import { type DiskStatus, inodePressureOf } from "../contract/metrics/disk-pressure.ts";
 import { errorMessage, mentionsFullDisk } from "../kernel/errors.ts";
 import type { Clock, Logger, Timer } from "../kernel/ports.ts";
 import { LAUNCH_DISK_FRACTION_MIN, LAUNCH_PROBE_INTERVAL_MS } from "./limits.ts";
@@ -30,6 +30,7 @@ export class LaunchHealth {
   /** Why the agent cannot launch tasks, or undefined if it can. */
   problem(): string | undefined {
     const disk = this.#options.diskStatus?.();
+    if (disk != null && inodePressureOf(disk) === "full") return "its disk has run out of inodes";
     const isFull =
       disk != null && disk.freeBytes < Math.min(DISK_FULL_BYTES, disk.sizeBytes * LAUNCH_DISK_FRACTION_MIN);
     // A probe can fail before the next measurement of the disk.

@@ -57,6 +57,8 @@ export const EVICTION_MEASURE_MS_MAX = 3_000;
 export const EVICTION_CHECK_MS = 1_000;
 /** On a disk that is low, a container is evicted if it would use up the rest within this time. */
 export const EVICTION_HORIZON_MS = 600_000;
+/** On a disk that has run out of inodes, a container is evicted if it has more than this fraction of them. */
+export const EVICTION_INODE_FRACTION = 0.5;
 /** Even on a nearly full disk, a sandbox is retained this long, so that clients can read the task's last output. */
 export const LOW_DISK_SANDBOX_AGE_MS_MIN = 60_000;
 /** Interval of sandbox garbage collection. */

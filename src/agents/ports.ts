@@ -15,7 +15,7 @@ import type {
   NetworkSpec,
 } from "../contract/container-options/network-types.ts";
 import type { LaunchImages } from "../contract/images/frames.ts";
-import type { DiskSpace } from "../contract/metrics/machine.ts";
+import type { DiskSpace } from "../contract/metrics/disk-space.ts";
 import type { CommandInfoURI } from "../contract/types.ts";
 import type { ContainerId } from "../kernel/ids.ts";
 import type { CheckOutcome } from "./checks/outcome.ts";
@@ -38,8 +38,10 @@ export interface Sandboxes {
   remove(relativePath: string): Promise<void>;
   /** If the pod has a volume at `containers`, lets its tasks' sandboxes lie in that volume. Idempotent. */
   trustPodVolume?(pod: Pick<ContainerSpec, "sandbox" | "volumes" | "mounts">): Promise<void>;
-  /** Returns the fraction of the sandboxes' disk that is available. */
-  freeFraction?(): Promise<number>;
+  /** Measures the file system that holds the sandboxes. */
+  space?(): Promise<DiskSpace>;
+  /** Removes the empty parents of sandboxes that an earlier agent process has left behind. */
+  removeLeftovers?(isStopped: () => boolean): Promise<void>;
   /** In bytes, with nested sandboxes. */
   usage?(relativePath: string): Promise<number>;
 }
@@ -77,6 +79,7 @@ export interface Volumes {
 }
 
 export interface FetchRequest {
+  readonly makeRoom?: MakeRoom | undefined;
   /** Absolute path of an empty sandbox that the agent's user owns. */
   readonly sandbox: string;
   /** The user who reads local files and owns the fetched ones; null for the agent's user. */
@@ -96,7 +99,12 @@ export interface Fetcher {
    * message for the framework that contains no secrets.
    */
   fetch(request: FetchRequest, signal: AbortSignal): Promise<void>;
+  /** Removes the least recently used download from the cache. Resolves to false if all are in use. */
+  evictOldest?(): Promise<boolean>;
 }
+
+/** Removes what the agent keeps for convenience, until that many bytes are free or nothing is left. Never rejects. */
+export type MakeRoom = (freeBytes: number) => Promise<void>;
 
 /** Runs HTTP and TCP probes against tasks. */
 export interface Probes {

@@ -103,14 +103,17 @@ export interface Runtime {
    * runtime does not support it.
    */
   diskUsage?(spec: ContainerSpec, part?: "layer"): Promise<number>;
+  /** The inodes of the container's sandbox and writable layer. */
+  inodeUsage?(spec: ContainerSpec): Promise<number>;
   /** Removes an exited container's snapshot, cgroup and state, but not its sandbox. Idempotent. */
   remove(id: ContainerId): Promise<void>;
   /**
    * Removes unused images. Absent if the runtime has no images.
    * @param excluded references of images to keep
+   * @param needsRoom if given, the least recently used images go only until it resolves to false
    * @returns the names of the removed images
    */
-  pruneImages?(excluded: readonly string[]): Promise<readonly string[]>;
+  pruneImages?(excluded: readonly string[], needsRoom?: () => Promise<boolean>): Promise<readonly string[]>;
   /** Makes an image available as a launch would. Rejects with a RuntimeFailure. Absent if the runtime has no images. */
   pullImage?(image: WantedImage, launch: Pick<ContainerSpec, "clusterImages" | "policy">): Promise<void>;
   /** The cluster images on this agent. Absent if the runtime has no images. */

@@ -50,6 +50,11 @@ export const DISK_LOW_FRACTION = 0.1;
 export const DISK_LOW_BYTES = 20 * 1024 ** 3;
 /** A disk is full below this much free space. */
 export const DISK_FULL_BYTES = 128 * 1024 ** 2;
+/** A disk is also low below DISK_LOW_FRACTION of its inodes, but only below this many. */
+export const DISK_LOW_INODES = 1_000_000;
+/** A disk is also full if its free inodes are below both this number and this fraction. */
+export const DISK_FULL_INODES = 10_000;
+export const DISK_FULL_INODE_FRACTION = 0.02;
 /** A low or full disk has recovered once its free space is this multiple of the threshold. */
 export const DISK_RECOVERY_FACTOR = 1.25;
 /** A namespace's members may send at once as many requests as its limit `requests` allows in this time. */

@@ -60,6 +60,7 @@ test("each attempt gets the files of the submission, also after a restart of the
   await run("cp", `submission_${id}.1.1:data/input`, local("failed-attempt"));
   expect(shell("cat failed-attempt")).toBe("first\n1\n");
   expect(await stderrOf("cp", "--task", "1", `${id}:../other`, local("."))).toContain("outside the sandbox");
+  await run("job", "retry", "--all", "-d", id);
 });
 
 test("a directory that cannot arrive is refused before the submission", async () => {
@@ -67,4 +68,22 @@ test("a directory that cannot arrive is refused before the submission", async ()
   const submit = (name: string) => stderrOf("job", "submit", "--upload", local(name), "--", "true");
   expect(await submit("large")).toContain("more than 1024 MiB (UPLOAD_BYTES_MAX)");
   expect(await submit("linked")).toContain("the symlink ./data leads out of the directory");
+});
+
+test("the uploads of finished runs give way to new ones, oldest first, and can be pruned", async () => {
+  const allowed = ["plain-processes", "root=all", "host-network"].flatMap((rule) => ["--allow", rule]);
+  await run("namespace", "create", "lab", "--max", "images=3", ...allowed);
+  const edited = (): string[] => {
+    shell("mkdir -p edited; head -c 1000000 /dev/urandom > edited/data");
+    return ["job", "submit", "--namespace", "lab", "--hold", "--upload", local("edited"), "--", "true"];
+  };
+  const ids = [await run(...edited()), await run(...edited()), await run(...edited())];
+  expect(await stderrOf(...edited())).toMatch(/limit images.*unfinished runs need.*tepui job stop/s);
+  for (const id of ids) await run("job", "stop", id);
+  const latest = await run(...edited());
+  expect(await stderrOf("job", "retry", "-d", ids[0] ?? "")).toContain("was pruned, or removed to make room");
+  expect(await run("image", "prune", "--namespace", "lab")).toMatch(/^Deleted \w+\.$/);
+  await run("job", "stop", latest);
+  await run("job", "retry", "-d", latest);
+  expect(await run("image", "prune", "--namespace", "lab")).toBe("No unused images.");
 });

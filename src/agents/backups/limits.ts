@@ -39,3 +39,5 @@ export const LOCK_UNCHANGED_MS_MIN = 6 * 60_000;
 /** A verification leaves this fraction of its disk free. */
 export const VERIFICATION_RESERVE_FRACTION = 0.05;
 export const VERIFICATION_RESERVE_BYTES_MAX = 2 * 1024 ** 3;
+/** restic's cache of a repository is removed when it was not used for this long. */
+export const RESTIC_CACHE_UNUSED_MS = 30 * 86_400_000;

@@ -17,6 +17,7 @@ import {
   RESTIC_PROGRESS_CPU_MS_MIN,
   RESTIC_STALL_MS,
 } from "./limits.ts";
+import { removeOldCaches } from "./old-caches.ts";
 import type { Invocation, ResticOutput, ResticProgram } from "./ports.ts";
 import { findRestic } from "./restic-version.ts";
 
@@ -28,6 +29,7 @@ const MS_PER_CPU_TICK = 10;
 
 export class ResticProcesses implements ResticProgram {
   readonly #directory: string;
+  #cleanup: Promise<void> = Promise.resolve();
   readonly #clock: Clock;
   #canSetHostname: Promise<boolean> | undefined;
 
@@ -56,6 +58,7 @@ export class ResticProcesses implements ResticProgram {
     const { args, cwd = "/", prefix = [], hostname, onOutput, signal } = invocation;
     const { path } = await findRestic();
     await mkdir(join(this.#directory, "tmp"), { recursive: true, mode: 0o700 });
+    await this.#removeOldCaches();
     const isNamed = hostname !== undefined && (await this.canSetHostname());
     const isolation = args[0] === "unlock" ? WITHOUT_PROCESSES : [];
     const naming = isNamed ? ["unshare", "--uts", ...isolation, ...SET_HOSTNAME, hostname] : [];
@@ -69,6 +72,14 @@ export class ResticProcesses implements ResticProgram {
     // Nobody could remove the lock of a restic without its own hostname, so that one gets time to do it.
     const graceMs = isNamed || args.includes("--no-lock") ? 0 : RESTIC_INTERRUPT_MS_MAX;
     return await this.#supervise(child, invocation, graceMs);
+  }
+
+  /** No restic starts during a removal. A failure only leaves a cache. */
+  #removeOldCaches(): Promise<void> {
+    this.#cleanup = this.#cleanup
+      .then(() => removeOldCaches(join(this.#directory, "cache"), this.#clock.wallMs()))
+      .catch(() => undefined);
+    return this.#cleanup;
   }
 
   async #supervise(child: ChildProcess, invocation: Invocation, graceMs: number): Promise<ResticOutput> {

@@ -4,6 +4,8 @@ import { execFile } from "node:child_process";
 import { mkdir, rename, rm, statfs } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { promisify } from "node:util";
+import { inodePressureOf } from "../../contract/metrics/disk-pressure.ts";
+import { measureDisk } from "../../contract/metrics/disk-space.ts";
 import { syncDir } from "../../files/replace.ts";
 import { takeFingerprint } from "./fingerprint.ts";
 import { VERIFICATION_RESERVE_BYTES_MAX, VERIFICATION_RESERVE_FRACTION } from "./limits.ts";
@@ -42,15 +44,15 @@ export async function restoreToScratch(
   backupId: string,
   bytes: number,
 ): Promise<Fingerprint> {
-  const { bavail, blocks, bsize } = await statfs(dirname(volumeDir));
-  const reserve = Math.min(blocks * bsize * VERIFICATION_RESERVE_FRACTION, VERIFICATION_RESERVE_BYTES_MAX);
-  const [neededMb, freeMb] = [bytes, Math.max(0, bavail * bsize - reserve)].map((each) =>
+  const space = await measureDisk(dirname(volumeDir));
+  const remedy = "restore the backup into a new volume on another agent instead";
+  if (inodePressureOf(space) !== "none") throw new Error(`the agent's disk is low on inodes: ${remedy}`);
+  const reserve = Math.min(space.sizeBytes * VERIFICATION_RESERVE_FRACTION, VERIFICATION_RESERVE_BYTES_MAX);
+  const [neededMb, freeMb] = [bytes, Math.max(0, space.freeBytes - reserve)].map((each) =>
     Math.ceil(each / 2 ** 20),
   );
   if (Number(neededMb) > Number(freeMb))
-    throw new Error(
-      `it needs ${neededMb} MB of scratch space, and ${freeMb} MB are free: restore the backup into a new volume on another agent instead`,
-    );
+    throw new Error(`it needs ${neededMb} MB of scratch space, and ${freeMb} MB are free: ${remedy}`);
   return await withDirectory(
     join(dirname(volumeDir), SCRATCH_PREFIX + basename(volumeDir)),
     async (scratch) => {

@@ -66,6 +66,15 @@ export class DownloadCache {
     return { path: entry.path, release };
   }
 
+  /** @returns false if every entry is in use */
+  async evictOldest(): Promise<boolean> {
+    const [key, entry] = [...this.#entries].find(([, { users }]) => users === 0) ?? [];
+    if (key === undefined || entry === undefined) return false;
+    this.#forget(key, entry);
+    await rm(entry.path, { force: true });
+    return true;
+  }
+
   #startDownload(key: string, download: Download): Entry {
     const path = join(this.#dir, String(this.#nextFileId++));
     const abortController = new AbortController();

@@ -5,7 +5,7 @@ import { errorMessage } from "../../kernel/errors.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import { groupBy } from "../../kernel/lists.ts";
 import type { ContainerRecord } from "../checkpoints/records.ts";
-import type { Fetcher, Sandboxes } from "../ports.ts";
+import type { Fetcher, MakeRoom, Sandboxes } from "../ports.ts";
 import type { LaunchPolicy } from "../runtime.ts";
 import type { Input } from "../supervisor/effects.ts";
 import { FETCHES_IN_FLIGHT_MAX, NAMESPACE_FETCHES_MAX } from "./limits.ts";
@@ -13,6 +13,7 @@ import { FETCHES_IN_FLIGHT_MAX, NAMESPACE_FETCHES_MAX } from "./limits.ts";
 export interface FetchQueueOptions {
   readonly fetcher: Fetcher;
   readonly sandboxes: Sandboxes;
+  readonly makeRoom?: MakeRoom;
   readonly withRoom: (
     container: ContainerRecord,
     fetch: (reserve: (bytes: number) => Promise<void>) => Promise<void>,
@@ -86,7 +87,7 @@ export class FetchQueue {
 
   async #fetch({ container, policy, abortController: { signal } }: Fetch): Promise<Input> {
     const { containerId: id, sandbox: path, spec, uris = [] } = container;
-    const { fetcher, sandboxes, withRoom } = this.#options;
+    const { fetcher, sandboxes, withRoom, makeRoom } = this.#options;
     try {
       signal.throwIfAborted();
       if (policy?.violation != null) throw new Error(policy.violation);
@@ -96,6 +97,7 @@ export class FetchQueue {
         sandbox,
         user: spec.user ?? null,
         uris,
+        makeRoom,
         ...(spec.clusterImages && { granted: spec.clusterImages }),
       };
       await (policy === undefined

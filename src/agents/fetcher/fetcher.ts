@@ -48,6 +48,7 @@ interface FetchItem {
   readonly name: string;
   readonly writer: SandboxWriter;
   readonly signal: AbortSignal;
+  readonly makeRoom: FetchRequest["makeRoom"];
   /** See Download. */
   readonly reserve?: Parameters<Download>[2];
 }
@@ -73,19 +74,23 @@ class SandboxFetcher implements Fetcher {
     });
   }
 
+  evictOldest(): Promise<boolean> {
+    return this.#cache.evictOldest();
+  }
+
   async #fetchAll(
-    { sandbox, user, uris, policy, reserve, granted }: FetchRequest,
+    { sandbox, user, uris, policy, reserve, granted, makeRoom }: FetchRequest,
     signal: AbortSignal,
   ): Promise<void> {
     // Wait for the cache to be emptied: an earlier process's files may fill the disk. A failure affects only cached
     // URIs.
     await this.#cache.emptied.catch(() => undefined);
-    const writer = this.#writerTo(sandbox, reserve);
+    const writer = this.#writerTo(sandbox, makeRoom, reserve);
     try {
       for (const uri of uris) {
         const displayUri = redactUri(uri.value);
         await logToSandbox(sandbox, `Fetching URI '${displayUri}'`);
-        const item = { uri, user, policy, writer, signal };
+        const item = { uri, user, policy, writer, signal, makeRoom };
         const fetching =
           uploadIdOf(uri.value) === undefined ? this.#fetchOne(item) : this.#extractUpload(item, granted);
         const result = await fetching.catch((error: unknown) => {
@@ -137,7 +142,12 @@ class SandboxFetcher implements Fetcher {
   async #fromCache(item: FetchItem, shouldExtract: boolean): Promise<boolean> {
     const { uri, user, policy, name, writer, signal } = item;
     const download: Download = async (path, stop, reserve) => {
-      const toCache = { writer: this.#writerTo(dirname(path)), name: basename(path), signal: stop, reserve };
+      const toCache = {
+        writer: this.#writerTo(dirname(path), item.makeRoom),
+        name: basename(path),
+        signal: stop,
+        reserve,
+      };
       await this.#download({ ...item, ...toCache });
     };
     // Entries are per user and namespace, because they have different read permissions.
@@ -188,8 +198,12 @@ class SandboxFetcher implements Fetcher {
     return { content, mode: FILE_MODE, bytes: Number(content.headers["content-length"] ?? 0) };
   }
 
-  #writerTo(dir: string, reserve?: FetchRequest["reserve"]): SandboxWriter {
-    return new SandboxWriter(dir, new WriteBudget(dir, this.#options, reserve));
+  #writerTo(
+    dir: string,
+    makeRoom: FetchRequest["makeRoom"],
+    reserve?: FetchRequest["reserve"],
+  ): SandboxWriter {
+    return new SandboxWriter(dir, new WriteBudget(dir, { ...this.#options, makeRoom }, reserve));
   }
 }
 

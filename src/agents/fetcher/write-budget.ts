@@ -1,9 +1,11 @@
 // Limits how much a fetch may write: up to the per-task maximum, and only while the disk and the namespace have room.
-import { statfs } from "node:fs/promises";
+import { measureDisk } from "../../contract/metrics/disk-space.ts";
+import type { MakeRoom } from "../ports.ts";
 import { FETCH_DISK_CHECK_BYTES, FETCH_DISK_FREE_BYTES_MIN, FETCHED_BYTES_MAX } from "./limits.ts";
 
 export interface WriteBudgetOptions {
   readonly bytesMax?: number;
+  readonly makeRoom?: MakeRoom | undefined;
   /** Returns the free space on the directory's file system. */
   readonly freeBytes?: (dir: string) => Promise<number>;
 }
@@ -13,11 +15,13 @@ export class WriteBudget {
   readonly #bytesMax: number;
   readonly #freeBytes: (dir: string) => Promise<number>;
   readonly #reserveRoom: ((bytes: number) => Promise<void>) | undefined;
+  readonly #makeRoom: MakeRoom | undefined;
   #reservedBytes = 0;
   #checkAt = 0;
 
   constructor(dir: string, options: WriteBudgetOptions = {}, reserveRoom?: (bytes: number) => Promise<void>) {
     this.#reserveRoom = reserveRoom;
+    this.#makeRoom = options.makeRoom;
     this.#dir = dir;
     this.#bytesMax = options.bytesMax ?? FETCHED_BYTES_MAX;
     this.#freeBytes = options.freeBytes ?? freeBytesOf;
@@ -32,14 +36,15 @@ export class WriteBudget {
     await this.#reserveRoom?.(bytes);
     if (this.#reservedBytes < this.#checkAt) return;
     this.#checkAt = this.#reservedBytes + FETCH_DISK_CHECK_BYTES;
-    const free = await this.#freeBytes(this.#dir);
-    if (free - bytes >= FETCH_DISK_FREE_BYTES_MIN) return;
+    const neededBytes = bytes + FETCH_DISK_FREE_BYTES_MIN;
+    if ((await this.#freeBytes(this.#dir)) >= neededBytes) return;
+    await this.#makeRoom?.(neededBytes);
+    if ((await this.#freeBytes(this.#dir)) >= neededBytes) return;
     const minimum = `${FETCH_DISK_FREE_BYTES_MIN / 1024 / 1024} MiB`;
     throw new Error(`no space left on the agent's disk: less than ${minimum} would be free`);
   }
 }
 
 async function freeBytesOf(dir: string): Promise<number> {
-  const { bavail, bsize } = await statfs(dir);
-  return bavail * bsize;
+  return (await measureDisk(dir)).freeBytes;
 }

@@ -13,7 +13,11 @@ export const serveSandboxArchive = handler(async (exchange) => {
   const file = query.get("file") ?? ".";
   const path = pathInSandbox(file, api.agent.state.settings.sandboxMount);
   const sandbox = await openInSandboxes(api.workDirectory, query.get("path") ?? "");
-  if (sandbox === null) throw new FileError(404, "the agent no longer has the task's sandbox");
+  if (sandbox === null)
+    throw new FileError(
+      404,
+      "the agent no longer has the task's sandbox: it removes sandboxes after a week, or earlier if it needs the room",
+    );
   try {
     const object = sandboxSubject(api.agent.state, sandbox.realPath);
     if (api.client?.authorize([{ permission: "access_sandboxes", object }]))

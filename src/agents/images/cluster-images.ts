@@ -7,15 +7,17 @@ import type {
   ImageOrder,
   ImageReport,
   ImageSourcesFrame,
+  ImagesHeldFrame,
   ImagesPlanFrame,
 } from "../../contract/images/frames.ts";
 import { IMAGE_SOURCES_WAIT_MS, IMAGE_TICKET_MS } from "../../contract/images/limits.ts";
 import { type ImageTicket, sign, verify } from "../../contract/images/tickets.ts";
-import { UPLOAD_CACHE_MS } from "../../contract/uploads/limits.ts";
+import { UPLOAD_CACHE_MS, UPLOAD_RELEASE_WAIT_MS } from "../../contract/uploads/limits.ts";
 import { assertDefined } from "../../kernel/assert.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import type { ImageReceipt } from "../../kernel/images/stored-image.ts";
 import type { Clock, Logger, Timer } from "../../kernel/ports.ts";
+import type { MakeRoom } from "../ports.ts";
 import type { ImagePeers, LocalImages } from "./local-images.ts";
 import type { UploadStore } from "./upload-store.ts";
 
@@ -35,6 +37,8 @@ export class ClusterImages implements ImagePeers {
   readonly #options: ClusterImagesOptions;
   readonly #key = randomBytes(32).toString("base64url");
   #local: LocalImages | undefined;
+  #makeRoom: MakeRoom | undefined;
+  #onDropped: (() => void) | undefined;
   #agentId = "";
   #send: (report: ImageReport) => void = () => undefined;
   #held = new Set<string>();
@@ -60,7 +64,12 @@ export class ClusterImages implements ImagePeers {
     return this.#options.uploads;
   }
 
-  async start(local: LocalImages | undefined): Promise<void> {
+  get makeRoom(): MakeRoom | undefined {
+    return this.#makeRoom;
+  }
+
+  async start(local: LocalImages | undefined, makeRoom?: MakeRoom): Promise<void> {
+    this.#makeRoom = makeRoom;
     this.#held = new Set([...((await local?.list()) ?? []), ...((await this.uploads?.recover()) ?? [])]);
     this.#local = local;
   }
@@ -89,7 +98,7 @@ export class ClusterImages implements ImagePeers {
     for (const digest of frame.copied) {
       this.fetch(digest, false).catch((error: unknown) => {
         this.#options.logger.warn("image not copied", { digest, reason: errorMessage(error) });
-        this.#report(digest);
+        this.#report({ failed: digest });
       });
     }
   }
@@ -135,6 +144,27 @@ export class ClusterImages implements ImagePeers {
     return assertDefined(this.uploads, "the agent has no store for uploads").read(digest);
   }
 
+  /** Deletes the copies of the uploads that enough other agents keep. */
+  dropCachedUploads(): Promise<void> {
+    this.#drop(this.#cachedUploads());
+    return this.#removals;
+  }
+
+  /**
+   * Asks the leader to remove some of the uploads here whose runs finished at least that long ago.
+   * @returns whether anything was deleted
+   */
+  async releaseUploads(ageMs: number): Promise<boolean> {
+    if (!this.#plan.kept.some((digest) => this.uploads?.has(digest))) return false;
+    const isDropped = await new Promise<boolean>((resolve) => {
+      this.#options.clock.after(UPLOAD_RELEASE_WAIT_MS, () => resolve(false));
+      this.#onDropped = () => resolve(true);
+      this.#report({ releasesAfterMs: ageMs });
+    });
+    await this.#removals;
+    return isDropped;
+  }
+
   isKept(digest: string): boolean {
     return this.#reserved.has(digest) || !this.#plan.cached.includes(digest);
   }
@@ -152,7 +182,7 @@ export class ClusterImages implements ImagePeers {
       try {
         const read = (blob: string) => this.#options.readFromPeer(source, blob);
         await (isUpload
-          ? this.uploads?.copy(digest, read(digest))
+          ? this.uploads?.copy(digest, read(digest), this.#makeRoom)
           : this.#local?.copy(digest, isPrivate, read));
         this.#held.add(digest);
         return this.#report();
@@ -186,18 +216,22 @@ export class ClusterImages implements ImagePeers {
 
   /** The runtime's garbage collection covers only images. */
   #scheduleEviction(): void {
-    const spare = () => this.#plan.cached.filter((digest) => this.uploads?.has(digest));
-    if (spare().length === 0) return;
+    if (this.#cachedUploads().length === 0) return;
     this.#eviction ??= this.#options.clock.after(UPLOAD_CACHE_MS, () => {
       this.#eviction = undefined;
-      this.#drop(spare());
+      void this.dropCachedUploads();
     });
+  }
+
+  #cachedUploads(): readonly string[] {
+    return this.#plan.cached.filter((digest) => this.uploads?.has(digest));
   }
 
   #drop(unwanted = this.#plan.dropped): void {
     const digests = unwanted.filter((digest) => this.#held.has(digest) && !this.#reserved.has(digest));
     if (digests.length === 0) return;
     this.onPruned(digests);
+    this.#onDropped?.();
     this.#removals = this.#removals
       .then(async () => {
         const images = (await this.uploads?.remove(digests)) ?? digests;
@@ -213,7 +247,7 @@ export class ClusterImages implements ImagePeers {
     this.#reserved.delete(digest);
   }
 
-  #report(failed?: string): void {
+  #report(more: Pick<ImagesHeldFrame, "failed" | "releasesAfterMs"> = {}): void {
     if ((this.#local ?? this.uploads) === undefined) return;
     const holds = this.#local === undefined ? "uploads" : "both";
     const digests = [...this.#held];
@@ -222,7 +256,7 @@ export class ClusterImages implements ImagePeers {
       key: this.#key,
       digests,
       ...(this.uploads && { holds }),
-      ...(failed === undefined ? {} : { failed }),
+      ...more,
     });
   }
 }

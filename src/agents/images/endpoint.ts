@@ -85,7 +85,7 @@ async function transfer(context: Omit<Transfer, "local">, ticket: ImageTicket): 
   const { images, response, rest } = context;
   const { local, uploads } = images;
   if (ticket.action === "upload" && uploads !== undefined) {
-    const stored = await uploads.add(rest, (digest) => images.reserve(digest));
+    const stored = await uploads.add(rest, (digest) => images.reserve(digest), images.makeRoom);
     const receipt = images.confirm({ owner: ticket.owner, images: [describeUpload(stored, ticket.user)] });
     startLines(response);
     response.end(lineOf({ receipt }));
@@ -164,11 +164,11 @@ async function receiveArchive(
   if (!isMessageObject(config)) throw new ImageRefusal(400, '"config" must be an object');
   const intake = intakeOf(images, owner);
   await obtain(images, bases);
-  const added = await withUpload(uploads, rest, async (path) =>
+  const add = async (path: string) =>
     action === "load"
       ? await local.load(path, tags, intake, bases)
-      : [await local.import(path, config, tags ?? [], intake)],
-  );
+      : [await local.import(path, config, tags ?? [], intake)];
+  const added = await withUpload(uploads, rest, add, { makeRoom: images.makeRoom });
   startLines(response);
   response.end(lineOf({ receipt: images.confirm({ owner, images: added }) }));
 }

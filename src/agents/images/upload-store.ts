@@ -9,6 +9,7 @@ import { isDigest } from "../../contract/images/frames.ts";
 import { UPLOAD_ARCHIVE_BYTES_MAX } from "../../contract/uploads/limits.ts";
 import { moveIntoPlace } from "../../files/replace.ts";
 import type { NewImage } from "../../kernel/images/stored-image.ts";
+import type { MakeRoom } from "../ports.ts";
 import { withUpload } from "./upload.ts";
 
 const LIMIT = { what: "An uploaded directory", name: "UPLOAD_ARCHIVE_BYTES_MAX" };
@@ -45,7 +46,11 @@ export class UploadStore {
   }
 
   /** @param admit called before the archive is kept; rejects to discard it */
-  add(archive: AsyncIterable<Uint8Array>, admit: (digest: string) => Promise<void>): Promise<StoredUpload> {
+  add(
+    archive: AsyncIterable<Uint8Array>,
+    admit: (digest: string) => Promise<void>,
+    makeRoom?: MakeRoom,
+  ): Promise<StoredUpload> {
     const keep = async (path: string): Promise<StoredUpload> => {
       const [digest, { size }] = await Promise.all([digestOf(path), stat(path)]);
       await admit(digest);
@@ -54,13 +59,18 @@ export class UploadStore {
       this.#digests.add(digest);
       return { digest, bytes: size };
     };
-    return withUpload(this.#temporary, archive, keep, UPLOAD_ARCHIVE_BYTES_MAX, LIMIT);
+    return withUpload(this.#temporary, archive, keep, {
+      bytesMax: UPLOAD_ARCHIVE_BYTES_MAX,
+      limit: LIMIT,
+      makeRoom,
+    });
   }
 
-  async copy(digest: string, archive: AsyncIterable<Uint8Array>): Promise<void> {
-    await this.add(archive, async (found) => {
+  async copy(digest: string, archive: AsyncIterable<Uint8Array>, makeRoom?: MakeRoom): Promise<void> {
+    const admit = async (found: string) => {
       if (found !== digest) throw new Error("its copy of the upload is damaged");
-    });
+    };
+    await this.add(archive, admit, makeRoom);
   }
 
   /** Returns the digests that are not those of uploads. */

@@ -60,6 +60,7 @@ export function createCompositeRuntime(images: Runtime, plain: Runtime): Runtime
     imageOf: async (id) => (owners.get(id) === images ? await images.imageOf?.(id) : undefined),
     signal: (id, signal) => onAll(candidatesFor(id), (runtime) => runtime.signal(id, signal)),
     diskUsage: async (spec, part) => (await runtimeFor(spec).diskUsage?.(spec, part)) ?? 0,
+    inodeUsage: async (spec) => (await runtimeFor(spec).inodeUsage?.(spec)) ?? 0,
     remove: async (id) => {
       const candidates = candidatesFor(id);
       owners.delete(id);
@@ -69,7 +70,7 @@ export function createCompositeRuntime(images: Runtime, plain: Runtime): Runtime
       return images.images;
     },
     pullImage: async (image, launch) => await images.pullImage?.(image, launch),
-    pruneImages: async (excluded) => (await images.pruneImages?.(excluded)) ?? [],
+    pruneImages: async (excluded, needsRoom) => (await images.pruneImages?.(excluded, needsRoom)) ?? [],
     files: () => images.files?.(),
     async list() {
       const lists = await Promise.all(both.map((runtime) => runtime.list()));

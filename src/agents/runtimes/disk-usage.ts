@@ -2,12 +2,20 @@
 import { execFile } from "node:child_process";
 
 /** Returns bytes. Ignores files that are deleted during the scan. */
-export function diskUsage(dir: string): Promise<number> {
+export async function diskUsage(dir: string): Promise<number> {
+  return (await du("-k", dir)) * 1024;
+}
+
+export function inodeUsage(dir: string): Promise<number> {
+  return du("--inodes", dir);
+}
+
+function du(unit: string, dir: string): Promise<number> {
   return new Promise((resolve, reject) => {
-    execFile("du", ["-skx", "--", dir], (error, stdout) => {
-      const kibibytes = Number.parseInt(stdout, 10);
-      if (Number.isNaN(kibibytes)) reject(error ?? new Error(`du reported no size for ${dir}`));
-      else resolve(kibibytes * 1024);
+    execFile("du", ["-sx", unit, "--", dir], (error, stdout) => {
+      const total = Number.parseInt(stdout, 10);
+      if (Number.isNaN(total)) reject(error ?? new Error(`du reported no size for ${dir}`));
+      else resolve(total);
     });
   });
 }

@@ -1,6 +1,6 @@
 // Stops the container that is filling the agent's disk, before the other tasks and the daemons run out of space.
 import { DISK_FULL_BYTES } from "../../contract/limits.ts";
-import type { DiskStatus } from "../../contract/metrics/disk-pressure.ts";
+import { type DiskStatus, diskPressureOf } from "../../contract/metrics/disk-pressure.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import { groupBy } from "../../kernel/lists.ts";
 import type { Clock, Logger } from "../../kernel/ports.ts";
@@ -54,7 +54,7 @@ export function evictOnDiskPressure(core: Core, options: EvictionOptions): () =>
   }
 
   async function check(): Promise<void> {
-    const [disk, atMs] = [diskStatus(), clock.monotonicMs()];
+    const [disk, atMs] = [withoutInodes(diskStatus()), clock.monotonicMs()];
     if (disk === null) return;
     const mustMeasure = isUrgent(disk, atMs);
     before = { freeBytes: disk.freeBytes, atMs };
@@ -82,6 +82,13 @@ export function evictOnDiskPressure(core: Core, options: EvictionOptions): () =>
     isStopped = true;
     timer.cancel();
   };
+}
+
+/** A large container is not to blame for a shortage of inodes. */
+function withoutInodes(disk: DiskStatus | null): DiskStatus | null {
+  if (disk?.inodes === undefined) return disk;
+  const space = { sizeBytes: disk.sizeBytes, freeBytes: disk.freeBytes };
+  return { ...space, pressure: diskPressureOf(space, disk.pressure) };
 }
 
 function fillsSoon(grownBytes: number, elapsedMs: number, freeBytes: number): boolean {

@@ -1,8 +1,9 @@
 // Sandboxes as host directories, owned by the task's user, with a `latest` symlink beside them.
 
 import { chmodSync, chownSync, existsSync, mkdirSync, renameSync, symlinkSync } from "node:fs";
-import { readdir, readFile, realpath, statfs, unlink } from "node:fs/promises";
+import { readdir, readFile, realpath, unlink } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
+import { measureDisk } from "../../contract/metrics/disk-space.ts";
 import { assert } from "../../kernel/assert.ts";
 import { FORMER_IDS_MAX } from "../limits.ts";
 import type { ContainerLogs, Sandboxes } from "../ports.ts";
@@ -11,6 +12,7 @@ import { diskUsage } from "../runtimes/disk-usage.ts";
 import { findHostUser } from "../runtimes/host-users.ts";
 import { mountPoints, rejectIfMounted } from "../runtimes/mount-points.ts";
 import { orElse } from "../volumes/contents/handles.ts";
+import { removeAllEmptyParents, removeEmptyParents } from "./empty-parents.ts";
 import { NESTED_SANDBOXES, outermostSandbox, podVolumeLink } from "./layout.ts";
 import { PATH_IS_GONE, withSandbox } from "./untrusted-path.ts";
 import { removeTree } from "./untrusted-tree.ts";
@@ -50,18 +52,17 @@ export function createHostSandboxes(workDir: string, logs?: ContainerLogs): Sand
       if (outermostSandbox(path) === path)
         await unlink(podVolumeLink(path)).catch(orElse(undefined, ...PATH_IS_GONE));
       await logs?.remove(path);
+      removeEmptyParents(root, dirname(relativePath));
     },
+    removeLeftovers: (isStopped) => removeAllEmptyParents(root, isStopped),
     async trustPodVolume({ sandbox, volumes = [], mounts = [] }) {
       const linked = [...volumes, ...mounts.filter((mount) => mount.kind === "host")];
       const volume = linked.findLast(({ target }) => target === NESTED_SANDBOXES);
       if (volume !== undefined) trySymlink(await realpath(volume.source), podVolumeLink(sandbox));
     },
     usage: (relativePath) => diskUsage(absolute(relativePath)),
-    async freeFraction() {
-      // The sandboxes may be on a disk of their own.
-      const { bavail, blocks } = await statfs(join(root, "slaves")).catch(() => statfs(root));
-      return blocks === 0 ? 1 : bavail / blocks;
-    },
+    // The sandboxes may be on a disk of their own.
+    space: () => measureDisk(join(root, "slaves")).catch(() => measureDisk(root)),
   };
 }
 

@@ -1,5 +1,7 @@
 // Holds a namespace to its limit `logs`. The sandboxes of its ended tasks go first, oldest first. If its running tasks
 // alone exceed the limit, the largest logs are rotated early.
+
+import { dueForRemoval } from "../../kernel/retention/removal.ts";
 import type { SandboxRecord } from "../checkpoints/records.ts";
 import { LOG_CAP_BYTES_MIN, LOG_LIMIT_SANDBOX_AGE_MS_MIN } from "../limits.ts";
 import type { ContainerLogs, Sandboxes } from "../ports.ts";
@@ -41,10 +43,10 @@ export class LogLimit {
     const ended = [...this.#core.sandboxes.values()].filter((each) => each.namespace === namespace);
     let total = streams.reduce((sum, bytes) => sum + Math.min(bytes, cap), 0);
     for (const sandbox of ended) total += await this.#sizeOf(sandbox);
-    for (const sandbox of ended.sort((a, b) => a.endedMs - b.endedMs)) {
-      if (total <= limitBytes || sandbox.endedMs > steadyMs() - LOG_LIMIT_SANDBOX_AGE_MS_MIN) break;
-      total -= await this.#remove(sandbox).catch((error: unknown) => this.#failed(error));
-    }
+    const nowMs = steadyMs();
+    const rule = { ageMsMin: LOG_LIMIT_SANDBOX_AGE_MS_MIN, needsRoom: () => total > limitBytes };
+    for (const { item } of dueForRemoval(ended, ({ endedMs }) => nowMs - endedMs, rule))
+      total -= await this.#remove(item).catch((error: unknown) => this.#failed(error));
     return total;
   }
 

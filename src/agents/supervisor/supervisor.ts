@@ -6,6 +6,7 @@ import { PROTOCOL_VERSION, TASKS_PER_RUN_MAX } from "../../contract/agent-protoc
 import { assertNever } from "../../kernel/assert.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import { takeInTurns } from "../../kernel/lists.ts";
+import { removalCause } from "../../kernel/retention/removal.ts";
 import type { Change } from "../checkpoints/checkpoints.ts";
 import type { ContainerRecord, VolumeIdentity } from "../checkpoints/records.ts";
 import { isTerminal } from "../checkpoints/records.ts";
@@ -321,8 +322,9 @@ const containerDeadlines: Readonly<Record<string, (core: Core, container: Contai
 /** Garbage-collects the sandboxes that exceed the retention period or count, and schedules the next run. */
 export function sweepSandboxes(core: Core): void {
   const oldestFirst = [...core.sandboxes.values()].sort((a, b) => a.endedMs - b.endedMs);
+  const rule = { ageMsMax: core.settings.sandboxRetentionMs };
   const recent = oldestFirst.filter(
-    ({ endedMs }) => endedMs + core.settings.sandboxRetentionMs > core.now.steadyMs,
+    ({ endedMs }) => removalCause(rule, core.now.steadyMs - endedMs, oldestFirst.length) === undefined,
   );
   const kept = new Set(
     takeInTurns(recent.toReversed(), SANDBOXES_RETAINED_MAX, ({ namespace }) => namespace),

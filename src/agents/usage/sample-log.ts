@@ -3,6 +3,7 @@
 import type { Workload } from "../../contract/usage/frames.ts";
 import { pushAll } from "../../kernel/lists.ts";
 import type { Disk, Logger } from "../../kernel/ports.ts";
+import { dueForRemoval } from "../../kernel/retention/removal.ts";
 
 /** Property names are part of the disk format. */
 export interface SampledTask extends Workload {
@@ -152,10 +153,11 @@ export class SampleLog {
 
   async #trim(nowMs: number): Promise<void> {
     const { disk, directory, segmentMs, retentionMs, bytesMax } = this.#options;
-    let total = 0;
-    for (const [start, { bytes }] of [...this.#segments].sort(([a], [b]) => b - a)) {
-      total += bytes;
-      if (total <= bytesMax && start + segmentMs > nowMs - retentionMs) continue;
+    let total = [...this.#segments.values()].reduce((sum, { bytes }) => sum + bytes, 0);
+    const rule = { ageMsMax: retentionMs, needsRoom: () => total > bytesMax };
+    for (const { item } of dueForRemoval(this.#segments, ([start]) => nowMs - start - segmentMs, rule)) {
+      const [start, { bytes }] = item;
+      total -= bytes;
       this.#segments.delete(start);
       await disk.remove(`${directory}/${start}`);
     }

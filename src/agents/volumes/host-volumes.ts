@@ -1,7 +1,8 @@
 // Persistent volumes as host directories.
 
-import { lstat, mkdir, readdir, rmdir, stat, statfs, unlink } from "node:fs/promises";
+import { lstat, mkdir, readdir, rmdir, stat, unlink } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
+import { measureDisk } from "../../contract/metrics/disk-space.ts";
 import { syncDir } from "../../files/replace.ts";
 import { errorMessage, hasCode } from "../../kernel/errors.ts";
 import type { Volumes } from "../ports.ts";
@@ -20,10 +21,7 @@ export function createHostVolumes(workDir: string, quotas?: Quotas, isEnforcing 
   return {
     absolute,
     usage: (path) => diskUsage(absolute(path)),
-    space: async () => {
-      const { bavail, blocks, bsize } = await statfs(absolute("volumes")).catch(() => statfs(workDir));
-      return { sizeBytes: blocks * bsize, freeBytes: bavail * bsize };
-    },
+    space: () => measureDisk(absolute("volumes")).catch(() => measureDisk(workDir)),
     create: ({ path, mounted }, limitMb) => {
       const dir = absolute(path);
       const work = async () => {

@@ -11,7 +11,7 @@ import type { PathRequest } from "../endpoints/request.ts";
 import { badRequest, legacyJson, type Reply, text } from "../http/reply.ts";
 import { authorizeImages, denyImages } from "./access.ts";
 import { allowedOrigin, findImageOrPrefix, restrictionOf } from "./lookup.ts";
-import { pinnedDigests, runningImages } from "./usage.ts";
+import { pinnedDigests, runningImages, spareUploads } from "./usage.ts";
 
 /** Shorter than the SDK's request timeout. */
 const COPY_WAIT_MS = 1_000;
@@ -92,9 +92,14 @@ export async function pruneImages(context: ApiContext, request: PathRequest): Pr
   const state = context.master.state();
   const running = runningImages(state, scope.owner);
   const pinned = pinnedDigests(state, scope.owner);
-  const unused = withoutUploads(imagesOf(state, scope.owner))
+  const images = withoutUploads(imagesOf(state, scope.owner))
     .filter(({ id, tags }) => (all || tags.length === 0) && (only?.includes(id) ?? true) && !running.has(id))
     .filter((image) => ![image.id, ...digestsOf(image)].some((digest) => pinned.has(digest)));
+  const unixUser = unixUserOf(request, scope.owner);
+  const uploads = spareUploads(state, scope.owner, context.clock.wallMs()).filter(
+    ({ id, upload }) => (only?.includes(id) ?? true) && (unixUser === undefined || upload?.user === unixUser),
+  );
+  const unused = [...images, ...uploads];
   return await remove(
     context,
     request,
@@ -119,15 +124,22 @@ function remove(
 /** @param onDone returns the response's body */
 export async function submit(
   context: ApiContext,
-  { target, principal }: PathRequest,
+  request: PathRequest,
   command: ImageCommand,
   onDone: () => object,
 ): Promise<Reply> {
-  const unixUser = principal?.memberships?.find(
-    ({ namespace }) => namespaceOwner(namespace) === command.owner,
-  )?.unixUser;
+  const unixUser = unixUserOf(request, command.owner);
   const outcome = await context.master.submit(unixUser === undefined ? command : { ...command, unixUser });
-  return await replyToOutcome(context, outcome, json(outcome.kind === "done" ? onDone() : {}), target);
+  return await replyToOutcome(
+    context,
+    outcome,
+    json(outcome.kind === "done" ? onDone() : {}),
+    request.target,
+  );
+}
+
+function unixUserOf({ principal }: PathRequest, owner: string): string | null | undefined {
+  return principal?.memberships?.find(({ namespace }) => namespaceOwner(namespace) === owner)?.unixUser;
 }
 
 export function requestedImage(

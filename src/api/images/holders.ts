@@ -14,6 +14,7 @@ import { formatAddress } from "../../kernel/address.ts";
 import type { AgentId } from "../../kernel/ids.ts";
 import type { Timer } from "../../kernel/ports.ts";
 import { below } from "../../kernel/random.ts";
+import { conditionKey } from "../../state/health/conditions.ts";
 import type { BaseContext } from "../base-context.ts";
 import { UploadSweeper } from "./upload-sweeper.ts";
 
@@ -56,7 +57,7 @@ export class ImageHolders {
 
   constructor(context: BaseContext) {
     this.#context = context;
-    this.#sweeper = new UploadSweeper(context, () => this.schedule());
+    this.#sweeper = new UploadSweeper(context, () => this.reconcile());
   }
 
   stop(): void {
@@ -104,7 +105,9 @@ export class ImageHolders {
   choose(digests: readonly string[], candidates: readonly Holder[]): Holder | undefined {
     const scores = candidates.map(
       (agent) =>
-        2 * digests.filter((digest) => agent.held.has(digest)).length + Number(this.#isActive(agent)),
+        4 * digests.filter((digest) => agent.held.has(digest)).length +
+        2 * Number(this.#isActive(agent)) +
+        Number(this.#hasRoom(agent)),
     );
     const top = scores.reduce((highest, score) => Math.max(highest, score), 0);
     const best = candidates.filter((_, index) => scores[index] === top);
@@ -187,11 +190,22 @@ export class ImageHolders {
     this.choose([], candidates)?.copying.add(digest);
   }
 
-  #onHeld(id: AgentId, { key, digests, failed, holds }: ImagesHeldFrame, send: Holder["send"]): void {
+  #hasRoom({ id }: Holder): boolean {
+    return !this.#context.master
+      .state()
+      .conditions.has(conditionKey({ subject: "agent", id, type: "disk-low" }));
+  }
+
+  #onHeld(
+    id: AgentId,
+    { key, digests, failed, holds, releasesAfterMs }: ImagesHeldFrame,
+    send: Holder["send"],
+  ): void {
     const agent = this.#agents.get(id) ?? this.#connect(id, key, send);
     if (agent === undefined) return;
     agent.held = new Set(digests);
     agent.holds = holds;
+    if (releasesAfterMs !== undefined) this.#sweeper.release(agent.held, releasesAfterMs);
     for (const digest of digests) agent.copying.delete(digest);
     if (failed !== undefined && agent.copying.delete(failed)) {
       agent.failed.add(failed);

@@ -24,6 +24,7 @@ import { badRequest, forbidden, type Reply, text } from "../http/reply.ts";
 import { authorizeImages } from "./access.ts";
 import { imageDescriber, json, requestedImage, submit } from "./catalog-endpoints.ts";
 import { findImage, restrictionOf } from "./lookup.ts";
+import { spareUploads } from "./usage.ts";
 
 const NO_AGENT =
   "No connected agent supports cluster images. They need an up-to-date agent that uses containerd";
@@ -206,7 +207,8 @@ export async function registerImages(context: ApiContext, request: PathRequest):
     .find(Boolean);
   if (denial) return denial;
   const before = imagesOf(context.master.state(), owner);
-  return await submit(context, request, { kind: "add-images", ...scope, images }, () => {
+  const spare = spareUploads(context.master.state(), owner, context.clock.wallMs()).map(({ id }) => id);
+  return await submit(context, request, { kind: "add-images", ...scope, images, spare }, () => {
     context.imageHolders.registered(
       agent,
       images.map(({ digest }) => digest),

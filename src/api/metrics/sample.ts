@@ -3,7 +3,8 @@
 
 import type { BackupCounts, BackupStatus } from "../../contract/metrics/backup-status.ts";
 import type { CallTimes } from "../../contract/metrics/call-times.ts";
-import type { DiskSpace, MachineLoad } from "../../contract/metrics/machine.ts";
+import type { DiskSpace } from "../../contract/metrics/disk-space.ts";
+import type { MachineLoad } from "../../contract/metrics/machine.ts";
 import type { HistogramSnapshot } from "../../kernel/histogram.ts";
 import type { FrameworkId, RoleName } from "../../kernel/ids.ts";
 import type { ClusterCounts } from "../../master/metrics/cluster-counts.ts";

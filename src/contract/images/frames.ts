@@ -11,6 +11,8 @@ export interface ImagesHeldFrame {
   readonly holds?: "uploads" | "both";
   /** A requested copy has failed. */
   readonly failed?: string;
+  /** The agent is short of space, and asks for the removal of uploads whose runs finished at least this long ago. */
+  readonly releasesAfterMs?: number;
 }
 
 /** Requests an `image-sources` frame. */
@@ -58,10 +60,14 @@ export type LaunchImages = readonly (readonly [reference: string, image: LaunchI
 
 export function isImageReport(frame: unknown): frame is ImageReport {
   if (!isMessageObject(frame)) return false;
-  const { kind, key, digest, digests, failed = "" } = frame;
+  const { kind, key, digest, digests, failed = "", releasesAfterMs = 0 } = frame;
   if (kind === "image-wanted") return isDigest(digest);
   return (
-    typeof key === "string" && typeof failed === "string" && Array.isArray(digests) && digests.every(isDigest)
+    typeof key === "string" &&
+    typeof failed === "string" &&
+    Number.isFinite(releasesAfterMs) &&
+    Array.isArray(digests) &&
+    digests.every(isDigest)
   );
 }
 

@@ -1,7 +1,14 @@
-// Classifies the free space of the disk that holds a data directory.
-import { statfs } from "node:fs/promises";
-import { DISK_FULL_BYTES, DISK_LOW_BYTES, DISK_LOW_FRACTION, DISK_RECOVERY_FACTOR } from "../limits.ts";
-import type { DiskSpace } from "./machine.ts";
+// Classifies the free space and inodes of the disk that holds a data directory.
+import {
+  DISK_FULL_BYTES,
+  DISK_FULL_INODE_FRACTION,
+  DISK_FULL_INODES,
+  DISK_LOW_BYTES,
+  DISK_LOW_FRACTION,
+  DISK_LOW_INODES,
+  DISK_RECOVERY_FACTOR,
+} from "../limits.ts";
+import { type DiskSpace, measureDisk } from "./disk-space.ts";
 
 export type DiskPressure = "none" | "low" | "full";
 
@@ -15,10 +22,23 @@ export function parseDiskPressure(value: unknown): DiskPressure {
 }
 
 /** @param previous leaving a level takes more free space than entering it, so a disk at a threshold does not flap */
-export function diskPressureOf({ freeBytes, sizeBytes }: DiskSpace, previous: DiskPressure = "none") {
-  if (freeBytes < DISK_FULL_BYTES * (previous === "full" ? DISK_RECOVERY_FACTOR : 1)) return "full";
-  const lowBytes = Math.min(sizeBytes * DISK_LOW_FRACTION, DISK_LOW_BYTES);
-  return freeBytes < lowBytes * (previous === "none" ? 1 : DISK_RECOVERY_FACTOR) ? "low" : "none";
+export function diskPressureOf(space: DiskSpace, previous: DiskPressure = "none"): DiskPressure {
+  const low = Math.min(space.sizeBytes * DISK_LOW_FRACTION, DISK_LOW_BYTES);
+  const ofSpace = levelOf(space.freeBytes, { low, full: DISK_FULL_BYTES }, previous);
+  const ofInodes = inodePressureOf(space, previous);
+  return ofSpace === "full" || ofInodes === "none" ? ofSpace : ofInodes;
+}
+
+export function inodePressureOf({ inodes }: DiskSpace, previous: DiskPressure = "none"): DiskPressure {
+  if (inodes === undefined) return "none";
+  const low = Math.min(inodes.total * DISK_LOW_FRACTION, DISK_LOW_INODES);
+  const full = Math.min(inodes.total * DISK_FULL_INODE_FRACTION, DISK_FULL_INODES);
+  return levelOf(inodes.free, { low, full }, previous);
+}
+
+function levelOf(free: number, below: Record<"low" | "full", number>, previous: DiskPressure): DiskPressure {
+  if (free < below.full * (previous === "full" ? DISK_RECOVERY_FACTOR : 1)) return "full";
+  return free < below.low * (previous === "none" ? 1 : DISK_RECOVERY_FACTOR) ? "low" : "none";
 }
 
 /**
@@ -30,8 +50,7 @@ export function createDiskGauge(directory: string): () => DiskStatus | null {
   let isMeasuring = false;
   async function measure(): Promise<void> {
     isMeasuring = true;
-    const stats = await statfs(directory).catch(() => null);
-    const space = stats && { sizeBytes: stats.blocks * stats.bsize, freeBytes: stats.bavail * stats.bsize };
+    const space = await measureDisk(directory).catch(() => null);
     latest = space && { ...space, pressure: diskPressureOf(space, latest?.pressure) };
     isMeasuring = false;
   }

@@ -1,6 +1,6 @@
 // Host metrics, shared by masters and agents.
-import { statfs } from "node:fs/promises";
 import { availableParallelism, freemem, loadavg, totalmem } from "node:os";
+import { type DiskSpace, measureDisk } from "./disk-space.ts";
 import { gauge, type MetricFamily } from "./metric.ts";
 
 /** Timeout for statfs, which never returns on a hung disk. Milliseconds. */
@@ -12,12 +12,6 @@ export interface MachineLoad {
   readonly memTotalBytes: number;
   readonly memFreeBytes: number;
   readonly load: readonly number[];
-}
-
-export interface DiskSpace {
-  readonly sizeBytes: number;
-  /** Available to unprivileged processes. */
-  readonly freeBytes: number;
 }
 
 export function machineLoad(): MachineLoad {
@@ -35,10 +29,7 @@ export async function diskSpace(dir: string): Promise<DiskSpace | null> {
   const timeout = new Promise<null>((resolve) => {
     timer = setTimeout(() => resolve(null), STATFS_TIMEOUT_MS);
   });
-  const lookup = statfs(dir).then(
-    ({ blocks, bavail, bsize }) => ({ sizeBytes: blocks * bsize, freeBytes: bavail * bsize }),
-    () => null,
-  );
+  const lookup = measureDisk(dir).catch(() => null);
   const space = await Promise.race([lookup, timeout]);
   clearTimeout(timer);
   return space;
@@ -67,21 +58,6 @@ export function machinePrometheusMetrics(
   disk: DiskSpace | null,
 ): readonly MetricFamily[] {
   const [load1 = 0, load5 = 0, load15 = 0] = load;
-  const diskMetrics =
-    disk === null
-      ? []
-      : [
-          gauge(
-            "tepui_disk_size_bytes",
-            "Size of the file system that holds the data directory.",
-            disk.sizeBytes,
-          ),
-          gauge(
-            "tepui_disk_free_bytes",
-            "Free space on the file system that holds the data directory.",
-            disk.freeBytes,
-          ),
-        ];
   return [
     gauge("tepui_machine_cpus", "Number of CPUs of this machine.", cpus),
     gauge("tepui_machine_load", "Load average of this machine.", [
@@ -91,6 +67,20 @@ export function machinePrometheusMetrics(
     ]),
     gauge("tepui_machine_memory_bytes", "Total memory of this machine.", memTotalBytes),
     gauge("tepui_machine_memory_free_bytes", "Free memory of this machine.", memFreeBytes),
-    ...diskMetrics,
+    ...(disk === null ? [] : diskMetrics(disk)),
+  ];
+}
+
+function diskMetrics({ sizeBytes, freeBytes, inodes }: DiskSpace): readonly MetricFamily[] {
+  const subject = "the file system that holds the data directory";
+  const space = [
+    gauge("tepui_disk_size_bytes", `Size of ${subject}.`, sizeBytes),
+    gauge("tepui_disk_free_bytes", `Free space on ${subject}.`, freeBytes),
+  ];
+  if (inodes === undefined) return space;
+  return [
+    ...space,
+    gauge("tepui_disk_inodes", `Inodes of ${subject}.`, inodes.total),
+    gauge("tepui_disk_free_inodes", `Free inodes of ${subject}.`, inodes.free),
   ];
 }

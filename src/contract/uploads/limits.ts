@@ -22,3 +22,5 @@ export const UPLOAD_ARCHIVE_BYTES_MAX = UPLOAD_BYTES_MAX + UPLOAD_ENTRIES_MAX * 
 export const UPLOAD_SWEEP_MS = 2 * 60_000;
 /** At this interval, an agent deletes its copies of the uploads that enough other agents keep. */
 export const UPLOAD_CACHE_MS = 10 * 60_000;
+/** How long an agent that is short of space waits for the leader to remove uploads of finished runs. */
+export const UPLOAD_RELEASE_WAIT_MS = 1_000;

@@ -15,9 +15,11 @@ import {
   storeKeyOf,
   storeValueOf,
 } from "./core/store-entries.ts";
+import { namespaceOfJob } from "./core/store-room.ts";
 import { jobsOwnership } from "./ownership.ts";
 import { newTaskPlacement } from "./place-task.ts";
 import { createCalendar } from "./schedule/calendar.ts";
+import { lacksUpload } from "./uploads.ts";
 
 const FRAMEWORK_NAME = "jobs";
 
@@ -26,7 +28,7 @@ export interface JobsFrameworkOptions extends Pick<JobsPorts, "extendTasks"> {
   readonly scheduler: Omit<SchedulerSettings, "name">;
   /** Shared with the services. */
   readonly secrets: Pick<SecretCache, "find" | "ready">;
-  readonly namespaces: Pick<NamespaceCache, "ready" | "watch">;
+  readonly namespaces: Pick<NamespaceCache, "ready" | "watch" | "current">;
 }
 
 export function jobsFramework({
@@ -62,7 +64,13 @@ export function jobsFramework({
         (next) => void jobs.handle({ kind: "namespaces", namespaces: next }).catch(() => undefined),
       );
       return {
-        core: jobs,
+        core: {
+          ...jobs,
+          lacksUpload({ jobId, work }) {
+            const name = namespaceOfJob(jobId);
+            return lacksUpload(scheduler, namespaces.current.policies.has(name) ? name : "", work);
+          },
+        },
         roles: jobs.state().offerControl.roles,
         async handle(input) {
           if (input.kind === "subscribed" || input.kind === "offers" || input.kind === "status")

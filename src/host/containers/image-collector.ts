@@ -1,6 +1,7 @@
-// Removes unused images when containerd's disk is nearly full.
-import { statfs } from "node:fs/promises";
+// Removes unused images, least recently used first, when containerd's disk is short of space or inodes.
 import type { Agent } from "../../agents/agent-types.ts";
+import { DISK_RECOVERY_FACTOR } from "../../contract/limits.ts";
+import { freeFractionOf, measureDisk } from "../../contract/metrics/disk-space.ts";
 import type { Clock, Logger, Timer } from "../../kernel/ports.ts";
 
 export interface ImageGcOptions {
@@ -21,11 +22,14 @@ export function startImageCollector(
   logger: Logger,
 ): () => void {
   let timer: Timer | null = null;
+  const free = async () => freeFractionOf(await measureDisk(dir));
+  // The collection of sandboxes may keep the same disk just above the headroom, so images must not wait for that.
+  const needsRoom = async () => (await free()) < headroom * DISK_RECOVERY_FACTOR;
   const check = async (): Promise<void> => {
-    const { bavail, blocks } = await statfs(dir);
-    if (bavail >= headroom * blocks) return;
-    const images = await agent.pruneImages(excluded);
-    logger.info("images pruned", { images: images.length, freeBefore: bavail / blocks });
+    if (!(await needsRoom())) return;
+    const freeBefore = await free();
+    const images = await agent.pruneImages(excluded, needsRoom);
+    if (images.length > 0) logger.info("images pruned", { images: images.length, freeBefore });
   };
   const schedule = (): void => {
     timer = clock.after(intervalMs, () => {

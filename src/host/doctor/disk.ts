@@ -4,8 +4,9 @@ import { constants, existsSync } from "node:fs";
 import { type FileHandle, open, unlink } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { diskPressureOf } from "../../contract/metrics/disk-pressure.ts";
-import { type DiskSpace, diskSpace } from "../../contract/metrics/machine.ts";
+import { diskPressureOf, inodePressureOf } from "../../contract/metrics/disk-pressure.ts";
+import type { DiskSpace } from "../../contract/metrics/disk-space.ts";
+import { diskSpace } from "../../contract/metrics/machine.ts";
 import { errorMessage, hasCode } from "../../kernel/errors.ts";
 import { type Daemon, severityFor } from "./daemon.ts";
 import { type Finding, finding, needsRoot } from "./finding.ts";
@@ -16,12 +17,18 @@ const O_TMPFILE = 0o20000000 | constants.O_DIRECTORY;
 const SAMPLE = Buffer.alloc(4_096, 1);
 
 /** @param subject the directory or the machine */
-export function checkFreeSpace(subject: string, { freeBytes, sizeBytes }: DiskSpace): Finding {
+export function checkFreeSpace(subject: string, space: DiskSpace): Finding {
+  const { freeBytes, sizeBytes, inodes } = space;
   const gib = (bytes: number) => (bytes / 1024 ** 3).toFixed(1);
   const message = `${subject} has ${gib(freeBytes)} of ${gib(sizeBytes)} GiB free`;
-  const pressure = diskPressureOf({ freeBytes, sizeBytes });
+  const pressure = diskPressureOf(space);
   if (pressure === "none") return finding("disk", "ok", message);
-  return finding("disk", pressure === "full" ? "failure" : "warning", message, {
+  const severity = pressure === "full" ? "failure" : "warning";
+  if (inodes !== undefined && inodePressureOf(space) !== "none")
+    return finding("disk", severity, `${message}, and only ${inodes.free} of ${inodes.total} inodes`, {
+      fix: "Stop the tasks or remove the volumes that have many files, or enlarge the disk. du --inodes finds them.",
+    });
+  return finding("disk", severity, message, {
     fix: "Free space or enlarge the disk. See log-archive-bytes for a master and image-disk-headroom for an agent.",
   });
 }

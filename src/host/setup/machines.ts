@@ -2,6 +2,7 @@
 
 import { INSTALLED_AGENT_PORTS } from "../../contract/host-ports.ts";
 import { MASTER_DNS_NAMES } from "../../contract/known-masters.ts";
+import { DISK_LOW_FRACTION } from "../../contract/limits.ts";
 import { issueCertificate, type KeyPair } from "../../http/ca.ts";
 import { type Address, DEFAULT_PORTS, formatAddress } from "../../kernel/address.ts";
 import { BACKUP_COUNT_DEFAULT, BACKUP_INTERVAL_SECONDS_DEFAULT } from "../backups/limits.ts";
@@ -190,6 +191,7 @@ export async function agentFiles(
     runtime: isLocalMachine(machine) ? "process" : "auto",
     resources: INSTALLED_AGENT_PORTS,
     "enforce-container-disk-quota": true,
+    "image-disk-headroom": DISK_LOW_FRACTION,
     region: plan.region,
     ...TLS_SETTINGS,
     "authenticate-http-readonly": true,

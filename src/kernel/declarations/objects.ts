@@ -26,7 +26,8 @@ export interface StoredObject {
   readonly namespace: string | undefined;
 }
 
-export type Gauges = Readonly<Partial<Record<"store-used-mb" | "store-quota-mb", number>>>;
+/** With `finished-at-ms`, a wall-clock time, the uploads that the entry pins give way to live work. */
+export type Gauges = Readonly<Partial<Record<"store-used-mb" | "store-quota-mb" | "finished-at-ms", number>>>;
 
 export const OBJECT_SYNTAX = /^[a-z][a-z0-9-]*:./;
 export const GAUGE_SYNTAX = /^[a-z][a-z0-9-]*=-?\d+(\.\d+)?$/;

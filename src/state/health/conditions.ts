@@ -61,8 +61,8 @@ export const CONDITION_PREDICATES: Readonly<
     ConditionCleared: "no longer lags behind the leader",
   },
   "disk-low": {
-    ConditionRaised: "is low on disk space",
-    ConditionCleared: "is no longer low on disk space",
+    ConditionRaised: "is low on disk space or inodes",
+    ConditionCleared: "is no longer low on disk space or inodes",
   },
   "disk-full": { ConditionRaised: "has a full disk", ConditionCleared: "no longer has a full disk" },
   "dns-blocked": {

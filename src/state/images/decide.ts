@@ -9,6 +9,7 @@ import type { ClusterState } from "../model.ts";
 import { checkBoundChange } from "./bound-users.ts";
 import { applyImageEvent, hasTag, imagesOf } from "./catalog.ts";
 import { IMAGE_TAGS_MAX, OWNER_IMAGE_CONFIG_BYTES_MAX, OWNER_IMAGES_MAX } from "./limits.ts";
+import { displacedUploads, withoutIds } from "./room.ts";
 import { imagesMb } from "./size.ts";
 import { type ClusterImage, IMAGES_SINCE, type ImageCommand, type ImageEvent } from "./types.ts";
 
@@ -28,18 +29,28 @@ export function decideImages(state: ClusterState, command: ImageCommand): Decisi
   const after = events.reduce((images, event) => applyImageEvent(images, event, state.wall), before);
   const denial = command.unixUser === undefined ? null : checkBoundChange(command.unixUser, before, after);
   if (denial !== null) return rejected("operation-conflict", denial);
+  const { owner } = command;
+  const displaced = displacedUploads(state, owner, after, spareOf(before, command));
+  const kept = withoutIds(after, displaced);
   const excess =
-    checkLimits(after) ??
-    (command.kind === "add-images" ? checkSize(state, command.owner, before, after) : null);
-  if (excess !== null) return rejected("operation-conflict", excess + uploadsHint(after));
-  return events.length === 0 ? dropped() : accepted(events);
+    checkLimits(kept) ?? (command.kind === "add-images" ? checkSize(state, owner, before, kept) : null);
+  if (excess !== null) return rejected("operation-conflict", excess + uploadsHint(kept));
+  const removals = displaced.map((id): ImageEvent => ({ kind: "ImageRemoved", owner, id }));
+  return events.length === 0 ? dropped() : accepted([...removals, ...events]);
+}
+
+function spareOf(images: readonly ClusterImage[], command: ImageCommand): readonly string[] {
+  if (command.kind !== "add-images") return [];
+  const others = new Set(images.map(({ id }) => id));
+  for (const { id } of command.images) others.delete(id);
+  return command.spare?.filter((id) => others.has(id)) ?? [];
 }
 
 function uploadsHint(images: readonly ClusterImage[]): string {
   const uploads = images.filter(({ upload }) => upload !== undefined);
   return uploads.length === 0
     ? ""
-    : `\nThat includes ${imagesMb(uploads)} MB in ${uploads.length} uploads of jobs, which are removed with their jobs and runs`;
+    : `\nThat includes ${imagesMb(uploads)} MB in ${uploads.length} uploads that jobs or unfinished runs need. Wait for those runs, or use tepui job stop or tepui job rm`;
 }
 
 /** Returns the name of an image that is missing, or else the events. */
@@ -80,7 +91,7 @@ function checkSize(
         namespace,
         "images",
         maximum,
-        `Its images would take ${megabytes} MB. Remove or prune some`,
+        `Its images would take ${megabytes} MB. Remove some with tepui image prune or tepui image rm`,
       );
 }
 

@@ -32,7 +32,12 @@ export type ImageCommand = ImageChange & {
   /** That of the client's membership in the namespace. It is not stored. */
   readonly unixUser?: string | null;
 } & (
-    | { readonly kind: "add-images"; readonly images: readonly NewImage[] }
+    | {
+        readonly kind: "add-images";
+        readonly images: readonly NewImage[];
+        /** The ids of the uploads that may be removed to make room, in that order. */
+        readonly spare?: readonly string[];
+      }
     | { readonly kind: "tag-image"; readonly id: string; readonly tag: string }
     | { readonly kind: "untag-image"; readonly tag: string }
     | { readonly kind: "remove-images"; readonly ids: readonly string[] }

@@ -52,7 +52,7 @@ function problemsOf(
     state === "down" && problem(ifDown, `Master ${id} is down.`, since),
     state === "lagging" && problem("warning", `Master ${id} lags behind the leader.`, since),
     diskPressure === "full" && problem("critical", `Master ${id} has a full disk.`),
-    diskPressure === "low" && problem("warning", `Master ${id} is low on disk space.`),
+    diskPressure === "low" && problem("warning", `Master ${id} is low on disk space or inodes.`),
     isStale && problem("critical", `Master ${id} has no recent backup${cause}.`),
     !isStale && error !== null && problem("warning", `The last backup of master ${id} failed${cause}.`),
   ].filter((each) => each !== false);

@@ -27,7 +27,7 @@ import {
 import type { AgentCgroups } from "../cgroups/agent-cgroups.ts";
 import { removeEmptyParents } from "../cgroups/cgroups.ts";
 import { containerStatistics } from "../cgroups/statistics.ts";
-import { diskUsage } from "../disk-usage.ts";
+import { diskUsage, inodeUsage } from "../disk-usage.ts";
 import {
   RECONCILE_FIRST_MS,
   RECONCILE_MS_MAX,
@@ -435,17 +435,20 @@ class ContainerdRuntime implements Runtime {
     await this.#guarded(({ session }) => session.cgroups.resize(id, pid, limits));
   }
 
-  diskUsage({ id, sandbox, layer }: ContainerSpec, part?: "layer"): Promise<number> {
-    return this.#guarded(async ({ session, layers }) => {
-      const { connection, snapshotter } = session;
-      const [own, changed] = await Promise.all([
-        part === "layer" ? 0 : diskUsage(sandbox),
-        layer === undefined
-          ? connection.call(snapshotUsage, { snapshotter, key: id }).then(({ size }) => size)
-          : layers.size(layer.id),
-      ]);
-      return own + changed;
-    });
+  async diskUsage(spec: ContainerSpec, part?: "layer"): Promise<number> {
+    return (await this.#layerUsage(spec, "size")) + (part === "layer" ? 0 : await diskUsage(spec.sandbox));
+  }
+
+  async inodeUsage(spec: ContainerSpec): Promise<number> {
+    return (await this.#layerUsage(spec, "inodes")) + (await inodeUsage(spec.sandbox));
+  }
+
+  #layerUsage({ id, layer }: ContainerSpec, unit: "size" | "inodes"): Promise<number> {
+    return this.#guarded(async ({ session: { connection, snapshotter }, layers }) =>
+      layer === undefined
+        ? (await connection.call(snapshotUsage, { snapshotter, key: id }))[unit]
+        : await layers.size(layer.id, unit),
+    );
   }
 
   remove(id: ContainerId): Promise<void> {
@@ -465,9 +468,9 @@ class ContainerdRuntime implements Runtime {
     });
   }
 
-  pruneImages(excluded: readonly string[]): Promise<readonly string[]> {
+  pruneImages(excluded: readonly string[], needsRoom?: () => Promise<boolean>): Promise<readonly string[]> {
     return this.#guarded(async ({ session, layers }) =>
-      session.images.prune([...excluded, ...(await layers.list()).map(({ image }) => image)]),
+      session.images.prune([...excluded, ...(await layers.list()).map(({ image }) => image)], needsRoom),
     );
   }
 

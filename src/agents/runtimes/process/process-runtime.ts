@@ -28,7 +28,7 @@ import { peakMemoryIn, removeEmptyCgroups } from "../cgroups/cgroups.ts";
 import { createDelegation, type Delegation } from "../cgroups/delegation.ts";
 import { outOfMemoryIn } from "../cgroups/namespace-cgroups.ts";
 import { containerStatistics } from "../cgroups/statistics.ts";
-import { diskUsage } from "../disk-usage.ts";
+import { diskUsage, inodeUsage } from "../disk-usage.ts";
 import { SETTLE_POLL_MS, SETTLE_ROUNDS, SHIM_RECOVERY_GRACE_MS } from "../limits.ts";
 import { taskOomScoreAdj } from "../oom-score.ts";
 import { pause } from "../pause.ts";
@@ -349,6 +349,10 @@ class ProcessRuntime implements Runtime {
 
   async diskUsage({ sandbox }: ContainerSpec, part?: "layer"): Promise<number> {
     return part === "layer" ? 0 : await diskUsage(sandbox);
+  }
+
+  inodeUsage({ sandbox }: ContainerSpec): Promise<number> {
+    return inodeUsage(sandbox);
   }
 
   async remove(id: ContainerId): Promise<void> {

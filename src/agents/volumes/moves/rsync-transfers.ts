@@ -4,11 +4,12 @@ import { execFile } from "node:child_process";
 import { createHash, randomBytes } from "node:crypto";
 import { setMaxListeners } from "node:events";
 import { existsSync } from "node:fs";
-import { readFile, statfs, writeFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { join, resolve } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { promisify } from "node:util";
+import { measureDisk } from "../../../contract/metrics/disk-space.ts";
 import type { Trust } from "../../../http/client.ts";
 import { reservedOwner } from "../../../http/connections/owners.ts";
 import { connections } from "../../../http/connections/process-pool.ts";
@@ -108,7 +109,11 @@ export class RsyncTransfers implements VolumeTransfers {
       const changed = manifest.largeFiles.filter((file) => !copied.has(file.path));
       const updated = await largeFiles.update(changed, (file) => connect({ read: "blocks", file }), signal);
       const isCurrent = (file: string) => copied.has(file) || updated.has(file);
-      await checkSpace(dir, manifest.diskBytes - (await markStale(dir, isCurrent, signal)));
+      const presentBytes = await markStale(dir, isCurrent, signal);
+      // Hard links share a version. Later passes add few files.
+      const neededInodes =
+        presentBytes === 0 && copied.size === 0 ? new Set(manifest.versions.values()).size : 0;
+      await checkSpace(dir, manifest.diskBytes - presentBytes, neededInodes);
       // Looking for holes doubles rsync's work.
       const options = [...ONLY_DATA, "--info=progress2", ...(manifest.hasHoles ? ["--sparse"] : [])];
       // A task may have written to them again, and rsync would then read them in full.
@@ -139,11 +144,15 @@ async function* listFiles(dir: string, { isFinal, signal }: Shared): AsyncGenera
 }
 
 /** A volume without a size may hold far more than it has reserved. */
-async function checkSpace(dir: string, neededBytes: number): Promise<void> {
-  const { bavail, bsize } = await statfs(dir);
-  const [neededMb, freeMb] = [neededBytes, bavail * bsize].map((bytes) => Math.round(bytes / BYTES_PER_MB));
-  if (neededBytes > bavail * bsize)
+async function checkSpace(dir: string, neededBytes: number, neededInodes: number): Promise<void> {
+  const { freeBytes, inodes } = await measureDisk(dir);
+  const [neededMb, freeMb] = [neededBytes, freeBytes].map((bytes) => Math.round(bytes / BYTES_PER_MB));
+  if (neededBytes > freeBytes)
     throw new Error(`the volume needs ${neededMb} MB more on the target, which has ${freeMb} MB free for it`);
+  if (inodes !== undefined && neededInodes > inodes.free)
+    throw new Error(
+      `the volume needs ${neededInodes} more inodes on the target, which has ${inodes.free} free`,
+    );
 }
 
 function reportProgress(text: string, { onProgress }: CopyRequest): void {

@@ -72,10 +72,11 @@ export function imageCommand(): Command {
   add("rm", "remove tags, and delete an image with its last tag or by its ID", remove)
     .argument("<image...>", IMAGE_HELP)
     .option("--force", "also delete an image that a task runs");
-  add("prune", "delete untagged images that no task runs and no service version is pinned to", prune).option(
-    "--all",
-    "include images that have tags",
-  );
+  add(
+    "prune",
+    "delete untagged images that no task runs and no service version is pinned to, and the uploads of finished runs",
+    prune,
+  ).option("--all", "include images that have tags");
   return command;
 }
 

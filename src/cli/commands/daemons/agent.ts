@@ -119,7 +119,7 @@ export const settings: readonly Setting[] = [
   {
     flags: "--image-disk-headroom <share>",
     description:
-      "remove unused images when the free fraction of the disk under --image-dir falls below this, such as 0.1; they are pulled again " +
+      "remove unused images to keep at least this fraction of the space and inodes under --image-dir free, such as 0.1; they are pulled again " +
       "when needed",
     defaultText: "never remove images",
     parse: parseFraction,
@@ -136,7 +136,7 @@ export const settings: readonly Setting[] = [
   {
     flags: "--gc-disk-headroom <share>",
     description:
-      "remove the sandboxes of finished tasks, oldest first, while the free fraction of the disk under --work-dir is below this; 0 disables it",
+      "remove caches and the sandboxes and uploads of finished tasks, oldest first, when the free fraction of the space or inodes under --work-dir is below this; 0 disables it",
     default: 0.1,
     parse: (text) => (Number.parseFloat(text) === 0 ? 0 : parseFraction(text)),
   },

@@ -7,6 +7,7 @@ import { text as readStream } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { Command } from "commander";
+import { DISK_LOW_FRACTION } from "../../../contract/limits.ts";
 import { replaceFile } from "../../../files/replace.ts";
 import {
   configuredResources,
@@ -151,6 +152,7 @@ async function settingsText(invitation: string, flags: AgentSettings): Promise<s
     print(`containerd is not installed, so this agent cannot run images. Install it, then restart ${UNIT}.`);
   const agent = {
     listen: ip?.includes(":") === true ? "::" : "0.0.0.0",
+    "image-disk-headroom": DISK_LOW_FRACTION,
     ...overrides,
     resources: withInstalledPorts(resources),
     "work-dir": WORK_DIR,

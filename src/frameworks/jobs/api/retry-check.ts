@@ -1,13 +1,13 @@
 // Tells a client whether it may retry a run, by passing a retry through the real checks to a core that does nothing.
 import { ok } from "../../../kernel/result.ts";
-import { json } from "../../shared/api/reply.ts";
+import { json, message } from "../../shared/api/reply.ts";
 import type { RequestScope } from "../../shared/api/route.ts";
 import type { RejectionBody } from "../../shared/definitions/rejection.ts";
 import type { Run } from "../core/model.ts";
 import type { RunningJobs } from "../core/ports.ts";
 import { JobForbidden, restrictedJobs } from "./authorization.ts";
 import type { JobsHandler } from "./context.ts";
-import { getRun } from "./metronome.ts";
+import { getRun, retryRun } from "./metronome.ts";
 import { namespacedJobs } from "./namespaces.ts";
 
 export interface RetryCheck {
@@ -19,6 +19,17 @@ export const getRunOrCheck: JobsHandler = async (jobs, request, scope) => {
   const run = jobs.state().runs.get(request.params.run ?? "")?.run;
   if (run === undefined || request.query.get("check") !== "retry") return getRun(jobs, request);
   return json({ retryRefusal: await refusalOf(jobs, run, scope) } satisfies RetryCheck);
+};
+
+/** A retry without the run's files could only fail, and would replace the run's result. */
+export const retryIfUploaded: JobsHandler = async (jobs, request) => {
+  const run = jobs.state().runs.get(request.params.run ?? "")?.run;
+  return run?.end !== undefined && (await jobs.lacksUpload?.(run))
+    ? message(
+        409,
+        `the upload of run ${run.id} was pruned, or removed to make room. Submit the directory again`,
+      )
+    : await retryRun(jobs, request);
 };
 
 async function refusalOf(jobs: RunningJobs, run: Run, { rights, namespaces }: RequestScope) {

@@ -13,7 +13,7 @@ import type { JobsHandler, JobsRoute } from "./context.ts";
 import { getJobDefinition, postJobDefinition } from "./definitions.ts";
 import * as metronome from "./metronome.ts";
 import { namespacedJobs } from "./namespaces.ts";
-import { getRunOrCheck } from "./retry-check.ts";
+import { getRunOrCheck, retryIfUploaded } from "./retry-check.ts";
 import { deleteRuns, getRuns, postSubmission, stopRuns, updateRuns } from "./runs.ts";
 
 type Row = readonly [method: JobsRoute["method"], path: string, handle: JobsHandler];
@@ -33,7 +33,7 @@ const METRONOME: readonly Row[] = [
   ["POST", "/v1/jobs/{id}/runs", metronome.postRun],
   ["GET", "/v1/jobs/{id}/runs/{run}", getRunOrCheck],
   ["POST", "/v1/jobs/{id}/runs/{run}/actions/stop", metronome.stopRun],
-  ["POST", "/v1/jobs/{id}/runs/{run}/actions/retry", metronome.retryRun],
+  ["POST", "/v1/jobs/{id}/runs/{run}/actions/retry", retryIfUploaded],
   ["GET", "/v1/queue", metronome.getQueue],
   ["POST", "/v0/scheduled-jobs", metronome.postJob],
   ["PUT", "/v0/scheduled-jobs/{id}", metronome.putScheduledJob],

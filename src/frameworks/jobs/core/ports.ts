@@ -109,6 +109,8 @@ export interface RunningJobs {
   update(run: Pick<Run, "id" | "jobId">, update: RunUpdate): Promise<Result<Run, JobRejection>>;
   /** Deletes a finished submission. */
   removeSubmission(run: Pick<Run, "id" | "jobId">): Promise<Result<Run, JobRejection>>;
+  /** Whether the masters have removed a directory that was uploaded for the run. */
+  lacksUpload?(run: Run): Promise<boolean>;
   /** Repeats the tasks of the run that have not succeeded. */
   retry(run: Pick<Run, "id" | "jobId">, retry: Retry): Promise<Result<Run, JobRejection>>;
   /** Records a successful run without running anything, and triggers dependent jobs. */

@@ -8,7 +8,7 @@ import {
   needsVolumeOptions,
   SUBMISSIONS_FEATURE,
 } from "../../../kernel/declarations/entry.ts";
-import { declareObject } from "../../../kernel/declarations/objects.ts";
+import { declareGauges, declareObject } from "../../../kernel/declarations/objects.ts";
 import { decodeRecord, encodeRecord } from "../../runtime/records/codec.ts";
 import { fromStoredJob, toStoredJob } from "../definitions/stored.ts";
 import type { JobDefinition } from "../definitions/types.ts";
@@ -51,11 +51,12 @@ export function declarationOf(entry: JobsStoreEntry): Declaration {
     entry.kind === "job" ? [entry.id, entry.value.run] : [entry.value.jobId, entry.value.work];
   const uploads = run.artifacts.flatMap(({ uri }) => uploadIdOf(uri) ?? []);
   const [paths, images] = [[pathOfJob(jobId)], digestsIn([run.docker?.image, run.ucr?.image.id, ...uploads])];
-  const { isSubmission, hold }: Partial<Run> = entry.kind === "run" ? entry.value : {};
+  const { isSubmission, hold, end }: Partial<Run> = entry.kind === "run" ? entry.value : {};
   return {
     paths,
     ...((entry.kind === "job" || isSubmission) && declareObject("job", jobId)),
     ...(images.length > 0 && { images }),
+    ...(uploads.length > 0 && end && declareGauges({ "finished-at-ms": Math.ceil(end.at) })),
     ...needsVolumeOptions(jobUsesVolumeOptions(run)),
     ...((isSubmission ?? hold ?? uploads.length > 0) && { needs: [SUBMISSIONS_FEATURE] }),
   };

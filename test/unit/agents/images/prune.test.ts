@@ -32,3 +32,11 @@ test("keeps the images that are excluded, used or needed, and waits only for the
   expect(deletions).toEqual(removed.map((name) => ({ name, sync: name === "oldest" })));
   expect(listings).toEqual([{ filters: [] }, { filters: [] }]);
 });
+
+test("for room, removes the least recently used images until it suffices", async () => {
+  const images = ["2", "3", "1"].map((name) => ({ name }));
+  const connection = { call: async () => ({ images }), readStream: () => [] } as never;
+  let missing = 2;
+  const options = { connection, excluded: [], isNeeded: () => false, unusedMs: Number };
+  expect(await pruneImages({ ...options, needsRoom: async () => --missing > 0 })).toEqual(["3", "2"]);
+});

@@ -17,7 +17,9 @@ test.each([
   onTestFinished(() => rm(directory, { recursive: true }));
   const upload = (size: number) => {
     const bytes = encode(Buffer.alloc(size));
-    return withUpload(directory, Readable.from([bytes.subarray(0, 1), bytes.subarray(1)]), stat, LIMIT);
+    return withUpload(directory, Readable.from([bytes.subarray(0, 1), bytes.subarray(1)]), stat, {
+      bytesMax: LIMIT,
+    });
   };
   expect(await upload(LIMIT)).toMatchObject({ size: LIMIT });
   await expect(upload(LIMIT + 1)).rejects.toMatchObject({ status: 413 });

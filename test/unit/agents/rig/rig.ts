@@ -154,7 +154,7 @@ export class Rig {
       },
       remove: async (path) => void this.removedSandboxes.push(path),
       usage: async () => this.sandboxBytes,
-      freeFraction: async () => this.freeFraction(),
+      space: async () => ({ sizeBytes: 1e9, freeBytes: 1e9 * this.freeFraction() }),
     };
   }
 }

@@ -103,3 +103,16 @@ test("the agent does not log through a symlink", async () => {
   await logToSandbox(sandbox, "line");
   expect(await readdir(outside)).toEqual([]);
 });
+
+test("the directories of an executor and a framework go with their last sandbox", async () => {
+  const work = await workDir();
+  const [sandboxes, frameworks] = [createHostSandboxes(work), "slaves/S0/frameworks"];
+  const path = (framework: string, run: number) => `${frameworks}/${framework}/executors/E/runs/${run}`;
+  for (const each of [path("F", 1), path("F", 2), path("old", 1)]) await sandboxes.create(each, null);
+  await rm(join(work, path("old", 1)), { recursive: true });
+  await sandboxes.removeLeftovers?.(() => false);
+  await sandboxes.remove(path("F", 1));
+  expect((await readdir(join(work, path("F", 2), ".."))).sort()).toEqual(["2", "latest"]);
+  await sandboxes.remove(path("F", 2));
+  expect(await readdir(join(work, frameworks))).toEqual([]);
+});

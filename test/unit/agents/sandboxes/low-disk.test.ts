@@ -14,7 +14,7 @@ test("removes the oldest sandboxes until the headroom is free, and spares recent
   await rig.clock.advance(120_000);
   expect(removed()).toEqual([]);
 
-  rig.freeFraction = () => 0.06 * rig.removedSandboxes.length;
+  rig.freeFraction = () => 0.07 * rig.removedSandboxes.length;
   await rig.clock.advance(20_000);
   expect(removed()).toEqual(["first", "second"]);
   expect(agent.status().sandboxesKept).toBe(1);

@@ -1,7 +1,7 @@
 // Which images count as used, and when the leader removes an unused upload.
 import { expect, test, vi } from "vitest";
 import { UploadSweeper } from "../../../../src/api/images/upload-sweeper.ts";
-import { pinnedDigests, runningImages } from "../../../../src/api/images/usage.ts";
+import { pinnedDigests, runningImages, spareUploads } from "../../../../src/api/images/usage.ts";
 import { UPLOAD_SWEEP_MS } from "../../../../src/contract/uploads/limits.ts";
 import { namespaceOwner } from "../../../../src/kernel/namespaced-names.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
@@ -114,4 +114,25 @@ test("sets no timer without uploads", async () => {
   const after = vi.spyOn(context.clock, "after");
   await sweep();
   expect(after).not.toHaveBeenCalled();
+});
+
+test("an upload is spare once all its runs have finished, unless it was just uploaded again", () => {
+  const finished = (at: number, ...images: string[]) => ({ images, gauges: [`finished-at-ms=${at}`] });
+  const entries = [
+    { images: ["shared"] },
+    finished(30, "late", "shared", "again", "image"),
+    finished(20, "early"),
+  ];
+  const uploads = Object.entries({ late: 1, early: 2, shared: 1, again: 40, new: 41 });
+  const images = [{ id: "image" }, ...uploads.map(([id, updatedAt]) => ({ id, updatedAt, upload: {} }))];
+  const state = {
+    ...BASE,
+    stores: { all: new Map([store("kim", "own", ...entries)]) },
+    images: new Map([["kim", { images }]]),
+  };
+  const spare = (wallMs: number, ageMs?: number) =>
+    spareUploads(state as never, "kim", wallMs, ageMs).map(({ id }) => id);
+  expect(spare(50)).toEqual(["early", "late"]);
+  expect(spare(50, 25)).toEqual(["early"]);
+  expect(spare(41 + UPLOAD_SWEEP_MS)).toEqual(["early", "late", "again", "new"]);
 });

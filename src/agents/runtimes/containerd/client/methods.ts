@@ -348,7 +348,7 @@ export const removeSnapshot = method<SnapshotKey, Empty>(
   "Empty",
 );
 /** The size of the snapshot's own changes, in bytes. */
-export const snapshotUsage = method<SnapshotKey, { readonly size: number }>(
+export const snapshotUsage = method<SnapshotKey, { readonly size: number; readonly inodes: number }>(
   snapshots,
   "Usage",
   "SnapshotUsageRequest",

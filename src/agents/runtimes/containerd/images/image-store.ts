@@ -26,7 +26,7 @@ import {
   privateName,
   publicName,
 } from "./private-names.ts";
-import { pruneImages } from "./prune.ts";
+import { type PruneOptions, pruneImages } from "./prune.ts";
 import { pullImage } from "./pull.ts";
 import { type ProgressListener, PullProgress } from "./pull-progress.ts";
 import type { RegistrySettings } from "./registry/repository.ts";
@@ -71,7 +71,7 @@ export interface ImageStore {
    * Removes unused images.
    * @returns their names
    */
-  prune(excluded: readonly string[]): Promise<readonly string[]>;
+  prune(excluded: readonly string[], needsRoom?: () => Promise<boolean>): Promise<readonly string[]>;
   /** Aborts all pulls in progress. */
   close(): void;
 }
@@ -160,7 +160,7 @@ export function createImageStore(
     ensureHeld: (reference, image, withoutSlot) =>
       ensureHeld({ find: findOnce, peers }, reference, image, withoutSlot),
     cluster: new ContainerdImages({ connection, snapshotter, platform, registries, http, slots }),
-    prune: (excluded) => prune(connection, excluded, usedMs, peers),
+    prune: (excluded, needsRoom) => prune({ connection, excluded, needsRoom }, usedMs, peers),
     close: () => closing.abort(),
   };
 }
@@ -189,8 +189,7 @@ async function ensureHeld(
 
 /** @param usedMs when each image was last used */
 async function prune(
-  connection: Connection,
-  excluded: readonly string[],
+  options: Pick<PruneOptions, "connection" | "excluded" | "needsRoom">,
   usedMs: Map<string, number>,
   peers: ImagePeers | undefined,
 ): Promise<readonly string[]> {
@@ -199,7 +198,9 @@ async function prune(
     if (digest !== undefined && peers?.isKept(digest) !== false) return true;
     return performance.now() - (usedMs.get(name) ?? Number.NEGATIVE_INFINITY) < IMAGE_IN_USE_MS;
   };
-  const removed = await pruneImages({ connection, excluded, isNeeded });
+  const nowMs = performance.now();
+  const unusedMs = (name: string) => nowMs - (usedMs.get(name) ?? 0);
+  const removed = await pruneImages({ ...options, isNeeded, unusedMs });
   for (const name of removed) usedMs.delete(name);
   peers?.onPruned(removed.flatMap((name) => digestOfClusterName(name) ?? []));
   return removed;

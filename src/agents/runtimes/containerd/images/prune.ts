@@ -1,6 +1,7 @@
 // Removes unused images. containerd's garbage collector then frees their content and snapshots.
 
 import { isArchivePath, normalizeReference } from "../../../../contract/container-options/image-reference.ts";
+import { dueForRemoval } from "../../../../kernel/retention/removal.ts";
 import type { Connection } from "../client/connection.ts";
 import { ignoreNotFound } from "../client/connection.ts";
 import { deleteImage, type ListedContainer, listImages, streamContainers } from "../client/methods.ts";
@@ -12,6 +13,9 @@ export interface PruneOptions {
   readonly excluded: readonly string[];
   /** Whether the cluster relies on the image, or a container may be about to be created from it. */
   readonly isNeeded: (image: string) => boolean;
+  readonly unusedMs?: (image: string) => number;
+  /** Called after each removal. Without it, all unused images go. */
+  readonly needsRoom?: (() => Promise<boolean>) | undefined;
 }
 
 /**
@@ -22,6 +26,8 @@ export async function pruneImages({
   connection,
   excluded,
   isNeeded,
+  unusedMs = () => 0,
+  needsRoom,
 }: PruneOptions): Promise<readonly string[]> {
   // List images before containers, so that an image added in between is not pruned.
   const { images } = await connection.call(listImages, { filters: [] });
@@ -32,9 +38,16 @@ export async function pruneImages({
   const unused = images
     .map(({ name }) => name)
     .filter((name) => !inUse.has(name) && !inUse.has(publicName(name)) && !isNeeded(name));
-  for (const [i, name] of unused.entries()) {
-    // The last deletion waits for garbage collection.
-    await ignoreNotFound(connection.call(deleteImage, { name, sync: i === unused.length - 1 }));
+  const removed: string[] = [];
+  let isShort = true;
+  for (const { item: name } of dueForRemoval(unused, unusedMs, { needsRoom: () => isShort })) {
+    // A launch may have asked for it during the earlier deletions.
+    if (isNeeded(name)) continue;
+    removed.push(name);
+    // A deletion waits for garbage collection if it is the last one, or if a measurement follows.
+    const sync = needsRoom !== undefined || removed.length === unused.length;
+    await ignoreNotFound(connection.call(deleteImage, { name, sync }));
+    isShort = (await needsRoom?.()) ?? true;
   }
-  return unused;
+  return removed;
 }

@@ -123,10 +123,10 @@ export class LayerStore implements ContainerFiles {
     return { id, ...owner, image, createdAt, ...(isRunning ? { containerId } : {}) };
   }
 
-  async size(id: string): Promise<number> {
+  async size(id: string, unit: "size" | "inodes" = "size"): Promise<number> {
     const { connection, snapshotter } = this.#session;
     const usage = connection.call(snapshotUsage, { snapshotter, key: this.#key(id) });
-    return (await orUndefined(usage))?.size ?? 0;
+    return (await orUndefined(usage))?.[unit] ?? 0;
   }
 
   remove(id: string): Promise<void> {

@@ -1,0 +1,27 @@
+// Measures a file system. It is out of room when either its space or its inodes are used up.
+import { statfs } from "node:fs/promises";
+
+export interface DiskSpace {
+  readonly sizeBytes: number;
+  /** Available to unprivileged processes. */
+  readonly freeBytes: number;
+  /** Omitted if the file system does not limit the number of files, as Btrfs does not. */
+  readonly inodes?: { readonly total: number; readonly free: number };
+}
+
+export async function measureDisk(directory: string): Promise<DiskSpace> {
+  const { blocks, bavail, bsize, files, ffree } = await statfs(directory);
+  return {
+    sizeBytes: blocks * bsize,
+    freeBytes: bavail * bsize,
+    ...(files > 0 && { inodes: { total: files, free: ffree } }),
+  };
+}
+
+/** Of the space or of the inodes, whichever is smaller. */
+export function freeFractionOf({ sizeBytes, freeBytes, inodes }: DiskSpace): number {
+  return Math.min(
+    sizeBytes === 0 ? 1 : freeBytes / sizeBytes,
+    inodes === undefined ? 1 : inodes.free / inodes.total,
+  );
+}
