@@ -20,7 +20,8 @@ test.inProcessOnly(
   "fresh results stay in a full store, and older ones give way to a service",
   async (cluster) => {
     const submit = `job submit --name sweep --env TEXT=${"x".repeat(100_000)} -- true`;
-    const ids: string[] = [];
+    const ids = [(await kim.run(submit)).trim()];
+    await kim.run(`job wait ${ids[0]}`);
     while (ids.length < 11) ids.push((await kim.run(submit)).trim());
     await kim.run(`job wait ${ids.join(" ")}`);
     expect(await kim.fails(submit)).toMatch(/Delete unused .*submissions/);

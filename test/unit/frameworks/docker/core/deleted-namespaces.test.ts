@@ -11,7 +11,7 @@ test("the events and the build cache go with their namespace", async () => {
   const names = ["shop", "lab"];
   const fetch = async () => ({ policies: new Map(names.map((name) => [name, DEFAULT_WORKLOAD_POLICY])) });
   const namespaces = new NamespaceCache({ fetch } as never);
-  const events = createEventLog({ wallMs: () => 0 });
+  const events = createEventLog({ wallMs: () => 0 as never });
   const table = openTables(DOCKER_RECORDS, [], async () => undefined);
   forgetDeletedNamespaces({ namespaces, events, table, signal: new AbortController().signal });
   await namespaces.refresh();
