@@ -56,6 +56,14 @@ groups:
           summary: "{{ $value | humanizePercentage }} of the disk of {{ $labels.instance }} is free"
           description: A master exits when its disk is full. An agent cannot run tasks that write to disk.
 
+      - alert: TepuiInodesLow
+        expr: tepui_disk_free_inodes / tepui_disk_inodes < 0.1
+        for: 5m
+        labels: { severity: page }
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the inodes of {{ $labels.instance }} are free"
+          description: Without inodes, no file can be created. Find the tasks or volumes that have many files with du --inodes.
+
       - alert: TepuiAgentsUnreachable
         expr: max(tepui_agents{state="unreachable"} and on (instance) tepui_master_leading == 1) > 0
         for: 1m

@@ -60,6 +60,8 @@ tests:
       - { series: 'tepui_master_failures_total{instance="m1", cause="bug"}', values: "0x20 1x10" }
       - { series: 'tepui_disk_free_bytes{instance="a1"}', values: "5x30" }
       - { series: 'tepui_disk_size_bytes{instance="a1"}', values: "100x30" }
+      - { series: 'tepui_disk_inodes{instance="a1"}', values: "100x30" }
+      - { series: 'tepui_disk_free_inodes{instance="a1"}', values: "5x30" }
       - { series: 'tepui_log_append_seconds_bucket{instance="m1", le="1"}', values: "0x30" }
       - { series: 'tepui_log_append_seconds_bucket{instance="m1", le="2.5"}', values: "0+60x30" }
       - { series: 'tepui_log_append_seconds_bucket{instance="m1", le="+Inf"}', values: "0+60x30" }
@@ -81,6 +83,7 @@ tests:
           - { labels: '{alertname="TepuiSyncFailed"}', value: 1 }
           - { labels: '{alertname="TepuiMasterFailed"}', value: 1 }
           - { labels: '{alertname="TepuiDiskNearlyFull"}', value: 1 }
+          - { labels: '{alertname="TepuiInodesLow"}', value: 1 }
           - { labels: '{alertname="TepuiAgentRemovalLimited"}', value: 1 }
           - { labels: '{alertname="TepuiLogSlow"}', value: 1 }
           - { labels: '{alertname="TepuiArchiveFails"}', value: 1 }

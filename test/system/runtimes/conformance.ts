@@ -379,6 +379,7 @@ export function describeRuntime(config: ConformanceCase): void {
       await watched.runtime.launch(spec);
       await eventually(async () => ((await watched.runtime.diskUsage?.(spec)) ?? 0) >= 5_000_000);
       expect(await watched.runtime.diskUsage?.(spec)).toBeLessThan(5_200_000);
+      expect(await watched.runtime.inodeUsage?.(spec)).toSatisfy((inodes) => inodes > 1 && inodes < 1_000);
     });
 
     test("SIGTERM reaches every process of the container", async () => {

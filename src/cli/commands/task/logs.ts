@@ -74,7 +74,9 @@ async function logs(taskName: string, flags: LogsFlags): Promise<void> {
   const sandbox = { agent: address, path: task.sandbox };
   if (flags.follow === true) await follow(sandbox, reader, task.id);
   else if (!(await reader.copy(sandbox)))
-    throw new Error(`the sandbox of task ${task.id} no longer exists on agent ${address}`);
+    throw new Error(
+      `the sandbox of task ${task.id} no longer exists on agent ${address}, which removes sandboxes after a week, or earlier if it needs the room`,
+    );
   printer.end();
 }
 

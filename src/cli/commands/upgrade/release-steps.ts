@@ -199,6 +199,12 @@ export const RELEASE_STEPS: readonly ReleaseStep[] = [
     text: "These services have one instance, but can have two writers on their shared storage. For one writer, run tepui service update NAME --label TEPUI_SHARED_VOLUMES=false, which restarts the instance.",
     find: async ({ apps }) => (await apps()).filter(mayHaveTwoWriters).map(({ id }) => id),
   },
+  {
+    since: 14,
+    when: "after",
+    text: 'Add "image-disk-headroom": 0.1 to the settings of the agents that use containerd, and restart them. Otherwise they never remove the images that they have pulled.',
+    find: hasRemoteAgents,
+  },
 ];
 
 function mayHaveTwoWriters(app: Workload): boolean {
