@@ -21,6 +21,7 @@ test.each([
   ["MIG", [], ["b"]],
   ["--ip", false, true],
   ["emulator", false, true],
+  ["image-disk-headroom", false, true],
   ["rtprio", [], ["lab", "homes"]],
   ["host-mounts", [], ["homes"]],
 ])("the step about %s", async (words, inEmpty, inBusy) => {
