@@ -20,6 +20,7 @@ import { handleVerdict } from "./instances/replacement-checks.ts";
 import { handleOffers } from "./offers/offers.ts";
 import { requestOffers, reviveOrSuppress } from "./offers/revive.ts";
 import { handlePreemptionNotice, handleRescindedNotice } from "./preemption/notice.ts";
+import { forgetDeletedNamespaces } from "./state/deleted-namespaces.ts";
 import { confineRoles } from "./state/namespace-roles.ts";
 import { pruneFormerSpecs } from "./state/versions.ts";
 import { instanceIdOf } from "./tasks/find-task.ts";
@@ -75,6 +76,7 @@ export function handleInput(core: Core, input: Input): void {
       handleReadinessResult(core, input);
       break;
     case "namespaces":
+      forgetDeletedNamespaces(core, input.namespaces);
       setNamespaces(core, input.namespaces);
       core.offerControl.onNamespaces(input.namespaces.policies);
       pruneFormerSpecs(core, input.namespaces);

@@ -78,6 +78,8 @@ export function recordRecovery(core: Core, specId: PathId): void {
 }
 
 function saveFailure(core: Core, specId: PathId, failure: RecordedFailure): void {
+  // Only the deletion of a run spec removes its failure.
+  if (!core.state.specs.has(specId)) return;
   core.state.lastFailures.set(specId, failure);
   persist(core, { kind: "failure", id: specId, value: failure });
 }

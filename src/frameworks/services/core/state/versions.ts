@@ -60,16 +60,22 @@ export function storeDeletion(core: Core, id: PathId, deletedAt: string): void {
 
 /** Drops the history of the oldest deleted run specs that have no instances left, from the namespaces that have most. */
 export function pruneDeletedSpecs(core: Core): void {
-  const { versions, specs, instancesOf: members } = core.state;
+  const { versions, specs } = core.state;
   const surplus = versions.size - specs.size - DELETED_SPECS_MAX;
   if (surplus <= 0) return;
-  const unused = [...versions.keys()].filter(
-    (id) => !specs.has(id) && !members.has(id) && !core.deploymentOf.has(id),
-  );
+  const unused = [...versions.keys()].filter((id) => isOnlyHistory(core, id));
   const count = Math.max(0, unused.length - surplus);
   const kept = new Set(takeInTurns(unused.toReversed(), count, (id) => namespaceOf(id, core.namespaces)));
-  for (const id of unused.filter((each) => !kept.has(each)))
-    for (const version of [...(versions.get(id)?.keys() ?? [])]) deleteVersion(core, id, version);
+  for (const id of unused.filter((each) => !kept.has(each))) deleteHistory(core, id);
+}
+
+/** Whether the run spec was deleted, and no instance or deployment needs its versions. */
+export function isOnlyHistory({ state, deploymentOf }: Core, id: PathId): boolean {
+  return !state.specs.has(id) && !state.instancesOf.has(id) && !deploymentOf.has(id);
+}
+
+export function deleteHistory(core: Core, id: PathId): void {
+  for (const version of [...(core.state.versions.get(id)?.keys() ?? [])]) deleteVersion(core, id, version);
 }
 
 /** Drops the history of the run specs that an earlier namespace of the same name deleted. */
@@ -113,8 +119,7 @@ function dispensableVersions(core: Core, id: PathId): readonly string[] {
   const history = [...(core.state.versions.get(id)?.values() ?? [])];
   const [current, instances] = [core.state.specs.get(id), instancesOf(core, id)];
   const deployment = deploymentFor(core, id);
-  if (current === undefined && deployment === undefined && instances.length === 0)
-    return history.map(versionOf);
+  if (isOnlyHistory(core, id)) return history.map(versionOf);
   const older = history.filter((each) => current !== undefined && versionOf(each) < versionOf(current));
   const needed = [
     ...[current, history.at(-1), deployment?.before.get(id), deployment?.after.get(id)],

@@ -46,6 +46,15 @@ describe("the instance count", () => {
 });
 
 describe("an instance", () => {
+  test("leaves no failure if it fails after its app was deleted", async () => {
+    const world = await running({ labels: { TEPUI_SHUTDOWN_DELAY_SECONDS: "30" } });
+    await world.change({ "/web": undefined });
+    world.cluster.setTaskState(world.tasksOf("/web")[0]?.info.task_id.value ?? "", "TASK_FAILED");
+    await world.clock.advance(SECOND);
+    const { instances, lastFailures } = world.services.state();
+    expect([instances.size, lastFailures.size]).toEqual([0, 0]);
+  });
+
   test("is relaunched under the same id with increasing backoff after a failure, and immediately after a requested kill", async () => {
     const world = await running({ backoffSeconds: 10, backoffFactor: 2 });
     const [task] = world.tasksOf("/web");

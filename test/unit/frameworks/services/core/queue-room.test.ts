@@ -103,3 +103,19 @@ test("a namespace with many services takes neither the demand nor the history of
   }
   expect(["/old", "/shop/a0"].map((id) => core.state.versions.has(id))).toEqual([true, false]);
 });
+
+test.each([true, false])(
+  "a deleted namespace leaves versions and groups only with a service: %s",
+  (hasService) => {
+    const core = start();
+    deploy(core, service("/shop/branch/web", 0));
+    if (!hasService) changeDesiredState(core, (desired) => ({ ...desired, specs: new Map() }));
+    finishStep(core);
+    handleInput(core, { kind: "namespaces", namespaces: { ...shop(), policies: new Map() } });
+    const deleted = finishStep(core).flatMap(({ entries }) =>
+      entries.filter(({ value }) => value === undefined),
+    );
+    expect(deleted.map(({ kind }) => kind)).toEqual(hasService ? [] : ["spec", "group", "group"]);
+    expect([core.state.versions.size, core.state.groups.size]).toEqual(hasService ? [1, 3] : [0, 1]);
+  },
+);
