@@ -31,6 +31,8 @@ export interface Remain {
   readonly id?: string;
   /** It also serves others, so only its own framework may remove it. */
   readonly isShared?: true;
+  /** The hostname of an unreachable agent on which it has a task. */
+  readonly unreachableOn?: string;
 }
 
 /** The body of /tepui/v1/namespaces/NAME/remains. */
@@ -44,10 +46,14 @@ export interface RemainsListing {
 /** Returns one `KIND: NAME, NAME` for each kind. */
 export function describeRemains(remains: readonly Remain[], namesMax = Infinity): readonly string[] {
   return REMAIN_KINDS.flatMap((kind) => {
-    const names = remains
-      .filter((each) => each.kind === kind)
-      .map(({ name }) => (kind === "jobs" ? jobName(name) : name));
+    const names = remains.filter((each) => each.kind === kind).map(describeRemain);
     const more = names.length > namesMax ? ` and ${names.length - namesMax} more` : "";
     return names.length === 0 ? [] : `${kind}: ${names.slice(0, namesMax).join(", ")}${more}`;
   });
+}
+
+function describeRemain({ kind, name, unreachableOn: host }: Remain): string {
+  const shown = kind === "jobs" ? jobName(name) : name;
+  if (host === undefined) return shown;
+  return `${shown} (a task stays until the unreachable agent ${host} returns, or an operator runs \`tepui agents mark-gone ${host}\`)`;
 }

@@ -41,7 +41,13 @@ export function blockersOf(state: ClusterState, namespace: string): readonly Rem
   const tasks = [...state.frameworks.values()].flatMap((each) =>
     [...each.tasks.values(), ...each.unreachableTasks.values()]
       .filter(({ role }) => namespaceNameOf(role) === namespace)
-      .map(({ id }) => ownerOfTask(each.spec, id, namespace)),
+      .map(({ id, agentId }) => {
+        const agent = each.unreachableTasks.has(id) ? state.agents.get(agentId) : undefined;
+        return {
+          ...ownerOfTask(each.spec, id, namespace),
+          ...(agent && { unreachableOn: agent.spec.hostname }),
+        };
+      }),
   );
   const networks = [...state.network.networks.keys()].filter((name) => prefixOf(name) === namespace);
   return distinct([
