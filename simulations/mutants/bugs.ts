@@ -63,6 +63,9 @@ export const BUGS = {
   62: "a volume is no longer backed up",
   63: "a listed backup cannot be restored",
   64: "the lock of a live restic process is removed",
+  65: "time alone kills a built-in workload or disowns data",
+  66: "a request is refused because of the past",
+  67: "a problem outlasts its cause",
 } as const;
 
 export type BugNumber = keyof typeof BUGS;

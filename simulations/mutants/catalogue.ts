@@ -12,6 +12,7 @@ import { QUEUE_MUTANTS } from "./catalogue/queue.ts";
 import { REPLICATION_MUTANTS } from "./catalogue/replication.ts";
 import { ROLLOUT_MUTANTS } from "./catalogue/rollouts.ts";
 import { STATE_MUTANTS } from "./catalogue/state.ts";
+import { YEARS_MUTANTS } from "./catalogue/years.ts";
 import { bugOf, type ImpossibleBug, type Mutant } from "./mutant.ts";
 
 export const MUTANTS: readonly Mutant[] = [
@@ -28,6 +29,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...MIXED_MUTANTS,
   ...ETCD_MUTANTS,
   ...BACKUP_MUTANTS,
+  ...YEARS_MUTANTS,
 ].sort((a, b) => bugOf(a) - bugOf(b));
 
 export const IMPOSSIBLE: readonly ImpossibleBug[] = [

@@ -45,6 +45,10 @@ export const WORLDS = {
     const { BackupsWorld } = await import("./backups/world.ts");
     return new BackupsWorld(backupsSwarm(seed, ticks ?? BACKUPS_TICKS), print);
   },
+  async years(seed, ticks, print) {
+    const { YEARS_TICKS, YearsWorld } = await import("./years/world.ts");
+    return new YearsWorld({ seed, ticks: ticks ?? YEARS_TICKS }, print);
+  },
   workloads: workloads("workloads"),
   services: workloads("services"),
   preemption: workloads("preemption"),

@@ -41,7 +41,7 @@ export interface WorldOptions {
   readonly preemption?: boolean | undefined;
   readonly fairShareProtectionMs?: number | undefined;
   /** Replaces the defaults of the masters. */
-  readonly masterConfig?: Pick<ClusterOptions, "settings" | "policy">;
+  readonly masterConfig?: Partial<Omit<ClusterOptions, "seed" | "masters">>;
   /** The recorded moment at which the cluster starts. */
   readonly fork?: Fork | undefined;
   /** Exposes the masters on real ports, for schedulers outside the simulation. */
@@ -323,11 +323,11 @@ function clusterOptions(
       preemption: preemption ?? policy.preemption,
       fairShareProtectionMs: fairShareProtectionMs ?? policy.fairShareProtectionMs,
     },
-    ...masterConfig,
     raft: { tickMs: 100, heartbeatMs: 500, electionMinMs: 1_000, electionMaxMs: 2_000 },
     log: {},
     archive: null,
     // Never compact, so that a failure report has the whole log.
     snapshotIntervalEntries: 1_000_000_000,
+    ...masterConfig,
   };
 }

@@ -66,6 +66,20 @@ export class EventLoop {
     if (this.#current !== null) this.#current = life;
   }
 
+  /**
+   * Advances the time without running events. Those that are due within `near` keep their delay, so that heartbeats still
+   * precede their timeouts. The others keep their time, or run next if it has passed.
+   */
+  skip(duration: Micros, near: Micros): void {
+    const pending = this.#heap.splice(0).filter(({ action, life }) => action !== null && life.alive);
+    for (const event of pending.sort((a, b) => (isBefore(a, b) ? -1 : 1))) {
+      event.at = event.at <= this.now + near ? event.at + duration : Math.max(event.at, this.now + duration);
+      event.order = this.#order++;
+      heapPush(this.#heap, event, isBefore);
+    }
+    this.now += duration;
+  }
+
   /** Ends `run` after the current event. */
   stop(): void {
     this.#stopped = true;
