@@ -80,7 +80,7 @@ export function offerConstraintsOf(
   );
 }
 
-function maintenanceOf(state: ClusterState, { spec }: Agent): MaintenanceWindow | null {
+export function maintenanceOf(state: ClusterState, { spec }: Agent): MaintenanceWindow | null {
   const window = findMaintenance(state, spec)?.unavailability;
   return window === undefined ? null : windowOf(window.start, window.duration);
 }

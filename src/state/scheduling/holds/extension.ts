@@ -1,16 +1,20 @@
 // Decides whether running tasks get a longer time limit. Holds and backfill were planned with the present limits, so an
-// extension must not delay the start of a hold.
+// extension must not delay the start of a hold. Nor may it reach into a maintenance window.
 import { namespaceNameOf } from "../../../access/namespaces.ts";
 import { checkTimeLimit, formatTimeLimit } from "../../../access/time-limits.ts";
 import { add, contains, exclusiveOf, sum } from "../../../allocator/index.ts";
 import type { AgentId, Millis } from "../../../kernel/ids.ts";
 import { minOf } from "../../../kernel/lists.ts";
+import { checkMaintenance } from "../../../placement/feasible.ts";
+import { timeText } from "../../../placement/refusal-text.ts";
 import { accepted, type Decision, rejected } from "../../decide/decision.ts";
 import { NOT_FINALIZED } from "../../decide/format.ts";
 import { TIME_LIMITS_SINCE } from "../../format.ts";
-import { findTask, isConnected } from "../../lookups.ts";
+import { agentOf, findTask, isConnected } from "../../lookups.ts";
 import type { ClusterState, Task } from "../../model.ts";
+import { maintenanceOf } from "../../placement/sites.ts";
 import { isTerminal } from "../../statuses.ts";
+import { toWallTime } from "../../wall-time.ts";
 import { runLimitMsOf } from "../demand/terms.ts";
 import type { ExtendTasks, QueueHold } from "../queue-model.ts";
 import { Ledger } from "../shares/ledger.ts";
@@ -29,6 +33,7 @@ export function decideExtendTasks(state: ClusterState, command: ExtendTasks, now
     .filter((task) => !isTerminal(task.state) && task.kill === null && runLimitMsOf(task) !== timeLimitMs);
   const refusal =
     tasks.map((task) => checkTask(state, task, timeLimitMs, now)).find((each) => each !== null) ??
+    checkWindows(state, tasks, timeLimitMs, now) ??
     checkHolds(state, tasks, timeLimitMs, now);
   if (refusal !== null) return rejected("operation-conflict", refusal);
   return accepted(
@@ -47,6 +52,31 @@ function checkTask(state: ClusterState, task: Task, timeLimitMs: number, now: Mi
   if (!isConnected(state.agents.get(agentId))) return `The agent of task ${id} is disconnected`;
   const namespace = state.namespaces.get(namespaceNameOf(role));
   return namespace === undefined ? null : checkTimeLimit(namespace, timeLimitMs / 1_000);
+}
+
+/** As at a launch, a task and its grace period must end before its agent's maintenance. Names the task with the least time. */
+function checkWindows(
+  state: ClusterState,
+  tasks: readonly Task[],
+  timeLimitMs: number,
+  now: Millis,
+): string | null {
+  const wallMs = toWallTime(state, now);
+  const conflicts = tasks.flatMap((task) => {
+    const window = maintenanceOf(state, agentOf(state, task.agentId));
+    if (window === null || task.deadline === undefined) return [];
+    // The limit counts from the task's start. A task that has not started yet may do so now.
+    const leftMs = Math.min(task.deadline.overrunAt - now, task.terms?.timeLimitMs ?? 0);
+    const usedMs = runLimitMsOf(task) - leftMs;
+    if (checkMaintenance({ timeLimitMs: timeLimitMs - usedMs }, window, wallMs) === null) return [];
+    return { task, startMs: window.startMs, longestMs: usedMs + window.startMs - wallMs - 1 };
+  });
+  const [first] = conflicts.sort((a, b) => a.longestMs - b.longestMs);
+  if (first === undefined) return null;
+  const { task, startMs, longestMs } = first;
+  const bound =
+    longestMs >= runLimitMsOf(task) + 1_000 ? `can be at most ${limitText(longestMs)}` : "cannot be extended";
+  return `The agent of task ${task.id} has a maintenance window from ${timeText(startMs)}, so the time limit ${bound}`;
 }
 
 /** The message does not name the holder, which may belong to another namespace. */

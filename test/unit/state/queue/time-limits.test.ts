@@ -48,6 +48,32 @@ test("an extension may not delay a hold, whether it is for a blocker or for back
   expect(lab.starts("wide")).toEqual([40]);
 });
 
+test("an extension may not reach into a maintenance window of the task's agent", async () => {
+  const lab = new Lab({ cpus: [4] });
+  await lab.job("train", FOREVER, { timeLimitSeconds: 30 });
+  const startMs = lab.cluster.state.wall;
+  await lab.run(10);
+  const maintain = (hostname: string, afterMs: number, duration: bigint | null = null) => {
+    const unavailability = { start: BigInt(startMs + afterMs) * 1_000_000n, duration };
+    lab.cluster.submit({
+      kind: "update-maintenance-schedule",
+      windows: [{ machines: [{ hostname }], unavailability }],
+    });
+  };
+  maintain("a0", 55_500);
+  const refusal = extend(lab, "train", 600);
+  expect(refusal).toMatch(/has a maintenance window from \S+Z, so the time limit can be at most 5\ds$/);
+  const longest = Number(refusal?.slice(-3, -1));
+  expect(extend(lab, "train", longest + 1)).toBe(refusal);
+  expect(extend(lab, "train", longest)).toBeNull();
+  maintain("a0", 5_000);
+  expect(extend(lab, "train", 600)).toContain("cannot be extended");
+  maintain("a0", 5_000, 1n);
+  expect(extend(lab, "train", 600)).toBeNull();
+  maintain("another", 5_000);
+  expect(extend(lab, "train", 900)).toBeNull();
+});
+
 test("only as many tasks may outlast a hold's start as fit beside it", async () => {
   const lab = new Lab({ cpus: [4] });
   await lab.job("blocker", FOREVER, { cpus: 2, timeLimitSeconds: 30 });
