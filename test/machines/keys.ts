@@ -10,12 +10,13 @@ import type { SetupCluster } from "./setup-cluster.ts";
 const COPY_STEP = /^ *scp (\S+) root@(\S+?):(\S+)$/gm;
 const RELOAD_TIMEOUT_MS = 60_000;
 
-/** Runs a command that prints `scp` commands, and emulates those. Like `scp`, it overwrites the files in place. */
-export async function runAndCopy(
-  { workstation, servers, admin }: SetupCluster,
-  command: string,
-): Promise<void> {
-  const steps = await workstation.run(command, { env: admin });
+/** Runs a command that prints `scp` commands, and emulates those. */
+export async function runAndCopy(cluster: SetupCluster, command: string): Promise<void> {
+  await copyFiles(cluster, await cluster.workstation.run(command, { env: cluster.admin }));
+}
+
+/** Emulates the `scp` commands in the text. Like `scp`, it overwrites the files in place. */
+export async function copyFiles({ workstation, servers }: SetupCluster, steps: string): Promise<void> {
   for (const [, pattern, host, dir = ""] of steps.matchAll(COPY_STEP)) {
     const machine = assertDefined(
       [...servers, workstation].find(({ address }) => address === host),

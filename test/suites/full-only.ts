@@ -37,7 +37,7 @@ export const FULL_ONLY: readonly string[] = [
   "test/system/replication/{simulated-cluster,truncated-logs,wiped-initial-member}.test.ts",
   "test/system/runtimes/{agent-cgroups,container-options,image-config}.test.ts",
   "test/system/scheduling/{gangs,offer-policy,restarts,whatif-fidelity}.test.ts",
-  "test/system/security/{oidc-login,rotation,secured-cluster,setup}.test.ts",
+  "test/system/security/{expiry,oidc-login,rotation,secured-cluster,setup}.test.ts",
   "test/system/services/{clients,config-files,data,diagnosis,http-routing,placement}.test.ts",
   "test/system/upgrades/{gpus,log-format,passwords,secrets,workloads}.test.ts",
   "test/system/volumes/older-release.test.ts",
