@@ -22,7 +22,7 @@ export const FULL_ONLY: readonly string[] = [
   "test/system/{cloud,java,limits,load}/**",
   "test/system/application/shop.test.ts",
   "test/system/network/{encryption,hostnames,restarts}.test.ts",
-  "test/system/agents/{draining,full-disk,hosted-runtime,kills,layers,misconfiguration,recovery,volumes}.test.ts",
+  "test/system/agents/{draining,full-disk,hosted-runtime,kills,layers,misconfiguration,recovery,small-disks,volumes}.test.ts",
   "test/system/backups/{damage-debian,lost-machine}.test.ts",
   "test/system/cli/{addresses,operator-commands,shutdown,simulate,simulate-fork,slow-servers,up-signals,workload-names}.test.ts",
   "test/system/containers/{cluster-network,firewall,networks,nft-versions,old-connections,pods,proxy,termination}.test.ts",

@@ -31,10 +31,16 @@ export function startImageCollector(
     const images = await agent.pruneImages(excluded, needsRoom);
     if (images.length > 0) logger.info("images pruned", { images: images.length, freeBefore });
   };
+  // A wrong --image-dir fails every check.
+  let lastReason = "";
+  const warnOnce = (error: unknown): void => {
+    if (String(error) !== lastReason) logger.warn("images not pruned", { dir, reason: String(error) });
+    lastReason = String(error);
+  };
   const schedule = (): void => {
     timer = clock.after(intervalMs, () => {
       check()
-        .catch((error: unknown) => logger.warn("images not pruned", { dir, reason: String(error) }))
+        .catch(warnOnce)
         .finally(() => {
           if (timer !== null) schedule();
         });
