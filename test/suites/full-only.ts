@@ -2,6 +2,7 @@
 
 export const FULL_ONLY: readonly string[] = [
   "simulations/omega/experiment.test.ts",
+  "simulations/worlds/years/three-years.test.ts",
   "test/e2e/uploads.test.ts",
   "test/unit/agents/checkpoints/checkpoints.test.ts",
   "test/unit/agents/runtimes/containerd/repository.test.ts",
