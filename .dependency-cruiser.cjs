@@ -12,12 +12,14 @@ const allowedImports = {
   state: ["access", "allocator"],
   master: ["log", "raft", "state", "allocator"],
   debugger: ["log", "raft", "state", "allocator"],
-  history: ["access", "log", "raft", "state", "allocator", "debugger", "frameworks"],
-  api: ["access", "contract", "http", "state", "master", "allocator"],
+  explain: ["contract", "state", "allocator", "frameworks"],
+  history: ["explain", "access", "log", "raft", "state", "allocator", "debugger", "frameworks"],
+  api: ["explain", "access", "contract", "http", "state", "master", "allocator"],
   agents: ["access", "contract", "files", "http"],
-  frameworks: ["contract", "files", "http"],
+  frameworks: ["explain", "contract", "files", "http"],
   dns: ["contract", "http"],
   testkit: [
+    "explain",
     "access",
     "history",
     "host",
@@ -34,6 +36,7 @@ const allowedImports = {
     "frameworks",
   ],
   host: [
+    "explain",
     "files",
     "access",
     "log",
@@ -51,6 +54,7 @@ const allowedImports = {
     "dns",
   ],
   cli: [
+    "explain",
     "files",
     "access",
     "host",
@@ -69,7 +73,7 @@ const all = Object.keys(allowedImports);
 const pure = [
   ...["kernel", "access", "log", "raft", "allocator", "state", "master", "debugger", "history"],
   "placement",
-  "frameworks/diagnosis",
+  "explain",
   "frameworks/docker/core",
   "frameworks/jobs/core",
   "frameworks/kubernetes/core",
@@ -94,6 +98,9 @@ const schedulingLayers = [
   "pass",
   "reports",
 ];
+
+// Each part of src/explain may import only those before it.
+const explainLayers = ["causes", "workloads", "cluster", "stores"];
 
 module.exports = {
   forbidden: [
@@ -135,25 +142,38 @@ module.exports = {
         pathNot: ["^src/frameworks/$1/", "^src/frameworks/services/public\\.ts$"],
       },
     },
-    {
-      name: "diagnosis-links-no-frameworks",
+    ...explainLayers.slice(0, -1).map((name, index) => ({
+      name: `explain-layer-${name}`,
       severity: "error",
-      comment:
-        "The services explain a stalled deployment with the diagnosis, but must not reach jobs or Docker through it.",
-      from: { path: "^src/frameworks/", pathNot: "^src/frameworks/diagnosis/(job|container)\\.ts$" },
-      to: { path: "^src/frameworks/diagnosis/(job|container)\\.ts$" },
+      from: { path: `^src/explain/${name}/` },
+      to: { path: `^src/explain/(${explainLayers.slice(index + 1).join("|")})/` },
+    })),
+    {
+      name: "frameworks-record-causes",
+      severity: "error",
+      comment: "A framework records codes. Only the failure of a deployment quotes an explanation.",
+      from: { path: "^src/frameworks/", pathNot: "^src/frameworks/services/core/deployments/diagnose\\.ts$" },
+      to: { path: "^src/explain/" },
     },
     {
-      name: "only-services-use-the-diagnosis",
+      name: "explanations-link-no-frameworks",
       severity: "error",
-      from: { path: "^src/frameworks/(jobs|docker|kubernetes|custom)/" },
-      to: { path: "^src/frameworks/diagnosis/" },
+      comment: "The services must not reach jobs, Docker or the master's state through an explanation.",
+      from: { path: "^src/(frameworks|explain/(causes|workloads))/" },
+      to: { path: "^src/(state/|allocator/|explain/(cluster/|stores/|workloads/(job|container)\\.ts$))" },
+    },
+    {
+      name: "the-api-explains-only-the-cluster",
+      severity: "error",
+      comment: "The master's API knows no framework's records.",
+      from: { path: "^src/(api|explain/cluster)/" },
+      to: { path: "^src/(frameworks|explain/(workloads|stores))/" },
     },
     {
       name: "frameworks-use-the-public-sdk",
       severity: "error",
       comment: "Export what is missing, because a third party would need it too.",
-      from: { path: `^src/frameworks/(${frameworks}|diagnosis|examples)/` },
+      from: { path: `^src/frameworks/(${frameworks}|examples)/` },
       to: {
         path: "^src/frameworks/sdk/",
         pathNot: "^src/frameworks/sdk/(index|pure|agent/index|placement/[a-z-]+)\\.ts$",
@@ -172,7 +192,7 @@ module.exports = {
       name: "lower-layers-know-no-framework",
       severity: "error",
       from: { path: "^src/frameworks/(sdk|runtime|shared)/" },
-      to: { path: `^src/frameworks/(${frameworks}|diagnosis)/` },
+      to: { path: `^src/frameworks/(${frameworks})/` },
     },
     {
       name: "sdk-is-the-lowest-layer",

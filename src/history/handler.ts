@@ -1,7 +1,11 @@
 // Handles requests to the history API: routes each path to a view of the cluster at a point in time.
 
 import { parseResources, type Resources } from "../allocator/index.ts";
-import { reportLines } from "../frameworks/diagnosis/format.ts";
+import { reportLines } from "../explain/causes/format.ts";
+import { findSubjects, type Readable, type WhyReport, why, whyJson } from "../explain/cluster/why.ts";
+import { closedReasonOf, permanentReasonOf } from "../explain/stores/environment.ts";
+import { type Decoders, withRecordedKill } from "../explain/stores/outcome.ts";
+import type { Inflate } from "../explain/stores/store-records.ts";
 import { parsePlannedTask } from "../frameworks/shared/placement/planned-task.ts";
 import type { Millis } from "../kernel/ids.ts";
 import { formatTimestamp } from "../kernel/timestamps.ts";
@@ -9,7 +13,6 @@ import { similarNameHint } from "../state/declarations/similar-name.ts";
 import type { Event } from "../state/events.ts";
 import type { ClusterState, Task } from "../state/model.ts";
 import { createReadFilter, type Reader, type ReadFilter } from "../state/read-filter.ts";
-import { findSubjects, type Readable, type WhyReport, why, whyJson } from "../state/why.ts";
 import type { HistoryReader, PointInTime, StateView } from "./history-reader.ts";
 import {
   EVENTS_PER_RESPONSE_MAX,
@@ -37,7 +40,6 @@ import { overview } from "./views/overview.ts";
 import { type ListQuery, paginate } from "./views/paginate.ts";
 import { POOL_VIEWS } from "./views/pool/lists.ts";
 import { problemsView } from "./views/problems.ts";
-import { closedReasonOf, permanentReasonOf } from "./views/queue/environment.ts";
 import {
   BUILT_IN_FRAMEWORKS,
   findPendingWorkload,
@@ -48,12 +50,10 @@ import { queueView } from "./views/queue/view.ts";
 import { roleRows } from "./views/roles.ts";
 import { searchObjects } from "./views/search.ts";
 import { serviceDetail, serviceRows } from "./views/services.ts";
-import type { Inflate } from "./views/store-records.ts";
-import { type Decoders, withRecordedKill } from "./views/task-status/outcome.ts";
-import { workloadTasks } from "./views/task-status/workload-tasks.ts";
 import { type TaskStatusFormatter, taskDetail, taskList, taskStatusList } from "./views/tasks.ts";
 import { parseRolePolicies, type RunWhatif, whatifView } from "./views/whatif.ts";
 import { type AgentVerdictFormatter, whyBrief } from "./views/why-brief.ts";
+import { workloadTasks } from "./views/workload-tasks.ts";
 
 export interface HistoryRequest {
   /** `tasks`, or `tasks/FRAMEWORK/TASK`. */

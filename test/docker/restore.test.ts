@@ -1,7 +1,7 @@
 // Services, jobs and containers that were changed or created between a backup and its restore.
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { Orphan } from "../../src/frameworks/diagnosis/orphans.ts";
+import type { Orphan } from "../../src/explain/workloads/orphans.ts";
 import { type DockerCluster, startDockerCluster } from "./cluster.ts";
 
 const POLL = { timeout: 90_000, interval: 1_000 };

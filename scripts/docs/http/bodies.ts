@@ -25,6 +25,7 @@ import type {
   VirtualAddressInfo,
 } from "../../../src/contract/network-listing.ts";
 import type { AccountingReport } from "../../../src/contract/usage/accounting.ts";
+import type { Readable, WhyReport } from "../../../src/explain/cluster/why.ts";
 import type { IssuedCertificate } from "../../../src/frameworks/docker/hosting/issuer.ts";
 import type { renderJob, renderRun, renderSchedule } from "../../../src/frameworks/jobs/api/render.ts";
 import type { RunsResponse, renderRunDetail } from "../../../src/frameworks/jobs/api/runs.ts";
@@ -78,8 +79,8 @@ import type { findPendingWorkload, pendingView } from "../../../src/history/view
 import type { roleRows } from "../../../src/history/views/roles.ts";
 import type { searchObjects } from "../../../src/history/views/search.ts";
 import type { serviceDetail, serviceRows } from "../../../src/history/views/services.ts";
-import type { workloadTasks } from "../../../src/history/views/task-status/workload-tasks.ts";
 import type { taskDetail, taskList } from "../../../src/history/views/tasks.ts";
+import type { workloadTasks } from "../../../src/history/views/workload-tasks.ts";
 import type { ReachabilityReport } from "../../../src/http/reachability.ts";
 import type { DrainPlan } from "../../../src/kernel/agents/drain-plan.ts";
 import type { RemainsListing } from "../../../src/kernel/declarations/remains.ts";
@@ -93,7 +94,6 @@ import type {
   RevokedCertificate,
 } from "../../../src/state/model.ts";
 import type { WaitReport } from "../../../src/state/scheduling/reports/queue-report-model.ts";
-import type { Readable, WhyReport } from "../../../src/state/why.ts";
 
 type Returned<Render> = Render extends (...args: never[]) => infer Value ? NonNullable<Value> : never;
 type Item<Render> = Returned<Render> extends Iterable<infer Value> ? Value : never;

@@ -1,8 +1,8 @@
 // The services and jobs of the web UI's Compare page, field by field, for the debugger's `diff`.
 import type { DebugLog } from "../../debugger/index.ts";
+import type { Inflate } from "../../explain/stores/store-records.ts";
 import { compareInventories, takeInventory } from "../timeline/compare.ts";
 import { diffDefinitions } from "../timeline/definition-change.ts";
-import type { Inflate } from "../views/store-records.ts";
 
 /** Returns the definitions that exist at both log indexes and differ. */
 export async function changedDefinitions(log: DebugLog, from: number, to: number, inflate: Inflate) {

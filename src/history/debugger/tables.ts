@@ -1,5 +1,6 @@
 // The web UI's lists of services, jobs, volumes and waiting work, as tables of the debugger.
 import { defineTable, type Tables, type Value } from "../../debugger/index.ts";
+import type { Inflate } from "../../explain/stores/store-records.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { type JobRow, jobRows } from "../views/jobs.ts";
 import { volumeRows } from "../views/pool/volumes.ts";
@@ -12,7 +13,6 @@ import {
   serviceIds,
   serviceRowReader,
 } from "../views/services.ts";
-import type { Inflate } from "../views/store-records.ts";
 
 export function viewTables(inflate: Inflate): Tables {
   return {

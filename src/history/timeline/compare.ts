@@ -1,5 +1,6 @@
 // The `compare` view: what differs between two states of the cluster.
 
+import { type Inflate, readRecords } from "../../explain/stores/store-records.ts";
 import { fromStoredJob } from "../../frameworks/jobs/definitions/stored.ts";
 import { isDocker, workloadsOf } from "../../kernel/built-in/frameworks.ts";
 import { isDeepEqual } from "../../kernel/deep-equal.ts";
@@ -10,7 +11,6 @@ import { canViewRole } from "../../state/visibility/hidden-roles.ts";
 import { COMPARED_ROWS_MAX } from "../limits.ts";
 import { amountsOf } from "../views/amounts.ts";
 import { toVisible } from "../views/definition.ts";
-import { type Inflate, readRecords } from "../views/store-records.ts";
 import { quotaText } from "./cluster-marks.ts";
 import type { Subject } from "./model.ts";
 import { changedFields } from "./service-marks.ts";

@@ -1,10 +1,11 @@
 // The `last-change` view: what was last changed about the subject of `tepui why`, when and by whom.
+
+import { findSubjects, type WhySubject } from "../../explain/cluster/why.ts";
+import type { Inflate } from "../../explain/stores/store-records.ts";
 import { isKubernetes, kubernetesClusterOf } from "../../kernel/built-in/frameworks.ts";
 import type { ClusterState, Framework, Task } from "../../state/model.ts";
 import { findAnyFramework } from "../../state/visibility/acl-objects.ts";
-import { findSubjects, type WhySubject } from "../../state/why.ts";
 import { podReasons } from "../views/pool/kubernetes.ts";
-import type { Inflate } from "../views/store-records.ts";
 import type { Subject } from "./model.ts";
 import { ownedCluster, ownerOfTask, workloadsNamed } from "./subjects.ts";
 import { type MarkSource, markSelector, marksBetween, type TimelineLine, toDetailedLine } from "./view.ts";

@@ -1,4 +1,5 @@
 import { taskAclObject } from "../../access/workloads.ts";
+import { type Inflate, readRecord, readRecords } from "../../explain/stores/store-records.ts";
 import { CONTAINER_RECORDS, type StoredDefinition } from "../../frameworks/docker/records/containers.ts";
 import { tryDecode } from "../../frameworks/runtime/records/codec.ts";
 import { DOCKER_FRAMEWORK, isBuiltIn, isDocker, workloadsOf } from "../../kernel/built-in/frameworks.ts";
@@ -10,7 +11,6 @@ import type { ClusterState, Framework, Task } from "../../state/model.ts";
 import { shownValue } from "../../state/stores.ts";
 import { frameworkAclObject } from "../../state/visibility/acl-objects.ts";
 import { launchTitle } from "../views/pool/workloads.ts";
-import { type Inflate, readRecord, readRecords } from "../views/store-records.ts";
 import type { MarkContent, Subject } from "./model.ts";
 
 export type Owned = Pick<MarkContent, "subject" | "access" | "parent">;

@@ -1,5 +1,6 @@
 // The definition of a job, or of one version of a service.
 
+import { type Inflate, readRecord } from "../../explain/stores/store-records.ts";
 import { renderDefinition } from "../../frameworks/jobs/api/render.ts";
 import { fromStoredJob } from "../../frameworks/jobs/definitions/stored.ts";
 import type { JobDefinition } from "../../frameworks/jobs/definitions/types.ts";
@@ -7,7 +8,6 @@ import { createCalendar } from "../../frameworks/jobs/schedule/calendar.ts";
 import { redacted } from "../../frameworks/shared/auth/redaction.ts";
 import { pathOfJob } from "../../kernel/built-in/task-ids.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { type Inflate, readRecord } from "./store-records.ts";
 
 interface DefinitionQuery {
   /** A service's id starts with a slash, and a job's does not. */

@@ -1,5 +1,7 @@
 // The job list and details views, read from the jobs framework's store.
 
+import { withTasks } from "../../explain/stores/runs.ts";
+import { type Inflate, readRecords } from "../../explain/stores/store-records.ts";
 import type { Run as JobRun, Task as JobTask } from "../../frameworks/jobs/core/model.ts";
 import { exitOfRun, summarizeTasks } from "../../frameworks/jobs/core/summary.ts";
 import { definitionOfRun } from "../../frameworks/jobs/definitions/run-requests.ts";
@@ -7,7 +9,6 @@ import { jobName } from "../../kernel/built-in/task-ids.ts";
 import { exitFields, type TaskExit } from "../../kernel/declarations/launch-failure.ts";
 import { groupBy } from "../../kernel/lists.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { type Inflate, readRecord, readRecords } from "./store-records.ts";
 
 const STORE = "jobs";
 
@@ -107,22 +108,6 @@ export function activeRuns(
     inflate,
     all.filter((run) => (run.end ?? run.stopping) === undefined && isSelected(run)),
   );
-}
-
-export function withTasks(
-  state: ClusterState,
-  inflate: Inflate,
-  runs: readonly JobRun[],
-): ReturnType<typeof activeRuns> {
-  const active = new Map(runs.map((run) => [run.id, { run, tasks: [] as JobTask[] }]));
-  const runOf = (key: string) => active.get(key.split("/").at(-2) ?? "");
-  for (const [key, task] of readRecords(state, STORE, "task/", inflate, (each) => runOf(each) !== undefined))
-    runOf(key)?.tasks.push(task);
-  return [...active.values()];
-}
-
-export function findRun(state: ClusterState, id: string, inflate: Inflate): JobRun | undefined {
-  return readRecord(state, STORE, `run/${id}`, inflate);
 }
 
 function jobRow(

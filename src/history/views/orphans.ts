@@ -1,6 +1,7 @@
 // What still runs or exists after a restore although the backup lacks its definition, and what an operator can do about it.
 
-import type { Orphan, OrphansView } from "../../frameworks/diagnosis/orphans.ts";
+import { type Inflate, readRecord, readRecords } from "../../explain/stores/store-records.ts";
+import type { Orphan, OrphansView } from "../../explain/workloads/orphans.ts";
 import { STATE_PREFIX } from "../../frameworks/docker/core/store-entries.ts";
 import { FINDING_PREFIX, RESTORE_KEY, SUBMISSION_KIND } from "../../frameworks/runtime/survivors.ts";
 import { isKubernetes, kubernetesClusterOf } from "../../kernel/built-in/frameworks.ts";
@@ -9,7 +10,6 @@ import { findBuiltInStore } from "../../state/built-in/principal.ts";
 import type { ClusterState, Framework } from "../../state/model.ts";
 import { findStore } from "../../state/stores.ts";
 import { BUILT_IN_FRAMEWORKS } from "./queue/pending.ts";
-import { type Inflate, readRecord, readRecords } from "./store-records.ts";
 
 export function orphansView(state: ClusterState, inflate: Inflate): OrphansView {
   const { container: docker } = BUILT_IN_FRAMEWORKS;

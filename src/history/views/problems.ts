@@ -1,8 +1,11 @@
 // The problems of agents, workloads and credentials, most severe first. Those of the masters are in the masters view,
 // because the log does not know when there is no leader.
 
-import { causeLine, type DiagnosisReport } from "../../frameworks/diagnosis/format.ts";
-import { isPermanent } from "../../frameworks/diagnosis/model.ts";
+import { causeLine, type DiagnosisReport } from "../../explain/causes/format.ts";
+import { isPermanent } from "../../explain/causes/model.ts";
+import { jobDiagnosis, unspreadServices } from "../../explain/stores/diagnoses.ts";
+import { type Inflate, readRecords } from "../../explain/stores/store-records.ts";
+import { unreadableProblems } from "../../explain/stores/unreadable-records.ts";
 import { SERVICES_FRAMEWORK } from "../../kernel/built-in/frameworks.ts";
 import { jobName } from "../../kernel/built-in/task-ids.ts";
 import { asId } from "../../kernel/ids.ts";
@@ -31,7 +34,7 @@ import {
   PROBLEMS_PER_KIND_MAX,
 } from "../limits.ts";
 import { backupProblems } from "./backup-problems.ts";
-import { diagnoseByName, jobDiagnosis, unspreadServices } from "./diagnoses.ts";
+import { diagnoseByName } from "./diagnoses.ts";
 import { stuckDrainProblems } from "./drains/problems.ts";
 import {
   capacityProblems,
@@ -45,8 +48,6 @@ import { jobRows } from "./jobs.ts";
 import { expiriesAt } from "./masters.ts";
 import { findOrphans } from "./orphans.ts";
 import { neverFitsProblems } from "./queue/never-fits.ts";
-import { type Inflate, readRecords } from "./store-records.ts";
-import { unreadableProblems } from "./unreadable-records.ts";
 
 /** In display order. Each has the list that shows all of its problems, and the plural for counting them. */
 const KINDS = {

@@ -1,5 +1,6 @@
 // The global search: finds objects of every kind by a substring of their name or ID.
 
+import type { Inflate } from "../../explain/stores/store-records.ts";
 import { aliasesOf } from "../../frameworks/shared/definitions/paths.ts";
 import { isBuiltIn } from "../../kernel/built-in/frameworks.ts";
 import { workloadOf } from "../../state/declarations/workloads.ts";
@@ -14,7 +15,6 @@ import { sparkRows } from "./pool/spark.ts";
 import { volumeRows } from "./pool/volumes.ts";
 import { taskTitle } from "./pool/workloads.ts";
 import { serviceRows } from "./services.ts";
-import type { Inflate } from "./store-records.ts";
 
 export interface SearchHit {
   readonly kind:

@@ -1,17 +1,17 @@
 // The service list and details views, with instances, versions and deployments, read from the services framework's
 // store.
 
-import type { DiagnosisReport } from "../../frameworks/diagnosis/format.ts";
-import { isTransient } from "../../frameworks/diagnosis/model.ts";
+import type { DiagnosisReport } from "../../explain/causes/format.ts";
+import { isTransient } from "../../explain/causes/model.ts";
+import { serviceDiagnoser } from "../../explain/stores/diagnoses.ts";
+import { type Inflate, readRecord, readRecords } from "../../explain/stores/store-records.ts";
 import { isServing } from "../../frameworks/services/core/instances/serving.ts";
 import { exclusiveVolumesOf } from "../../frameworks/services/definitions/mounted-volumes.ts";
 import { readLabel } from "../../frameworks/shared/definitions/labels.ts";
 import { asId } from "../../kernel/ids.ts";
 import { groupBy } from "../../kernel/lists.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { serviceDiagnoser } from "./diagnoses.ts";
 import { virtualAddressRows } from "./service-addresses.ts";
-import { type Inflate, readRecord, readRecords } from "./store-records.ts";
 
 const STORE = "marathon";
 

@@ -1,4 +1,6 @@
 // The task list and details views, covering active, unreachable and recently completed tasks.
+
+import { type Decoders, outcomeOf, ownerOf } from "../../explain/stores/outcome.ts";
 import { asId } from "../../kernel/ids.ts";
 import type { Agent, ClusterState, Task } from "../../state/model.ts";
 import { namespaceOfTask } from "../../state/network/task-namespace.ts";
@@ -6,7 +8,6 @@ import { amountsOf } from "./amounts.ts";
 import { type Cell, type ListQuery, paginateItems } from "./paginate.ts";
 import { networksOf } from "./pool/networks.ts";
 import { allTasks, type TaskContext, taskTitle, workloadOfTask } from "./pool/workloads.ts";
-import { type Decoders, outcomeOf, ownerOf } from "./task-status/outcome.ts";
 
 /** One getter per field, because filtering and sorting a long list reads only a few fields. */
 const TEXT_FIELDS = {

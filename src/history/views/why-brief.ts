@@ -2,12 +2,6 @@
 // few agents that come closest.
 
 import { type AgentVerdict, type Resources, scalarOf } from "../../allocator/index.ts";
-import { scalarResources } from "../../frameworks/sdk/placement/needs.ts";
-import { asId, type Millis } from "../../kernel/ids.ts";
-import type { DecodeMessage } from "../../state/declarations/kills.ts";
-import type { ClusterState } from "../../state/model.ts";
-import { visibleDemands } from "../../state/scheduling/reports/report.ts";
-import { victimText } from "../../state/scheduling/reports/report-text.ts";
 import {
   type AgentView,
   type Readable,
@@ -16,7 +10,13 @@ import {
   type WhySubject,
   why,
   whyJson,
-} from "../../state/why.ts";
+} from "../../explain/cluster/why.ts";
+import { scalarResources } from "../../frameworks/sdk/placement/needs.ts";
+import { asId, type Millis } from "../../kernel/ids.ts";
+import type { DecodeMessage } from "../../state/declarations/kills.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { visibleDemands } from "../../state/scheduling/reports/report.ts";
+import { victimText } from "../../state/scheduling/reports/report-text.ts";
 import { amountsOf, checkFit, type ResourceRequest, toResourceRequest } from "./queue/pending.ts";
 
 /** Formats the allocator's verdict on one agent. */

@@ -3,6 +3,8 @@
 
 import { X509Certificate } from "node:crypto";
 import { hostname, networkInterfaces } from "node:os";
+import { pendingReason } from "../../explain/cluster/pending-reason.ts";
+import type { Readable, WhyReport } from "../../explain/cluster/why.ts";
 import { type BuilderImages, buildRoutes } from "../../frameworks/docker/build/routes.ts";
 import type { Engine } from "../../frameworks/docker/engine.ts";
 import {
@@ -21,9 +23,7 @@ import { Store } from "../../frameworks/sdk/index.ts";
 import { type Authorizer, Gate } from "../../frameworks/shared/auth/gate.ts";
 import { isDocker } from "../../kernel/built-in/frameworks.ts";
 import type { PortRange } from "../../placement/resources/ports.ts";
-import type { Readable, WhyReport } from "../../state/why.ts";
 import type { CompanionPlace } from "../companion/attach.ts";
-import { pendingReason } from "../format/pending-reason.ts";
 import { nodeClock } from "../node/clock.ts";
 import { attachPortProxy } from "../published-ports/proxy-client.ts";
 import { startForwarder } from "../published-ports/start-forwarder.ts";

@@ -4,6 +4,8 @@
 import { randomUUID } from "node:crypto";
 import { resolve } from "node:path";
 import { namespaceNameOf } from "../../access/namespaces.ts";
+import { pendingReason } from "../../explain/cluster/pending-reason.ts";
+import type { Readable, WhyReport } from "../../explain/cluster/why.ts";
 import type { BuilderImages } from "../../frameworks/docker/build/routes.ts";
 import { mountDockerRoutes } from "../../frameworks/docker/hosting/certificate-route.ts";
 import type { DockerListeners } from "../../frameworks/docker/hosting/docker-api.ts";
@@ -50,8 +52,6 @@ import type { Verbosity } from "../../http/verbosity.ts";
 import { formatAddress } from "../../kernel/address.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import type { PortRange } from "../../placement/resources/ports.ts";
-import type { Readable, WhyReport } from "../../state/why.ts";
-import { pendingReason } from "../format/pending-reason.ts";
 import { reachableHost } from "../net/reachable-host.ts";
 import { SparePort } from "../net/spare-port.ts";
 import { nodeClock } from "../node/clock.ts";

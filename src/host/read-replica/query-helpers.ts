@@ -3,10 +3,10 @@
 import { inflateValue } from "../../api/store/inflate.ts";
 import { decodeStatus } from "../../contract/codec/encoded-status.ts";
 import { taskNameMatcher } from "../../contract/codec/task-name.ts";
+import { describeAgent, formatWhyReport } from "../../explain/cluster/why-report.ts";
 import type { HistoryDependencies } from "../../history/index.ts";
 import { encodedMessageBytes } from "../../kernel/encoded-message.ts";
 import { formatTaskStatuses } from "../format/task-statuses.ts";
-import { describeAgent, formatWhyReport } from "../format/why-report.ts";
 import { whatifInThread } from "./whatif-thread.ts";
 
 export const historyQueryHelpers: HistoryDependencies = {

@@ -2,7 +2,8 @@
 // services process.
 
 import { inflateValue as inflate } from "../../api/store/inflate.ts";
-import { reportLines } from "../../frameworks/diagnosis/format.ts";
+import { reportLines } from "../../explain/causes/format.ts";
+import { readRecord, readRecords } from "../../explain/stores/store-records.ts";
 import { ConfigStore, configKeysIn, hasConfigs } from "../../frameworks/runtime/config-store.ts";
 import { isServing } from "../../frameworks/services/core/instances/serving.ts";
 import type { Instance } from "../../frameworks/services/model.ts";
@@ -11,7 +12,6 @@ import { absolutePath } from "../../frameworks/shared/definitions/paths.ts";
 import { diagnoseByName, queueView } from "../../history/index.ts";
 import { jobRows } from "../../history/views/jobs.ts";
 import { serviceRows } from "../../history/views/services.ts";
-import { readRecord, readRecords } from "../../history/views/store-records.ts";
 import { jobIdIn } from "../../kernel/built-in/task-ids.ts";
 import { groupBy } from "../../kernel/lists.ts";
 import { findBuiltInStore } from "../../state/built-in/principal.ts";

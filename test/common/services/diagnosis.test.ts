@@ -1,6 +1,6 @@
 // Provokes each cause and checks that the CLI names that cause and no other. The system test of this name has the web UI.
 import { expect } from "vitest";
-import type { DiagnosisReport } from "../../../src/frameworks/diagnosis/format.ts";
+import type { DiagnosisReport } from "../../../src/explain/causes/format.ts";
 import { clusterTests } from "../cluster/tests.ts";
 import { until } from "../cluster/until.ts";
 import type { User } from "../cluster/user.ts";

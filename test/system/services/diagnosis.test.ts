@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { type Browser, chromium, type Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { DiagnosisReport } from "../../../src/frameworks/diagnosis/format.ts";
+import type { DiagnosisReport } from "../../../src/explain/causes/format.ts";
 import { chooseRuntime, type PreparedRuntime } from "../../../src/host/containers/prepare-runtime.ts";
 import {
   COMMON_CASES,

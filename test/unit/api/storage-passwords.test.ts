@@ -3,11 +3,11 @@
 import { expect, test } from "vitest";
 import { encryptedValues } from "../../../src/api/store-keys/encrypted-values.ts";
 import { namedVolume } from "../../../src/contract/named-volumes.ts";
+import { readRecord } from "../../../src/explain/stores/store-records.ts";
 import { Records } from "../../../src/frameworks/kubernetes/etcd/records.ts";
 import { withRedactedForm } from "../../../src/frameworks/runtime/redacted-writes.ts";
 import { Store, type StoreValue } from "../../../src/frameworks/sdk/index.ts";
 import { encodeValue } from "../../../src/frameworks/services/store/codec.ts";
-import { readRecord } from "../../../src/history/views/store-records.ts";
 import { createSecretBox } from "../../../src/host/auth/store-key.ts";
 import { hidePasswordsInJson } from "../../../src/kernel/volumes/passwords.ts";
 import { completeRecord } from "../../records/complete.ts";

@@ -3,16 +3,22 @@
 import { describe, expect, test } from "vitest";
 import type { Principal } from "../../../src/access/principal.ts";
 import { inflateValue } from "../../../src/api/store/inflate.ts";
-import { reportLines } from "../../../src/frameworks/diagnosis/format.ts";
+import { reportLines } from "../../../src/explain/causes/format.ts";
+import { pendingReason } from "../../../src/explain/cluster/pending-reason.ts";
+import {
+  findSubjects,
+  type Readable,
+  type WhyReport,
+  why,
+  whyJson,
+} from "../../../src/explain/cluster/why.ts";
+import { describeAgent, formatWhyReport } from "../../../src/explain/cluster/why-report.ts";
 import { diagnoseByName } from "../../../src/history/index.ts";
 import { pendingView } from "../../../src/history/views/queue/pending.ts";
 import { whyBrief } from "../../../src/history/views/why-brief.ts";
-import { pendingReason } from "../../../src/host/format/pending-reason.ts";
-import { describeAgent, formatWhyReport } from "../../../src/host/format/why-report.ts";
 import { asId } from "../../../src/kernel/ids.ts";
 import type { ClusterState } from "../../../src/state/model.ts";
 import { visibleState } from "../../../src/state/read-filter.ts";
-import { findSubjects, type Readable, type WhyReport, why, whyJson } from "../../../src/state/why.ts";
 import { completeRecord } from "../../records/complete.ts";
 import { scalars } from "../state/support/cluster.ts";
 import { demand } from "../state/support/preempting-cluster.ts";

@@ -1,6 +1,13 @@
 // Which cause decides why work waits, and which causes count as problems.
 import { expect, test } from "vitest";
-import { type ContainerState, diagnoseContainer } from "../../../src/frameworks/diagnosis/container.ts";
+import { pendingReason } from "../../../src/explain/cluster/pending-reason.ts";
+import { why, whyJson } from "../../../src/explain/cluster/why.ts";
+import {
+  closedReasonOf,
+  createDiagnosisEnvironment,
+  permanentReasonOf,
+} from "../../../src/explain/stores/environment.ts";
+import { type ContainerState, diagnoseContainer } from "../../../src/explain/workloads/container.ts";
 import type { Demand } from "../../../src/frameworks/sdk/pure.ts";
 import {
   formatPlannedTask,
@@ -9,17 +16,10 @@ import {
 import { queueView } from "../../../src/history/index.ts";
 import { diagnoseByName } from "../../../src/history/views/diagnoses.ts";
 import { problemsView } from "../../../src/history/views/problems.ts";
-import {
-  closedReasonOf,
-  createDiagnosisEnvironment,
-  permanentReasonOf,
-} from "../../../src/history/views/queue/environment.ts";
 import { pendingView } from "../../../src/history/views/queue/pending.ts";
-import { pendingReason } from "../../../src/host/format/pending-reason.ts";
 import { asId } from "../../../src/kernel/ids.ts";
 import type { ClusterState } from "../../../src/state/model.ts";
 import { createReadFilter } from "../../../src/state/read-filter.ts";
-import { why, whyJson } from "../../../src/state/why.ts";
 import { completeRecord } from "../../records/complete.ts";
 import { scalars } from "../state/support/cluster.ts";
 import { createNamespace } from "../state/support/namespaces.ts";

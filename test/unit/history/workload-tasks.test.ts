@@ -3,8 +3,8 @@
 import { expect, test } from "vitest";
 import { WORKLOAD_TASKS_MAX } from "../../../src/history/limits.ts";
 import { jobDetail } from "../../../src/history/views/jobs.ts";
-import { workloadTasks } from "../../../src/history/views/task-status/workload-tasks.ts";
 import { taskDetail } from "../../../src/history/views/tasks.ts";
+import { workloadTasks } from "../../../src/history/views/workload-tasks.ts";
 import { historyQueryHelpers as decoders } from "../../../src/host/read-replica/query-helpers.ts";
 import { FORMAT_VERSION } from "../../../src/state/format.ts";
 import type { TaskStateName } from "../../../src/state/model.ts";

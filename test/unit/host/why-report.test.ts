@@ -1,8 +1,8 @@
 // The text of `tepui why` when a framework declines free resources.
 import { expect, test } from "vitest";
-import { formatWhyReport } from "../../../src/host/format/why-report.ts";
+import type { Readable, WhyReport } from "../../../src/explain/cluster/why.ts";
+import { formatWhyReport } from "../../../src/explain/cluster/why-report.ts";
 import { asId, asMillis } from "../../../src/kernel/ids.ts";
-import type { Readable, WhyReport } from "../../../src/state/why.ts";
 
 function reportWithFilter(wanted: string): Readable<WhyReport> {
   const filter = { resources: "cpus:1", until: asMillis(5_000), blocks: true };

@@ -6,7 +6,7 @@ import { expect, test } from "vitest";
 
 const SOURCES = join(import.meta.dirname, "../../../src");
 const KERNEL =
-  "{kernel,access,log,raft,allocator,state,master,contract,http,api,agents,dns,debugger,history,host/dns,host/network}/**/*.ts";
+  "{kernel,access,log,raft,allocator,state,master,contract,http,api,agents,dns,debugger,explain/{causes,cluster},history,host/dns,host/network}/**/*.ts";
 
 /** Their names, the parts of their task ids and labels, and their store keys. */
 const BANNED = [
@@ -23,8 +23,7 @@ const BUILT_IN_VIEWS = [
   ...["definition", "diagnoses", "jobs", "orphans", "queue/pending", "problems", "services"].map(
     (name) => `views/${name}`,
   ),
-  "views/task-status/outcome",
-  "views/task-status/workload-tasks",
+  "views/workload-tasks",
 ].map((name) => `history/${name}.ts`);
 
 function bannedLines(source: string): readonly string[] {

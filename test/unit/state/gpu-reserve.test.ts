@@ -1,10 +1,10 @@
 // What an agent keeps for its free GPUs: in offers, in preemption and in explanations.
 import { expect, test } from "vitest";
-import { pendingReason } from "../../../src/host/format/pending-reason.ts";
+import { pendingReason } from "../../../src/explain/cluster/pending-reason.ts";
+import { why, whyJson } from "../../../src/explain/cluster/why.ts";
 import { asMillis, type FrameworkId } from "../../../src/kernel/ids.ts";
 import { gpuReserveOf } from "../../../src/placement/gpu-reserve.ts";
 import type { Effect } from "../../../src/state/effects.ts";
-import { why, whyJson } from "../../../src/state/why.ts";
 import { frameworkEvents, scalars } from "./support/cluster.ts";
 import { createNamespace } from "./support/namespaces.ts";
 import { demand, PreemptingCluster } from "./support/preempting-cluster.ts";

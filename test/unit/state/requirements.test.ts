@@ -1,13 +1,13 @@
 // A framework's offer requirements across subscription, update and restore.
 import { describe, expect, it } from "vitest";
 import { ConstraintCache, type RoleConstraints } from "../../../src/allocator/index.ts";
+import { why } from "../../../src/explain/cluster/why.ts";
 import { asId, asMillis, type FrameworkId, type RoleName } from "../../../src/kernel/ids.ts";
 import type { Command } from "../../../src/state/commands.ts";
 import { decide } from "../../../src/state/decide.ts";
 import type { FrameworkSpec, OfferConstraints } from "../../../src/state/model.ts";
 import type { Policy } from "../../../src/state/policy.ts";
 import { decodeSnapshot, digestOf, encodeSnapshot } from "../../../src/state/snapshot.ts";
-import { why } from "../../../src/state/why.ts";
 import { agentSpec, Cluster, frameworkSpec, scalars } from "./support/cluster.ts";
 
 const dev = asId<RoleName>("dev");

@@ -1,11 +1,11 @@
 // A namespace's share is a quota limit that follows the cluster's size.
 import { expect, test } from "vitest";
 import { scalarOf } from "../../../src/allocator/index.ts";
-import { pendingReason } from "../../../src/host/format/pending-reason.ts";
+import { pendingReason } from "../../../src/explain/cluster/pending-reason.ts";
+import { why, whyJson } from "../../../src/explain/cluster/why.ts";
 import { asId, asMillis } from "../../../src/kernel/ids.ts";
 import { limitsOf } from "../../../src/state/namespaces/share.ts";
 import { usageOf } from "../../../src/state/namespaces/used.ts";
-import { why, whyJson } from "../../../src/state/why.ts";
 import { scalars, settings, statusFields, taskSpec } from "./support/cluster.ts";
 import { createNamespace } from "./support/namespaces.ts";
 import { demand, PreemptingCluster } from "./support/preempting-cluster.ts";

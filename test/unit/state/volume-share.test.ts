@@ -1,7 +1,7 @@
 // A namespace has a share of each agent's volumes and reservations.
 import { beforeAll, expect, test } from "vitest";
 import { VolumePlacement } from "../../../src/contract/named-volumes.ts";
-import { createDiagnosisEnvironment } from "../../../src/history/views/queue/environment.ts";
+import { createDiagnosisEnvironment } from "../../../src/explain/stores/environment.ts";
 import { type AgentId, asId } from "../../../src/kernel/ids.ts";
 import { serializeMeta } from "../../../src/placement/resources/metadata.ts";
 import { decide } from "../../../src/state/decide.ts";

@@ -2,10 +2,10 @@
 import { describe, expect, it } from "vitest";
 import { encodedTaskInfo } from "../../../src/contract/codec/encoded.ts";
 import { taskNameMatcher } from "../../../src/contract/codec/task-name.ts";
-import { formatWhyReport } from "../../../src/host/format/why-report.ts";
+import { findSubjects, why, whyJson } from "../../../src/explain/cluster/why.ts";
+import { formatWhyReport } from "../../../src/explain/cluster/why-report.ts";
 import { asId, asMillis, type FrameworkId, type RoleName, type TaskId } from "../../../src/kernel/ids.ts";
 import { FORMAT_VERSION } from "../../../src/state/format.ts";
-import { findSubjects, why, whyJson } from "../../../src/state/why.ts";
 import { Cluster, launchGroup, scalars, taskSpec } from "./support/cluster.ts";
 
 function textOf(cluster: Cluster, frameworkId: FrameworkId): string {

@@ -4,6 +4,7 @@
 import { parseResources, type Resources } from "../../../allocator/index.ts";
 import { taskNameMatcher } from "../../../contract/codec/task-name.ts";
 import { validateRole } from "../../../contract/role-names.ts";
+import { findSubjects, why, whyJson } from "../../../explain/cluster/why.ts";
 import { isBuiltIn } from "../../../kernel/built-in/frameworks.ts";
 import { asId, type FrameworkId } from "../../../kernel/ids.ts";
 import { identifyStore } from "../../../state/built-in/principal.ts";
@@ -14,7 +15,6 @@ import { visibleState } from "../../../state/read-filter.ts";
 import { Explainer } from "../../../state/scheduling/reports/explainer.ts";
 import { canViewRole, type MemberState } from "../../../state/visibility/hidden-roles.ts";
 import { withOrigin } from "../../../state/visibility/unfiltered.ts";
-import { findSubjects, why, whyJson } from "../../../state/why.ts";
 import type { ApiContext } from "../../context.ts";
 import { statusToWire } from "../../convert/statuses.ts";
 import { badRequest, legacyJson, type Reply, text } from "../../http/reply.ts";

@@ -1,6 +1,6 @@
 // `tepui orphans`: lists what a restore has kept although the backup lacks its definition.
 import { Command } from "commander";
-import { type Orphan, type OrphansView, orphanLines } from "../../../frameworks/diagnosis/orphans.ts";
+import { type Orphan, type OrphansView, orphanLines } from "../../../explain/workloads/orphans.ts";
 import { clusterTarget, queryLeader } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";

@@ -1,6 +1,6 @@
 // `tepui state`: members, leader, agents, frameworks and tasks, as tables or JSON.
 import { Command } from "commander";
-import { formatOperatorAction, type OperatorActionView } from "../../../host/format/operator-action.ts";
+import { formatOperatorAction, type OperatorActionView } from "../../../explain/cluster/operator-action.ts";
 import { formatAddress } from "../../../kernel/address.ts";
 import type { MasterStatus } from "../../client/master-status.ts";
 import {

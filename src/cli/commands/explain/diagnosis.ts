@@ -1,7 +1,7 @@
 // Fetches diagnoses from the masters and the stderr of a crashed task from its agent, both as the user who runs the command.
 
-import { causeLine, type DiagnosisReport, reportLines } from "../../../frameworks/diagnosis/format.ts";
-import { isPrimary } from "../../../frameworks/diagnosis/model.ts";
+import { causeLine, type DiagnosisReport, reportLines } from "../../../explain/causes/format.ts";
+import { isPrimary } from "../../../explain/causes/model.ts";
 import { electionTarget, queryLeader } from "../../client/masters.ts";
 import { fetchFileSize, readRange } from "../../client/sandbox-file.ts";
 import { type ClusterTask, fetchTasks } from "../../client/tasks.ts";

@@ -1,7 +1,8 @@
 // Prints why a task is pending: after a short delay, and again whenever the reason changes.
+
+import { pendingReason } from "../../../explain/cluster/pending-reason.ts";
+import type { Readable, WhyReport } from "../../../explain/cluster/why.ts";
 import type { Framework } from "../../../frameworks/sdk/index.ts";
-import { pendingReason } from "../../../host/format/pending-reason.ts";
-import type { Readable, WhyReport } from "../../../state/why.ts";
 import { requestJson } from "../../client/http.ts";
 import { printNotice } from "../../output/terminal.ts";
 

@@ -2,9 +2,11 @@
 // position, because the allocator is deterministic.
 
 import { Command } from "commander";
-import { type DiagnosisReport, reportLines } from "../../../frameworks/diagnosis/format.ts";
-import { type Orphan, type OrphansView, orphanLines } from "../../../frameworks/diagnosis/orphans.ts";
-import { pendingReason } from "../../../host/format/pending-reason.ts";
+import { type DiagnosisReport, reportLines } from "../../../explain/causes/format.ts";
+import { pendingReason } from "../../../explain/cluster/pending-reason.ts";
+import type { Readable, WhyReport } from "../../../explain/cluster/why.ts";
+import { formatWhyReport } from "../../../explain/cluster/why-report.ts";
+import { type Orphan, type OrphansView, orphanLines } from "../../../explain/workloads/orphans.ts";
 import {
   BUILT_IN_FRAMEWORKS,
   formatResourceRequest,
@@ -12,10 +14,8 @@ import {
   type QueuePage,
 } from "../../../host/format/pending-workloads.ts";
 import { lastChangeFields, lastChangeLines, withLastChange } from "../../../host/format/timeline-lines.ts";
-import { formatWhyReport } from "../../../host/format/why-report.ts";
 import { isBuiltIn } from "../../../kernel/built-in/frameworks.ts";
 import { isTerminal } from "../../../state/statuses.ts";
-import type { Readable, WhyReport } from "../../../state/why.ts";
 import { type HistoryClient, withHistory } from "../../client/history.ts";
 import { RejectedError } from "../../client/http.ts";
 import { electionTarget, queryLeader, sendToLeader } from "../../client/masters.ts";

@@ -1,6 +1,6 @@
 // Follows a run until it finishes, and prints its output, its progress and why it waits.
 import { setTimeout as sleep } from "node:timers/promises";
-import { isPermanent } from "../../../frameworks/diagnosis/model.ts";
+import { isPermanent } from "../../../explain/causes/model.ts";
 import { EXIT } from "../../../host/exit-codes.ts";
 import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import { taskEndOf } from "../../../kernel/declarations/launch-failure.ts";

@@ -1,5 +1,5 @@
 // Tells the user about the effects of a job's definition that are easy to miss.
-import { unmetDependencies } from "../../../frameworks/diagnosis/job.ts";
+import { unmetDependencies } from "../../../explain/workloads/job.ts";
 import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import type { JobView } from "../../client/jobs.ts";
 import { queryRuns } from "../../client/runs.ts";

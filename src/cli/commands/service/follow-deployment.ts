@@ -1,7 +1,7 @@
 // Follows a deployment until it completes, with a progress bar and the reasons for any delay.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { causeLine } from "../../../frameworks/diagnosis/format.ts";
+import { causeLine } from "../../../explain/causes/format.ts";
 import { type CanaryStatus, canaryLines } from "../../../frameworks/services/canary-status.ts";
 import type { DeploymentResult, DeploymentView } from "../../../host/definitions/service-types.ts";
 import { EXIT } from "../../../host/exit-codes.ts";

@@ -1,5 +1,5 @@
 // Applying an unchanged definition starts no deployment, so its success says nothing about the service's health.
-import type { DiagnosisReport } from "../../../frameworks/diagnosis/format.ts";
+import type { DiagnosisReport } from "../../../explain/causes/format.ts";
 import type { RunSpec } from "../../../frameworks/services/model.ts";
 import type { ServicesClient } from "../../client/services.ts";
 import { fetchProgress } from "./progress.ts";

@@ -1,8 +1,8 @@
 // `tepui service ls` and `tepui service show`.
 
 import type { Command } from "commander";
-import { type DiagnosisReport, displayLabel } from "../../../frameworks/diagnosis/format.ts";
-import { isPrimary } from "../../../frameworks/diagnosis/model.ts";
+import { type DiagnosisReport, displayLabel } from "../../../explain/causes/format.ts";
+import { isPrimary } from "../../../explain/causes/model.ts";
 import { isCanary } from "../../../frameworks/services/canary-status.ts";
 import { hasEveryAgentLabel } from "../../../frameworks/services/core/run-spec.ts";
 import type { App, Pod } from "../../../frameworks/services/definitions/types.ts";

@@ -1,6 +1,8 @@
 // The drain view: where the services of an agent would go or, during its drain, why they are still there.
 
-import { causeLine } from "../../../frameworks/diagnosis/format.ts";
+import { causeLine } from "../../../explain/causes/format.ts";
+import { serviceDiagnoser } from "../../../explain/stores/diagnoses.ts";
+import type { Inflate } from "../../../explain/stores/store-records.ts";
 import type { DrainedWorkload, DrainPlan } from "../../../kernel/agents/drain-plan.ts";
 import { BATCH_LABEL } from "../../../kernel/declarations/handover-label.ts";
 import { readTaskLabel } from "../../../kernel/declarations/task-labels.ts";
@@ -10,8 +12,6 @@ import { findTask, frameworkOf } from "../../../state/lookups.ts";
 import type { ClusterState, Task } from "../../../state/model.ts";
 import { pairsOf } from "../../../state/pairs.ts";
 import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
-import { serviceDiagnoser } from "../diagnoses.ts";
-import type { Inflate } from "../store-records.ts";
 import { plannedServices } from "./planned-services.ts";
 
 /** Returns null for an unknown agent. Tasks with volumes are left to the check of the volumes' moves. */

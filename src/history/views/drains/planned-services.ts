@@ -1,6 +1,9 @@
 // Places a replacement for each instance on an agent, in the order of the services' priorities.
 
-import { replacementTask } from "../../../frameworks/diagnosis/service.ts";
+import { instancesByService } from "../../../explain/stores/diagnoses.ts";
+import { workOf } from "../../../explain/stores/environment.ts";
+import type { Inflate } from "../../../explain/stores/store-records.ts";
+import { replacementTask } from "../../../explain/workloads/service.ts";
 import { runsAtMostOnce } from "../../../frameworks/services/core/restart-policy.ts";
 import {
   isOnEveryAgent,
@@ -22,9 +25,6 @@ import type { ClusterState, Task } from "../../../state/model.ts";
 import { siteOf } from "../../../state/placement/sites.ts";
 import { MovePlanner, type PlannedMove } from "../../../state/scheduling/reports/planned-moves.ts";
 import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
-import { instancesByService } from "../diagnoses.ts";
-import { workOf } from "../queue/environment.ts";
-import type { Inflate } from "../store-records.ts";
 
 type Outcome = Omit<DrainedWorkload, "kind" | "name">;
 

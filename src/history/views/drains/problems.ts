@@ -1,6 +1,6 @@
 // The drains that have waited for a long time.
 
-import type { DiagnosisReport } from "../../../frameworks/diagnosis/format.ts";
+import type { DiagnosisReport } from "../../../explain/causes/format.ts";
 import { agentOf, findTask } from "../../../state/lookups.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import { pairsOf } from "../../../state/pairs.ts";

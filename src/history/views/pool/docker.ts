@@ -1,5 +1,11 @@
 // The lists of Docker containers, Compose projects and images.
 
+import {
+  type ContainerRecord,
+  containerRecords,
+  projectOf,
+} from "../../../explain/stores/container-records.ts";
+import type { Inflate } from "../../../explain/stores/store-records.ts";
 import { isDocker } from "../../../kernel/built-in/frameworks.ts";
 import { familiarName, shortId } from "../../../kernel/images/short-names.ts";
 import { groupBy } from "../../../kernel/lists.ts";
@@ -7,8 +13,6 @@ import { namespacesOfOwner } from "../../../kernel/namespaced-names.ts";
 import { withoutUploads } from "../../../state/images/catalog.ts";
 import type { ClusterState, Task } from "../../../state/model.ts";
 import { amountsOf } from "../amounts.ts";
-import type { Inflate } from "../store-records.ts";
-import { type ContainerRecord, containerRecords, projectOf } from "./container-records.ts";
 
 export function containerRows(state: ClusterState, inflate: Inflate) {
   const tasks = new Map<string, Task>();

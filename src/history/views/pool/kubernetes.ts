@@ -1,7 +1,8 @@
 // The lists of Kubernetes clusters and pods. They come from tasks, stated demand and the clusters' summaries, because the history omits
 // Kubernetes' objects.
 
-import type { Diagnosis } from "../../../frameworks/diagnosis/model.ts";
+import type { Diagnosis } from "../../../explain/causes/model.ts";
+import type { Inflate } from "../../../explain/stores/store-records.ts";
 import {
   type KubernetesSummary,
   type PendingPods,
@@ -15,7 +16,6 @@ import { findBuiltInStore } from "../../../state/built-in/principal.ts";
 import type { ClusterState, Framework, Task } from "../../../state/model.ts";
 import { visibleDemands } from "../../../state/scheduling/reports/report.ts";
 import { amountsOf } from "../amounts.ts";
-import type { Inflate } from "../store-records.ts";
 import { frameworkUsage } from "../usage.ts";
 import { frameworkWorkload, namespaceOf, taskLink } from "./workloads.ts";
 

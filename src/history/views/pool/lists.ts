@@ -1,7 +1,8 @@
 // The lists of what runs on the pool beside services and jobs, by their paths in the history API.
+
+import type { Inflate } from "../../../explain/stores/store-records.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import { type AnyRow, type ListQuery, paginate } from "../paginate.ts";
-import type { Inflate } from "../store-records.ts";
 import { containerRows, imageRows, projectRows } from "./docker.ts";
 import { clusterRows, podRows } from "./kubernetes.ts";
 import { networkRows } from "./networks.ts";

@@ -1,10 +1,11 @@
 // The list of networks: the named ones, and each namespace's part of the cluster network that has tasks.
+
+import type { Inflate } from "../../../explain/stores/store-records.ts";
 import { namespacesOfOwner, prefixOf } from "../../../kernel/namespaced-names.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
 import type { ClusterState, Task } from "../../../state/model.ts";
 import type { NamedNetwork } from "../../../state/network/model.ts";
 import { canViewRole, isMemberState } from "../../../state/visibility/hidden-roles.ts";
-import type { Inflate } from "../store-records.ts";
 import { allTasks, namespaceOf, type TaskContext, workloadOfTask } from "./workloads.ts";
 
 /** The tasks of a network whose workloads its row names. */

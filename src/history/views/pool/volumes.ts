@@ -1,11 +1,11 @@
 // The list of named volumes, with the tasks that mount them.
 
+import type { Inflate } from "../../../explain/stores/store-records.ts";
 import { prefixOf } from "../../../kernel/namespaced-names.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import { liveUsers, volumeStatus } from "../../../state/named-volumes/model.ts";
 import { isMoving, sidesOf } from "../../../state/named-volumes/moves/model.ts";
 import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
-import type { Inflate } from "../store-records.ts";
 import { namespaceOf, taskLink, workloadOfTask } from "./workloads.ts";
 
 export function volumeRows(state: ClusterState, inflate: Inflate) {

@@ -1,6 +1,9 @@
 // Names tasks and their workloads as users know them: by service, job, Docker project, Kubernetes cluster or Spark application.
 
 import { namespaceNameOf } from "../../../access/namespaces.ts";
+import { findContainer, projectOf } from "../../../explain/stores/container-records.ts";
+import { ownerOf } from "../../../explain/stores/outcome.ts";
+import type { Inflate } from "../../../explain/stores/store-records.ts";
 import {
   isBuiltIn,
   isDocker,
@@ -12,9 +15,6 @@ import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import { shortId } from "../../../kernel/images/short-names.ts";
 import { workloadOf } from "../../../state/declarations/workloads.ts";
 import type { ClusterState, Framework, Task } from "../../../state/model.ts";
-import type { Inflate } from "../store-records.ts";
-import { ownerOf } from "../task-status/outcome.ts";
-import { findContainer, projectOf } from "./container-records.ts";
 
 export interface Workload {
   readonly kind: "service" | "job" | "project" | "container" | "kubernetes" | "spark" | "framework";

@@ -1,6 +1,8 @@
 // Lists the waiting work that would not start even in an empty cluster. Services are left to their diagnosis.
 
-import { isPending, taskOfRun } from "../../../frameworks/diagnosis/job.ts";
+import { permanentReasonOf } from "../../../explain/stores/environment.ts";
+import type { Inflate } from "../../../explain/stores/store-records.ts";
+import { isPending, taskOfRun } from "../../../explain/workloads/job.ts";
 import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import type { Demand } from "../../../state/scheduling/model.ts";
@@ -9,8 +11,6 @@ import { Explainer } from "../../../state/scheduling/reports/explainer.ts";
 import { visibleDemands } from "../../../state/scheduling/reports/report.ts";
 import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
 import { activeRuns } from "../jobs.ts";
-import type { Inflate } from "../store-records.ts";
-import { permanentReasonOf } from "./environment.ts";
 import { identify } from "./view.ts";
 
 const NOUNS = { container: "Container", kubernetes: "Kubernetes workload", framework: "Task" } as const;

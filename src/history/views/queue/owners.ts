@@ -1,10 +1,11 @@
 // Finds the owner of demand that names none. Only the jobs framework states owners, and only since log format 13.
+
+import { containerRecords } from "../../../explain/stores/container-records.ts";
+import { findRun } from "../../../explain/stores/runs.ts";
+import type { Inflate } from "../../../explain/stores/store-records.ts";
 import { asId } from "../../../kernel/ids.ts";
 import type { ClusterState } from "../../../state/model.ts";
-import { findRun } from "../jobs.ts";
-import { containerRecords } from "../pool/container-records.ts";
 import { findSpec } from "../services.ts";
-import type { Inflate } from "../store-records.ts";
 import type { QueueRow } from "./model.ts";
 import { containerPath } from "./unstated.ts";
 

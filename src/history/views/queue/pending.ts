@@ -1,7 +1,9 @@
 // The view of pending workloads: their resource requests, and why they wait.
 
 import { type MinAllocatable, type Resources, scalarOf } from "../../../allocator/index.ts";
-import { causeLine, decidingCause } from "../../../frameworks/diagnosis/format.ts";
+import { causeLine, decidingCause } from "../../../explain/causes/format.ts";
+import { requestReason } from "../../../explain/cluster/why.ts";
+import type { Inflate } from "../../../explain/stores/store-records.ts";
 import { needsOf, scalarResources } from "../../../frameworks/sdk/placement/needs.ts";
 import { workloadsOf } from "../../../kernel/built-in/frameworks.ts";
 import { asId, type FrameworkId } from "../../../kernel/ids.ts";
@@ -11,11 +13,9 @@ import { checkRoom } from "../../../placement/room.ts";
 import type { ClusterState, Framework } from "../../../state/model.ts";
 import { reportDemand } from "../../../state/scheduling/reports/demand-report.ts";
 import { visibleDemands } from "../../../state/scheduling/reports/report.ts";
-import { requestReason } from "../../../state/why.ts";
 import { diagnoseByName } from "../diagnoses.ts";
 import { jobRows } from "../jobs.ts";
 import { serviceRows } from "../services.ts";
-import type { Inflate } from "../store-records.ts";
 
 /** Amounts by resource name; empty if the framework has not declared a request. */
 export type ResourceRequest = Readonly<Record<string, number>>;

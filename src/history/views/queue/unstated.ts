@@ -1,8 +1,11 @@
 // Finds the waiting work that is not in the masters' queue. A framework states no demand for work that waits for a volume or
 // for its next attempt, and no more than DEMANDS_MAX demands.
 
-import { decidingCause, isAtLimit } from "../../../frameworks/diagnosis/format.ts";
-import { deferralOf } from "../../../frameworks/diagnosis/job.ts";
+import { decidingCause, isAtLimit } from "../../../explain/causes/format.ts";
+import { containerRecords } from "../../../explain/stores/container-records.ts";
+import { serviceDiagnoser } from "../../../explain/stores/diagnoses.ts";
+import type { Inflate } from "../../../explain/stores/store-records.ts";
+import { deferralOf } from "../../../explain/workloads/job.ts";
 import type { Run, Task } from "../../../frameworks/jobs/core/model.ts";
 import { queuedAt } from "../../../frameworks/jobs/core/runs.ts";
 import type { PendingPods } from "../../../frameworks/kubernetes/core/summary.ts";
@@ -16,11 +19,8 @@ import { DEMANDS_MAX } from "../../../state/scheduling/limits.ts";
 import { QUEUED } from "../../../state/scheduling/reports/listing.ts";
 import { visibleDemands } from "../../../state/scheduling/reports/report.ts";
 import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
-import { serviceDiagnoser } from "../diagnoses.ts";
 import { activeRuns } from "../jobs.ts";
-import { containerRecords } from "../pool/container-records.ts";
 import { findSpec, serviceRows } from "../services.ts";
-import type { Inflate } from "../store-records.ts";
 import type { QueueRow } from "./model.ts";
 import { pendingFrameworks } from "./pending.ts";
 

@@ -1,7 +1,12 @@
 // Lists the waiting work: the masters' queue in order, and then the work that its framework has not stated as demand.
 
-import { taskOfRun } from "../../../frameworks/diagnosis/job.ts";
-import { type Cause, isTransient } from "../../../frameworks/diagnosis/model.ts";
+import { type Cause, isTransient } from "../../../explain/causes/model.ts";
+import { serviceDiagnoser } from "../../../explain/stores/diagnoses.ts";
+import { createDiagnosisEnvironment } from "../../../explain/stores/environment.ts";
+import { findRun } from "../../../explain/stores/runs.ts";
+import type { Inflate } from "../../../explain/stores/store-records.ts";
+import { absentVolumeReasons } from "../../../explain/stores/volume-causes.ts";
+import { taskOfRun } from "../../../explain/workloads/job.ts";
 import type { PendingPods } from "../../../frameworks/kubernetes/core/summary.ts";
 import { builtInKindOf } from "../../../kernel/built-in/frameworks.ts";
 import { jobName } from "../../../kernel/built-in/task-ids.ts";
@@ -14,13 +19,8 @@ import { visibleDemands } from "../../../state/scheduling/reports/report.ts";
 import { reportRestartHold } from "../../../state/scheduling/reports/restart-holds.ts";
 import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
 import { UNSTATED_EXPLAINED_MAX } from "../../limits.ts";
-import { serviceDiagnoser } from "../diagnoses.ts";
-import { findRun } from "../jobs.ts";
 import { type ListQuery, paginate } from "../paginate.ts";
 import { podReasons } from "../pool/kubernetes.ts";
-import { absentVolumeReasons } from "../pool/volume-causes.ts";
-import type { Inflate } from "../store-records.ts";
-import { createDiagnosisEnvironment } from "./environment.ts";
 import type { QueuePage, QueueRow } from "./model.ts";
 import { ownerReader } from "./owners.ts";
 import { amountsOf, frameworkReason } from "./pending.ts";

@@ -8,7 +8,7 @@ import { healthNotices } from "../../../../src/cli/commands/service/health-notic
 import { addRun } from "../../../../src/cli/commands/service/run.ts";
 import { namedVolumeNotices } from "../../../../src/cli/commands/service/volumes.ts";
 import { runCommand } from "../../../../src/cli/commands/task/run.ts";
-import type { DiagnosisReport } from "../../../../src/frameworks/diagnosis/format.ts";
+import type { DiagnosisReport } from "../../../../src/explain/causes/format.ts";
 import { Requests } from "../../frameworks/services/definitions/samples.ts";
 
 const requests = new Requests();

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { failureCause } from "../../../../src/frameworks/diagnosis/failure.ts";
+import { failureCause } from "../../../../src/explain/causes/failure.ts";
 
 // The texts are literals on purpose: released agents wrote them, so they must match after any rewording.
 it.each([

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { volumeReason } from "../../../../src/frameworks/diagnosis/named-volumes.ts";
+import { volumeReason } from "../../../../src/explain/workloads/named-volumes.ts";
 
 const VOLUMES = [
   { name: "a", agentId: "S1", hostname: "one" },

@@ -2,8 +2,9 @@
 
 import { expect, test } from "vitest";
 import type { Offer, Resource } from "../../../../src/contract/types.ts";
-import { describeDiagnosis } from "../../../../src/frameworks/diagnosis/format.ts";
-import { diagnoseJob } from "../../../../src/frameworks/diagnosis/job.ts";
+import { describeDiagnosis } from "../../../../src/explain/causes/format.ts";
+import { createDiagnosisEnvironment } from "../../../../src/explain/stores/environment.ts";
+import { diagnoseJob } from "../../../../src/explain/workloads/job.ts";
 import { GANG_PEERS_MAX } from "../../../../src/frameworks/jobs/core/limits.ts";
 import { checkGang } from "../../../../src/frameworks/jobs/definitions/gangs.ts";
 import { parseJob } from "../../../../src/frameworks/jobs/definitions/parse.ts";
@@ -12,7 +13,6 @@ import { gangPortPosition } from "../../../../src/frameworks/jobs/gang-task.ts";
 import { newTaskPlacement } from "../../../../src/frameworks/jobs/place-task.ts";
 import { openOffer, unusedOf } from "../../../../src/frameworks/sdk/placement/offer.ts";
 import type { Namespaces } from "../../../../src/frameworks/shared/definitions/namespaces.ts";
-import { createDiagnosisEnvironment } from "../../../../src/history/views/queue/environment.ts";
 import type { Address } from "../../../../src/kernel/address.ts";
 import { portResources } from "../../../../src/placement/room.ts";
 import { FOREVER, Lab } from "../../state/queue/lab.ts";

@@ -1,10 +1,10 @@
 // Deactivating, draining and marking agents gone.
 import { describe, expect, it } from "vitest";
-import { formatWhyReport } from "../../../../src/host/format/why-report.ts";
+import { why, whyJson } from "../../../../src/explain/cluster/why.ts";
+import { formatWhyReport } from "../../../../src/explain/cluster/why-report.ts";
 import { asId, asMillis } from "../../../../src/kernel/ids.ts";
 import type { DrainConfig, FrameworkCapability } from "../../../../src/state/model.ts";
 import { decodeSnapshot, digest, encodeSnapshot } from "../../../../src/state/snapshot.ts";
-import { why, whyJson } from "../../../../src/state/why.ts";
 import {
   agentMessages,
   agentSpec,

@@ -1,10 +1,10 @@
 // What the masters offer of an agent that cannot launch tasks.
 import { expect, test } from "vitest";
 import { sum } from "../../../../src/allocator/index.ts";
-import { describeAgent } from "../../../../src/host/format/why-report.ts";
+import { why, whyJson } from "../../../../src/explain/cluster/why.ts";
+import { describeAgent } from "../../../../src/explain/cluster/why-report.ts";
 import type { AgentId } from "../../../../src/kernel/ids.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
-import { why, whyJson } from "../../../../src/state/why.ts";
 import { Cluster, frameworkEvents, scalars } from "../support/cluster.ts";
 
 function setCondition(cluster: Cluster, id: AgentId, isRaised: boolean) {

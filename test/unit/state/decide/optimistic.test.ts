@@ -2,12 +2,12 @@
 // the log wins, and resources in use are never offered.
 import { describe, expect, it } from "vitest";
 import { formatResources } from "../../../../src/allocator/index.ts";
+import { why } from "../../../../src/explain/cluster/why.ts";
 import { asId, type FrameworkId } from "../../../../src/kernel/ids.ts";
 import type { Conversion } from "../../../../src/state/commands.ts";
 import type { Offer } from "../../../../src/state/model.ts";
 import { policyOf } from "../../../../src/state/policy.ts";
 import { decodeSnapshot, digest, encodeSnapshot } from "../../../../src/state/snapshot.ts";
-import { why } from "../../../../src/state/why.ts";
 import { Cluster, frameworkEvents, scalars, sentStates, taskSpec } from "../support/cluster.ts";
 
 const AGENT = scalars({ cpus: 4, mem: 4_096 });

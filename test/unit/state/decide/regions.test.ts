@@ -1,10 +1,10 @@
 // Fault domains: which agents a leader admits, which are remote, and how remote agents are offered.
 import { describe, expect, it } from "vitest";
+import { why } from "../../../../src/explain/cluster/why.ts";
 import { asId, asMillis, asTerm } from "../../../../src/kernel/ids.ts";
 import type { Settings } from "../../../../src/state/commands.ts";
 import type { FrameworkCapability } from "../../../../src/state/model.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../../../src/state/snapshot.ts";
-import { why } from "../../../../src/state/why.ts";
 import { agentSpec, Cluster, propertiesIn } from "../support/cluster.ts";
 
 const EU = { region: "eu", zone: "eu-1" };

@@ -1,9 +1,9 @@
 // Diagnoses each run spec that a deployment waits for. The scheduler cannot see the cluster's state, so the placement
 // causes are its own reasons for declining offers.
 
-import { causeLine, describeDiagnosis } from "../../../diagnosis/format.ts";
-import type { Cause } from "../../../diagnosis/model.ts";
-import { diagnoseService } from "../../../diagnosis/service.ts";
+import { causeLine, describeDiagnosis } from "../../../../explain/causes/format.ts";
+import type { Cause } from "../../../../explain/causes/model.ts";
+import { diagnoseService } from "../../../../explain/workloads/service.ts";
 import type { Deployment, OfferStatistics, ServicesState } from "../../model.ts";
 
 export function diagnoseDeployment(state: ServicesState, deployment: Deployment): readonly string[] {

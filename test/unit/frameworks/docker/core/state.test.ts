@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { parseAcls } from "../../../../../src/access/acls.ts";
-import { reportLines } from "../../../../../src/frameworks/diagnosis/format.ts";
+import { reportLines } from "../../../../../src/explain/causes/format.ts";
 import type { Entry } from "../../../../../src/frameworks/docker/core/store-entries.ts";
 import { CONTAINER_NAME_CHARACTERS_MAX } from "../../../../../src/frameworks/docker/lifecycle/limits.ts";
 import { generateName, parseContainerName } from "../../../../../src/frameworks/docker/lifecycle/names.ts";

@@ -1,7 +1,7 @@
 // A service with one instance has one writer on shared storage, whatever replaces its task.
 import { describe, expect, test } from "vitest";
-import { describeDiagnosis, reportLines } from "../../../../../src/frameworks/diagnosis/format.ts";
-import { diagnoseService } from "../../../../../src/frameworks/diagnosis/service.ts";
+import { describeDiagnosis, reportLines } from "../../../../../src/explain/causes/format.ts";
+import { diagnoseService } from "../../../../../src/explain/workloads/service.ts";
 import { reschedulingOf } from "../../../../../src/frameworks/docker/swarm/spec/second-writer.ts";
 import { healthyMinOf, isSameConfig } from "../../../../../src/frameworks/services/core/run-spec.ts";
 import { writerWarningOf } from "../../../../../src/frameworks/services/core/writer-warning.ts";

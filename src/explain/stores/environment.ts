@@ -1,34 +1,34 @@
 // Explains the tasks of the built-in frameworks with the cluster's state.
 
-import type { Environment, WaitingTask } from "../../../frameworks/diagnosis/environment.ts";
-import { isTransient } from "../../../frameworks/diagnosis/model.ts";
-import { volumeReason } from "../../../frameworks/diagnosis/named-volumes.ts";
-import { needsOf, withVolumes } from "../../../frameworks/sdk/placement/needs.ts";
-import { asId } from "../../../kernel/ids.ts";
-import { groupBy } from "../../../kernel/lists.ts";
-import type { Needs } from "../../../placement/needs.ts";
-import { type WaitReason, type WaitReasons, withDetail } from "../../../placement/reason.ts";
-import type { Refusal } from "../../../placement/refusal.ts";
-import { avoidsGpus } from "../../../placement/room.ts";
-import { agentOf } from "../../../state/lookups.ts";
-import { findMaintenance } from "../../../state/machines.ts";
-import type { ClusterState } from "../../../state/model.ts";
-import { scarceRoomOn } from "../../../state/named-volumes/agent-share.ts";
-import { volumeStatus } from "../../../state/named-volumes/model.ts";
-import { topLevelRole } from "../../../state/namespaces/held.ts";
+import { needsOf, withVolumes } from "../../frameworks/sdk/placement/needs.ts";
+import { asId } from "../../kernel/ids.ts";
+import { groupBy } from "../../kernel/lists.ts";
+import type { Needs } from "../../placement/needs.ts";
+import { type WaitReason, type WaitReasons, withDetail } from "../../placement/reason.ts";
+import type { Refusal } from "../../placement/refusal.ts";
+import { avoidsGpus } from "../../placement/room.ts";
+import { agentOf } from "../../state/lookups.ts";
+import { findMaintenance } from "../../state/machines.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { scarceRoomOn } from "../../state/named-volumes/agent-share.ts";
+import { volumeStatus } from "../../state/named-volumes/model.ts";
+import { topLevelRole } from "../../state/namespaces/held.ts";
 import {
   absenceOf,
   agentReasons,
   areAllClosed,
   statedWork,
   type Work,
-} from "../../../state/scheduling/reports/agent-reasons.ts";
-import { verdictOn, withVerdict } from "../../../state/scheduling/reports/demand-report.ts";
-import { Explainer } from "../../../state/scheduling/reports/explainer.ts";
-import { Holders } from "../../../state/scheduling/reports/holders.ts";
-import { DEMANDS_EXPLAINED_MAX, visibleDemands } from "../../../state/scheduling/reports/report.ts";
-import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
-import { findMountedVolume } from "../pool/volume-causes.ts";
+} from "../../state/scheduling/reports/agent-reasons.ts";
+import { verdictOn, withVerdict } from "../../state/scheduling/reports/demand-report.ts";
+import { Explainer } from "../../state/scheduling/reports/explainer.ts";
+import { Holders } from "../../state/scheduling/reports/holders.ts";
+import { DEMANDS_EXPLAINED_MAX, visibleDemands } from "../../state/scheduling/reports/report.ts";
+import { unfilteredState } from "../../state/visibility/unfiltered.ts";
+import { isTransient } from "../causes/model.ts";
+import type { Environment, WaitingTask } from "../workloads/environment.ts";
+import { volumeReason } from "../workloads/named-volumes.ts";
+import { findMountedVolume } from "./volume-causes.ts";
 
 interface StateEnvironment extends Environment {
   /** Explains a task by its stated demand alone. Empty if there is none. */

@@ -1,6 +1,7 @@
 // The history view `orphans`, which `tepui orphans` prints.
+
+import { type Finding, SUBMISSION_KIND } from "../../frameworks/runtime/survivors.ts";
 import { jobName } from "../../kernel/built-in/task-ids.ts";
-import { type Finding, SUBMISSION_KIND } from "../runtime/survivors.ts";
 
 export interface Orphan {
   readonly type: "task" | "volume" | "framework" | "layer";

@@ -4,11 +4,12 @@
 import { pushAll } from "../../kernel/lists.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
 import { formatSpan } from "../../kernel/text/span.ts";
+import { formatTimestamp } from "../../kernel/timestamps.ts";
 import { formatSize } from "../../kernel/volumes/backup-texts.ts";
 import { AWAITS_AGENTS } from "../../state/restore/model.ts";
 import { victimText } from "../../state/scheduling/reports/report-text.ts";
-import type { Readable, WhyReport } from "../../state/why.ts";
 import { formatOperatorAction } from "./operator-action.ts";
+import type { Readable, WhyReport } from "./why.ts";
 
 type Report = Readable<WhyReport>;
 type Role = NonNullable<Report["roles"]>[number];
@@ -55,7 +56,7 @@ function describeFramework({ framework, at }: Report): string[] {
       ? "is connected"
       : connection.kind === "disconnected"
         ? `has been disconnected for ${formatSpan(at - connection.since)}: it gets no offers until it subscribes again`
-        : `completed at ${formatTime(connection.at)}: it gets no more offers`;
+        : `completed at ${formatTimestamp(connection.at)}: it gets no more offers`;
   const held = offers.map(
     ({ hostname, role, resources, madeAt, optimistic }) =>
       `  it has held an ${optimistic === true ? "optimistic offer" : "offer"} on ${hostname} for role ${role} for ${formatSpan(at - madeAt)}: ${resources}`,
@@ -240,7 +241,7 @@ function holdText({ role, resources }: NonNullable<Agent["holds"]>[number]): str
 function plannedText({ unavailableFrom }: Agent): string {
   return unavailableFrom === null
     ? ""
-    : `; its machine is scheduled for maintenance from ${formatTime(unavailableFrom)}`;
+    : `; its machine is scheduled for maintenance from ${formatTimestamp(unavailableFrom)}`;
 }
 
 /** Describes a drained or deactivated agent. Returns null for any other. */
@@ -421,8 +422,4 @@ function truncateLines(lines: readonly string[]): string[] {
 
 function percent(part: number): string {
   return `${(part * 100).toFixed(1)} %`;
-}
-
-function formatTime(ms: number): string {
-  return new Date(ms).toISOString();
 }

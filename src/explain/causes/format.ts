@@ -1,10 +1,10 @@
 // Formats a diagnosis. Reports include this text, so that the CLI, the debugger and the web UI show the same wording.
 
+import { canaryLines } from "../../frameworks/services/canary-status.ts";
 import { jobName } from "../../kernel/built-in/task-ids.ts";
 import { formatSize } from "../../kernel/volumes/backup-texts.ts";
 import { absenceText } from "../../placement/reason.ts";
 import { timeText } from "../../placement/refusal-text.ts";
-import { canaryLines } from "../services/canary-status.ts";
 import { type Cause, type Diagnosis, type FailureCause, isPrimary } from "./model.ts";
 
 export type DescribedCause = Cause & { readonly label: string; readonly text: string };

@@ -1,5 +1,5 @@
 // Reads from a report of `tepui why` the sentence on why a task is pending.
-import type { Readable, WhyReport } from "../../state/why.ts";
+import type { Readable, WhyReport } from "./why.ts";
 
 /** Undefined if the task only waits for its offer. An older master tells only of the queue and preemption. */
 export function pendingReason({ reason, demands: [demand] = [] }: Readable<WhyReport>): string | undefined {

@@ -1,7 +1,5 @@
 // The records that frameworks report as unreadable: as problems, and as the diagnosis of the workloads that they affect.
 
-import { type DiagnosisReport, describeDiagnosis } from "../../frameworks/diagnosis/format.ts";
-import type { Diagnosis } from "../../frameworks/diagnosis/model.ts";
 import { FAULTS, FAULTS_KEY, type UnreadableFault } from "../../frameworks/runtime/faults.ts";
 import { FAULT_CHARACTERS_MAX, UNREADABLE_LISTED_MAX } from "../../frameworks/runtime/limits.ts";
 import { describeRecord, tryDecode } from "../../frameworks/runtime/records/codec.ts";
@@ -11,6 +9,8 @@ import { findBuiltInStore, isBuiltInStore } from "../../state/built-in/principal
 import type { ClusterState } from "../../state/model.ts";
 import type { Store } from "../../state/stores.ts";
 import { unfilteredState } from "../../state/visibility/unfiltered.ts";
+import { type DiagnosisReport, describeDiagnosis } from "../causes/format.ts";
+import type { Diagnosis } from "../causes/model.ts";
 
 function unreadableIn(store: Store | undefined): readonly UnreadableFault[] {
   const { unreadable = [] } = tryDecode(FAULTS, store?.entries.get(FAULTS_KEY)?.value) ?? {};

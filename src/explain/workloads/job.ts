@@ -1,19 +1,19 @@
 // Diagnoses the active runs of a job, with the same causes as a service.
 
-import { jobName } from "../../kernel/built-in/task-ids.ts";
-import type { Run, Task } from "../jobs/core/model.ts";
-import { describeRun } from "../jobs/definitions/demand.ts";
-import { mountsOfJob } from "../jobs/definitions/volumes.ts";
+import type { Run, Task } from "../../frameworks/jobs/core/model.ts";
+import { describeRun } from "../../frameworks/jobs/definitions/demand.ts";
+import { mountsOfJob } from "../../frameworks/jobs/definitions/volumes.ts";
 import {
   exclusiveStorage,
   exclusiveVolumes,
   SHARING_HINT,
   writableStorage,
-} from "../shared/definitions/one-writer.ts";
-import type { KVLabels } from "../shared/definitions/types.ts";
+} from "../../frameworks/shared/definitions/one-writer.ts";
+import type { KVLabels } from "../../frameworks/shared/definitions/types.ts";
+import { jobName } from "../../kernel/built-in/task-ids.ts";
+import { failureCause } from "../causes/failure.ts";
+import { type Cause, type Diagnosis, relevantCauses } from "../causes/model.ts";
 import type { Environment, WaitingTask } from "./environment.ts";
-import { failureCause } from "./failure.ts";
-import { type Cause, type Diagnosis, relevantCauses } from "./model.ts";
 import { absentWriterCause } from "./named-volumes.ts";
 
 export interface ActiveRun {

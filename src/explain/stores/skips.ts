@@ -1,8 +1,9 @@
 // Adds the decisions not to act to the diagnosis of a workload: those of its scheduler, and those of the master.
-import type { Diagnosis } from "../../frameworks/diagnosis/model.ts";
+
 import { describeSkips, type Skip } from "../../kernel/declarations/skips.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { findMountedVolume } from "./pool/volume-causes.ts";
+import type { Diagnosis } from "../causes/model.ts";
+import { findMountedVolume } from "./volume-causes.ts";
 
 export function withSkips(
   state: ClusterState,

@@ -1,18 +1,12 @@
 // Diagnoses a service from the records that its scheduler persists. The injected environment supplies the cluster's
 // state.
 
-import { partition } from "../../kernel/lists.ts";
-import { formatCount } from "../../kernel/text/format-count.ts";
-import { matchRegex } from "../../placement/constraints/regex.ts";
-import { isOnRootDisk, selectDisks } from "../../placement/disks.ts";
-import { checkMaintenance, type Site } from "../../placement/feasible.ts";
-import type { Refusal } from "../../placement/refusal.ts";
-import { canaryStatusOf } from "../services/canary-status.ts";
-import { canaryCountOf } from "../services/core/canary-policy.ts";
-import type { RecordedFailure } from "../services/core/instances/failures.ts";
-import { isServing } from "../services/core/instances/serving.ts";
-import { holdsStorage } from "../services/core/instances/writers.ts";
-import { hasEnded, restartPolicyOf, runsAtMostOnce } from "../services/core/restart-policy.ts";
+import { canaryStatusOf } from "../../frameworks/services/canary-status.ts";
+import { canaryCountOf } from "../../frameworks/services/core/canary-policy.ts";
+import type { RecordedFailure } from "../../frameworks/services/core/instances/failures.ts";
+import { isServing } from "../../frameworks/services/core/instances/serving.ts";
+import { holdsStorage } from "../../frameworks/services/core/instances/writers.ts";
+import { hasEnded, restartPolicyOf, runsAtMostOnce } from "../../frameworks/services/core/restart-policy.ts";
 import {
   configVersionOf,
   hasHealthChecks,
@@ -23,15 +17,21 @@ import {
   stopsFirst,
   unreachableTimeoutsOf,
   volumeRequestsOf,
-} from "../services/core/run-spec.ts";
-import { exclusiveStorageOf } from "../services/definitions/mounted-volumes.ts";
-import type { Delay, Deployment, Instance, RunSpec } from "../services/model.ts";
-import { describeInstance } from "../services/placement/demand.ts";
-import { volumesOf } from "../services/placement/resources/volumes.ts";
-import { countsLeavingPeers, peersAmong } from "../services/placement/spec-constraints.ts";
+} from "../../frameworks/services/core/run-spec.ts";
+import { exclusiveStorageOf } from "../../frameworks/services/definitions/mounted-volumes.ts";
+import type { Delay, Deployment, Instance, RunSpec } from "../../frameworks/services/model.ts";
+import { describeInstance } from "../../frameworks/services/placement/demand.ts";
+import { volumesOf } from "../../frameworks/services/placement/resources/volumes.ts";
+import { countsLeavingPeers, peersAmong } from "../../frameworks/services/placement/spec-constraints.ts";
+import { partition } from "../../kernel/lists.ts";
+import { formatCount } from "../../kernel/text/format-count.ts";
+import { matchRegex } from "../../placement/constraints/regex.ts";
+import { isOnRootDisk, selectDisks } from "../../placement/disks.ts";
+import { checkMaintenance, type Site } from "../../placement/feasible.ts";
+import type { Refusal } from "../../placement/refusal.ts";
+import { failureCause } from "../causes/failure.ts";
+import { type Cause, type Diagnosis, isTransient, relevantCauses } from "../causes/model.ts";
 import type { Environment, WaitingTask } from "./environment.ts";
-import { failureCause } from "./failure.ts";
-import { type Cause, type Diagnosis, isTransient, relevantCauses } from "./model.ts";
 import { absentWriterCause } from "./named-volumes.ts";
 
 export interface ServiceRecords {

@@ -1,13 +1,13 @@
 // What a diagnosis needs to know about the cluster.
 
+import type { Demand } from "../../frameworks/sdk/pure.ts";
+import type { Deployment } from "../../frameworks/services/model.ts";
+import type { Place } from "../../frameworks/shared/placement/place.ts";
 import type { Site } from "../../placement/feasible.ts";
 import type { AbsentAgent } from "../../placement/reason.ts";
 import type { Refusal } from "../../placement/refusal.ts";
 import type { Resources } from "../../placement/resources/resources.ts";
-import type { Demand } from "../sdk/pure.ts";
-import type { Deployment } from "../services/model.ts";
-import type { Place } from "../shared/placement/place.ts";
-import type { Cause } from "./model.ts";
+import type { Cause } from "../causes/model.ts";
 
 export interface Environment {
   /** Null if the agent is connected. */

@@ -1,17 +1,22 @@
 // A task's owner, health and termination. The services framework runs some health checks itself, so its store is read
 // too.
 
-import { instanceIdOf } from "../../../frameworks/services/core/tasks/find-task.ts";
-import type { TaskFailure } from "../../../frameworks/services/model.ts";
-import { workloadsOf } from "../../../kernel/built-in/frameworks.ts";
-import { jobIdOf } from "../../../kernel/built-in/task-ids.ts";
-import { killReason } from "../../../kernel/declarations/kill-cause.ts";
-import { declaredReadiness } from "../../../state/declarations/readiness.ts";
-import { workloadOf } from "../../../state/declarations/workloads.ts";
-import type { ClusterState, Framework, Task } from "../../../state/model.ts";
-import { killView, type WhyReport } from "../../../state/why.ts";
-import { type Inflate, readRecord } from "../store-records.ts";
-import { type DecodeStatus, describeTermination, type Termination, terminationOf } from "./termination.ts";
+import { instanceIdOf } from "../../frameworks/services/core/tasks/find-task.ts";
+import type { TaskFailure } from "../../frameworks/services/model.ts";
+import { workloadsOf } from "../../kernel/built-in/frameworks.ts";
+import { jobIdOf } from "../../kernel/built-in/task-ids.ts";
+import { killReason } from "../../kernel/declarations/kill-cause.ts";
+import { declaredReadiness } from "../../state/declarations/readiness.ts";
+import { workloadOf } from "../../state/declarations/workloads.ts";
+import type { ClusterState, Framework, Task } from "../../state/model.ts";
+import {
+  type DecodeStatus,
+  describeTermination,
+  type Termination,
+  terminationOf,
+} from "../cluster/termination.ts";
+import { killView, type WhyReport } from "../cluster/why.ts";
+import { type Inflate, readRecord } from "./store-records.ts";
 
 export interface Decoders {
   readonly inflate: Inflate;

@@ -1,10 +1,14 @@
-import type { TaskFailure } from "../../../frameworks/services/model.ts";
-import { isTerminal } from "../../../kernel/task-states.ts";
-import type { ClusterState, Framework, Task } from "../../../state/model.ts";
-import { WORKLOAD_TASKS_MAX } from "../../limits.ts";
-import { readRecord, readRecords } from "../store-records.ts";
-import { type Decoders, outcomeOf, recordedTermination } from "./outcome.ts";
-import { type DecodeStatus, describeTermination, type Termination } from "./termination.ts";
+import {
+  type DecodeStatus,
+  describeTermination,
+  type Termination,
+} from "../../explain/cluster/termination.ts";
+import { type Decoders, outcomeOf, recordedTermination } from "../../explain/stores/outcome.ts";
+import { readRecord, readRecords } from "../../explain/stores/store-records.ts";
+import type { TaskFailure } from "../../frameworks/services/model.ts";
+import { isTerminal } from "../../kernel/task-states.ts";
+import type { ClusterState, Framework, Task } from "../../state/model.ts";
+import { WORKLOAD_TASKS_MAX } from "../limits.ts";
 
 interface WorkloadTask {
   readonly id: string;

@@ -10,27 +10,35 @@ import {
   NO_RESOURCES,
   type Resources,
   sum,
-} from "../allocator/index.ts";
-import { isBuiltIn } from "../kernel/built-in/frameworks.ts";
-import { type KillReason, killText } from "../kernel/declarations/kill-cause.ts";
-import { exitFields, taskEndOf } from "../kernel/declarations/launch-failure.ts";
-import type { Workload } from "../kernel/declarations/workload.ts";
-import type { AgentId, FrameworkId, Millis, OfferId, RoleName, TaskId } from "../kernel/ids.ts";
-import { pushAll } from "../kernel/lists.ts";
-import type { WaitReason } from "../placement/reason.ts";
-import { type DecodeMessage, killReasonOf } from "./declarations/kills.ts";
-import { declaredReadiness } from "./declarations/readiness.ts";
-import { workloadOf } from "./declarations/workloads.ts";
-import { executorsOn } from "./evolve/executors.ts";
-import { launchProblemOf } from "./health/launches.ts";
-import { after, findExecutor } from "./lookups.ts";
-import { findMaintenance, machineText } from "./machines.ts";
-import type { Agent, ClusterState, Deactivation, Framework, Offer, OperatorAction, Task } from "./model.ts";
-import { unavailableReasons } from "./named-volumes/model.ts";
-import { allocateOptions } from "./requirements.ts";
-import { isRestoring } from "./restore/model.ts";
-import { reportDemand } from "./scheduling/reports/demand-report.ts";
-import { Explainer } from "./scheduling/reports/explainer.ts";
+} from "../../allocator/index.ts";
+import { isBuiltIn } from "../../kernel/built-in/frameworks.ts";
+import { type KillReason, killText } from "../../kernel/declarations/kill-cause.ts";
+import { exitFields, taskEndOf } from "../../kernel/declarations/launch-failure.ts";
+import type { Workload } from "../../kernel/declarations/workload.ts";
+import type { AgentId, FrameworkId, Millis, OfferId, RoleName, TaskId } from "../../kernel/ids.ts";
+import { pushAll } from "../../kernel/lists.ts";
+import type { WaitReason } from "../../placement/reason.ts";
+import { type DecodeMessage, killReasonOf } from "../../state/declarations/kills.ts";
+import { declaredReadiness } from "../../state/declarations/readiness.ts";
+import { workloadOf } from "../../state/declarations/workloads.ts";
+import { executorsOn } from "../../state/evolve/executors.ts";
+import { launchProblemOf } from "../../state/health/launches.ts";
+import { after, findExecutor } from "../../state/lookups.ts";
+import { findMaintenance, machineText } from "../../state/machines.ts";
+import type {
+  Agent,
+  ClusterState,
+  Deactivation,
+  Framework,
+  Offer,
+  OperatorAction,
+  Task,
+} from "../../state/model.ts";
+import { unavailableReasons } from "../../state/named-volumes/model.ts";
+import { allocateOptions } from "../../state/requirements.ts";
+import { isRestoring } from "../../state/restore/model.ts";
+import { reportDemand } from "../../state/scheduling/reports/demand-report.ts";
+import { Explainer } from "../../state/scheduling/reports/explainer.ts";
 import {
   DEMANDS_EXPLAINED_MAX,
   PREEMPTIONS_LISTED_MAX,
@@ -38,13 +46,13 @@ import {
   reportVictim,
   reportVictimsAmong,
   visibleDemands,
-} from "./scheduling/reports/report.ts";
-import type { DemandReport, HoldReport, VictimReport } from "./scheduling/reports/report-model.ts";
-import { isTerminal } from "./statuses.ts";
-import { groupOf } from "./task-groups.ts";
-import { canViewRole, withoutHiddenNames } from "./visibility/hidden-roles.ts";
-import { unfilteredState } from "./visibility/unfiltered.ts";
-import { explanationInWallTime, toWallTime } from "./wall-time.ts";
+} from "../../state/scheduling/reports/report.ts";
+import type { DemandReport, HoldReport, VictimReport } from "../../state/scheduling/reports/report-model.ts";
+import { isTerminal } from "../../state/statuses.ts";
+import { groupOf } from "../../state/task-groups.ts";
+import { canViewRole, withoutHiddenNames } from "../../state/visibility/hidden-roles.ts";
+import { unfilteredState } from "../../state/visibility/unfiltered.ts";
+import { explanationInWallTime, toWallTime } from "../../state/wall-time.ts";
 
 export interface WhyReport {
   /** The wall-clock time of the explained state. */

@@ -1,4 +1,5 @@
 // Formats operator actions from the audit log, one line each.
+import { formatTimestamp } from "../../kernel/timestamps.ts";
 
 export interface OperatorActionView {
   /** Wall time, ms. */
@@ -55,7 +56,7 @@ const ACTION_TEXTS: Readonly<Record<string, string>> = {
 
 export function formatOperatorAction({ at, by, kind, about, action, via }: OperatorActionView): string {
   const viaText = via === undefined ? "" : ` (via ${via})`;
-  return `${new Date(at).toISOString()} ${by} ${action ?? ACTION_TEXTS[kind] ?? inWords(kind)} ${about.join(", ")}${viaText}`.trimEnd();
+  return `${formatTimestamp(at)} ${by} ${action ?? ACTION_TEXTS[kind] ?? inWords(kind)} ${about.join(", ")}${viaText}`.trimEnd();
 }
 
 /** Turns `VolumeResized` into "resized volume". */

@@ -1,8 +1,8 @@
 // Diagnoses a Docker container from the state that the Docker framework stores.
 
+import type { Tracked } from "../../frameworks/docker/core/model.ts";
 import { sentenceOf } from "../../placement/refusal-text.ts";
-import type { Tracked } from "../docker/core/model.ts";
-import { type Cause, type Diagnosis, isTransient } from "./model.ts";
+import { type Cause, type Diagnosis, isTransient } from "../causes/model.ts";
 
 export type ContainerState = Omit<Tracked, "definition" | "endpoints">;
 

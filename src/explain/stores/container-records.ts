@@ -1,10 +1,10 @@
-import { DEFINITION_PREFIX, STATE_PREFIX } from "../../../frameworks/docker/core/store-entries.ts";
-import type { StoredState } from "../../../frameworks/docker/records/containers.ts";
-import { clusterVolumeName } from "../../../frameworks/docker/volumes/names.ts";
-import { DOCKER_FRAMEWORK } from "../../../kernel/built-in/frameworks.ts";
-import type { ClusterState } from "../../../state/model.ts";
-import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
-import { type Inflate, readRecord, readRecords } from "../store-records.ts";
+import { DEFINITION_PREFIX, STATE_PREFIX } from "../../frameworks/docker/core/store-entries.ts";
+import type { StoredState } from "../../frameworks/docker/records/containers.ts";
+import { clusterVolumeName } from "../../frameworks/docker/volumes/names.ts";
+import { DOCKER_FRAMEWORK } from "../../kernel/built-in/frameworks.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { unfilteredState } from "../../state/visibility/unfiltered.ts";
+import { type Inflate, readRecord, readRecords } from "./store-records.ts";
 
 export type ContainerRecord = NonNullable<ReturnType<typeof withDefinition>>;
 

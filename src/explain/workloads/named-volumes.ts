@@ -1,8 +1,8 @@
 // Explains how named volumes restrict where a task can run.
 import type { VolumeInfo } from "../../contract/named-volumes.ts";
+import type { Place } from "../../frameworks/shared/placement/place.ts";
 import { type WaitReason, waitReason } from "../../placement/reason.ts";
-import type { Place } from "../shared/placement/place.ts";
-import type { Cause } from "./model.ts";
+import type { Cause } from "../causes/model.ts";
 
 /** @param volumes those of the task that exist; at least one */
 export function volumeReason(

@@ -1,10 +1,10 @@
 // Adds to the diagnosis of a service or a job which of its tasks was preempted.
 
-import { type Diagnosis, isPermanent, relevantCauses } from "../../frameworks/diagnosis/model.ts";
 import { parseTaskId } from "../../frameworks/jobs/core/step.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { reportVictimsAmong, victimIndex } from "../../state/scheduling/reports/report.ts";
 import { victimText } from "../../state/scheduling/reports/report-text.ts";
+import { type Diagnosis, isPermanent, relevantCauses } from "../causes/model.ts";
 
 /** Reads the victims once. @returns a function that completes a diagnosis */
 export function preemptionDiagnoser(

@@ -1,10 +1,10 @@
 // The result of diagnosing a service, a job or a Docker container: the causes that prevent it from running as defined.
 // Times are wall-clock milliseconds.
 
+import type { CanaryStatus } from "../../frameworks/services/canary-status.ts";
 import type { EndCause, TaskExit } from "../../kernel/declarations/launch-failure.ts";
 import type { DescribedSkip } from "../../kernel/declarations/skips.ts";
 import type { AbsentAgent, WaitReason } from "../../placement/reason.ts";
-import type { CanaryStatus } from "../services/canary-status.ts";
 import { CAUSES_PER_KIND_MAX } from "./limits.ts";
 
 export interface Diagnosis {

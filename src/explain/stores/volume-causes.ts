@@ -1,11 +1,12 @@
 // Adds the remedies for unavailable named volumes to the diagnosis of any kind of workload.
-import type { Diagnosis } from "../../../frameworks/diagnosis/model.ts";
-import { prefixOf } from "../../../kernel/namespaced-names.ts";
-import { builtInPrincipalOf } from "../../../state/built-in/principal.ts";
-import type { ClusterState } from "../../../state/model.ts";
-import { findNamedVolume, unavailableReasons } from "../../../state/named-volumes/model.ts";
-import { findNamespaceVolume } from "../../../state/named-volumes/namespaces.ts";
-import type { NamedVolume } from "../../../state/named-volumes/types.ts";
+
+import { prefixOf } from "../../kernel/namespaced-names.ts";
+import { builtInPrincipalOf } from "../../state/built-in/principal.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { findNamedVolume, unavailableReasons } from "../../state/named-volumes/model.ts";
+import { findNamespaceVolume } from "../../state/named-volumes/namespaces.ts";
+import type { NamedVolume } from "../../state/named-volumes/types.ts";
+import type { Diagnosis } from "../causes/model.ts";
 
 /** The volume that a built-in framework means by the name. */
 export function findMountedVolume(state: ClusterState, name: string): NamedVolume | undefined {

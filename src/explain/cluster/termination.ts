@@ -1,16 +1,16 @@
 // Explains why a task terminated, from its last status.
 
-import { type KillCause, killSummary } from "../../../kernel/declarations/kill-cause.ts";
+import { type KillCause, killSummary } from "../../kernel/declarations/kill-cause.ts";
 import {
   type EndCause,
   type LaunchFailureSource,
   launchFailureCode,
   type TaskEnd,
   taskEndOf,
-} from "../../../kernel/declarations/launch-failure.ts";
-import { isTerminal } from "../../../kernel/task-states.ts";
-import { killReasonOf } from "../../../state/declarations/kills.ts";
-import type { Task, TaskStatus } from "../../../state/model.ts";
+} from "../../kernel/declarations/launch-failure.ts";
+import { isTerminal } from "../../kernel/task-states.ts";
+import { killReasonOf } from "../../state/declarations/kills.ts";
+import type { Task, TaskStatus } from "../../state/model.ts";
 
 interface ContainerId {
   readonly value: string;

@@ -1,6 +1,7 @@
 // Describes a service's autoscaling: its policy, why it holds the count, and its latest decisions.
+
+import type { Autoscaler } from "../../frameworks/services/model.ts";
 import { formatTimestamp } from "../../kernel/timestamps.ts";
-import type { Autoscaler } from "../services/model.ts";
 
 export function autoscalingLines({ policy, status, decisions }: Autoscaler): readonly string[] {
   const { minInstances, maxInstances, targetCpuPercent: cpu, targetMemPercent: mem } = policy;

@@ -1,0 +1,216 @@
+// Diagnoses services, jobs and Docker containers from their stores and the cluster's state, which works at any point in the log.
+
+import type { Run } from "../../frameworks/jobs/core/model.ts";
+import { exitOfRun } from "../../frameworks/jobs/core/summary.ts";
+import { volumeRequestsOfJob } from "../../frameworks/jobs/definitions/volumes.ts";
+import { volumeRequestsOf } from "../../frameworks/services/core/run-spec.ts";
+import type { Instance } from "../../frameworks/services/model.ts";
+import type { StoredDeployment } from "../../frameworks/services/store/records.ts";
+import { groupBy } from "../../kernel/lists.ts";
+import { findBuiltInStore } from "../../state/built-in/principal.ts";
+import { claimConflicts } from "../../state/claims/conflicts.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { type DiagnosisReport, describeDiagnosis } from "../causes/format.ts";
+import type { Cause, Diagnosis } from "../causes/model.ts";
+import { autoscalingLines } from "../workloads/autoscaling.ts";
+import { type ContainerState, diagnoseContainer } from "../workloads/container.ts";
+import type { Environment } from "../workloads/environment.ts";
+import { diagnoseJob, unmetDependencies } from "../workloads/job.ts";
+import { canSpread, diagnoseService } from "../workloads/service.ts";
+import { mountedVolumes } from "./container-records.ts";
+import { createDiagnosisEnvironment } from "./environment.ts";
+import { preemptionDiagnoser } from "./preemption-causes.ts";
+import { findRun, withTasks } from "./runs.ts";
+import { withSkips } from "./skips.ts";
+import { type Inflate, readRecord, readRecords } from "./store-records.ts";
+import { unreadableDiagnoser } from "./unreadable-records.ts";
+import { withVolumeCauses } from "./volume-causes.ts";
+
+/** One step of a deployment can have thousands of services. */
+const AWAITED_LISTED_MAX = 10;
+const CONTAINERS_LISTED_MAX = 100;
+/** Each service that shares one agent is matched against every other agent. */
+const SPREAD_MATCHES_MAX = 200_000;
+
+/**
+ * Reads the store once. @returns a function that diagnoses a service by ID, or returns undefined for an unknown service
+ */
+export function serviceDiagnoser(state: ClusterState, inflate: Inflate, wallMs?: number) {
+  const read = <Prefix extends string>(prefix: Prefix) =>
+    new Map(readRecords(state, "marathon", prefix, inflate));
+  const [specs, desiredVersions] = [read("spec/"), read("wanted/")];
+  const [failures, delays] = [read("failure/"), read("delay/")];
+  const [autoscalers, skips] = [read("autoscaler/"), read("skips/")];
+  const instances = groupBy(read("instance/").values(), ({ specId }) => specId);
+  const deployments = new Map<string, StoredDeployment>();
+  for (const deployment of read("deployment/").values())
+    for (const { specId } of deployment.steps.flat()) deployments.set(specId, deployment);
+  const cluster = createDiagnosisEnvironment(state, "marathon");
+  const withPreemption = preemptionDiagnoser(state, "services");
+  const withConflicts = conflictDiagnoser(state);
+  const diagnose = (id: string, environment: Environment): DiagnosisReport | undefined => {
+    const specAt = (version: string | undefined) => specs.get(`${id}@${version}`);
+    const spec = specAt(desiredVersions.get(id));
+    if (spec === undefined) return undefined;
+    const records = { deployment: deployments.get(id), failure: failures.get(id), delay: delays.get(id) };
+    const diagnosis = diagnoseService(
+      { spec, specAt, instances: instances.get(id) ?? [], ...records },
+      environment,
+    );
+    const autoscaler = autoscalers.get(id);
+    const autoscaling = autoscaler && { autoscaling: autoscalingLines(autoscaler) };
+    const volumes = volumeRequestsOf(spec);
+    const own = withSkips(state, withPreemption(diagnosis), skips.get(id)?.skips, volumes);
+    const withVolumes = withVolumeCauses(state, own, volumes, wallMs);
+    return describeDiagnosis({ ...withConflicts(withVolumes, id), ...autoscaling });
+  };
+  const awaitedBy = new Map<object, readonly string[]>();
+  // The store does not record which services have completed the current step, so their diagnoses decide.
+  const awaited: Environment["awaited"] = (deployment) => {
+    const cached = awaitedBy.get(deployment);
+    if (cached !== undefined) return cached;
+    const step = (deployment.steps[deployment.step] ?? []).flatMap(
+      ({ specId }) => diagnose(specId, cluster) ?? [],
+    );
+    const unfinished = step.filter(({ causes }) => causes.length > 0);
+    const names = (unfinished.length > 0 ? unfinished : step)
+      .slice(0, AWAITED_LISTED_MAX)
+      .map(({ name }) => name);
+    awaitedBy.set(deployment, names);
+    return names;
+  };
+  const orUnreadable = unreadableDiagnoser(state, "marathon");
+  const entries = findBuiltInStore(state, "marathon")?.entries;
+  return (name: string) =>
+    entries?.has(`wanted/${name}`)
+      ? orUnreadable(name, { kind: "service", name }, diagnose(name, { ...cluster, awaited }))
+      : undefined;
+}
+
+/** Returns the instances of each service, and a reader of their versions. */
+export function instancesByService(state: ClusterState, inflate: Inflate) {
+  const all = [...readRecords(state, "marathon", "instance/", inflate)].map(([, each]) => each);
+  return [...groupBy(all, ({ specId }) => specId)].map(([id, instances]) => ({
+    id,
+    instances,
+    specAt: (version = "") => readRecord(state, "marathon", `spec/${id}@${version}`, inflate),
+  }));
+}
+
+/** The services whose instances all run on one agent, although another agent could run one of them. */
+export function unspreadServices(state: ClusterState, inflate: Inflate) {
+  if (state.agents.size < 2) return [];
+  const deployments = [...readRecords(state, "marathon", "deployment/", inflate)];
+  const deploying = new Set(deployments.flatMap(([, { steps }]) => steps.flat().map(({ specId }) => specId)));
+  const environment = createDiagnosisEnvironment(state, "marathon");
+  return instancesByService(state, inflate)
+    .map((each) => ({ ...each, instances: each.instances.filter(({ goal }) => goal === "Running") }))
+    .filter(({ id, instances }) => !deploying.has(id) && shareAgent(instances))
+    .slice(0, SPREAD_MATCHES_MAX / state.agents.size)
+    .flatMap(({ id, instances, specAt }) => {
+      const spec = specAt(readRecord(state, "marathon", `wanted/${id}`, inflate));
+      const isUnspread = spec !== undefined && canSpread({ spec, specAt, instances }, environment);
+      return isUnspread ? [{ id, count: instances.length, host: instances[0]?.place?.host }] : [];
+    });
+}
+
+function shareAgent(instances: readonly Instance[]): boolean {
+  const agentId = instances[0]?.place?.agentId;
+  return (
+    instances.length > 1 &&
+    instances.every(({ condition, place }) => condition === "Running" && place?.agentId === agentId)
+  );
+}
+
+/** @returns a function that adds the conflicts of the claims at a path */
+function conflictDiagnoser(state: ClusterState) {
+  const byPath = groupBy(claimConflicts(state), ({ path }) => path);
+  return (diagnosis: Diagnosis, path: string): Diagnosis => {
+    const conflicts = (byPath.get(path) ?? []).map(
+      ({ message }) => ({ kind: "claim-conflict", message }) as const,
+    );
+    return conflicts.length === 0 ? diagnosis : { ...diagnosis, causes: [...diagnosis.causes, ...conflicts] };
+  };
+}
+
+/** @param name a job's id, the name of submissions, or a run's id */
+export function jobDiagnosis(
+  state: ClusterState,
+  name: string,
+  inflate: Inflate,
+  wallMs?: number,
+): DiagnosisReport | undefined {
+  const only = findRun(state, name, inflate);
+  const id = only?.jobId ?? name;
+  const named = [...readRecords(state, "jobs", "run/", inflate)].flatMap(([, run]) =>
+    run.jobId === id ? run : [],
+  );
+  const isJob = only === undefined && findBuiltInStore(state, "jobs")?.entries.has(`job/${id}`) === true;
+  // A finished submission is no result of a job with its name.
+  const selected = only
+    ? [only]
+    : named.filter((run) => (isJob ? !(run.isSubmission && run.end) : run.isSubmission));
+  if (!isJob && selected.length === 0) return undefined;
+  const last = selected.toSorted((a, b) => (a.end?.at ?? 0) - (b.end?.at ?? 0)).at(-1);
+  const isActive = ({ end }: Run) => end === undefined;
+  const runs = withTasks(state, inflate, selected.filter(isActive));
+  const found = diagnoseJob(
+    id,
+    runs,
+    last,
+    createDiagnosisEnvironment(state, "jobs"),
+    named.filter(isActive),
+    readRecord(state, "jobs", `job/${id}`, inflate)?.labels,
+  );
+  const [ended] = last === undefined || runs.length > 0 ? [] : withTasks(state, inflate, [last]);
+  const diagnosis = {
+    ...found,
+    ...(ended && { exit: exitOfRun(ended.run, ended.tasks) }),
+    ...(only && { run: { id: only.id, outcome: only.end?.outcome ?? null } }),
+    ...(only?.end?.outcome === "stopped" &&
+      only.end.message !== undefined && { stopMessage: only.end.message }),
+    ...(isJob && runs.length === 0 && { causes: [...found.causes, ...dependencyCauses(state, id, inflate)] }),
+  };
+  const { work } = runs[0]?.run ?? last ?? {};
+  const volumes = work === undefined ? [] : volumeRequestsOfJob(id, work);
+  const skips = isJob ? readRecord(state, "jobs", `progress/${id}`, inflate)?.skips : undefined;
+  const own = withSkips(state, preemptionDiagnoser(state, "jobs")(diagnosis), skips, volumes);
+  const report = describeDiagnosis(withVolumeCauses(state, own, volumes, wallMs));
+  return unreadableDiagnoser(state, "jobs")(id, report, report);
+}
+
+function dependencyCauses(state: ClusterState, id: string, inflate: Inflate): readonly Cause[] {
+  const { dependencies = [] } = readRecord(state, "jobs", `job/${id}`, inflate) ?? {};
+  const met = readRecord(state, "jobs", `progress/${id}`, inflate)?.met ?? [];
+  const unmet = dependencies.map((each) => each.id).filter((each) => !met.includes(each));
+  return unmet.length === 0 ? [] : [{ kind: "predecessor", message: unmetDependencies(id, unmet) }];
+}
+
+export function containerDiagnoses(
+  state: ClusterState,
+  isSelected: (path: string) => boolean,
+  inflate: Inflate,
+  wallMs: number | undefined,
+): readonly DiagnosisReport[] {
+  const withConflicts = conflictDiagnoser(state);
+  const orUnreadable = unreadableDiagnoser(state, "docker");
+  const { stated, absence } = createDiagnosisEnvironment(state, "docker");
+  const pathOf = ({ namespace }: ContainerState, name: string) =>
+    namespace === "" ? `/${name}` : `/${namespace}/${name}`;
+  return [...readRecords(state, "docker", "container-state/", inflate)]
+    .filter(([, each]) => isSelected(pathOf(each, each.name)))
+    .slice(0, CONTAINERS_LISTED_MAX)
+    .flatMap(([id, each]) => {
+      const { name, namespace, home } = each;
+      const volumes = mountedVolumes(state, namespace, id, inflate);
+      const own = diagnoseContainer(pathOf(each, name), each, {
+        reasons: stated(name, namespace || "*"),
+        hasVolumes: volumes.length > 0,
+        isHomeAbsent:
+          home !== undefined && absence({ ...home, host: home.hostname })?.state === "unreachable",
+      });
+      const diagnosis = withVolumeCauses(state, withConflicts(own, pathOf(each, id)), volumes, wallMs);
+      const report = describeDiagnosis(withSkips(state, diagnosis, each.skips, volumes));
+      return orUnreadable(each.namespace, diagnosis, report) ?? [];
+    });
+}
