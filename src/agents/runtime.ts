@@ -152,6 +152,14 @@ export function requestedBytes({ containers }: Pick<NamespaceGroup, "containers"
   return [...containers.values()].reduce((sum, each) => sum + (each.softMemoryBytes ?? each.memoryBytes), 0);
 }
 
+/** The limit on the memory of all containers in the group, if it has one. */
+export function groupLimitBytes({
+  containers,
+  burstBytes,
+}: Pick<NamespaceGroup, "containers" | "burstBytes">): number | undefined {
+  return burstBytes === undefined ? undefined : requestedBytes({ containers }) + burstBytes;
+}
+
 export interface NamespaceGroupUsage {
   readonly name: string;
   /** Without the page cache, which the kernel reclaims at the limit. */

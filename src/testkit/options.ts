@@ -9,6 +9,7 @@ import type {
   RunOptions,
   SimulationOptions,
   TaskBehavior,
+  TaskUsage,
   UntilOptions,
 } from "./types.ts";
 
@@ -54,12 +55,14 @@ const KNOWN = {
   "a task's behavior": namesOf<TaskBehavior>({
     runsFor: true,
     exitCode: true,
+    outOfMemory: true,
     stopsAfter: true,
     readyAfter: true,
     healthy: true,
     unhealthyAfter: true,
     usage: true,
   }),
+  "a task's usage": namesOf<TaskUsage>({ cpus: true, mem: true }),
   "a fault": namesOf<FaultSpec>({ fault: true, at: true, for: true, on: true }),
   "cluster.run()": namesOf<RunOptions>({ faults: true }),
   "cluster.until()": namesOf<UntilOptions>({ faults: true, within: true }),

@@ -7,7 +7,7 @@ import { parseDurationMs } from "../kernel/parse-duration.ts";
 import type { ClusterState } from "../state/model.ts";
 import { durationToMs } from "./durations.ts";
 import { checkOptions } from "./options.ts";
-import type { StartingTask, TaskBehavior } from "./types.ts";
+import type { StartingTask, TaskBehavior, TaskUsage } from "./types.ts";
 import {
   behaviorFromEnvironment,
   COMMAND_VARIABLES,
@@ -52,21 +52,32 @@ export function taskBehavior(
   if (behavior === undefined) return defaultBehavior(task);
   checkOptions("a task's behavior", behavior);
   const base = (task.service ?? task.job) === undefined ? UNTIL_KILLED : defaultBehavior(task);
-  const { exitCode = base.exitCode, healthy = true, usage } = behavior;
+  const { exitCode = base.exitCode, healthy = true, outOfMemory = false, usage } = behavior;
   const msOf = (
     name: "runsFor" | "stopsAfter" | "readyAfter" | "unhealthyAfter",
     otherwise: number,
   ): number =>
     behavior[name] === undefined ? otherwise : durationToMs(behavior[name], `"${name}" of a task`);
   const unhealthyMs = msOf("unhealthyAfter", Number.POSITIVE_INFINITY);
+  const runMs = msOf("runsFor", base.runMs);
+  if (outOfMemory && !Number.isFinite(runMs)) throw new Error('"outOfMemory" of a task requires "runsFor"');
   return {
-    runMs: msOf("runsFor", base.runMs),
+    runMs,
     exitCode,
+    outOfMemory,
     termMs: msOf("stopsAfter", base.termMs),
     readyMs: msOf("readyAfter", 0),
     isHealthy: (ageMs) => ageMs < unhealthyMs && (typeof healthy === "function" ? enter(healthy) : healthy),
-    ...(usage && { usage: () => (typeof usage === "function" ? enter(usage) : usage) }),
+    ...(usage && { usage: () => checkUsage(typeof usage === "function" ? enter(usage) : usage) }),
   };
+}
+
+function checkUsage(usage: TaskUsage): TaskUsage {
+  checkOptions("a task's usage", usage);
+  for (const [name, amount = 0] of Object.entries(usage))
+    if (typeof amount !== "number" || Number.isNaN(amount))
+      throw new Error(`"${name}" of a task's usage must be a number, got "${amount}"`);
+  return usage;
 }
 
 /** A check whose command is not interpreted reports the health of its task immediately. */

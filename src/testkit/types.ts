@@ -26,7 +26,7 @@ export interface SimulationOptions {
   readonly from?: string | URL;
   /** The moment of `from`: an entry's index, or a time as in `tepui why --at`, such as `"03:12 UTC"`. Default: the end of the log. */
   readonly at?: string | number | Date;
-  /** Number of masters. Default: 3. */
+  /** Number of masters. Default: 3 or, with `from`, as recorded. */
   readonly masters?: number;
   /** Number of agents, or a list of agent specs. Default: 3 agents with 4 CPUs and 8 GB of memory each. */
   readonly agents?: number | readonly AgentSpec[];
@@ -139,6 +139,8 @@ export interface TaskBehavior {
   readonly runsFor?: Duration;
   /** Exit code after `runsFor`. Default: 0. */
   readonly exitCode?: number;
+  /** After `runsFor`, the task is killed for exceeding its memory limit instead of exiting. Default: false. */
+  readonly outOfMemory?: boolean;
   /** Time from SIGTERM until the task exits. Default: 0. */
   readonly stopsAfter?: Duration;
   /** Time from the start until the task accepts connections and passes its checks. Default: 0. */
@@ -147,7 +149,10 @@ export interface TaskBehavior {
   readonly healthy?: boolean | (() => boolean);
   /** Time from the start until the task hangs: it keeps running, but fails its checks. Default: never. */
   readonly unhealthyAfter?: Duration;
-  /** The CPUs and the memory in MB that the task uses, for autoscaling. Default: unknown, so the service is not scaled. */
+  /**
+   * The CPUs and the memory in MB that the task uses. The task is killed if it exceeds the memory limit of its container, pod,
+   * namespace or agent. A function is called about once per second. Default: unknown, so the task is neither killed nor autoscaled.
+   */
   readonly usage?: TaskUsage | (() => TaskUsage);
 }
 

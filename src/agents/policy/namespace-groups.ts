@@ -84,7 +84,7 @@ export function forkMessage(state: AgentState, container: ContainerRecord): stri
   return `The container could not start a process or thread, because it had reached a limit${known}`;
 }
 
-function groupOf(state: AgentState, name: string): NamespaceGroup {
+export function groupOf(state: AgentState, name: string): NamespaceGroup {
   const namespace = state.policies.get(name);
   const { burst, processes } = namespace === undefined ? {} : containerMaxima(namespace.policy);
   const containers = new Map<ContainerId, ContainerLimits>();

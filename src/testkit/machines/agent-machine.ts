@@ -3,6 +3,7 @@
 import { type Agent, createAgent } from "../../agents/agent.ts";
 import type { AgentOptions, AgentSettings } from "../../agents/agent-types.ts";
 import type { ContainerSpec } from "../../agents/runtime.ts";
+import type { AgentState } from "../../agents/views/agent-state.ts";
 import type { NetworkSpec } from "../../contract/container-options/network-types.ts";
 import type { Resource } from "../../contract/types.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
@@ -13,6 +14,7 @@ import type { Incarnation } from "../virtual/event-loop.ts";
 import { steadyMs } from "../virtual/sim-clock.ts";
 import type { DiskImage } from "../virtual/sim-disk.ts";
 import { type GpuProblem, SimGpus } from "../virtual/sim-gpus.ts";
+import { oomKills } from "../virtual/sim-memory.ts";
 import { SimRuntime, type SimRuntimeOptions } from "../virtual/sim-runtime.ts";
 import type { SimTransfers } from "../virtual/sim-transfers.ts";
 import { SimVolumes } from "../virtual/sim-volumes.ts";
@@ -61,6 +63,8 @@ export class AgentMachine extends Machine {
   readonly runtime: SimRuntime;
   readonly volumes: SimVolumes;
   #deps: AgentMachineOptions;
+  /** That of the latest agent process, whose cgroups outlive it. */
+  #state: AgentState | undefined;
   /** Unset until a GPU fails, because the inventory's timers and writes would change the runs of existing seeds. */
   #gpus: SimGpus | undefined;
 
@@ -78,6 +82,7 @@ export class AgentMachine extends Machine {
       observer: deps.observer,
       faults: deps.faults,
       behavior: deps.behavior,
+      oomKills: (running) => (this.#state ? oomKills(running, this.#state, memoryMb(deps)) : []),
     });
   }
 
@@ -160,6 +165,7 @@ export class AgentMachine extends Machine {
       },
     });
     this.agent = agent;
+    this.#state = agent.state;
     agent.start().catch((error: unknown) => this.exited(life, String(error)));
   }
 
@@ -197,6 +203,10 @@ export function agentSettings(
     gpus,
     sandboxMount: "/mnt/mesos/sandbox",
   };
+}
+
+function memoryMb({ info: { resources = [] } }: AgentMachineOptions): number {
+  return resources.reduce((sum, { name, scalar }) => sum + (name === "mem" ? (scalar?.value ?? 0) : 0), 0);
 }
 
 function withFewCpus(resource: Resource): Resource {

@@ -18,6 +18,8 @@ export interface CommandBehavior {
   /** Run time in milliseconds; Infinity runs until killed. */
   readonly runMs: number;
   readonly exitCode: number;
+  /** After `runMs`, the kernel kills the command for its memory. */
+  readonly outOfMemory?: boolean;
   /** Milliseconds from SIGTERM to exit; -1 ignores SIGTERM. */
   readonly termMs: number;
   /** Milliseconds from the start until the command accepts connections. Default: 0. */
@@ -58,6 +60,12 @@ export interface SimContainer {
   waitStatus: number | null;
   /** The agent has sent a signal. */
   signalled: boolean;
+  outOfMemory?: OomKill["outOfMemory"];
+}
+
+export interface OomKill {
+  readonly container: SimContainer;
+  readonly outOfMemory: true | "namespace";
 }
 
 /** Docker's containers have no Mesos variables, but the path of a sandbox has the ids too. */
@@ -99,6 +107,7 @@ interface Mounted {
 }
 
 const SIGNAL_NUMBERS = { SIGTERM: 15, SIGKILL: 9 } as const;
+const MEMORY_CHECK_INTERVAL_MS = 1_000;
 
 export interface SimRuntimeOptions {
   readonly name: RuntimeName;
@@ -107,6 +116,7 @@ export interface SimRuntimeOptions {
   readonly loop: EventLoop;
   readonly random: Random;
   readonly observer: ContainerObserver;
+  readonly oomKills: (running: readonly SimContainer[]) => readonly OomKill[];
   faults: RuntimeFaults;
 }
 
@@ -115,6 +125,7 @@ export class SimRuntime {
   readonly #options: SimRuntimeOptions;
   #mounted: Mounted | null = null;
   #nextPid = 100;
+  #memoryWatch: Incarnation | undefined;
   readonly bugs: RuntimeBugs = {};
 
   constructor(options: SimRuntimeOptions) {
@@ -202,11 +213,34 @@ export class SimRuntime {
     };
     this.containers.set(spec.id, container);
     observer.started(container);
-    const end = (): void => this.exit(container, container.behavior.exitCode);
+    if (behavior.usage !== undefined) this.#watchMemory();
+    const end = (): void =>
+      behavior.outOfMemory
+        ? this.#killForMemory({ container, outOfMemory: true })
+        : this.exit(container, behavior.exitCode);
     if (Number.isFinite(runMs)) loop.schedule((runMs - ageMs) * 1_000, container.life, end);
     if (this.bugs.losesContainer?.(container)) this.#vanish(container);
     if (this.bugs.startsTwice?.(container)) observer.started(container);
     return { id: spec.id, pid: container.pid };
+  }
+
+  /** Checks now, and then as long as a running container has a usage. */
+  #watchMemory(): void {
+    const { loop, oomKills } = this.#options;
+    const life: Incarnation = { name: "OOM killer", alive: true };
+    if (this.#memoryWatch !== undefined) this.#memoryWatch.alive = false;
+    this.#memoryWatch = life;
+    const check = (): void => {
+      const measured = this.running().filter(({ behavior }) => behavior.usage !== undefined);
+      for (const kill of oomKills(measured)) this.#killForMemory(kill);
+      if (measured.length > 0) loop.schedule(MEMORY_CHECK_INTERVAL_MS * 1_000, life, check);
+    };
+    loop.schedule(0, life, check);
+  }
+
+  #killForMemory({ container, outOfMemory }: OomKill): void {
+    container.outOfMemory = outOfMemory;
+    this.#end(container, SIGNAL_NUMBERS.SIGKILL);
   }
 
   #vanish(container: SimContainer): void {
@@ -225,10 +259,10 @@ export class SimRuntime {
   #report(container: SimContainer): void {
     const { loop } = this.#options;
     const mounted = this.#mounted;
-    const { waitStatus, id } = container;
+    const { waitStatus, id, outOfMemory = false } = container;
     if (mounted === null || waitStatus === null || !mounted.watched.has(id)) return;
     const reported = this.bugs.mapWaitStatus?.(waitStatus) ?? waitStatus;
-    loop.schedule(0, mounted.life, () => mounted.handler?.({ id, waitStatus: reported, outOfMemory: false }));
+    loop.schedule(0, mounted.life, () => mounted.handler?.({ id, waitStatus: reported, outOfMemory }));
   }
 
   async #recover(mounted: Mounted, id: ContainerId): Promise<ContainerStarted | "gone"> {

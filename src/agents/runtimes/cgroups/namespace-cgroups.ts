@@ -2,7 +2,7 @@
 // sibling of other tasks' cgroups, and has the sum of its containers' CPU weights, so that each keeps its share.
 import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { type NamespaceGroup, requestedBytes } from "../../runtime.ts";
+import { groupLimitBytes, type NamespaceGroup } from "../../runtime.ts";
 import { CPU_WEIGHT_MAX, MAX_CPU_SHARES, OWN_MEMORY_LIMIT_MARGIN_BYTES } from "../limits.ts";
 import { dirsIn, outOfMemoryKills, readText } from "./cgroups.ts";
 import type { Hierarchy } from "./mounts.ts";
@@ -49,7 +49,7 @@ export function namespaceSettings(
   const limits = [...containers.values()];
   const weightOf = version === 1 ? cpuShares : cpuWeight;
   const weight = limits.reduce((sum, { cpuMillis }) => sum + weightOf(cpuMillis || DEFAULT_CPU_MILLIS), 0);
-  const bytes = burstBytes === undefined ? undefined : requestedBytes({ containers }) + burstBytes;
+  const bytes = groupLimitBytes({ containers, burstBytes });
   const files =
     version === 1
       ? {
