@@ -20,7 +20,13 @@ export function worldOptions(seed: string, options: SimulationOptions, fork?: Fo
     throw new Error("fairShareProtectionMs must be a number, and not negative");
   const common = { seed, masters, preemption, fairShareProtectionMs };
   if (fork !== undefined)
-    return { ...common, agents: fork.agents, taskBehavior: fork.behavior.under(tasks), fork };
+    return {
+      ...common,
+      masters: fork.masters.count,
+      agents: fork.agents,
+      taskBehavior: fork.behavior.under(tasks),
+      fork,
+    };
   return { ...common, agents: expandAgentSpecs(agents), taskBehavior: tasks };
 }
 

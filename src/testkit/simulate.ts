@@ -33,7 +33,7 @@ export async function simulate(
 ): Promise<SimulationReport> {
   if (currentProcess() !== undefined) throw new Error("simulate() cannot be called inside a simulation");
   checkSimulationOptions(options);
-  const { from, at, masters = 3 } = options;
+  const { from, at, masters } = options;
   const fork = from === undefined ? undefined : await loadFork(from, at, masters);
   const run = async (seed: string): Promise<SimulationReport> => {
     const first = await attempt({ seed, options, fork, test, shouldInject: () => true });

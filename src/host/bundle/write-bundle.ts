@@ -33,7 +33,7 @@ export async function writeBundle(request: BundleRequest): Promise<BundleReport>
   const snapshot = first === 1 ? undefined : redactState(await stateBefore(dataDirectory, first), hide);
   const state = stateFromSnapshot(snapshot);
   if (!state.ok) throw new Error(state.error.message);
-  const slice = { first, last, state: snapshot ?? null };
+  const slice = { dataDirectory, first, last, state: snapshot ?? null };
   const redact = entryRedactor(state.value, digested, hide);
   async function* entries(): AsyncGenerator<LogEntry> {
     for await (const entry of entriesOf(dataDirectory, slice)) {

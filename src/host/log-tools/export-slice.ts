@@ -1,14 +1,16 @@
 // Exports a range of a log: the state before it, and its entries. Replaying it gives byte-identical states. No master
 // can become leader with it, because its only voter is a placeholder.
+
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { asId, asIndex } from "../../kernel/ids.ts";
+import { asIndex } from "../../kernel/ids.ts";
 import { type LogEntry, openLog } from "../../log/index.ts";
 import { LogStorage } from "../../master/storage/log-storage.ts";
 import { createNodeDisk } from "../node/disk.ts";
 import { exportLog, type LogExportSummary } from "./export-import.ts";
 import { BUNDLE_FILE, entriesFrom, LOG_DIR, readBundleFile } from "./log-dir.ts";
+import { sliceMembership, votersBefore } from "./membership.ts";
 
 export interface Slice {
   /** The first and last entry index. */
@@ -18,8 +20,11 @@ export interface Slice {
   readonly state: Uint8Array | null;
 }
 
+interface SourcedSlice extends Slice {
+  readonly dataDirectory: string;
+}
+
 const BATCH_ENTRIES = 1_000;
-const MEMBERSHIP = { voters: [asId<never>("a-slice-of-a-log")], outgoing: [], learners: [], contacts: {} };
 
 /** @throws Error if entries are missing or the file already exists */
 export async function exportSlice(
@@ -29,13 +34,18 @@ export async function exportSlice(
 ): Promise<LogExportSummary> {
   // A slice of a support bundle must stay marked as redacted.
   const report = await readBundleFile(dataDirectory);
-  return await exportEntries(file, slice, entriesOf(dataDirectory, slice), () => report);
+  return await exportEntries(
+    file,
+    { ...slice, dataDirectory },
+    entriesOf(dataDirectory, slice),
+    () => report,
+  );
 }
 
 /** @param report returns the content of BUNDLE_FILE, if any, after the entries have been read */
 export async function exportEntries(
   file: string,
-  slice: Slice,
+  slice: SourcedSlice,
   entries: AsyncIterable<LogEntry>,
   report: () => string | undefined,
   signal?: AbortSignal,
@@ -56,12 +66,13 @@ export async function exportEntries(
 async function fill(
   storage: LogStorage,
   all: AsyncIterable<LogEntry>,
-  { first, state }: Slice,
+  { dataDirectory, first, state }: SourcedSlice,
 ): Promise<void> {
   let batch: LogEntry[] = [];
   for await (const entry of all) {
     if (entry.index === first && state !== null) {
-      const meta = { index: asIndex(first - 1), term: entry.term, membership: MEMBERSHIP };
+      const membership = sliceMembership(await votersBefore(dataDirectory, first));
+      const meta = { index: asIndex(first - 1), term: entry.term, membership };
       await storage.writeSnapshot(meta, [state]);
       await storage.resetTo(meta);
     }

@@ -161,14 +161,19 @@ export async function oldestKnownState(dataDirectory: string, from = 0): Promise
   return maxOf(snapshots, 0);
 }
 
-/** Loads the newest intact snapshot. An older one gives the same state if the entries in between are retained. */
-async function newestStateBefore(dataDirectory: string, index: number) {
+/** The newest comes first. */
+export async function snapshotsBefore(dataDirectory: string, index: number): Promise<readonly LogPoint[]> {
   const snapshots: LogPoint[] = [];
   for await (const record of logRecords(dataDirectory)) {
     if (record.kind !== "snapshot") break;
     if (record.point.index < index) snapshots.push(record.point);
   }
-  for (const snapshot of snapshots.sort((a, b) => b.index - a.index)) {
+  return snapshots.sort((a, b) => b.index - a.index);
+}
+
+/** Loads the newest intact snapshot. An older one gives the same state if the entries in between are retained. */
+async function newestStateBefore(dataDirectory: string, index: number) {
+  for (const snapshot of await snapshotsBefore(dataDirectory, index)) {
     try {
       return { snapshot, state: stateFromSnapshot(await snapshotContent(dataDirectory, snapshot)) };
     } catch (error) {

@@ -1,25 +1,19 @@
 // Creates a new cluster from one surviving log (`tepui recover`). It first reports what the log contains and what may
 // be lost, then appends an entry in a higher term that makes this member the only voter. The log directory is backed up
 // first.
+
 import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { asIndex, asTerm, type GroupId, type LogIndex, type MemberId, type Term } from "../../kernel/ids.ts";
 import type { Random } from "../../kernel/ports.ts";
-import { LogCorruptionError, type LogPoint, openSnapshot } from "../../log/index.ts";
-import { decodeMembership, MEMBERSHIP_BYTES_MAX } from "../../master/storage/membership-header.ts";
+import { LogCorruptionError, type LogPoint } from "../../log/index.ts";
 import { bootstrapGroup } from "../../master/storage/new-group.ts";
 import { type Contact, decodeMembershipEntry, generateGroupId, type Membership } from "../../raft/index.ts";
 import { isTerminal } from "../../state/statuses.ts";
 import { createNodeDisk } from "../node/disk.ts";
 import { copyTree } from "./copy-tree.ts";
-import {
-  decodeLogEntry,
-  effectiveEntries,
-  LOG_DIR,
-  logRecords,
-  readOptions,
-  stateBefore,
-} from "./log-dir.ts";
+import { decodeLogEntry, effectiveEntries, LOG_DIR, logRecords, stateBefore } from "./log-dir.ts";
+import { membershipIn } from "./membership.ts";
 
 /** A summary of a surviving data directory. */
 export interface Survivor {
@@ -126,17 +120,6 @@ async function newestIntactSnapshot(dataDirectory: string, snapshots: LogPoint[]
     }
   }
   return { snapshot: { index: asIndex(0), term: asTerm(0) }, membership: null, skipped };
-}
-
-async function membershipIn(dataDirectory: string, snapshot: LogPoint): Promise<Membership | null> {
-  const reader = await openSnapshot(readOptions(dataDirectory), snapshot);
-  if (reader === undefined) return null;
-  try {
-    await reader.verify();
-    return decodeMembership(await reader.read(0, MEMBERSHIP_BYTES_MAX)).membership;
-  } finally {
-    await reader.close();
-  }
 }
 
 export interface Recovered {

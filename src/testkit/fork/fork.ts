@@ -1,5 +1,6 @@
 // A moment of a recorded cluster, from which simulations continue. For the cluster, it is as if every master, agent and services
 // process had restarted at that moment, while the containers kept running.
+
 import { fileURLToPath } from "node:url";
 import type { Platform } from "../../frameworks/sdk/platform.ts";
 import { SETUP_PRINCIPAL } from "../../kernel/built-in/frameworks.ts";
@@ -13,11 +14,12 @@ import { membersOf } from "../machines/master-machine.ts";
 import type { EventLoop } from "../virtual/event-loop.ts";
 import type { DiskImage } from "../virtual/sim-disk.ts";
 import type { SimNetwork } from "../virtual/sim-network.ts";
-import { taskLives } from "../whatif/recording/task-lives.ts";
+import { taskLives } from "./task-lives.ts";
 import { masterDisk } from "./disks.ts";
 import { hasServices, type OutsideFramework, outsideFrameworks } from "./outside-frameworks.ts";
 import { type RecordedAgent, recordedAgents } from "./recorded-agents.ts";
 import { RecordedBehavior } from "./recorded-behavior.ts";
+import { type RecordedMasters, recordedMasters } from "./recorded-masters.ts";
 import { type Position, type Recording, readRecording } from "./recording.ts";
 import { ReplayScheduler } from "./replay-scheduler.ts";
 import { forkReport } from "./report.ts";
@@ -26,6 +28,7 @@ import type { ForkReport } from "./types.ts";
 /** Immutable, so all seeds share one. */
 export interface Fork {
   readonly recording: Recording;
+  readonly masters: RecordedMasters;
   readonly masterDisk: DiskImage;
   readonly settings: Settings;
   readonly hasServices: boolean;
@@ -49,15 +52,17 @@ interface ForkedWorld {
 export async function loadFork(
   from: string | URL,
   at: Position | undefined,
-  masters: number,
+  requestedMasters: number | undefined,
   listeners?: Pick<MasterListeners, "address">,
 ): Promise<Fork> {
   const recording = await readRecording(from instanceof URL ? fileURLToPath(from) : from, at);
   const { state, index, later } = recording;
   const lives = taskLives(later);
+  const masters = recordedMasters(recording, requestedMasters);
   return {
     recording,
-    masterDisk: await masterDisk(state, index, membersOf({ masters }, listeners)),
+    masters,
+    masterDisk: await masterDisk(state, index, membersOf({ masters: masters.count }, listeners)),
     settings: recordedSettings(recording),
     hasServices: hasServices(state),
     principal: builtInPrincipalOf(state) || undefined,
@@ -73,10 +78,7 @@ export async function loadFork(
  * @returns a function that reports on the simulation so far
  */
 export function startFork(fork: Fork, world: ForkedWorld, platform: Partial<Platform>): () => ForkReport {
-  for (const machine of world.masters) {
-    machine.disk.restore(fork.masterDisk);
-    machine.start();
-  }
+  startMasters(fork, world);
   for (const [i, { name, contents, startsAfterMs, hasLostPower }] of fork.agents.entries()) {
     const machine = world.agents[i] as AgentMachine;
     machine.restore(contents);
@@ -97,6 +99,23 @@ export function startFork(fork: Fork, world: ForkedWorld, platform: Partial<Plat
     );
 }
 
+/** The masters that are down are the last ones, because clients try the first. */
+function startMasters({ masters, masterDisk: disk }: Fork, world: ForkedWorld): void {
+  for (const [i, downMs] of masters.downForMs.entries()) {
+    const machine = world.masters.at(-1 - i) as Machine;
+    machine.outages++;
+    if (downMs === undefined) continue;
+    world.loop.schedule(downMs * 1_000, { name: machine.name, alive: true }, () => {
+      machine.outages--;
+      machine.start();
+    });
+  }
+  for (const machine of world.masters) {
+    machine.disk.restore(disk);
+    machine.start();
+  }
+}
+
 /** The log does not have the masters' flags, but it has their effects. */
 function recordedSettings({ state, earlier, later }: Recording): Settings {
   const timeoutsIn = (entries: Recording["later"]): readonly number[] =>
@@ -106,11 +125,17 @@ function recordedSettings({ state, earlier, later }: Recording): Settings {
         return event.kind === "AgentDisconnected" ? [event.deadline - time] : [];
       }),
     );
+  const frameworkTimeoutsIn = (entries: Recording["later"]): readonly number[] =>
+    entries.flatMap(({ time, events }) =>
+      events.flatMap((event) => (event.kind === "LeaderElected" ? event.frameworkDeadline - time : [])),
+    );
   const usual = builtInPrincipalOf(state) === SETUP_PRINCIPAL ? SETUP_SETTINGS : DEFAULT_SETTINGS;
   const [domain, network] = [state.leader?.domain, activeRanges(state.network, null)];
   return {
     ...SETUP_SETTINGS,
     agentReconnectMs: timeoutsIn(earlier).at(-1) ?? timeoutsIn(later)[0] ?? usual.agentReconnectMs,
+    frameworkReconnectMs:
+      frameworkTimeoutsIn(earlier).at(-1) ?? frameworkTimeoutsIn(later)[0] ?? usual.frameworkReconnectMs,
     ...(domain && { domain }),
     ...(network && { network }),
   };

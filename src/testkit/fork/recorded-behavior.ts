@@ -8,7 +8,7 @@ import { findTask, frameworkOf } from "../../state/lookups.ts";
 import type { Task } from "../../state/model.ts";
 import { interpretCommand, type TaskBehaviorProvider, taskBehavior } from "../task-behavior.ts";
 import type { StartingTask, TaskBehavior } from "../types.ts";
-import { type TaskLife, taskKey, taskLives } from "../whatif/recording/task-lives.ts";
+import { type TaskLife, taskKey, taskLives } from "./task-lives.ts";
 import { RUN_TIME_ERROR_MS_MAX } from "./limits.ts";
 import { hasExited } from "./outside-frameworks.ts";
 import { startedAt } from "./recorded-messages.ts";

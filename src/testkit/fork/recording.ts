@@ -5,6 +5,7 @@ import type { LogPosition } from "../../host/log-position/parse.ts";
 import { type Located, locate } from "../../host/log-source/locate.ts";
 import { type LogSource, withLogSource } from "../../host/log-source/open.ts";
 import { decodeLogEntry, entriesFrom, stateBefore } from "../../host/log-tools/log-dir.ts";
+import { votersBefore } from "../../host/log-tools/membership.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import type { Entry } from "../../state/codec.ts";
 import type { Event } from "../../state/events.ts";
@@ -23,6 +24,8 @@ export interface Recording {
   readonly description: string;
   /** After `prepareState`. */
   readonly state: ClusterState;
+  /** The voting masters. Empty if the log does not record them. */
+  readonly voters: readonly string[];
   readonly earlier: readonly Entry[];
   readonly later: readonly Entry[];
 }
@@ -50,6 +53,7 @@ async function read(source: LogSource, at: Position | undefined): Promise<Record
     index,
     description: `${requested.description}${moved}`,
     state,
+    voters: await votersBefore(dataDirectory, index + 1),
     earlier: [...earlier, ...later.slice(0, applied)],
     later: later.slice(applied),
   };

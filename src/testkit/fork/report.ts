@@ -1,17 +1,23 @@
 // Tells the user what a fork assumes, and where the log's knowledge ends.
+
 import { NAMES_REPORTED_MAX } from "./limits.ts";
 import type { OutsideFramework } from "./outside-frameworks.ts";
 import type { RecordedAgent } from "./recorded-agents.ts";
+import type { RecordedMasters } from "./recorded-masters.ts";
 import type { Recording } from "./recording.ts";
 import type { ForkReport } from "./types.ts";
 
 interface ForkFacts {
   readonly recording: Recording;
+  readonly masters: RecordedMasters;
   readonly agents: readonly RecordedAgent[];
   readonly outside: readonly OutsideFramework[];
 }
 
-export function forkReport({ recording, agents, outside }: ForkFacts, missedLaunches: number): ForkReport {
+export function forkReport(
+  { recording, masters, agents, outside }: ForkFacts,
+  missedLaunches: number,
+): ForkReport {
   const { path, index, description, state, later } = recording;
   const knownUntil = new Date(later.at(-1)?.wall ?? state.wall).toISOString();
   const withTasks = outside.filter(
@@ -23,6 +29,7 @@ export function forkReport({ recording, agents, outside }: ForkFacts, missedLaun
   const notes = [
     `forked from ${path} at ${description}`,
     `the log is known until ${knownUntil}; the requests and faults that it has after the fork are not repeated`,
+    masters.note,
     "running job tasks end as recorded, and other job tasks take their job's usual time, unless the test says otherwise",
     replayed.length > 0 &&
       `the tasks of ${listOf(replayed)} start and end as recorded; their schedulers do not run, so a lost task is not replaced`,

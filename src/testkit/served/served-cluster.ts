@@ -59,11 +59,11 @@ export class ServedCluster {
   #running: Promise<void> = Promise.resolve();
 
   constructor(options: ServedOptions) {
-    const { masters = 3, seed = randomSeed(), port, speed } = options;
+    const { seed = randomSeed(), port, speed } = options;
     this.seed = String(seed);
     this.#speed = speed;
-    this.addresses = Array.from({ length: masters }, (_, i) => servedAddress(port, `m${i + 1}`));
     const world = worldOptions(this.seed, options, options.fork);
+    this.addresses = Array.from({ length: world.masters }, (_, i) => servedAddress(port, `m${i + 1}`));
     this.#options = options;
     this.#onFault = options.onFault;
     this.#world = new ClusterWorld({ ...world, listeners: this.#listeners(options) }, options.onError);

@@ -26,7 +26,7 @@ const settings: readonly Setting[] = [
   {
     flags: "--masters <n>",
     description: "number of masters; should be odd",
-    default: 3,
+    defaultText: "3 or, with --log, as recorded",
     parse: wholeNumber(1, 9),
   },
   { flags: "--agents <n>", description: "number of agents", default: 3, parse: wholeNumber(0, 20_000) },
@@ -73,7 +73,7 @@ const settings: readonly Setting[] = [
 
 interface SimulateFlags extends SourceFlags {
   readonly from?: string;
-  readonly masters: number;
+  readonly masters?: number;
   readonly agents: number;
   readonly cpus: number;
   readonly mem: number;
