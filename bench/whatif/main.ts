@@ -3,7 +3,7 @@ import { createProgressBar } from "../../src/cli/output/progress-bar.ts";
 import { assert } from "../../src/kernel/assert.ts";
 import { decodeEntry, encodeEntry } from "../../src/state/codec.ts";
 import { FORMAT_VERSION } from "../../src/state/format.ts";
-import { whatif } from "../../src/testkit/whatif/whatif.ts";
+import { whatif } from "../../src/whatif/whatif.ts";
 import { parseOptions, report } from "../suite/benchmark.ts";
 import { cost, reference } from "../suite/table.ts";
 import { recordDay } from "./day.ts";

@@ -1,4 +1,4 @@
-// The time-travel debugger: replay, inspection, expressions, bisection and what-if reports.
+// The time-travel debugger: replay, inspection, expressions and bisection.
 export { settingsText } from "../state/event-kinds/texts.ts";
 export { describeEvent } from "./describe.ts";
 export * from "./replay.ts";
@@ -29,7 +29,3 @@ export {
   type Value,
 } from "./session/tables.ts";
 export { toWallClockEvent } from "./wall-clock-event.ts";
-export type { OfferHolder } from "./whatif/offer-diff.ts";
-export type { PolicyOverride, WhatifReport } from "./whatif/report.ts";
-export { mean, type StatsRow, type TaskStats, type WorkloadRow } from "./whatif/stats.ts";
-export { renderSharesSvg } from "./whatif/svg.ts";

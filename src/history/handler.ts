@@ -13,6 +13,7 @@ import { similarNameHint } from "../state/declarations/similar-name.ts";
 import type { Event } from "../state/events.ts";
 import type { ClusterState, Task } from "../state/model.ts";
 import { createReadFilter, type Reader, type ReadFilter } from "../state/read-filter.ts";
+import { parseRolePolicies, type RunWhatif, whatifView } from "../whatif/report/view.ts";
 import type { HistoryReader, PointInTime, StateView } from "./history-reader.ts";
 import {
   EVENTS_PER_RESPONSE_MAX,
@@ -24,7 +25,9 @@ import { compareInventories, takeInventory } from "./timeline/compare.ts";
 import { eventSearchText, summarizeEvent, withDecodedStatus } from "./timeline/event-summary.ts";
 import { lastChanges, workloadMatcher } from "./timeline/last-change.ts";
 import { nameMatcher } from "./timeline/name-matcher.ts";
-import { type MarkSource, marksView, timelineView } from "./timeline/view.ts";
+import { LOG_END, LOG_START } from "./segments.ts";
+import { marksView } from "./timeline/slider.ts";
+import { type MarkSource, marksBetween, timelineView } from "./timeline/view.ts";
 import { agentDetail, agentRows } from "./views/agents.ts";
 import { definitionView } from "./views/definition.ts";
 import { findDeployers } from "./views/deployers.ts";
@@ -51,7 +54,6 @@ import { roleRows } from "./views/roles.ts";
 import { searchObjects } from "./views/search.ts";
 import { serviceDetail, serviceRows } from "./views/services.ts";
 import { type TaskStatusFormatter, taskDetail, taskList, taskStatusList } from "./views/tasks.ts";
-import { parseRolePolicies, type RunWhatif, whatifView } from "./views/whatif.ts";
 import { type AgentVerdictFormatter, whyBrief } from "./views/why-brief.ts";
 import { workloadTasks } from "./views/workload-tasks.ts";
 
@@ -64,12 +66,13 @@ export interface HistoryRequest {
 }
 
 /** The methods of the history reader that the views use. */
-type HistorySource = Pick<HistoryReader, "readState" | "span" | "now" | "events" | "slice">;
+type HistorySource = Pick<HistoryReader, "readState" | "span" | "now" | "events" | "slice"> & { readonly segments: Pick<HistoryReader["segments"], "missing"> };
 
 function withReadFilter(historyReader: HistoryReader, filter: ReadFilter): HistorySource {
   return {
     readState: (at, read) =>
       historyReader.readState(at, (view) => read({ ...view, state: filter.state(view.state) })),
+    segments: historyReader.segments,
     span: () => historyReader.span(),
     now: () => historyReader.now(),
     events: (query) =>
@@ -88,6 +91,7 @@ export interface HistoryResponse {
   readonly status: number;
   /** The response body. A string is an error message. */
   readonly value: object | string;
+  readonly errorCode?: string;
 }
 
 /** Injected functions for parsing, formatting and I/O, which belong to other layers. */
@@ -201,6 +205,7 @@ export async function handleHistoryRequest(
   unfiltered: HistoryReader,
   { path, query, reader }: HistoryRequest,
   dependencies: HistoryDependencies,
+  onProgress?: MarkSource["onProgress"],
 ): Promise<HistoryResponse> {
   const filter = createReadFilter(reader, query.namespace);
   const historyReader = filter === null ? unfiltered : withReadFilter(unfiltered, filter);
@@ -209,12 +214,13 @@ export async function handleHistoryRequest(
   const parts = splitPath(path);
   if (parts === null) return { status: 400, value: `Invalid percent-encoding in path "${path}"` };
   const [view = "", ...ids] = parts;
-  if (view === "deployers") return await deployers(filter === null ? unfiltered : null, query, dependencies);
+  const source = { reader: unfiltered, filter, onProgress };
+  if (view === "deployers") return await deployers(source, query, dependencies);
   if (view === "span") return { status: 200, value: span(historyReader) };
-  if (view === "marks") return await marks({ reader: unfiltered, filter }, query, dependencies);
-  if (view === "timeline") return await timeline({ reader: unfiltered, filter }, at, query, dependencies);
+  if (view === "marks") return await marks(source, query, dependencies);
+  if (view === "timeline") return await timeline(source, at, query, dependencies);
   if (view === "last-change")
-    return await lastChange(historyReader, { reader: unfiltered, filter }, at, query, dependencies);
+    return await lastChange(historyReader, source, at, query, dependencies);
   if (view === "compare") return await compare(historyReader, filter, at, query, dependencies);
   if (view === "events") return await events(historyReader, query, dependencies);
   if (view === "why") return await explainAt(historyReader, at, query, dependencies);
@@ -301,7 +307,9 @@ async function renderAt(
 function beforeStart(historyReader: HistorySource): HistoryResponse {
   const { first, wallMin } = historyReader.span().first;
   const start = `entry ${first}, ${formatTimestamp(wallMin)}`;
-  return { status: 404, value: `The requested time is before the start of the retained log (${start})` };
+  const missing = historyReader.segments.missing().map((range) => `${range.first} to ${range.last}`);
+  const gaps = missing.length === 0 ? "" : `, or needs entries that this master lacks (${missing.join(", ")})`;
+  return { status: 404, value: `The requested time is before the start of the retained log (${start})${gaps}` };
 }
 
 function positionFields({ state, index, isNow }: StateView) {
@@ -354,19 +362,19 @@ function span(historyReader: HistorySource): object {
   };
 }
 
-/** @param historyReader null for a restricted reader, who gets the deployers of visible workloads with their usage */
+/** A restricted reader gets the deployers of visible workloads with their usage */
 async function deployers(
-  historyReader: HistoryReader | null,
+  source: MarkSource,
   { to, workloads = "" }: HistoryRequest["query"],
   { parseTime }: HistoryDependencies,
 ): Promise<HistoryResponse> {
-  if (historyReader === null)
+  if (source.filter !== null)
     return { status: 403, value: "deployers covers the whole cluster, and you may not view all of it" };
   const point = parsePointInTime(to, parseTime);
   if (point === null || point.kind === "index") return { status: 400, value: '"to" must be a time' };
   const until = point.kind === "wall" ? point.ms : Infinity;
-  const all = historyReader.marksBySegment(0, until, "newest-first");
-  return { status: 200, value: { deployers: await findDeployers(all, until, workloads.split(",")) } };
+  const all = marksBetween(source, { from: LOG_START, to: { ...LOG_END, wall: until } }, "summary");
+  return { status: 200, value: { deployers: await findDeployers(all, workloads.split(",")) } };
 }
 
 async function marks(

@@ -1,6 +1,6 @@
 // The accuracy that `tepui whatif` promises, on the log of test/system/scheduling/whatif-fidelity.test.ts.
 import { expect } from "vitest";
-import type { WhatifReport } from "../../src/debugger/index.ts";
+import type { WhatifReport } from "../../src/whatif/report/report.ts";
 
 export function expectFaithful({ accuracy, recorded, baseline }: WhatifReport): void {
   const actual = (name: string) => recorded.workloads.find((each) => each.name === name);

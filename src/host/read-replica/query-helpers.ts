@@ -6,8 +6,8 @@ import { taskNameMatcher } from "../../contract/codec/task-name.ts";
 import { describeAgent, formatWhyReport } from "../../explain/cluster/why-report.ts";
 import type { HistoryDependencies } from "../../history/index.ts";
 import { encodedMessageBytes } from "../../kernel/encoded-message.ts";
+import { whatifInThread } from "../../whatif/request-thread.ts";
 import { formatTaskStatuses } from "../format/task-statuses.ts";
-import { whatifInThread } from "./whatif-thread.ts";
 
 export const historyQueryHelpers: HistoryDependencies = {
   parseTime: Date.parse,

@@ -5,9 +5,9 @@ import type { FrameworkId, RoleName } from "../../kernel/ids.ts";
 import { findBuiltInStore, isBuiltInFramework } from "../../state/built-in/principal.ts";
 import type { ClusterState, FrameworkSpec } from "../../state/model.ts";
 import { launchesOf } from "../../state/task-groups.ts";
-import { type TaskLife, taskKey } from "./task-lives.ts";
 import { commandTask } from "./recorded-messages.ts";
 import { laterEvents, type Recording, wasUp } from "./recording.ts";
+import { type TaskLife, taskKey } from "./task-lives.ts";
 
 /** All times count from the moment of the fork. */
 export interface OutsideFramework {

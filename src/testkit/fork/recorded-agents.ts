@@ -13,11 +13,11 @@ import { gpuNames, type Hardware } from "../agent-specs.ts";
 import { fakeClusterNetwork } from "../machines/agent-fakes.ts";
 import { type AgentContents, agentSettings, WORK_DIRECTORY } from "../machines/agent-machine.ts";
 import { CLOSED_PORT } from "../machines/ports.ts";
-import { type TaskLife, taskKey } from "./task-lives.ts";
 import { agentRecords } from "./agent-records.ts";
 import { agentDisk } from "./disks.ts";
 import { RUN_TIME_ERROR_MS_MAX } from "./limits.ts";
 import { laterEvents, type Recording, wasUp } from "./recording.ts";
+import { type TaskLife, taskKey } from "./task-lives.ts";
 
 export interface RecordedAgent extends Hardware {
   readonly name: string;

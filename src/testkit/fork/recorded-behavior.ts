@@ -1,70 +1,111 @@
 // How the tasks of a fork behave where the test does not say.
-import { workloadInId } from "../../kernel/built-in/task-ids.ts";
-import { taskEndOf } from "../../kernel/declarations/launch-failure.ts";
+
+import { inflateValue } from "../../api/store/inflate.ts";
+import { serviceRows } from "../../history/views/services.ts";
 import { asId } from "../../kernel/ids.ts";
-import { groupBy } from "../../kernel/lists.ts";
 import { declaredReadiness } from "../../state/declarations/readiness.ts";
 import { findTask, frameworkOf } from "../../state/lookups.ts";
 import type { Task } from "../../state/model.ts";
-import { interpretCommand, type TaskBehaviorProvider, taskBehavior } from "../task-behavior.ts";
+import { formatVirtualDuration } from "../durations.ts";
+import type { Assume } from "../report/notes.ts";
+import { declaredBehavior, type TaskBehaviorProvider } from "../task-behavior.ts";
 import type { StartingTask, TaskBehavior } from "../types.ts";
-import { type TaskLife, taskKey, taskLives } from "./task-lives.ts";
+import {
+  crashForecast,
+  type Forecast,
+  type JobForecast,
+  jobForecast,
+  repeat,
+  startupMs,
+  UNTIL_KILLED_MS,
+} from "./forecasts.ts";
 import { RUN_TIME_ERROR_MS_MAX } from "./limits.ts";
-import { hasExited } from "./outside-frameworks.ts";
-import { startedAt } from "./recorded-messages.ts";
+import { type RecordedRun, recordedRuns, runsByPath } from "./recorded-runs.ts";
 import type { Recording } from "./recording.ts";
+import { type TaskLife, taskKey } from "./task-lives.ts";
 
-/** Longer than any simulation. */
-const UNTIL_KILLED_MS = 100 * 365 * 86_400_000;
+interface RecordedService {
+  readonly version: string;
+  readonly startupMs: number | undefined;
+  /** Set if that version is crashing at the moment of the fork. */
+  readonly crash: Forecast | undefined;
+}
+
+const OVERDUE: Forecast = {
+  runsFor: UNTIL_KILLED_MS,
+  assumption: "that have already run longer than expected run until they are killed",
+};
 
 export class RecordedBehavior {
   readonly #recording: Recording;
   readonly #lives: ReadonlyMap<string, TaskLife>;
-  /** The median run time of each job's successful tasks, by the job's path. */
-  readonly #jobRunMs: ReadonlyMap<string, number | undefined>;
+  readonly #runs: ReadonlyMap<string, RecordedRun>;
+  /** These two are by path. */
+  readonly #jobs = new Map<string | undefined, JobForecast>();
+  readonly #services = new Map<string | undefined, RecordedService>();
 
   /** @param lives from the entries after the moment */
   constructor(recording: Recording, lives: ReadonlyMap<string, TaskLife>) {
     this.#recording = recording;
     this.#lives = lives;
-    this.#jobRunMs = jobRunTimes(recording);
+    this.#runs = recordedRuns(recording);
+    for (const [path, runs] of runsByPath(recording, this.#runs.values(), "job"))
+      if (path !== undefined) this.#jobs.set(path, jobForecast(runs));
+    const ofServices = runsByPath(recording, this.#runs.values(), "service");
+    for (const { id, version, state } of serviceRows(recording.state, inflateValue)) {
+      const runs = ofServices.get(id) ?? [];
+      const crash = state === "failing" ? crashForecast(runs) : undefined;
+      this.#services.set(id, { version, startupMs: startupMs(runs), crash });
+    }
   }
 
-  /** Each field that the test sets replaces the recorded one. */
+  /** Each field that the test sets replaces the recorded one. Call it once for each run. */
   under(test: TaskBehaviorProvider): TaskBehaviorProvider {
-    return (task) => {
-      const stated = test(task);
+    const upcoming = new Map([...this.#jobs].map(([path, { next }]) => [path, next.values()]));
+    return (task, assume) => {
+      const stated = test(task, assume);
+      const key = taskKey(task.framework, task.id);
+      const run = this.#runs.get(key);
+      if ((run ?? task.job ?? task.service) === undefined) return stated;
       const existing = findTask(this.#recording.state, asId(task.framework), asId(task.id));
-      const life = this.#lives.get(taskKey(task.framework, task.id));
-      if (existing === undefined && life === undefined && task.job === undefined) return stated;
-      const recovers = life?.health.at(-1)?.isHealthy === true;
+      const next = existing === undefined ? upcoming.get(task.job)?.next().value : undefined;
+      const recovers = this.#lives.get(key)?.health.at(-1)?.isHealthy === true;
+      const wasReady = existing !== undefined && this.#wasReady(existing);
       return {
-        ...(stated?.runsFor === undefined && this.#runOf(task, existing, life)),
+        ...unlessStated(this.#forecast(task, run, next), stated, assume),
+        ...(!wasReady && stated?.readyAfter === undefined && this.#startup(task, assume)),
         ...(existing?.isUnhealthy === true && !recovers && { healthy: false }),
         ...stated,
-        ...(existing !== undefined && this.#wasReady(existing) && { readyAfter: 0 }),
+        ...(wasReady && { readyAfter: 0 }),
       };
     };
   }
 
-  #runOf(task: StartingTask, existing: Task | undefined, life: TaskLife | undefined): TaskBehavior {
-    const { state, later } = this.#recording;
-    const isRunning = existing !== undefined && existing.state !== "TASK_STAGING";
-    const since = isRunning
-      ? state.time - Math.max(0, state.wall - startedAt(existing))
-      : (life?.runningAt ?? life?.launchedAt);
-    const { end } = life ?? {};
-    const seenMs =
-      since === undefined ? 0 : Math.max(0, (end?.at ?? later.at(-1)?.time ?? state.time) - since);
-    // The crash of a service is what a test is about, so the test must state its cause.
-    if (end !== undefined && hasExited(end) && task.service === undefined)
-      return { runsFor: seenMs, exitCode: end.state === "TASK_FINISHED" ? 0 : taskEndOf(end).exitCode || 1 };
-    const usualMs =
-      interpretCommand(task.command) === undefined ? this.#jobRunMs.get(task.job ?? "") : undefined;
-    const { runMs, exitCode } = taskBehavior(task, () => undefined);
-    const expectedMs = Math.min(usualMs ?? runMs, UNTIL_KILLED_MS);
-    // The log may show that the task runs longer than expected.
-    return { runsFor: seenMs > expectedMs + RUN_TIME_ERROR_MS_MAX ? UNTIL_KILLED_MS : expectedMs, exitCode };
+  /** @param run the recorded run of this very task @param next the recorded task of its job whose turn it is */
+  #forecast(
+    task: StartingTask,
+    run: RecordedRun | undefined,
+    next: Forecast | undefined,
+  ): Forecast | undefined {
+    const service = this.#services.get(task.service);
+    const isSameVersion = run !== undefined || task.environment.MARATHON_APP_VERSION === service?.version;
+    const crash = isSameVersion ? service?.crash : undefined;
+    // If a service starts to crash only after the moment, the cause may be a request that the fork does not repeat.
+    if (run?.exit !== undefined && (task.service === undefined || crash !== undefined)) return repeat(run);
+    if (run === undefined && crash !== undefined) return crash;
+    const declared = declaredBehavior(task);
+    const expected =
+      declared === undefined
+        ? (next ?? this.#jobs.get(task.job)?.rest)
+        : { runsFor: Math.min(declared.runMs, UNTIL_KILLED_MS), exitCode: declared.exitCode };
+    return expected && (run?.ms ?? 0) > expected.runsFor + RUN_TIME_ERROR_MS_MAX ? OVERDUE : expected;
+  }
+
+  #startup({ service }: StartingTask, assume: Assume): TaskBehavior {
+    const readyAfter = this.#services.get(service)?.startupMs;
+    if (!readyAfter) return {};
+    assume(`are ready after ${formatVirtualDuration(readyAfter)}, going by their recorded health checks`);
+    return { readyAfter };
   }
 
   #wasReady(task: Task): boolean {
@@ -76,22 +117,16 @@ export class RecordedBehavior {
   }
 }
 
-function jobRunTimes({ state, earlier, later }: Recording) {
-  const entries = [...earlier, ...later];
-  const lives = taskLives(entries);
-  const runs = entries.flatMap(({ events }) =>
-    events.flatMap((event) => {
-      if (event.kind !== "TaskLaunched") return [];
-      const { frameworkId, taskId } = event;
-      const workload = workloadInId(state.frameworks.get(frameworkId)?.spec ?? { name: "" }, taskId);
-      const { runningAt, end } = lives.get(taskKey(frameworkId, taskId)) ?? {};
-      if (workload === undefined || runningAt === undefined || end?.state !== "TASK_FINISHED") return [];
-      return workload.kind === "job" ? [{ path: workload.path, ms: end.at - runningAt }] : [];
-    }),
-  );
-  const byJob = groupBy(
-    runs.sort((a, b) => a.ms - b.ms),
-    ({ path }) => path,
-  );
-  return new Map([...byJob].map(([path, sorted]) => [path, sorted[sorted.length >> 1]?.ms]));
+function unlessStated(
+  forecast: Forecast | undefined,
+  stated: TaskBehavior | undefined,
+  assume: Assume,
+): TaskBehavior {
+  if (forecast === undefined || stated?.runsFor !== undefined) return {};
+  const { assumption, ...behavior } = forecast;
+  // With a stated usage, the limits decide whether the task runs out of memory.
+  if (behavior.outOfMemory && stated?.usage !== undefined) return {};
+  if (stated?.exitCode !== undefined) return { runsFor: behavior.runsFor };
+  if (assumption !== undefined) assume(assumption);
+  return behavior;
 }

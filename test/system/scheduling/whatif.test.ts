@@ -7,7 +7,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { tepui } from "../../support/tepui.ts";
 
 const LOG = fileURLToPath(new URL("../../histories/v3", import.meta.url));
-const QUEUE_LOG = fileURLToPath(new URL("../../unit/testkit/whatif/queue.tepui", import.meta.url));
+const QUEUE_LOG = fileURLToPath(new URL("../../unit/whatif/queue.tepui", import.meta.url));
 let dir: string;
 
 beforeAll(async () => {

@@ -1,17 +1,13 @@
 // Formats the report of `tepui whatif`.
-import {
-  mean,
-  type OfferHolder,
-  type StatsRow,
-  settingsText,
-  type TaskStats,
-  type WhatifReport,
-  type WorkloadRow,
-} from "../../../debugger/index.ts";
+
+import { settingsText } from "../../../debugger/index.ts";
 import type { RoleQuota } from "../../../state/events.ts";
+import { formatAccuracy, formatAssumptions, listNames } from "../../../whatif/report/assumptions.ts";
+import type { OfferHolder } from "../../../whatif/report/offer-diff.ts";
+import type { WhatifReport } from "../../../whatif/report/report.ts";
+import { mean, type StatsRow, type TaskStats, type WorkloadRow } from "../../../whatif/report/stats.ts";
 import { table } from "../../output/table.ts";
 import type { Line } from "../../output/terminal.ts";
-import { formatAccuracy, formatAssumptions, listNames } from "./whatif-assumptions.ts";
 
 /** The report warns if the simulated baseline's role shares differ from the recorded ones by at least this much. */
 const SHARE_ERROR_WARNING = 0.1;

@@ -12,7 +12,7 @@ import type { RunUpdate, Submission } from "../../../../src/frameworks/jobs/defi
 import type { RunSpec } from "../../../../src/frameworks/jobs/definitions/types.ts";
 import { assertDefined } from "../../../../src/kernel/assert.ts";
 import type { Result } from "../../../../src/kernel/result.ts";
-import { JobRequestReader } from "../../../../src/testkit/whatif/recording/job-requests.ts";
+import { JobRequestReader } from "../../../../src/whatif/recording/job-requests.ts";
 import { JobsWorld, job, schedule } from "./world.ts";
 
 let world: JobsWorld;

@@ -1,0 +1,48 @@
+// The events that a replay repeats, because they come from operators, machines or outside frameworks.
+import { traitsOfResource } from "../../placement/resources/metadata.ts";
+import type { Event } from "../../state/events.ts";
+import { NAMED_VOLUMES_ROLE } from "../../state/named-volumes/model.ts";
+import type { BuiltIns } from "./built-ins.ts";
+
+const ALWAYS: ReadonlySet<Event["kind"]> = new Set<Event["kind"]>([
+  ...(["LeaderElected", "FormatRaised", "BuiltInPrincipalRecorded"] as const),
+  ...(["WeightsUpdated", "QuotasUpdated", "PolicyChanged"] as const),
+  ...(["NamespaceCreated", "NamespacePolicyChanged", "NamespaceDeleted"] as const),
+  ...(["FrameworkSubscribed", "FrameworkDisconnected", "FrameworkRemoved"] as const),
+  ...(["AgentRegistered", "AgentReregistered", "AgentResumed"] as const),
+  ...(["AgentDisconnected", "AgentUnreachable", "AgentRemoved"] as const),
+  ...(["AgentDeactivated", "AgentReactivated", "AgentDrainStarted"] as const),
+  ...(["MaintenanceScheduled", "MaintenanceStarted", "MaintenanceStopped"] as const),
+  ...(["NetworkRangesSet", "AgentNetworkChanged", "NetworkCreated"] as const),
+  ...(["ImageAdded", "ImageTagged", "ImageUntagged", "ImageRemoved", "ImageRefused"] as const),
+  ...(["VolumeResized", "VolumeRemoved", "VolumeMoved"] as const),
+]);
+
+/** @param batch the events of its log entry */
+export function isReplayed(event: Event, batch: readonly Event[], { kinds }: BuiltIns): boolean {
+  switch (event.kind) {
+    case "FrameworkUpdated":
+    case "FrameworkSuppressed":
+    case "FrameworkRevived":
+    case "DemandStated":
+    case "ExecutorExited":
+      return !kinds.has(event.frameworkId);
+    case "VolumeCreated":
+      // The replayed launch of a service or a job creates its volume again, perhaps on another agent.
+      return !batch.some(
+        (each) =>
+          each.kind === "VolumeMounted" &&
+          each.name === event.name &&
+          each.users.some(({ frameworkId }) => kinds.has(frameworkId)),
+      );
+    case "AgentResourcesConverted": {
+      // The commands of named volumes convert the disk themselves.
+      const isNamedVolume = [...event.consumed, ...event.converted].some(
+        (each) => traitsOfResource(each).reservedTo === NAMED_VOLUMES_ROLE,
+      );
+      return !isNamedVolume && (event.by === null || !kinds.has(event.by.frameworkId));
+    }
+    default:
+      return ALWAYS.has(event.kind);
+  }
+}

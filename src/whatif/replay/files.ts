@@ -1,0 +1,69 @@
+// Applies the question's files through the real REST API. A file takes the place of all recorded definitions of its
+// services or jobs, from the time of the first one.
+import { absolutePath } from "../../frameworks/shared/definitions/paths.ts";
+import { type Application, applyApplication } from "../../host/definitions/application.ts";
+import { pathOfJob } from "../../kernel/built-in/task-ids.ts";
+import { errorMessage } from "../../kernel/errors.ts";
+import { silentLogger } from "../../kernel/ports.ts";
+import { createLocalApi, localClient } from "../../testkit/built-ins/local-api.ts";
+import { listNamespaces } from "../../testkit/quick/master-queries.ts";
+import type { Input, Recording } from "../recording/recording.ts";
+import { type AppliedFile, type Replay, ScenarioError } from "./context.ts";
+
+export function appliedFile(name: string, application: Application): AppliedFile {
+  const { kind } = application;
+  const items =
+    application.kind === "jobs"
+      ? application.jobs.map(({ definition }) => ({ path: pathOfJob(definition.id), isGroup: false }))
+      : application.items.map((item) => ({
+          path: absolutePath(String(item.body.id ?? "/")),
+          isGroup: item.kind === "group",
+        }));
+  const defines = (path: string) =>
+    items.some((item) =>
+      item.isGroup ? path.startsWith(item.path.replace(/\/?$/, "/")) : path === item.path,
+    );
+  return {
+    kind,
+    paths: items.map(({ path }) => path),
+    defines,
+    dueAt(recording) {
+      if (!recording.builtIns.specs.has(kind))
+        throw new ScenarioError(`${name}: the ${kind} framework does not run in this part of the log`);
+      if (initialPaths(recording, kind).some(defines)) return recording.from;
+      const first = recording.inputs.find((input) => pathsIn(input, kind).some(defines));
+      return first?.at ?? firstUse(recording, kind);
+    },
+    async apply(replay, cores) {
+      const api = createLocalApi({ ...cores, ...portsOf(replay) });
+      await applyApplication(
+        localClient(() => api),
+        application,
+        { force: true },
+      ).catch((error: unknown) => {
+        throw new ScenarioError(`${name}: ${errorMessage(error)}`);
+      });
+    },
+  };
+}
+
+function portsOf({ cluster }: Replay) {
+  const namespaces = { current: listNamespaces(cluster.state), refresh: async () => undefined };
+  return { namespaces, clock: cluster.clock, logger: silentLogger };
+}
+
+function initialPaths({ builtIns, services }: Recording, kind: Application["kind"]): readonly string[] {
+  if (kind === "services") return [...services.initial.keys()];
+  return builtIns.jobs.flatMap((entry) => (entry.kind === "job" ? pathOfJob(entry.id) : []));
+}
+
+function pathsIn(input: Input, kind: Application["kind"]): readonly string[] {
+  if (input.kind === "services" && kind === "services") return [...input.change.specs.keys()];
+  return input.kind === "job" && kind === "jobs" ? [pathOfJob(input.request.jobId)] : [];
+}
+
+/** A log that begins with the cluster has no agents or namespaces at its start. */
+function firstUse({ builtIns, inputs, from }: Recording, kind: Application["kind"]): number {
+  if (builtIns[kind].length > 0) return from;
+  return inputs.find((input) => input.kind === "job" || input.kind === "services")?.at ?? from;
+}

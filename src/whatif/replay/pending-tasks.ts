@@ -1,0 +1,122 @@
+// The queue of an outside framework: which tasks wait, which of them fit its offers, and the demand that they state.
+import { type Resources, without } from "../../allocator/index.ts";
+import { asWallMillis, type RoleName } from "../../kernel/ids.ts";
+import { groupBy } from "../../kernel/lists.ts";
+import { matchRegex } from "../../placement/constraints/regex.ts";
+import { checkAgent } from "../../placement/feasible.ts";
+import { fitsInto, select } from "../../placement/room.ts";
+import { agentOf } from "../../state/lookups.ts";
+import type { ClusterState, Offer } from "../../state/model.ts";
+import { siteOf } from "../../state/placement/sites.ts";
+import { demandKey, isSameWork } from "../../state/scheduling/demand/demands.ts";
+import { DEMANDS_MAX } from "../../state/scheduling/limits.ts";
+import type { Demand, RequestedDemand } from "../../state/scheduling/model.ts";
+import { TASKS_TRIED_PER_OFFER_MAX } from "../limits.ts";
+import type { RecordedTask } from "../recording/outside-tasks.ts";
+
+export interface PendingTask {
+  readonly task: RecordedTask;
+  readonly since: number;
+  /** The task's demand, which also excludes the agents that its peers have taken since. */
+  demand: Demand;
+}
+
+export interface Match {
+  readonly pending: PendingTask;
+  readonly offer: Offer;
+  readonly resources: Resources;
+}
+
+export class PendingTasks {
+  /** By role, each sorted by priority and then by arrival. */
+  readonly #queues: Map<RoleName, PendingTask[]> = new Map();
+
+  add(task: RecordedTask, since: number): PendingTask {
+    const pending = { task, since, demand: task.demand };
+    const queue = this.#queueOf(task.role);
+    queue.splice(
+      queue.findLastIndex(({ demand }) => demand.priority >= task.demand.priority) + 1,
+      0,
+      pending,
+    );
+    return pending;
+  }
+
+  /** @returns false if the task is no longer pending */
+  remove(pending: PendingTask): boolean {
+    const queue = this.#queueOf(pending.task.role);
+    const at = queue.indexOf(pending);
+    if (at >= 0) queue.splice(at, 1);
+    return at >= 0;
+  }
+
+  has(role: RoleName): boolean {
+    return this.#queueOf(role).length > 0;
+  }
+
+  all(): readonly PendingTask[] {
+    return [...this.#queues.values()].flat();
+  }
+
+  /** Removes the tasks that fit the offers: first fit, in the order of the queue. A gang is taken whole or not at all. */
+  take(state: ClusterState, offers: readonly Offer[]): readonly Match[] {
+    const matches = new Map<PendingTask, Match>();
+    for (const offer of offers) this.#match(state, offer, matches);
+    const isIncomplete = ({ gang, id, role }: Demand) =>
+      gang !== undefined && this.#queueOf(role).some((each) => each.demand.id === id && !matches.has(each));
+    const taken = [...matches.values()].filter(({ pending }) => !isIncomplete(pending.demand));
+    for (const { pending, offer } of taken) {
+      this.remove(pending);
+      for (const peer of pending.demand.onePerAgent ? this.#queueOf(offer.role) : [])
+        if (isSameWork(peer.demand, pending.demand))
+          peer.demand = {
+            ...peer.demand,
+            excludedAgentIds: [...peer.demand.excludedAgentIds, offer.agentId],
+          };
+    }
+    return taken;
+  }
+
+  demands(wallOffsetMs: number): readonly RequestedDemand[] {
+    const groups = groupBy(
+      this.all(),
+      ({ demand }) => `${demand.preemptible} ${demand.agentId} ${demandKey(demand)}`,
+    );
+    return [...groups.values()].slice(0, DEMANDS_MAX).flatMap(({ 0: first, length: count }) => {
+      if (first === undefined) return [];
+      const { wait, ...demand } = first.demand;
+      return { ...demand, count, ...(wait && { waitingSince: asWallMillis(wait.since + wallOffsetMs) }) };
+    });
+  }
+
+  #match(state: ClusterState, offer: Offer, matches: Map<PendingTask, Match>): void {
+    const candidates = this.#queueOf(offer.role).filter(
+      (each) => isFor(offer, each.demand) && !matches.has(each),
+    );
+    if (candidates.length === 0) return;
+    const site = siteOf(state, agentOf(state, offer.agentId), offer.role, offer.frameworkId);
+    const context = { wallMs: state.wall, matches: matchRegex };
+    const alone = new Set<string>();
+    let room = offer.resources;
+    for (const pending of candidates.slice(0, TASKS_TRIED_PER_OFFER_MAX)) {
+      const { demand } = pending;
+      if (alone.has(demand.name) || !fitsInto(demand, room) || checkAgent(demand, site, context) !== null)
+        continue;
+      const { resources } = select(demand, room);
+      room = without(room, resources);
+      matches.set(pending, { pending, offer, resources });
+      if (demand.onePerAgent) alone.add(demand.name);
+    }
+  }
+
+  #queueOf(role: RoleName): PendingTask[] {
+    const queue = this.#queues.get(role) ?? [];
+    this.#queues.set(role, queue);
+    return queue;
+  }
+}
+
+/** An offer that names a demand is only for that demand, and a gang launches only from such offers. */
+function isFor({ grant }: Offer, { id, gang }: Demand): boolean {
+  return grant?.demandId == null ? gang === undefined : grant.demandId === id;
+}

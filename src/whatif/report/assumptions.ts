@@ -1,0 +1,49 @@
+// The part of the report of `tepui whatif` that says how far it can be trusted.
+import type { WhatifReport } from "./report.ts";
+
+const NAMES_LISTED_MAX = 5;
+
+const UNKNOWNS: Readonly<Record<WhatifReport["unknowns"][number]["kind"], string>> = {
+  duration:
+    "Some tasks of these jobs did not finish in the log. They take the median time of the job's longer tasks, or else run\n" +
+    "  until their time limit or their recorded stop",
+  health:
+    "The log has no start of the simulated version of these services. Their new tasks are healthy at once and never fail",
+  autoscaling: "The log has no usage, so autoscaling repeats its recorded decisions and makes no others",
+  "outside-framework":
+    "These frameworks are modeled. They want the tasks that they launched or stated, for the recorded durations, and take the\n" +
+    "  first offer that fits. Without stated demand, their waits are upper bounds. They get no restart holds",
+  "refused-request": "These recorded requests failed in a simulation",
+  "unreadable-record": "These records cannot be read, and are left out",
+  restore: "Restores from a backup are not replayed",
+};
+
+const OLD_LOG_NOTICE =
+  "- This part of the log is older than format 9 and records no demand. Modeled frameworks lack the tasks that never ran.";
+
+export function formatAccuracy({ accuracy }: WhatifReport): readonly string[] {
+  const { runs, onTime, toleranceMs, recordedMeanWaitMs, baselineMeanWaitMs } = accuracy;
+  const [actual, simulated] = [recordedMeanWaitMs, baselineMeanWaitMs].map((ms) =>
+    (Number(ms) / 1_000).toFixed(1),
+  );
+  if (runs === 0) return [];
+  return [
+    `${onTime} of ${runs} job runs start within ${toleranceMs / 1_000} s of their actual start. Their mean wait was ${actual} s, and is simulated as ${simulated} s.`,
+  ];
+}
+
+export function formatAssumptions({ until, unknowns, recordsDemand }: WhatifReport): readonly string[] {
+  return [
+    "Assumptions:",
+    `- The replay ends at ${new Date(until).toISOString()}. Work that still waits then counts with its wait so far.`,
+    "- Users and operators make their recorded requests at the recorded times, however long their work waits.",
+    "- A task starts, becomes healthy and ends as in the log, on any agent. A preempted task starts from the beginning.",
+    ...(recordsDemand ? [] : [OLD_LOG_NOTICE]),
+    ...unknowns.flatMap(({ kind, names }) => `- ${UNKNOWNS[kind]}: ${listNames(names)}.`.split("\n")),
+  ];
+}
+
+export function listNames(names: readonly string[]): string {
+  const more = names.length - NAMES_LISTED_MAX;
+  return `${names.slice(0, NAMES_LISTED_MAX).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
+}

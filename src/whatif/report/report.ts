@@ -1,0 +1,69 @@
+// The question that `tepui whatif` is asked, and its answer.
+import type { RoleQuota, RoleWeight } from "../../state/events.ts";
+import type { Policy, RecordedPolicy } from "../../state/policy.ts";
+import type { OfferDifferences } from "./offer-diff.ts";
+import type { RunStats } from "./stats.ts";
+
+export interface PolicyOverride {
+  /** Ignores the recorded weights and quotas: all weights are 1, and there are no guarantees or limits. */
+  readonly plain: boolean;
+  /** Settings that override the recorded ones for the whole run. */
+  readonly settings: Partial<Policy>;
+  readonly weights: readonly RoleWeight[];
+  readonly quotas: readonly RoleQuota[];
+}
+
+export interface WhatifReport {
+  /** Milliseconds since the epoch. */
+  readonly from: number;
+  readonly until: number;
+  readonly policy: ReportedPolicy;
+  readonly changes: ReportedChanges;
+  /** False if the log is too old to record demand, so that outside frameworks' tasks that never ran are missing. */
+  readonly recordsDemand: boolean;
+  readonly recorded: RunStats;
+  readonly baseline: RunStats;
+  readonly other: RunStats;
+  /** Compares the offers of the two simulated runs. */
+  readonly offers: OfferDifferences;
+  readonly accuracy: Accuracy;
+  readonly unknowns: readonly Unknown[];
+}
+
+/** The requested policy, in serializable form. */
+interface ReportedPolicy extends Pick<PolicyOverride, "plain" | "weights" | "quotas"> {
+  readonly settings: RecordedPolicy;
+}
+
+interface ReportedChanges {
+  /** Hostnames. */
+  readonly addedAgents: readonly string[];
+  readonly removedAgents: readonly string[];
+  /** The paths of the services and jobs in the applied files. */
+  readonly applied: readonly string[];
+}
+
+/** Compares the job runs that started in the log with the same runs in the baseline. */
+export interface Accuracy {
+  readonly runs: number;
+  /** The runs that start within `toleranceMs` of their recorded start. */
+  readonly onTime: number;
+  readonly toleranceMs: number;
+  /** From a run's creation to its first launch. Null without runs. */
+  readonly recordedMeanWaitMs: number | null;
+  readonly baselineMeanWaitMs: number | null;
+}
+
+/** Something that the log does not tell, so that a simulation had to assume it. */
+export interface Unknown {
+  readonly kind:
+    | "duration"
+    | "health"
+    | "autoscaling"
+    | "outside-framework"
+    | "refused-request"
+    | "unreadable-record"
+    | "restore";
+  /** The affected services, jobs, frameworks, requests or records, sorted. */
+  readonly names: readonly string[];
+}
