@@ -13,7 +13,7 @@ const allowedImports = {
   master: ["log", "raft", "state", "allocator"],
   debugger: ["log", "raft", "state", "allocator"],
   explain: ["contract", "state", "allocator", "frameworks"],
-  history: ["explain", "access", "log", "raft", "state", "allocator", "debugger", "frameworks"],
+  history: ["explain", "access", "log", "raft", "state", "allocator", "debugger", "frameworks", "whatif"],
   api: ["explain", "access", "contract", "http", "state", "master", "allocator"],
   agents: ["access", "contract", "files", "http"],
   frameworks: ["explain", "contract", "files", "http"],
@@ -35,7 +35,9 @@ const allowedImports = {
     "agents",
     "frameworks",
   ],
+  whatif: ["allocator", "api", "contract", "debugger", "frameworks", "host", "state", "testkit"],
   host: [
+    "whatif",
     "explain",
     "files",
     "access",
@@ -67,6 +69,7 @@ const allowedImports = {
     "allocator",
     "log",
     "testkit",
+    "whatif",
   ],
 };
 const all = Object.keys(allowedImports);
@@ -74,6 +77,7 @@ const pure = [
   ...["kernel", "access", "log", "raft", "allocator", "state", "master", "debugger", "history"],
   "placement",
   "explain",
+  "whatif/report",
   "frameworks/docker/core",
   "frameworks/jobs/core",
   "frameworks/kubernetes/core",
@@ -131,6 +135,13 @@ module.exports = {
       comment: "Let the framework declare what the kernel needs, and read it through src/kernel/upgrade.ts.",
       from: { pathNot: "^src/kernel/(upgrade\\.ts$|legacy/)" },
       to: { path: "^src/kernel/legacy/" },
+    },
+    {
+      name: "masters-load-no-simulator",
+      severity: "error",
+      comment: "A master replays its log only in the thread of a what-if request.",
+      from: { path: "^src/(history/|host/|whatif/(report/|request-thread\\.ts$))" },
+      to: { path: "^src/(whatif|testkit)/", pathNot: "^src/whatif/(report/|(limits|request-thread)\\.ts$)" },
     },
     {
       name: "frameworks-are-independent",

@@ -70,3 +70,16 @@ export const ADDED_AGENTS_MAX = 10_000;
 
 /** The alternatives that the message about an unknown role or agent lists. */
 export const KNOWN_NAMES_LISTED_MAX = 20;
+
+/** The number of evenly spaced times at which shares are sampled for means and plots. */
+export const SAMPLES_COUNT = 400;
+
+/** Only the first offers of a run are compared with those of another run. */
+export const OFFERS_COMPARED_MAX = 500_000;
+
+/** A report lists only the first differences. */
+export const DIFFERENCES_LISTED_MAX = 100;
+
+/** The time and the memory after which a master stops the thread of a what-if request. */
+export const WHATIF_MS_MAX = 60_000;
+export const WHATIF_HEAP_MB_MAX = 2_048;

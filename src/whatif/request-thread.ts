@@ -1,9 +1,9 @@
 // Runs a what-if request in a thread of its own. A simulation takes over its thread's uncaught errors and computes for
 // seconds, so it must not share a thread with other requests.
 import { Worker } from "node:worker_threads";
-import { WHATIF_HEAP_MB_MAX, WHATIF_MS_MAX } from "../history/limits.ts";
 import { errorMessage } from "../kernel/errors.ts";
 import { err } from "../kernel/result.ts";
+import { WHATIF_HEAP_MB_MAX, WHATIF_MS_MAX } from "./limits.ts";
 import type { RunWhatif } from "./report/view.ts";
 
 const ADVICE = "choose a later start, or use tepui whatif";

@@ -5,11 +5,7 @@ import { errorMessage } from "../../kernel/errors.ts";
 import { shellWord } from "../../kernel/text/shell-word.ts";
 import type { Entry } from "../../state/codec.ts";
 import { encodeSnapshot } from "../../state/snapshot.ts";
-
-export interface LogRange {
-  readonly snapshot: Uint8Array;
-  readonly entries: readonly Entry[];
-}
+import type { LogRange } from "../report/report.ts";
 
 /**
  * @param from the index of the initial state

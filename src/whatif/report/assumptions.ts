@@ -19,7 +19,7 @@ const UNKNOWNS: Readonly<Record<WhatifReport["unknowns"][number]["kind"], string
 };
 
 const OLD_LOG_NOTICE =
-  "- This part of the log is older than format 9 and records no demand. Modeled frameworks lack the tasks that never ran.";
+  "This part of the log is older than format 9 and records no demand. Modeled frameworks lack the tasks that never ran.";
 
 export function formatAccuracy({ accuracy }: WhatifReport): readonly string[] {
   const { runs, onTime, toleranceMs, recordedMeanWaitMs, baselineMeanWaitMs } = accuracy;
@@ -32,14 +32,13 @@ export function formatAccuracy({ accuracy }: WhatifReport): readonly string[] {
   ];
 }
 
-export function formatAssumptions({ until, unknowns, recordsDemand }: WhatifReport): readonly string[] {
+/** A long text has line breaks for a terminal. */
+export function assumptionsOf({ unknowns, recordsDemand }: WhatifReport): readonly string[] {
   return [
-    "Assumptions:",
-    `- The replay ends at ${new Date(until).toISOString()}. Work that still waits then counts with its wait so far.`,
-    "- Users and operators make their recorded requests at the recorded times, however long their work waits.",
-    "- A task starts, becomes healthy and ends as in the log, on any agent. A preempted task starts from the beginning.",
+    "Users and operators make their recorded requests at the recorded times, however long their work waits.",
+    "A task starts, becomes healthy and ends as in the log, on any agent. A preempted task starts from the beginning.",
     ...(recordsDemand ? [] : [OLD_LOG_NOTICE]),
-    ...unknowns.flatMap(({ kind, names }) => `- ${UNKNOWNS[kind]}: ${listNames(names)}.`.split("\n")),
+    ...unknowns.map(({ kind, names }) => `${UNKNOWNS[kind]}: ${listNames(names)}.`),
   ];
 }
 

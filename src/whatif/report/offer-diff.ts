@@ -1,7 +1,7 @@
 // Compares the offers of two runs. The runs are identical until the first difference and mostly diverge after it, so
 // the first differences are the most informative.
 import type { AgentId, FrameworkId, RoleName } from "../../kernel/ids.ts";
-import { DIFFERENCES_LISTED_MAX } from "./limits.ts";
+import { DIFFERENCES_LISTED_MAX } from "../limits.ts";
 import type { OfferRecord } from "./stats.ts";
 
 export interface OfferHolder {

@@ -1,8 +1,15 @@
 // The question that `tepui whatif` is asked, and its answer.
+import type { Entry } from "../../state/codec.ts";
 import type { RoleQuota, RoleWeight } from "../../state/events.ts";
 import type { Policy, RecordedPolicy } from "../../state/policy.ts";
 import type { OfferDifferences } from "./offer-diff.ts";
 import type { RunStats } from "./stats.ts";
+
+export interface LogRange {
+  /** The encoded state before the first entry. */
+  readonly snapshot: Uint8Array;
+  readonly entries: readonly Entry[];
+}
 
 export interface PolicyOverride {
   /** Ignores the recorded weights and quotas: all weights are 1, and there are no guarantees or limits. */

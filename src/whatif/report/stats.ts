@@ -3,7 +3,7 @@
 import { allocatedOf, type Resources, scalarOf, totals, withAncestors } from "../../allocator/index.ts";
 import { type AgentId, compareText, type FrameworkId, type RoleName } from "../../kernel/ids.ts";
 import type { ClusterState, Offer } from "../../state/model.ts";
-import { OFFERS_COMPARED_MAX, SAMPLES_COUNT } from "./limits.ts";
+import { OFFERS_COMPARED_MAX, SAMPLES_COUNT } from "../limits.ts";
 
 export interface TaskStats {
   readonly started: number;

@@ -1,33 +1,30 @@
 // The what-if view: simulates the most recent part of the log with other weights, quotas or preemption, and returns the series
 // that the web UI plots.
+
 import { parseMillis, WEIGHT_MILLIS_MAX } from "../../allocator/index.ts";
-import type { LogSlice } from "../../history/history-reader.ts";
 import { asId } from "../../kernel/ids.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { splitList } from "../../kernel/split-list.ts";
 import type { QuotaAmounts, RoleQuota, RoleWeight } from "../../state/events.ts";
-import type { WhatifReport } from "./report.ts";
+import { assumptionsOf } from "./assumptions.ts";
+import type { LogRange, PolicyOverride, WhatifReport } from "./report.ts";
 import type { StatsRow } from "./stats.ts";
 
 /** Weights and quotas by role, and whether to preempt. A null quota removes the role's quota. */
-export interface RolePolicies {
-  readonly weights: readonly RoleWeight[];
-  readonly quotas: readonly RoleQuota[];
-  readonly settings: { readonly preemption?: boolean };
-}
+type RolePolicies = Omit<PolicyOverride, "plain">;
 
 /** The number of points per series, enough for a full-width chart. */
 const POINTS = 100;
 
 /** The simulation is not pure code, so the host provides it. An error is a message for the user. */
 export type RunWhatif = (
-  snapshot: LogSlice["snapshot"],
-  entries: LogSlice["entries"],
+  snapshot: LogRange["snapshot"],
+  entries: LogRange["entries"],
   policies: RolePolicies,
 ) => Promise<Result<WhatifReport, string>>;
 
 export async function whatifView(
-  slice: LogSlice,
+  slice: LogRange,
   policies: RolePolicies,
   run: RunWhatif,
 ): Promise<Result<object, string>> {
@@ -35,7 +32,8 @@ export async function whatifView(
   return report.ok ? ok(toView(report.value)) : report;
 }
 
-function toView({ from, until, baseline, other }: WhatifReport): object {
+function toView(report: WhatifReport): object {
+  const { from, until, baseline, other } = report;
   const isRole = ({ frameworkId }: StatsRow): boolean => frameworkId === null;
   const before = baseline.rows.filter(isRole);
   const after = new Map(other.rows.filter(isRole).map((row) => [row.role, row]));
@@ -47,6 +45,7 @@ function toView({ from, until, baseline, other }: WhatifReport): object {
       before: toSeries(row),
       after: toSeries(after.get(row.role) ?? row),
     })),
+    assumptions: assumptionsOf(report).map((text) => text.replaceAll("\n  ", " ")),
   };
 }
 

@@ -408,6 +408,7 @@ test("simulates the log with another weight, and rejects invalid policies", asyn
   const { request } = await followCluster(cluster);
   expect(await request("whatif", { weights: "dev:3", quotas: "dev cpus:/1" })).toMatchObject({
     roles: [{ role: "dev", before: { started: 1 }, after: { started: 1 } }],
+    assumptions: expect.arrayContaining([expect.stringContaining("These frameworks are modeled")]),
   });
   expect(await request("whatif", { weights: "dev" })).toContain("role:2");
   expect(await request("whatif", { quotas: "dev cpus:3/1" })).toContain("cpus:2/8");

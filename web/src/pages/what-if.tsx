@@ -19,6 +19,8 @@ interface RoleStats {
 interface Report {
   readonly from: number;
   readonly until: number;
+  /** Older masters omit the field. */
+  readonly assumptions?: readonly string[];
   readonly roles: readonly { readonly role: string; readonly before: RoleStats; readonly after: RoleStats }[];
 }
 
@@ -160,7 +162,7 @@ function toParams(policies: Readonly<Record<string, RolePolicy>>): Readonly<Reco
   return { weights: weights.join(","), quotas: quotas.join(",") };
 }
 
-function Results({ report: { roles, from, until } }: { readonly report: Report }) {
+function Results({ report: { roles, from, until, assumptions = [] } }: { readonly report: Report }) {
   const max = roles
     .flatMap((row) => [...row.before.waitingTasks, ...row.after.waitingTasks])
     .reduce((a, b) => Math.max(a, b), 1);
@@ -203,6 +205,12 @@ function Results({ report: { roles, from, until } }: { readonly report: Report }
           ))}
         </tbody>
       </table>
+      {assumptions.length > 0 && <h3>Assumptions</h3>}
+      <ul className="muted">
+        {assumptions.map((text) => (
+          <li key={text}>{text}</li>
+        ))}
+      </ul>
     </div>
   );
 }

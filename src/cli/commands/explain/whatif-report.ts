@@ -2,7 +2,7 @@
 
 import { settingsText } from "../../../debugger/index.ts";
 import type { RoleQuota } from "../../../state/events.ts";
-import { formatAccuracy, formatAssumptions, listNames } from "../../../whatif/report/assumptions.ts";
+import { assumptionsOf, formatAccuracy, listNames } from "../../../whatif/report/assumptions.ts";
 import type { OfferHolder } from "../../../whatif/report/offer-diff.ts";
 import type { WhatifReport } from "../../../whatif/report/report.ts";
 import { mean, type StatsRow, type TaskStats, type WorkloadRow } from "../../../whatif/report/stats.ts";
@@ -248,4 +248,12 @@ function formatFramework({ name, frameworkId }: StatsRow): string {
 /** Strips the cluster id prefix, which all ids share. */
 function shortId(id: string): string {
   return id.replace(/^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}-/, "…");
+}
+
+function formatAssumptions(report: WhatifReport): readonly string[] {
+  return [
+    "Assumptions:",
+    `- The replay ends at ${new Date(report.until).toISOString()}. Work that still waits then counts with its wait so far.`,
+    ...assumptionsOf(report).flatMap((text) => `- ${text}`.split("\n")),
+  ];
 }
