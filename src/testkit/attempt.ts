@@ -4,6 +4,7 @@ import { randomUuid } from "../kernel/random.ts";
 import { bootstrap, worldOptions } from "./bootstrap.ts";
 import { type InjectedFault, SimulatedCluster, TEST } from "./cluster.ts";
 import type { SimulatedBackups } from "./machines/machine.ts";
+import { findingsOf, notesOf } from "./report/findings.ts";
 import type { Cluster, SimulationOptions, SimulationReport } from "./types.ts";
 import { ClusterWorld, type WorldOptions } from "./world.ts";
 
@@ -56,7 +57,8 @@ export async function attempt({
     world.loop.schedule(0, process.life, () => {
       process
         .enter(async () => test(cluster, world))
-        .then(() => {
+        .then(async () => {
+          await cluster.schedule.finish();
           cluster.invariants.check();
           world.loop.stop();
         })
@@ -73,6 +75,10 @@ export async function attempt({
       seed,
       hash: world.trace.hash(),
       virtualMs: cluster.now(),
+      // A run may fail before the cluster has a state.
+      ...(failure === undefined
+        ? findingsOf(world, cluster.schedule)
+        : { ...notesOf(world), ...cluster.schedule.findings() }),
       ...(world.forkReport && { fork: world.forkReport() }),
     },
     failure,

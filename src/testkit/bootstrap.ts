@@ -4,7 +4,7 @@ import { expandAgentSpecs } from "./agent-specs.ts";
 import { withServices } from "./built-ins/requests.ts";
 import type { Fork } from "./fork/fork.ts";
 import { configureRoles, roleCommands } from "./roles.ts";
-import type { SimulationOptions } from "./types.ts";
+import type { SimulationOptions, StartingTask } from "./types.ts";
 import type { ClusterWorld, WorldOptions } from "./world.ts";
 
 const BOOTSTRAP_TIMEOUT_MS = 300_000;
@@ -12,12 +12,13 @@ const STEP_MS = 100;
 
 /** @throws Error if an option is invalid */
 export function worldOptions(seed: string, options: SimulationOptions, fork?: Fork): WorldOptions {
-  const { masters = 3, agents = 3, tasks = () => undefined, preemption, fairShareProtectionMs } = options;
+  const { masters = 3, agents = 3, preemption, fairShareProtectionMs } = options;
   if (
     fairShareProtectionMs !== undefined &&
     !(Number.isFinite(fairShareProtectionMs) && fairShareProtectionMs >= 0)
   )
     throw new Error("fairShareProtectionMs must be a number, and not negative");
+  const tasks = (task: StartingTask) => options.tasks?.(task);
   const common = { seed, masters, preemption, fairShareProtectionMs };
   if (fork !== undefined)
     return {

@@ -14,8 +14,9 @@ import type {
 } from "./built-ins/types.ts";
 import { WorkloadViews } from "./built-ins/views.ts";
 import { durationToMs, formatVirtualDuration } from "./durations.ts";
-import { type FaultyCluster, scheduleFault } from "./faults/injector.ts";
+import type { ActiveFault, FaultyCluster } from "./faults/injector.ts";
 import { type PlannedFault, planFaults } from "./faults/plan.ts";
+import { FaultSchedule } from "./faults/schedule.ts";
 import { Invariants } from "./invariants.ts";
 import { committedEvents } from "./master-log.ts";
 import { checkOptions } from "./options.ts";
@@ -44,7 +45,7 @@ import {
 import type { ClusterWorld } from "./world.ts";
 
 /** A fault that was injected, with the position that identifies it during shrinking. */
-export interface InjectedFault extends PlannedFault {
+export interface InjectedFault extends PlannedFault, Pick<ActiveFault, "drains"> {
   /** The call of `run` or `until` that planned it, counted from 1. */
   readonly run: number;
   /** Position in that run's plan. */
@@ -68,6 +69,7 @@ export class SimulatedCluster implements Cluster {
   readonly seed: string;
   /** In order of injection. */
   readonly faults: InjectedFault[] = [];
+  readonly schedule: FaultSchedule;
   readonly invariants: Invariants;
   readonly #workloads: WorkloadViews;
   readonly #world: ClusterWorld;
@@ -83,6 +85,12 @@ export class SimulatedCluster implements Cluster {
     this.#startedAtUs = world.loop.now;
     this.#workloads = new WorkloadViews(world);
     this.invariants = new Invariants(world, this.#workloads, () => this.now());
+    const cluster: FaultyCluster = {
+      world,
+      schedulers: () => this.#schedulers(),
+      killScheduler: (name) => this.#killScheduler(name),
+    };
+    this.schedule = new FaultSchedule(cluster, seed);
   }
 
   async apply(file: string | URL | object, options: ApplyOptions = {}): Promise<ApplyResult> {
@@ -224,14 +232,9 @@ export class SimulatedCluster implements Cluster {
   #plan(faults: readonly Fault[], runMs: number): void {
     const run = ++this.#runs;
     const seed = `${this.seed} run ${run}`;
-    const cluster: FaultyCluster = {
-      world: this.#world,
-      schedulers: () => this.#schedulers(),
-      killScheduler: (name) => this.#killScheduler(name),
-    };
     planFaults(faults, runMs, seed).forEach((planned, number) => {
       if (!this.#shouldInject(run, number)) return;
-      scheduleFault(cluster, planned, seed, (fault) => void this.faults.push({ ...fault, run, number }));
+      this.schedule.add(planned, seed, (fault) => void this.faults.push({ ...fault, run, number }));
     });
   }
 

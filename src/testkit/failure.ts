@@ -6,9 +6,11 @@ import { dirname, join } from "node:path";
 import { shellWord } from "../kernel/text/shell-word.ts";
 import { HARD_STATE_FILE_NAME } from "../log/index.ts";
 import type { Attempt } from "./attempt.ts";
+import type { InjectedFault } from "./cluster.ts";
 import { formatFault } from "./faults/plan.ts";
 import { LOG_DIRECTORY, type MasterMachine } from "./machines/master-machine.ts";
 import { filesOf } from "./master-log.ts";
+import { findingLines } from "./report/format.ts";
 
 export interface FailureDetails {
   readonly attempt: Attempt;
@@ -89,7 +91,7 @@ function formatReport({
   const runs = [...new Set(faults.map(({ run }) => run))];
   const lists = runs.flatMap((run) => [
     runs.length > 1 || run > 1 ? `  in run ${run}:` : [],
-    ...faults.filter((fault) => fault.run === run).map((fault) => `  ${formatFault(fault)},`),
+    ...faults.filter((fault) => fault.run === run).map((fault) => `  ${formatInjected(fault)},`),
   ]);
   const shorter = faultsBefore > faults.length ? ` (shrunk from ${faultsBefore})` : "";
   return [
@@ -97,9 +99,14 @@ function formatReport({
     ...lists.flat(),
     ...(isMinimal || faults.length < 2 ? [] : [SHRINK_HINT]),
     ...(isNondeterministic ? [formatNondeterminism(used)] : []),
-    ...(report.fork?.notes ?? []),
+    ...findingLines({ warnings: report.warnings, ...(report.fork && { assumptions: report.assumptions }) }),
     `master log: npx tepui log cat ${shellWord(logDir)}`,
   ].join("\n");
+}
+
+/** A stated duration would cancel a drain that has outlasted it. */
+function formatInjected(fault: InjectedFault): string {
+  return formatFault(fault.drains?.some(({ wasLate }) => wasLate) ? { ...fault, durationMs: 0 } : fault);
 }
 
 const SHRINK_HINT = 'shrinking timed out; allow more time with simulate({ shrinkFor: "1 minute" })';

@@ -12,6 +12,7 @@ export type {
   VolumeView,
 } from "./built-ins/types.ts";
 export type { ForkReport } from "./fork/types.ts";
+export type { FaultReport, SimulationFindings } from "./report/types.ts";
 export { simulate } from "./simulate.ts";
 export type {
   AgentSpec,

@@ -36,6 +36,7 @@ const KNOWN = {
     shrinkFor: true,
     logDir: true,
     logFolder: true,
+    quiet: true,
     signal: true,
   }),
   "an agent": namesOf<AgentSpec>({

@@ -8,6 +8,7 @@ import { loadFork } from "./fork/fork.ts";
 import { checkSimulationOptions } from "./options.ts";
 import { withoutOtherListeners } from "./process/uncaught.ts";
 import { currentProcess } from "./process/user-process.ts";
+import { combineFindings, findingLines, formatSeeds } from "./report/format.ts";
 import { shrink } from "./shrink.ts";
 import type { Cluster, SimulationOptions, SimulationReport } from "./types.ts";
 
@@ -24,7 +25,8 @@ const SHRINK_WITH_SEEDS_MS = 20_000;
  * If the test fails, it is rerun with fewer faults (see `shrinkFor`), so it must not keep state between runs.
  * @param options the cluster's size and the seed
  * @param test receives the cluster; may be async
- * @returns the seed, the trace hash and the elapsed virtual time; with `seeds`, those of the last run
+ * @returns the seed, the trace hash and the elapsed virtual time; with `seeds`, those of the last run. The findings cover
+ * all runs, and are also printed to standard error
  * @throws the test's error, or a scheduler's uncaught error, with the seed and the faults appended to its message
  */
 export async function simulate(
@@ -42,10 +44,24 @@ export async function simulate(
   };
   return withoutOtherListeners(async () => {
     const { seed, seeds } = options;
-    if (seeds === undefined) return await run(String(seed ?? randomSeed()));
-    for (let number = 1; number < seeds; number++) await run(String(number));
-    return await run(String(seeds));
+    const runs: SimulationReport[] = [];
+    for (let number = 1; number < (seeds ?? 1); number++) runs.push(await run(String(number)));
+    const last = await run(String(seeds ?? seed ?? randomSeed()));
+    runs.push(last);
+    const report = { ...last, ...combineFindings(runs) };
+    if (options.quiet !== true)
+      printFindings(
+        report,
+        runs.map((each) => each.seed),
+      );
+    return report;
   });
+}
+
+function printFindings(report: SimulationReport, seeds: readonly string[]): void {
+  const lines = findingLines(report);
+  if (lines.length > 0)
+    process.stderr.write(`simulation passed with ${formatSeeds(seeds)}\n${lines.join("\n")}\n`);
 }
 
 type Run = Omit<AttemptOptions, "shouldInject">;

@@ -5,8 +5,9 @@ import { workloadInId } from "../kernel/built-in/task-ids.ts";
 import { asId } from "../kernel/ids.ts";
 import { parseDurationMs } from "../kernel/parse-duration.ts";
 import type { ClusterState } from "../state/model.ts";
-import { durationToMs } from "./durations.ts";
+import { durationToMs, formatVirtualDuration } from "./durations.ts";
 import { checkOptions } from "./options.ts";
+import type { Assume } from "./report/notes.ts";
 import type { StartingTask, TaskBehavior, TaskUsage } from "./types.ts";
 import {
   behaviorFromEnvironment,
@@ -16,7 +17,7 @@ import {
 } from "./virtual/sim-runtime.ts";
 
 /** Returns undefined to derive the behavior from the task's command. */
-export type TaskBehaviorProvider = (task: StartingTask) => TaskBehavior | undefined;
+export type TaskBehaviorProvider = (task: StartingTask, assume: Assume) => TaskBehavior | undefined;
 
 const UNTIL_KILLED: CommandBehavior = { runMs: Number.POSITIVE_INFINITY, exitCode: 0, termMs: 0 };
 /** The run time of a job's task whose command is not interpreted. */
@@ -46,9 +47,11 @@ export function startingTask(
 export function taskBehavior(
   task: StartingTask,
   provider: TaskBehaviorProvider,
-  enter: <Value>(action: () => Value) => Value = (action) => action(),
+  enter: <Value>(action: () => Value) => Value,
+  assume: Assume,
 ): CommandBehavior {
-  const behavior = enter(() => provider(task));
+  const behavior = enter(() => provider(task, assume));
+  for (const assumption of assumptionsAbout(task, behavior)) assume(assumption);
   if (behavior === undefined) return defaultBehavior(task);
   checkOptions("a task's behavior", behavior);
   const base = (task.service ?? task.job) === undefined ? UNTIL_KILLED : defaultBehavior(task);
@@ -93,12 +96,37 @@ function commandOf({ argv }: ContainerSpec): string {
   return shell === "/bin/sh" && flag === "-c" ? line : argv.join(" ");
 }
 
+/** The behavior that the task's command or environment specifies, if any. */
+export function declaredBehavior(task: StartingTask): CommandBehavior | undefined {
+  return COMMAND_VARIABLES.runMs in task.environment
+    ? behaviorFromEnvironment(task)
+    : interpretCommand(task.command);
+}
+
 function defaultBehavior(task: StartingTask): CommandBehavior {
-  if (COMMAND_VARIABLES.runMs in task.environment) return behaviorFromEnvironment(task);
   return (
-    interpretCommand(task.command) ??
-    (task.job === undefined ? UNTIL_KILLED : { ...UNTIL_KILLED, runMs: JOB_RUN_MS })
+    declaredBehavior(task) ?? (task.job === undefined ? UNTIL_KILLED : { ...UNTIL_KILLED, runMs: JOB_RUN_MS })
   );
+}
+
+/** Describes the defaults that apply to the task. */
+function assumptionsAbout(task: StartingTask, stated: TaskBehavior | undefined): readonly string[] {
+  const { runsFor, exitCode, readyAfter, healthy, unhealthyAfter, usage, outOfMemory } = stated ?? {};
+  const isUnknown = declaredBehavior(task) === undefined;
+  const isService = task.service !== undefined;
+  const end =
+    task.job === undefined
+      ? "run until they are killed"
+      : `${exitCode ? "fail" : "succeed"} after ${formatVirtualDuration(JOB_RUN_MS)}`;
+  return [
+    isUnknown && runsFor === undefined && `${end} (no "runsFor")`,
+    isService && readyAfter === undefined && 'are ready at once (no "readyAfter")',
+    isService && (healthy ?? unhealthyAfter) === undefined && 'stay healthy (no "healthy")',
+    isUnknown &&
+      usage === undefined &&
+      !outOfMemory &&
+      'stay within their memory limits, and cause no autoscaling (no "usage")',
+  ].filter((text) => text !== false);
 }
 
 const STEP = /^(?:exec )?(?:(sleep) (\d+(?:\.\d+)?)([smhd]?)|(exit) (\d+)|(true|false|echo\b.*|:))$/;

@@ -13,6 +13,7 @@ import type {
   VolumeView,
 } from "./built-ins/types.ts";
 import type { ForkReport } from "./fork/types.ts";
+import type { SimulationFindings } from "./report/types.ts";
 
 /** A duration such as `"10 minutes"`, `"1m 30s"` or `"500 ms"`, or a number of milliseconds. */
 export type Duration = string | number;
@@ -61,12 +62,14 @@ export interface SimulationOptions {
   readonly logDir?: string;
   /** @deprecated Use `logDir`. */
   readonly logFolder?: string;
+  /** Does not print the findings of a simulation that passes. The result still has them. Default: false. */
+  readonly quiet?: boolean;
   /** Aborts the simulation. Pass the test runner's signal to stop when the test times out. */
   readonly signal?: AbortSignal;
 }
 
 /** The result of a simulation that passed. */
-export interface SimulationReport {
+export interface SimulationReport extends SimulationFindings {
   /** The seed that reproduces the run. */
   readonly seed: string;
   /** Hash of the run's trace. Identical runs have the same hash. */
@@ -178,7 +181,7 @@ export type FaultName =
   | "agent restarts"
   /** All agents of a zone lose power and later reboot. `on` names the zone. */
   | "zone lost"
-  /** An agent's named volumes are moved, and the agent is drained and later reactivated. */
+  /** An agent's named volumes are moved, and the agent is drained and later reactivated. Without `for`, the test fails if its services cannot move. */
   | "agent drained"
   /** One of an agent's GPUs fails and later works again. A task that has it keeps running. */
   | "gpu lost"

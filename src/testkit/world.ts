@@ -1,7 +1,7 @@
 // The machines and event loop of one simulated cluster. Masters and agents run production code. A process that exits is
 // restarted, as systemd would do.
 
-import type { ContainerId } from "../kernel/ids.ts";
+import { asId, type ContainerId } from "../kernel/ids.ts";
 import { seededRandom } from "../kernel/random.ts";
 import type { ClusterState } from "../state/model.ts";
 import { DEFAULT_POLICY } from "../state/policy.ts";
@@ -24,12 +24,15 @@ import { CLOSED_PORT } from "./machines/ports.ts";
 import { Operator } from "./operator.ts";
 import { RealIoTracker } from "./process/real-io.ts";
 import { UserProcess } from "./process/user-process.ts";
+import { Notes } from "./report/notes.ts";
 import { checkBehavior, startingTask, type TaskBehaviorProvider, taskBehavior } from "./task-behavior.ts";
 import { TaskProbes } from "./task-probes.ts";
+import type { StartingTask } from "./types.ts";
 import { agentStubs } from "./virtual/agent-stubs.ts";
 import { EventLoop, type Incarnation, type LoopWatcher } from "./virtual/event-loop.ts";
 import type { Range } from "./virtual/sim-disk.ts";
 import { SimNetwork } from "./virtual/sim-network.ts";
+import type { CommandBehavior } from "./virtual/sim-runtime.ts";
 import { SimTransfers } from "./virtual/sim-transfers.ts";
 import { Trace } from "./virtual/trace.ts";
 
@@ -70,6 +73,9 @@ export class ClusterWorld {
   readonly agents: readonly AgentMachine[];
   readonly processes = new Map<string, UserProcess>();
   readonly realIo = new RealIoTracker();
+  readonly notes = new Notes();
+  /** The paths of the jobs that have had a task. */
+  readonly startedJobs = new Set<string>();
   readonly probes: TaskProbes;
   readonly operator: Operator;
   readonly builtIns: BuiltIns;
@@ -239,6 +245,14 @@ export class ClusterWorld {
     this.loop.schedule(RESTART_MS * 1_000, life, () => machine.start());
   }
 
+  #behaviorOf(task: StartingTask): CommandBehavior {
+    const { service, job, framework } = task;
+    if (job !== undefined) this.startedJobs.add(job);
+    const workload = service ?? job ?? this.state().frameworks.get(asId(framework))?.spec.name ?? framework;
+    const assume = this.notes.assumeFor(workload);
+    return taskBehavior(task, this.#options.taskBehavior, (action) => this.#behaviors.enter(action), assume);
+  }
+
   #agentOptions(
     name: string,
     number: number,
@@ -277,9 +291,7 @@ export class ClusterWorld {
       faults: { launchMs: times(LAUNCH_MS, slowness), launchFailure: 0 },
       behavior: (spec) =>
         spec.inside === undefined
-          ? taskBehavior(startingTask(machine(), spec, this.state()), this.#options.taskBehavior, (action) =>
-              this.#behaviors.enter(action),
-            )
+          ? this.#behaviorOf(startingTask(machine(), spec, this.state()))
           : checkBehavior(spec, probes.conditionOf(containerOf(spec.inside)) === "healthy"),
     };
   }

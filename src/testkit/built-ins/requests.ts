@@ -78,6 +78,7 @@ export async function applyFile(
     );
     for (const { id } of changes) changed.add(application.kind === "jobs" ? jobName(id) : id);
     for (const each of ignored) warnings.push(formatIgnored(each).slice(2));
+    world.notes.warn(warnings);
     if (wait && application.kind === "services") await waitForDeployments(world, [...changed], withinMs);
   }
   return { changed: [...changed], warnings };

@@ -1,58 +1,141 @@
 // Drains an agent in the steps of `tepui agents drain`: deactivates it, moves its named volumes, and stops its tasks.
+import { inflateValue } from "../../api/store/inflate.ts";
+import { drainPlan } from "../../history/views/drains/plan.ts";
+import { errorMessage } from "../../kernel/errors.ts";
 import type { AgentId } from "../../kernel/ids.ts";
 import type { Command } from "../../state/commands.ts";
-import type { Agent } from "../../state/model.ts";
 import { findNamedVolume } from "../../state/named-volumes/model.ts";
 import { isMoving } from "../../state/named-volumes/moves/model.ts";
+import { formatVirtualDuration } from "../durations.ts";
 import type { ClusterWorld } from "../world.ts";
 
 /** A leader that dies never responds. */
 const RESPONSE_TIMEOUT_MS = 5_000;
+/** How long a drain may continue after its test. It exceeds the default handover time of a service. */
+const FINISH_TIMEOUT_MS = 660_000;
+const FINISH_CHECK_INTERVAL_MS = 5_000;
 
-/** @returns a function that reactivates the agent, once the drain has finished. It cancels a drain that waits */
-export function drainAgent(world: ClusterWorld, hostname: string): () => void {
-  let isOver = false;
-  const named = [...world.state().agents.values()].filter(({ spec }) => spec.hostname === hostname);
-  const agent = named.find(({ connection }) => connection.kind === "connected") ?? named.at(-1);
-  if (agent !== undefined) void drainAndReactivate(world, agent, () => isOver);
-  return () => {
-    isOver = true;
-  };
-}
+export class Drain {
+  /** What the drain has not done, one sentence each. */
+  readonly problems: string[] = [];
+  readonly #world: ClusterWorld;
+  readonly #name: string;
+  readonly #agentId: AgentId | undefined;
+  readonly #isCancelable: boolean;
+  #phase: "preparing" | "draining" | "done" = "preparing";
+  #isOver = false;
+  #wasLate = false;
 
-async function drainAndReactivate(
-  world: ClusterWorld,
-  { id: agentId }: Agent,
-  isOver: () => boolean,
-): Promise<void> {
-  await submit(world, { kind: "deactivate-agent", agentId });
-  await moveVolumes(world, agentId, isOver);
-  const { waitingDrains: waits } = world.state().policy;
-  const config = { maxGraceNanos: null, markGone: false, ...(waits && { waits }) };
-  await submit(world, { kind: "drain-agent", agentId, config });
-  await world.operator.until(() => isOver() && (waits || !world.state().draining.has(agentId)));
-  await submit(world, { kind: "reactivate-agent", agentId, cancelsDrain: true });
-}
+  /** @param name a hostname or an agent id @param isCancelable whether `end` cancels a drain that waits for services */
+  constructor(world: ClusterWorld, name: string, isCancelable: boolean) {
+    const named = [...world.state().agents.values()].filter(
+      ({ id, spec }) => spec.hostname === name || id === name,
+    );
+    this.#world = world;
+    this.#name = name;
+    this.#isCancelable = isCancelable;
+    this.#agentId = (named.find(({ connection }) => connection.kind === "connected") ?? named.at(-1))?.id;
+    if (this.#agentId === undefined)
+      this.problems.push(`${name} was not drained, because it was not registered`);
+    else void this.#run(this.#agentId);
+  }
 
-/** A volume that cannot move stays, as with `--keep-volumes`. */
-async function moveVolumes(world: ClusterWorld, agentId: AgentId, isOver: () => boolean): Promise<void> {
-  for (const { name, owner } of [...world.state().namedVolumes.values()]) {
-    const current = () => findNamedVolume(world.state(), { name, owner });
-    if (current()?.agentId !== agentId) continue;
-    await world.operator
-      .post(`/tepui/v1/volumes/move?${new URLSearchParams({ name, owner })}`, {})
-      .catch(() => undefined);
-    await world.operator.until(() => !isMoving(current()) || isOver());
+  /** Whether the drain has continued past its planned duration, or past its test. */
+  get wasLate(): boolean {
+    return this.#wasLate && !this.#isCancelable;
+  }
+
+  /** Reactivates the agent, once the drain has finished. */
+  end(): void {
+    this.#isOver = true;
+    this.#wasLate ||= !this.#isDrained();
+  }
+
+  /** Waits until the services have left the agent, unless the drain is cancelable. @throws Error if they do not */
+  async finish(): Promise<void> {
+    if (this.#isCancelable) return;
+    for (
+      let leftMs = FINISH_TIMEOUT_MS;
+      leftMs > 0 && this.#isWaiting();
+      leftMs -= FINISH_CHECK_INTERVAL_MS
+    ) {
+      this.#wasLate = true;
+      await this.#world.operator.until(() => this.#isDrained(), FINISH_CHECK_INTERVAL_MS);
+    }
+    const reasons = this.#remainingServices();
+    if (reasons.length === 0) return;
+    const summary = `the drain of ${this.#name} did not finish within ${formatVirtualDuration(FINISH_TIMEOUT_MS)} after the test`;
+    throw new Error(
+      [
+        summary,
+        ...reasons,
+        'To test a drain that does not finish, give the fault a duration with "for".',
+      ].join("\n"),
+    );
+  }
+
+  #isDrained(): boolean {
+    if (this.#agentId === undefined || this.#phase === "done") return true;
+    return this.#phase === "draining" && !this.#world.state().draining.has(this.#agentId);
+  }
+
+  #isWaiting(): boolean {
+    return !this.#isDrained() && (this.#phase === "preparing" || this.#remainingServices().length > 0);
+  }
+
+  #remainingServices(): readonly string[] {
+    if (this.#agentId === undefined || this.#isDrained()) return [];
+    const { workloads = [] } = drainPlan(this.#world.state(), this.#agentId, inflateValue) ?? {};
+    return workloads.filter(({ outcome }) => outcome === "blocked").map(({ text }) => text);
+  }
+
+  async #run(agentId: AgentId): Promise<void> {
+    const world = this.#world;
+    await submit(world, { kind: "deactivate-agent", agentId });
+    await this.#moveVolumes(agentId);
+    const { waitingDrains: waits } = world.state().policy;
+    const config = { maxGraceNanos: null, markGone: false, ...(waits && { waits }) };
+    const refusal = await submit(world, { kind: "drain-agent", agentId, config });
+    if (refusal !== undefined) this.problems.push(`the masters refused to drain ${this.#name}: ${refusal}`);
+    this.#phase = "draining";
+    await world.operator.until(() => this.#isOver && ((waits && this.#isCancelable) || this.#isDrained()));
+    if (!this.#isDrained())
+      this.problems.push(
+        [
+          `the drain of ${this.#name} was canceled before it had finished.`,
+          ...this.#remainingServices(),
+        ].join(" "),
+      );
+    this.#phase = "done";
+    await submit(world, { kind: "reactivate-agent", agentId, cancelsDrain: true });
+  }
+
+  /** A volume that cannot move stays, as with `--keep-volumes`. */
+  async #moveVolumes(agentId: AgentId): Promise<void> {
+    const world = this.#world;
+    for (const { name, owner } of [...world.state().namedVolumes.values()]) {
+      const current = () => findNamedVolume(world.state(), { name, owner });
+      if (current()?.agentId !== agentId) continue;
+      const refusal = await world.operator
+        .post(`/tepui/v1/volumes/move?${new URLSearchParams({ name, owner })}`, {})
+        .catch((error: unknown) => `: ${errorMessage(error)}`);
+      await world.operator.until(() => !isMoving(current()) || this.#isOver);
+      if (current()?.agentId === agentId && !isMoving(current()))
+        this.problems.push(`the drain of ${this.#name} did not move volume ${name}${refusal ?? ""}`);
+    }
   }
 }
 
-/** Repeats the command until a leader has decided it. */
-async function submit(world: ClusterWorld, command: Command): Promise<void> {
+/** Repeats the command until a leader has decided it. @returns the reason of a rejection */
+async function submit(world: ClusterWorld, command: Command): Promise<string | undefined> {
   let isDecided = false;
+  let refusal: string | undefined;
   do {
     await world.operator.until(() => world.leader() !== undefined);
-    world.leader()?.master?.submitWithCallback(command, ({ kind }) => {
-      isDecided ||= kind === "done" || kind === "rejected";
+    world.leader()?.master?.submitWithCallback(command, (outcome) => {
+      isDecided ||= outcome.kind === "done" || outcome.kind === "rejected";
+      if (outcome.kind === "rejected") refusal = outcome.rejection.message;
     });
   } while (!(await world.operator.until(() => isDecided, RESPONSE_TIMEOUT_MS)));
+  return refusal;
 }

@@ -1,13 +1,12 @@
-// Injects planned faults into a cluster and reverts each one when its duration has passed.
+// The effect of each fault on a cluster.
 
 import type { Random } from "../../kernel/ports.ts";
 import { below, between, chance, pick, seededRandom } from "../../kernel/random.ts";
 import type { Machine } from "../machines/machine.ts";
 import { suggest } from "../options.ts";
-import type { Incarnation } from "../virtual/event-loop.ts";
 import type { Range } from "../virtual/sim-disk.ts";
 import type { ClusterWorld } from "../world.ts";
-import { drainAgent } from "./drain.ts";
+import { Drain } from "./drain.ts";
 import type { FaultKind } from "./names.ts";
 import type { PlannedFault } from "./plan.ts";
 
@@ -23,11 +22,10 @@ export interface FaultyCluster {
 const SLOW_DISK_MS: Range = { low: 20, high: 400 };
 const CLOCK_JUMPS_MS = [1_000, 60_000, 3_600_000, 86_400_000];
 
-interface Injection {
+interface Injection extends Pick<PlannedFault, "durationMs" | "isDurationStated"> {
   readonly cluster: FaultyCluster;
   /** The machines that the test named, if any. */
   readonly on: readonly string[];
-  readonly durationMs: number;
   /** Picks the targets when the test named none. */
   readonly random: Random;
   /** Makes all other choices, so that naming the targets does not change them. */
@@ -35,8 +33,9 @@ interface Injection {
 }
 
 /** The machines that a fault affected, and the function that reverts it. */
-interface ActiveFault {
+export interface ActiveFault {
   readonly on: readonly string[];
+  readonly drains?: readonly Drain[];
   end?(): void;
 }
 
@@ -55,8 +54,8 @@ const INJECTORS: Readonly<Record<FaultKind, Injector>> = {
   "zone lost": loseZone,
   "agent drained": (injection) => {
     const on = namesOf(pickTargets(injection, injection.cluster.world.agents));
-    const ends = on.map((name) => drainAgent(injection.cluster.world, name));
-    return { on, end: () => ends.forEach((end) => void end()) };
+    const drains = on.map((name) => new Drain(injection.cluster.world, name, injection.isDurationStated));
+    return { on, drains, end: () => drains.forEach((drain) => void drain.end()) };
   },
   "gpu lost": (injection) => {
     const agents = injection.cluster.world.agents.filter(({ hasGpus }) => hasGpus);
@@ -127,30 +126,12 @@ const INJECTORS: Readonly<Record<FaultKind, Injector>> = {
   },
 };
 
-/** Schedules a fault in virtual time. @param onInjected called at injection, with the affected machines filled in */
-export function scheduleFault(
-  cluster: FaultyCluster,
-  planned: PlannedFault,
-  seed: string,
-  onInjected: (fault: PlannedFault) => void,
-  onReverted?: (fault: PlannedFault) => void,
-): void {
-  const { loop, trace } = cluster.world;
-  const { name, atMs, durationMs } = planned;
-  const life: Incarnation = { name: "faults", alive: true };
-  loop.schedule(atMs * 1_000, life, () => {
-    const random = seededRandom(`${seed} ${name} ${atMs} whom`);
-    const detailRandom = seededRandom(`${seed} ${name} ${atMs} how`);
-    const { on, end } = INJECTORS[name]({ cluster, on: planned.on, durationMs, random, detailRandom });
-    trace.line("faults", `${name}: ${on.join(" ")}`);
-    onInjected({ ...planned, on });
-    if (end === undefined) return;
-    loop.schedule(durationMs * 1_000, life, () => {
-      trace.line("faults", `over: ${name}: ${on.join(" ")}`);
-      onReverted?.({ ...planned, on });
-      end();
-    });
-  });
+/** @throws Error if the cluster has no target for the fault */
+export function injectFault(cluster: FaultyCluster, planned: PlannedFault, seed: string): ActiveFault {
+  const { name, atMs } = planned;
+  const random = seededRandom(`${seed} ${name} ${atMs} whom`);
+  const detailRandom = seededRandom(`${seed} ${name} ${atMs} how`);
+  return INJECTORS[name]({ ...planned, cluster, random, detailRandom });
 }
 
 /** @throws Error if there is no scheduler */

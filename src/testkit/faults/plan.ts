@@ -12,6 +12,8 @@ export interface PlannedFault {
   /** Milliseconds from the start of the run. */
   readonly atMs: number;
   readonly durationMs: number;
+  /** False if the seed has chosen the duration. */
+  readonly isDurationStated: boolean;
   /** Empty if the targets are picked at injection. */
   readonly on: readonly string[];
 }
@@ -77,7 +79,13 @@ function planOne(
     const drawnMs = Math.min(between(random, low, high), Math.max(0, lastMs + runMs / 10 - atMs));
     const durationMs =
       spec.for === undefined ? Math.round(drawnMs) : durationToMs(spec.for, `"for" of "${name}"`);
-    return { name, atMs, durationMs, on: on.split(/[\s,]+/).filter((word) => word !== "") };
+    return {
+      name,
+      atMs,
+      durationMs,
+      isDurationStated: spec.for !== undefined,
+      on: on.split(/[\s,]+/).filter((word) => word !== ""),
+    };
   });
 }
 

@@ -14,7 +14,6 @@ import { membersOf } from "../machines/master-machine.ts";
 import type { EventLoop } from "../virtual/event-loop.ts";
 import type { DiskImage } from "../virtual/sim-disk.ts";
 import type { SimNetwork } from "../virtual/sim-network.ts";
-import { taskLives } from "./task-lives.ts";
 import { masterDisk } from "./disks.ts";
 import { hasServices, type OutsideFramework, outsideFrameworks } from "./outside-frameworks.ts";
 import { type RecordedAgent, recordedAgents } from "./recorded-agents.ts";
@@ -23,6 +22,7 @@ import { type RecordedMasters, recordedMasters } from "./recorded-masters.ts";
 import { type Position, type Recording, readRecording } from "./recording.ts";
 import { ReplayScheduler } from "./replay-scheduler.ts";
 import { forkReport } from "./report.ts";
+import { taskLives } from "./task-lives.ts";
 import type { ForkReport } from "./types.ts";
 
 /** Immutable, so all seeds share one. */

@@ -9,8 +9,5 @@ export const REPLAY_RETRY_MS = 1_000;
 /** How much later than the end of a task's process the log may record it. */
 export const RUN_TIME_ERROR_MS_MAX = 2_000;
 
-/** How many frameworks, agents or tasks a note names. */
-export const NAMES_REPORTED_MAX = 10;
-
 /** How far a fork may move forward, to include the launches that were on their way to the masters. */
 export const LAUNCH_IN_FLIGHT_MS_MAX = 1_000;

@@ -7,6 +7,7 @@ import { declaredReadiness } from "../../state/declarations/readiness.ts";
 import { findTask, frameworkOf } from "../../state/lookups.ts";
 import type { Task } from "../../state/model.ts";
 import { formatVirtualDuration } from "../durations.ts";
+import { checkOptions } from "../options.ts";
 import type { Assume } from "../report/notes.ts";
 import { declaredBehavior, type TaskBehaviorProvider } from "../task-behavior.ts";
 import type { StartingTask, TaskBehavior } from "../types.ts";
@@ -64,6 +65,7 @@ export class RecordedBehavior {
     const upcoming = new Map([...this.#jobs].map(([path, { next }]) => [path, next.values()]));
     return (task, assume) => {
       const stated = test(task, assume);
+      checkOptions("a task's behavior", stated ?? {});
       const key = taskKey(task.framework, task.id);
       const run = this.#runs.get(key);
       if ((run ?? task.job ?? task.service) === undefined) return stated;

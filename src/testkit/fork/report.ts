@@ -1,6 +1,6 @@
 // Tells the user what a fork assumes, and where the log's knowledge ends.
 
-import { NAMES_REPORTED_MAX } from "./limits.ts";
+import { listOf } from "../report/format.ts";
 import type { OutsideFramework } from "./outside-frameworks.ts";
 import type { RecordedAgent } from "./recorded-agents.ts";
 import type { RecordedMasters } from "./recorded-masters.ts";
@@ -30,7 +30,7 @@ export function forkReport(
     `forked from ${path} at ${description}`,
     `the log is known until ${knownUntil}; the requests and faults that it has after the fork are not repeated`,
     masters.note,
-    "running job tasks end as recorded, and other job tasks take their job's usual time, unless the test says otherwise",
+    "running job tasks end as recorded, unless the test says otherwise",
     replayed.length > 0 &&
       `the tasks of ${listOf(replayed)} start and end as recorded; their schedulers do not run, so a lost task is not replaced`,
     missedLaunches > 0 &&
@@ -40,9 +40,4 @@ export function forkReport(
     down.length > 0 && `these agents were down, and return only as recorded: ${listOf(down)}`,
   ].filter((note) => note !== false);
   return { source: path, index, time: new Date(state.wall).toISOString(), knownUntil, replayed, notes };
-}
-
-function listOf(names: readonly string[]): string {
-  const more = names.length - NAMES_REPORTED_MAX;
-  return `${names.slice(0, NAMES_REPORTED_MAX).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
 }

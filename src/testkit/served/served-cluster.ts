@@ -9,12 +9,14 @@ import { randomSeed } from "../attempt.ts";
 import { bootstrap, worldOptions } from "../bootstrap.ts";
 import { applyFile } from "../built-ins/requests.ts";
 import type { ApplyResult } from "../built-ins/types.ts";
-import { scheduleFault } from "../faults/injector.ts";
 import { toFaultName } from "../faults/names.ts";
 import { type PlannedFault, planFaults } from "../faults/plan.ts";
+import { FaultSchedule } from "../faults/schedule.ts";
 import type { Fork } from "../fork/fork.ts";
 import type { MasterListeners } from "../machines/machine.ts";
 import { PLAINTEXT } from "../machines/store-server.ts";
+import { findingsOf } from "../report/findings.ts";
+import type { SimulationFindings } from "../report/types.ts";
 import type { Fault, SimulationOptions } from "../types.ts";
 import { ClusterWorld } from "../world.ts";
 import { openHistory } from "./history.ts";
@@ -50,6 +52,7 @@ export class ServedCluster {
   readonly addresses: readonly string[];
   readonly #world: ClusterWorld;
   readonly #options: ServedOptions;
+  readonly #schedule: FaultSchedule;
   readonly #speed: number;
   readonly #onFault: ServedOptions["onFault"];
   #isClosed = false;
@@ -67,6 +70,8 @@ export class ServedCluster {
     this.#options = options;
     this.#onFault = options.onFault;
     this.#world = new ClusterWorld({ ...world, listeners: this.#listeners(options) }, options.onError);
+    const schedulers = () => this.#world.builtIns.machines.map(({ name }) => name);
+    this.#schedule = new FaultSchedule({ world: this.#world, schedulers, killScheduler }, this.seed);
     this.addresses.forEach((address, i) => void this.#world.network.aliases.set(address, `m${i + 1}:5050`));
   }
 
@@ -77,6 +82,11 @@ export class ServedCluster {
     await bootstrap(this.#world, this.#options, () => this.#isClosed || this.#listenError !== undefined);
     if (this.#listenError !== undefined) throw this.#listenError;
     this.#running = this.#advance();
+  }
+
+  /** Call it before `close`. */
+  findings(): SimulationFindings {
+    return findingsOf(this.#world, this.#schedule);
   }
 
   /** What a fork assumes. */
@@ -93,17 +103,8 @@ export class ServedCluster {
   inject(fault: Fault): void {
     const spec = typeof fault === "string" ? { fault } : fault;
     const seed = `${this.seed} ${++this.#faults}`;
-    const killScheduler = (name: string): never => {
-      throw new Error(`"${name}" does not run inside the simulation: kill its process yourself`);
-    };
-    const cluster = {
-      world: this.#world,
-      schedulers: () => this.#world.builtIns.machines.map(({ name }) => name),
-      killScheduler,
-    };
     for (const planned of planFaults([{ ...spec, at: 0 }], FAULT_WINDOW_MS, seed))
-      scheduleFault(
-        cluster,
+      this.#schedule.add(
         planned,
         seed,
         (started) => this.#onFault(describeFault(started)),
@@ -158,6 +159,10 @@ export class ServedCluster {
 /** @param port that of the first master */
 export function servedAddress(port: number, master: string): string {
   return formatAddress({ host: HOST, port: port + numberOf(master) });
+}
+
+function killScheduler(name: string): never {
+  throw new Error(`"${name}" does not run inside the simulation: kill its process yourself`);
 }
 
 function numberOf(master: string): number {

@@ -6,6 +6,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import { text } from "node:stream/consumers";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
 import { Framework, runTasks } from "../../../src/frameworks/sdk/index.ts";
@@ -53,12 +54,14 @@ test("the CLI deploys, updates and explains services in a simulated cluster that
   const web = 'id: /web\ncmd: serve\nconstraints: [["@zone", IS, b]]\n';
   await writeFile(file, web);
   const flags = ["simulate", "--port", `${port}`, "--zones", "a,b", "--apply", file, "--speed", "20"];
-  const simulation = spawn(program, [...args, ...flags], { stdio: ["pipe", "pipe", "inherit"] });
+  const simulation = spawn(program, [...args, ...flags, "--json"]);
+  const [report, exited] = [text(simulation.stdout), once(simulation, "exit")];
+  simulation.stderr.pipe(process.stderr);
   const env = { ...process.env, TEPUI_MASTER: [0, 1, 2].map((i) => `127.0.0.1:${port + i}`).join() };
   const tepui = async (...words: string[]) =>
     (await promisify(execFile)(program, [...args, ...words], { env })).stdout;
   try {
-    await once(simulation.stdout, "data");
+    await once(simulation.stderr, "data");
     await eventually("the service to run", async () => /web.* a2.* running /.test(await tepui("ps")));
     await writeFile(file, `${web}env: { DB: db2 }\n`);
     expect(await tepui("service", "apply", "--force", file)).toContain("/web is updated");
@@ -73,5 +76,10 @@ test("the CLI deploys, updates and explains services in a simulated cluster that
     simulation.kill("SIGTERM");
     await rm(dir, { recursive: true });
   }
-  await once(simulation, "exit");
+  await exited;
+  expect(JSON.parse(await report)).toMatchObject({
+    assumptions: expect.arrayContaining([expect.stringContaining("/web are ready at once")]),
+    faults: [{ fault: "leader dies" }, { fault: "services process dies" }, { fault: "zone lost", on: ["b"] }],
+    unfinished: expect.arrayContaining(['"zone lost" on b has not ended']),
+  });
 });

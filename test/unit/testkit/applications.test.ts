@@ -22,7 +22,7 @@ const ZONES = [
 const RUN = { cpus: 1, mem: 32, disk: 0 };
 
 function run(options: SimulationOptions, body: (cluster: Cluster) => unknown) {
-  return simulate({ seed: 1, masters: 1, shrinkFor: 0, logDir: dir, ...options }, body);
+  return simulate({ seed: 1, masters: 1, shrinkFor: 0, quiet: true, logDir: dir, ...options }, body);
 }
 
 async function saveBlock(guide: string, language: string, name: string): Promise<string> {

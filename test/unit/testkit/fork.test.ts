@@ -13,7 +13,14 @@ import { momentsOf, runningIn, SHOP_LOG, whenRunning } from "../../forks/moments
 
 const directory = await mkdtemp(join(tmpdir(), "tepui-fork-"));
 const moments = await momentsOf(SHOP_LOG);
-const FORK = { from: SHOP_LOG, seed: 1, masters: 1, shrinkFor: 0, logDir: join(directory, "failure") };
+const FORK = {
+  from: SHOP_LOG,
+  seed: 1,
+  masters: 1,
+  shrinkFor: 0,
+  quiet: true,
+  logDir: join(directory, "failure"),
+};
 const SERVICES = { ingress: 3, "shop/db": 1, "shop/web": 3, "shop/api": 2 };
 
 afterAll(() => rm(directory, { recursive: true }));

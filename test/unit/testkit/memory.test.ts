@@ -19,7 +19,7 @@ const POD = {
     exec: { command: { shell: name } },
   })),
 };
-const OPTIONS = { seed: 1, masters: 1, agents: 1, shrinkFor: 0 };
+const OPTIONS = { seed: 1, masters: 1, agents: 1, shrinkFor: 0, quiet: true };
 
 test.each<[string, object, SimulationOptions, number, RegExp]>([
   ["request", APP, {}, 64, /more than its 64 MB/],

@@ -1,5 +1,6 @@
 // `tepui simulate`: serves a simulated cluster on real local ports, for testing frameworks in any language with
 // injected faults.
+
 import { createInterface } from "node:readline";
 import { Command } from "commander";
 import { uiFiles } from "../../../host/ui-files.ts";
@@ -7,12 +8,13 @@ import { packageVersion } from "../../../host/version.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { parseFault } from "../../../testkit/faults/parse.ts";
 import { type Fork, loadFork } from "../../../testkit/fork/fork.ts";
+import { findingLines } from "../../../testkit/report/format.ts";
 import { ServedCluster, servedAddress } from "../../../testkit/served/served-cluster.ts";
 import { DEFAULT_PORT, parsePort } from "../../flags/common-settings.ts";
 import { atSetting, logSetting, type SourceFlags } from "../../flags/log-source.ts";
 import { positiveNumber, type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
 import { megabytes } from "../../flags/sizes.ts";
-import { print, printNotice } from "../../output/terminal.ts";
+import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { untilStopped } from "../../stop-signal.ts";
 
 const settings: readonly Setting[] = [
@@ -69,6 +71,7 @@ const settings: readonly Setting[] = [
     description:
       "run the scheduler for services and jobs, with the settings of tepui setup; --apply and --log imply it",
   },
+  { flags: "--json", description: "print the final report as JSON, and all other output to standard error" },
 ];
 
 interface SimulateFlags extends SourceFlags {
@@ -83,6 +86,7 @@ interface SimulateFlags extends SourceFlags {
   readonly apply?: readonly string[];
   readonly withServices?: boolean;
   readonly seed?: string;
+  readonly json?: boolean;
 }
 
 const HELP = `
@@ -91,7 +95,8 @@ Inject faults by writing them to standard input, one per line:
   agent lost on a3 for 30s
   zone lost on b for 5m
 Tasks are simulated, not executed: "sleep 30; exit 1" fails after 30 seconds, and other commands run until killed
-or, in a job, succeed after one minute.`;
+or, in a job, succeed after one minute.
+When the simulation is stopped, it reports its assumptions, its faults, and what was unfinished or never happened.`;
 
 export function simulateCommand(): Command {
   const command = new Command("simulate")
@@ -128,6 +133,7 @@ async function simulate(
   if (zones.length > agents)
     throw new Error(`${zones.length} zones need at least as many agents; set --agents`);
   const fork = await forkOf(command);
+  const progress = flags.json === true ? process.stderr : process.stdout;
   const stopped = untilStopped();
   const cluster = new ServedCluster({
     ...flags,
@@ -139,7 +145,7 @@ async function simulate(
     services: flags.withServices === true || apply.length > 0 || fork !== undefined,
     version: packageVersion(),
     ui: uiFiles(),
-    onFault: (event) => print(event),
+    onFault: (event) => print(event, progress),
     onError: (error) => printNotice(errorMessage(error)),
   });
   try {
@@ -151,13 +157,22 @@ async function simulate(
     throw error;
   }
   for (const note of cluster.notes) printNotice(note);
-  print(`masters at ${cluster.addresses.join(", ")}, seed ${cluster.seed}`);
+  print(`masters at ${cluster.addresses.join(", ")}, seed ${cluster.seed}`, progress);
   const lines = createInterface({ input: process.stdin });
   lines.on("line", (line) => injectFault(cluster, line));
   await stopped;
   lines.close();
+  await printReport(cluster, flags.json === true);
   await cluster.close();
   process.exit();
+}
+
+async function printReport(cluster: ServedCluster, isJson: boolean): Promise<void> {
+  const findings = cluster.findings();
+  if (!isJson) return print(["simulation stopped", ...findingLines(findings)], process.stderr);
+  printJson({ seed: cluster.seed, ...findings });
+  // `process.exit` discards what a pipe has not accepted yet.
+  await new Promise((resolve) => process.stdout.write("", resolve));
 }
 
 function injectFault(cluster: ServedCluster, line: string): void {
