@@ -2,6 +2,8 @@
 // Times are wall-clock milliseconds.
 
 import type { CanaryStatus } from "../../frameworks/services/canary-status.ts";
+import type { EndCode } from "../../kernel/declarations/end-code.ts";
+import type { KillCause } from "../../kernel/declarations/kill-cause.ts";
 import type { EndCause, TaskExit } from "../../kernel/declarations/launch-failure.ts";
 import type { DescribedSkip } from "../../kernel/declarations/skips.ts";
 import type { AbsentAgent, WaitReason } from "../../placement/reason.ts";
@@ -37,6 +39,8 @@ export interface FailureCause {
   readonly kind: "crash-loop" | "image-pull" | "launch-failure";
   readonly message: string;
   readonly cause?: EndCause;
+  /** Such as `out-of-memory`. Omitted if the task ended by itself. */
+  readonly killCause?: KillCause;
   /** Null unless the command exited by itself. */
   readonly exitCode: number | null;
   readonly restarts: number;
@@ -72,7 +76,12 @@ export type InstanceCause =
   /** The framework does not manage the workload, because it cannot read a stored record. */
   | { readonly kind: "unreadable-record"; readonly message: string }
   | { readonly kind: "container-state"; readonly message: string; readonly isSecondary?: true }
-  | { readonly kind: "run-failed"; readonly runId: string; readonly message: string }
+  | {
+      readonly kind: "run-failed";
+      readonly runId: string;
+      readonly message: string;
+      readonly cause?: EndCode;
+    }
   /** A run is held, or a run or a job starts only after others have succeeded. */
   | { readonly kind: "on-hold" | "predecessor"; readonly message: string }
   /** The deployment has not reached this service, because it waits for the listed ones. */
@@ -99,6 +108,11 @@ export function isTransient({ kind }: Cause): boolean {
 /** Whether the work would not start even if all other tasks ended. */
 export function isPermanent(cause: Cause): boolean {
   return "isPermanent" in cause && cause.isPermanent;
+}
+
+/** The masters have refused the launch for the namespace's number of tasks, addresses or ports, and it is repeated. */
+export function isAtLimit(cause: Cause): boolean {
+  return cause.kind === "launch-failure" && cause.cause === "namespace-limit";
 }
 
 /** Whether text output has a line for the cause. */

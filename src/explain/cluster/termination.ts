@@ -1,6 +1,6 @@
 // Explains why a task terminated, from its last status.
 
-import { type KillCause, killSummary } from "../../kernel/declarations/kill-cause.ts";
+import type { KillCause } from "../../kernel/declarations/kill-cause.ts";
 import {
   type EndCause,
   type LaunchFailureSource,
@@ -11,6 +11,8 @@ import {
 import { isTerminal } from "../../kernel/task-states.ts";
 import { killReasonOf } from "../../state/declarations/kills.ts";
 import type { Task, TaskStatus } from "../../state/model.ts";
+import { statusText } from "../causes/failure.ts";
+import { endText, recordedText } from "../causes/texts.ts";
 
 interface ContainerId {
   readonly value: string;
@@ -40,22 +42,24 @@ export interface Termination {
 }
 
 const REASONS: Readonly<Record<string, string>> = {
-  REASON_CONTAINER_LAUNCH_FAILED: "launch failed",
+  REASON_CONTAINER_LAUNCH_FAILED: endText("launch-failed"),
   REASON_TASK_INVALID: "invalid task",
   REASON_TASK_UNAUTHORIZED: "not authorized",
 };
 
 export function describeTermination(state: string, fields: StatusFields): Termination {
-  const { message = "", reason = "" } = fields;
+  const { reason = "" } = fields;
+  const message = statusText({ ...fields, state });
   const end = taskEndOf({ ...fields, state });
   // The records of earlier releases have no `killCause`.
   const { cause, exitCode = null, killCause = cause === "agent-drained" ? "drain" : undefined } = end;
   if (killCause === "health-check")
-    return { isFailure: true, ...end, exitCode, reason: killSummary(killCause), message };
+    return { isFailure: true, ...end, exitCode, reason: endText(killCause), message };
   const isFailure = state !== "TASK_FINISHED" && state !== "TASK_KILLED";
   // The records of services and jobs have no reason.
-  const failure = REASONS[reason] ?? (launchFailureCode(fields) === undefined ? null : "launch failed");
-  const named = killCause === undefined ? failure : killSummary(killCause);
+  const failure =
+    REASONS[reason] ?? (launchFailureCode(fields) === undefined ? null : endText("launch-failed"));
+  const named = killCause === undefined ? failure : endText(killCause);
   const byCode = exitCode === null || state === "TASK_KILLED" ? null : `exit code ${exitCode}`;
   return { isFailure, ...end, exitCode, reason: named ?? byCode, message };
 }
@@ -66,5 +70,5 @@ export function terminationOf(task: Task, decode: DecodeStatus): Termination | n
   if (last === undefined || !isTerminal(last.state)) return null;
   const termination = describeTermination(last.state, decode(last));
   const detail = termination.killCause && killReasonOf(task, decode)?.detail;
-  return detail === undefined ? termination : { ...termination, message: detail };
+  return detail === undefined ? termination : { ...termination, message: recordedText(detail) };
 }

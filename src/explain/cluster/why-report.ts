@@ -1,6 +1,7 @@
 // Formats the report of `tepui why`: the framework and task, then its position in each role's allocation order, then
 // each agent.
 
+import { killText } from "../../kernel/declarations/kill-cause.ts";
 import { pushAll } from "../../kernel/lists.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
 import { formatSpan } from "../../kernel/text/span.ts";
@@ -100,7 +101,7 @@ function endLines({
   const ending = message === undefined ? [] : [`  it ended with: ${message}`];
   // A preemption has a line of its own, and an older master reports only a drain.
   if (kill === undefined || preempted !== undefined)
-    return wasDrained ? [...ending, "  it was killed because its agent was drained or shut down"] : ending;
+    return wasDrained ? [...ending, `  it was killed because ${killText({ cause: "drain" })}`] : ending;
   // Nobody has seen the end of a task that is lost with its agent.
   const end = state === "TASK_KILLED" || state === "TASK_FAILED" ? "was killed" : "was lost";
   const cause = `  it ${isTerminal(state) ? end : "is being killed"} because ${kill.text}`;
@@ -250,7 +251,7 @@ function deactivationText({ keptOut, verdict }: Agent, at: number): string | nul
   const since = formatSpan(at - keptOut.since);
   switch (keptOut.kind) {
     case "draining":
-      return `has been draining for ${since}: its tasks are being killed, and its resources are not offered`;
+      return `has been draining for ${since}: its tasks must leave, and its resources are not offered`;
     case "drained":
       return `has been drained (started ${since} ago); tepui agents reactivate offers it again`;
     case "deactivated":

@@ -53,6 +53,8 @@ import { groupOf } from "../../state/task-groups.ts";
 import { canViewRole, withoutHiddenNames } from "../../state/visibility/hidden-roles.ts";
 import { unfilteredState } from "../../state/visibility/unfiltered.ts";
 import { explanationInWallTime, toWallTime } from "../../state/wall-time.ts";
+import { statusText } from "../causes/failure.ts";
+import { recordedText } from "../causes/texts.ts";
 
 export interface WhyReport {
   /** The wall-clock time of the explained state. */
@@ -410,14 +412,16 @@ function endOf(
   const fields = decode(last);
   const { message, reason } = fields;
   return {
-    ...(message && { message }),
+    ...(message && { message: statusText(fields) }),
     ...(reason === "REASON_AGENT_DRAINING" && { wasDrained: true }),
     ...exitFields(taskEndOf(fields)),
   };
 }
 
 export function killView(reason: KillReason | undefined): Pick<TaskView, "kill"> {
-  return reason === undefined ? {} : { kill: { ...reason, text: killText(reason) } };
+  if (reason === undefined) return {};
+  const { cause, detail } = reason;
+  return { kill: { ...reason, text: killText({ cause, ...(detail && { detail: recordedText(detail) }) }) } };
 }
 
 function groupView(framework: Framework, task: Task, size: number): GroupView {

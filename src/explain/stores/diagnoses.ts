@@ -15,7 +15,7 @@ import type { Cause, Diagnosis } from "../causes/model.ts";
 import { autoscalingLines } from "../workloads/autoscaling.ts";
 import { type ContainerState, diagnoseContainer } from "../workloads/container.ts";
 import type { Environment } from "../workloads/environment.ts";
-import { diagnoseJob, unmetDependencies } from "../workloads/job.ts";
+import { diagnoseJob, runEndText, unmetDependencies } from "../workloads/job.ts";
 import { canSpread, diagnoseService } from "../workloads/service.ts";
 import { mountedVolumes } from "./container-records.ts";
 import { createDiagnosisEnvironment } from "./environment.ts";
@@ -163,12 +163,12 @@ export function jobDiagnosis(
     readRecord(state, "jobs", `job/${id}`, inflate)?.labels,
   );
   const [ended] = last === undefined || runs.length > 0 ? [] : withTasks(state, inflate, [last]);
+  const stopMessage = only?.end?.outcome === "stopped" ? runEndText(only) : undefined;
   const diagnosis = {
     ...found,
     ...(ended && { exit: exitOfRun(ended.run, ended.tasks) }),
     ...(only && { run: { id: only.id, outcome: only.end?.outcome ?? null } }),
-    ...(only?.end?.outcome === "stopped" &&
-      only.end.message !== undefined && { stopMessage: only.end.message }),
+    ...(stopMessage !== undefined && { stopMessage }),
     ...(isJob && runs.length === 0 && { causes: [...found.causes, ...dependencyCauses(state, id, inflate)] }),
   };
   const { work } = runs[0]?.run ?? last ?? {};

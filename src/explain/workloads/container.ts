@@ -3,6 +3,7 @@
 import type { Tracked } from "../../frameworks/docker/core/model.ts";
 import { sentenceOf } from "../../placement/refusal-text.ts";
 import { type Cause, type Diagnosis, isTransient } from "../causes/model.ts";
+import { endText, recordedText } from "../causes/texts.ts";
 
 export type ContainerState = Omit<Tracked, "definition" | "endpoints">;
 
@@ -17,9 +18,10 @@ interface Surroundings {
 /** @param name the container's path, `/NAMESPACE/NAME` */
 export function diagnoseContainer(
   name: string,
-  container: ContainerState,
+  stored: ContainerState,
   surroundings: Surroundings,
 ): Diagnosis {
+  const container = { ...stored, error: recordedText(stored.error, stored.cause) };
   const { task } = container;
   const running = task?.phase === "running" && !task.isUnreachable ? 1 : 0;
   const causes =
@@ -78,6 +80,6 @@ function describeRestart(container: ContainerState): string {
 }
 
 function describeExit({ exitCode, isOomKilled, error }: ContainerState): string {
-  const cause = isOomKilled ? "out of memory" : error;
+  const cause = isOomKilled ? endText("out-of-memory") : error;
   return `exited with code ${exitCode}${cause === "" ? "" : `: ${cause}`}`;
 }

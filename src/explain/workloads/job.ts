@@ -13,6 +13,7 @@ import type { KVLabels } from "../../frameworks/shared/definitions/types.ts";
 import { jobName } from "../../kernel/built-in/task-ids.ts";
 import { failureCause } from "../causes/failure.ts";
 import { type Cause, type Diagnosis, relevantCauses } from "../causes/model.ts";
+import { recordedText } from "../causes/texts.ts";
 import type { Environment, WaitingTask } from "./environment.ts";
 import { absentWriterCause } from "./named-volumes.ts";
 
@@ -46,8 +47,18 @@ export function diagnoseJob(
       : []),
   ]);
   if (runs.length === 0 && last?.end?.outcome === "failed")
-    causes.push({ kind: "run-failed", runId: last.id, message: last.end.message ?? "no details" });
+    causes.push({
+      kind: "run-failed",
+      runId: last.id,
+      message: runEndText(last) ?? "no details",
+      ...(last.end.cause && { cause: last.end.cause }),
+    });
   return { kind: "job", name, wanted: null, running, causes: relevantCauses(causes) };
+}
+
+/** Why the run failed or was stopped. */
+export function runEndText({ end, kill }: Run): string | undefined {
+  return end?.message && recordedText(end.message, end.outcome === "stopped" ? kill?.cause : end.cause);
 }
 
 /** Why the run is not in the queue, if a user has asked for that. */

@@ -3,6 +3,7 @@
 
 import type { StorageOptions } from "../../contract/container-options/storage.ts";
 import { hasVolumeOptions } from "../../contract/named-volumes.ts";
+import type { EndCode } from "../../kernel/declarations/end-code.ts";
 import type { Skewed } from "../runtime/steady-time.ts";
 import type { ContainerConfig, EndpointSettings, HostConfig, MountPoint } from "./containers/api-types.ts";
 
@@ -142,6 +143,8 @@ export interface Container extends Skewed {
   readonly exitCode: number;
   /** With the goal `start`: why the start waits. */
   readonly error: string;
+  /** The code of `error`, if that comes from the status of a task. Older releases did not record it. */
+  readonly cause?: EndCode;
   readonly isOomKilled: boolean;
   /** `skewMs` applies to this time. */
   readonly startedAt?: number;

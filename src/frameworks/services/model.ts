@@ -31,11 +31,16 @@ export type RunSpec = (
    * it.
    */
   readonly wasHealthy?: true;
+  /** On a stored version: how its latest deployment ended. Older releases did not record it. */
+  readonly lastDeployment?: { readonly id: string; readonly outcome: DeploymentOutcome };
   /** Absent without an image, and for a service from an older release until it is deployed with a pull. */
   readonly imagePolicy?: ImagePolicy;
   /** The principal that created the service, or that first deployed one from an older release again. */
   readonly createdBy?: string;
 };
+
+/** `superseded`: a newer deployment has taken over the unfinished work. */
+export type DeploymentOutcome = "finished" | "superseded" | "canceled";
 
 /** How a version uses its images. A version with a policy is pinned to the first digest that its tasks report. */
 export interface ImagePolicy {

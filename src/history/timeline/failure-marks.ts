@@ -1,15 +1,18 @@
 // The marks of a service's failed tasks. A service stores only its last failure, so the others of the same write are
 // found in the records of their instances.
+
+import { failureKind, statusText } from "../../explain/causes/failure.ts";
 import { tryDecode } from "../../frameworks/runtime/records/codec.ts";
 import type { RecordedFailure } from "../../frameworks/services/core/instances/failures.ts";
 import type { Instance, InstanceTask } from "../../frameworks/services/model.ts";
 import { SERVICES_RECORDS } from "../../frameworks/services/store/records.ts";
+import { endFields } from "../../kernel/declarations/launch-failure.ts";
 import { asId } from "../../kernel/ids.ts";
 import type { MarkContent } from "./model.ts";
 import type { KeyChange, StoreChange } from "./store-change.ts";
 import { atPath } from "./subjects.ts";
 
-type Failure = Pick<RecordedFailure, "taskId" | "agentId" | "host" | "state" | "message" | "neverStarted">;
+type Failure = Omit<RecordedFailure, "specVersion" | "at">;
 
 /** The other states are the agent's fault, and have a mark of their own. */
 const ACTIONS = new Map([
@@ -43,13 +46,14 @@ export function failureMarks(
 function marksOf(id: string, failure: Failure | undefined): readonly MarkContent[] {
   const action = ACTIONS.get(failure?.state ?? "");
   if (failure === undefined || action === undefined) return [];
-  const { taskId, agentId, host, message, neverStarted } = failure;
+  const { taskId, agentId, host, state } = failure;
+  const message = statusText(failure);
   return [
     {
       ...atPath("service", id),
       kind: "failure",
       severity: "critical",
-      action: neverStarted === true ? "failed to start" : action,
+      action: state === "TASK_FAILED" && failureKind(failure) !== "crash-loop" ? "failed to start" : action,
       host,
       detail: `on ${host}${message ? `: ${message}` : ""}`,
       names: [taskId, agentId, host],
@@ -66,24 +70,25 @@ function failureOf(change: StoreChange, old: Instance, next: Instance | undefine
     const place = { taskId: task.id, agentId, host };
     if (task.kill === undefined && after?.kill?.cause === "health-check")
       return { ...place, state: "TASK_KILLED", message: after.kill.detail ?? "" };
-    const state = after?.state ?? reportedState(change, task);
+    const reported = reportedTask(change, task);
+    const state = after?.state ?? reported?.state ?? task.state;
     const isUnwanted =
       state === "TASK_FINISHED" && old.condition !== "Killing" && next?.outcome !== "complete";
     const isUnhealthy =
       state === "TASK_KILLED" && task.kill === undefined && after?.killCause === "health-check";
     if (hasEnded && (state === "TASK_FAILED" || state === "TASK_ERROR" || isUnwanted || isUnhealthy)) {
-      const neverStarted =
-        state === "TASK_FAILED" && old.condition === "Provisioned" && after?.exitCode === undefined;
-      return { ...place, state, message: after?.message ?? "", neverStarted };
+      const hasRun = reported?.statuses.some((each) => each.state === "TASK_RUNNING") === true;
+      const neverStarted = !hasRun && (old.condition === "Provisioned" || old.condition === "Staging");
+      return { ...place, ...endFields(after ?? {}), state, message: after?.message ?? "", neverStarted };
     }
   }
   return undefined;
 }
 
 /** For an instance that the same write removes or relaunches. The master keeps its task until after the write. */
-function reportedState(change: StoreChange, { id, state }: InstanceTask): string | undefined {
+function reportedTask(change: StoreChange, { id }: InstanceTask) {
   const frameworkId = tryDecode(SERVICES_RECORDS.framework, change.before("framework")) ?? "";
-  return change.state.frameworks.get(asId(frameworkId))?.tasks.get(asId(id))?.state ?? state;
+  return change.state.frameworks.get(asId(frameworkId))?.tasks.get(asId(id));
 }
 
 function tasksOf(instance: Instance | undefined): readonly InstanceTask[] {

@@ -161,20 +161,24 @@ function replacementMark(change: StoreChange, { before, after }: KeyChange): Mar
   };
 }
 
-/** A deployment is also deleted when it is canceled or superseded. */
+/** A service that the same write changes has a mark for that. Without a recorded outcome, only the end is known. */
 function completionMarks(change: StoreChange, { before, after }: KeyChange): readonly MarkContent[] {
   const deployment = after === undefined ? tryDecode(SERVICES_RECORDS.deployment, before) : undefined;
   const actions = deployment?.steps.flat().filter(({ action }) => !action.startsWith("Stop")) ?? [];
-  const isCompleted = (id: string): boolean =>
+  const isUnchanged = (id: string): boolean =>
     change.after(`wanted/${id}`) !== undefined &&
     change.after(`wanted/${id}`) === change.before(`wanted/${id}`) &&
     change.request(id) === undefined;
-  return [...new Set(actions.map(({ specId }) => specId))].filter(isCompleted).map((id) => ({
-    ...atPath("service", id),
-    kind: "deployment",
-    severity: "success",
-    action: "deployment finished",
-  }));
+  return [...new Set(actions.map(({ specId }) => specId))].filter(isUnchanged).map((id) => {
+    const spec = tryDecode(SERVICES_RECORDS.spec, change.after(`spec/${id}@${deployment?.after[id]}`));
+    const outcome = spec?.lastDeployment?.id === deployment?.id ? spec?.lastDeployment?.outcome : undefined;
+    return {
+      ...atPath("service", id),
+      kind: "deployment",
+      severity: outcome === "finished" ? "success" : "neutral",
+      action: `deployment ${outcome ?? "ended"}`,
+    };
+  });
 }
 
 function canaryMarks({ before, after }: KeyChange): readonly MarkContent[] {

@@ -1,7 +1,9 @@
 // The marks of tasks that fail, are lost or are preempted.
+
 import { inRole } from "../../access/workloads.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
 import { formatCount } from "../../kernel/text/format-count.ts";
+import { isKilledByDrain } from "../../state/declarations/kills.ts";
 import type { Event, EventOf, TaskRef } from "../../state/events.ts";
 import type { ClusterState, Task } from "../../state/model.ts";
 import { preemptionMessage } from "../../state/scheduling/grants/status.ts";
@@ -56,9 +58,8 @@ function failureMark(event: EventOf<"TaskStatusUpdated">, state: ClusterState): 
 
 /** An instance that its framework stops after a move gets no mark. */
 function drainMark(event: EventOf<"TaskStatusUpdated">, state: ClusterState): MarkContent | null {
-  const found =
-    event.status.state === "TASK_KILLED" && state.draining.size > 0 ? findTask(state, event) : undefined;
-  if (found === undefined || !state.draining.has(found.task.agentId)) return null;
+  const found = isKilledByDrain(event.status) ? findTask(state, event) : undefined;
+  if (found === undefined) return null;
   const { task, host, content } = found;
   if (
     content.subject.type !== "service" ||

@@ -1,5 +1,7 @@
 // The marks of jobs, Docker containers and Kubernetes clusters.
 
+import { recordedText } from "../../explain/causes/texts.ts";
+import { runEndText } from "../../explain/workloads/job.ts";
 import {
   CONTAINER_RECORDS,
   type StoredDefinition,
@@ -59,7 +61,7 @@ function runMark({ id, before, after }: KeyChange): MarkContent | null {
     kind: end.outcome === "failed" ? "failure" : "job",
     severity: OUTCOMES[end.outcome],
     action: `run ${end.outcome}`,
-    detail: `after ${Math.round((end.at - createdAt) / 1_000)} s${end.message ? `: ${end.message}` : ""}`,
+    detail: `after ${Math.round((end.at - createdAt) / 1_000)} s${end.message ? `: ${runEndText(run)}` : ""}`,
   };
 }
 
@@ -142,8 +144,7 @@ function containerContent(old: StoredState | undefined, next: StoredState | unde
   if (next.goal === "start" && old.goal !== "start")
     return { action: "started", change: { kind: "operation" } };
   if (next.finishedAt !== old.finishedAt) return exitContent(next, old.task?.isStoppedByUser === true);
-  if (next.error !== "" && next.error !== old.error && old.goal === "start")
-    return { kind: "failure", severity: "critical", action: "failed to start", detail: next.error };
+  if (next.error !== "" && next.error !== old.error && old.goal === "start") return unstartedContent(next);
   if (next.task?.isStoppedByUser === true && old.task?.isStoppedByUser !== true)
     return { action: "stopped", change: { kind: "operation" } };
   if (next.health?.status === "unhealthy" && old.health?.status !== "unhealthy")
@@ -151,14 +152,24 @@ function containerContent(old: StoredState | undefined, next: StoredState | unde
   return null;
 }
 
+/** A start has failed only if the framework has given it up. */
+function unstartedContent({ goal, error, cause }: StoredState): Content {
+  const detail = recordedText(error, cause);
+  return goal === "start"
+    ? { severity: "warning", action: "not started yet", detail }
+    : { kind: "failure", severity: "critical", action: "failed to start", detail };
+}
+
 function exitContent(
-  { exitCode, isOomKilled, error }: StoredState,
+  { exitCode, isOomKilled, error, cause }: StoredState,
   isStoppedByUser: boolean,
 ): Content | null {
   if (isStoppedByUser) return null;
   const action = isOomKilled ? "ran out of memory" : `exited with code ${exitCode}`;
   const isFailure = exitCode !== 0 || isOomKilled;
-  return isFailure ? { kind: "failure", severity: "critical", action, detail: error } : { action };
+  return isFailure
+    ? { kind: "failure", severity: "critical", action, detail: recordedText(error, cause) }
+    : { action };
 }
 
 export function kubernetesMarks(change: StoreChange): readonly MarkContent[] {
@@ -179,9 +190,7 @@ function clusterSpecMarks(change: StoreChange): readonly MarkContent[] {
       tryDecode(REGISTRY_RECORDS.cluster, after),
     ];
     if (next === undefined) return [];
-    const { generation } = next.spec;
-    const changed = generation === old?.spec.generation ? "scaled" : "upgraded";
-    const verb = old === undefined ? "created" : next.deletion === undefined ? changed : "deleted";
+    const verb = clusterVerb(old, next);
     return {
       ...ownedCluster(next.spec),
       kind: "deployment",
@@ -193,6 +202,13 @@ function clusterSpecMarks(change: StoreChange): readonly MarkContent[] {
           : definitionChange(old && clusterSettings(old), clusterSettings(next)),
     };
   });
+}
+
+function clusterVerb(old: ClusterRecord | undefined, { spec, deletion }: ClusterRecord): string {
+  if (old === undefined) return "created";
+  if (deletion !== undefined) return "deleted";
+  if (spec.generation !== old.spec.generation) return "upgraded";
+  return spec.replicas === old.spec.replicas && spec.minNodes === old.spec.minNodes ? "changed" : "scaled";
 }
 
 /** Omits the addresses of etcd and of the downloads, which can contain credentials. */

@@ -1,6 +1,7 @@
 // Applies the status updates of tasks to their containers, and kills tasks that belong to none.
 
 import type { TaskStatus } from "../../../contract/types.ts";
+import { endCodeOf } from "../../../kernel/declarations/end-code.ts";
 import { isAtNamespaceLimit, taskEndOf } from "../../../kernel/declarations/launch-failure.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
 import type { Run } from "../model.ts";
@@ -102,12 +103,16 @@ function runsWith({ runs }: Tracked, { task_id, container_status: reported }: Ta
 
 function handleEnd(step: Step, container: Tracked, task: Task, status: TaskStatus): void {
   const exit = reportedExit(status);
+  const cause = endCodeOf(status);
   const isMoved = taskEndOf(status).cause === "volume-moved";
   if (task.phase === "running")
-    markExited(step, container, task, { ...(exit ?? unobservedExit(container, status)), isMoved });
+    markExited(step, container, task, { ...(exit ?? unobservedExit(container, status)), isMoved, cause });
   else if (isMoved) handleFailedLaunch(step, container, task, { ...status, state: "TASK_DROPPED" });
   else if (task.phase === "launching" && exit !== undefined)
-    markExited(step, markRunning(step, container, task, runsWith(container, status)), task, exit);
+    markExited(step, markRunning(step, container, task, runsWith(container, status)), task, {
+      ...exit,
+      cause,
+    });
   else if (task.phase === "layer-only" && status.state === "TASK_FINISHED") markLayerCreated(step, container);
   else handleFailedLaunch(step, container, task, status);
 }
@@ -155,12 +160,17 @@ function handleFailedLaunch(step: Step, before: Tracked, task: Task, status: Tas
     runs: before.runs.filter(({ taskId }) => taskId !== task.id),
     home: task.isFirst && (isLost || status.state === "TASK_ERROR") ? undefined : before.home,
   });
+  const cause = endCodeOf(status);
   const lostLaunches = (step.state.lostLaunches.get(id) ?? 0) + 1;
   if (task.stop !== undefined) {
     save(step, container, abandonGoal(container));
     step.outcomes.push([id, { kind: "failed", ...STOPPED_WHILE_STARTING }]);
-  } else if (taskEndOf(status).cause === "gpu-unavailable" && container.goal === "start") {
-    save(step, container, { error: `waiting: ${status.message}`, restartAt: step.nowMs + GPU_RETRY_MS });
+  } else if (cause === "gpu-unavailable" && container.goal === "start") {
+    save(step, container, {
+      error: `waiting: ${status.message}`,
+      cause,
+      restartAt: step.nowMs + GPU_RETRY_MS,
+    });
   } else if (isLost && lostLaunches < LOST_LAUNCHES_MAX) {
     step.state.lostLaunches.set(id, lostLaunches);
     save(step, container, {});
@@ -168,10 +178,11 @@ function handleFailedLaunch(step: Step, before: Tracked, task: Task, status: Tas
     const restartAt = step.nowMs + NAMESPACE_LIMIT_RETRY_MS;
     save(step, container, {
       error: `waiting: ${status.message}`,
+      cause,
       restartAt,
       ...skipping(step, container, "namespace-limit"),
     });
-  } else failGoal(step, container, launchFailureOf(container, status));
+  } else failGoal(step, container, { ...launchFailureOf(container, status), cause });
 }
 
 /** The master retains a task until its last update is acknowledged, so it never had a task that it does not know. */

@@ -55,7 +55,8 @@ export function emit(step: Step, container: Container, action: string, attribute
 /** Persists a change of the container. */
 export function save(step: Step, container: Tracked, change: Change<Tracked>): Tracked {
   const before = step.state.containers.get(container.id);
-  const after = changed(container, change);
+  // A new error does not inherit the code of the previous one.
+  const after = changed(container, "error" in change ? { cause: undefined, ...change } : change);
   pushAll(step.writes, containerEntries(before, after));
   track(step, after);
   return after;

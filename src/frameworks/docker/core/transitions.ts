@@ -1,6 +1,7 @@
 // The transitions of a container's lifecycle: its command starts, exits or cannot be started. Restart policies and
 // automatic removal apply here.
 
+import type { EndCode } from "../../../kernel/declarations/end-code.ts";
 import { isSkipDue, type SkipReason, skipAt, withSkip } from "../../../kernel/declarations/skips.ts";
 import { toSteady, withSkew } from "../../runtime/steady-time.ts";
 import type { Container } from "../model.ts";
@@ -22,12 +23,14 @@ export interface Exit {
   readonly isOomKilled?: boolean;
   /** Set if the cluster ended the run. */
   readonly error?: string;
+  readonly cause?: EndCode | undefined;
   /** The run ended for the move of a volume. */
   readonly isMoved?: boolean;
 }
 
 export interface StartFailure extends Refusal {
   readonly exitCode: number;
+  readonly cause?: EndCode | undefined;
   /** A restart policy tries again. */
   readonly isTransient?: boolean;
 }
@@ -71,6 +74,7 @@ export function markExited(step: Step, container: Tracked, task: Task, exit: Exi
     exitCode,
     isOomKilled,
     error,
+    cause: error === "" ? undefined : exit.cause,
     task: undefined,
     // Every exit has its own time, by which `wait` recognizes it.
     finishedAt: Math.max(step.wallMs, (container.finishedAt ?? 0) + 1),
@@ -116,6 +120,7 @@ export function failGoal(step: Step, container: Tracked, failure: StartFailure):
     ...skip,
     exitCode,
     error: message,
+    cause: failure.cause,
   });
   if (failed.goal === undefined && failed.definition.hostConfig.AutoRemove) removeContainer(step, failed);
 }

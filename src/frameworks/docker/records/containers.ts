@@ -2,10 +2,11 @@
 
 import { skips } from "../../runtime/records/causes.ts";
 import { type RecordTypes, recordType } from "../../runtime/records/codec.ts";
-import type { Exact } from "../../runtime/records/schemas.ts";
 import {
   boolean,
+  code,
   constant,
+  type Exact,
   flag,
   list,
   nullable,
@@ -103,6 +104,7 @@ const state = record<StoredState>(
     task,
     restartDelayMs: number,
     restartAt: number,
+    cause: code(),
     skips,
   },
 );

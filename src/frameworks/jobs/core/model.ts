@@ -1,6 +1,7 @@
 // The in-memory state of the jobs framework: jobs, runs and tasks. Records are immutable and persisted individually.
 // The maps that hold them are mutable, and only the core modifies them.
 
+import type { EndCode } from "../../../kernel/declarations/end-code.ts";
 import type { KillReason } from "../../../kernel/declarations/kill-cause.ts";
 import type { LaunchFailureCode, TaskEnd } from "../../../kernel/declarations/launch-failure.ts";
 import type { Skip } from "../../../kernel/declarations/skips.ts";
@@ -105,6 +106,8 @@ export type RunCause =
 export interface RunResult {
   readonly outcome: "succeeded" | "failed" | "stopped";
   readonly message?: string;
+  /** Why it failed. Older releases did not record it. A stopped run has its cause in `kill`. */
+  readonly cause?: EndCode;
 }
 
 /** A run with its tasks and derived counters. */

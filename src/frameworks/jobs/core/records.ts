@@ -105,8 +105,8 @@ const run = record<Run>(
     hold: record({}, { by: string }),
     deferredMs: number,
     kill,
-    stopping: record({ outcome }, { message: string }),
-    end: record({ outcome, at: number }, { message: string }),
+    stopping: record({ outcome }, { message: string, cause: code() }),
+    end: record({ outcome, at: number }, { message: string, cause: code() }),
   },
 );
 

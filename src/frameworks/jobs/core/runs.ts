@@ -1,6 +1,7 @@
 // The run lifecycle: create, stop, finish and delete. A run's result and its effect on dependent jobs are persisted
 // atomically, so dependents are triggered exactly once.
 
+import { endCodeOf } from "../../../kernel/declarations/end-code.ts";
 import type { KillReason } from "../../../kernel/declarations/kill-cause.ts";
 import { skipAt } from "../../../kernel/declarations/skips.ts";
 import { below } from "../../../kernel/random.ts";
@@ -195,7 +196,17 @@ function resultOf({ run, tasks }: RunState, failed: number): RunResult {
   const first = [...tasks.values()].find(({ phase }) => phase === "failed");
   const summary = run.work.instances === 1 ? "" : `${failed} of ${run.work.instances} tasks failed; `;
   const taskPrefix = summary === "" ? "" : `task ${first?.index}: `;
-  return { outcome: "failed", message: `${summary}${taskPrefix}${first?.message ?? first?.state ?? ""}` };
+  return failedBy(first, summary + taskPrefix);
+}
+
+/** The result of a run that has failed because of the task. */
+export function failedBy(task: Task | undefined, prefix: string): RunResult {
+  const cause = task && endCodeOf(task);
+  return {
+    outcome: "failed",
+    message: prefix + (task?.message ?? task?.state ?? ""),
+    ...(cause && { cause }),
+  };
 }
 
 function finishRun(step: Step, runState: RunState, result: RunResult): void {
@@ -314,6 +325,7 @@ export function handleLaunchTimeout(step: Step, runState: RunState): void {
     {
       outcome: "failed",
       message: `no task could be launched within ${seconds} s${reason}`,
+      cause: "launch-deadline",
     },
     { cause: "start-timeout" },
   );

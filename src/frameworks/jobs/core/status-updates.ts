@@ -18,7 +18,15 @@ import { mayWriteSharedFiles, volumeRequestsOfJob } from "../definitions/volumes
 import { GPU_RETRY_MS, LOST_LAUNCHES_MAX, NAMESPACE_LIMIT_RETRY_MS, UNREACHABLE_MS_MAX } from "./limits.ts";
 import type { JobsState, RunState, Task } from "./model.ts";
 import { hasExclusiveStorage } from "./one-writer.ts";
-import { endingReason, finishAttempt, isEnding, killTasks, refreshWaiting, stopRun } from "./runs.ts";
+import {
+  endingReason,
+  failedBy,
+  finishAttempt,
+  isEnding,
+  killTasks,
+  refreshWaiting,
+  stopRun,
+} from "./runs.ts";
 import { recordRunSkip } from "./skips.ts";
 import { parseTaskId, type Step, saveTask, setAlarm, taskIdOf } from "./step.ts";
 
@@ -247,8 +255,7 @@ function breakGang(step: Step, runState: RunState, ended: Task, status: TaskStat
   const task = afterFailure(step, runState, { ...ended, failures }, status);
   if (task.phase === "failed") {
     saveTask(step, runState, task);
-    const message = `task ${task.index}: ${task.message ?? task.state}`;
-    stopRun(step, runState, { outcome: "failed", message }, endedMember(task));
+    stopRun(step, runState, failedBy(task, `task ${task.index}: `), endedMember(task));
   } else {
     finishAttempt(step, runState, task);
     killTasks(step, runState, endedMember(task));

@@ -1,7 +1,8 @@
 // Finds the waiting work that is not in the masters' queue. A framework states no demand for work that waits for a volume or
 // for its next attempt, and no more than DEMANDS_MAX demands.
 
-import { decidingCause, isAtLimit } from "../../../explain/causes/format.ts";
+import { decidingCause } from "../../../explain/causes/format.ts";
+import { isAtLimit } from "../../../explain/causes/model.ts";
 import { containerRecords } from "../../../explain/stores/container-records.ts";
 import { serviceDiagnoser } from "../../../explain/stores/diagnoses.ts";
 import type { Inflate } from "../../../explain/stores/store-records.ts";

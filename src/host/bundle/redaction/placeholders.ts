@@ -1,8 +1,9 @@
 // The texts that replace redacted values.
+
 import { createHmac, createSecretKey, randomBytes } from "node:crypto";
+import { placeholderOf } from "../../../kernel/text/placeholder.ts";
 
 const KEY_BYTES = 32;
-const DIGITS = 16;
 
 /** Returns equal placeholders for equal values. All have the same length, and are valid as names, hosts and paths. */
 export type Hide = (value: string | Uint8Array) => string;
@@ -12,7 +13,5 @@ export function newPlaceholders(): Hide {
   // Node computes an HMAC several times faster with a KeyObject than with a Buffer.
   const key = createSecretKey(randomBytes(KEY_BYTES));
   return (value) =>
-    value.length === 0
-      ? ""
-      : `redacted-${createHmac("sha256", key).update(value).digest("hex").slice(0, DIGITS)}`;
+    value.length === 0 ? "" : placeholderOf(createHmac("sha256", key).update(value).digest("hex"));
 }

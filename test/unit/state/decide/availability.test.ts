@@ -320,7 +320,7 @@ it("why reports excluded agents and since when, scheduled maintenance, and down 
     return report === null ? "" : formatWhyReport(JSON.parse(whyJson(report))).join("\n");
   };
   expect(text()).toContain(
-    "host: has been draining for 0.0 s: its tasks are being killed, and its resources are not offered",
+    "host: has been draining for 0.0 s: its tasks must leave, and its resources are not offered",
   );
   cluster.do({ kind: "update-maintenance-schedule", windows });
   expect(text()).toContain("its machine is scheduled for maintenance from 1970-01-01T00:00:00.005Z");

@@ -38,7 +38,7 @@ export function reviewPredecessors(step: Step, runState: RunState): void {
     stopRun(
       step,
       runState,
-      { outcome: "failed", message: `it waited for ${obstacle}` },
+      { outcome: "failed", message: `it waited for ${obstacle}`, cause: "predecessor-failed" },
       { cause: "framework" },
     );
 }

@@ -7,6 +7,7 @@ import type { Autoscaler, RunSpec } from "../../model.ts";
 import { type Core, persist } from "../core.ts";
 import { deploymentFor } from "../deployments/deployments.ts";
 import { versionOf, withInstanceCount } from "../run-spec.ts";
+import { amendVersion } from "../state/amend-version.ts";
 
 export function putAutoscaler(core: Core, id: PathId, value: Autoscaler | undefined): void {
   if (isDeepEqual(core.autoscalers.get(id), value)) return;
@@ -48,14 +49,6 @@ function amendDefinition(core: Core, id: PathId, amend: (spec: RunSpec) => RunSp
   core.state.specs.set(id, amend(spec));
   amendVersion(core, spec, amend);
   core.dirty.add(id);
-}
-
-export function amendVersion(core: Core, spec: RunSpec, amend: (spec: RunSpec) => RunSpec): RunSpec {
-  const [id, version] = [spec.definition.id, versionOf(spec)];
-  const value = amend(core.state.versions.get(id)?.get(version) ?? spec);
-  core.state.replaceVersion(id, version, value);
-  persist(core, { kind: "spec", id, version, value });
-  return amend(spec);
 }
 
 /** During an update, both versions get the count. The deployment's record has only their names, so it does not change. */

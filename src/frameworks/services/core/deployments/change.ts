@@ -17,7 +17,7 @@ import type {
   ReplacementCheck,
 } from "../../interfaces.ts";
 import type { Canaries, Deployment, DesiredState, Group, Instance, RunSpec } from "../../model.ts";
-import { amendVersion, syncAutoscaler } from "../autoscaling/records.ts";
+import { syncAutoscaler } from "../autoscaling/records.ts";
 import { type Core, emitEvent, instancesOf, newVersion, persist } from "../core.ts";
 import { hasVolumes, killInstance, retireInstance, wipeInstance } from "../instances/instances.ts";
 import { countBefore } from "../instances/repairs.ts";
@@ -31,6 +31,7 @@ import {
   versionOf,
   withInstanceCount,
 } from "../run-spec.ts";
+import { amendVersion } from "../state/amend-version.ts";
 import { rollbackTargets } from "../state/healthy-versions.ts";
 import { restoresDigests, rollbackSource, withImagePolicy } from "../state/image-policy.ts";
 import { ServicePorts } from "../state/service-ports.ts";
@@ -190,7 +191,7 @@ export function cancelDeployment(
   const deployment = core.state.deployments.get(id);
   if (deployment === undefined) return undefined;
   if (force) {
-    abortDeployment(core, deployment, reason);
+    abortDeployment(core, deployment, "canceled", reason);
     return { version: deployment.version, desired: desiredStateOf(core) };
   }
   const targets = rollbackTargets(core.state.versions, deployment);
@@ -239,7 +240,7 @@ function deploy(
   const updateState = updateStateOf(core, specs, rolledBack);
   for (const id of superseded) {
     const old = core.state.deployments.get(id);
-    if (old !== undefined) abortDeployment(core, old, reason);
+    if (old !== undefined) abortDeployment(core, old, "superseded", reason);
   }
   for (const [id, spec] of specs) {
     if (spec?.definition.autoscaling === undefined) syncAutoscaler(core, id, spec);

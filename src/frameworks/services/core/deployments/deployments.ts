@@ -1,9 +1,11 @@
 // Tracks running deployments: the current step of each, and the target of each run spec at that step.
+
 import { toSteady } from "../../../runtime/steady-time.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
-import type { Deployment, DeploymentAction, RunSpec } from "../../model.ts";
+import type { Deployment, DeploymentAction, DeploymentOutcome, RunSpec } from "../../model.ts";
 import { type Core, type DeploymentProgress, emitEvent, persist } from "../core.ts";
 import { healthChecksOf, rollbackMsOf, versionOf } from "../run-spec.ts";
+import { amendVersion } from "../state/amend-version.ts";
 
 /** The state that a run spec should converge to now. */
 export interface Target {
@@ -121,8 +123,13 @@ export function remainingWorkOf(core: Core, id: string): ReadonlyMap<PathId, Rem
 }
 
 /** Stops a deployment without rolling it back. */
-export function abortDeployment(core: Core, deployment: Deployment, reason: string): void {
-  removeDeployment(core, deployment);
+export function abortDeployment(
+  core: Core,
+  deployment: Deployment,
+  outcome: DeploymentOutcome,
+  reason: string,
+): void {
+  removeDeployment(core, deployment, outcome);
   const plan = renderPlan(deployment);
   emitEvent(core, "deployment_failed", { id: deployment.id, plan, reason });
 }
@@ -152,7 +159,7 @@ function nextStep(core: Core, id: string): void {
   emitStepEvent(core, deployment, "deployment_step_success");
   const step = deployment.step + 1;
   if (step >= deployment.steps.length) {
-    removeDeployment(core, deployment);
+    removeDeployment(core, deployment, "finished");
     emitEvent(core, "deployment_success", { id, plan: renderPlan(deployment) });
     return;
   }
@@ -171,7 +178,18 @@ function completeStartActions(core: Core, id: string): void {
   for (const { action, specId } of steps[step] ?? []) if (isStart(action)) completeAction(core, specId);
 }
 
-function removeDeployment(core: Core, deployment: Deployment): void {
+/** The history reads the outcome when the deployment's key is deleted. A run spec may have finished before the others. */
+function recordOutcome(core: Core, deployment: Deployment, outcome: DeploymentOutcome): void {
+  const remaining = remainingWorkOf(core, deployment.id);
+  for (const [id, spec] of deployment.after) {
+    if (spec === undefined) continue;
+    const lastDeployment = { id: deployment.id, outcome: remaining.has(id) ? outcome : "finished" };
+    amendVersion(core, spec, (stored) => ({ ...stored, lastDeployment }));
+  }
+}
+
+function removeDeployment(core: Core, deployment: Deployment, outcome: DeploymentOutcome): void {
+  recordOutcome(core, deployment, outcome);
   core.state.deployments.delete(deployment.id);
   core.progress.delete(deployment.id);
   for (const specId of deployment.after.keys()) {

@@ -1,18 +1,17 @@
 // Records which versions were fully healthy, so that a rollback skips those that never were.
+
 import { hasSameVolumes } from "../../definitions/validation/volume-changes.ts";
 import type { Deployment, RunSpec, ServicesState } from "../../model.ts";
-import { type Core, persist } from "../core.ts";
+import type { Core } from "../core.ts";
 import { configVersionOf, instanceCountOf, versionOf } from "../run-spec.ts";
+import { amendVersion } from "./amend-version.ts";
 
 export function wasHealthy(core: Core, spec: RunSpec): boolean {
   return core.state.versions.get(spec.definition.id)?.get(versionOf(spec))?.wasHealthy === true;
 }
 
 export function markHealthy(core: Core, spec: RunSpec): void {
-  const [id, version] = [spec.definition.id, versionOf(spec)];
-  const value = { ...(core.state.versions.get(id)?.get(version) ?? spec), wasHealthy: true } as const;
-  core.state.replaceVersion(id, version, value);
-  persist(core, { kind: "spec", id, version, value });
+  amendVersion(core, spec, (stored) => ({ ...stored, wasHealthy: true }));
 }
 
 /**
