@@ -34,6 +34,9 @@ export const WAITS_PER_DEMAND_MAX = 10_000;
  */
 export const DEMAND_GAP_MS_MAX = 10_000;
 
+/** A task that is launched later than this after the first of its gang did not have to start with it. */
+export const GANG_LAUNCH_MS_MAX = 10_000;
+
 /** Demand that is withdrawn sooner than this is ignored, because a statement can also lag behind a launch. */
 export const UNSERVED_WAIT_MS_MIN = 1_000;
 

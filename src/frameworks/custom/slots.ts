@@ -157,7 +157,7 @@ export function taskInfoOf(
   record: WorkloadRecord,
   id: string,
   launch: Launch,
-  { plan, resources: { cpus, mem, namedVolumes } }: Claim,
+  { plan, resources: { cpus, mem, gpuType, namedVolumes } }: Claim,
 ): TaskInfo {
   const { path, definition } = record;
   const { slot, command, image, environment, healthCheck, killGraceSeconds, timeLimitSeconds } = launch;
@@ -175,6 +175,7 @@ export function taskInfoOf(
     restartGroup: launch.longRunning === true ? path : undefined,
     gangId: launch.gang === true ? path : undefined,
     demandId: hasDemandId(step.state.demands.get(path)) ? path : undefined,
+    gpuType,
     namedVolumes,
     secrets: secretsOf(record, launch),
     user: definition.spec.user || undefined,

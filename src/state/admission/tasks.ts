@@ -99,7 +99,7 @@ export function hasPort(resources: Resources, port: number): boolean {
   return containsPort(portRangesOf(resources), port);
 }
 
-function listPorts(resources: Resources): readonly number[] {
+export function listPorts(resources: Resources): readonly number[] {
   const ports: number[] = [];
   for (const { begin, end } of portRangesOf(resources))
     for (let port = begin; port <= end && ports.length < PLACEMENT_PORTS_MAX; port++) ports.push(port);

@@ -2,6 +2,7 @@
 // A task is requested when its framework first states demand for it. Without stated demand, the estimate is the latest
 // of: the start of the recording, the framework joining the role, its last REVIVE after a suppression, and its last
 // decline of an offer that the task would have fit. A preempted task and its relaunch count as one task.
+
 import { contains, formatResources, type Resources, sum } from "../../allocator/index.ts";
 import { DEMAND_LABEL } from "../../contract/queue-labels.ts";
 import { readTaskLabel } from "../../kernel/declarations/task-labels.ts";
@@ -16,36 +17,27 @@ import {
 import type { Event, EventOf, TaskLaunched } from "../../state/events.ts";
 import { PREEMPTION_SINCE } from "../../state/format.ts";
 import { findTask } from "../../state/lookups.ts";
-import type { ClusterState } from "../../state/model.ts";
+import type { ClusterState, Task } from "../../state/model.ts";
+import { namedVolumeId } from "../../state/named-volumes/model.ts";
+import type { VolumeUser } from "../../state/named-volumes/types.ts";
 import type { Demand } from "../../state/scheduling/model.ts";
 import type { TaskTerms } from "../../state/scheduling/queue-model.ts";
 import { isTerminal } from "../../state/statuses.ts";
 import { launchesOf } from "../../state/task-groups.ts";
 import { DECLINES_RETAINED_MAX, UNSERVED_WAIT_MS_MIN } from "../limits.ts";
 import type { StatsCollector } from "../report/stats.ts";
+import type { Unknowns } from "../unknowns.ts";
+import { declaredDemand, declaresPlacement, scalarsOf } from "./declared-demand.ts";
 import { RecordedDemand, type Wait } from "./recorded-demand.ts";
-
-export interface RecordedTask {
-  readonly frameworkId: FrameworkId;
-  readonly taskId: TaskId;
-  readonly role: RoleName;
-  /** It includes an executor that the task started. Ports count only if the framework stated them. */
-  readonly demand: Demand;
-  /** What the task itself declared. An extended time limit counts from the launch. */
-  terms?: TaskTerms;
-  readonly requestedAt: Millis;
-  /** Null if the task was still running at the end of the recording, or if its duration is unknown. */
-  durationMs: number | null;
-  /** When the framework gave up on a task that was waiting. The simulated task ends then at the latest. */
-  withdrawnAt: Millis | null;
-}
+import { RecordedGangs } from "./recorded-gangs.ts";
+import type { RecordedTask } from "./recorded-task.ts";
 
 export interface OutsideTasks {
   /** In launch order, followed by the tasks that never ran. */
   readonly tasks: readonly RecordedTask[];
   /** The tasks that were running at the start. Their duration counts from then. */
   readonly running: readonly RecordedTask[];
-  /** The frameworks that sent REQUEST, or that ran while the log could not record it. */
+  /** The frameworks that sent REQUEST or launched a gang, or that ran while the log could not record it. */
   readonly statingFrameworks: ReadonlySet<FrameworkId>;
   /** False if the log's format was too old, at some point, to record demand. */
   readonly recordsDemand: boolean;
@@ -82,8 +74,9 @@ export class OutsideTaskReader {
   readonly #tasks: RecordedTask[] = [];
   readonly #running: RecordedTask[] = [];
   readonly #demand: RecordedDemand = new RecordedDemand();
+  readonly #gangs = new RecordedGangs();
   readonly #statingFrameworks: Set<FrameworkId> = new Set();
-  /** The preempted tasks that have not been launched again, by `shapeOf`. */
+  /** The preempted tasks that have not been launched again, by `repeatKey`. */
   readonly #preempted: Map<string, TrackedTask[]> = new Map();
   /** The duration of the latest task that finished, by `workOf`. */
   readonly #durations: Map<string, number> = new Map();
@@ -101,32 +94,11 @@ export class OutsideTaskReader {
     this.#stats = stats;
     this.#isOutside = isOutside;
     for (const framework of state.frameworks.values()) {
-      for (const task of framework.tasks.values()) {
-        if (!task.holdsResources || !isOutside(framework.id)) continue;
-        const { id: taskId, agentId, role, resources, priority } = task;
-        const owner = { frameworkId: framework.id, taskId };
-        const gang = task.terms?.gang !== undefined && { id: task.terms.gang, gang: { colocateBy: null } };
-        const demand = { ...this.#unstatedDemand(owner, role, scalarsOf(resources), priority), ...gang };
-        const running = {
-          ...owner,
-          role,
-          demand,
-          terms: ownTerms(task.terms),
-          requestedAt: from,
-          durationMs: null,
-          withdrawnAt: null,
-        };
-        this.#running.push(running);
-        this.#open.set(keyOf(framework.id, taskId), {
-          ...owner,
-          agentId,
-          startedAt: from,
-          task: running,
-          endedAt: null,
-        });
-      }
+      for (const task of framework.tasks.values())
+        if (task.holdsResources && isOutside(framework.id)) this.#adopt(task);
       this.#readDemand(framework.id, from);
     }
+    for (const { id, users } of state.namedVolumes.values()) this.#mounted(id, users);
   }
 
   before(event: Event, time: Millis): void {
@@ -142,19 +114,59 @@ export class OutsideTaskReader {
       for (const id of this.#state.frameworks.keys()) this.#readDemand(id, time);
   }
 
-  finish(): OutsideTasks {
+  finish(unknowns: Unknowns): OutsideTasks {
     for (const { task, startedAt, endedAt } of this.#ended)
       if (endedAt !== null) task.durationMs = endedAt - startedAt;
     for (const wait of this.#demand.unserved()) this.#neverLaunched(wait);
     // The framework did not ask to run these again, so they needed at least the time that they had.
     for (const { task, startedAt, endedAt } of [...this.#preempted.values()].flat())
       task.durationMs = (endedAt ?? startedAt) - startedAt;
+    this.#gangs.finish(unknowns);
     return {
       tasks: this.#tasks,
       running: this.#running,
       statingFrameworks: this.#statingFrameworks,
       recordsDemand: this.#recordsDemand,
     };
+  }
+
+  #adopt(task: Task): void {
+    const { frameworkId, id: taskId, role } = task;
+    const running = {
+      frameworkId,
+      taskId,
+      role,
+      demand: declaredDemand(this.#state, task),
+      terms: ownTerms(task.terms),
+      group: task.group && `running ${task.group.number}`,
+      isPlacementAssumed: !declaresPlacement(task),
+      requestedAt: this.#from,
+      durationMs: null,
+      withdrawnAt: null,
+    };
+    this.#running.push(running);
+    this.#track(running, taskId, task.agentId, this.#from);
+  }
+
+  #track(task: RecordedTask, taskId: TaskId, agentId: string, startedAt: Millis): void {
+    const { frameworkId } = task;
+    this.#open.set(keyOf(frameworkId, taskId), {
+      frameworkId,
+      taskId,
+      agentId,
+      startedAt,
+      task,
+      endedAt: null,
+    });
+    this.#gangs.add(task, startedAt);
+    if (task.demand.gang !== undefined) this.#statingFrameworks.add(frameworkId);
+  }
+
+  #mounted(volumeId: string, users: readonly VolumeUser[]): void {
+    for (const { frameworkId, taskId } of users) {
+      const task = this.#open.get(keyOf(frameworkId, taskId))?.task;
+      if (task !== undefined) task.volumeId = volumeId;
+    }
   }
 
   #readDemand(frameworkId: FrameworkId, time: Millis): void {
@@ -176,6 +188,7 @@ export class OutsideTaskReader {
       ?.budgets.find((each) => each.name === name);
     const taskId = asId<TaskId>(budget?.taskIdPrefixes[0] ?? name);
     const task = this.#taskFor({ frameworkId, taskId, role, demand, requestedAt: since });
+    this.#gangs.add(task, since);
     const unnamed = workOf(frameworkId, { ...demand, name: "" });
     task.durationMs =
       this.#durations.get(workOf(frameworkId, demand)) ?? this.#durations.get(unnamed) ?? null;
@@ -186,7 +199,7 @@ export class OutsideTaskReader {
 
   /** Returns the preempted task that the request repeats, or else adds a task. */
   #taskFor(request: Omit<RecordedTask, "durationMs" | "withdrawnAt">): RecordedTask {
-    const preempted = this.#preempted.get(shapeOf(request)) ?? [];
+    const preempted = this.#preempted.get(repeatKey(request)) ?? [];
     // A request that is older than the preempted attempt is for another task.
     const isRepeat = (preempted[0]?.startedAt ?? Number.POSITIVE_INFINITY) <= request.requestedAt;
     const repeated = isRepeat ? preempted.shift() : undefined;
@@ -236,6 +249,7 @@ export class OutsideTaskReader {
       this.#close(this.#open.get(keyOf(event.frameworkId, event.taskId)), time);
     if (event.kind === "TaskStatusUpdated" && isTerminal(event.latestState)) this.#terminated(event, time);
     if (event.kind === "TaskTimeLimitExtended") this.#extended(event);
+    if (event.kind === "VolumeMounted") this.#mounted(namedVolumeId(event), event.users);
     if (event.kind === "TaskRecovered") this.#recovered(event);
     if (event.kind === "FrameworkRemoved" || event.kind === "AgentRemoved") {
       for (const open of [...this.#open.values()]) {
@@ -253,7 +267,7 @@ export class OutsideTaskReader {
     if (task) task.terms = { ...task.terms, timeLimitMs: timeLimitMs + (task.terms?.graceMs ?? 0) };
   }
 
-  /** A task group is one task in stated demand, and separate tasks in the simulation. */
+  /** A task group is one task in stated demand. */
   #launched(launches: readonly TaskLaunched[], time: Millis): void {
     const [first] = launches;
     if (first === undefined) return;
@@ -264,58 +278,28 @@ export class OutsideTaskReader {
       { frameworkId, role, agentId, resources: total, priority, demandId },
       time,
     );
+    const requestedAt = wait?.since ?? this.#unstatedRequestTime(frameworkId, role, scalarsOf(total), time);
+    const group = launches.length > 1 ? `launched ${this.#tasks.length}` : undefined;
     for (const launch of launches) {
       const { taskId } = launch;
-      const resources = scalarsOf(allocatedBy(launch));
+      const launched = { ...launch, id: taskId, resources: allocatedBy(launch) };
       const demand =
         wait === undefined
-          ? this.#unstatedDemand(launch, role, resources, priority)
-          : {
-              ...withResources(wait.demand, resources, launch === first),
-              onePerAgent: wait.demand.onePerAgent && launches.length === 1,
-            };
-      const requestedAt = wait?.since ?? this.#unstatedRequestTime(frameworkId, role, resources, time);
+          ? declaredDemand(this.#state, launched)
+          : withResources(wait.demand, scalarsOf(launched.resources), launch === first);
       const task = this.#taskFor({
         frameworkId,
         taskId,
         role,
         demand,
         terms: ownTerms(launch.terms),
+        group,
+        isPlacementAssumed: wait === undefined && !declaresPlacement(launched),
         requestedAt,
       });
       this.#stats.started(task, requestedAt, time);
-      this.#open.set(keyOf(frameworkId, taskId), {
-        frameworkId,
-        taskId,
-        agentId,
-        startedAt: time,
-        task,
-        endedAt: null,
-      });
+      this.#track(task, taskId, agentId, time);
     }
-  }
-
-  /** The demand that the framework would have stated if the task had waited. */
-  #unstatedDemand(
-    { frameworkId, taskId }: Pick<RecordedTask, "frameworkId" | "taskId">,
-    role: RoleName,
-    resources: Resources,
-    priority = 0,
-  ): Demand {
-    const budgets = this.#state.preemption.statements.get(frameworkId)?.budgets;
-    const budget = budgets?.find(({ taskIdPrefixes }) =>
-      taskIdPrefixes.some((each) => taskId.startsWith(each)),
-    );
-    const anyAgent = { onePerAgent: false, agentId: null, excludedAgentIds: [], constraints: null };
-    return {
-      name: budget?.name ?? "",
-      role,
-      resources,
-      count: 1,
-      priority,
-      preemptible: budget !== undefined,
-      ...anyAgent,
-    };
   }
 
   /** A framework that states its demand has not waited for a task that it did not state. */
@@ -339,9 +323,9 @@ export class OutsideTaskReader {
       return;
     }
     this.#open.delete(key);
-    const others = this.#preempted.get(shapeOf(task)) ?? [];
+    const others = this.#preempted.get(repeatKey(task)) ?? [];
     others.push({ ...open, endedAt: time });
-    this.#preempted.set(shapeOf(task), others);
+    this.#preempted.set(repeatKey(task), others);
   }
 
   #estimateRequestTime(frameworkId: FrameworkId, role: RoleName, demand: Resources, time: Millis): Millis {
@@ -355,6 +339,7 @@ export class OutsideTaskReader {
   #close(open: TrackedTask | undefined, time: Millis): void {
     if (open === undefined) return;
     open.endedAt = time;
+    this.#gangs.ended(open.task);
     this.#ended.push(open);
     this.#open.delete(keyOf(open.frameworkId, open.taskId));
   }
@@ -379,16 +364,12 @@ function allocatedBy({ resources, executor }: TaskLaunched): Resources {
 /** The replay creates the named volumes separately. */
 function withResources({ volumeDiskMb: _, ...demand }: Demand, scalars: Resources, hasPorts = true): Demand {
   const ports = demand.resources.filter(({ value }) => hasPorts && value.kind !== "scalar");
-  return { ...demand, resources: sum([scalars, ports]) };
+  return { ...demand, resources: sum([scalars, ports]), ...(!hasPorts && { dynamicPorts: 0 }) };
 }
 
 /** Omits what the recorded offers added. */
 function ownTerms({ demandId: _id, backfillOf: _backfill, ...terms }: TaskTerms = {}): TaskTerms {
   return terms;
-}
-
-function scalarsOf(resources: Resources): Resources {
-  return resources.filter(({ value }) => value.kind === "scalar");
 }
 
 /** Identifies tasks that are interchangeable in the simulation. */
@@ -398,6 +379,11 @@ function shapeOf({
   demand,
 }: Pick<RecordedTask, "frameworkId" | "role" | "demand">): string {
   return keyOf(frameworkId, `${role} ${demand.priority} ${formatResources(demand.resources)}`);
+}
+
+/** A member of a gang repeats only a member of the same gang. */
+function repeatKey(task: Pick<RecordedTask, "frameworkId" | "role" | "demand">): string {
+  return `${shapeOf(task)} ${task.demand.gang === undefined ? "" : task.demand.id}`;
 }
 
 function workOf(frameworkId: FrameworkId, demand: Demand): string {

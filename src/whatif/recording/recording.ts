@@ -129,7 +129,7 @@ class LogReader {
       builtIns: this.#builtIns,
       runIds: this.#jobs.runIds,
       services: this.#services,
-      outside: this.#outside.finish(),
+      outside: this.#outside.finish(this.#unknowns),
       behaviors: this.#offers.behaviors(this.#state, this.#span.until),
       observed: this.#observer.finish(this.#state),
     };

@@ -9,7 +9,7 @@ import { groupBy, partition } from "../../kernel/lists.ts";
 import type { TaskSpec } from "../../state/commands.ts";
 import type { FrameworkEvent } from "../../state/effects.ts";
 import type { Event } from "../../state/events.ts";
-import { findTask, isConnected } from "../../state/lookups.ts";
+import { findTask, frameworkOf, isConnected } from "../../state/lookups.ts";
 import type { Framework, Offer, Task } from "../../state/model.ts";
 import type { Request } from "../../state/scheduling/model.ts";
 import { isTerminal } from "../../state/statuses.ts";
@@ -22,7 +22,7 @@ import {
   type OfferBehavior,
   refuseMsAt,
 } from "../recording/offer-behavior.ts";
-import type { RecordedTask } from "../recording/outside-tasks.ts";
+import type { RecordedTask } from "../recording/recorded-task.ts";
 import { FOREVER, stopMsOf } from "./behavior.ts";
 import type { Replay } from "./context.ts";
 import { type Match, PendingTasks } from "./pending-tasks.ts";
@@ -37,7 +37,7 @@ export class OutsideFramework {
   readonly #toSuppress = new Set<RoleName>();
   readonly #toRevive = new Set<RoleName>();
   #budgets: Omit<Request, "demands"> | undefined;
-  /** Preempted tasks, which wait until the rest of their gang has ended. */
+  /** Tasks that will run again, once the rest of their gang or task group has ended. */
   #interrupted: RecordedTask[] = [];
   #isLeaving = false;
   #isSyncDue = false;
@@ -142,17 +142,37 @@ export class OutsideFramework {
     const [recorded, task] = [this.running.get(taskId), findTask(cluster.state, this.#id, taskId)];
     const isPreempted = task?.preempted !== undefined && task.state === "TASK_KILLED";
     const isOnRemovedAgent = task === undefined && cluster.now === recording.from;
-    if (recorded !== undefined && (isPreempted || isOnRemovedAgent)) this.#interrupted.push(recorded);
+    const isKilledWithPeer =
+      task?.state === "TASK_KILLED" &&
+      this.#interrupted.some((each) => recorded !== undefined && arePeers(each, recorded));
     this.running.delete(taskId);
+    if (recorded !== undefined && (isPreempted || isOnRemovedAgent || isKilledWithPeer))
+      this.#interrupt(recorded);
     const uuid = task?.unacknowledged?.uuid;
     if (task !== undefined && uuid != null)
       cluster.submit({ kind: "acknowledge", frameworkId: this.#id, agentId: task.agentId, taskId, uuid });
-    const hasLivePeer = ({ demand: { gang, id } }: RecordedTask) =>
-      gang !== undefined && [...this.running.values()].some(({ demand }) => demand.id === id);
+    const hasLivePeer = (each: RecordedTask) =>
+      [...this.running.values()].some((peer) => arePeers(each, peer));
     const [waiting, ready] = partition(this.#interrupted, hasLivePeer);
     this.#interrupted = waiting;
     for (const each of ready) this.want(each, true);
     if (this.#isLeaving) this.#syncSoon();
+  }
+
+  /** A gang or a task group starts again as a whole. */
+  #interrupt(task: RecordedTask): void {
+    const { cluster } = this.#replay;
+    this.#interrupted.push(task);
+    for (const [taskId, peer] of this.running)
+      if (arePeers(task, peer) && findTask(cluster.state, this.#id, taskId)?.kill === null)
+        cluster.submit({ kind: "kill", frameworkId: this.#id, taskId, agentId: null, policy: null });
+  }
+
+  #noteAssumptions({ isPlacementAssumed, volumeId, terms }: RecordedTask): void {
+    const { cluster, unknowns } = this.#replay;
+    const { name } = frameworkOf(cluster.state, this.#id).spec;
+    if (isPlacementAssumed === true && volumeId === undefined) unknowns.add("placement", name);
+    if (terms === undefined) unknowns.add("outside-duration", name);
   }
 
   #respond(received: readonly Offer[]): void {
@@ -189,6 +209,7 @@ export class OutsideFramework {
       refuseMs: refuseMsAt(accepts.length > 0 ? accepts : declines, cluster.now),
     });
     for (const { spec, task, since } of launches) {
+      this.#noteAssumptions(task);
       if (findTask(cluster.state, this.#id, spec.taskId) !== undefined)
         observer.stats.started(task, since, cluster.now);
       else cluster.clock.after(REFUSED_LAUNCH_RETRY_MS, () => this.want(task, true));
@@ -216,7 +237,7 @@ export class OutsideFramework {
     if (!isConnected(framework)) return;
     if (recording.outside.statingFrameworks.has(frameworkId)) {
       const { budgets = [], protectsOtherTasks = builtInKindOf(spec) === "services" } = this.#budgets ?? {};
-      const demands = this.pending.demands(cluster.wallOffsetMs);
+      const demands = this.pending.demands(cluster.state, cluster.wallOffsetMs);
       cluster.submit({ kind: "request", frameworkId, demands, budgets, protectsOtherTasks });
     }
     this.#syncSuppression(framework);
@@ -234,6 +255,11 @@ export class OutsideFramework {
       if (!this.pending.has(role) && this.#toSuppress.delete(role))
         cluster.submit({ kind: "suppress", frameworkId, roles: [role] });
   }
+}
+
+function arePeers(a: RecordedTask, b: RecordedTask): boolean {
+  const isSameGang = a.demand.gang !== undefined && a.role === b.role && a.demand.id === b.demand.id;
+  return isSameGang || (a.group !== undefined && a.group === b.group);
 }
 
 /** The id keeps the prefix by which budgets find the task. */

@@ -1,5 +1,5 @@
 // The queue of an outside framework: which tasks wait, which of them fit its offers, and the demand that they state.
-import { type Resources, without } from "../../allocator/index.ts";
+import { type Resources, sum, without } from "../../allocator/index.ts";
 import { asWallMillis, type RoleName } from "../../kernel/ids.ts";
 import { groupBy } from "../../kernel/lists.ts";
 import { matchRegex } from "../../placement/constraints/regex.ts";
@@ -12,7 +12,7 @@ import { demandKey, isSameWork } from "../../state/scheduling/demand/demands.ts"
 import { DEMANDS_MAX } from "../../state/scheduling/limits.ts";
 import type { Demand, RequestedDemand } from "../../state/scheduling/model.ts";
 import { TASKS_TRIED_PER_OFFER_MAX } from "../limits.ts";
-import type { RecordedTask } from "../recording/outside-tasks.ts";
+import type { RecordedTask } from "../recording/recorded-task.ts";
 
 export interface PendingTask {
   readonly task: RecordedTask;
@@ -25,6 +25,12 @@ export interface Match {
   readonly pending: PendingTask;
   readonly offer: Offer;
   readonly resources: Resources;
+}
+
+/** A task, or the tasks of a task group with their total demand. */
+interface Unit {
+  demand: Demand;
+  readonly members: PendingTask[];
 }
 
 export class PendingTasks {
@@ -60,6 +66,7 @@ export class PendingTasks {
 
   /** Removes the tasks that fit the offers: first fit, in the order of the queue. A gang is taken whole or not at all. */
   take(state: ClusterState, offers: readonly Offer[]): readonly Match[] {
+    this.#followVolumes(state);
     const matches = new Map<PendingTask, Match>();
     for (const offer of offers) this.#match(state, offer, matches);
     const isIncomplete = ({ gang, id, role }: Demand) =>
@@ -77,9 +84,10 @@ export class PendingTasks {
     return taken;
   }
 
-  demands(wallOffsetMs: number): readonly RequestedDemand[] {
+  demands(state: ClusterState, wallOffsetMs: number): readonly RequestedDemand[] {
+    this.#followVolumes(state);
     const groups = groupBy(
-      this.all(),
+      unitsOf(this.all()),
       ({ demand }) => `${demand.preemptible} ${demand.agentId} ${demandKey(demand)}`,
     );
     return [...groups.values()].slice(0, DEMANDS_MAX).flatMap(({ 0: first, length: count }) => {
@@ -98,14 +106,23 @@ export class PendingTasks {
     const context = { wallMs: state.wall, matches: matchRegex };
     const alone = new Set<string>();
     let room = offer.resources;
-    for (const pending of candidates.slice(0, TASKS_TRIED_PER_OFFER_MAX)) {
-      const { demand } = pending;
+    for (const { demand, members } of unitsOf(candidates, TASKS_TRIED_PER_OFFER_MAX)) {
       if (alone.has(demand.name) || !fitsInto(demand, room) || checkAgent(demand, site, context) !== null)
         continue;
-      const { resources } = select(demand, room);
-      room = without(room, resources);
-      matches.set(pending, { pending, offer, resources });
+      for (const pending of members) {
+        const { resources } = select(pending.demand, room);
+        room = without(room, resources);
+        matches.set(pending, { pending, offer, resources });
+      }
       if (demand.onePerAgent) alone.add(demand.name);
+    }
+  }
+
+  #followVolumes({ namedVolumes }: ClusterState): void {
+    for (const pending of namedVolumes.size === 0 ? [] : this.all()) {
+      const agentId = namedVolumes.get(pending.task.volumeId ?? "")?.agentId;
+      if (agentId !== undefined && agentId !== pending.demand.agentId)
+        pending.demand = { ...pending.demand, agentId };
     }
   }
 
@@ -119,4 +136,28 @@ export class PendingTasks {
 /** An offer that names a demand is only for that demand, and a gang launches only from such offers. */
 function isFor({ grant }: Offer, { id, gang }: Demand): boolean {
   return grant?.demandId == null ? gang === undefined : grant.demandId === id;
+}
+
+/** The tasks of a group are adjacent in the queue. */
+function unitsOf(queue: readonly PendingTask[], countMax = queue.length): readonly Unit[] {
+  const units: Unit[] = [];
+  for (const pending of queue) {
+    const [last, { group }] = [units.at(-1), pending.task];
+    if (group !== undefined && last?.members[0]?.task.group === group) {
+      last.members.push(pending);
+      last.demand = together(last.demand, pending.demand);
+    } else if (units.length === countMax) break;
+    else units.push({ demand: pending.demand, members: [pending] });
+  }
+  return units;
+}
+
+function together(first: Demand, other: Demand): Demand {
+  const dynamicPorts = (first.dynamicPorts ?? 0) + (other.dynamicPorts ?? 0);
+  return {
+    ...first,
+    resources: sum([first.resources, other.resources]),
+    agentId: first.agentId ?? other.agentId,
+    ...(dynamicPorts > 0 && { dynamicPorts }),
+  };
 }

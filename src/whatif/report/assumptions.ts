@@ -12,7 +12,15 @@ const UNKNOWNS: Readonly<Record<WhatifReport["unknowns"][number]["kind"], string
   autoscaling: "The log has no usage, so autoscaling repeats its recorded decisions and makes no others",
   "outside-framework":
     "These frameworks are modeled. They want the tasks that they launched or stated, for the recorded durations, and take the\n" +
-    "  first offer that fits. Without stated demand, their waits are upper bounds. They get no restart holds",
+    "  first offer that fits. Without stated demand, their waits are upper bounds. They get no restart holds,\n" +
+    "  and follow only the spread and affinity rules that they stated as demand",
+  "outside-duration":
+    "Some tasks of these frameworks never ran in the log. They take as long as the latest similar task that finished, or else\n" +
+    "  run until their time limit or their recorded withdrawal",
+  placement:
+    "The log has no constraints for some tasks of these frameworks. Those tasks run on any agent that has room",
+  "mixed-gang":
+    "The tasks of these gangs differ in size or placement. Only the tasks that are alike start together",
   "refused-request": "These recorded requests failed in a simulation",
   "unreadable-record": "These records cannot be read, and are left out",
   restore: "Restores from a backup are not replayed",

@@ -68,9 +68,12 @@ export interface Unknown {
     | "health"
     | "autoscaling"
     | "outside-framework"
+    | "outside-duration"
+    | "placement"
+    | "mixed-gang"
     | "refused-request"
     | "unreadable-record"
     | "restore";
-  /** The affected services, jobs, frameworks, requests or records, sorted. */
+  /** The affected services, jobs, frameworks, gangs, requests or records, sorted. */
   readonly names: readonly string[];
 }

@@ -46,6 +46,7 @@ test("a raised quota starts the instances that the limit blocked", async () => {
   expect(report.baseline.utilization.cpus).toBeCloseTo(0.25, 1);
   expect(report.other.utilization.cpus).toBeCloseTo(0.5, 1);
   expect(report.recordsDemand).toBe(true);
+  expect(report.unknowns).toContainEqual({ kind: "outside-duration", names: ["marathon"] });
 });
 
 test("tasks that need the cluster network start once an agent has joined it", async () => {

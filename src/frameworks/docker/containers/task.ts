@@ -179,7 +179,8 @@ function labelsOf(container: Launchable): Labels {
     "com.docker.compose.service": labels["com.docker.compose.service"],
   });
   const own = entries.flatMap(([key, value]) => (value === undefined ? [] : { key, value }));
-  if (volumeRequestsOf(container).length === 0) return { labels: own };
+  const selectsAgents = definition.agentIds !== undefined || gpuTypeOf(definition.hostConfig) !== undefined;
+  if (!selectsAgents && volumeRequestsOf(container).length === 0) return { labels: own };
   return { labels: [...own, placementLabelFor(describeContainer(container))] };
 }
 

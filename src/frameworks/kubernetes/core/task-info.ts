@@ -8,6 +8,7 @@ import { BATCH_LABEL, HANDOVER_LABEL } from "../../../kernel/declarations/handov
 import { creatorLabels } from "../../../kernel/declarations/workload.ts";
 import type { Random } from "../../../kernel/ports.ts";
 import { placementLabel, restartGroupLabel, workloadLabel } from "../../sdk/pure.ts";
+import { UNRESTRICTED } from "../client/node-terms.ts";
 import type { Pod } from "../client/types.ts";
 import {
   CONTROL_PLANE_COMMAND,
@@ -19,11 +20,12 @@ import { networkLabel } from "../network/labels.ts";
 import { NODE_RESOURCES, nodeExecutorDefinition } from "../node/definition.ts";
 import type { ExecutorData, ExecutorKind, TaskData } from "../protocol.ts";
 import { type PodVolume, volumesContainer } from "../storage/claims.ts";
-import { placementOf } from "./constraints.ts";
+import { agentConstraintsOf, placementOf } from "./constraints.ts";
 import { EVICTION_SECONDS } from "./limits.ts";
 import { podNameOf } from "./lookups.ts";
 import type { ExecutorRecord, State } from "./model.ts";
 import type { PodSize, Size } from "./pod-size.ts";
+import { constraintsOf, selectedAgents } from "./selectors.ts";
 import { groupOfExecutor, groupOfPod } from "./waiting/restarts.ts";
 
 export const POD_TASK_PREFIX = "pod.";
@@ -127,12 +129,26 @@ export function podTaskOf(
     ...volumesContainer(volumes),
     name: podNameOf(pod),
     limits: { cpus: { value: limits.cpus }, mem: { value: limits.mem } },
-    labels: { labels: volumes.length === 0 ? labels : [...labels, ...volumeLabelsOf(state, pod)] },
+    labels: {
+      labels: [
+        ...labels,
+        ...(volumes.length === 0 ? selectorLabelsOf(state, pod) : volumeLabelsOf(state, pod)),
+      ],
+    },
     kill_policy: killPolicyOf(Math.min(Math.max(terminationGracePeriodSeconds, 0), EVICTION_SECONDS)),
     ...(activeDeadlineSeconds !== undefined && {
       max_completion_time: durationOfMs(activeDeadlineSeconds * 1_000),
     }),
   };
+}
+
+/** A pod that starts at once states no demand, so only this label tells `tepui whatif` which agents it selects. */
+function selectorLabelsOf(state: State, pod: Pod) {
+  const selectsAgents =
+    selectedAgents(pod) !== undefined || constraintsOf(pod, UNRESTRICTED).every(({ length }) => length > 0);
+  return selectsAgents
+    ? [placementLabel({ constraints: agentConstraintsOf(state, pod, UNRESTRICTED), ...selectedAgents(pod) })]
+    : [];
 }
 
 /** What the masters and the agent need to know to move and back up the pod's volumes. */

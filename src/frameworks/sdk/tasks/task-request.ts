@@ -23,6 +23,8 @@ import { BATCH_LABEL } from "../../../kernel/declarations/handover-label.ts";
 import { restartGroupLabel } from "../../../kernel/declarations/restart-group.ts";
 import { creatorLabels, type Workload, workloadLabel } from "../../../kernel/declarations/workload.ts";
 import { choosePorts } from "../../../placement/resources/ports.ts";
+import { gpuTypeConstraints } from "../scheduler/offer-preferences.ts";
+import { placementLabel } from "../scheduler/placement-label.ts";
 import { type TaskHealthCheck, toCommandInfo, toHealthCheck } from "./health-check.ts";
 import { networkInfos } from "./networks.ts";
 import { type PublishedPort, portsResource, requestedPorts } from "./ports.ts";
@@ -199,6 +201,7 @@ function labelFields({
   createdBy,
   demandId,
   gangId,
+  gpuType,
   preemptible,
   timeLimitSeconds,
   batch = timeLimitSeconds !== undefined || gangId !== undefined,
@@ -212,6 +215,7 @@ function labelFields({
     ...(gangId === undefined ? [] : [{ key: GANG_LABEL, value: gangId }]),
     ...(preemptible === true ? [{ key: PREEMPTIBLE_LABEL, value: "true" }] : []),
     ...(batch ? [BATCH_LABEL] : []),
+    ...(gpuType === undefined ? [] : [placementLabel({ constraints: [gpuTypeConstraints(gpuType)] })]),
   ];
   return labels.length === 0 ? {} : { labels: { labels } };
 }

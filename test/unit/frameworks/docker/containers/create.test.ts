@@ -220,9 +220,12 @@ describe("a bind mount", () => {
     expect(onAgent.mounts).toMatchObject([{ isMade: true }, { isMade: false }]);
   });
 
-  test("keeps the container's volumes on that machine", async () => {
+  test.each([
+    ["the container's volumes", ["data:/data"]],
+    ["a container without volumes", []],
+  ])("keeps %s on that machine", async (_, volumes) => {
     const { create } = testEngine({ policy: PERMISSIVE, address: `::ffff:${AGENT_ADDRESS}` });
-    const { task } = await create({ HostConfig: { Binds: [...Binds, "data:/data"] } });
+    const { task } = await create({ HostConfig: { Binds: [...Binds, ...volumes] } });
     const label = task.labels?.labels?.find(({ key }) => key === "TEPUI_PLACEMENT");
     expect(JSON.parse(label?.value ?? "{}")).toMatchObject({ agentIds: ["a1"] });
   });

@@ -195,3 +195,16 @@ describe("a host port", () => {
     expect([0, 1, 2].map((at) => nodeOf(rig, `dns-${at}`))).toEqual(["a", "a", "b"]);
   });
 });
+
+test("only the task of a pod that selects nodes declares constraints", async () => {
+  const rig = await withPod();
+  rig.createPod("pinned", "1", { nodeSelector: { "kubernetes.io/hostname": "a" } });
+  await rig.run(4000);
+  const labelsOf = (name: string) =>
+    rig.cluster
+      .alive()
+      .find(({ info }) => info.name === `default/${name}`)
+      ?.info.labels?.labels?.filter(({ key }) => key === "TEPUI_PLACEMENT");
+  expect(labelsOf("first")).toEqual([]);
+  expect(labelsOf("pinned")).toMatchObject([{ value: expect.stringContaining('"agent":"hostname"') }]);
+});
