@@ -1,6 +1,6 @@
 // Interprets the commands of simulated tasks, and serves their output in place of the agents. In addition to the simulator's
 // `sleep`, `exit`, `true` and `false`, it knows variables, `echo`, `test A = B || STEP` and `touch ready`, before which
-// command checks fail.
+// command checks fail. `tail /dev/zero` runs out of memory.
 import {
   LOGS_NOT_FOUND,
   LOGS_PATH,
@@ -19,6 +19,7 @@ export class Tasks {
     const behavior = { runsFor: 0, exitCode: 0, readyAfter: 0 };
     let text = "";
     for (const step of stepsOf(task)) {
+      if (step === "tail /dev/zero") return { ...behavior, outOfMemory: true };
       const isTouch = step === "touch ready";
       const isEcho = step.startsWith("echo ");
       // Later output would depend on whether the task has been killed.
