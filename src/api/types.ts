@@ -58,6 +58,7 @@ export interface HistoryResponse {
   readonly status: number;
   /** JSON if the status is 200, otherwise an error message. */
   readonly body: string;
+  readonly errorCode?: string;
 }
 
 /** The read replica: a thread that follows the log and builds list responses at almost no cost to the main thread. */

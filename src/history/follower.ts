@@ -8,9 +8,8 @@ import { evolve } from "../state/evolve.ts";
 import type { ClusterState } from "../state/model.ts";
 import { decodeAnchor, encodeAnchor } from "./anchor.ts";
 import { removeKubernetesObjects, withoutKubernetesObjects } from "./kubernetes-objects.ts";
-import { MARKS_PER_SEGMENT_MAX, SEGMENT_EVENTS_MIN, SEGMENT_EVENTS_PER_OBJECT } from "./limits.ts";
+import { SEGMENT_EVENTS_MIN, SEGMENT_EVENTS_PER_OBJECT } from "./limits.ts";
 import type { LoggedEntry, Segment } from "./segment.ts";
-import { limitMarks } from "./timeline/fold.ts";
 import type { Mark } from "./timeline/model.ts";
 import { toMarks } from "./timeline/to-marks.ts";
 
@@ -115,7 +114,7 @@ export class LogFollower {
   cut(continues = true): MemorySegment {
     const open = this.currentSegment();
     this.#currentSegment = continues ? this.#newSegment() : null;
-    return { ...open, marks: limitMarks(open.marks, MARKS_PER_SEGMENT_MAX) };
+    return open;
   }
 
   #requireOpenSegment(): OpenSegment {

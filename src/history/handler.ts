@@ -21,11 +21,11 @@ import {
   ROWS_PER_RESPONSE_DEFAULT,
   WHATIF_EVENTS_MAX,
 } from "./limits.ts";
+import { LOG_END, LOG_START } from "./segments.ts";
 import { compareInventories, takeInventory } from "./timeline/compare.ts";
 import { eventSearchText, summarizeEvent, withDecodedStatus } from "./timeline/event-summary.ts";
 import { lastChanges, workloadMatcher } from "./timeline/last-change.ts";
 import { nameMatcher } from "./timeline/name-matcher.ts";
-import { LOG_END, LOG_START } from "./segments.ts";
 import { marksView } from "./timeline/slider.ts";
 import { type MarkSource, marksBetween, timelineView } from "./timeline/view.ts";
 import { agentDetail, agentRows } from "./views/agents.ts";
@@ -66,7 +66,9 @@ export interface HistoryRequest {
 }
 
 /** The methods of the history reader that the views use. */
-type HistorySource = Pick<HistoryReader, "readState" | "span" | "now" | "events" | "slice"> & { readonly segments: Pick<HistoryReader["segments"], "missing"> };
+type HistorySource = Pick<HistoryReader, "readState" | "span" | "now" | "events" | "slice"> & {
+  readonly segments: Pick<HistoryReader["segments"], "missing">;
+};
 
 function withReadFilter(historyReader: HistoryReader, filter: ReadFilter): HistorySource {
   return {
@@ -219,8 +221,7 @@ export async function handleHistoryRequest(
   if (view === "span") return { status: 200, value: span(historyReader) };
   if (view === "marks") return await marks(source, query, dependencies);
   if (view === "timeline") return await timeline(source, at, query, dependencies);
-  if (view === "last-change")
-    return await lastChange(historyReader, source, at, query, dependencies);
+  if (view === "last-change") return await lastChange(historyReader, source, at, query, dependencies);
   if (view === "compare") return await compare(historyReader, filter, at, query, dependencies);
   if (view === "events") return await events(historyReader, query, dependencies);
   if (view === "why") return await explainAt(historyReader, at, query, dependencies);
@@ -308,8 +309,12 @@ function beforeStart(historyReader: HistorySource): HistoryResponse {
   const { first, wallMin } = historyReader.span().first;
   const start = `entry ${first}, ${formatTimestamp(wallMin)}`;
   const missing = historyReader.segments.missing().map((range) => `${range.first} to ${range.last}`);
-  const gaps = missing.length === 0 ? "" : `, or needs entries that this master lacks (${missing.join(", ")})`;
-  return { status: 404, value: `The requested time is before the start of the retained log (${start})${gaps}` };
+  const gaps =
+    missing.length === 0 ? "" : `, or needs entries that this master lacks (${missing.join(", ")})`;
+  return {
+    status: 404,
+    value: `The requested time is before the start of the retained log (${start})${gaps}`,
+  };
 }
 
 function positionFields({ state, index, isNow }: StateView) {
@@ -362,7 +367,7 @@ function span(historyReader: HistorySource): object {
   };
 }
 
-/** A restricted reader gets the deployers of visible workloads with their usage */
+/** A restricted reader gets the deployers of visible workloads with their usage. */
 async function deployers(
   source: MarkSource,
   { to, workloads = "" }: HistoryRequest["query"],

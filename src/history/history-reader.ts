@@ -1,17 +1,26 @@
-// Reads the history: the state at any point in time, the events in a range, and the timeline's marks.
+// Reads the history: the state at any point in time, and the events in a range.
 
 import { decodeLogEntry, describeEvent, mentionsAnyId, toWallClockEvent } from "../debugger/index.ts";
 import type { Entry } from "../state/codec.ts";
 import type { Event } from "../state/events.ts";
 import type { ClusterState } from "../state/model.ts";
 import { encodeSnapshot } from "../state/snapshot.ts";
-import type { LogFollower, MemorySegment } from "./follower.ts";
+import type { SegmentCache } from "./cache/segment-cache.ts";
+import type { LogFollower } from "./follower.ts";
 import { writesKubernetesObjects } from "./kubernetes-objects.ts";
 import { EVENTS_PER_RESPONSE_MAX, SEGMENTS_SEARCHED_MAX } from "./limits.ts";
 import { PastStates } from "./past-states.ts";
 import type { LocatedSegment, LoggedEntry, Segment } from "./segment.ts";
-import type { CachedSegment, SegmentCache } from "./segment-cache.ts";
-import type { Mark } from "./timeline/model.ts";
+import {
+  contains,
+  type HistoryStart,
+  type Indexer,
+  type ListedSegment,
+  LOG_END,
+  LOG_START,
+  Segments,
+} from "./segments.ts";
+import type { LogPosition } from "./timeline/model.ts";
 
 export type PointInTime =
   | { readonly kind: "now" }
@@ -65,19 +74,19 @@ interface EventQuery {
 }
 
 export class HistoryReader {
-  readonly #cache: SegmentCache;
+  readonly segments: Segments;
   /** Ordered by log position, the newest last. */
   readonly #followers: readonly LogFollower[];
-  readonly #past = new PastStates<CachedSegment | MemorySegment>({
-    list: () => this.#segments(),
-    read: (found) => this.#read(found),
+  readonly #past = new PastStates<ListedSegment>({
+    list: () => this.segments.list(),
+    read: (found) => this.segments.read(found),
     segmentEvents: () => this.#newest().segmentEvents(),
   });
   #isPreparing = false;
   #queue: Promise<unknown> = Promise.resolve();
 
-  constructor(cache: SegmentCache, followers: readonly LogFollower[]) {
-    this.#cache = cache;
+  constructor(cache: SegmentCache, followers: readonly LogFollower[], indexer?: Indexer) {
+    this.segments = new Segments(cache, followers, indexer);
     this.#followers = followers;
   }
 
@@ -86,14 +95,17 @@ export class HistoryReader {
     return { state: newest.state, index: newest.index, isNow: true };
   }
 
-  /** Returns null if the point in time is before the retained log. @param read must read the state synchronously */
-  readState<Value>(point: PointInTime, read: (view: StateView) => Value): Promise<Value | null> {
+  /** Returns null if the point in time is not in the retained log. @param read must read the state synchronously */
+  async readState<Value>(point: PointInTime, read: (view: StateView) => Value): Promise<Value | null> {
     const newest = this.#newest();
     if (point.kind === "now" || (point.kind === "index" && point.index >= newest.index))
-      return Promise.resolve(read(this.now()));
-    return this.#enqueue(async () => {
-      const view = await this.#seek(point);
-      return view === null ? null : read(view);
+      return read(this.now());
+    const { index, wall } = positionOf(point, LOG_END);
+    const found = await (point.kind === "index" ? this.#withEntry(index) : this.#withTime(wall));
+    if (found === undefined) return null;
+    return await this.#enqueue(async () => {
+      const past = await this.#past.seek(found, index, wall);
+      return past === null ? null : read({ ...past, isNow: false });
     });
   }
 
@@ -114,15 +126,15 @@ export class HistoryReader {
 
   /** Returns the segment that contains the entry, or null if it is not retained. */
   async segmentAt(index: number): Promise<LocatedSegment | null> {
-    const found = this.#segments().findLast(({ first }) => first <= index);
+    const found = await this.#withEntry(index);
     if (found === undefined) return null;
-    const segment = await this.#read(found);
+    const segment = await this.segments.read(found);
     return segment === null ? null : { segment, first: found.first, last: found.last };
   }
 
   /**
-   * Returns the entries after `from`, limited to the newest `eventsMax` events. Null if `from` is before the retained
-   * log.
+   * Returns the entries after `from`, limited to the newest `eventsMax` events. Null if the log lacks some
+   * of them.
    */
   async slice(from: PointInTime, eventsMax: number): Promise<LogSlice | null> {
     const startIndex = await this.readState(from, ({ index }) => index);
@@ -137,26 +149,16 @@ export class HistoryReader {
       if (events > eventsMax) break;
       if (content !== null) entries.push(content);
     }
+    if (this.segments.missing().some(({ last }) => last > (events > eventsMax ? first : startIndex)))
+      return null;
     const start: PointInTime = events > eventsMax ? { kind: "index", index: first + 1 } : from;
     const snapshot = await this.readState(start, ({ state }) => encodeSnapshot(state));
     return snapshot === null ? null : { snapshot, entries: entries.reverse() };
   }
 
-  /** Returns the oldest segment and the latest state. */
-  span(): { readonly first: CachedSegment | MemorySegment; readonly last: StateView } {
-    const [oldest] = this.#segments();
-    return { first: oldest ?? this.#newest().currentSegment(), last: this.now() };
-  }
-
-  /** Yields the marks of each segment that overlaps the wall times. A segment's marks are oldest first. */
-  async *marksBySegment(
-    from: number,
-    to: number,
-    order: "oldest-first" | "newest-first",
-  ): AsyncGenerator<readonly Mark[]> {
-    const segments = this.#segments().filter(({ wallMin, wallMax }) => wallMax >= from && wallMin <= to);
-    for (const each of order === "oldest-first" ? segments : segments.reverse())
-      yield await this.#marksOf(each);
+  /** Returns the start of the history and the latest state. */
+  span(): { readonly first: HistoryStart; readonly last: StateView } {
+    return { first: this.segments.start() ?? this.#newest().currentSegment(), last: this.now() };
   }
 
   /** Returns the events newest first, and the index back to which the log was searched. */
@@ -165,22 +167,16 @@ export class HistoryReader {
     const ids = about === null ? null : new Set([about, `${this.now().state.clusterId}-${about}`]);
     const cappedLimit = Math.min(limit, EVENTS_PER_RESPONSE_MAX);
     const found: FormattedEvent[] = [];
-    const inRange = [...this.#segments()]
-      .reverse()
-      .filter(
-        (candidate) =>
-          !isBefore(candidate.last, candidate.wallMax, from) &&
-          !isAfter(candidate.first, candidate.wallMin, to),
-      )
-      .slice(0, SEGMENTS_SEARCHED_MAX);
-    let searchedFrom = inRange[0]?.last ?? 0;
-    for (const candidate of inRange) {
+    const period = { from: positionOf(from, LOG_START), to: positionOf(to, LOG_END) };
+    let [searchedFrom, searched] = [0, 0];
+    for await (const candidate of this.segments.newestFirst(period)) {
       searchedFrom = candidate.first;
-      const segment = await this.#read(candidate);
+      const segment = await this.segments.read(candidate);
       if (segment !== null) collectEvents(segment, { ...query, ids, limit: cappedLimit }, found);
       const oldest = found.at(-1);
       if (found.length >= cappedLimit && oldest !== undefined)
         return { events: found, searchedFrom: oldest.index };
+      if (++searched === SEGMENTS_SEARCHED_MAX) break;
     }
     return { events: found, searchedFrom };
   }
@@ -190,9 +186,9 @@ export class HistoryReader {
    * than the range.
    */
   async *#entriesBackTo(startIndex: number): AsyncGenerator<LoggedEntry> {
-    for (const candidate of this.#segments().toReversed()) {
-      if (candidate.last <= startIndex) return;
-      const segment = await this.#read(candidate);
+    const period = { from: { index: startIndex + 1, wall: 0 }, to: LOG_END };
+    for await (const candidate of this.segments.newestFirst(period)) {
+      const segment = await this.segments.read(candidate);
       for (const entry of segment?.entries.toReversed() ?? []) if (entry.index > startIndex) yield entry;
     }
   }
@@ -210,37 +206,26 @@ export class HistoryReader {
     return newest;
   }
 
-  /** Returns the cached and the open segments, oldest first. */
-  #segments(): readonly (CachedSegment | MemorySegment)[] {
-    const open = this.#followers
-      .map((candidate) => candidate.currentSegment())
-      .filter(({ segment }) => segment.entries.length > 0);
-    return [...this.#cache.list(), ...open].sort((a, b) => a.first - b.first);
+  async #withEntry(index: number): Promise<ListedSegment | undefined> {
+    const found = await this.segments.upTo(index);
+    return this.#isMissing(index) ? undefined : found;
   }
 
-  /** Returns null if the segment has been evicted from the cache. */
-  async #read(found: CachedSegment | MemorySegment): Promise<Segment | null> {
-    return "marks" in found ? copySegment(found.segment) : await this.#cache.read(found);
+  async #withTime(wall: number): Promise<ListedSegment | undefined> {
+    for await (const found of this.segments.newestFirst({ from: LOG_START, to: { ...LOG_END, wall } }))
+      return wall > found.wallMax && this.#isMissing(found.last + 1) ? undefined : found;
+    return undefined;
   }
 
-  async #marksOf(found: CachedSegment | MemorySegment): Promise<readonly Mark[]> {
-    return "marks" in found ? found.marks : await this.#cache.marks(found);
-  }
-
-  async #seek(point: Exclude<PointInTime, { kind: "now" }>): Promise<StateView | null> {
-    const found = this.#segments().findLast((candidate) =>
-      point.kind === "index" ? candidate.first <= point.index : candidate.wallMin <= point.ms,
-    );
-    if (found === undefined) return null;
-    const [index, wall] = point.kind === "index" ? [point.index, Infinity] : [Infinity, point.ms];
-    const past = await this.#past.seek(found, index, wall);
-    return past === null ? null : { ...past, isNow: false };
+  #isMissing(index: number): boolean {
+    return this.segments.missing().some((range) => contains(range, index));
   }
 }
 
-/** Copies an open segment, which continues to grow. */
-function copySegment({ anchor, entries }: Segment): Segment {
-  return { anchor, entries: [...entries] };
+/** @param open supplies the coordinate that the point does not have */
+function positionOf(point: PointInTime, open: LogPosition): LogPosition {
+  if (point.kind === "now") return LOG_END;
+  return point.kind === "index" ? { ...open, index: point.index } : { ...open, wall: point.ms };
 }
 
 function collectEvents(

@@ -1,9 +1,11 @@
 // Indexed access to the cluster's state at any point in its log, for the web UI, the CLI and other tools.
 
+export type { CachedSegment } from "./cache/files.ts";
+export { type CacheOptions, SegmentCache } from "./cache/segment-cache.ts";
 export { type ChangeNotification, ChangeTracker } from "./change-tracker.ts";
 export { changedDefinitions } from "./debugger/definitions.ts";
 export { viewTables } from "./debugger/tables.ts";
-export { decodeSegmentAnchor, LogFollower } from "./follower.ts";
+export { decodeSegmentAnchor, LogFollower, type MemorySegment } from "./follower.ts";
 export {
   type HistoryDependencies,
   type HistoryRequest,
@@ -12,8 +14,9 @@ export {
   readsPast,
 } from "./handler.ts";
 export { HistoryReader } from "./history-reader.ts";
-export type { LoggedEntry } from "./segment.ts";
-export { type CachedSegment, oldestSegment, SegmentCache } from "./segment-cache.ts";
+export { withoutKubernetesObjects } from "./kubernetes-objects.ts";
+export type { LoggedEntry, SegmentRange } from "./segment.ts";
+export { contains, type HistoryStart, hasEvents, type Indexer } from "./segments.ts";
 export type { LastChange } from "./timeline/last-change.ts";
 export { nameMatcher } from "./timeline/name-matcher.ts";
 export type { Timeline, TimelineLine } from "./timeline/view.ts";

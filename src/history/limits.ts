@@ -10,16 +10,20 @@ export const SEGMENT_EVENTS_PER_OBJECT = 0.5;
 export const CHECKPOINTS_PER_SEGMENT = 6;
 /** The states that one cursor keeps in memory. With 200,000 tasks, each takes about 10 MB more than the one before. */
 export const CHECKPOINTS_MAX = 24;
-/** The compressed size of the cache. The oldest segments are evicted first; the log's own retention is not affected. */
+/** The compressed size of the cache. What it evicts is rebuilt from the log when a query needs it. */
 export const CACHE_BYTES_MAX = 1_073_741_824;
+/** The compressed files that stay in memory, because the disk has no room for them. */
+export const OVERFLOW_BYTES_MAX = 32 * 1_048_576;
+/** The decoded marks in memory, measured as JSON. The summaries have the same amount again. */
+export const DECODED_MARKS_BYTES_MAX = 16 * 1_048_576;
 /** The uncompressed size of one segment. */
 export const SEGMENT_BYTES_MAX = 1_073_741_824;
-/** In a segment with more marks, repeats are folded, and then the marks are downsampled. Changes do not count. */
-export const MARKS_PER_SEGMENT_MAX = 1_000;
+/** A segment's summary has all of its changes, and this many other marks for the time slider. */
+export const MARKS_SAMPLED_MAX = 20;
+/** The summaries that the time slider reads, spread evenly over its period. */
+export const SUMMARIES_SAMPLED_MAX = 1_000;
 /** One page of the timeline folds about this many marks. */
 export const MARKS_FOLDED_MAX = 20_000;
-/** The task ids and hostnames by which a search finds a folded mark. */
-export const MARK_NAMES_MAX = 32;
 /** The different details or hosts that a folded line names. */
 export const MARK_DETAILS_LISTED_MAX = 5;
 export const MARK_TEXT_CHARACTERS_MAX = 300;
@@ -38,9 +42,6 @@ export const ROWS_PER_RESPONSE_MAX = 1_000;
 export const ROWS_PER_RESPONSE_DEFAULT = 100;
 /** A what-if request simulates at most this many of the newest events, which takes a few seconds. */
 export const WHATIF_EVENTS_MAX = 100_000;
-/** The time and the memory after which its thread is stopped. */
-export const WHATIF_MS_MAX = 60_000;
-export const WHATIF_HEAP_MB_MAX = 2_048;
 /** Further problems of one kind are only counted. */
 export const PROBLEMS_PER_KIND_MAX = 5;
 /** A deployment that takes longer is reported as stuck. Kubernetes' progress deadline has the same default. */

@@ -58,10 +58,7 @@ export interface ReadOptions {
  */
 export async function* readLog(options: ReadOptions): AsyncGenerator<LogRecord, void, undefined> {
   const { disk, directory, compressors = [], from = 0 } = options;
-  const archived = compressors.length === 0 ? [] : (await listArchive(disk, directory)).files;
-  for (const item of archived) if (item.kind === "snapshot") yield archivedSnapshot(item);
-  for (const point of (await listSnapshots(disk, directory)).reverse())
-    yield { kind: "snapshot", file: snapshotPath(directory, point), point, isArchived: false };
+  yield* await listAllSnapshots(options);
   const segments = await listSegmentsWithRetry(disk, directory);
   const first = segments[0]?.sequence ?? Number.POSITIVE_INFINITY;
   const continuity = new ContinuityChecker();
@@ -74,6 +71,21 @@ export async function* readLog(options: ReadOptions): AsyncGenerator<LogRecord, 
   ]);
   for (const item of old.slice(start)) yield* readArchivedSegment(options, item, continuity);
   yield* readSegments(disk, segments.slice(Math.max(0, start - old.length)), continuity);
+}
+
+type SnapshotRecord = Extract<LogRecord, { kind: "snapshot" }>;
+
+/** Lists the snapshots of a log and its archive, oldest first. Reads only the names of files. */
+export async function listAllSnapshots({
+  disk,
+  directory,
+  compressors = [],
+}: ReadOptions): Promise<SnapshotRecord[]> {
+  const archived = compressors.length === 0 ? [] : (await listArchive(disk, directory)).files;
+  const records = archived.filter(({ kind }) => kind === "snapshot").map(archivedSnapshot);
+  for (const point of (await listSnapshots(disk, directory)).reverse())
+    records.push({ kind: "snapshot", file: snapshotPath(directory, point), point, isArchived: false });
+  return records;
 }
 
 /** Returns the position of the last segment whose first index is at most `index`. */
@@ -110,7 +122,7 @@ export async function openSnapshot(
   return SnapshotReader.fromFile(archived.path, inMemoryFile(bytes));
 }
 
-function archivedSnapshot({ path, order, detail }: ArchivedFile): LogRecord {
+function archivedSnapshot({ path, order, detail }: ArchivedFile): SnapshotRecord {
   const point = { index: asIndex(order), term: asTerm(detail) };
   return { kind: "snapshot", file: path, point, isArchived: true };
 }

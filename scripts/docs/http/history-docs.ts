@@ -101,7 +101,7 @@ const VIEW_DOCS: Readonly<Record<string, OperationDoc>> = {
       limit: [INTEGER, "The maximum number of events."],
     },
   }),
-  marks: ok("List notable events for the timeline", UNSPECIFIED, {
+  marks: ok("Sample notable events for the time slider", UNSPECIFIED, {
     query: {
       from: [STRING, "The start time."],
       to: [STRING, "The end time."],

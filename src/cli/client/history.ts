@@ -11,7 +11,7 @@ import type { LogPosition } from "../flags/log-position.ts";
 import type { SourceFlags } from "../flags/log-source.ts";
 import { printNotice } from "../output/terminal.ts";
 import { expectOk, RejectedError } from "./http.ts";
-import { clusterTarget, queryLeader } from "./masters.ts";
+import { clusterTarget, queryLeader, StillLoadingError } from "./masters.ts";
 import { openRecording } from "./recording.ts";
 
 type Query = Readonly<Record<string, string>>;
@@ -79,9 +79,11 @@ async function warnIfUnknown(history: HistoryClient, namespace: string): Promise
 
 function clusterBackend({ master, timeout = LEADER_TIMEOUT_SECONDS_DEFAULT }: HistoryFlags): Backend {
   const get = (view: string, query: Query = {}, seconds = timeout) =>
-    queryLeader(
-      `/tepui/v1/history/${view}?${new URLSearchParams(query)}`,
-      clusterTarget({ master, timeout: seconds }),
+    withProgress(() =>
+      queryLeader(
+        `/tepui/v1/history/${view}?${new URLSearchParams(query)}`,
+        clusterTarget({ master, timeout: seconds }),
+      ),
     );
   return {
     isRecording: false,
@@ -102,6 +104,18 @@ function clusterBackend({ master, timeout = LEADER_TIMEOUT_SECONDS_DEFAULT }: Hi
       };
     },
   };
+}
+
+/** The leader holds each request for a few seconds, so the loop needs no delay. */
+async function withProgress(query: () => Promise<unknown>): Promise<unknown> {
+  for (;;) {
+    try {
+      return await query();
+    } catch (error) {
+      if (!(error instanceof StillLoadingError)) throw error;
+      printNotice(error.message);
+    }
+  }
 }
 
 async function createClient(backend: Backend, at: LogPosition | undefined): Promise<HistoryClient> {

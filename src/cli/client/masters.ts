@@ -1,7 +1,7 @@
 // Requests to masters: finds the leader, and retries while the cluster elects a new one.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { NO_LEADER, OUTCOME_UNKNOWN } from "../../contract/calls/election-errors.ts";
+import { HISTORY_LOADING, NO_LEADER, OUTCOME_UNKNOWN } from "../../contract/calls/election-errors.ts";
 import { currentMembers, knownMasters } from "../../contract/known-masters.ts";
 import {
   AccessDeniedError,
@@ -178,13 +178,17 @@ export function retryOnLeader<T>(
   });
 }
 
-/** A read-only request, retried across leader changes. @throws as `findLeader` and `expectOk` */
+/** A history query is still running. The message has its progress. */
+export class StillLoadingError extends Error {}
+
+/** A read-only request, retried across leader changes. @throws StillLoadingError, or as `findLeader` and `expectOk` */
 export function queryLeader(path: string, target: ClusterTarget, body?: object): Promise<unknown> {
-  return retryOnLeader<unknown>(target, path, { body, timeoutMs: READ_TIMEOUT_MS }, (response) =>
-    response === null || hasLostLeadership(response)
+  return retryOnLeader<unknown>(target, path, { body, timeoutMs: READ_TIMEOUT_MS }, (response) => {
+    if (response?.errorCode === HISTORY_LOADING) throw new StillLoadingError(response.text);
+    return response === null || hasLostLeadership(response)
       ? new Retry("the leader is not responding")
-      : JSON.parse(expectOk(response)),
-  );
+      : JSON.parse(expectOk(response));
+  });
 }
 
 export interface LeaderRequestOptions extends RequestOptions {

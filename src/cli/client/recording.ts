@@ -10,7 +10,8 @@ export async function openRecording(
 ): Promise<OfflineHistory> {
   // Most commands query the running cluster, and should not wait for the state machine to load.
   const { openOfflineHistory } = await import("../../host/log-tools/offline-history.ts");
-  const onProgress = (index: number): void => showProgress(`reading the log: entry ${index}`);
+  const onProgress = (index: number | null): void =>
+    showProgress(index === null ? "" : `reading the log: entry ${index}`);
   const history = await openOfflineHistory(source, { pause, onProgress }).finally(() => showProgress(""));
   for (const message of history.damage) printNotice(message);
   return history;

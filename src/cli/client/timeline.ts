@@ -1,6 +1,7 @@
 // Reads the pages of the web UI's timeline.
 import type { Timeline, TimelineLine } from "../../host/format/timeline-lines.ts";
 import { pushAll } from "../../kernel/lists.ts";
+import { printNotice } from "../output/terminal.ts";
 
 type Query = Readonly<Record<string, string>>;
 
@@ -25,6 +26,9 @@ export async function fetchTimeline(
     const page = (await get("timeline", { ...query, ...paging, limit: `${PAGE_LINES}` })) as Timeline;
     if (page.index === undefined)
       throw new Error("the leader is too old to list events; use the web UI's Timeline, or --log");
+    // Older masters omit the field.
+    for (const { first, last } of page.missing ?? [])
+      printNotice(`this copy of the log lacks entries ${first} to ${last}, so their events are not listed`);
     return page;
   };
   let page = await fetchPage({});

@@ -1,4 +1,4 @@
-// The codes of the 503 responses that an election causes. They tell a client whether it may repeat a write.
+// The codes of the 503 responses of a master. They tell a client whether it may repeat a request.
 
 /** The body of an error in Mesos' APIs is plain text, so its code is in a header. Older masters send none. */
 export const ERROR_CODE_HEADER = "tepui-error-code";
@@ -6,3 +6,5 @@ export const ERROR_CODE_HEADER = "tepui-error-code";
 export const NO_LEADER = "no-leader";
 /** The next leader may or may not commit the request. */
 export const OUTCOME_UNKNOWN = "outcome-unknown";
+/** A history query is still running. The body has its progress, and the same request gets its result later. */
+export const HISTORY_LOADING = "history-loading";

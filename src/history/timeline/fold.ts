@@ -2,7 +2,7 @@
 
 import { groupBy } from "../../kernel/lists.ts";
 import { formatCount } from "../../kernel/text/format-count.ts";
-import { MARK_NAMES_MAX } from "../limits.ts";
+import { MARKS_SAMPLED_MAX } from "../limits.ts";
 import { countOf, type Mark } from "./model.ts";
 import { combineDetails, hostsText } from "./tallies.ts";
 
@@ -35,29 +35,11 @@ export function foldMarks(marks: readonly Mark[]): readonly Mark[] {
     .sort((a, b) => b.index - a.index);
 }
 
-/** Reduces a segment's marks for storage. Unlike the other lists, these are oldest first. */
-export function limitMarks(marks: readonly Mark[], count: number): readonly Mark[] {
-  if (marks.length <= count) return marks;
-  // All changes are kept, because `why` would otherwise name an older one as the last.
+/** Returns all changes and a sample of the other marks, in their order. */
+export function summarizeMarks(marks: readonly Mark[]): readonly Mark[] {
   const others = marks.filter(({ change }) => change === undefined);
-  const sample = downsampleMarks(compactMarks(others.toReversed()).toReversed(), count);
-  return [...marks.filter(({ change }) => change !== undefined), ...sample].sort((a, b) => a.index - b.index);
-}
-
-/** Folds only marks that the same users may view. */
-function compactMarks(marks: readonly Mark[]): readonly Mark[] {
-  const keyOf = (mark: Mark): string => {
-    const { action, by, access, restricted, outage, subject } = mark;
-    const owner = subject.type === "task" ? parentKey(mark) : subject.id;
-    return JSON.stringify([subject.type, owner, action, by, access, restricted, outage]);
-  };
-  return groupRuns(marks, keyOf, BURST_GAP_MS).map((group) => {
-    const { parent, ...merged } = merge(group);
-    const isOfTasks = group.length > 1 && merged.subject.type === "task" && parent !== undefined;
-    return isOfTasks
-      ? { ...merged, subject: parent, action: `task ${merged.action}` }
-      : { ...merged, parent };
-  });
+  const sample = new Set(downsampleMarks(others, MARKS_SAMPLED_MAX));
+  return marks.filter((mark) => mark.change !== undefined || sample.has(mark));
 }
 
 type Group = [Mark, ...Mark[]];
@@ -87,8 +69,7 @@ function merge(group: Group): Mark {
   if (group.length === 1) return newest;
   const count = group.reduce((sum, mark) => sum + countOf(mark), 0);
   const first = group.map(firstOf).reduce((a, b) => (b.index < a.index ? b : a));
-  const names = [...new Set(group.flatMap((mark) => mark.names ?? []))].slice(0, MARK_NAMES_MAX);
-  return { ...newest, ...combineDetails(group, count), names, repeats: { count, first } };
+  return { ...newest, ...combineDetails(group, count), repeats: { count, first } };
 }
 
 /** The workloads that a framework declares have its id and their own names. */

@@ -5,6 +5,7 @@ import type { Inflate } from "../../explain/stores/store-records.ts";
 import { isKubernetes, kubernetesClusterOf } from "../../kernel/built-in/frameworks.ts";
 import type { ClusterState, Framework, Task } from "../../state/model.ts";
 import { findAnyFramework } from "../../state/visibility/acl-objects.ts";
+import { LOG_END, LOG_START } from "../segments.ts";
 import { podReasons } from "../views/pool/kubernetes.ts";
 import type { Subject } from "./model.ts";
 import { ownedCluster, ownerOfTask, workloadsNamed } from "./subjects.ts";
@@ -27,7 +28,7 @@ export async function lastChanges(
 ): Promise<LastChange["changes"]> {
   const select = markSelector(source.filter, { isChangesOnly: true });
   const found: TimelineLine[] = [];
-  for await (const marks of marksBetween(source, { index: 0, wall: 0 }, { index, wall: Infinity }))
+  for await (const marks of marksBetween(source, { from: LOG_START, to: { ...LOG_END, index } }, "summary"))
     for (const mark of select(marks.filter(({ subject }) => matches(subject)))) {
       if (mark.change?.kind !== "operation") return [...found, toDetailedLine(mark)];
       if (found.length === 0) found.push(toDetailedLine(mark));

@@ -86,7 +86,7 @@ export interface Mark extends MarkContent, LogPosition {
   readonly tallies?: Readonly<Record<"detail" | "host", Tally>> & { readonly latest: string | undefined };
 }
 
-/** The most frequent values, each with its count. */
+/** Each value with its count, the most frequent first. */
 export type Tally = readonly (readonly [value: string, count: number])[];
 
 export function markText({ subject, action, by }: MarkContent): string {

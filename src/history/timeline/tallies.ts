@@ -1,5 +1,5 @@
 // Combines the details of folded marks, so that a line does not attribute all of them to the place and cause of one.
-import { MARK_DETAILS_LISTED_MAX, MARK_NAMES_MAX } from "../limits.ts";
+import { MARK_DETAILS_LISTED_MAX } from "../limits.ts";
 import { countOf, type Mark, type Tally } from "./model.ts";
 
 /** @param marks newest first @param total the sum of their counts */
@@ -30,7 +30,7 @@ function tallyOf(marks: readonly Mark[], field: "detail" | "host"): Tally {
   for (const mark of marks)
     for (const [value, count] of mark.tallies?.[field] ?? [[mark[field], countOf(mark)] as const])
       if (value !== undefined) counts.set(value, (counts.get(value) ?? 0) + count);
-  return [...counts].sort(([, a], [, b]) => b - a).slice(0, MARK_NAMES_MAX);
+  return [...counts].sort(([, a], [, b]) => b - a);
 }
 
 function tallyText(tally: Tally, total: number, separator: string): string {

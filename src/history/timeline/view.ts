@@ -1,15 +1,18 @@
-// The `timeline` and `marks` views: the marks that a user may view, searched, folded and paged.
+// The `timeline` view: the marks that a user may view, searched, folded and paged.
 
 import type { ReadFilter } from "../../state/read-filter.ts";
 import type { HistoryReader } from "../history-reader.ts";
 import { MARKS_FOLDED_MAX, MARKS_PER_RESPONSE_MAX } from "../limits.ts";
-import { downsampleMarks, foldMarks, parentKey, REPEAT_GAP_MS, repeatKey } from "./fold.ts";
+import { type ListedSegment, LOG_END, type Period } from "../segments.ts";
+import { foldMarks, parentKey, REPEAT_GAP_MS, repeatKey } from "./fold.ts";
 import { countOf, type LogPosition, type Mark, markText } from "./model.ts";
 import { nameMatcher } from "./name-matcher.ts";
 
 export interface MarkSource {
-  readonly reader: Pick<HistoryReader, "marksBySegment" | "now">;
+  readonly reader: Pick<HistoryReader, "segments" | "now">;
   readonly filter: ReadFilter | null;
+  /** Called with the log index that a search has reached. Throws to cancel the search. */
+  readonly onProgress?: ((index: number) => void) | undefined;
 }
 
 export interface TimelineQuery {
@@ -35,15 +38,15 @@ export async function timelineView(source: MarkSource, query: TimelineQuery) {
   const before = Math.min(query.before, source.reader.now().index);
   const select = markSelector(source.filter, query);
   const earlier = await readPage(
-    marksBetween(source, from, { index: before, wall: to }),
+    marksBetween(
+      source,
+      { from, to: { index: before, wall: to } },
+      query.isChangesOnly ? "summary" : "marks",
+    ),
     query.limit,
     select,
   );
-  const following = await readPage(
-    source.reader.marksBySegment(to, Infinity, "oldest-first"),
-    later,
-    (marks) => select(marks.filter(({ wall }) => wall > to)),
-  );
+  const following = await readPage(marksAfter(source, to), later, select);
   const older = new Map(earlier.beyond.toReversed().map((mark) => [repeatKey(mark), mark.wall]));
   return {
     /** The last log index that was searched. */
@@ -57,20 +60,44 @@ export async function timelineView(source: MarkSource, query: TimelineQuery) {
     /** The `before` of the next page; null at the start of the log. */
     older: earlier.beyond[0]?.index ?? null,
     later: foldMarks(following.marks.toReversed()).map(toDetailedLine),
+    /** The entries of this page that the log lacks, so that their events are not listed. */
+    missing: missingBetween(source, { ...from, index: earlier.beyond[0]?.index ?? from.index }, before),
   };
 }
 
-/** Yields the marks by segment, newest first. Both ends are included. */
+function missingBetween({ reader: { segments } }: MarkSource, from: LogPosition, before: number) {
+  const endOf = (last: number) => segments.list().find(({ first }) => first > last)?.wallMin ?? Infinity;
+  return segments
+    .missing()
+    .filter(({ first, last }) => first <= before && last >= from.index && endOf(last) >= from.wall);
+}
+
+/** Yields the marks by segment, newest first. @param part the summaries are enough to find changes */
 export async function* marksBetween(
-  { reader }: MarkSource,
-  from: LogPosition,
-  to: LogPosition,
+  { reader: { segments }, onProgress }: MarkSource,
+  { from, to }: Period,
+  part: "marks" | "summary",
 ): AsyncGenerator<readonly Mark[]> {
   const isInRange = ({ wall, index }: Mark): boolean =>
     wall >= from.wall && wall <= to.wall && index >= from.index && index <= to.index;
-  for await (const marks of reader.marksBySegment(from.wall, to.wall, "newest-first")) {
-    yield marks.filter(isInRange).reverse();
-    if ((marks[0]?.index ?? Infinity) < from.index) return;
+  for await (const found of segments.newestFirst({ from, to })) {
+    onProgress?.(found.first);
+    yield (await segments.marks(found, part)).filter(isInRange).reverse();
+  }
+}
+
+/** Yields the marks by segment, oldest first. */
+async function* marksAfter(
+  { reader: { segments }, onProgress }: MarkSource,
+  wall: number,
+): AsyncGenerator<readonly Mark[]> {
+  if (wall === Infinity) return;
+  const later: ListedSegment[] = [];
+  for await (const found of segments.newestFirst({ from: { index: 0, wall }, to: LOG_END }))
+    later.push(found);
+  for (const found of later.reverse()) {
+    onProgress?.(found.first);
+    yield (await segments.marks(found, "marks")).filter((mark) => mark.wall > wall);
   }
 }
 
@@ -146,7 +173,7 @@ function searchText(mark: Mark): string {
   return [markText(mark), mark.subject.id, mark.parent?.name, mark.detail, ...(mark.names ?? [])].join(" ");
 }
 
-function toLine(mark: Mark) {
+export function toLine(mark: Mark) {
   const { index, wall, kind, severity, subject, action, by = null, detail = null, repeats } = mark;
   const first = repeats?.first ?? { index, wall };
   const text = markText(mark);
@@ -156,32 +183,4 @@ function toLine(mark: Mark) {
 /** @param mark from a `markSelector` */
 export function toDetailedLine(mark: Mark) {
   return { ...toLine(mark), change: mark.change ?? null };
-}
-
-export interface MarksQuery {
-  readonly from: number;
-  readonly to: number;
-  readonly limit: number;
-  /** Returns the newest marks instead of a sample of the period. */
-  readonly isNewest: boolean;
-}
-
-/** Repeats are not folded, so that the slider shows when each one happened. Oldest first. */
-export async function marksView({ reader, filter }: MarkSource, { from, to, limit, isNewest }: MarksQuery) {
-  const count = Math.min(limit, MARKS_PER_RESPONSE_MAX);
-  const select = markSelector(filter);
-  const isShown = ({ wall, outage }: Mark): boolean =>
-    wall >= from && wall <= to && (outage === undefined || outage.effect === "unreachable");
-  const segments: (readonly Mark[])[] = [];
-  let total = 0;
-  for await (const marks of reader.marksBySegment(from, to, "newest-first")) {
-    const visible = select(marks.filter(isShown));
-    segments.push(visible);
-    total += visible.length;
-    if (isNewest && total >= count) break;
-  }
-  const all = segments.reverse().flat();
-  return {
-    marks: (isNewest ? all.slice(Math.max(0, total - count)) : downsampleMarks(all, count)).map(toLine),
-  };
 }

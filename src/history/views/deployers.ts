@@ -2,21 +2,19 @@
 import type { Mark } from "../timeline/model.ts";
 
 /**
- * @param newestFirst the marks of each log segment, from the newest segment to the oldest
- * @param until the last wall time
+ * @param newestFirst the marks of each log segment
  * @param workloads such as `service /shop/web` and `job /shop/report`
  * @returns the user of each workload that the log has a request for
  */
 export async function findDeployers(
   newestFirst: AsyncIterable<readonly Mark[]>,
-  until: number,
   workloads: readonly string[],
 ): Promise<Readonly<Record<string, string>>> {
   const missing = new Set(workloads.filter((each) => /^(service|job) /.test(each)));
   const deployers: Record<string, string> = {};
   for await (const marks of newestFirst) {
-    for (const mark of marks.toReversed()) {
-      if (mark.by === undefined || mark.wall > until || !isDeployment(mark)) continue;
+    for (const mark of marks) {
+      if (mark.by === undefined || !isDeployment(mark)) continue;
       const workload = `${mark.subject.type} /${mark.subject.name}`;
       if (missing.delete(workload)) deployers[workload] = mark.by;
     }

@@ -207,6 +207,7 @@ export async function runMaster(config: MasterConfig): Promise<RunningMaster> {
     eventCount: () => master.state().eventCount,
     hasRoom: createRoomCheck(dataDirectory),
     index: () => void history.index(),
+    trim: () => history.trim(),
   });
   const stopNetworkFeed = startNetworkFeed({
     master,

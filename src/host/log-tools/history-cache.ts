@@ -1,14 +1,17 @@
 // Reads a log directory into the history's segment cache, resuming after the cached segments.
+import { isDeepStrictEqual } from "node:util";
 import {
   type CachedSegment,
   decodeSegmentAnchor,
   LogFollower,
   type LoggedEntry,
+  type MemorySegment,
   type SegmentCache,
+  withoutKubernetesObjects,
 } from "../../history/index.ts";
 import type { LogEntry } from "../../log/index.ts";
 import { createClusterState } from "../../state/snapshot.ts";
-import { type Damage, entriesFrom, oldestKnownState, stateBefore } from "./log-dir.ts";
+import { type Damage, decodeLogEntry, entriesFrom, oldestKnownState, stateBefore } from "./log-dir.ts";
 
 /** The work between two yields to the event loop. Bytes count too, because one entry can hold thousands of events. */
 const ENTRIES_PER_SLICE = 200;
@@ -16,8 +19,6 @@ const BYTES_PER_SLICE = 256 * 1024;
 
 export interface ReadIntoCacheOptions {
   readonly dataDirectory: string;
-  /** The last entry to read. Defaults to the end of the log. */
-  readonly last?: number;
   /**
    * Yields to the event loop. Rejects if the read was canceled.
    * @param index the last entry read
@@ -36,12 +37,10 @@ export async function readIntoCache(
   cache: SegmentCache,
   options: ReadIntoCacheOptions,
 ): Promise<LogFollower> {
-  const { dataDirectory, last = Number.POSITIVE_INFINITY, pause } = options;
+  const { dataDirectory, pause } = options;
   const { follower: initial, entries } = (await resume(cache, options)) ?? (await startFromOldest(options));
   let follower = initial;
-  let slice = { entries: 0, bytes: 0 };
-  for await (const entry of entries) {
-    if (entry.index > last) break;
+  for await (const entry of inSlices(entries, pause)) {
     if (entry.index <= follower.index) continue;
     if (entry.index > follower.index + 1) {
       // The entries in between are corrupt, so the history restarts at the next snapshot.
@@ -55,13 +54,24 @@ export async function readIntoCache(
     }
     follower.apply(entry);
     if (follower.isSegmentFull()) await flushSegment(cache, follower);
+  }
+  return follower;
+}
+
+/** Calls `pause` between slices of the entries. */
+export async function* inSlices(
+  entries: AsyncIterable<LogEntry>,
+  pause: ReadIntoCacheOptions["pause"],
+): AsyncGenerator<LogEntry> {
+  let slice = { entries: 0, bytes: 0 };
+  for await (const entry of entries) {
+    yield entry;
     slice.entries += 1;
     slice.bytes += entry.payload.length;
     if (slice.entries < ENTRIES_PER_SLICE && slice.bytes < BYTES_PER_SLICE) continue;
     slice = { entries: 0, bytes: 0 };
     await pause(entry.index);
   }
-  return follower;
 }
 
 /** Moves the follower's current segment to the cache. */
@@ -69,9 +79,11 @@ export async function flushSegment(
   cache: SegmentCache,
   follower: LogFollower,
   continues = true,
-): Promise<void> {
-  const { segment, marks, ...location } = follower.cut(continues);
-  if (segment.entries.length > 0) await cache.add(segment, location, marks);
+): Promise<MemorySegment> {
+  const closed = follower.cut(continues);
+  const { segment, marks, ...location } = closed;
+  if (closed.first <= closed.last) await cache.add(segment, location, marks);
+  return closed;
 }
 
 /**
@@ -79,41 +91,42 @@ export async function flushSegment(
  */
 async function resume(
   cache: SegmentCache,
-  { dataDirectory, last, onDamage }: ReadIntoCacheOptions,
+  { dataDirectory, onDamage }: ReadIntoCacheOptions,
 ): Promise<StartPoint | null> {
-  const cached = [...cache.list()];
-  const newest = cached.at(-1);
-  const cachedEnd =
-    newest === undefined || newest.last > (last ?? newest.last) ? null : await endOf(cache, newest);
-  if (cachedEnd !== null) {
-    const entries = entriesFrom(dataDirectory, cachedEnd.end.index, onDamage);
-    const { value: first } = await entries.next();
-    if (first !== undefined && isSame(first, cachedEnd.end)) return { follower: cachedEnd.follower, entries };
+  const newest = cache.list().at(-1);
+  const hasGap = cache.list().some(({ first }, i, all) => i > 0 && all[i - 1]?.last !== first - 1);
+  const follower = newest === undefined || hasGap ? null : await followerAfter(cache, newest);
+  if (newest !== undefined && follower !== null) {
+    const entries = entriesFrom(dataDirectory, newest.last, onDamage);
+    const end = (await cache.read(newest))?.entries.at(-1);
+    if (isSameEntry(end, (await entries.next()).value))
+      return { follower: follower.startCollecting(), entries };
     await entries.return(undefined);
   }
-  await removeAll(cache, cached);
+  await removeAll(cache, cache.list());
   return null;
 }
 
-/** Returns a segment's last entry and a follower positioned after it, or null if the segment is unreadable. */
-async function endOf(
-  cache: SegmentCache,
-  location: CachedSegment,
-): Promise<{ readonly follower: LogFollower; readonly end: LoggedEntry } | null> {
-  const segment = await cache.read(location);
-  const end = segment?.entries.at(-1);
-  if (segment === null || end === undefined) return null;
+/** Returns null if the segment is unreadable. */
+export async function followerAfter(cache: SegmentCache, cached: CachedSegment): Promise<LogFollower | null> {
+  const segment = await cache.read(cached);
+  if (segment === null) return null;
   try {
-    const follower = new LogFollower(decodeSegmentAnchor(segment), location.first - 1);
+    const follower = new LogFollower(decodeSegmentAnchor(segment), cached.first - 1);
     for (const entry of segment.entries) follower.apply(entry);
-    return { follower: follower.startCollecting(), end };
+    follower.index = cached.last;
+    return follower;
   } catch {
     return null;
   }
 }
 
-function isSame(a: LoggedEntry, b: LoggedEntry): boolean {
-  return a.index === b.index && Buffer.compare(a.payload, b.payload) === 0;
+/** Compares the decoded entries, because the cache omits Kubernetes' objects. */
+export function isSameEntry(cached: LoggedEntry | undefined, logged: LoggedEntry | undefined): boolean {
+  if (cached === undefined || logged === undefined || cached.index !== logged.index) return false;
+  if (Buffer.compare(cached.payload, logged.payload) === 0) return true;
+  const content = decodeLogEntry(logged);
+  return content !== null && isDeepStrictEqual(decodeLogEntry(cached), withoutKubernetesObjects(content));
 }
 
 async function startFromOldest({ dataDirectory, onDamage }: ReadIntoCacheOptions): Promise<StartPoint> {
@@ -128,6 +141,6 @@ async function oldestFollower(dataDirectory: string, from?: number): Promise<Log
   return new LogFollower(state, start).startCollecting();
 }
 
-async function removeAll(cache: SegmentCache, segments: readonly CachedSegment[]): Promise<void> {
+export async function removeAll(cache: SegmentCache, segments: readonly CachedSegment[]): Promise<void> {
   for (const each of segments) await cache.remove(each);
 }

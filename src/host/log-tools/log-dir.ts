@@ -11,6 +11,7 @@ import {
   type LogEntry,
   type LogPoint,
   type LogRecord,
+  listAllSnapshots,
   type ReadOptions,
   readLog,
 } from "../../log/index.ts";
@@ -64,9 +65,14 @@ export type EffectiveRecord = Damage | { readonly kind: "entry"; readonly entry:
  * Yields the entries that were not overwritten by a later leader, in ascending order. It reads the directory twice and
  * omits entries appended in between.
  * @param from where to start reading; some earlier entries may be included
+ * @param until where reading may stop; some later entries may be included
  */
-export async function* effectiveEntries(dataDirectory: string, from = 0): AsyncGenerator<EffectiveRecord> {
-  const positions = new Set(await effectivePositions(dataDirectory, from));
+export async function* effectiveEntries(
+  dataDirectory: string,
+  from = 0,
+  until = Infinity,
+): AsyncGenerator<EffectiveRecord> {
+  const positions = new Set(await effectivePositions(dataDirectory, from, until));
   let position = 0;
   for await (const record of logRecords(dataDirectory, from)) {
     if (record.kind === "damage") yield record;
@@ -83,6 +89,21 @@ export async function* entriesFrom(
   for await (const record of effectiveEntries(dataDirectory, first))
     if (record.kind === "damage") onDamage?.(record);
     else if (record.entry.index >= first) yield record.entry;
+}
+
+/** Yields the entries from `first` to `last`, and stops at a gap. Its cost does not depend on the length of the log. */
+export async function* entriesBetween(
+  dataDirectory: string,
+  first: number,
+  last: number,
+): AsyncGenerator<LogEntry> {
+  let next = first;
+  for await (const record of effectiveEntries(dataDirectory, first, last)) {
+    if (record.kind === "damage" || record.entry.index < first) continue;
+    if (record.entry.index !== next++) return;
+    yield record.entry;
+    if (next > last) return;
+  }
 }
 
 /**
@@ -108,7 +129,7 @@ export async function entriesBefore(
  * confirms. An entry with a snapshot's index and term is confirmed, as are all before it (Raft paper, Log Matching
  * Property).
  */
-async function effectivePositions(dataDirectory: string, from: number): Promise<number[]> {
+async function effectivePositions(dataDirectory: string, from: number, until: number): Promise<number[]> {
   const effective: { readonly index: number; readonly term: number; readonly position: number }[] = [];
   const snapshots: LogPoint[] = [];
   const isConfirmed = ({ index, term }: { index: number; term: number }): boolean =>
@@ -120,6 +141,7 @@ async function effectivePositions(dataDirectory: string, from: number): Promise<
     if (record.kind !== "entry") continue;
     while ((effective.at(-1)?.index ?? 0) >= record.entry.index) effective.pop();
     effective.push({ index: record.entry.index, term: record.entry.term, position: position++ });
+    if (record.entry.index >= until && isConfirmed(record.entry)) break;
   }
   return effective.map((each) => each.position);
 }
@@ -171,9 +193,17 @@ export async function snapshotsBefore(dataDirectory: string, index: number): Pro
   return snapshots.sort((a, b) => b.index - a.index);
 }
 
+/** Returns the snapshots of the log and its archive, oldest first. */
+export async function snapshotPoints(dataDirectory: string): Promise<readonly LogPoint[]> {
+  return (await listAllSnapshots(readOptions(dataDirectory)))
+    .map(({ point }) => point)
+    .sort((a, b) => a.index - b.index);
+}
+
 /** Loads the newest intact snapshot. An older one gives the same state if the entries in between are retained. */
-async function newestStateBefore(dataDirectory: string, index: number) {
-  for (const snapshot of await snapshotsBefore(dataDirectory, index)) {
+export async function newestStateBefore(dataDirectory: string, index: number) {
+  const snapshots = (await snapshotPoints(dataDirectory)).filter((point) => point.index < index);
+  for (const snapshot of snapshots.reverse()) {
     try {
       return { snapshot, state: stateFromSnapshot(await snapshotContent(dataDirectory, snapshot)) };
     } catch (error) {

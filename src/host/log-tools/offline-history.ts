@@ -9,7 +9,6 @@ import {
   type HistoryResponse,
   handleHistoryRequest,
   type LoggedEntry,
-  SegmentCache,
 } from "../../history/index.ts";
 import { DirInUse } from "../lock/dir-in-use.ts";
 import { lockDir } from "../lock/dir-lock.ts";
@@ -17,11 +16,12 @@ import type { LogSpan } from "../log-position/resolve.ts";
 import { openCacheDir, openTempDir, type WorkDir } from "../log-source/cache.ts";
 import { spanOf } from "../log-source/locate.ts";
 import { type LogSource, openLogSource } from "../log-source/open.ts";
-import { compressors } from "../node/compression.ts";
 import { createNodeDisk } from "../node/disk.ts";
 import { historyQueryHelpers } from "../read-replica/query-helpers.ts";
+import { openHistoryCache } from "./cache-room.ts";
 import { readIntoCache } from "./history-cache.ts";
 import { describeDamage, HISTORY_DIR } from "./log-dir.ts";
+import { LogIndexer } from "./log-indexer.ts";
 
 export interface OfflineHistory extends LogSource {
   readonly log: DebugLog;
@@ -40,8 +40,8 @@ export interface OfflineHistory extends LogSource {
 export interface OfflineHistoryOptions {
   /** Yields to the event loop. Rejects if the operation was canceled. */
   readonly pause: () => Promise<void>;
-  /** Called periodically with the index that has been read. */
-  readonly onProgress: (index: number) => void;
+  /** Called periodically with the index that has been read, and with null when a query has finished reading. */
+  readonly onProgress: (index: number | null) => void;
 }
 
 /** @throws as `openLogSource` */
@@ -69,19 +69,23 @@ async function readHistory(
   indexDir: string,
   { pause, onProgress }: OfflineHistoryOptions,
 ): Promise<OfflineHistory> {
-  const disk = createNodeDisk(join(indexDir, HISTORY_DIR));
-  await disk.makeDirectory("");
-  const cache = await SegmentCache.open(disk, compressors());
+  const directory = join(indexDir, HISTORY_DIR);
+  await createNodeDisk(directory).makeDirectory("");
+  const cache = await openHistoryCache(directory);
   const damage = new Set<string>();
-  const follower = await readIntoCache(cache, {
+  const options = {
     dataDirectory: source.dataDirectory,
-    onDamage: (each) => damage.add(describeDamage(each)),
-    async pause(index) {
+    async pause(index: number) {
       onProgress(index);
       await pause();
     },
+    onIdle: () => onProgress(null),
+  };
+  const follower = await readIntoCache(cache, {
+    ...options,
+    onDamage: (each) => damage.add(describeDamage(each)),
   });
-  const historyReader = new HistoryReader(cache, [follower]);
+  const historyReader = new HistoryReader(cache, [follower], new LogIndexer(cache, options));
   const log = toDebugLog(historyReader, pause);
   const first = { index: log.first, wall: historyReader.span().first.wallMin };
   return {

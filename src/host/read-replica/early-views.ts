@@ -1,14 +1,12 @@
 // The two views that the web UI's first page needs, for the seconds in which the read replica loads its state. The leader
-// serves them from its running counts and from the names of the history cache's files.
-import { readdir } from "node:fs/promises";
-import { join } from "node:path";
+// serves them from its running counts and from the history cache.
 import type { HistoryResponse } from "../../api/types.ts";
-import { type HistoryRequest, oldestSegment, overviewFrom, type Totals } from "../../history/index.ts";
+import { type HistoryRequest, overviewFrom, type Totals } from "../../history/index.ts";
 import type { ClusterCounts } from "../../master/metrics/cluster-counts.ts";
 import type { Scalar } from "../../master/metrics/scalar-sums.ts";
 import type { Master } from "../../master/types.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { HISTORY_DIR } from "../log-tools/log-dir.ts";
+import { loadHistoryStart } from "./history-start.ts";
 
 /** Null if only the replica can respond. The counts cover the whole cluster, so a restricted reader gets none. */
 export async function earlyView(
@@ -44,7 +42,7 @@ export function totalsOf({ frameworks }: ClusterState, { agents, tasks }: Cluste
 }
 
 async function span(master: Master, dataDirectory: string): Promise<object | null> {
-  const oldest = oldestSegment(await readdir(join(dataDirectory, HISTORY_DIR)).catch(() => []));
+  const oldest = await loadHistoryStart(dataDirectory);
   if (oldest === null) return null;
   return {
     first: { index: oldest.first, time: oldest.wallMin },

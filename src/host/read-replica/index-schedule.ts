@@ -20,14 +20,30 @@ export interface IndexScheduleOptions {
   /** Whether the machine has memory and disk space to spare. */
   hasRoom(): boolean;
   index(): void;
+  /** Shrinks the cache if its disk is nearly full. Must not reject. */
+  trim(): Promise<void>;
 }
 
 /** @returns a function that stops the schedule */
-export function scheduleIndexing({ clock, eventCount, hasRoom, index }: IndexScheduleOptions): () => void {
+export function scheduleIndexing({
+  clock,
+  eventCount,
+  hasRoom,
+  index,
+  trim,
+}: IndexScheduleOptions): () => void {
   const timers = new TimerGroup(clock);
   let indexed = { events: 0, at: Number.NEGATIVE_INFINITY };
   let quiet = { events: eventCount(), since: clock.monotonicMs() };
   let dueSince: number | null = null;
+  let isTrimming = false;
+  timers.every(CHECK_MS, () => {
+    if (isTrimming) return;
+    isTrimming = true;
+    void trim().then(() => {
+      isTrimming = false;
+    });
+  });
   timers.every(CHECK_MS, () => {
     const [events, now] = [eventCount(), clock.monotonicMs()];
     if (events - quiet.events >= QUIET_EVENTS_MAX) quiet = { events, since: now };

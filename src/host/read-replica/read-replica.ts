@@ -1,5 +1,6 @@
 // Manages a master's read replica: a thread that follows the log and serves large lists, operator events and history
 // queries. It holds a second copy of the state and applies every entry again, so it runs only while clients use it.
+import { join } from "node:path";
 import { Worker } from "node:worker_threads";
 import { PageReceiver, type TransferredResponse } from "../../api/lists/page-transfer.ts";
 import type { Feed, HistoryResponse, HistoryService, ListRequest, ReadReplica } from "../../api/types.ts";
@@ -10,6 +11,8 @@ import { errorStack } from "../../kernel/errors.ts";
 import { asIndex } from "../../kernel/ids.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import type { Master } from "../../master/types.ts";
+import { trimHistoryCache } from "../log-tools/cache-room.ts";
+import { HISTORY_DIR } from "../log-tools/log-dir.ts";
 import type { LoggingOptions } from "../logging/pino-logger.ts";
 import { earlyView } from "./early-views.ts";
 
@@ -21,6 +24,8 @@ export interface ReplicaThreadData {
 
 export type ToThread =
   | { readonly kind: "query"; readonly id: number; readonly query: HistoryRequest }
+  /** Gets a response when the whole log has been indexed. */
+  | { readonly kind: "index"; readonly id: number }
   /** Cancels a query. */
   | { readonly kind: "cancel"; readonly id: number }
   | {
@@ -76,6 +81,8 @@ export interface HostReadReplica extends ReadReplica, HistoryService {
   follow(listener: (notification: ChangeNotification) => void, onExit: () => void): () => void;
   /** Brings the history cache up to date. A thread that this starts stops afterwards, unless a client has used it. */
   index(): Promise<void>;
+  /** Shrinks the history cache if its disk is nearly full, without starting the thread. Logs a failure. */
+  trim(): Promise<void>;
   stop(): Promise<void>;
 }
 
@@ -120,12 +127,15 @@ export function createReadReplica(data: ReplicaThreadData, master: Master, logge
     async index() {
       const wasRunning = thread !== null;
       const [used, usesBefore] = [ensureThread(), uses];
-      // A query about the past gets a 503 while the log is being read.
-      while (thread === used && (await used.query({ path: "span", query: {} })).status === 503);
+      await used.index();
       if (wasRunning || uses > usesBefore || thread !== used) return;
       thread = null;
       await used.stop();
     },
+    trim: () =>
+      trimHistoryCache(join(data.dataDirectory, HISTORY_DIR)).catch((error: unknown) =>
+        logger.error("history.failed", { path: HISTORY_DIR, error }),
+      ),
     // The replica may learn of a commit before the main thread does.
     asOf: () => Math.max(master.status().commitIndex, thread?.notifiedIndex ?? 0),
     follow(listener, onExit) {
@@ -217,6 +227,12 @@ class ReplicaThread {
       this.#post({ kind: "query", id, query });
       if (signal?.aborted === true) this.#post({ kind: "cancel", id });
     });
+  }
+
+  index(): Promise<unknown> {
+    const id = ++this.#lastId;
+    this.#post({ kind: "index", id });
+    return new Promise((resolve) => void this.#waiting.set(id, resolve));
   }
 
   follow(isFollowed: boolean): void {

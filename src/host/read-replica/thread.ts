@@ -22,6 +22,7 @@ import type { ListHandler } from "./list-handler.ts";
 import { LogHistory } from "./log-history.ts";
 import { historyQueryHelpers } from "./query-helpers.ts";
 import type { FromThread, PostMessage, ReplicaThreadData, ToThread } from "./read-replica.ts";
+import { ABANDONED, type QueryControl, SlowQueries } from "./slow-queries.ts";
 
 /**
  * New entries are fetched for each query, and at least this often, because the master retains them only briefly.
@@ -32,8 +33,8 @@ const FETCH_MS = 1_000;
 const NOTIFY_MS = 100;
 /** The fetch interval while an operator is subscribed to events. Milliseconds. */
 const EVENT_FETCH_MS = 20;
-/** How long a history query waits for the old log to be read. Milliseconds. */
-const HISTORY_TIMEOUT_MS = 15_000;
+/** How long the indexing of old entries may delay a query that does not need them. Milliseconds. */
+const TURN_MS = 3_000;
 /** How long a list request waits for the replica to catch up before it falls back to the main thread. Milliseconds. */
 const LIST_TIMEOUT_MS = 1_000;
 const LIST_POLL_MS = 10;
@@ -42,8 +43,6 @@ const CACHED_RESPONSES_MAX = 100;
 /** The log directory may change while the state is read from it, so the read is retried. */
 const STATE_READ_ATTEMPTS_MAX = 5;
 const STATE_READ_RETRY_MS = 200;
-const NOT_READ_YET = { status: 503, value: "The log is still being read; try again shortly" };
-const ABANDONED = { status: 503, value: "The query was canceled; try again" };
 
 assert(parentPort !== null, "this module must run in a worker thread");
 const port = parentPort;
@@ -58,6 +57,7 @@ const ready = new Promise<LogFollower>((resolve) => {
   resolveReady = resolve;
 });
 let history: Promise<LogHistory> | null = null;
+let slowQueries: SlowQueries | null = null;
 let lists: Promise<ListHandler> | null = null;
 let eventStreams: EventStreamHandler | null = null;
 /** The ids of the requests that subscribe to operator events. */
@@ -80,22 +80,25 @@ port.on("message", (message: ToThread) => {
   else if (message.kind === "unsubscribe") unsubscribe(message.id);
   else if (message.kind === "cancel") activeQueries.delete(message.id);
   else if (message.kind === "follow") isFollowed = message.isFollowed;
+  else if (message.kind === "index") void indexAll(message.id);
   else void reply(message.id, message.query);
 });
 
 async function reply(id: number, query: HistoryRequest): Promise<void> {
   activeQueries.add(id);
-  const response = await runQuery(query, () => activeQueries.has(id)).catch((error: unknown) => {
-    logger.error("history.failed", { path: query.path, error });
-    return { status: 500, value: "The history could not be read; see the master's log for details" };
-  });
+  const response: HistoryResponse = await runQuery(query, () => activeQueries.has(id)).catch(
+    (error: unknown) => {
+      logger.error("history.failed", { path: query.path, error });
+      return { status: 500, value: "The history could not be read; see the master's log for details" };
+    },
+  );
   activeQueries.delete(id);
   // The main thread forwards the body unchanged.
   const body = typeof response.value === "string" ? response.value : JSON.stringify(response.value);
   port.postMessage({
     kind: "response",
     id,
-    response: { status: response.status, body },
+    response: { status: response.status, body, ...(response.errorCode && { errorCode: response.errorCode }) },
   } satisfies FromThread);
   hasTimeSlider ||= query.path === "marks" && response.status === 200;
   if (hasTimeSlider) await prepareRecentPast();
@@ -109,42 +112,75 @@ async function prepareRecentPast(): Promise<void> {
   }
 }
 
-async function runQuery(query: HistoryRequest, isActive: () => boolean): Promise<HistoryResponse> {
-  const first = await ready;
+function openHistory(): Promise<LogHistory> {
   // Store the promise, so that concurrent first queries do not each read the history into the same directory.
-  history ??= LogHistory.open(dataDirectory, first);
-  const logHistory = await history;
-  const historyReader = logHistory.reader;
+  history ??= ready.then((first) => LogHistory.open(dataDirectory, first, { logger }));
+  return history;
+}
+
+async function indexAll(id: number): Promise<void> {
+  await openHistory().then(
+    (logHistory) => logHistory.readPast(),
+    (error: unknown) => logger.error("history.failed", { error }),
+  );
+  port.postMessage({ kind: "response", id, response: { status: 200, body: "" } } satisfies FromThread);
+}
+
+async function runQuery(query: HistoryRequest, isActive: () => boolean): Promise<HistoryResponse> {
+  const logHistory = await openHistory();
   await catchUp();
-  const isAvailable = !readsPast(query) || (await waitForPast(logHistory));
-  if (!isAvailable) return NOT_READ_YET;
+  if (!readsPast(query)) return isActive() ? await queryCurrentState(logHistory.reader, query) : ABANDONED;
+  // A simulation has its own timeout.
+  if (query.path === "whatif")
+    return await queryPast(logHistory, query, { isWanted: isActive, onProgress: () => undefined });
+  slowQueries ??= new SlowQueries(() => logHistory.position);
+  return await slowQueries.run(JSON.stringify(query), isActive, (control) =>
+    queryPast(logHistory, query, control),
+  );
+}
+
+async function queryPast(
+  logHistory: LogHistory,
+  query: HistoryRequest,
+  { isWanted, onProgress }: QueryControl,
+): Promise<HistoryResponse> {
+  const { reader } = logHistory;
+  // The first read of the past starts by encoding the state. Yield, so that queries about the present go first.
+  await immediately();
+  await logHistory.openPast();
+  const indexing = logHistory.readPast();
+  // The slider draws only what has been indexed.
+  if (query.path === "marks") await Promise.race([indexing, pause(TURN_MS, null, { ref: false })]);
   if (query.query.at === undefined)
-    return isActive() ? await queryCurrentState(historyReader, query) : ABANDONED;
+    return isWanted() ? await queryCurrentState(reader, query, onProgress) : ABANDONED;
   // Yield first, to receive pending cancellations.
   const queued = historyQueue
     .then(() => immediately())
-    .then(() => (isActive() ? handleHistoryRequest(historyReader, query, historyQueryHelpers) : ABANDONED));
-  historyQueue = queued.catch(() => undefined);
+    .then(() =>
+      isWanted() ? handleHistoryRequest(reader, query, historyQueryHelpers, onProgress) : ABANDONED,
+    );
+  historyQueue = Promise.race([
+    queued.catch(() => undefined),
+    historyQueue.then(() => pause(TURN_MS, null, { ref: false })),
+  ]);
   return await queued;
 }
 
-/** Returns false on timeout. */
-async function waitForPast(logHistory: LogHistory): Promise<boolean> {
-  // The first read of the past starts by encoding the state. Yield, so that queries about the present go first.
-  await immediately();
-  return await Promise.race([logHistory.readPast(), pause(HISTORY_TIMEOUT_MS, false, { ref: false })]);
-}
-
 /** Every open web UI refetches after a change, so responses are cached for the current state. */
-function queryCurrentState(historyReader: HistoryReader, query: HistoryRequest): Promise<HistoryResponse> {
+function queryCurrentState(
+  historyReader: HistoryReader,
+  query: HistoryRequest,
+  onProgress?: QueryControl["onProgress"],
+): Promise<HistoryResponse> {
   const { index } = historyReader.now();
   if (responseCache.index !== index || responseCache.responses.size >= CACHED_RESPONSES_MAX)
     responseCache = { index, responses: new Map() };
   const key = JSON.stringify(query);
-  const cached =
-    responseCache.responses.get(key) ?? handleHistoryRequest(historyReader, query, historyQueryHelpers);
-  responseCache.responses.set(key, cached);
-  return cached;
+  const run = () => handleHistoryRequest(historyReader, query, historyQueryHelpers, onProgress);
+  // Another client may cancel the search that it has started.
+  const response = responseCache.responses.get(key)?.catch(run) ?? run();
+  responseCache.responses.set(key, response);
+  return response;
 }
 
 async function list({

@@ -119,7 +119,7 @@ test("reads only the requested part of a long log", async () => {
 test("reloads cached segments, and skips corrupt ones", async () => {
   const entries = sampleLog();
   await createHistoryReader(entries, 4);
-  const names = (await readdir(dir)).filter((name) => !name.endsWith(".marks"));
+  const names = (await readdir(dir)).filter((name) => name.endsWith(".entries"));
   await writeFile(join(dir, names[1] ?? ""), "not a segment");
   const cache = await SegmentCache.open(createNodeDisk(dir), compressors());
   const state = replay(undefined, entries);
@@ -140,14 +140,19 @@ test("removes temporary files and other versions' segments, but not unrelated fi
   expect(await readdir(dir)).toEqual(["notes.txt"]);
 });
 
-test("drops the segments after a gap", async () => {
+test("keeps the segments after a gap", async () => {
   await createHistoryReader(sampleLog(), 4);
   const before = await SegmentCache.open(createNodeDisk(dir), compressors());
   const [, second] = before.list();
   await before.remove(assertDefined(second, "there are several segments"));
   const after = await SegmentCache.open(createNodeDisk(dir), compressors());
-  expect(after.list().map(({ first }) => first)).toEqual([1]);
-  expect((await readdir(dir)).filter((name) => !name.endsWith(".marks"))).toHaveLength(1);
+  expect(
+    after
+      .list()
+      .map(({ first }) => first)
+      .slice(0, 3),
+  ).toEqual([1, 9, 13]);
+  expect((await readdir(dir)).filter((name) => name.endsWith(".entries"))).toHaveLength(before.list().length);
 });
 
 test("routes requests to views by path", async () => {

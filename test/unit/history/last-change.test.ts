@@ -1,12 +1,14 @@
 // Tests the last change of each kind of workload, and who may read its values.
 import { expect, test } from "vitest";
 import type { LastChange } from "../../../src/history/index.ts";
-import { MARK_FIELDS_MAX, MARKS_PER_SEGMENT_MAX } from "../../../src/history/limits.ts";
+import { MARK_FIELDS_MAX } from "../../../src/history/limits.ts";
 import { lastChangeLines } from "../../../src/host/format/timeline-lines.ts";
 import { asId } from "../../../src/kernel/ids.ts";
 import type { Reader } from "../../../src/state/read-filter.ts";
 import { PreemptingCluster } from "../state/support/preempting-cluster.ts";
 import { crash, deploy, follow, member, write } from "./recorded-work.ts";
+
+const MANY_MARKS = 1_000;
 
 async function lastChange(cluster: PreemptingCluster, subject: string, reader?: Reader, query = {}) {
   const last = await (await follow(cluster, Infinity)).get<LastChange>(
@@ -128,10 +130,10 @@ test("limits the fields of a change, and keeps the part of a long value that dif
   expect(lines.slice(MARK_FIELDS_MAX + 1)).toEqual(["and 2 more fields"]);
 });
 
-test("a segment with too many marks keeps every change, and changes are not folded", async () => {
+test("a segment with many marks keeps every change, and changes are not folded", async () => {
   const cluster = new PreemptingCluster();
   for (const mem of [1, 2, 3]) write(cluster, "jobs", { "job/report": { run: { mem } } });
-  for (let i = 0; i < MARKS_PER_SEGMENT_MAX; i++) crash(cluster, `/s${i}`, `t${i}`);
+  for (let i = 0; i < MANY_MARKS; i++) crash(cluster, `/s${i}`, `t${i}`);
   expect(await (await follow(cluster, Infinity)).lines({ changes: "true" })).toEqual([
     "report job changed",
     "report job changed",

@@ -2,12 +2,15 @@
 
 import { expect, test } from "vitest";
 import type { MemberRole } from "../../../src/access/namespaces.ts";
+import { fetchTimeline } from "../../../src/cli/client/timeline.ts";
 import type { Timeline } from "../../../src/history/index.ts";
-import { COMPARED_ROWS_MAX, MARKS_PER_SEGMENT_MAX } from "../../../src/history/limits.ts";
+import { COMPARED_ROWS_MAX } from "../../../src/history/limits.ts";
 import type { Comparison } from "../../../src/history/timeline/compare.ts";
 import { skipAt, withSkip } from "../../../src/kernel/declarations/skips.ts";
 import { demand, PreemptingCluster } from "../state/support/preempting-cluster.ts";
 import { crash, deploy, follow, member, write } from "./recorded-work.ts";
+
+const MANY_MARKS = 1_000;
 
 test("describes a service's changes, folds its crashes and hides them from other namespaces", async () => {
   const cluster = new PreemptingCluster();
@@ -39,12 +42,12 @@ test("describes a service's changes, folds its crashes and hides them from other
 test.each([
   [12, () => "status 3", "on b: status 3 (6 times); on a: status 3 (6 times)"],
   [12, (i: number) => `port ${i}`, "on b (6 times), a (6 times); the latest: on b: port 11"],
-  [MARKS_PER_SEGMENT_MAX + 20, () => "status 3", "on b: status 3 (510 times); on a: status 3 (510 times)"],
+  [MANY_MARKS + 20, () => "status 3", "on b: status 3 (510 times); on a: status 3 (510 times)"],
 ])("a line of %i crashes has the place and cause of each", async (count, messageOf, detail) => {
   const cluster = new PreemptingCluster();
   for (let i = 0; i < count; i++)
     crash(cluster, "/web", `web.${i}`, { host: "ab"[i % 2], message: messageOf(i) });
-  const { lines } = await follow(cluster, MARKS_PER_SEGMENT_MAX + 10);
+  const { lines } = await follow(cluster, MANY_MARKS + 10);
   expect(await lines({ search: "web" })).toEqual([`web crashed ×${count} (${detail})`]);
 });
 
@@ -212,14 +215,33 @@ test("says when a line's repeats began on an older page", async () => {
   expect(await newest("9")).toMatchObject({ action: "crashed", count: 2, hasEarlier: false });
 });
 
-test("a segment with too many marks keeps the count of a crash loop and the deployment before it", async () => {
+test("a segment with many marks keeps the count of a crash loop and the deployment before it", async () => {
   const cluster = new PreemptingCluster();
   deploy(cluster, "/web", "a", {});
-  for (let i = 0; i < MARKS_PER_SEGMENT_MAX; i++) crash(cluster, "/web", `web.${i}`);
+  for (let i = 0; i < MANY_MARKS; i++) crash(cluster, "/web", `web.${i}`);
   expect(await (await follow(cluster, Infinity)).lines({ search: "web" })).toEqual([
-    `web crashed ×${MARKS_PER_SEGMENT_MAX} (on host-1: status 3)`,
+    `web crashed ×${MANY_MARKS} (on host-1: status 3)`,
     "web created by ci (2 instances)",
   ]);
+});
+
+test("lists and counts are exact among many other marks, and the slider says when it samples", async () => {
+  const cluster = new PreemptingCluster();
+  for (let i = 0; i < 1_200; i++) {
+    crash(cluster, `/bank/s${i}`, `t${i}`);
+    if (i % 60 !== 0) continue;
+    crash(cluster, "/shop/backup", `backup.${i}`);
+    cluster.wait(120_000);
+  }
+  const { get, lines } = await follow(cluster, Infinity);
+  expect(await lines({ search: "backup" })).toEqual(["shop/backup crashed ×20 (on host-1: status 3)"]);
+  const { lines: all } = await fetchTimeline(get, { problems: "true", search: "crashed" });
+  expect(all.reduce((sum, { count }) => sum + count, 0)).toBe(1_220);
+  expect(await get("marks", { limit: "100" })).toMatchObject({ isSample: true, marks: { length: 100 } });
+  expect(await get("marks", { limit: "100" }, member("shop"))).toMatchObject({
+    isSample: false,
+    marks: { length: 21 },
+  });
 });
 
 test("finds raw events by a service's name, and summarizes them without JSON", async () => {

@@ -21,6 +21,8 @@ export interface TimeRange {
   readonly from: number;
   readonly to: number;
   readonly marks: readonly Mark[];
+  /** The period has more events than `marks`. */
+  readonly isSample: boolean;
   /** False until the bounds of the log have loaded. `from` is meaningless before that. */
   readonly isLoaded: boolean;
 }
@@ -35,11 +37,15 @@ export function useTimeRange(rangeMs: number): TimeRange {
   const first = span?.first.time ?? to;
   const from = Math.min(rangeMs === 0 ? first : Math.max(first, to - rangeMs), to - 1);
   const marksFrom = rangeMs === 0 ? "" : String(Math.floor(from / MINUTE_MS) * MINUTE_MS);
-  const { data } = useHistoryQuery<{ marks: Mark[] }>("marks", { limit: "200", from: marksFrom }, true);
+  const { data } = useHistoryQuery<{ marks: Mark[]; isSample?: boolean }>(
+    "marks",
+    { limit: "200", from: marksFrom },
+    true,
+  );
   // One log entry can hold the same mark several times.
   const distinct = new Map(data?.marks.map((mark) => [`${mark.index}-${mark.text}`, mark]));
   const marks = [...distinct.values()].filter(({ wall }) => wall >= from && wall <= to);
-  return { from, to, marks, isLoaded: span !== null };
+  return { from, to, marks, isSample: data?.isSample === true, isLoaded: span !== null };
 }
 
 export interface TimelineProps {
@@ -56,7 +62,12 @@ const THUMB_PX = 16;
 /** The pointer snaps to a mark within this fraction of the timeline's width. */
 const SNAP_DISTANCE = 0.012;
 
-export function Timeline({ range: { from, to, marks, isLoaded }, selected, position, seek }: TimelineProps) {
+export function Timeline({
+  range: { from, to, marks, isSample, isLoaded },
+  selected,
+  position,
+  seek,
+}: TimelineProps) {
   const [hovered, setHovered] = useState<Mark | null>(null);
   const fractionOf = ({ wall }: Mark): number => (wall - from) / (to - from);
   const findNearestMark = ({ clientX, currentTarget }: MouseEvent): Mark | null => {
@@ -96,6 +107,7 @@ export function Timeline({ range: { from, to, marks, isLoaded }, selected, posit
         // Deferred until the browser has moved the thumb to the pointer.
         onMouseUp={() => hovered !== null && window.setTimeout(() => seek(hovered.wall))}
       />
+      {isSample && <small className="sample-note">Sample of events</small>}
       {caption !== undefined && (
         <p className="caption" style={{ left: `${Math.min(80, Math.max(20, 100 * fractionOf(caption)))}%` }}>
           <time>{formatTime(caption.wall)}</time> {caption.text}

@@ -48,6 +48,11 @@ export function TimelinePage() {
         <TimeField label="Go to time" selects="end" onTime={(at) => change({}, at)} />
       </ListHeader>
       {data === null ? <Loading error={error} /> : <ErrorMessage error={error} />}
+      {data?.missing?.map(({ first, last }) => (
+        <p key={first} className="notice">
+          This master lacks log entries {first} to {last}, so their events are not listed.
+        </p>
+      ))}
       {data !== null && <Lines view={data} selected={before === "" ? Date.parse(uiLocation.at) : NaN} />}
       {data?.lines.length === 0 && (
         <p className="empty">

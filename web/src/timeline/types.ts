@@ -29,6 +29,8 @@ export interface TimelineView {
   readonly lines: readonly Line[];
   readonly older: number | null;
   readonly later: readonly Line[];
+  /** The log entries that the master lacks. */
+  readonly missing?: readonly { readonly first: number; readonly last: number }[];
 }
 
 /** Stays the same while a line gains repeats, so that it keeps its focus and stays expanded. */

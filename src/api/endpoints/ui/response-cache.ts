@@ -1,5 +1,6 @@
 // Caches history responses for the web UI. After a change, all open tabs send the same queries. A request that names a
 // log index gets a cached response that is at least that recent. The bytes are shared too, so they are compressed once.
+import { ERROR_CODE_HEADER } from "../../../contract/calls/election-errors.ts";
 import { legacyJson, type Reply, text } from "../../http/reply.ts";
 import type { HistoryRequest, HistoryService } from "../../types.ts";
 
@@ -58,7 +59,9 @@ export class ResponseCache {
   }
 
   async #fetch(query: HistoryRequest, signal: AbortSignal | undefined): Promise<Reply> {
-    const { status, body } = await this.#history.query(query, signal);
-    return status === 200 ? legacyJson(body, null) : text(status, body);
+    const { status, body, errorCode } = await this.#history.query(query, signal);
+    return status === 200
+      ? legacyJson(body, null)
+      : text(status, body, errorCode === undefined ? [] : [ERROR_CODE_HEADER, errorCode]);
   }
 }

@@ -10,12 +10,13 @@ import { ManualClock } from "../../api/support/manual-clock.ts";
 
 function start() {
   const clock = new ManualClock();
-  const master = { events: 0, hasRoom: true, runs: 0 };
+  const master = { events: 0, hasRoom: true, runs: 0, trims: 0 };
   scheduleIndexing({
     clock,
     eventCount: () => master.events,
     hasRoom: () => master.hasRoom,
     index: () => master.runs++,
+    trim: async () => void master.trims++,
   });
   const run = (ms: number, eventsPerSecond = 0) => {
     for (let at = 0; at < ms; at += 1_000) {
@@ -41,6 +42,14 @@ test("indexes a master that is never quiet, but rarely", () => {
   const { run } = start();
   expect(run(INDEX_INTERVAL_MS, 1_000)).toBe(0);
   expect(run(3 * INDEX_INTERVAL_MS, 1_000)).toBe(2);
+});
+
+test("trims the cache of an idle master, one run at a time", async () => {
+  const { master, run } = start();
+  run(QUIET_MS);
+  await Promise.resolve();
+  run(QUIET_MS);
+  expect(master).toMatchObject({ trims: 2, runs: 0 });
 });
 
 test("waits for memory and disk space", () => {
