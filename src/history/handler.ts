@@ -3,6 +3,7 @@
 import { parseResources, type Resources } from "../allocator/index.ts";
 import { reportLines } from "../explain/causes/format.ts";
 import { findSubjects, type Readable, type WhyReport, why, whyJson } from "../explain/cluster/why.ts";
+import { formatWhyReport } from "../explain/cluster/why-report.ts";
 import { closedReasonOf, permanentReasonOf } from "../explain/stores/environment.ts";
 import { type Decoders, withRecordedKill } from "../explain/stores/outcome.ts";
 import type { Inflate } from "../explain/stores/store-records.ts";
@@ -54,7 +55,7 @@ import { roleRows } from "./views/roles.ts";
 import { searchObjects } from "./views/search.ts";
 import { serviceDetail, serviceRows } from "./views/services.ts";
 import { type TaskStatusFormatter, taskDetail, taskList, taskStatusList } from "./views/tasks.ts";
-import { type AgentVerdictFormatter, whyBrief } from "./views/why-brief.ts";
+import { whyBrief } from "./views/why-brief.ts";
 import { workloadTasks } from "./views/workload-tasks.ts";
 
 export interface HistoryRequest {
@@ -102,9 +103,6 @@ export interface HistoryDependencies extends TaskStatusFormatter {
   readonly parseTime: (text: string) => number;
   /** Matches tasks by name or ID. */
   readonly matchTaskName: (name: string) => (task: Task) => boolean;
-  /** Formats a report as lines of text. */
-  readonly formatWhy: (report: Readable<WhyReport>) => readonly string[];
-  readonly formatAgentVerdict: AgentVerdictFormatter;
   readonly runWhatif: RunWhatif;
 }
 
@@ -525,7 +523,7 @@ async function explainAt(
       const readable = JSON.parse(
         whyJson(withRecordedKill(state, report, dependencies.inflate)),
       ) as Readable<WhyReport>;
-      return { ...readable, text: dependencies.formatWhy(readable) };
+      return { ...readable, text: formatWhyReport(readable) };
     });
     return withDiagnoses(rendered, diagnoses);
   });
@@ -565,10 +563,7 @@ function briefReports(
   const briefs = (subject: string, needs: Resources | null) =>
     findSubjects(state, subject, dependencies.matchTaskName(subject))
       .slice(0, BRIEF_SUBJECTS_MAX)
-      .flatMap(
-        (each) =>
-          whyBrief(state, now, each, needs, dependencies.formatAgentVerdict, dependencies.decodeStatus) ?? [],
-      );
+      .flatMap((each) => whyBrief(state, now, each, needs, dependencies.decodeStatus) ?? []);
   const workload = findPendingWorkload(state, name, dependencies.inflate);
   if (workload === null) return briefs(name, requested);
   const own = parseResources(formatResourceRequest(workload.needs));

@@ -1,6 +1,8 @@
 // Creates the initial records of tasks and containers.
+
 import type { CommandInfo, ExecutorInfo, TaskInfo, TaskStatusReason } from "../../contract/types.ts";
 import { assertDefined } from "../../kernel/assert.ts";
+import { withEnd } from "../../kernel/declarations/launch-failure.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import { randomUuid } from "../../kernel/random.ts";
 import type { ContainerRecord, TaskRecord } from "../checkpoints/records.ts";
@@ -28,8 +30,8 @@ export function rejectTask(
 export function failForSecret(core: Core, frameworkId: string, info: TaskInfo, message: string): void {
   const task = newTask(frameworkId, info, null);
   addTask(core, task);
-  const reason = "REASON_CONTAINER_LAUNCH_FAILED";
-  enqueueStatus(core, task, agentStatus(core, task, { state: "TASK_FAILED", reason, message }));
+  const fields = { state: "TASK_FAILED", reason: "REASON_CONTAINER_LAUNCH_FAILED", message } as const;
+  enqueueStatus(core, task, agentStatus(core, task, withEnd(fields, { cause: "secret-unavailable" })));
 }
 
 export function urisToFetch({ uris = [] }: CommandInfo = {}): Pick<ContainerRecord, "uris"> {

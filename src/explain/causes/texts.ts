@@ -30,6 +30,11 @@ const CAUSES: { readonly [Kind in Cause["kind"]]: Row<Kind> } = {
     "volume unavailable",
     ({ agent }) => `${absenceText(agent)}, and it holds the volume`,
   ],
+  "oom-kill": [
+    "out of memory",
+    ({ count, host }) =>
+      `the kernel has killed ${count === 1 ? "1 process" : `${count} processes`} of a task that still runs (on ${host})`,
+  ],
   "named-volume": ["volume", ({ reason }) => reason],
   "run-failed": ["last run failed", ({ runId, message }) => `${runId}: ${message}`],
   "container-state": ["state", ownMessage],
@@ -95,6 +100,7 @@ const ENDS: Readonly<Record<Exclude<EndCode, KillCause>, string>> = {
   "agent-drained": "agent drained",
   "volume-full": "failed while a volume was full",
   "process-limit": "failed after reaching its process limit",
+  "secret-unavailable": "secret unavailable",
   "workload-policy": "refused by the workload policy",
   "namespace-limit": "namespace limit reached",
   "input-unsupported": "standard input not supported by the agent",

@@ -137,8 +137,8 @@ function withEffects(mark: Mark, effects: readonly Mark[]): Mark {
   const [lost, replaced] = [count("lost"), count("replaced")];
   const outcome =
     replaced >= lost
-      ? `${formatCount(replaced, "task")} replaced`
-      : `${formatCount(lost, "task")} affected${replaced === 0 ? "" : `, ${replaced} replaced`}`;
+      ? `${formatCount(replaced, "task")} marked for replacement`
+      : `${formatCount(lost, "task")} affected${replaced === 0 ? "" : `, ${replaced} marked for replacement`}`;
   const names = new Set(effects.map(({ subject, parent }) => (parent ?? subject).name));
   return { ...mark, action: `${mark.action}: ${outcome}`, detail: listNames([...names]) };
 }

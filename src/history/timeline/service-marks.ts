@@ -134,7 +134,7 @@ function fieldText(field: string, old: Definition, next: Definition): string {
   return isNumber ? `${field} ${old[field]} → ${next[field]}` : `${field} changed`;
 }
 
-/** The scheduler replaces an instance when it stops counting it. */
+/** The scheduler has stopped counting the instance. Its replacement may find no room. */
 function replacementMark(change: StoreChange, { before, after }: KeyChange): MarkContent | null {
   // This avoids parsing the instances of reachable agents, which are nearly all.
   const [, agentId = ""] = /"agentId":"([^"]+)"/.exec(before ?? "") ?? [];
@@ -155,7 +155,7 @@ function replacementMark(change: StoreChange, { before, after }: KeyChange): Mar
     ...atPath("service", old.specId),
     kind: "agent",
     severity: "neutral",
-    action: `task on ${host} replaced`,
+    action: `task on ${host} marked for replacement`,
     names: [agentId, ...Object.values(old.tasks).map((task) => task.id)],
     outage: { agentId, effect: "replaced" },
   };

@@ -1,8 +1,10 @@
 // The job list and details views, read from the jobs framework's store.
 
+import { statusText } from "../../explain/causes/failure.ts";
+import { recordedText } from "../../explain/causes/texts.ts";
 import { withTasks } from "../../explain/stores/runs.ts";
 import { type Inflate, readRecords } from "../../explain/stores/store-records.ts";
-import type { Run as JobRun, Task as JobTask } from "../../frameworks/jobs/core/model.ts";
+import type { Run as JobRun, Task as JobTask, RunResult } from "../../frameworks/jobs/core/model.ts";
 import { exitOfRun, summarizeTasks } from "../../frameworks/jobs/core/summary.ts";
 import { definitionOfRun } from "../../frameworks/jobs/definitions/run-requests.ts";
 import { jobName } from "../../kernel/built-in/task-ids.ts";
@@ -53,7 +55,7 @@ interface Run {
   readonly createdAt: number;
   readonly createdBy?: string;
   readonly cause: { readonly kind: string };
-  readonly end?: { readonly outcome: string; readonly message?: string; readonly at: number };
+  readonly end?: { readonly outcome: string; readonly at: number } & Omit<RunResult, "outcome">;
 }
 
 type Task = Pick<JobTask, "index" | "attempt" | "idBase" | "phase" | "state" | "host" | "message"> & TaskExit;
@@ -178,7 +180,7 @@ function runRow(run: Run, tasks: readonly Task[], hasTasks: boolean) {
     index,
     state,
     host,
-    message: message ?? null,
+    message: message === undefined ? null : statusText({ ...task, state, message }),
     ...exitFields(task),
   });
   return {
@@ -188,7 +190,7 @@ function runRow(run: Run, tasks: readonly Task[], hasTasks: boolean) {
     ...(run.createdBy !== undefined && { owner: run.createdBy }),
     startedAt: createdAt,
     endedAt: end?.at ?? null,
-    message: end?.message ?? null,
+    message: end?.message === undefined ? null : recordedText(end.message, end.cause),
     wanted: work.instances,
     counts,
     ...exitOfRun(run, tasks),

@@ -11,6 +11,7 @@ import {
   why,
   whyJson,
 } from "../../explain/cluster/why.ts";
+import { describeAgent } from "../../explain/cluster/why-report.ts";
 import { scalarResources } from "../../frameworks/sdk/placement/needs.ts";
 import { asId, type Millis } from "../../kernel/ids.ts";
 import type { DecodeMessage } from "../../state/declarations/kills.ts";
@@ -19,9 +20,6 @@ import { visibleDemands } from "../../state/scheduling/reports/report.ts";
 import { victimText } from "../../state/scheduling/reports/report-text.ts";
 import { amountsOf, checkFit, type ResourceRequest, toResourceRequest } from "./queue/pending.ts";
 
-/** Formats the allocator's verdict on one agent. */
-export type AgentVerdictFormatter = (agent: Readable<AgentView>, report: Readable<WhyReport>) => string;
-
 const AGENTS_LISTED_MAX = 8;
 
 export function whyBrief(
@@ -29,7 +27,6 @@ export function whyBrief(
   now: Millis,
   subject: WhySubject,
   requested: Resources | null,
-  formatVerdict: AgentVerdictFormatter,
   decode?: DecodeMessage,
 ): object | null {
   const framework = state.frameworks.get(subject.frameworkId);
@@ -65,7 +62,7 @@ export function whyBrief(
     counts,
     machinesDown,
     orders,
-    agents: readable.agents.map((agent) => agentRow(state, agent, formatVerdict(agent, readable))),
+    agents: readable.agents.map((agent) => agentRow(state, agent, describeAgent(agent, readable))),
   };
 }
 

@@ -3,7 +3,6 @@
 import { inflateValue } from "../../api/store/inflate.ts";
 import { decodeStatus } from "../../contract/codec/encoded-status.ts";
 import { taskNameMatcher } from "../../contract/codec/task-name.ts";
-import { describeAgent, formatWhyReport } from "../../explain/cluster/why-report.ts";
 import type { HistoryDependencies } from "../../history/index.ts";
 import { encodedMessageBytes } from "../../kernel/encoded-message.ts";
 import { whatifInThread } from "../../whatif/request-thread.ts";
@@ -15,8 +14,6 @@ export const historyQueryHelpers: HistoryDependencies = {
     const hasName = taskNameMatcher(name);
     return ({ wire }) => hasName(wire);
   },
-  formatWhy: formatWhyReport,
-  formatAgentVerdict: describeAgent,
   formatTaskStatuses,
   inflate: inflateValue,
   decodeStatus({ wire }) {

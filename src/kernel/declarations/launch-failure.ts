@@ -41,6 +41,8 @@ export type EndCause =
   | "volume-full"
   /** The command failed after it had reached its limit of processes. */
   | "process-limit"
+  /** The masters could not resolve one of its secrets. */
+  | "secret-unavailable"
   | "workload-policy"
   | "namespace-limit"
   /** The agent is too old to give the task standard input. */

@@ -12,7 +12,7 @@ import {
   why,
   whyJson,
 } from "../../../src/explain/cluster/why.ts";
-import { describeAgent, formatWhyReport } from "../../../src/explain/cluster/why-report.ts";
+import { formatWhyReport } from "../../../src/explain/cluster/why-report.ts";
 import { diagnoseByName } from "../../../src/history/index.ts";
 import { pendingView } from "../../../src/history/views/queue/pending.ts";
 import { whyBrief } from "../../../src/history/views/why-brief.ts";
@@ -146,7 +146,7 @@ test("the web UI's views have the same explanations", () => {
     causes: [expect.stringContaining("preempting render-")],
   });
   const briefs = findSubjects(state, "batch", () => false).map((each) =>
-    whyBrief(state, state.time, each, null, describeAgent),
+    whyBrief(state, state.time, each, null),
   );
   expect(briefs).toMatchObject([
     { preemption: [expect.stringContaining("is being preempted for /web/front")] },

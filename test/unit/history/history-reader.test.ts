@@ -166,10 +166,8 @@ test("routes requests to views by path", async () => {
           (name) =>
           ({ id }) =>
             id === name,
-        formatWhy: () => [],
         decodeStatus: () => ({}),
         formatTaskStatuses: () => ({}),
-        formatAgentVerdict: () => "",
         inflate: (packed) => packed,
         runWhatif: async () => ({ ok: false, error: "unused" }),
         parseTime: Date.parse,

@@ -122,8 +122,12 @@ test("counts the lost and replaced tasks of an unreachable agent in its line", a
   cluster.do({ kind: "expire" });
   write(cluster, "marathon", { "instance/1": undefined });
   const { lines } = await follow(cluster);
-  expect((await lines())[0]).toBe("host unreachable: 2 tasks affected, 1 replaced (shop/web, bank/ledger)");
-  expect((await lines({}, member("shop")))[0]).toBe("host unreachable: 1 task replaced (shop/web)");
+  expect((await lines())[0]).toBe(
+    "host unreachable: 2 tasks affected, 1 marked for replacement (shop/web, bank/ledger)",
+  );
+  expect((await lines({}, member("shop")))[0]).toBe(
+    "host unreachable: 1 task marked for replacement (shop/web)",
+  );
   expect(await lines({ search: "ledger" })).toEqual(["bank/ledger task unreachable on host"]);
 });
 
