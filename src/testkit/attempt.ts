@@ -13,6 +13,7 @@ export interface AttemptOptions {
   readonly options: SimulationOptions;
   /** The moment that `options.from` names. */
   readonly fork?: WorldOptions["fork"];
+  readonly stackCache?: WorldOptions["stackCache"];
   readonly test: (cluster: Cluster, world: ClusterWorld) => unknown;
   /** Selects the planned faults to inject. @param run counted from 1 @param number position in that run's plan */
   readonly shouldInject: (run: number, number: number) => boolean;

@@ -2,7 +2,8 @@
 
 import type { MasterResponseGetState } from "../contract/types.ts";
 import { describeEvent } from "../debugger/index.ts";
-import { applyFile, endCanaries, startJob } from "./built-ins/requests.ts";
+import { applyFile } from "./built-ins/apply.ts";
+import { endCanaries, startJob } from "./built-ins/requests.ts";
 import type {
   ApplyOptions,
   ApplyResult,

@@ -67,7 +67,13 @@ const KNOWN = {
   "a fault": namesOf<FaultSpec>({ fault: true, at: true, for: true, on: true }),
   "cluster.run()": namesOf<RunOptions>({ faults: true }),
   "cluster.until()": namesOf<UntilOptions>({ faults: true, within: true }),
-  "cluster.apply()": namesOf<ApplyOptions>({ namespace: true, force: true, wait: true, within: true }),
+  "cluster.apply()": namesOf<ApplyOptions>({
+    namespace: true,
+    stack: true,
+    force: true,
+    wait: true,
+    within: true,
+  }),
   "cluster.startJob()": namesOf<JobParameters>({ args: true, env: true }),
   "cluster.start()": ["name"],
 };

@@ -37,10 +37,11 @@ export async function simulate(
   checkSimulationOptions(options);
   const { from, at, masters } = options;
   const fork = from === undefined ? undefined : await loadFork(from, at, masters);
+  const shared = { options, fork, test, stackCache: new Map() };
   const run = async (seed: string): Promise<SimulationReport> => {
-    const first = await attempt({ seed, options, fork, test, shouldInject: () => true });
+    const first = await attempt({ seed, ...shared, shouldInject: () => true });
     if (first.failure === undefined) return first.report;
-    throw await new FailureAnalysis({ seed, options, fork, test }, first).explain();
+    throw await new FailureAnalysis({ seed, ...shared }, first).explain();
   };
   return withoutOtherListeners(async () => {
     const { seed, seeds } = options;

@@ -252,6 +252,7 @@ export interface Cluster {
    * Deploys a file of services and jobs, like `tepui apply`, and advances virtual time until the
    * deployment has completed or paused with canaries. If the services processes are not running yet, it starts them, and restarts the masters and the
    * agents with the settings of `tepui setup`.
+   * A Compose or stack file is deployed like `docker stack deploy`. That needs the docker CLI, but no daemon.
    * @param file a path, a file URL, or the definition itself
    * @throws Error if the file is invalid or refused, or with the reason if the deployment does not complete in time
    */

@@ -25,6 +25,7 @@ import { Operator } from "./operator.ts";
 import { RealIoTracker } from "./process/real-io.ts";
 import { UserProcess } from "./process/user-process.ts";
 import { Notes } from "./report/notes.ts";
+import { type StackCache, StackLoader } from "./stacks/load.ts";
 import { checkBehavior, startingTask, type TaskBehaviorProvider, taskBehavior } from "./task-behavior.ts";
 import { TaskProbes } from "./task-probes.ts";
 import type { StartingTask } from "./types.ts";
@@ -47,6 +48,7 @@ export interface WorldOptions {
   readonly masterConfig?: Partial<Omit<ClusterOptions, "seed" | "masters">>;
   /** The recorded moment at which the cluster starts. */
   readonly fork?: Fork | undefined;
+  readonly stackCache?: StackCache | undefined;
   /** Exposes the masters on real ports, for schedulers outside the simulation. */
   readonly listeners?: MasterListeners;
   readonly backups?: SimulatedBackups;
@@ -76,6 +78,7 @@ export class ClusterWorld {
   readonly notes = new Notes();
   /** The paths of the jobs that have had a task. */
   readonly startedJobs = new Set<string>();
+  readonly stacks: StackLoader;
   readonly probes: TaskProbes;
   readonly operator: Operator;
   readonly builtIns: BuiltIns;
@@ -99,6 +102,7 @@ export class ClusterWorld {
     const { loop, trace } = this;
     this.#options = options;
     this.#failed = failed;
+    this.stacks = new StackLoader(options.stackCache);
     this.#state = options.fork?.recording.state;
     if (this.#state !== undefined) loop.epochMs = this.#state.wall;
     const random = seededRandom(`${seed} network`);

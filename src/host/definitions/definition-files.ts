@@ -131,9 +131,14 @@ function unwrapDefinitions(value: unknown): readonly unknown[] {
   return Array.isArray(value.apps) && value.groups === undefined ? value.apps : [value];
 }
 
-function detectForeignFormat({ apiVersion, id, kind, services }: Fields): string | undefined {
+export function isComposeFile(body: unknown): body is Fields & { readonly services: Fields } {
+  return isObject(body) && body.id === undefined && isObject(body.services);
+}
+
+function detectForeignFormat(body: Fields): string | undefined {
+  const { apiVersion, kind } = body;
   if (typeof apiVersion === "string" && typeof kind === "string") return `a Kubernetes manifest (${kind})`;
-  return id === undefined && isObject(services) ? "a Docker Compose file" : undefined;
+  return isComposeFile(body) ? "a Docker Compose file" : undefined;
 }
 
 function kindOf(body: Fields): DefinitionItem["kind"] {

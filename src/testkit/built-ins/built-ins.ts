@@ -28,6 +28,7 @@ export class BuiltIns {
   /** Empty until `start`. */
   machines: readonly ServicesMachine[] = [];
   readonly #options: BuiltInsOptions;
+  #hasStacks = false;
   #api: ServicesApi | undefined;
   /** The real `host:port` of the API, if it listens. */
   #address: string | undefined;
@@ -56,17 +57,28 @@ export class BuiltIns {
   /** Does nothing if they have been started before. */
   start(): void {
     if (this.machines.length > 0) return;
-    const { environment, probes, onStart } = this.#options;
+    const { environment, probes, state, onStart } = this.#options;
     onStart();
     this.machines = NAMES.map(
       (name) =>
         new ServicesMachine(name, environment, ({ clock }) => ({
           probeTask: probes.forScheduler(name, clock),
           fetchUsage: async (service) => probes.usageOf(service, clock.wallMs()),
+          swarm: {
+            isNeeded: () => this.#hasStacks,
+            logFormat: () => state().format,
+            request: (request) => this.api.request(request),
+          },
           ...(this.#address !== undefined && { info: { webui_url: `http://${this.#address}` } }),
         })),
     );
     for (const machine of this.machines) machine.start();
+  }
+
+  /** From now on, the active process also manages Swarm services. */
+  startSwarm(): void {
+    this.#hasStacks = true;
+    for (const { swarm } of this.machines) swarm?.startIfNeeded();
   }
 
   /** Serves the API on a free port, which clients learn from the masters. Call it before `start`. */

@@ -1,24 +1,19 @@
-// Sends a test's requests to the simulated services processes: applies files and starts jobs.
+// Sends a test's requests to the simulated services processes, and waits for their deployments.
 import { RequestError } from "../../frameworks/runtime/errors.ts";
-import type { RunSpec } from "../../frameworks/services/model.ts";
-import { hasCustomExecutor } from "../../frameworks/services/placement/resources/requests.ts";
-import { applyApplication, readApplications } from "../../host/definitions/application.ts";
 import type { ServicesClient } from "../../host/definitions/client.ts";
-import { formatIgnored } from "../../host/definitions/preview.ts";
-import { jobIdIn, jobName } from "../../kernel/built-in/task-ids.ts";
-import { durationToMs, formatVirtualDuration } from "../durations.ts";
-import { suggest } from "../options.ts";
+import { jobIdIn } from "../../kernel/built-in/task-ids.ts";
+import { formatVirtualDuration } from "../durations.ts";
 import { outsideSimulation } from "../process/user-process.ts";
 import type { ClusterWorld } from "../world.ts";
 import { localClient } from "./local-api.ts";
-import type { ApplyOptions, ApplyResult, JobParameters } from "./types.ts";
+import type { JobParameters } from "./types.ts";
 import { WorkloadViews } from "./views.ts";
 
-const TIMEOUT_MS = 600_000;
+export const TIMEOUT_MS = 600_000;
 /** A fault may keep an agent away for the rest of the test. */
 const AGENTS_WAIT_MS = 30_000;
 const RETRIES_MAX = 100;
-const UNAVAILABLE = 503;
+export const UNAVAILABLE = 503;
 /** A request that the end of a term interrupts gets 500. */
 const RETRIED_STATUSES = [500, UNAVAILABLE];
 
@@ -47,41 +42,6 @@ export async function withServices<Value>(
   await operator.until(() => isSettled || builtIns.active?.services !== core);
   if (!isSettled) throw new RequestError(UNAVAILABLE, "the services process failed before it responded");
   return await sending;
-}
-
-/** @throws Error if the file is invalid or refused, or if its deployment does not complete in time */
-export async function applyFile(
-  world: ClusterWorld,
-  source: string | URL | object,
-  { namespace, force = false, wait = true, within = TIMEOUT_MS }: ApplyOptions,
-): Promise<ApplyResult> {
-  const withinMs = durationToMs(within, '"within"');
-  const known = [...world.state().namespaces.keys()];
-  if (namespace !== undefined && !known.includes(namespace))
-    throw new Error(
-      `namespace "${namespace}" does not exist${suggest(namespace, known) || '; create it with the option "namespaces"'}`,
-    );
-  const reading = outsideSimulation(() =>
-    readApplications(source, namespace === undefined ? {} : { namespace }),
-  );
-  const applications = await world.realIo.track("files", reading);
-  // If a request is applied but its response is lost, the retry finds no changes.
-  const changed = new Set<string>();
-  const check = (spec: RunSpec): void => {
-    checkSimulated(spec);
-    changed.add(spec.definition.id);
-  };
-  const warnings: string[] = [];
-  for (const application of applications) {
-    const { changes, ignored } = await withRetries(world, (client) =>
-      applyApplication(client, application, { force, check }),
-    );
-    for (const { id } of changes) changed.add(application.kind === "jobs" ? jobName(id) : id);
-    for (const each of ignored) warnings.push(formatIgnored(each).slice(2));
-    world.notes.warn(warnings);
-    if (wait && application.kind === "services") await waitForDeployments(world, [...changed], withinMs);
-  }
-  return { changed: [...changed], warnings };
 }
 
 /** If a request is applied but its response is lost, the retry has nothing to do. */
@@ -115,7 +75,7 @@ export async function startJob(
   return run.id;
 }
 
-async function withRetries<Value>(
+export async function withRetries<Value>(
   world: ClusterWorld,
   send: (client: ServicesClient) => Promise<Value>,
 ): Promise<Value> {
@@ -133,12 +93,7 @@ async function withRetries<Value>(
   }
 }
 
-function checkSimulated(spec: RunSpec): void {
-  if (spec.kind === "app" && hasCustomExecutor(spec.definition))
-    throw new Error(`${spec.definition.id} has a custom "executor", which a simulation cannot run`);
-}
-
-async function waitForDeployments(
+export async function waitForDeployments(
   world: ClusterWorld,
   ids: readonly string[],
   withinMs: number,

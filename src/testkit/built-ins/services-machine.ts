@@ -23,6 +23,7 @@ import { FORMAT_VERSION } from "../../state/format.ts";
 import { type ClusterEnvironment, Machine } from "../machines/machine.ts";
 import { membersOf } from "../machines/master-machine.ts";
 import { SimTransport } from "../machines/sdk-transport.ts";
+import { SimulatedSwarm, type SwarmPorts } from "../stacks/swarm.ts";
 import type { Incarnation } from "../virtual/event-loop.ts";
 
 const API_PORT = 8080;
@@ -41,10 +42,12 @@ export interface ProcessPorts {
   readonly namespaces: NamespaceCache;
 }
 
+type SwarmParts = Pick<SwarmPorts, "isNeeded" | "logFormat"> & Pick<SwarmPorts["servicesApi"], "request">;
+
 /** The parts that differ between simulations. */
 export type ServicesParts = Partial<
   Pick<ServicesFrameworkOptions, "probeTask" | "fetchUsage" | "secrets"> &
-    Pick<ServicesFrameworkOptions["scheduler"], "info">
+    Pick<ServicesFrameworkOptions["scheduler"], "info"> & { readonly swarm: SwarmParts }
 >;
 
 export class ServicesMachine extends Machine {
@@ -54,6 +57,7 @@ export class ServicesMachine extends Machine {
   #jobs: { readonly core: RunningJobs | undefined } | undefined;
   /** Undefined while the process is down. */
   ports: ProcessPorts | undefined;
+  swarm: SimulatedSwarm | undefined;
 
   /** @param partsOf called at each start of the process */
   constructor(
@@ -96,6 +100,7 @@ export class ServicesMachine extends Machine {
     });
     const {
       info,
+      swarm,
       secrets = new SecretCache({ store, clock, logger, resolvesReferences: async () => true }),
       probeTask = async () => ({ kind: "failed", error: "the simulation has no probes" }),
       fetchUsage = async () => ({}),
@@ -134,8 +139,14 @@ export class ServicesMachine extends Machine {
         extendTasks: (extension) => extendTasks({ masters, platform }, extension),
       }),
     );
+    if (swarm !== undefined) this.#addSwarm(this.#process, { ...ports, ...swarm, random });
     this.addFrameworks(this.#process, ports);
     this.#process.start();
+  }
+
+  #addSwarm(runtime: Runtime, { request, ...ports }: SwarmParts & Omit<SwarmPorts, "servicesApi">): void {
+    this.swarm = new SimulatedSwarm({ ...ports, servicesApi: { services: () => runtime.core, request } });
+    runtime.addLeaderTask(this.swarm);
   }
 
   /** A subclass runs more frameworks in the same process. */
@@ -149,6 +160,7 @@ export class ServicesMachine extends Machine {
     this.#process = null;
     this.#jobs = undefined;
     this.ports = undefined;
+    this.swarm = undefined;
   }
 }
 

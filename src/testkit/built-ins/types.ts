@@ -14,6 +14,8 @@ export interface NamespaceSpec {
 export interface ApplyOptions {
   /** The namespace to which the names in the file are relative, like `--namespace`. */
   readonly namespace?: string;
+  /** The name of the stack that a Compose file creates or updates. Default: the file's `name`, or that of its directory. */
+  readonly stack?: string;
   /** Cancels conflicting deployments, like `--force`. Default: false. */
   readonly force?: boolean;
   /** Whether to wait until the deployment has completed or paused. Default: true. */

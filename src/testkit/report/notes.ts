@@ -6,11 +6,16 @@ export type Assume = (behavior: string) => void;
 
 export class Notes {
   readonly #warnings = new Set<string>();
+  readonly #assumptions = new Set<string>();
   /** The workloads, by their assumed behavior. */
   readonly #assumed = new Map<string, Set<string>>();
 
   warn(warnings: readonly string[]): void {
     for (const warning of warnings) this.#warnings.add(warning);
+  }
+
+  assume(assumption: string): void {
+    this.#assumptions.add(assumption);
   }
 
   assumeFor(workload: string): Assume {
@@ -23,8 +28,9 @@ export class Notes {
   }
 
   get assumptions(): readonly string[] {
-    return [...this.#assumed].map(
+    const ofTasks = [...this.#assumed].map(
       ([behavior, names]) => `the tasks of ${listOf([...names].sort())} ${behavior}`,
     );
+    return [...this.#assumptions, ...ofTasks];
   }
 }

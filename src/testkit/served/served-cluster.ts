@@ -7,8 +7,8 @@ import type { UiFiles } from "../../api/types.ts";
 import { formatAddress } from "../../kernel/address.ts";
 import { randomSeed } from "../attempt.ts";
 import { bootstrap, worldOptions } from "../bootstrap.ts";
-import { applyFile } from "../built-ins/requests.ts";
-import type { ApplyResult } from "../built-ins/types.ts";
+import { applyFile } from "../built-ins/apply.ts";
+import type { ApplyOptions, ApplyResult } from "../built-ins/types.ts";
 import { toFaultName } from "../faults/names.ts";
 import { type PlannedFault, planFaults } from "../faults/plan.ts";
 import { FaultSchedule } from "../faults/schedule.ts";
@@ -21,7 +21,8 @@ import type { Fault, SimulationOptions } from "../types.ts";
 import { ClusterWorld } from "../world.ts";
 import { openHistory } from "./history.ts";
 
-export interface ServedOptions extends Pick<SimulationOptions, "masters" | "agents" | "seed" | "tasks"> {
+export interface ServedOptions
+  extends Pick<SimulationOptions, "masters" | "agents" | "seed" | "tasks" | "namespaces"> {
   /** Whether the services and the jobs run. */
   readonly services: boolean;
   /** Replaces `agents`. */
@@ -95,8 +96,8 @@ export class ServedCluster {
   }
 
   /** Does not wait for the deployment. @throws Error if the file is invalid or refused */
-  apply(file: string): Promise<ApplyResult> {
-    return applyFile(this.#world, file, { wait: false });
+  apply(file: string, options: Pick<ApplyOptions, "namespace" | "stack"> = {}): Promise<ApplyResult> {
+    return applyFile(this.#world, file, { ...options, wait: false });
   }
 
   /** Injects a fault now. @throws Error if the fault is unknown */

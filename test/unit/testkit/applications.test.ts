@@ -2,7 +2,7 @@
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, expect, test } from "vitest";
+import { afterAll, expect, test, vi } from "vitest";
 import {
   type Cluster,
   type SimulationOptions,
@@ -225,7 +225,11 @@ test("refuses what a real cluster refuses, and what cannot be simulated", async 
     await expect(cluster.apply({ ...WEB, executor: "/bin/mine" })).rejects.toThrow(
       '/web has a custom "executor"',
     );
-    await expect(cluster.apply({ services: { web: {} } })).rejects.toThrow("a Docker Compose file");
+    vi.stubEnv("PATH", dir);
+    await expect(cluster.apply({ services: { web: {} } }, { stack: "shop" })).rejects.toThrow(
+      "a Compose file needs the docker CLI",
+    );
+    vi.unstubAllEnvs();
     await expect(cluster.apply(join(dir, "missing.yaml"))).rejects.toThrow("missing.yaml");
     await expect(cluster.apply(WEB, { namespace: "shop" })).rejects.toThrow(
       'namespace "shop" does not exist',

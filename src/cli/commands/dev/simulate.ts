@@ -63,8 +63,18 @@ const settings: readonly Setting[] = [
   },
   {
     flags: "--apply <file>",
-    description: "deploy a file of services or jobs at the start; repeatable",
+    description: "deploy a file of services or jobs, or a Compose file, at the start; repeatable",
     separator: ",",
+  },
+  {
+    flags: "--stack <name>",
+    description: "name of the stack that a Compose file creates or updates",
+    defaultText: "the name in the file, or that of its directory",
+  },
+  {
+    flags: "--namespace <name>",
+    variable: "TEPUI_SIMULATE_NAMESPACE",
+    description: "namespace for --apply; without --log, it is created",
   },
   {
     flags: "--with-services",
@@ -84,6 +94,8 @@ interface SimulateFlags extends SourceFlags {
   readonly speed: number;
   readonly zones?: readonly string[];
   readonly apply?: readonly string[];
+  readonly stack?: string;
+  readonly namespace?: string;
   readonly withServices?: boolean;
   readonly seed?: string;
   readonly json?: boolean;
@@ -127,11 +139,14 @@ async function forkOf(command: Command): Promise<Fork | undefined> {
 }
 
 async function simulate(
-  { agents, cpus, mem, zones = [], apply = [], at: _at, ...flags }: SimulateFlags,
+  { agents, cpus, mem, zones = [], apply = [], stack, namespace, at: _at, ...flags }: SimulateFlags,
   command: Command,
 ): Promise<void> {
   if (zones.length > agents)
     throw new Error(`${zones.length} zones need at least as many agents; set --agents`);
+  if (apply.length === 0 && (stack ?? namespace) !== undefined)
+    throw new Error("--stack and --namespace require --apply");
+  const target = { ...(stack !== undefined && { stack }), ...(namespace !== undefined && { namespace }) };
   const fork = await forkOf(command);
   const progress = flags.json === true ? process.stderr : process.stdout;
   const stopped = untilStopped();
@@ -142,6 +157,7 @@ async function simulate(
       return { cpus, mem, ...(zone !== undefined && { zone }) };
     }),
     fork,
+    ...(fork === undefined && namespace !== undefined && { namespaces: { [namespace]: {} } }),
     services: flags.withServices === true || apply.length > 0 || fork !== undefined,
     version: packageVersion(),
     ui: uiFiles(),
@@ -151,7 +167,7 @@ async function simulate(
   try {
     await cluster.start();
     for (const file of apply)
-      for (const warning of (await cluster.apply(file)).warnings) printNotice(warning);
+      for (const warning of (await cluster.apply(file, target)).warnings) printNotice(warning);
   } catch (error) {
     await cluster.close();
     throw error;

@@ -9,6 +9,9 @@ import { checkVersion, findByReference, matchesPrefixes, swarmIdOf, timeOf } fro
 import { FILE_SPEC } from "./spec/fields.ts";
 import type { Labels } from "./spec/types.ts";
 
+type CreateCall = Pick<Call, "engine" | "caller" | "json">;
+type UpdateCall = CreateCall & Pick<Call, "params" | "query">;
+
 export function fileRoutes(store: FileStore): readonly Route[] {
   const base = `/${store.kind}s`;
   const inspect = async (call: Call) => ({ status: 200, body: viewOf(call, await find(store, call)) });
@@ -19,7 +22,7 @@ export function fileRoutes(store: FileStore): readonly Route[] {
       path: `${base}/create`,
       access: "change",
       addsData: true,
-      handle: (call) => create(store, call),
+      handle: (call) => createFile(store, call),
     },
     { method: "GET", path: `${base}/:id`, access: "view", handle: inspect },
     {
@@ -27,13 +30,13 @@ export function fileRoutes(store: FileStore): readonly Route[] {
       path: `${base}/:id/update`,
       access: "change",
       addsData: true,
-      handle: (call) => update(store, call),
+      handle: (call) => updateFile(store, call),
     },
     { method: "DELETE", path: `${base}/:id`, access: "change", handle: (call) => remove(store, call) },
   ];
 }
 
-async function find(store: FileStore, call: Call): Promise<StoredFile> {
+async function find(store: FileStore, call: UpdateCall): Promise<StoredFile> {
   return findByReference(store.kind, await store.list(call), call.params.id ?? "");
 }
 
@@ -62,7 +65,7 @@ async function list(store: FileStore, call: Call): Promise<Reply> {
 }
 
 /** These responses have no `Warnings`, so an unknown field is refused. */
-async function parse(call: Call) {
+async function parse(call: CreateCall) {
   const refuse = (warning: string): never => {
     throw invalid(warning.replace(" is ignored", " is not supported"));
   };
@@ -72,7 +75,7 @@ async function parse(call: Call) {
   return { name: Name, labels: Labels, content: Buffer.from(Data, "base64") };
 }
 
-async function create(store: FileStore, call: Call): Promise<Reply> {
+export async function createFile(store: FileStore, call: CreateCall): Promise<Reply> {
   const { name, labels, content } = await parse(call);
   const { clock, random } = call.engine;
   if (!/^[a-z0-9]([\w.-]{0,62}[a-z0-9])?$/i.test(name))
@@ -88,7 +91,7 @@ async function create(store: FileStore, call: Call): Promise<Reply> {
   return { status: 201, body: { ID: id } };
 }
 
-async function update(store: FileStore, call: Call): Promise<Reply> {
+export async function updateFile(store: FileStore, call: UpdateCall): Promise<Reply> {
   const { name, labels, content } = await parse(call);
   const file = await find(store, call);
   checkVersion(file.index, integerParam(call.query, "version"));
@@ -119,7 +122,7 @@ async function remove(store: FileStore, call: Call): Promise<Reply> {
 
 function emit(
   { kind }: FileStore,
-  call: Call,
+  call: CreateCall,
   action: string,
   { id, name }: Pick<StoredFile, "id" | "name">,
 ) {

@@ -183,8 +183,12 @@ async function describeOthers(
   return warnings;
 }
 
+interface PathLookup extends Pick<Lookup, "engine" | "caller" | "type"> {
+  readonly wanted: Partial<Wanted> & Pick<Wanted, "path">;
+}
+
 /** A path that worked as the agent's before there was a proxy keeps that meaning, where the user can have intended it. */
-async function isOnAgent({ engine, caller, wanted, type }: Lookup): Promise<boolean> {
+export async function isOnAgent({ engine, caller, wanted, type }: PathLookup): Promise<boolean> {
   const allowed = engine.namespaces.current.policies.get(caller.namespace)?.hostMounts ?? ["/"];
   const named = allowed.filter((directory) => directory !== "/");
   if (isWithinAny(named, wanted.path)) return true;

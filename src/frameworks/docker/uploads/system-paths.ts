@@ -1,6 +1,10 @@
 // The host paths through which a container inspects or controls its own machine. A copy from the client would be useless.
 import { isAtOrBelow } from "../../../contract/uploads/api.ts";
 
+export const TIMEZONE = "/etc/timezone";
+/** A container gets the time zone of the client's machine, as it would from a local Docker. */
+export const TIME_FILES = ["/etc/localtime", TIMEZONE];
+
 const DIRECTORIES = [
   "/",
   "/etc",

@@ -13,6 +13,7 @@ import {
   UPLOAD_ROUTES,
   type UploadedMount,
 } from "../../../../frameworks/docker/uploads/api.ts";
+import { TIME_FILES, TIMEZONE } from "../../../../frameworks/docker/uploads/system-paths.ts";
 import { directLength, ifMissing, type LocalBind, resolveLinks } from "./binds.ts";
 import { hasTaskChanges } from "./copies/data.ts";
 import { readIgnoreList } from "./copies/ignore.ts";
@@ -34,10 +35,6 @@ export interface Plan {
   readonly binds: LocalBind[];
   readonly newVolumes: string[];
 }
-
-const TIMEZONE = "/etc/timezone";
-/** The container gets the time zone of this machine, as it would from a local Docker. */
-export const TIME_FILES = ["/etc/localtime", TIMEZONE];
 
 export interface Scope extends ProjectScope {
   /** A service has no secret files. Its secrets are Swarm's own. */

@@ -2,10 +2,11 @@
 import { posix } from "node:path";
 import { finished } from "node:stream/promises";
 import { EngineError } from "../../../../frameworks/docker/http/errors.ts";
+import { TIME_FILES } from "../../../../frameworks/docker/uploads/system-paths.ts";
 import { bindsOf, fieldsOf, listOf, lookUp } from "./binds.ts";
 import { isSuccess, sendWithUploads, syncPlanned } from "./create.ts";
 import { type Call, readObject, relay, respond, send } from "./forward.ts";
-import { type Plan, TIME_FILES } from "./plan.ts";
+import type { Plan } from "./plan.ts";
 import { serviceKey } from "./tracker.ts";
 import { readJson } from "./upstream.ts";
 

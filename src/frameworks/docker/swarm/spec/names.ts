@@ -11,7 +11,7 @@ import { invalid } from "../../containers/request/decode.ts";
 import { isBuiltIn, type Network } from "../../networks/model.ts";
 import type { NetworkAttachment, ServiceSpec } from "./types.ts";
 
-const STACK_LABEL = "com.docker.stack.namespace";
+export const STACK_LABEL = "com.docker.stack.namespace";
 
 /** A path allows only lowercase letters, digits and hyphens. */
 function segmentOf(name: string): string {

@@ -1,0 +1,89 @@
+// Recognizes a Compose file, and adapts the few common keys that Compose accepts but `docker stack deploy` does not.
+import { existsSync } from "node:fs";
+import { basename, dirname, join, resolve } from "node:path";
+import { fileURLToPath } from "node:url";
+import { type Document, isMap, parseDocument, visit } from "yaml";
+import { readText, toFilePath } from "../../host/config/text-files.ts";
+import { type Fields, isComposeFile } from "../../host/definitions/definition-files.ts";
+import { isObject } from "../../kernel/is-object.ts";
+
+export interface ComposeFile {
+  /** Names the file in messages. */
+  readonly place: string;
+  /** Against which its paths are resolved. */
+  readonly directory: string;
+  readonly stack: string;
+  readonly text: string;
+  readonly warnings: readonly string[];
+}
+
+/** Returns undefined for any other source, including an unreadable one, which the reader of definitions reports. */
+export async function readComposeFile(
+  source: string | URL | object,
+  name: string | undefined,
+): Promise<ComposeFile | undefined> {
+  if (source === "-") return undefined;
+  const given = source instanceof URL ? fileURLToPath(source) : source;
+  const path = typeof given === "string" ? toFilePath(given) : undefined;
+  if (path === undefined && !isComposeFile(given)) return undefined;
+  const text = path === undefined ? JSON.stringify(given) : await readText(path).catch(() => "");
+  // In this schema, every scalar keeps its text, so only Docker interprets values such as 0440.
+  const document = parseDocument(text, { merge: true, schema: "failsafe" });
+  const body: unknown = document.errors.length === 0 && document.toJS();
+  if (!isComposeFile(body)) return undefined;
+  const directory = resolve(path === undefined ? "." : dirname(path));
+  const stack = name ?? (typeof body.name === "string" ? body.name : projectNameOf(directory));
+  if (!/^[a-z0-9][\w-]*$/i.test(stack))
+    throw new Error(`"${stack}" is not a valid name for a stack; set the option "stack", or --stack`);
+  const adapted = adapt(document, body.services, stack);
+  return {
+    place: path ?? "the definition",
+    directory,
+    stack,
+    text: adapted.length === 0 ? text : document.toString(),
+    warnings: [
+      ...adapted.map((what) => `docker stack deploy would refuse ${what}`),
+      ...ignoredIn(body.services, directory),
+    ],
+  };
+}
+
+function projectNameOf(directory: string): string {
+  return basename(directory)
+    .toLowerCase()
+    .replaceAll(/^[^a-z0-9]+|[^\w-]/g, "");
+}
+
+/** Changes the document. @returns what it has changed */
+function adapt(document: Document, services: Fields, stack: string): readonly string[] {
+  const adapted = new Set(document.delete("name") ? ['the top-level key "name"'] : []);
+  visit(document, {
+    Pair(_, { key, value }) {
+      if (String(key) !== "depends_on" || !isMap(value) || value.anchor !== undefined) return undefined;
+      adapted.add('the conditions in "depends_on"');
+      return visit.REMOVE;
+    },
+  });
+  for (const [name, service] of Object.entries(services)) {
+    const node = document.getIn(["services", name]);
+    if (!isMap(node) || !isObject(service) || service.build === undefined || service.image !== undefined)
+      continue;
+    node.set("image", `${stack}-${name}`.toLowerCase());
+    adapted.add(`the service ${name}, which has "build" but no "image"`);
+  }
+  return [...adapted];
+}
+
+/** The docker CLI does not mention these. */
+function ignoredIn(services: Fields, directory: string): readonly string[] {
+  const hasOrder = Object.values(services).some((each) => isObject(each) && each.depends_on !== undefined);
+  const overrides = ["compose", "docker-compose"].flatMap((name) => [
+    `${name}.override.yaml`,
+    `${name}.override.yml`,
+  ]);
+  return [
+    ...(hasOrder ? ['"depends_on" is ignored: the services of a stack start together'] : []),
+    ...(existsSync(join(directory, ".env")) ? ["variables come from the environment, not from .env"] : []),
+    ...overrides.filter((name) => existsSync(join(directory, name))).map((name) => `${name} is not merged`),
+  ];
+}
