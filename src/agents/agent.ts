@@ -51,6 +51,7 @@ import { LowDiskCollector } from "./sandboxes/low-disk.ts";
 import { findContainer } from "./supervisor/container-calls.ts";
 import { type ClockReading, type Core, createCore, isPausing, loadRecords } from "./supervisor/core.ts";
 import type { CallReply, Effect, Input, MasterFrame } from "./supervisor/effects.ts";
+import { watchOomKills } from "./supervisor/oom-kills.ts";
 import {
   buildRegistration,
   forgetAll,
@@ -107,6 +108,7 @@ class AgentDriver implements Agent {
   readonly #lowDisk: LowDiskCollector;
   #finishBatchWait: () => void = () => undefined;
   #stopNamespaceWatch: (() => void) | undefined;
+  #stopOomWatch: (() => void) | undefined;
   #exitWaiters: (() => void)[] = [];
   #isRejected = false;
 
@@ -241,6 +243,9 @@ class AgentDriver implements Agent {
     this.#lowDisk.start();
     const groups = this.#options.runtime.namespaceGroups;
     this.#stopNamespaceWatch = groups && watchNamespaceGroups(this.#core, groups, this.#options);
+    this.#stopOomWatch = watchOomKills(this.#core, this.#options, (id, count) =>
+      this.#enqueueInput({ kind: "oom-kills", id, count }),
+    );
     this.#link.start();
     // Runs in the background, so that registration is not delayed.
     this.#runInBackground("kill orphans", this.#killOrphans());
@@ -538,6 +543,7 @@ class AgentDriver implements Agent {
     this.#gpus?.stop();
     this.#mover?.advance([]);
     this.#stopNamespaceWatch?.();
+    this.#stopOomWatch?.();
     this.#timer?.cancel();
     this.#purgeTimer?.cancel();
     this.#diskWatch.stop();

@@ -147,6 +147,10 @@ export const SESSION_RETENTION_MS = 10_000;
 export const SECRETS_PURGE_MS = 10_000;
 /** How often the limits on each namespace's total memory and processes are adjusted to its containers. */
 export const NAMESPACE_GROUPS_INTERVAL_MS = 2_000;
+/** How often the running tasks are checked for OOM kills. */
+export const OOM_WATCH_INTERVAL_MS = 2_000;
+/** The time between two reports of one task's OOM kills, because each report is written to the log. */
+export const OOM_REPORT_INTERVAL_MS = 60_000;
 /** The processes that a namespace must have left for a launch. runc starts several threads. */
 export const LAUNCH_PROCESSES_MIN = 8;
 

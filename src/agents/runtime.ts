@@ -103,6 +103,8 @@ export interface Runtime {
    * runtime does not support it.
    */
   diskUsage?(spec: ContainerSpec, part?: "layer"): Promise<number>;
+  /** How many processes of a running container the kernel has killed for their memory. */
+  oomKills?(id: ContainerId): number;
   /** The inodes of the container's sandbox and writable layer. */
   inodeUsage?(spec: ContainerSpec): Promise<number>;
   /** Removes an exited container's snapshot, cgroup and state, but not its sandbox. Idempotent. */

@@ -1,4 +1,5 @@
 // Finds the processes that use a directory: masters and agents have it in their arguments, and tasks run in it.
+import { existsSync } from "node:fs";
 import { readdir, readFile, readlink } from "node:fs/promises";
 
 /** Returns the pid and command line of each process, except this process and zombies. */
@@ -18,3 +19,6 @@ async function describeIfUsing(id: string, dir: string): Promise<string | undefi
     return undefined;
   }
 }
+
+/** There, an OOM kill ends one process instead of its whole container. */
+export const HAS_MEMORY_CGROUP_V1 = existsSync("/sys/fs/cgroup/memory/memory.oom_control");

@@ -159,6 +159,8 @@ export interface ContainerRecord {
   eviction?: string;
   /** The last signal that a user has sent, as with `docker kill`. */
   userSignal?: number;
+  /** The OOM kills that its task has survived, as last reported. */
+  oomKills?: number;
   /** The namespace that the container had at its launch. */
   namespace?: string;
   /** Its user, if its namespace bound members to Unix users at its launch. */

@@ -141,7 +141,7 @@ function applyHealthResult(
   const count = `${health.failures} of ${config.failuresMax}`;
   const message = failure === null ? {} : { message: `Health check failed (${count}): ${failure}` };
   // If the update was dropped, the next check reports the change.
-  if (!sendCheckUpdate(core, container, task, { reason, ...message })) {
+  if (!sendRunningUpdate(core, container, task, { reason, ...message })) {
     task.checks = { ...before, failures: health.failures };
   }
   if (mustKill) terminateContainer(core, container, "unhealthy", container.graceMs);
@@ -157,12 +157,12 @@ function applyCheckResult(
   const before = task.checks ?? { sinceMs: core.now.steadyMs, failures: 0 };
   if (isSameResult(before.result ?? emptyCheckStatus(check), result)) return;
   task.checks = { ...before, result };
-  const isQueued = sendCheckUpdate(core, container, task, { reason: "REASON_TASK_CHECK_STATUS_UPDATED" });
+  const isQueued = sendRunningUpdate(core, container, task, { reason: "REASON_TASK_CHECK_STATUS_UPDATED" });
   if (!isQueued) task.checks = before;
 }
 
 /** Sends a status update that carries the latest results of both the health check and the general check. */
-function sendCheckUpdate(
+export function sendRunningUpdate(
   core: Core,
   container: ContainerRecord,
   task: TaskRecord,

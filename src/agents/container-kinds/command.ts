@@ -33,6 +33,8 @@ import { agentStatus, commandStatus, droppedState, type StatusFields } from "../
 import type { ContainerOutcome, LifecycleHooks } from "./hooks.ts";
 import { killedDuringLaunch, notLaunched, outOfDisk, outOfMemory, vanished } from "./terminal-statuses.ts";
 
+const SIGKILL_EXIT_CODE = 137;
+
 export const commandHooks: LifecycleHooks = {
   onStarted(core, container) {
     if (container.ending !== null || container.spec.layer?.isLayerOnly === true) return;
@@ -119,7 +121,8 @@ function exitStatus(core: Core, container: ContainerRecord, task: TaskRecord, ex
       task,
       exit.isUnseen ? limitation : withEnd(limitation, { cause: "killed", ...measured }),
     );
-  if (exit.outOfMemory) return overLimit(outOfMemory(core, container, exit));
+  if (exit.outOfMemory && !wasStoppedAfterOomKill(container, measured.exitCode))
+    return overLimit(outOfMemory(core, container, exit));
   if (container.ending?.duringLaunch) return agentStatus(core, task, killedDuringLaunch);
   if (container.ending?.cause === "disk-limit") {
     return overLimit(outOfDisk(allocatedDiskMb(core, container), container.eviction));
@@ -133,6 +136,16 @@ function exitStatus(core: Core, container: ContainerRecord, task: TaskRecord, ex
   const explained =
     exit.failedToFork === true ? withCause(fields, "process-limit", forkMessage(core, container)) : fields;
   return commandStatus(core, task, container, withFullVolume(core, container, explained));
+}
+
+/** An earlier OOM kill explains a failed health check or the command's own exit, but no requested stop. */
+function wasStoppedAfterOomKill(
+  { ending, userSignal, oomKills = 0 }: ContainerRecord,
+  exitCode: number,
+): boolean {
+  const hasSurvived = oomKills > 0 || exitCode !== SIGKILL_EXIT_CODE;
+  if (ending !== null) return hasSurvived && ending.cause !== "unhealthy";
+  return hasSurvived && userSignal !== undefined && exitCode === toShellExitCode(userSignal);
 }
 
 /** If the file system enforces a volume's size, the task sees only a failed write. */

@@ -59,6 +59,7 @@ export function createCompositeRuntime(images: Runtime, plain: Runtime): Runtime
     controls: (id) => images.controls?.(id),
     imageOf: async (id) => (owners.get(id) === images ? await images.imageOf?.(id) : undefined),
     signal: (id, signal) => onAll(candidatesFor(id), (runtime) => runtime.signal(id, signal)),
+    oomKills: (id) => owners.get(id)?.oomKills?.(id) ?? 0,
     diskUsage: async (spec, part) => (await runtimeFor(spec).diskUsage?.(spec, part)) ?? 0,
     inodeUsage: async (spec) => (await runtimeFor(spec).inodeUsage?.(spec)) ?? 0,
     remove: async (id) => {

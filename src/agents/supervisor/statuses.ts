@@ -14,6 +14,7 @@ import type {
 import { ipVersionOf } from "../../kernel/address.ts";
 import { type KillCause, killReason, withKillLabels } from "../../kernel/declarations/kill-cause.ts";
 import { withEnd } from "../../kernel/declarations/launch-failure.ts";
+import { OOM_KILLS_LABEL } from "../../kernel/declarations/oom-kills.ts";
 import { randomUuid } from "../../kernel/random.ts";
 import type { ContainerRecord, TaskRecord, TerminationCause } from "../checkpoints/records.ts";
 import { imageStatusLabels } from "../checks/image-check.ts";
@@ -41,6 +42,7 @@ export function commandStatus(
 ): TaskStatus {
   const { check } = task.info;
   const labels = [imageStatusLabels(task, container), fields].flatMap((each) => each.labels?.labels ?? []);
+  if (container.oomKills) labels.push({ key: OOM_KILLS_LABEL, value: `${container.oomKills}` });
   return {
     ...(check === undefined ? {} : { check_status: emptyCheckStatus(check) }),
     ...baseStatus(core, task, fields),

@@ -58,6 +58,7 @@ import {
   onTaskDiskExceeded,
 } from "./lifecycle.ts";
 import { hasMovedMachine, saveMachineIdentity } from "./machine-identity.ts";
+import { onOomKills } from "./oom-kills.ts";
 import { acknowledge, resendAll, retryStatus } from "./status-streams.ts";
 import { runGroup } from "./task-groups.ts";
 import {
@@ -115,6 +116,9 @@ function dispatch(core: Core, input: Input): void {
       return;
     case "sandbox-removed":
       forgetSandbox(core, input.path);
+      return;
+    case "oom-kills":
+      onOomKills(core, input.id, input.count);
       return;
     case "disk-exceeded":
       onDiskExceeded(core, input.id, input.reason);

@@ -67,6 +67,8 @@ export type InstanceCause =
       /** Tasks on absent agents: their last reported state and health are stale. */
       readonly taskIds: readonly string[];
     }
+  /** The kernel has killed `count` processes of a task that still runs. */
+  | { readonly kind: "oom-kill"; readonly taskId: string; readonly host: string; readonly count: number }
   /** A published port or a host name also belongs to another workload. */
   | { readonly kind: "claim-conflict"; readonly message: string }
   /** The old instances keep running, because the check of their replacements has not passed. */

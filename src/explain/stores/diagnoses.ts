@@ -19,6 +19,7 @@ import { diagnoseJob, runEndText, unmetDependencies } from "../workloads/job.ts"
 import { canSpread, diagnoseService } from "../workloads/service.ts";
 import { mountedVolumes } from "./container-records.ts";
 import { createDiagnosisEnvironment } from "./environment.ts";
+import { oomDiagnoser } from "./oom-causes.ts";
 import { preemptionDiagnoser } from "./preemption-causes.ts";
 import { findRun, withTasks } from "./runs.ts";
 import { withSkips } from "./skips.ts";
@@ -47,6 +48,7 @@ export function serviceDiagnoser(state: ClusterState, inflate: Inflate, wallMs?:
     for (const { specId } of deployment.steps.flat()) deployments.set(specId, deployment);
   const cluster = createDiagnosisEnvironment(state, "marathon");
   const withPreemption = preemptionDiagnoser(state, "services");
+  const withOomKills = oomDiagnoser(state, "services");
   const withConflicts = conflictDiagnoser(state);
   const diagnose = (id: string, environment: Environment): DiagnosisReport | undefined => {
     const specAt = (version: string | undefined) => specs.get(`${id}@${version}`);
@@ -62,7 +64,7 @@ export function serviceDiagnoser(state: ClusterState, inflate: Inflate, wallMs?:
     const volumes = volumeRequestsOf(spec);
     const own = withSkips(state, withPreemption(diagnosis), skips.get(id)?.skips, volumes);
     const withVolumes = withVolumeCauses(state, own, volumes, wallMs);
-    return describeDiagnosis({ ...withConflicts(withVolumes, id), ...autoscaling });
+    return describeDiagnosis({ ...withOomKills(withConflicts(withVolumes, id)), ...autoscaling });
   };
   const awaitedBy = new Map<object, readonly string[]>();
   // The store does not record which services have completed the current step, so their diagnoses decide.
@@ -72,7 +74,7 @@ export function serviceDiagnoser(state: ClusterState, inflate: Inflate, wallMs?:
     const step = (deployment.steps[deployment.step] ?? []).flatMap(
       ({ specId }) => diagnose(specId, cluster) ?? [],
     );
-    const unfinished = step.filter(({ causes }) => causes.length > 0);
+    const unfinished = step.filter(({ causes }) => causes.some(({ kind }) => kind !== "oom-kill"));
     const names = (unfinished.length > 0 ? unfinished : step)
       .slice(0, AWAITED_LISTED_MAX)
       .map(({ name }) => name);
@@ -175,7 +177,9 @@ export function jobDiagnosis(
   const volumes = work === undefined ? [] : volumeRequestsOfJob(id, work);
   const skips = isJob ? readRecord(state, "jobs", `progress/${id}`, inflate)?.skips : undefined;
   const own = withSkips(state, preemptionDiagnoser(state, "jobs")(diagnosis), skips, volumes);
-  const report = describeDiagnosis(withVolumeCauses(state, own, volumes, wallMs));
+  const report = describeDiagnosis(
+    oomDiagnoser(state, "jobs")(withVolumeCauses(state, own, volumes, wallMs)),
+  );
   return unreadableDiagnoser(state, "jobs")(id, report, report);
 }
 
@@ -193,6 +197,7 @@ export function containerDiagnoses(
   wallMs: number | undefined,
 ): readonly DiagnosisReport[] {
   const withConflicts = conflictDiagnoser(state);
+  const withOomKills = oomDiagnoser(state, "docker");
   const orUnreadable = unreadableDiagnoser(state, "docker");
   const { stated, absence } = createDiagnosisEnvironment(state, "docker");
   const pathOf = ({ namespace }: ContainerState, name: string) =>
@@ -210,7 +215,9 @@ export function containerDiagnoses(
           home !== undefined && absence({ ...home, host: home.hostname })?.state === "unreachable",
       });
       const diagnosis = withVolumeCauses(state, withConflicts(own, pathOf(each, id)), volumes, wallMs);
-      const report = describeDiagnosis(withSkips(state, diagnosis, each.skips, volumes));
+      const report = describeDiagnosis(
+        withSkips(state, withOomKills(diagnosis, each.task?.id), each.skips, volumes),
+      );
       return orUnreadable(each.namespace, diagnosis, report) ?? [];
     });
 }

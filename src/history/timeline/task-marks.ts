@@ -1,9 +1,11 @@
 // The marks of tasks that fail, are lost or are preempted.
 
 import { inRole } from "../../access/workloads.ts";
+import { describeCause } from "../../explain/causes/texts.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
 import { formatCount } from "../../kernel/text/format-count.ts";
 import { isKilledByDrain } from "../../state/declarations/kills.ts";
+import { oomKillsIn, oomKillsOf } from "../../state/declarations/oom-kills.ts";
 import type { Event, EventOf, TaskRef } from "../../state/events.ts";
 import type { ClusterState, Task } from "../../state/model.ts";
 import { preemptionMessage } from "../../state/scheduling/grants/status.ts";
@@ -15,6 +17,7 @@ import { atPath, hostOf, type Owned, ownedFramework, ownedJob, ownerOfTask } fro
 export function taskMark(event: Event, state: ClusterState): MarkContent | null {
   switch (event.kind) {
     case "TaskStatusUpdated":
+      if (event.status.state === "TASK_RUNNING") return oomMark(event, state);
       return isFailure(event.status.state) ? failureMark(event, state) : drainMark(event, state);
     case "TaskUnreachable":
       return lossMark(event, state);
@@ -54,6 +57,16 @@ function failureMark(event: EventOf<"TaskStatusUpdated">, state: ClusterState): 
   const outcome = isFailed ? "failed" : "lost";
   const action = type === "task" ? outcome : `task ${outcome}`;
   return { ...content, kind: "failure", severity: "critical", action, host, detail: `on ${host}` };
+}
+
+/** Every later update of the task repeats the count. */
+function oomMark(event: EventOf<"TaskStatusUpdated">, state: ClusterState): MarkContent | null {
+  const count = oomKillsIn(event.status);
+  const found = count === 0 ? undefined : findTask(state, event);
+  if (found === undefined || count <= oomKillsOf(found.task)) return null;
+  const { task, host, content } = found;
+  const { label, text } = describeCause({ kind: "oom-kill", taskId: task.id, host, count });
+  return { ...content, kind: "failure", severity: "warning", action: `ran ${label}`, host, detail: text };
 }
 
 /** An instance that its framework stops after a move gets no mark. */

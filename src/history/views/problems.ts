@@ -73,6 +73,7 @@ const KINDS = {
   "launch-failure": ["services", "services cannot launch"],
   "never-fits": ["why", "workloads cannot start, even in an empty cluster"],
   unhealthy: ["services", "services are unhealthy"],
+  "oom-kill": ["services", "services have run out of memory"],
   "claim-conflict": ["services", "published ports and host names are in conflict"],
   "volume-drained": ["volumes", "volumes are on a drained agent"],
   "agent-disconnected": ["agents", "agents are disconnected"],
@@ -373,7 +374,11 @@ function serviceProblems(state: ClusterState, wallMs: number, inflate: Inflate):
   }
   const diagnoses = diagnoseByName(state, "", inflate);
   const own = diagnoses.flatMap(
-    (diagnosis) => failureProblem(diagnosis) ?? stuckProblem(diagnosis, stuckSince.get(diagnosis.name)) ?? [],
+    (diagnosis) =>
+      failureProblem(diagnosis) ??
+      stuckProblem(diagnosis, stuckSince.get(diagnosis.name)) ??
+      oomProblem(diagnosis) ??
+      [],
   );
   return [...own, ...stuckDrainProblems(state, wallMs, diagnoses)];
 }
@@ -415,9 +420,16 @@ function failureProblem({ name, causes, running }: DiagnosisReport): Problem | n
 }
 
 function stuckProblem({ name, causes: [cause] }: DiagnosisReport, since: number | undefined): Problem | null {
-  if (since === undefined || cause === undefined) return null;
+  if (since === undefined || cause === undefined || cause.kind === "oom-kill") return null;
   const text = sentence(`The deployment of ${name.slice(1)} is stuck (${causeLine(cause)})`);
   return { kind: "deployment-stuck", severity: "warning", text, view: "services", id: name, since };
+}
+
+function oomProblem({ name, causes }: DiagnosisReport): Problem | null {
+  const cause = causes.find(({ kind }) => kind === "oom-kill");
+  if (cause === undefined) return null;
+  const text = sentence(`Service ${name.slice(1)} ran ${causeLine(cause)}`);
+  return { kind: "oom-kill", severity: "warning", text, view: "services", id: name };
 }
 
 function spreadProblems(state: ClusterState, inflate: Inflate): readonly Problem[] {

@@ -2,6 +2,16 @@
 import { utf8ToBytes } from "@noble/hashes/utils.js";
 import { concatChunks } from "../checkpoint/concat.ts";
 
+/** The protobuf tags of TaskStatus.healthy (8), reason (10) and labels (12), Labels.labels (1), Label.key (1) and Label.value (2). */
+export const STATUS_TAGS = {
+  healthy: 0x40,
+  reason: 0x50,
+  labels: 0x62,
+  label: 0x0a,
+  key: 0x0a,
+  value: 0x12,
+} as const;
+
 /** @param content a string, or the fields of a message */
 export function delimitedField(tag: number, content: string | readonly Uint8Array[]): Uint8Array {
   const bytes = typeof content === "string" ? utf8ToBytes(content) : concatChunks(content);
@@ -10,6 +20,24 @@ export function delimitedField(tag: number, content: string | readonly Uint8Arra
 
 /** Returns the last value of each of the message's varint fields, by tag. */
 export function varintFields(message: Uint8Array): ReadonlyMap<number, number> {
+  const fields = new Map<number, number>();
+  visitFields(message, (tag, value) => {
+    if ((tag & 7) === 0) fields.set(tag, value);
+  });
+  return fields;
+}
+
+/** Returns each occurrence of a string or message field. */
+export function delimitedFields(message: Uint8Array, wanted: number): readonly Uint8Array[] {
+  const fields: Uint8Array[] = [];
+  visitFields(message, (tag, length, offset) => {
+    if (tag === wanted) fields.push(message.subarray(offset, offset + length));
+  });
+  return fields;
+}
+
+/** @param visit gets the value of a varint, or the length and the offset of any other field */
+function visitFields(message: Uint8Array, visit: (tag: number, value: number, offset: number) => void): void {
   let offset = 0;
   const next = (): number => {
     for (let [value, factor] = [0, 1]; ; factor *= 0x80) {
@@ -18,17 +46,16 @@ export function varintFields(message: Uint8Array): ReadonlyMap<number, number> {
       if (byte < 0x80) return value;
     }
   };
-  const fields = new Map<number, number>();
   while (offset < message.length) {
     const tag = next();
     const wireType = tag & 7;
-    if (wireType === 0) fields.set(tag, next());
+    if (wireType === 0) visit(tag, next(), offset);
     else {
       const length = wireType === 2 ? next() : wireType === 1 ? 8 : 4;
+      visit(tag, length, offset);
       offset += length;
     }
   }
-  return fields;
 }
 
 function varint(value: number): readonly number[] {

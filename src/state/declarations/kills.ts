@@ -12,11 +12,9 @@ import { taskEndOf } from "../../kernel/declarations/launch-failure.ts";
 import { encodedMessageBytes } from "../../kernel/encoded-message.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
 import { concatChunks } from "../checkpoint/concat.ts";
-import { delimitedField, varintFields } from "../codec/protobuf-fields.ts";
+import { delimitedField, STATUS_TAGS, varintFields } from "../codec/protobuf-fields.ts";
 import type { Task, TaskStatus } from "../model.ts";
 
-/** The protobuf tags of TaskStatus.healthy (8), reason (10) and labels (12), Labels.labels (1), Label.key (1) and Label.value (2). */
-const TAGS = { healthy: 0x40, reason: 0x50, labels: 0x62, label: 0x0a, key: 0x0a, value: 0x12 } as const;
 const REASON_AGENT_DRAINING = 34;
 
 export type DecodeMessage = (status: TaskStatus) => KillSource & { readonly message?: string };
@@ -27,10 +25,13 @@ export function withKillReason({ kill }: Task, status: TaskStatus): TaskStatus {
   const wire = typeof status.wire === "string" ? encodedMessageBytes(status.wire) : status.wire;
   if (!(wire instanceof Uint8Array)) return { ...status, wire: withKillLabels(wire, kill.reason) };
   const labels = killLabels(kill.reason).map(({ key, value }) =>
-    delimitedField(TAGS.label, [delimitedField(TAGS.key, key), delimitedField(TAGS.value, value)]),
+    delimitedField(STATUS_TAGS.label, [
+      delimitedField(STATUS_TAGS.key, key),
+      delimitedField(STATUS_TAGS.value, value),
+    ]),
   );
   // In protobuf, a second occurrence of a message is merged into the first.
-  return { ...status, wire: concatChunks([wire, delimitedField(TAGS.labels, labels)]) };
+  return { ...status, wire: concatChunks([wire, delimitedField(STATUS_TAGS.labels, labels)]) };
 }
 
 /** For readers without a decoder. A draining agent gives its reason to every kill, including those for a health check. */
@@ -39,7 +40,7 @@ export function isKilledByDrain(status: TaskStatus): boolean {
   const wire = typeof status.wire === "string" ? encodedMessageBytes(status.wire) : status.wire;
   if (!(wire instanceof Uint8Array)) return taskEndOf(wire).killCause === "drain";
   const fields = varintFields(wire);
-  return fields.get(TAGS.reason) === REASON_AGENT_DRAINING && fields.get(TAGS.healthy) !== 0;
+  return fields.get(STATUS_TAGS.reason) === REASON_AGENT_DRAINING && fields.get(STATUS_TAGS.healthy) !== 0;
 }
 
 /** Returns why the task was killed, or is being killed. */

@@ -1,4 +1,5 @@
 // The conformance tests that every runtime must pass. Each runtime's test file calls this with its own configuration.
+
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { chmod, mkdir, readdir, readFile, stat, symlink, writeFile } from "node:fs/promises";
@@ -8,6 +9,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import type { ContainerSpec, RuntimeFailureCode, TerminalSize } from "../../../src/agents/runtime.ts";
 import { MAX_ARGUMENT_BYTES } from "../../../src/agents/runtimes/limits.ts";
 import type { ResourceStatistics } from "../../../src/contract/types.ts";
+import { HAS_MEMORY_CGROUP_V1 } from "../../support/processes.ts";
 import { makeRuntime, type RuntimePlan } from "./make-runtime.ts";
 import {
   createWorkspace,
@@ -425,6 +427,16 @@ export function describeRuntime(config: ConformanceCase): void {
       expect(exit.outOfMemory).toBe(true);
       expect((exit.peakMemoryBytes ?? 0) / limits.memoryBytes).toBeCloseTo(1, 1);
       expect(exit.waitStatus).not.toBe(0);
+    });
+
+    test.runIf(HAS_MEMORY_CGROUP_V1)("counts the OOM kills that a container survives", async () => {
+      const limits = { cpuMillis: 500, cpuHard: true, memoryBytes: 32 * 1024 * 1024 };
+      const spec = await shell("dd if=/dev/zero of=/dev/null bs=200M count=1; exec sleep 600", { limits });
+      const { pid } = await watched.runtime.launch(spec);
+      await eventually(async () => watched.runtime.oomKills?.(spec.id) === 1);
+      expect(await watched.runtime.inspect(spec.id, pid)).toBe("running");
+      await watched.runtime.signal(spec.id, "SIGKILL");
+      await watched.exitOf(spec.id);
     });
 
     test("raises and lowers a running container's memory limit", async () => {

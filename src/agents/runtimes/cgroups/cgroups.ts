@@ -82,7 +82,7 @@ function ownPids(dir: string): readonly number[] {
 }
 
 /** The number of OOM kills in the cgroups; 0 if the kernel does not report it. */
-export async function outOfMemoryKills(dirs: readonly string[]): Promise<number> {
+export function outOfMemoryKills(dirs: readonly string[]): number {
   let kills = 0;
   for (const dir of dirs) {
     for (const file of ["memory.events", "memory.oom_control"].map((name) => join(dir, name))) {

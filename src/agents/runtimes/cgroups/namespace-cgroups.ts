@@ -64,8 +64,8 @@ export function namespaceSettings(
 }
 
 /** Whether the kernel has killed a process in one of a container's cgroups, and `namespace` if for the limit burst. */
-export async function outOfMemoryIn(dirs: readonly string[]): Promise<boolean | "namespace"> {
-  if ((await outOfMemoryKills(dirs)) === 0) return false;
+export function outOfMemoryIn(dirs: readonly string[]): boolean | "namespace" {
+  if (outOfMemoryKills(dirs) === 0) return false;
   return dirs.some(isAtNamespaceLimit) ? "namespace" : true;
 }
 

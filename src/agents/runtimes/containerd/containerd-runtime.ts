@@ -45,6 +45,7 @@ import { asRuntimeFailure, isStatus } from "./client/connection.ts";
 import { pauseTask, resumeTask, snapshotUsage, type TaskProcess } from "./client/methods.ts";
 import {
   closeInputOf,
+  countOomKills,
   deleteStoppedTask,
   ensureImage,
   failedToFork,
@@ -435,6 +436,10 @@ class ContainerdRuntime implements Runtime {
     await this.#guarded(({ session }) => session.cgroups.resize(id, pid, limits));
   }
 
+  oomKills(id: ContainerId): number {
+    return this.#state === undefined ? 0 : countOomKills(this.#state.session, id);
+  }
+
   async diskUsage(spec: ContainerSpec, part?: "layer"): Promise<number> {
     return (await this.#layerUsage(spec, "size")) + (part === "layer" ? 0 : await diskUsage(spec.sandbox));
   }
@@ -557,7 +562,7 @@ class ContainerdRuntime implements Runtime {
   ): Promise<void> {
     const isUnseen = exitStatus === "lost" ? ({ isUnseen: true } as const) : {};
     const waitStatus = exitStatus === "lost" ? WAIT_STATUS_KILLED : waitStatusOfCode(exitStatus);
-    const outOfMemory = (await ranOutOfMemory(state.session, id)) || tracked.outOfMemory;
+    const outOfMemory = ranOutOfMemory(state.session, id) || tracked.outOfMemory;
     const exit = { waitStatus, outOfMemory, ...peakMemoryOf(state.session, id), ...isUnseen };
     const forks = waitStatus !== 0 && failedToFork(state.session, id) && { failedToFork: true };
     await state.session.records.write(id, { stage: "ended", pid: tracked.pid, ...exit });

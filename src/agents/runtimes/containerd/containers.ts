@@ -9,7 +9,7 @@ import { logToSandbox } from "../../fetcher/sandbox-files.ts";
 import { assertHostPaths, assertUser } from "../../policy/host-checks.ts";
 import { type ContainerSpec, RuntimeFailure, type TerminalSize, type WithoutSlot } from "../../runtime.ts";
 import { chownContents } from "../../sandboxes/untrusted-tree.ts";
-import { cgroupPids, peakMemoryIn, readText, removeCgroups } from "../cgroups/cgroups.ts";
+import { cgroupPids, outOfMemoryKills, peakMemoryIn, readText, removeCgroups } from "../cgroups/cgroups.ts";
 import { outOfMemoryIn } from "../cgroups/namespace-cgroups.ts";
 import { SETTLE_POLL_MS, SETTLE_ROUNDS } from "../limits.ts";
 import { pause } from "../pause.ts";
@@ -305,8 +305,12 @@ async function ownCgroups(session: Session, id: string): Promise<readonly string
   return (await session.records.read(asId<ContainerId>(id))) === undefined ? [] : cgroupDirsOf(session, id);
 }
 
+export function countOomKills(session: Session, id: string): number {
+  return outOfMemoryKills(cgroupDirsOf(session, id));
+}
+
 /** Whether the container had an OOM kill. Must be called before its task is deleted. */
-export function ranOutOfMemory(session: Session, id: string): Promise<boolean | "namespace"> {
+export function ranOutOfMemory(session: Session, id: string): boolean | "namespace" {
   return outOfMemoryIn(cgroupDirsOf(session, id));
 }
 

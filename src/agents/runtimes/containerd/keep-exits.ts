@@ -48,7 +48,7 @@ async function recordExit(id: ContainerId, { pid, group }: RunningRecord): Promi
   running.delete(id);
   if (state === undefined) return;
   const cgroups = memory === undefined ? [] : [containerCgroup(memory, directory, id, group)];
-  const outOfMemory = await outOfMemoryIn(cgroups);
+  const outOfMemory = outOfMemoryIn(cgroups);
   const waitStatus = waitStatusOfCode(state.exitStatus);
   await records.complete(id, { stage: "ended", pid, waitStatus, outOfMemory, ...peakMemoryIn(cgroups) });
 }

@@ -24,7 +24,7 @@ import {
 } from "../../runtime.ts";
 import { sharesDescriptors, type UsePath, withSandbox } from "../../sandboxes/untrusted-path.ts";
 import { AgentCgroups } from "../cgroups/agent-cgroups.ts";
-import { peakMemoryIn, removeEmptyCgroups } from "../cgroups/cgroups.ts";
+import { outOfMemoryKills, peakMemoryIn, removeEmptyCgroups } from "../cgroups/cgroups.ts";
 import { createDelegation, type Delegation } from "../cgroups/delegation.ts";
 import { outOfMemoryIn } from "../cgroups/namespace-cgroups.ts";
 import { containerStatistics } from "../cgroups/statistics.ts";
@@ -347,6 +347,11 @@ class ProcessRuntime implements Runtime {
     return this.#resizes.add(id, () => this.#cgroups.resize(id, pid, limits));
   }
 
+  oomKills(id: ContainerId): number {
+    const task = this.#tasks.get(id);
+    return task === undefined ? 0 : outOfMemoryKills(ownCgroups(task.launch));
+  }
+
   async diskUsage({ sandbox }: ContainerSpec, part?: "layer"): Promise<number> {
     return part === "layer" ? 0 : await diskUsage(sandbox);
   }
@@ -525,7 +530,7 @@ class ProcessRuntime implements Runtime {
   }
 
   async #report(id: ContainerId, task: Task, state: RuntimeState, exit: ExitStatus): Promise<void> {
-    const outOfMemory = await outOfMemoryIn(ownCgroups(task.launch));
+    const outOfMemory = outOfMemoryIn(ownCgroups(task.launch));
     const peak = peakMemoryIn(task.launch.cgroups);
     // After a reboot, or on another host, the recorded PIDs belong to other processes.
     if (task.launch.bootId === state.bootId) {

@@ -37,7 +37,7 @@ function remainingServices(
 ): readonly DrainedWorkload[] {
   const diagnose = serviceDiagnoser(state, inflate);
   return pathsOf(state, tasks, "service").map((name) => {
-    const causes = diagnose(name)?.causes ?? [];
+    const causes = diagnose(name)?.causes.filter(({ kind }) => kind !== "oom-kill") ?? [];
     const cause = causes.find(({ kind }) => kind !== "draining") ?? causes[0];
     const text = `Service ${name} has not moved yet${cause === undefined ? "" : ` (${causeLine(cause)})`}.`;
     return { kind: "service", name, outcome: "blocked", text };

@@ -55,6 +55,8 @@ export class ScriptedMachine {
   /** The disk usage reported for every container. */
   diskBytes = 0;
   diskUsage = (_spec: ContainerSpec): number | Promise<number> => this.diskBytes;
+  /** The OOM kills reported for every container. If undefined when an agent starts, its runtime counts none. */
+  oomKills: number | undefined;
   #nextPid = 100;
 
   constructor(clock: VirtualClock) {
@@ -89,6 +91,7 @@ export class ScriptedMachine {
       statistics: (id) => whileAlive(() => (this.containers.get(id)?.exit === null ? USAGE : null)),
       signal: (id, signal) => whileAlive(() => this.#signal(id, signal)),
       diskUsage: (spec) => whileAlive(() => this.diskUsage(spec)).then((bytes) => bytes),
+      ...(this.oomKills !== undefined && { oomKills: () => this.oomKills ?? 0 }),
       remove: (id) => whileAlive(() => this.#remove(id)),
       list: () => whileAlive(() => [...this.containers.keys()]),
       stop: () => whileAlive(() => undefined),
@@ -99,7 +102,7 @@ export class ScriptedMachine {
   exit(id: ContainerId, waitStatus: number, overrides: Partial<ContainerExit> = {}): void {
     const container = this.containers.get(id);
     if (container === undefined || container.exit !== null) return;
-    container.exit = { id, waitStatus, outOfMemory: false, ...overrides };
+    container.exit = { id, waitStatus, outOfMemory: Boolean(this.oomKills), ...overrides };
     container.watcher?.(container.exit);
   }
 

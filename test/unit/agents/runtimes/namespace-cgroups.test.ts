@@ -61,5 +61,5 @@ test.each([
   mkdirSync(dir, { recursive: true });
   writeFileSync(join(dirname(dir), "memory.stat"), "");
   for (const [name, text] of Object.entries(files)) writeFileSync(join(dir, name), text);
-  expect(await outOfMemoryIn([dir])).toBe(cause);
+  expect(outOfMemoryIn([dir])).toBe(cause);
 });

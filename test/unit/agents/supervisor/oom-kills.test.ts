@@ -1,0 +1,54 @@
+// A task survives the OOM kill of one of its processes, as on cgroup v1.
+import { expect, test } from "vitest";
+import { OOM_REPORT_INTERVAL_MS, OOM_WATCH_INTERVAL_MS } from "../../../../src/agents/limits.ts";
+import { OOM_KILLS_LABEL } from "../../../../src/kernel/declarations/oom-kills.ts";
+import { FRAMEWORK, Rig, runCommand } from "../rig/rig.ts";
+
+const REPORTED_MS = 3 * OOM_WATCH_INTERVAL_MS;
+
+async function afterOomKill(script: string, ms: number): Promise<Rig> {
+  const rig = new Rig();
+  rig.machine.oomKills = 1;
+  await rig.startAgent();
+  await rig.run(runCommand("t", script));
+  await rig.clock.advance(ms);
+  return rig;
+}
+
+function reportedCounts(rig: Rig) {
+  const labels = rig.master.statuses("t").flatMap((status) => status.labels?.labels ?? []);
+  return labels.filter(({ key }) => key === OOM_KILLS_LABEL).map(({ value }) => value);
+}
+
+test("reports the first kill soon, later ones together, and none again after a restart", async () => {
+  const rig = await afterOomKill("run", REPORTED_MS);
+  rig.machine.oomKills = 2;
+  await rig.clock.advance(REPORTED_MS);
+  expect(reportedCounts(rig)).toEqual(["1"]);
+  rig.machine.oomKills = 3;
+  await rig.clock.advance(OOM_REPORT_INTERVAL_MS);
+  rig.kill();
+  await rig.startAgent();
+  await rig.clock.advance(REPORTED_MS);
+  expect(reportedCounts(rig)).toEqual(["1", "3"]);
+  expect(rig.master.states("t").at(-1)).toBe("TASK_RUNNING");
+  expect(rig.machine.signals).toEqual([]);
+});
+
+test.each([
+  ["before the report", "run", 0],
+  ["that needs SIGKILL", "stubborn", REPORTED_MS],
+])("a requested stop %s is no failure", async (_, script, ms) => {
+  const rig = await afterOomKill(script, ms);
+  rig.master.send({ kind: "kill", frameworkId: FRAMEWORK, taskId: "t" });
+  await rig.clock.advance(10_000);
+  expect(rig.master.states("t").at(-1)).toBe("TASK_KILLED");
+});
+
+test("a command that exits by itself fails for its memory, even with status 0", async () => {
+  const rig = await afterOomKill(`exit:0:${REPORTED_MS}`, 2 * REPORTED_MS);
+  expect(rig.master.statuses("t").at(-1)).toMatchObject({
+    state: "TASK_FAILED",
+    reason: "REASON_CONTAINER_LIMITATION_MEMORY",
+  });
+});
