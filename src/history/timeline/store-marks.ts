@@ -55,6 +55,11 @@ function recordMarks(event: StoreChanged, state: ClusterState): readonly MarkCon
 /** The kinds of marks that a user's request can cause. */
 const REQUESTED_KINDS: ReadonlySet<string> = new Set(["deployment", "job", "container", "order"]);
 
+/** A run succeeds by itself, also in the write that starts another one. */
+function mayBeRequested({ kind, severity }: MarkContent): boolean {
+  return REQUESTED_KINDS.has(kind) && !(kind === "job" && severity === "success");
+}
+
 /** Attributes the marks to the users who requested them. A request without a mark gets its own. */
 function withRequests(
   marks: readonly MarkContent[],
@@ -64,7 +69,7 @@ function withRequests(
   const attributed = marks.map((mark) => {
     const path = mark.subject.type === "kubernetes" ? mark.subject.id : `/${mark.subject.name}`;
     const request = unclaimed.get(path);
-    if (request === undefined || !REQUESTED_KINDS.has(mark.kind)) return mark;
+    if (request === undefined || !mayBeRequested(mark)) return mark;
     unclaimed.delete(path);
     return { ...mark, by: request.principal };
   });
