@@ -33,6 +33,6 @@ function changesDefinition(event: Event): boolean {
   if (event.kind !== "StoreChanged") return false;
   const keys = [...event.put.map(({ key }) => key), ...event.deleted];
   return (
-    event.onBehalfOf !== undefined || keys.some((key) => key.startsWith("spec/") || key.startsWith("job/"))
+    event.onBehalfOf !== undefined || keys.some((key) => key.startsWith("wanted/") || key.startsWith("job/"))
   );
 }
