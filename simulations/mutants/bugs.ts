@@ -66,6 +66,7 @@ export const BUGS = {
   65: "time alone kills a built-in workload or disowns data",
   66: "a request is refused because of the past",
   67: "a problem outlasts its cause",
+  68: "tepui why or tepui events states what is not true",
 } as const;
 
 export type BugNumber = keyof typeof BUGS;

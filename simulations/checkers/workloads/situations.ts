@@ -54,6 +54,7 @@ export const SITUATIONS = [
   "a drain waits for more than ten minutes",
   "a drain is canceled",
   "a waiting drain is forced",
+  "tepui why states a cause",
 ] as const;
 
 export type Situation = (typeof SITUATIONS)[number];

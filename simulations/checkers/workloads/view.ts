@@ -67,6 +67,11 @@ export class ClusterView {
     return work;
   }
 
+  /** Every version that a user has defined. */
+  works(): readonly Work[] {
+    return [...this.#works.values()];
+  }
+
   observe(event: Event): void {
     if (event.kind === "TaskLaunched") this.#launched(event);
     if (event.kind === "AgentReactivated" && event.cancelsDrain) this.note("a drain is canceled");

@@ -31,6 +31,9 @@ const FEATURES: Readonly<Record<string, Mutant["features"]>> = {
     jobs: false,
     lostAgent: false,
   },
+  "68a": { ...ONE_UPDATED, brokenVersions: true, jobs: false },
+  "68b": { ...ONE_UPDATED, brokenVersions: true, jobs: false },
+  "68c": { ...ONE_UPDATED, healthChecks: true, brokenVersions: true, jobs: false },
   "57a": { longDrains: true, jobs: false, brokenVersions: false },
   "57b": { longDrains: true, jobs: false, brokenVersions: false },
   "58a": {
@@ -116,5 +119,23 @@ export const ROLLOUT_MUTANTS: readonly Mutant[] = [
     246,
     "Healthy canaries are promoted at once.",
     edit("frameworks/services/core/deployments/canaries", "= promoteAfterSecondsOf(spec);", "= 0;"),
+  ),
+  mutant(
+    "68a",
+    303,
+    "Every deployment that ends is recorded as finished.",
+    edit("frameworks/services/core/deployments/deployments", "remaining.has(id) ?", "false ?"),
+  ),
+  mutant(
+    "68b",
+    285,
+    "A crash is explained as a failed launch.",
+    edit("explain/causes/failure", "return neverRan ||", "return true ||"),
+  ),
+  mutant(
+    "68c",
+    516,
+    "An unhealthy instance is explained by a readiness check.",
+    edit("explain/workloads/service", "if (isHealthy) return", "if (true) return"),
   ),
 ];

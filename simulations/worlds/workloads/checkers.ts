@@ -1,4 +1,5 @@
 // Feeds the log and the agents' containers to the checkers of the workloads world.
+
 import type { HistoryEntry } from "../../../src/master/types.ts";
 import type { Event } from "../../../src/state/events.ts";
 import type { SimContainer } from "../../../src/testkit/virtual/sim-runtime.ts";
@@ -13,6 +14,7 @@ import { Kills } from "../../checkers/workloads/kills.ts";
 import { checkLaunch } from "../../checkers/workloads/launches.ts";
 import { Minimums } from "../../checkers/workloads/minimums.ts";
 import { NamespaceUsage } from "../../checkers/workloads/namespaces.ts";
+import { Reasons } from "../../checkers/workloads/reasons.ts";
 import { movingCpusOf } from "../../checkers/workloads/replacements.ts";
 import { RunsOnce } from "../../checkers/workloads/runs-once.ts";
 import { Survivors } from "../../checkers/workloads/survivors.ts";
@@ -35,6 +37,7 @@ export class Checkers {
   readonly #minimums: Minimums;
   readonly #waits: Waits;
   readonly #backfill: Backfill;
+  readonly #reasons: Reasons;
   #preemptions: PreemptionLog;
   #isRoutine = false;
 
@@ -48,6 +51,7 @@ export class Checkers {
     this.#minimums = new Minimums(view);
     this.#waits = new Waits(view);
     this.#backfill = new Backfill(view);
+    this.#reasons = new Reasons(view);
   }
 
   /** Adds the checkers that have deadlines, which arbitrary faults would break. */
@@ -89,6 +93,7 @@ export class Checkers {
     );
     checkQuotaLimits(view.state, entry, (role) => movingCpusOf(view, role));
     this.kills.checkGangs();
+    this.#reasons.sample();
   }
 
   containerStarted(container: SimContainer): void {
@@ -102,6 +107,7 @@ export class Checkers {
   #before(event: Event, wall: number): void {
     const { view } = this.#context;
     view.observe(event);
+    this.#reasons.observe(event);
     this.#preemptions.observe(event, wall);
     if (event.kind === "TaskLaunched") checkLaunch(view, event);
     if (this.#isRoutine)
