@@ -1,5 +1,8 @@
 // The files that only `npm run test:full` runs. CI runs all others, and so every new file.
 
+/** CI runs these files of test/common only in process. */
+export const FULL_ONLY_ON_REAL_BACKEND: readonly string[] = ["test/common/parity/**"];
+
 export const FULL_ONLY: readonly string[] = [
   "simulations/omega/experiment.test.ts",
   "simulations/worlds/years/three-years.test.ts",
@@ -17,7 +20,7 @@ export const FULL_ONLY: readonly string[] = [
   "test/unit/state/decide/entry-limits.test.ts",
   "test/unit/state/{no-starvation,preemption/failures,wall-clock}.property.test.ts",
 
-  "test/docker/{buildkit,differential,project,restore,shared-namespace,socket,up-older-runs}.test.ts",
+  "test/docker/{buildkit,differential,project,restore,shared-namespace,simulation-parity,socket,up-older-runs}.test.ts",
   "test/kubernetes/{add-ons,backed-up-claims,differences,failures,gpus,moved-claims,network-policy,node,nodes}.test.ts",
   "test/kubernetes/{pending,restore,shop,store-and-access,trials,up-restart,workloads}.test.ts",
   "test/system/{cloud,java,limits,load}/**",

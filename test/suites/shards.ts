@@ -1,7 +1,7 @@
 // Which files each command runs. Every test file is in exactly one shard, so all shards together are the full suite.
 import { globSync } from "node:fs";
 import { SHARING_FILES } from "../shared/files.ts";
-import { FULL_ONLY } from "./full-only.ts";
+import { FULL_ONLY, FULL_ONLY_ON_REAL_BACKEND } from "./full-only.ts";
 import { ROOT, recordedDurations } from "./recorded-durations.ts";
 
 /** The project that runs the files of test/common a second time, on real processes. */
@@ -61,8 +61,13 @@ export function filesByShard(): ReadonlyMap<string, readonly string[]> {
 export function filesOf(selection: string): readonly string[] {
   if (selection === "quick") return quickFiles();
   if (selection !== "main") return filesByShard().get(selection) ?? [];
-  const others = new Set([...quickFiles(), ...testFiles(FULL_ONLY)]);
+  const others = new Set([...quickFiles(), ...fullOnlyFiles()]);
   return [...filesByShard().values()].flat().filter((id) => !others.has(id));
+}
+
+export function fullOnlyFiles(): readonly string[] {
+  const real = testFiles(FULL_ONLY_ON_REAL_BACKEND).map((path) => fileId(REAL_BACKEND_PROJECT, path));
+  return [...testFiles(FULL_ONLY), ...real];
 }
 
 function quickFiles(): readonly string[] {

@@ -163,6 +163,7 @@ export class Cluster {
       ...login,
       TEPUI_MASTER: this.apis.join(),
       XDG_CONFIG_HOME: this.directory,
+      XDG_CACHE_HOME: this.directory,
     });
   }
 }

@@ -10,11 +10,15 @@ assert(
   "TEPUI_TEST_BACKEND is in-process, real or all-real",
 );
 
+export const IS_IN_PROCESS = SELECTED === "in-process";
+
 type Declare = (name: string, scenario: (cluster: Cluster) => Promise<void>) => void;
 
 interface ClusterTest extends Declare {
   /** Also runs on real processes, so it must not depend on unmarked tests. */
   readonly real: Declare;
+  /** Like `real`, but the test calls `cluster.run` itself, so that it can run a simulation between two steps. */
+  readonly inSteps: Declare;
   /** Needs something that the simulation lacks, such as a browser or a task's files. */
   readonly realOnly: Declare;
   /** Needs an image, which the real backend cannot run. */
@@ -32,7 +36,7 @@ export function clusterTests(
     return cluster.run(() => scenario(cluster));
   };
   beforeAll(async () => {
-    started = await Cluster.start(SELECTED === "in-process" ? SELECTED : "real", options);
+    started = await Cluster.start(IS_IN_PROCESS ? "in-process" : "real", options);
     if (setUp !== undefined) await run(setUp);
   }, 120_000);
   afterAll(() => started?.destroy());
@@ -40,9 +44,12 @@ export function clusterTests(
     (isSelected: boolean): Declare =>
     (name, scenario) =>
       test.runIf(isSelected)(name, () => run(scenario));
+  const inSteps: Declare = (name, scenario) =>
+    test(name, () => scenario(assertDefined(started, "the cluster has started")));
   return Object.assign(declareIf(SELECTED !== "real"), {
     real: declareIf(true),
-    inProcessOnly: declareIf(SELECTED === "in-process"),
-    realOnly: declareIf(SELECTED !== "in-process"),
+    inSteps,
+    inProcessOnly: declareIf(IS_IN_PROCESS),
+    realOnly: declareIf(!IS_IN_PROCESS),
   });
 }

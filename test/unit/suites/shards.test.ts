@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { SHARING_FILES } from "../../shared/files.ts";
-import { FULL_ONLY } from "../../suites/full-only.ts";
-import { filesByShard, filesOf, testFiles } from "../../suites/shards.ts";
+import { FULL_ONLY, FULL_ONLY_ON_REAL_BACKEND } from "../../suites/full-only.ts";
+import { filesByShard, filesOf, fullOnlyFiles, testFiles } from "../../suites/shards.ts";
 import { summarize } from "../../suites/summary.ts";
 
 const sharded = [...filesByShard().values()].flat().sort();
@@ -14,7 +14,7 @@ test("every test file runs in exactly one shard, and those of test/common also o
 });
 
 test("CI runs every file once, apart from those that are listed for the full suite", () => {
-  expect([...filesOf("quick"), ...filesOf("main"), ...testFiles(FULL_ONLY)].sort()).toEqual(sharded);
+  expect([...filesOf("quick"), ...filesOf("main"), ...fullOnlyFiles()].sort()).toEqual(sharded);
 });
 
 test("no listed file has moved away", () => {
@@ -23,7 +23,11 @@ test("no listed file has moved away", () => {
       .exec(pattern)?.[1]
       ?.split(",")
       .flatMap((name) => expand(pattern.replace(/\{.*?\}/, name))) ?? pattern;
-  expect(FULL_ONLY.flatMap(expand).filter((each) => testFiles([each]).length === 0)).toEqual([]);
+  expect(
+    [...FULL_ONLY, ...FULL_ONLY_ON_REAL_BACKEND]
+      .flatMap(expand)
+      .filter((each) => testFiles([each]).length === 0),
+  ).toEqual([]);
 });
 
 test("a full run needs a pass of every file", () => {

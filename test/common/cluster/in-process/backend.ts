@@ -51,6 +51,7 @@ export async function startInProcessBackend(options: BackendOptions): Promise<Ba
       world.loop.stop();
     },
   );
+  for (const { runtime } of world.agents) tasks.countOomKills(runtime);
   const services = Array.from({ length: options.services }, (_, i) =>
     servicesProcess(world, `services${i + 1}`),
   );

@@ -1,9 +1,13 @@
 // Gives each NodeProcess its own sockets and `process`. Other code keeps Node's.
 import "../../../../src/testkit/index.ts";
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import dns from "node:dns/promises";
+import { type EventEmitter, once } from "node:events";
 import { syncBuiltinESMExports } from "node:module";
 import net from "node:net";
 import realProcess from "node:process";
+import { promisify } from "node:util";
+import zlib from "node:zlib";
 import { Agent } from "../../../../src/http/node-http.ts";
 import { assertDefined } from "../../../../src/kernel/assert.ts";
 import { currentProcess } from "../../../../src/testkit/process/user-process.ts";
@@ -28,12 +32,36 @@ export function patchNode(): Undo {
     replaceMethod(dns, "lookup", async (_owner, _, address) => ({ address })),
     replaceMethod(net.Socket.prototype, "connect", refuseRealNetwork),
     replaceMethod(globalThis, "fetch", refuseRealNetwork),
+    ...["gzip", "gunzip", "zstdCompress", "zstdDecompress"].map(trackCompression),
+    trackPrograms(),
   ];
   syncBuiltinESMExports();
   return () => {
     for (const undo of undos) undo();
     syncBuiltinESMExports();
   };
+}
+
+/** Node does not list zlib's work among its active resources, so virtual time would race ahead of it. */
+function trackCompression(name: string): Undo {
+  const real = promisify(Reflect.get(zlib, name));
+  return replaceMethod(zlib, name, ({ realIo }, _, ...args: unknown[]) => {
+    const done = args.pop() as (error: unknown, result?: unknown) => void;
+    realIo.track("compression", real(...args)).then((result) => done(null, result), done);
+  });
+}
+
+/** Virtual time also waits for programs, such as `flock`. */
+function trackPrograms(): Undo {
+  const channel = "child_process";
+  const track = (message: unknown): void => {
+    const owner = currentProcess();
+    const child: EventEmitter = Reflect.get(Object(message), "process");
+    if (owner instanceof NodeProcess)
+      void owner.realIo.track(channel, Promise.allSettled([once(child, "exit")]));
+  };
+  subscribe(channel, track);
+  return () => void unsubscribe(channel, track);
 }
 
 function refuseRealNetwork(): never {

@@ -1,6 +1,8 @@
 // Interprets the commands of simulated tasks, and serves their output in place of the agents. In addition to the simulator's
 // `sleep`, `exit`, `true` and `false`, it knows variables, `echo`, `test A = B || STEP` and `touch ready`, before which
-// command checks fail. `tail /dev/zero` runs out of memory.
+// command checks fail. `tail /dev/zero` runs out of memory, and `tail -f /dev/null` hangs. `exec dd … bs=500M` uses that
+// much memory. Without `exec`, `dd` is a child process, which is killed alone, as on cgroup v1.
+
 import {
   LOGS_NOT_FOUND,
   LOGS_PATH,
@@ -11,8 +13,12 @@ import type { IncomingMessage, ServerResponse } from "../../../../src/http/node-
 import { assertDefined } from "../../../../src/kernel/assert.ts";
 import { interpretCommand } from "../../../../src/testkit/task-behavior.ts";
 import type { StartingTask, TaskBehavior } from "../../../../src/testkit/types.ts";
+import type { SimRuntime } from "../../../../src/testkit/virtual/sim-runtime.ts";
+
+const DD = /^(exec )?dd .*\bbs=(\d+)M/;
 
 export class Tasks {
+  readonly #childBytes = new Map<string, number>();
   readonly #outputs = new Map<string, LogChunk>();
 
   start(task: StartingTask): TaskBehavior {
@@ -20,6 +26,13 @@ export class Tasks {
     let text = "";
     for (const step of stepsOf(task)) {
       if (step === "tail /dev/zero") return { ...behavior, outOfMemory: true };
+      if (step === "tail -f /dev/null") return { ...behavior, runsFor: "24h" };
+      const [, exec, megabytes] = DD.exec(step) ?? [];
+      if (exec) return { ...behavior, runsFor: behavior.runsFor + 1_000, usage: { mem: Number(megabytes) } };
+      if (megabytes) {
+        this.#childBytes.set(task.id, Number(megabytes) * 2 ** 20);
+        continue;
+      }
       const isTouch = step === "touch ready";
       const isEcho = step.startsWith("echo ");
       // Later output would depend on whether the task has been killed.
@@ -34,6 +47,21 @@ export class Tasks {
     }
     this.#outputs.set(task.id, { stream: "stdout", offset: 0, time: Date.now(), data: btoa(text) });
     return behavior;
+  }
+
+  /** Makes the runtime report the child processes that exceed the memory limit of their task. */
+  countOomKills(runtime: SimRuntime): void {
+    const mount = runtime.mount.bind(runtime);
+    runtime.mount = (life) => ({
+      ...mount(life),
+      oomKills: (id) => {
+        const container = runtime.containers.get(id);
+        if (container === undefined) return 0;
+        if ((this.#childBytes.get(container.taskId) ?? 0) <= container.spec.limits.memoryBytes) return 0;
+        container.outOfMemory = true;
+        return 1;
+      },
+    });
   }
 
   /** Ignores `tail`, `since` and `follow`, and checks no credential. Standard error is always empty. */
