@@ -86,4 +86,8 @@ test("the uploads of finished runs give way to new ones, oldest first, and can b
   await run("job", "stop", latest);
   await run("job", "retry", "-d", latest);
   expect(await run("image", "prune", "--namespace", "lab")).toBe("No unused images.");
+  shell("head -c 4000000 /dev/urandom > edited/large");
+  expect(await stderrOf(...edited())).toMatch(/This upload alone takes 5 MB.*\.tepuiignore/s);
+  shell("echo large > edited/.tepuiignore");
+  await run(...edited());
 });

@@ -25,7 +25,6 @@ import { NAMED_VOLUMES_MAX } from "../named-volumes/model.ts";
 import { countVolumes } from "../named-volumes/namespaces.ts";
 import { ADDRESSES_REMEDY } from "../namespaces/launch-limits.ts";
 import { CONFINED_PRINCIPALS_MAX, NAMESPACE_MEMBERS_MAX, NAMESPACES_MAX } from "../namespaces/limits.ts";
-import { CHARACTERS_PER_MB } from "../namespaces/store-usage.ts";
 import { usageOf } from "../namespaces/used.ts";
 import { virtualAddressesMax } from "../network/collection.ts";
 import { NAMED_NETWORKS_MAX, NAMESPACE_NETWORKS_MAX } from "../network/limits.ts";
@@ -46,6 +45,7 @@ export interface Capacity {
 type Row = readonly [limit: string, used: number, maximum: number, remedy: string];
 
 const STORE_REMEDY = "Delete unused services, jobs, containers, configs or secrets";
+const IMAGES_REMEDY = "Remove unused images and uploads with `tepui image prune`";
 const VOLUMES_REMEDY = "Delete unused volumes";
 const NETWORKS_REMEDY = "Delete unused networks";
 const AGENTS_REMEDY = "Run `tepui agents mark-gone` for agents that will not return";
@@ -53,7 +53,7 @@ const AGENTS_REMEDY = "Run `tepui agents mark-gone` for agents that will not ret
 /** Work waits at the limits share, tasks and host-ports, which is normal for a queue. */
 const NAMESPACE_REMEDIES: readonly (readonly [MaximumName, string])[] = [
   ["store", STORE_REMEDY],
-  ["images", "Remove unused images"],
+  ["images", IMAGES_REMEDY],
   ["backups", "Delete backups or keep fewer of them"],
   ["addresses", ADDRESSES_REMEDY],
   ["publishedPorts", "Publish fewer ports"],
@@ -71,12 +71,7 @@ export function clusterCapacities(state: ClusterState): readonly Capacity[] {
   const revoked = [...state.revokedCertificates.values()].filter((each) => !isLongExpired(each, state.wall));
   const subnets = network.allocation === null ? 0 : subnetCount(network.allocation.range);
   return toCapacities([
-    [
-      "store",
-      Math.floor(characters / CHARACTERS_PER_MB),
-      STORE_OWNER_CHARACTERS_MAX / CHARACTERS_PER_MB,
-      STORE_REMEDY,
-    ],
+    ["store", characters, STORE_OWNER_CHARACTERS_MAX, STORE_REMEDY],
     ["stores", stores.all.size, STORES_MAX, "Remove unused stores"],
     ["agents", state.agents.size, AGENTS_MAX, AGENTS_REMEDY],
     ["subnets", network.agents.size, subnets, `${AGENTS_REMEDY}, or plan a larger --cluster-network`],
@@ -129,7 +124,7 @@ export function namespaceCapacities(
         `${remedy}, or ask ${raiseHint(name, limit)}`,
       ],
     ),
-    ["image-count", imagesOf(state, namespaceOwner(name)).length, OWNER_IMAGES_MAX, "Remove unused images"],
+    ["image-count", imagesOf(state, namespaceOwner(name)).length, OWNER_IMAGES_MAX, IMAGES_REMEDY],
     ["members", members.length, NAMESPACE_MEMBERS_MAX, "Remove former members, or use groups"],
     ["volumes", countVolumes(state, name), NAMESPACE_VOLUMES_MAX, VOLUMES_REMEDY],
     ["networks", countNetworks(state, name), NAMESPACE_NETWORKS_MAX, NETWORKS_REMEDY],

@@ -34,7 +34,11 @@ export function decideImages(state: ClusterState, command: ImageCommand): Decisi
   const kept = withoutIds(after, displaced);
   const excess =
     checkLimits(kept) ?? (command.kind === "add-images" ? checkSize(state, owner, before, kept) : null);
-  if (excess !== null) return rejected("operation-conflict", excess + uploadsHint(kept));
+  if (excess !== null)
+    return rejected(
+      "operation-conflict",
+      checkAlone(state, command) ?? excess + uploadsHint(withoutIds(before, displaced)),
+    );
   const removals = displaced.map((id): ImageEvent => ({ kind: "ImageRemoved", owner, id }));
   return events.length === 0 ? dropped() : accepted([...removals, ...events]);
 }
@@ -44,6 +48,22 @@ function spareOf(images: readonly ClusterImage[], command: ImageCommand): readon
   const others = new Set(images.map(({ id }) => id));
   for (const { id } of command.images) others.delete(id);
   return command.spare?.filter((id) => others.has(id)) ?? [];
+}
+
+/** No removal helps an upload that exceeds the limit by itself. */
+function checkAlone({ namespaces }: ClusterState, command: ImageCommand): string | null {
+  if (command.kind !== "add-images") return null;
+  const [namespace = ""] = namespacesOfOwner(command.owner);
+  const maximum = namespaces.get(namespace)?.policy.max?.images ?? Infinity;
+  const megabytes = imagesMb(command.images.filter(({ upload }) => upload !== undefined));
+  return megabytes <= maximum
+    ? null
+    : limitMessage(
+        namespace,
+        "images",
+        maximum,
+        `This upload alone takes ${megabytes} MB. Leave files out with a .tepuiignore`,
+      );
 }
 
 function uploadsHint(images: readonly ClusterImage[]): string {

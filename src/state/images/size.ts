@@ -4,7 +4,7 @@ import type { ClusterImage } from "./types.ts";
 const BYTES_PER_MB = 1024 * 1024;
 
 /** In MB. A layer that several images share counts once. */
-export function imagesMb(images: readonly ClusterImage[]): number {
+export function imagesMb(images: readonly Pick<ClusterImage, "id" | "config" | "layerBytes">[]): number {
   const layers = new Map<string, number>();
   for (const { id, config, layerBytes } of images) {
     const diffIds = diffIdsOf(config);

@@ -10,7 +10,7 @@ import { sendPod } from "../../../host/definitions/service-plan.ts";
 import type { AppView, DeploymentResult, PodView } from "../../../host/definitions/service-types.ts";
 import { formatCount } from "../../../kernel/text/format-count.ts";
 import { RejectedError } from "../../client/http.ts";
-import { createServicesClient, type ServicesClient } from "../../client/services.ts";
+import { createServicesClient, NotFoundError, type ServicesClient } from "../../client/services.ts";
 import { jsonSetting, serviceSettings } from "../../flags/client-settings.ts";
 import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
 import { printNotice } from "../../output/terminal.ts";
@@ -175,7 +175,14 @@ async function rollback(name: string, flags: RollbackFlags): Promise<void> {
     (await client.get<{ readonly versions: readonly string[] }>(`/v2/apps${id}/versions${query}`)).versions;
   const version = flags.to ?? (await rollbackVersion(id, response.app.version, list));
   const path = `/v2/apps${id}?force=${flags.force === true}`;
-  const deployed = await client.send<DeploymentResult>("PUT", path, { version });
+  const deployed = await client
+    .send<DeploymentResult>("PUT", path, { version })
+    .catch(async (error: unknown) => {
+      // Marathon's response to an unknown version says that the app does not exist. This one names the version.
+      if (error instanceof NotFoundError)
+        await client.get(`/v2/apps${id}/versions/${encodeURIComponent(version)}`);
+      throw error;
+    });
   await warnOfStoredWriters(client, id);
   await finishDeployment(client, deployed, flags, `${id} is rolled back to ${version}`);
 }

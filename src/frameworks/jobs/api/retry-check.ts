@@ -24,13 +24,16 @@ export const getRunOrCheck: JobsHandler = async (jobs, request, scope) => {
 /** A retry without the run's files could only fail, and would replace the run's result. */
 export const retryIfUploaded: JobsHandler = async (jobs, request) => {
   const run = jobs.state().runs.get(request.params.run ?? "")?.run;
-  return run?.end !== undefined && (await jobs.lacksUpload?.(run))
-    ? message(
-        409,
-        `the upload of run ${run.id} was pruned, or removed to make room. Submit the directory again`,
-      )
-    : await retryRun(jobs, request);
+  const refusal = run && (await uploadRefusal(jobs, run));
+  return refusal === undefined ? await retryRun(jobs, request) : message(409, refusal.message);
 };
+
+async function uploadRefusal(jobs: RunningJobs, run: Run) {
+  if (run.end === undefined || !(await jobs.lacksUpload?.(run))) return undefined;
+  return {
+    message: `the upload of run ${run.id} was pruned, or removed to make room. Submit the directory again`,
+  };
+}
 
 async function refusalOf(jobs: RunningJobs, run: Run, { rights, namespaces }: RequestScope) {
   const inert = namespacedJobs(
@@ -40,7 +43,7 @@ async function refusalOf(jobs: RunningJobs, run: Run, { rights, namespaces }: Re
   const checked = rights === undefined ? inert : restrictedJobs(inert, rights, namespaces());
   try {
     await checked.retry(run, { all: false, work: run.work });
-    return undefined;
+    return await uploadRefusal(jobs, run);
   } catch (error) {
     if (error instanceof JobForbidden) return error.rejection.body;
     throw error;

@@ -126,7 +126,7 @@ class CoreServices implements RunningServices {
     const audit = this.driver.currentRequest;
     if (this.driver.lacksRoom()) await this.driver.makeRoom();
     let outcome: Result<DesiredState, ChangeError> | Error | undefined;
-    // The callback does not touch the core, so an exception fails only this request.
+    // The callback does not change the core, so an exception fails only this request.
     const next = (desired: DesiredState, version: string): DesiredState | undefined => {
       try {
         outcome = change(desired, version);
@@ -134,7 +134,7 @@ class CoreServices implements RunningServices {
         if (this.ports.quarantine) checkQuarantine(this.ports.quarantine, desired, outcome.value);
         // Comparing all definitions is slow, so it is done only while some store is full.
         if (this.driver.lacksRoom()) {
-          const grown = pathsWithMoreWork(desired, outcome.value, options);
+          const grown = pathsWithMoreWork(this.core, desired, outcome.value, options);
           if (grown.length > 0) this.driver.checkRoom(grown.map(namespaceNameOf));
         }
         return outcome.value;

@@ -133,8 +133,9 @@ function checksBefore(
   return checks;
 }
 
-/** False if the change only deletes or scales down, which a full store allows. */
+/** Empty if the change only deletes, scales down or returns to a healthy version, which a full store allows. */
 export function pathsWithMoreWork(
+  core: Core,
   before: DesiredState,
   after: DesiredState,
   options: ChangeOptions = {},
@@ -142,12 +143,22 @@ export function pathsWithMoreWork(
   const ports = new ServicePorts();
   const grows = (old: RunSpec | undefined, spec: RunSpec): boolean =>
     old === undefined ||
-    instanceCountOf(spec) >= instanceCountOf(old) ||
-    !isSameConfig(old, ports.assign(spec, old));
+    (isSameConfig(old, ports.assign(spec, old))
+      ? instanceCountOf(spec) >= instanceCountOf(old)
+      : !isHealthyVersion(core, spec, old));
   const specs = diffSpecs(before.specs, after.specs, new Set(options.restart));
   const newGroups = [...after.groups.keys()].filter((id) => !before.groups.has(id));
   const grown = [...specs].filter(([id, spec]) => spec !== undefined && grows(before.specs.get(id), spec));
   return [...newGroups, ...grown.map(([id]) => id)];
+}
+
+function isHealthyVersion(core: Core, spec: RunSpec, old: RunSpec): boolean {
+  const source = rollbackSource(core, spec, old);
+  return (
+    source?.wasHealthy === true &&
+    isSameConfig(source, spec) &&
+    instanceCountOf(spec) <= instanceCountOf(source)
+  );
 }
 
 function deleteVolumes(core: Core, specId: PathId): void {
