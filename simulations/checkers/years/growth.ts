@@ -9,6 +9,7 @@ const check: Check = createCheck("no-growth");
 const DOCUMENTED: readonly string[] = [
   "master.confined",
   "master.deletedNamespaces",
+  "master.digests",
   "master.goneAgents",
   "master.weights",
 ];
