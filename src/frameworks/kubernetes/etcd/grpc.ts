@@ -93,7 +93,6 @@ function readMessages(stream: ServerHttp2Stream, onMessage: (message: Buffer) =>
     chunks.push(chunk);
     length += chunk.length;
     if (length < needed) return;
-    // Always a copy, because a retained value must not keep the socket's read buffer alive.
     let rest = Buffer.concat(chunks);
     try {
       for (needed = frameLength(rest); rest.length >= needed; needed = frameLength(rest)) {
@@ -103,7 +102,8 @@ function readMessages(stream: ServerHttp2Stream, onMessage: (message: Buffer) =>
     } catch (error) {
       fail(stream, error);
     }
-    [chunks, length] = [[rest], rest.length];
+    // Even an empty view would keep a slab of the buffer pool for as long as a watch lasts.
+    [chunks, length] = [rest.length === 0 ? [] : [rest], rest.length];
   });
 }
 
