@@ -29,14 +29,14 @@ export class SimTransport implements Transport {
   request(request: TransportRequest): Promise<TransportResponse> {
     const { patienceMs: timeoutMs, signal } = request;
     return new Promise((resolve, reject) => {
-      const exchange = new Exchange(this.#network, request, {
+      const exchange: Exchange = new Exchange(this.#network, request, {
         head: (response) => {
           settled();
           resolve(response);
         },
+        finished: () => void this.#open.delete(exchange),
         lost: (reason) => {
           settled();
-          this.#open.delete(exchange);
           reject(new FrameworkError("connection-lost", `${request.master}: ${reason}`));
         },
       });
@@ -61,6 +61,7 @@ interface ExchangeCallbacks {
   head(response: TransportResponse): void;
   /** Called only if the connection is lost before the response headers arrive. */
   lost(reason: string): void;
+  finished(): void;
 }
 
 /** One request and its response. */
@@ -101,6 +102,7 @@ class Exchange {
   #finish(error: Error | undefined): void {
     if (this.#result !== undefined) return;
     this.#result = { error };
+    this.#callbacks.finished();
     this.#connection.close();
     this.#reader?.onEnd(error);
   }
