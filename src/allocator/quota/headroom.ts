@@ -176,7 +176,7 @@ export class QuotaHeadroom {
   /**
    * Charges an allocation to the role.
    * @param agent the agent that has the resources, as it was before the cycle. With null, they are not among the free
-   * ones, but a guarantee keeps its headroom for them.
+   * ones, but a guarantee keeps its headroom for the part that it covers.
    */
   charge(role: RoleName, resources: Resources, agent: AgentEntry | null): void {
     for (const resource of resources) this.#chargeResource(role, resource, agent, 1);
@@ -188,11 +188,10 @@ export class QuotaHeadroom {
     const { reservedTo, revocable } = this.#traits.traitsOf(meta);
     if (revocable) return;
     const millis = sign * value.millis;
-    const takesFree =
-      agent !== null ||
-      [...withAncestors(role)].some((each) => this.#nodes.get(each)?.quota?.guarantees.has(name));
-    if (reservedTo === null && takesFree) addQuantity(this.#free, name, -millis);
+    const needed = this.#needs.get(name) ?? 0;
     for (const ancestor of this.#rolesToCharge(role, resource, agent)) this.#consume(ancestor, name, millis);
+    const taken = agent === null ? needed - (this.#needs.get(name) ?? 0) : millis;
+    if (reservedTo === null) addQuantity(this.#free, name, -taken);
   }
 
   /** Yields the role and those ancestors that are not already charged for the resource. */

@@ -17,7 +17,7 @@ import {
   without,
 } from "../../../allocator/index.ts";
 import type { AgentId, FrameworkId, RoleName } from "../../../kernel/ids.ts";
-import { groupBy } from "../../../kernel/lists.ts";
+import { groupBy, maxOf } from "../../../kernel/lists.ts";
 import { frameworkOf } from "../../lookups.ts";
 import type { ClusterState, Framework, Task } from "../../model.ts";
 import { limitsOf } from "../../namespaces/share.ts";
@@ -100,20 +100,20 @@ export class Ledger {
     this.#rooms.set(agentId, (sign > 0 ? without : add)(this.room(agentId), exclusiveOf(resources)));
   }
 
-  /** @param hasAgent false if the resources are not among the unused ones. A guarantee still keeps its headroom for them. */
+  /** @param hasAgent false if the resources are not among the unused ones. A guarantee keeps its headroom for the part that it covers. */
   charge(role: RoleName, resources: Resources, sign: 1 | -1, hasAgent = true): void {
     const path = this.pathOf(role);
     for (const resource of exclusiveOf(resources)) {
       const { name, meta, value } = resource;
       if (value.kind !== "scalar") continue;
       const millis = sign * value.millis;
+      const taken = hasAgent ? millis : sign * maxOf(path.map((node) => coveredBy(node, name, millis)));
       for (const node of path) {
         node.share = null;
         increase(node.allocated, name, millis);
         if (meta === "") increase(node.consumedQuota, name, millis);
       }
-      const takesUnused = hasAgent || path.some(({ guarantees }) => guarantees.has(name));
-      if (meta === "") increase(this.#unused, name, takesUnused ? -millis : 0);
+      if (meta === "") increase(this.#unused, name, -taken);
       else
         for (const each of quotaCharges(role, [resource]))
           increase(this.nodeOf(each.role).consumedQuota, name, millis);
@@ -203,6 +203,12 @@ export class Ledger {
     this.#lowestPriorities.set(id, lowest);
     return lowest;
   }
+}
+
+/** Returns how much of a change in the node's usage lies within its guarantee, without the sign. */
+function coveredBy({ guarantees, consumedQuota }: RoleNode, name: string, millis: number): number {
+  const [guarantee, used] = [guarantees.get(name) ?? 0, consumedQuota.get(name) ?? 0];
+  return Math.abs(Math.min(guarantee, used + millis) - Math.min(guarantee, used));
 }
 
 function emptyNode(role: RoleName | null, parent: RoleName | null): RoleNode {

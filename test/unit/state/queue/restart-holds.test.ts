@@ -16,6 +16,7 @@ import {
   RESTART_HOLDS_MAX,
   RESTART_HOLDS_PER_TOP_ROLE_MAX,
 } from "../../../../src/state/scheduling/restarts/limits.ts";
+import { Ledger } from "../../../../src/state/scheduling/shares/ledger.ts";
 import { withOrigin } from "../../../../src/state/visibility/unfiltered.ts";
 import { customExecutor, launchGroup, scalars, type TaskOverrides, taskSpec } from "../support/cluster.ts";
 import { createNamespace } from "../support/namespaces.ts";
@@ -301,4 +302,21 @@ test("a task gets its own room back although a drain has left too little for ano
   cluster.tick();
   cluster.tick();
   expect(cluster.offersOf(owner)).toHaveLength(1);
+});
+
+test.each([
+  [1, 3],
+  [1.5, 2.5],
+  [2, 2],
+])("a hold on a drained agent keeps only what a guarantee of %d CPUs covers", (cpus, unused) => {
+  const { cluster, owner, agentId, crash } = setUp(STATED, {}, new PreemptingCluster({ preemption: false }));
+  const open = cluster.cpuAgent(4);
+  cluster.run(owner, open, { web: 1 });
+  cluster.quota("shop", { cpus });
+  cluster.quota("bank", { cpus: 1 });
+  crash();
+  cluster.do({ kind: "drain-agent", agentId, config: { maxGraceNanos: null, markGone: false } });
+  expect(new Ledger(cluster.state).unused("cpus")).toBe(unused * 1_000);
+  const offer = cluster.offerOn(cluster.team("batch"), open);
+  expect(scalarOf(offer?.resources ?? [], "cpus")).toBe((unused - 1) * 1_000);
 });
