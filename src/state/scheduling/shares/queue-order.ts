@@ -115,7 +115,7 @@ export class QueueOrder {
   /** Whether the run belongs to another user than the holder, with lower or similar usage. */
   mayDelay({ key, demand }: Waiting, holder: Pick<Waiting, "key">): boolean {
     const [own, other] = [this.#places.get(key)?.entry, this.#places.get(holder.key)?.entry];
-    if (own === undefined || other === undefined || haveSameOwner(demand, other.waiting.demand)) return false;
+    if (own === undefined || other === undefined || userKey(own.user) === userKey(other.user)) return false;
     const { role, priority } = other.waiting.demand;
     return (
       (demand.role !== role || demand.priority >= priority) && !exceeds(own, other, SIMILAR_USAGE_FACTOR)

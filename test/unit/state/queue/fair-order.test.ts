@@ -240,3 +240,13 @@ it("lists the queue without charging the estimated future to recent usage", asyn
   expect(lab.queue().at(-1)?.expectedStart).toBeGreaterThan(0);
   expect(structuredClone(lab.cluster.state)).toEqual(before);
 });
+
+it("does not let a user's short tasks delay that user's large run in another role of the team", async () => {
+  const lab = new Lab({ cpus: [3], roles: { "a/speech": { weight: 5 }, "a/vision": { weight: 5 } } });
+  await lab.job("short", 0, { role: "a/speech", instances: 200, timeLimitSeconds: 20 }, (taskId) => ({
+    runMs: 10_000 + 3_100 * (Number(taskId.split(".")[1]) % 4),
+  }));
+  await lab.job("large", 5, { role: "a/vision", cpus: 3 });
+  await lab.run(60);
+  expect(lab.starts("large")).toHaveLength(1);
+});

@@ -50,7 +50,7 @@ export class Lab extends QueueWorld {
     super({
       policy: { preemption, ...policy },
       idlePassMs,
-      roles: ["a", "b", "c"],
+      roles: ["a", "b", "c", ...Object.keys(roles).filter((role) => role.includes("/"))],
       latencyMs,
       behaviorOf,
       hasStores,
