@@ -50,9 +50,8 @@ import { type RestartEvent, restartEvents } from "./restarts/model.ts";
 import { reviewRestartHolds } from "./restarts/review.ts";
 import { SearchSchedule } from "./schedule.ts";
 import { Claimant } from "./shares/claimant.ts";
-import { Ledger } from "./shares/ledger.ts";
+import { queueShares } from "./shares/claims.ts";
 import { type OrderContext, shortestFirst } from "./shares/queue-order.ts";
-import { Shares } from "./shares/shares.ts";
 import { waitingDemands, waitingGuarantees } from "./shares/waiting.ts";
 import { type Due, type Pass, retryGang, Turn } from "./turn.ts";
 import { preemptRestartHolds } from "./victims/restart-holds.ts";
@@ -132,7 +131,7 @@ function openPass(
 ): Pass {
   const { now, searches } = context;
   const isPaced = searches !== undefined;
-  const shares = new Shares(new Ledger(state));
+  const shares = queueShares(state, now, schedule.constraints);
   return {
     now,
     isPaced,

@@ -9,8 +9,8 @@ import { Holds } from "../holds/holds.ts";
 import type { Demand } from "../model.ts";
 import type { QueueHold } from "../queue-model.ts";
 import type { RestartHold } from "../restarts/model.ts";
-import { Ledger } from "../shares/ledger.ts";
-import { Shares, topOf } from "../shares/shares.ts";
+import { queueShares } from "../shares/claims.ts";
+import { type Shares, topOf } from "../shares/shares.ts";
 import { toWaiting, type Waiting, waitingDemands } from "../shares/waiting.ts";
 import type { Withheld } from "../shares/withheld.ts";
 import { findRoom, fittingTasks } from "../victims/room.ts";
@@ -48,7 +48,7 @@ export class QueueView {
     this.#now = now;
     this.#assigned = assignPreemptions(state.preemption);
     this.#waiting = new Map(waiting.map((each) => [each.demand, each]));
-    this.shares = new Shares(new Ledger(state));
+    this.shares = queueShares(state, now, this.#cache);
     this.holds = new Holds(
       this.shares,
       { now, wall: asWallMillis(toWallTime(state, now)) },

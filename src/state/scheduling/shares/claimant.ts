@@ -57,7 +57,7 @@ export class Claimant {
     this.#options = options;
     this.#credit = options.credit ?? NO_RESOURCES;
     this.rights = options.gang?.rights ?? this.#findRights(shares);
-    this.debts = [...this.#limitDebts(), ...(this.#borrows() ? this.#borrowingDebts(shares) : [])];
+    this.debts = [...this.#limitDebts(), ...(this.#borrows(shares) ? this.#borrowingDebts(shares) : [])];
   }
 
   /** Whether the task is beyond a limit but for its credit, so that the allocator offers nothing for it. */
@@ -113,13 +113,13 @@ export class Claimant {
   }
 
   /** A move may never finish, so its credit gives it no part of other roles' guarantees. */
-  #borrows(): boolean {
+  #borrows(shares: Shares): boolean {
     if (this.#credit.length === 0) return !this.rights.isGuaranteed;
-    return this.#path.every((node) => guaranteeReason(node, this.demand.resources, NO_RESOURCES) === null);
+    return this.#path.every((node) => guaranteeReason(shares, node, this.demand, NO_RESOURCES) === null);
   }
 
   #findRights(shares: Shares): Rights {
-    const guarantees = this.#path.map((node) => guaranteeReason(node, this.demand.resources, this.#credit));
+    const guarantees = this.#path.map((node) => guaranteeReason(shares, node, this.demand, this.#credit));
     const reasons = this.#path.map(
       (node, level) =>
         guarantees.slice(level).findLast((each) => each !== null) ?? this.#fairShareReason(shares, node),
@@ -187,11 +187,17 @@ export class Claimant {
 }
 
 /** Returns a reason if the node guarantees some of the resources, and all of those fit within the guarantee. */
-function guaranteeReason(node: RoleNode, resources: Resources, credit: Resources): Reason | null {
+function guaranteeReason(
+  shares: Shares,
+  node: RoleNode,
+  { role, resources }: Demand,
+  credit: Resources,
+): Reason | null {
   const names = [...node.guarantees.keys()].filter((name) => guaranteesPartOf(node, resources, name));
   const [resource] = names;
   if (node.role === null || resource === undefined) return null;
-  const left = (name: string) => unsatisfied(node, name, scalarOf(credit, name));
+  const left = (name: string) =>
+    unsatisfied(node, name, scalarOf(credit, name)) - shares.keptForOthers(node, name, role);
   if (names.some((name) => scalarOf(resources, name) > left(name))) return null;
   return { kind: "guarantee", role: node.role, resource, millis: left(resource) };
 }

@@ -1,15 +1,23 @@
 // The fair shares and the guarantees of the role tree, for one pass.
 import { parentOf, type Resources, scalarOf, withAncestors } from "../../../allocator/index.ts";
 import type { RoleName } from "../../../kernel/ids.ts";
+import { frameworkOf } from "../../lookups.ts";
+import type { Framework } from "../../model.ts";
+import type { Demand } from "../model.ts";
 import { increase, type Ledger, type RoleNode } from "./ledger.ts";
 import { protectsOtherTasks, wantedGuarantees } from "./lending.ts";
+
+/** Whether the demand would take its role's guarantee back from a borrower. See claims.ts. */
+type MayClaim = (framework: Framework, demand: Demand) => boolean;
 
 export class Shares {
   readonly ledger: Ledger;
   /** The roles whose guarantee is not lent. Without preemption, none is. */
   readonly #wanted: readonly RoleName[];
-  /** Those, and the roles with a guarantee and waiting work. A gang or a holder that borrowed from them would be preempted at once. */
+  /** Those, and the roles with a guarantee and waiting work. */
   readonly #contested: readonly RoleName[];
+  readonly #mayClaim: MayClaim;
+  #claimed: readonly RoleName[] | undefined;
   /** The nodes that have an allocation or a demand. */
   readonly #competitors = new Set<RoleNode>();
   /** Their total weight, by parent. */
@@ -17,9 +25,10 @@ export class Shares {
   /** The scalars of tasks that cannot be preempted, by top-level role. */
   #pinned: Map<RoleName, Map<string, number>> | null = null;
 
-  constructor(ledger: Ledger) {
+  constructor(ledger: Ledger, mayClaim: MayClaim = () => true) {
     const { allocator, preemption, policy } = ledger.state;
     this.ledger = ledger;
+    this.#mayClaim = mayClaim;
     this.#wanted = [...(policy.preemption ? wantedGuarantees(ledger.state) : allocator.quotas).keys()];
     for (const [role, { own }] of allocator.roles) {
       const isInUse = own.allocated.size > 0 && ledger.pathOf(role).every((node) => ledger.share(node) > 0);
@@ -42,14 +51,48 @@ export class Shares {
   /**
    * Returns how much of the resource must stay unused for the guarantees that are not lent, in thousandths.
    * @param role leaves out the guarantees that this role may use
-   * @param isQueued for a gang or a holder, which borrows from no role that has waiting work
+   * @param isQueued for a gang or a holder, which borrows from no role that would preempt it at once
    */
   wantedHeadroom(name: string, role?: RoleName, isQueued = false): number {
-    const wanted = isQueued ? this.#contested : this.#wanted;
+    return this.#headroom(isQueued ? this.#claimedRoles() : this.#wanted, name, role);
+  }
+
+  /** Returns the part of the node's guarantee that is kept for other descendants than `role`, in thousandths. */
+  keptForOthers(node: RoleNode, name: string, role: RoleName): number {
+    const prefix = `${node.role}/`;
+    return this.#headroom(
+      this.#wanted.filter((each) => each.startsWith(prefix)),
+      name,
+      role,
+    );
+  }
+
+  #headroom(wanted: readonly RoleName[], name: string, role: RoleName | undefined): number {
     if (wanted.length === 0) return 0;
     const own = role === undefined ? [] : this.ledger.pathOf(role);
     const needs = this.#topLevelNeeds(wanted, (node) => (own.includes(node) ? 0 : unsatisfied(node, name)));
     return [...needs.values()].reduce((all, each) => all + each, 0);
+  }
+
+  /** Returns the roles whose guarantee is not lent, and those whose waiting work may claim it now. */
+  #claimedRoles(): readonly RoleName[] {
+    if (this.#claimed !== undefined) return this.#claimed;
+    const { state } = this.ledger;
+    const claimed = new Set(this.#wanted);
+    const isLent = (node: RoleNode) =>
+      [...node.guarantees.keys()].some((name) => unsatisfied(node, name) > 0);
+    for (const { frameworkId, demands } of state.preemption.statements.values())
+      for (const demand of demands) {
+        const lent = this.ledger
+          .pathOf(demand.role)
+          .flatMap((node) =>
+            node.role !== null && !claimed.has(node.role) && isLent(node) ? node.role : [],
+          );
+        if (lent.length > 0 && this.#mayClaim(frameworkOf(state, frameworkId), demand))
+          for (const role of lent) claimed.add(role);
+      }
+    this.#claimed = [...claimed];
+    return this.#claimed;
   }
 
   /** Returns the guarantees that a holder cannot borrow, in thousandths by top-level role. */

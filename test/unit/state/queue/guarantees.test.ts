@@ -53,3 +53,27 @@ it("holds an agent's free CPU if the guarantee fits elsewhere", async () => {
     { name: "large", awaitsQuota: false },
   ]);
 });
+
+it.each([
+  ["is too large", { cpus: 4_000 }, { cpus: 3 }],
+  ["suits no agent", { cpus: 1, constraints: [["rack", "IS", "r9"]] }, { instances: 3, gang: true }],
+])("lends a guarantee to a holder if the role's waiting service %s", async (_, app, run) => {
+  const lab = new Lab({ cpus: [4], preemption: true, roles: { c: { guarantees: { cpus: 2 } } } });
+  await lab.service("/c/web", { role: "c", ...app });
+  await lab.stream("a");
+  await lab.job("report", 5, run);
+  await lab.run(70);
+  expect(lab.starts("report")).not.toEqual([]);
+});
+
+it("keeps a role's guarantee from the work of its parent", async () => {
+  const roles = { a: { guarantees: { cpus: 3 } }, "a/front": { guarantees: { cpus: 2 } } };
+  const lab = new Lab({ cpus: [4], roles });
+  await lab.job("other", 60, { role: "b" });
+  await lab.job("parent", 60, { instances: 3 });
+  await lab.run(40);
+  expect(lab.starts("parent")).toHaveLength(1);
+  await lab.job("child", 5, { role: "a/front", cpus: 2 });
+  await lab.run(2);
+  expect(lab.starts("child")).toHaveLength(1);
+});
