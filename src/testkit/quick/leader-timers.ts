@@ -8,6 +8,7 @@ import type { Command } from "../../state/commands.ts";
 import { hasExpired } from "../../state/decide/deadlines.ts";
 import type { Event } from "../../state/events.ts";
 import type { ClusterState } from "../../state/model.ts";
+import { isCollectionDue } from "../../state/network/collection.ts";
 import { ELECTION_AGENT_WAIT_MS } from "../../state/scheduling/limits.ts";
 import { hasDisconnectedAgents, hasPreemptionWork } from "../../state/scheduling/pass.ts";
 import { SearchSchedule } from "../../state/scheduling/schedule.ts";
@@ -35,9 +36,11 @@ export class LeaderTimers {
   /** A search before this time has missed a change or a timeout. */
   #staleBefore = 0;
   #idleAt = 0;
+  #collectedAt: number;
 
   constructor(leader: Leader, clock: Clock) {
     this.#leader = leader;
+    this.#collectedAt = leader.now;
     this.#tick = new Alarm(clock, () => this.#onTick());
     this.#cycle = new Alarm(clock, () => this.#allocate());
     this.#tickAt(0);
@@ -72,6 +75,10 @@ export class LeaderTimers {
       this.#periodicCycleAt(now);
     }
     if (hasExpired(state, now)) this.#leader.submit({ kind: "expire" });
+    if (isCollectionDue(state, now - this.#collectedAt)) {
+      this.#collectedAt = now;
+      this.#leader.submit({ kind: "collect-virtual-addresses" });
+    }
     if (hasPreemptionWork(state)) this.#serveQueue();
     this.#tickAt(Math.min(this.#idleAt, nextExpiry(state)));
   }
