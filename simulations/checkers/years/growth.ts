@@ -10,6 +10,8 @@ const DOCUMENTED: readonly string[] = [
   "master.confined",
   "master.deletedNamespaces",
   "master.digests",
+  // Tasks can share these objects, so the size depends on which tasks are the last 1,000. Their number is still checked.
+  "master.frameworks.completedTasks.resources",
   "master.goneAgents",
   "master.weights",
 ];
