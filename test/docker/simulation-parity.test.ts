@@ -1,8 +1,10 @@
 // A simulation gives a stack the same definitions as `docker stack deploy` gives it on a real, secured cluster.
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { writeBundle } from "../../src/host/bundle/write-bundle.ts";
 import { assertDefined } from "../../src/kernel/assert.ts";
 import { type Cluster, simulate } from "../../src/testkit/index.ts";
+import { momentsOf } from "../forks/moments.ts";
 import { ensureDockerClients } from "../support/programs.ts";
 import { type DockerSite, startDockerSite, withDeveloper } from "./cluster.ts";
 
@@ -42,11 +44,11 @@ beforeAll(async () => {
 });
 afterAll(() => site?.destroy());
 
-/** Omits the ids and the images' digests, which only a real cluster has. */
-function definitionsIn(cluster: Cluster): unknown {
+/** Omits ids and digests, and the service ports, which depend on the random order of the requests. */
+function definitionsIn(cluster: Cluster): readonly object[] {
   const definitions = ["web", "db", "monitor"].map((name) => cluster.service(`shop/blog/${name}`).definition);
   return JSON.parse(JSON.stringify(definitions).replaceAll(/@sha256:\w+/g, ""), (key, value) =>
-    key.startsWith("TEPUI_DOCKER_") ? undefined : value,
+    key.startsWith("TEPUI_DOCKER_") || key === "servicePort" ? undefined : value,
   );
 }
 
@@ -57,15 +59,16 @@ test("a new simulated stack equals the real one, and a fork finds nothing to cha
   await site.workstation.write(join(directory, "settings"), "COLOR=red\n");
   await client.run(`cd ${directory}; docker stack deploy --detach=false --compose-file compose.yaml blog`);
   const master = assertDefined(site.masters[0], "a master");
-  await master.run("tepui log export /var/lib/tepui/master /run/blog.tepui");
-  const apply = (cluster: Cluster) =>
-    cluster.apply(site.workstation.path(join(directory, "compose.yaml")), { namespace: "shop" });
+  const [log, bundle] = [master.path("/var/lib/tepui/master"), join(directory, "bundle.tepui")];
+  const last = (await momentsOf(log)).at(-1)?.index ?? 0;
+  await writeBundle({ dataDirectory: log, file: bundle, first: last, last });
+  const apply = (cluster: Cluster) => cluster.apply(join(directory, "compose.yaml"), { namespace: "shop" });
   const [docker = ""] = await ensureDockerClients();
   vi.stubEnv("PATH", `${dirname(docker)}:${process.env.PATH}`);
 
-  let real: unknown;
+  let real: readonly object[] = [];
   let agents = 0;
-  await simulate({ ...OPTIONS, from: master.path("/var/lib/tepui/master") }, async (cluster) => {
+  await simulate({ ...OPTIONS, from: log }, async (cluster) => {
     [real, agents] = [definitionsIn(cluster), cluster.agents().length];
     expect((await apply(cluster)).changed).toEqual([]);
   });
@@ -73,10 +76,12 @@ test("a new simulated stack equals the real one, and a fork finds nothing to cha
     await apply(cluster);
     expect(definitionsIn(cluster)).toEqual(real);
   });
-  await simulate({ ...OPTIONS, from: master.path("/run/blog.tepui") }, async (cluster) => {
+  await simulate({ ...OPTIONS, from: bundle }, async (cluster) => {
     const volumes = cluster.volumes();
     await apply(cluster);
-    expect(definitionsIn(cluster)).toEqual(real);
+    // This is an update, which adapts the upgrade strategy of the global service to its number of tasks.
+    const upgradeStrategy = { maximumOverCapacity: 0, minimumHealthCapacity: expect.closeTo(1 - 1 / agents) };
+    expect(definitionsIn(cluster)).toEqual(real.with(2, { ...real[2], upgradeStrategy }));
     expect(cluster.volumes()).toEqual(volumes);
   });
 });
