@@ -4,6 +4,7 @@ import type { TaskStatus } from "../../../contract/types.ts";
 import { endCodeOf } from "../../../kernel/declarations/end-code.ts";
 import { isAtNamespaceLimit, taskEndOf } from "../../../kernel/declarations/launch-failure.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
+import { neverLaunched } from "../../shared/tasks/lost-launch.ts";
 import type { Run } from "../model.ts";
 import { launchFailureOf } from "./launch-failures.ts";
 import { GPU_RETRY_MS, LOST_LAUNCHES_MAX, NAMESPACE_LIMIT_RETRY_MS } from "./limits.ts";
@@ -183,10 +184,4 @@ function handleFailedLaunch(step: Step, before: Tracked, task: Task, status: Tas
       ...skipping(step, container, "namespace-limit"),
     });
   } else failGoal(step, container, { ...launchFailureOf(container, status), cause });
-}
-
-/** The master retains a task until its last update is acknowledged, so it never had a task that it does not know. */
-function neverLaunched({ state, reason }: TaskStatus): boolean {
-  if (state === "TASK_DROPPED" || reason === "REASON_INVALID_OFFERS") return true;
-  return state === "TASK_GONE" && reason === "REASON_RECONCILIATION";
 }

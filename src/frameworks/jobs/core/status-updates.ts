@@ -13,6 +13,7 @@ import { type SkipReason, skipAt } from "../../../kernel/declarations/skips.ts";
 import { maxOf } from "../../../kernel/lists.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
 import { toSteady, withSkew } from "../../runtime/steady-time.ts";
+import { neverLaunched } from "../../shared/tasks/lost-launch.ts";
 import type { RestartSpec, RunSpec } from "../definitions/types.ts";
 import { mayWriteSharedFiles, volumeRequestsOfJob } from "../definitions/volumes.ts";
 import { GPU_RETRY_MS, LOST_LAUNCHES_MAX, NAMESPACE_LIMIT_RETRY_MS, UNREACHABLE_MS_MAX } from "./limits.ts";
@@ -305,9 +306,8 @@ function afterFailure(step: Step, { run }: RunState, task: Task, status: TaskSta
 }
 
 /** Whether the launch was lost or rejected by the agent, so that the task never ran. */
-function neverStarted({ startedAt }: Task, { state, reason }: TaskStatus): boolean {
-  if (startedAt !== undefined) return false;
-  return state === "TASK_UNKNOWN" || state === "TASK_DROPPED" || reason === "REASON_INVALID_OFFERS";
+function neverStarted({ startedAt }: Task, status: TaskStatus): boolean {
+  return startedAt === undefined && (status.state === "TASK_UNKNOWN" || neverLaunched(status));
 }
 
 function retryObstacle(

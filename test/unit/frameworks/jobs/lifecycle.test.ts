@@ -158,6 +158,8 @@ describe("a retry", () => {
     ["TASK_LOST", { reason: "REASON_INVALID_OFFERS" }, "TASK_STAGING", true],
     ["TASK_LOST", {}, "TASK_STAGING", false],
     ["TASK_UNKNOWN", {}, "TASK_RUNNING", false],
+    ["TASK_GONE", { reason: "REASON_RECONCILIATION" }, "TASK_STAGING", true],
+    ["TASK_GONE", { reason: "REASON_RECONCILIATION" }, "TASK_RUNNING", false],
     ["TASK_GONE_BY_OPERATOR", {}, "TASK_RUNNING", false],
     ["TASK_GONE_BY_OPERATOR", { reason: "REASON_AGENT_DRAINING" }, "TASK_RUNNING", true],
     ["TASK_KILLED", { reason: "REASON_AGENT_DRAINING" }, "TASK_RUNNING", true],
