@@ -49,7 +49,7 @@ export class RecordedBehavior {
   constructor(recording: Recording, lives: ReadonlyMap<string, TaskLife>) {
     this.#recording = recording;
     this.#lives = lives;
-    this.#runs = recordedRuns(recording);
+    this.#runs = recordedRuns(recording, lives);
     for (const [path, runs] of runsByPath(recording, this.#runs.values(), "job"))
       if (path !== undefined) this.#jobs.set(path, jobForecast(runs));
     const ofServices = runsByPath(recording, this.#runs.values(), "service");

@@ -27,33 +27,51 @@ export interface RecordedRun {
   readonly healthyAfterMs?: number | undefined;
 }
 
-/** Returns the runs by `taskKey`. */
-export function recordedRuns(recording: Recording): ReadonlyMap<string, RecordedRun> {
+/**
+ * Returns the runs by `taskKey`. If an id is used again, the task that the fork runs first replaces the others.
+ * @param lives from the entries after the moment
+ */
+export function recordedRuns(
+  recording: Recording,
+  lives: ReadonlyMap<string, TaskLife>,
+): ReadonlyMap<string, RecordedRun> {
   const { state, earlier, later } = recording;
-  const entries = [...earlier, ...later];
-  const lives = taskLives(entries);
+  const frameworks = [...state.frameworks.values()];
+  const active = frameworks.flatMap(({ tasks, unreachableTasks }) => [
+    ...unreachableTasks.values(),
+    ...tasks.values(),
+  ]);
+  const all = [
+    // The state also has tasks that are older than the entries.
+    ...frameworks
+      .flatMap(({ completedTasks }) => [...completedTasks])
+      .map((task) => runInState(recording, task, undefined)),
+    ...launchedRuns(recording, earlier, taskLives([...earlier, ...later])),
+    ...launchedRuns(recording, later, lives),
+    ...active.map((task) => runInState(recording, task, lives.get(taskKey(task.frameworkId, task.id)))),
+  ];
   const runs = new Map<string, RecordedRun>();
-  // The state also has tasks that are older than the entries.
-  for (const { tasks, unreachableTasks, completedTasks } of state.frameworks.values())
-    for (const task of [...completedTasks, ...unreachableTasks.values(), ...tasks.values()]) {
-      const key = taskKey(task.frameworkId, task.id);
-      runs.set(key, runInState(recording, task, lives.get(key)));
-    }
+  for (const run of all) {
+    const key = taskKey(run.frameworkId, run.taskId);
+    runs.set(key, { ...run, healthyAfterMs: run.healthyAfterMs ?? runs.get(key)?.healthyAfterMs });
+  }
+  return runs;
+}
+
+function* launchedRuns(
+  recording: Recording,
+  entries: Recording["later"],
+  lives: ReadonlyMap<string, TaskLife>,
+): Generator<RecordedRun> {
   for (const event of entries.flatMap(({ events }) => events)) {
     if (event.kind !== "TaskLaunched" && event.kind !== "TaskGroupLaunched") continue;
     for (const { frameworkId, taskId } of launchesOf(event)) {
-      const key = taskKey(frameworkId, taskId);
-      const life = lives.get(key);
-      if (life?.launchedAt === undefined || runs.has(key)) continue;
-      runs.set(key, {
-        frameworkId,
-        taskId,
-        afterMs: life.launchedAt - state.time,
-        ...runSince(recording, life.runningAt, life),
-      });
+      const life = lives.get(taskKey(frameworkId, taskId));
+      if (life?.launchedAt === undefined) continue;
+      const afterMs = life.launchedAt - recording.state.time;
+      yield { frameworkId, taskId, afterMs, ...runSince(recording, life.runningAt, life) };
     }
   }
-  return runs;
 }
 
 /** Returns the runs of each service or of each job by its path, oldest first. */

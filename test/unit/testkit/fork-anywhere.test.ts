@@ -6,7 +6,7 @@ import { type Moment, momentsOf, runningIn, SHOP_LOG } from "../../forks/moments
 
 /** TEPUI_FORKS=1000 forks at every entry. */
 const FORKS = Number(process.env.TEPUI_FORKS ?? 8);
-const OPTIONS = { masters: 1, shrinkFor: 0 };
+const OPTIONS = { masters: 1, shrinkFor: 0, quiet: true };
 
 function spread(moments: readonly Moment[], count: number): readonly Moment[] {
   const step = Math.ceil(moments.length / count);
