@@ -90,6 +90,7 @@ test.inSteps(
       ]);
       expect(framework.find("/second")).toMatchObject({ tasks: [], state: { phase: "waiting" } });
       await framework.remove("/second");
+      await until(async () => expect(await admin.run("queue")).not.toContain("second"));
       await admin.run(`agents reactivate ${host}`);
     });
   },
