@@ -134,7 +134,10 @@ describe("without a change", () => {
 
   test("an outside framework keeps its gangs, time limits and backfill", async () => {
     const report = await ask((await holdScenario(false)).log);
-    expect(report.unknowns).toEqual([{ kind: "outside-framework", names: ["jobs"] }]);
+    expect(report.unknowns).toEqual([
+      { kind: "outside-framework", names: ["jobs"] },
+      { kind: "placement", names: ["jobs"] },
+    ]);
     const expected = { started: 7, preempted: 1, p99WaitMs: seconds(217), meanWaitMs: seconds(86.5) };
     for (const { rows } of [report.recorded, report.baseline])
       expect(rows.find(({ role }) => role === "a")).toMatchObject(expected);
