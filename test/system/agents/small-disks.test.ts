@@ -41,7 +41,7 @@ async function clusterOn(mountOptions: string, { onTestFinished, expect }: TestC
   return { directory, disk, outputOf, succeed, problems };
 }
 
-test.concurrent("an agent that runs out of inodes says so and recovers", TIMEOUT, async (context) => {
+test("an agent that runs out of inodes says so and recovers", TIMEOUT, async (context) => {
   const { expect } = context;
   const { disk, outputOf, succeed, problems } = await clusterOn("size=2g,nr_inodes=3000", context);
   const script = "sleep 2; seq 4000 | xargs touch 2>/dev/null; sleep 600";
@@ -55,7 +55,7 @@ test.concurrent("an agent that runs out of inodes says so and recovers", TIMEOUT
   await expect.poll(problems, POLL).not.toMatch(/disk-low|disk-full|cannot-launch/);
 });
 
-test.concurrent("the oldest upload of a finished run makes room for a new one", TIMEOUT, async (context) => {
+test("the oldest upload of a finished run makes room for a new one", TIMEOUT, async (context) => {
   const { directory, disk, outputOf, succeed } = await clusterOn("size=200m", context);
   const project = join(directory, "project");
   await mkdir(project);
