@@ -202,6 +202,7 @@ test.each([false, true])(
     const container = {
       task: { phase: "running", isUnreachable: true },
       home: { agentId: "S1", hostname: "one" },
+      error: "",
     } as ContainerState;
     const { causes } = diagnoseContainer("/web", container, { reasons: [], hasVolumes, isHomeAbsent: true });
     const message = hasVolumes ? /one is unreachable$/ : /one is unreachable; .*tepui agents mark-gone S1/;
