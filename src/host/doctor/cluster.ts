@@ -172,7 +172,11 @@ function checkDisks(reports: readonly ProcessReport[]): readonly Finding[] {
 function checkDiskMetrics(name: string, metrics: string): readonly Finding[] {
   const gauge = (metric: string) => Number(new RegExp(`^${metric} (\\S+)$`, "m").exec(metrics)?.[1]);
   const inodes = { total: gauge("tepui_disk_inodes"), free: gauge("tepui_disk_free_inodes") };
-  const space = { freeBytes: gauge("tepui_disk_free_bytes"), sizeBytes: gauge("tepui_disk_size_bytes"), ...(inodes.total > 0 && { inodes }) };
+  const space = {
+    freeBytes: gauge("tepui_disk_free_bytes"),
+    sizeBytes: gauge("tepui_disk_size_bytes"),
+    ...(inodes.total > 0 && { inodes }),
+  };
   const free = Number.isNaN(space.freeBytes)
     ? finding("disk", "skipped", `${name} does not report its free space`)
     : checkFreeSpace(`the disk of ${name}`, space);
