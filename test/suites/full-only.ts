@@ -1,7 +1,12 @@
 // The files that only `npm run test:full` runs. CI runs all others, and so every new file.
 
 /** CI runs these files of test/common only in process. */
-export const FULL_ONLY_ON_REAL_BACKEND: readonly string[] = ["test/common/parity/**"];
+export const FULL_ONLY_ON_REAL_BACKEND: readonly string[] = [
+  "test/common/parity/**",
+  "test/common/jobs/history.test.ts",
+  "test/common/namespaces/{absent-agent,nearly-full}.test.ts",
+  "test/common/services/{full-store,recorded-causes}.test.ts",
+];
 
 export const FULL_ONLY: readonly string[] = [
   "simulations/omega/experiment.test.ts",
