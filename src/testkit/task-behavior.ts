@@ -17,7 +17,11 @@ import {
 } from "./virtual/sim-runtime.ts";
 
 /** Returns undefined to derive the behavior from the task's command. */
-export type TaskBehaviorProvider = (task: StartingTask, assume: Assume) => TaskBehavior | undefined;
+export type TaskBehaviorProvider = (
+  task: StartingTask,
+  assume: Assume,
+  state?: ClusterState,
+) => TaskBehavior | undefined;
 
 const UNTIL_KILLED: CommandBehavior = { runMs: Number.POSITIVE_INFINITY, exitCode: 0, termMs: 0 };
 /** The run time of a job's task whose command is not interpreted. */

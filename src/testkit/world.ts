@@ -254,7 +254,8 @@ export class ClusterWorld {
     if (job !== undefined) this.startedJobs.add(job);
     const workload = service ?? job ?? this.state().frameworks.get(asId(framework))?.spec.name ?? framework;
     const assume = this.notes.assumeFor(workload);
-    return taskBehavior(task, this.#options.taskBehavior, (action) => this.#behaviors.enter(action), assume);
+    const provider = () => this.#options.taskBehavior(task, assume, this.state());
+    return taskBehavior(task, provider, (action) => this.#behaviors.enter(action), assume);
   }
 
   #agentOptions(

@@ -95,7 +95,11 @@ export function* serviceIds(state: ClusterState, inflate: Inflate): Generator<st
 
 /** Returns the version that the service is meant to run. */
 export function findSpec(state: ClusterState, id: string, inflate: Inflate) {
-  return readRecord(state, STORE, `spec/${id}@${readRecord(state, STORE, `wanted/${id}`, inflate)}`, inflate);
+  return findVersion(state, id, readRecord(state, STORE, `wanted/${id}`, inflate), inflate);
+}
+
+export function findVersion(state: ClusterState, id: string, version: string | undefined, inflate: Inflate) {
+  return readRecord(state, STORE, `spec/${id}@${version}`, inflate);
 }
 
 /** Reads the store once. @returns a function that returns a service's row, or undefined for an unknown service */

@@ -25,6 +25,7 @@ export class Drain {
   #phase: "preparing" | "draining" | "done" = "preparing";
   #isOver = false;
   #wasLate = false;
+  readonly #refusedMoves: string[] = [];
 
   /** @param name a hostname or an agent id @param isCancelable whether `end` cancels a drain that waits for services */
   constructor(world: ClusterWorld, name: string, isCancelable: boolean) {
@@ -62,9 +63,12 @@ export class Drain {
       this.#wasLate = true;
       await this.#world.operator.until(() => this.#isDrained(), FINISH_CHECK_INTERVAL_MS);
     }
-    const reasons = this.#remainingServices();
+    const reasons = [...this.#refusedMoves, ...this.#remainingServices()];
     if (reasons.length === 0) return;
-    const summary = `the drain of ${this.#name} did not finish within ${formatVirtualDuration(FINISH_TIMEOUT_MS)} after the test`;
+    const when = this.#isWaiting()
+      ? ` within ${formatVirtualDuration(FINISH_TIMEOUT_MS)} after the test`
+      : "";
+    const summary = `the drain of ${this.#name} did not finish${when}`;
     throw new Error(
       [
         summary,
@@ -120,8 +124,10 @@ export class Drain {
         .post(`/tepui/v1/volumes/move?${new URLSearchParams({ name, owner })}`, {})
         .catch((error: unknown) => `: ${errorMessage(error)}`);
       await world.operator.until(() => !isMoving(current()) || this.#isOver);
-      if (current()?.agentId === agentId && !isMoving(current()))
-        this.problems.push(`the drain of ${this.#name} did not move volume ${name}${refusal ?? ""}`);
+      if (current()?.agentId !== agentId || isMoving(current())) continue;
+      const problem = `the drain of ${this.#name} did not move volume ${name}, whose tasks are down until the agent is reactivated${refusal ?? ""}`;
+      this.problems.push(problem);
+      if (refusal !== undefined) this.#refusedMoves.push(problem);
     }
   }
 }

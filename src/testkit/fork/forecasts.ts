@@ -1,4 +1,6 @@
 // What the recorded tasks of a job or a service imply for its other tasks.
+import { isSameConfig } from "../../frameworks/services/core/run-spec.ts";
+import type { RunSpec } from "../../frameworks/services/model.ts";
 import { maxOf } from "../../kernel/lists.ts";
 import { formatVirtualDuration } from "../durations.ts";
 import { RUN_TIME_ERROR_MS_MAX } from "./limits.ts";
@@ -54,6 +56,21 @@ export function jobForecast(runs: readonly RecordedRun[]): JobForecast {
 export function crashForecast(runs: readonly RecordedRun[]): Forecast | undefined {
   const latest = runs.findLast(({ exit, afterMs }) => exit !== undefined && afterMs <= 0);
   return latest && likeLatest(latest);
+}
+
+/** A shell exits with these if it cannot run the command. */
+const NOT_EXECUTED: readonly (number | undefined)[] = [126, 127];
+
+/** A restart, another count or fewer resources cannot help. Any other change might. */
+export function mayEndCrash(crashing: RunSpec, next: RunSpec, { outOfMemory, exitCode }: Forecast): boolean {
+  if (crashing.kind !== "app" || next.kind !== "app") return !isSameConfig(crashing, next);
+  const [{ cpus, mem, disk }, { definition }] = [crashing.definition, next];
+  if (!isSameConfig(crashing, { ...next, definition: { ...definition, cpus, mem, disk } })) return true;
+  if (outOfMemory) return definition.mem > mem;
+  return (
+    !NOT_EXECUTED.includes(exitCode) &&
+    (definition.mem > mem || definition.cpus > cpus || definition.disk > disk)
+  );
 }
 
 /** How long a service's tasks take to become ready. Undefined if the log has no results of their checks. */

@@ -83,7 +83,9 @@ function ignoredIn(services: Fields, directory: string): readonly string[] {
   ]);
   return [
     ...(hasOrder ? ['"depends_on" is ignored: the services of a stack start together'] : []),
-    ...(existsSync(join(directory, ".env")) ? ["variables come from the environment, not from .env"] : []),
+    ...(existsSync(join(directory, ".env"))
+      ? ["variables come from the environment, not from .env. To use that file, first run: set -a; . ./.env"]
+      : []),
     ...overrides.filter((name) => existsSync(join(directory, name))).map((name) => `${name} is not merged`),
   ];
 }

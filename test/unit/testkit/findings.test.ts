@@ -28,6 +28,15 @@ test("a drain without room fails the test, with a fault that reproduces the fail
   );
 });
 
+test("a drain fails the test if no agent can take a volume", async () => {
+  const container = { type: "MESOS", volumes: [{ name: "data", containerPath: "data", mode: "RW" }] };
+  const simulation = simulate({ ...OPTIONS, seed: 1 }, async (cluster) => {
+    await cluster.apply({ ...WEB, container });
+    await cluster.run("10s", { faults: [{ fault: "agent drained", on: "a1", at: 0 }] });
+  });
+  await expect(simulation).rejects.toThrow("did not move volume data, whose tasks are down");
+});
+
 test("conditions are checked while a drain continues after its test", async () => {
   await expect(drainWeb(2)).rejects.toThrow("cluster.always() failed");
 });

@@ -94,6 +94,12 @@ test("jobs hang, fail and succeed, and a service crashes, as they did in the log
         { active: 2, succeeded: 1 },
       ]);
       expect(cluster.service("web").state).toBe("failing");
+      await cluster.apply(
+        { ...cluster.service("web").definition, mem: 32, cpus: 1 },
+        { force: true, wait: false },
+      );
+      await cluster.run("20s");
+      expect(cluster.service("web").state).toBe("failing");
       await cluster.apply({ ...APP, id: "/web", mem: 512 }, { force: true });
       await cluster.run("5s");
       expect(cluster.service("web").healthy).toBe(1);
@@ -102,6 +108,7 @@ test("jobs hang, fail and succeed, and a service crashes, as they did in the log
       "/hangs, /regressed run until they are killed",
       "/fails exit with code 7",
       "/web run out of memory",
+      "/web do not repeat the recorded crash",
     ])
       expect(assumptions.join()).toContain(text);
   }
