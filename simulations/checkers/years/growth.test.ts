@@ -9,7 +9,7 @@ function check(path: string, sizeIn: (month: number) => number): void {
 }
 
 test("fails for a part that grows", () => {
-  expect(() => check("master.weights", (month) => 50 + month)).toThrow("has grown");
+  expect(() => check("master.tokens", (month) => 50 + month)).toThrow("has grown");
 });
 
 test("accepts a history of one year, a peak and a documented record", () => {

@@ -134,3 +134,8 @@ export function renderScreen(text: string, rows: number, columns: number): strin
 export function clearInput(lines: Interface): void {
   lines.write(null, { ctrl: true, name: "u" });
 }
+
+/** `process.exit` discards what a pipe has not accepted yet. */
+export function flushOutput(): Promise<void> {
+  return new Promise((resolve) => void process.stdout.write("", () => resolve()));
+}

@@ -14,7 +14,7 @@ import { DEFAULT_PORT, parsePort } from "../../flags/common-settings.ts";
 import { atSetting, logSetting, type SourceFlags } from "../../flags/log-source.ts";
 import { positiveNumber, type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
 import { megabytes } from "../../flags/sizes.ts";
-import { print, printJson, printNotice } from "../../output/terminal.ts";
+import { flushOutput, print, printJson, printNotice } from "../../output/terminal.ts";
 import { untilStopped } from "../../stop-signal.ts";
 
 const settings: readonly Setting[] = [
@@ -187,8 +187,7 @@ async function printReport(cluster: ServedCluster, isJson: boolean): Promise<voi
   const findings = cluster.findings();
   if (!isJson) return print(["simulation stopped", ...findingLines(findings)], process.stderr);
   printJson({ seed: cluster.seed, ...findings });
-  // `process.exit` discards what a pipe has not accepted yet.
-  await new Promise((resolve) => process.stdout.write("", resolve));
+  await flushOutput();
 }
 
 function injectFault(cluster: ServedCluster, line: string): void {

@@ -44,7 +44,9 @@ test.each(kinds)("%s is launched after its files are fetched", async (_kind, run
   expect(rig.machine.launched).toEqual([]);
   fetches.finish();
   await rig.clock.advance(100);
-  expect(fetches.requests).toEqual([{ sandbox: rig.machine.launched[0]?.sandbox, user: "nobody", uris }]);
+  expect(fetches.requests).toEqual([
+    { sandbox: rig.machine.launched[0]?.sandbox, user: "nobody", uris, makeRoom: expect.any(Function) },
+  ]);
 });
 
 test.each(kinds)("%s fails with Mesos' message if the fetch fails", async (_kind, run) => {
@@ -96,7 +98,7 @@ test.each(kinds)("%s is fetched again after an agent restart", async (_kind, run
   rig.kill();
   await rig.startAgent();
   expect(fetches.requests).toHaveLength(2);
-  expect(fetches.requests[1]).toEqual(fetches.requests[0]);
+  expect(fetches.requests[1]).toEqual({ ...fetches.requests[0], makeRoom: expect.any(Function) });
   fetches.finish();
   await rig.clock.advance(100);
   expect(rig.machine.launched).toHaveLength(1);
