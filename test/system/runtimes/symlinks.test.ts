@@ -296,7 +296,7 @@ test.each([
     await replaceWithLink(join(source, spec.id), directory);
     await expect(create()).rejects.toThrow("out of the parent container's sandbox");
     await sandboxes.remove(path);
-    expect(await readdir(dirname(pod.sandbox))).toEqual(["latest"]);
+    await expect(readdir(dirname(pod.sandbox))).rejects.toThrow("ENOENT");
     expect(await readdir(join(source, `${spec.id}.old`))).toContain("file");
   },
 );
