@@ -6,6 +6,7 @@ import type { Logger } from "../kernel/ports.ts";
 
 /** Time is counted in rounds, so that a pause of this process does not end every stream before it is checked. */
 const UNCONFIRMED_ROUNDS_MAX = STREAM_UNCONFIRMED_MS_MAX / REVOCATION_CHECK_MS;
+const FLUSH_MS_MAX = 100;
 
 const UNCONFIRMED_EVENT = Symbol("access unconfirmed");
 const UNCONFIRMED_REASON = `The server ended the response, because no master with a quorum has confirmed your access for ${STREAM_UNCONFIRMED_MS_MAX / 1_000} s`;
@@ -38,6 +39,7 @@ export class OpenResponses {
   readonly #clock: Timers;
   readonly #logger: Logger;
   readonly #bySocket = new Map<Socket, Watched[]>();
+  readonly #flushing = new WeakSet<Socket>();
   #round = 0;
 
   constructor(clock: Timers, logger: Logger) {
@@ -83,7 +85,7 @@ export class OpenResponses {
 
   /** Does not wait for the client to read the reason, because the client could then keep its session. */
   #end(socket: Socket, watched: Watched, cause: "unconfirmed" | "revoked"): void {
-    if (socket.destroyed || !isOpen(watched)) return;
+    if (socket.destroyed || this.#flushing.has(socket) || !isOpen(watched)) return;
     const { response } = watched;
     // A query string may contain a credential.
     const fields = { client: socket.remoteAddress, path: response?.req.url?.split("?", 1)[0] };
@@ -94,8 +96,17 @@ export class OpenResponses {
         if (response !== undefined) sendReason(socket, response);
       }
     } finally {
-      socket.destroy();
+      if (cause === "revoked" || socket.writableLength === 0) socket.destroy();
+      else this.#flushAndDestroy(socket);
     }
+  }
+
+  /** TLS completes each write in a later turn of the event loop, so the reason may be queued behind another write. */
+  #flushAndDestroy(socket: Socket): void {
+    this.#flushing.add(socket);
+    // The handler's further writes fail.
+    socket.on("error", () => undefined).destroySoon();
+    this.#clock.after(FLUSH_MS_MAX, () => socket.destroy());
   }
 }
 

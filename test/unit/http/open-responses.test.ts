@@ -1,13 +1,16 @@
 // A response that ends because no master confirms its client's access says so, and is logged.
 import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";
+import { createServer as createTlsServer } from "node:https";
 import { type AddressInfo, connect } from "node:net";
 import { text } from "node:stream/consumers";
+import { connect as connectTls } from "node:tls";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { hijack } from "../../../src/frameworks/docker/http/hijack.ts";
 import { streamProgress } from "../../../src/frameworks/docker/images/progress.ts";
 import { waitForContainer } from "../../../src/frameworks/docker/lifecycle/wait.ts";
 import { HijackedClient } from "../../../src/frameworks/docker/streams/hijacked.ts";
+import { createCa, issueCertificate } from "../../../src/http/ca.ts";
 import { OpenResponses, onAccessUnconfirmed } from "../../../src/http/open-responses.ts";
 import { silentLogger } from "../../../src/kernel/ports.ts";
 
@@ -78,6 +81,38 @@ test.each<[string, Handler, string]>([
   const { received, logger } = await serveUntilClosed(handle);
   expect(received.slice(-end.length)).toBe(end);
   expect(logger.warn).toHaveBeenCalledOnce();
+});
+
+test("over TLS, the reason follows a write that is still in progress", async () => {
+  const ca = await createCa("test", Date.now());
+  const pair = await issueCertificate(ca, { name: "server", hosts: ["127.0.0.1"] }, Date.now());
+  const server = createTlsServer(pair, (_request, response) => {
+    // The timers of a heartbeat and of the check fire in the same turn of the event loop.
+    const after = (_delayMs: number, action: () => void) => {
+      setTimeout(() => response.write("heartbeat"), 5);
+      setTimeout(action, 5);
+    };
+    onAccessUnconfirmed(response, (reason) => response.write(reason));
+    new OpenResponses({ after }, silentLogger).watch(response, () => Promise.reject(new Error("no quorum")));
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => void server.close());
+  const client = connectTls({ port: (server.address() as AddressInfo).port, host: "127.0.0.1", ca: ca.cert });
+  client.write("GET /stream HTTP/1.1\r\nHost: a\r\n\r\n");
+  expect(await text(client)).toContain(REASON);
+});
+
+test("a client that does not read cannot keep its connection", async () => {
+  const open = new OpenResponses({ after: (_delayMs, action) => setImmediate(action) }, silentLogger);
+  const server = createServer();
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const client = connect((server.address() as AddressInfo).port, "127.0.0.1");
+  onTestFinished(() => void [client.destroy(), server.close()]);
+  client.write("GET /stream HTTP/1.1\r\nHost: a\r\n\r\n");
+  const [request, response] = await once(server, "request");
+  response.write(Buffer.alloc(64 * 1024 * 1024));
+  open.watch(response, () => Promise.reject(new Error("no quorum")));
+  await expect.poll(() => request.socket.destroyed).toBe(true);
 });
 
 test("a stream ends even if writing the reason throws", async () => {
