@@ -49,7 +49,7 @@ export class SegmentCache {
   };
   /** Segments that are still being written, by their first index. */
   readonly #unwritten = new Map<number, { readonly segment: Segment; readonly marks: readonly Mark[] }>();
-  /** The segment that was read last, because consecutive queries tend to be close in time. */
+  /** The segment that was read last, because consecutive queries are often close in time. */
   #lastRead: { readonly name: string; readonly segment: Segment } | null = null;
 
   private constructor(disk: Disk, compressors: Compressors, options: CacheOptions) {

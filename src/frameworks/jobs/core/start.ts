@@ -91,7 +91,7 @@ export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): 
       if (refusal !== undefined) return Promise.reject(refusal);
       const stored = () => state.jobs.get(definition.id)?.definition;
       const before = stored();
-      // The step may wait for room, and the caller has derived the definition from the stored one.
+      // The step may wait for pruning, and the caller has derived the definition from the stored one.
       return driver.run(
         (step) => (stored() === before ? defineJob(step, definition, mode) : err(CHANGED)),
         addsTo(definition.id),
