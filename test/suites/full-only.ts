@@ -5,7 +5,8 @@ export const FULL_ONLY_ON_REAL_BACKEND: readonly string[] = [
   "test/common/parity/**",
   "test/common/jobs/history.test.ts",
   "test/common/namespaces/{absent-agent,nearly-full}.test.ts",
-  "test/common/services/{full-store,recorded-causes}.test.ts",
+  "test/common/scheduling/{maintenance,placement,unused-grants}.test.ts",
+  "test/common/services/{canaries,causes,full-store,moves-at-quota,rebalancing,recorded-causes,stalled-update}.test.ts",
 ];
 
 export const FULL_ONLY: readonly string[] = [
@@ -20,6 +21,7 @@ export const FULL_ONLY: readonly string[] = [
   "test/unit/frameworks/services/core/scale.test.ts",
   "test/unit/host/read-replica/on-demand.test.ts",
   "test/unit/{log,master}/archive.test.ts",
+  "test/unit/placement/agreement/agreement.test.ts",
   "test/unit/raft/{bounded-queues,node/idle-ticks}.test.ts",
   "test/unit/state/checkpoint/{task-memory,walk}.test.ts",
   "test/unit/state/decide/entry-limits.test.ts",
@@ -31,6 +33,7 @@ export const FULL_ONLY: readonly string[] = [
   "test/system/{cloud,java,limits,load}/**",
   "test/system/application/shop.test.ts",
   "test/system/network/{encryption,hostnames,restarts}.test.ts",
+  "test/system/agents/cannot-launch.test.ts",
   "test/system/agents/{draining,full-disk,hosted-runtime,kills,layers,misconfiguration,recovery,small-disks,volumes}.test.ts",
   "test/system/backups/{damage-debian,lost-machine}.test.ts",
   "test/system/cli/{addresses,operator-commands,shutdown,simulate,simulate-fork,slow-servers,up-signals,workload-names}.test.ts",
@@ -43,13 +46,13 @@ export const FULL_ONLY: readonly string[] = [
   "test/system/namespaces/{disk,limits,published,reuse,services,time-limits,waiting}.test.ts",
   "test/system/packaging/{npm-package,system-packages}.test.ts",
   "test/system/replication/{clock-jumps,mutants,network-faults,recover,replay,restored-follower}.test.ts",
-  "test/system/replication/{simulated-cluster,truncated-logs,wiped-initial-member}.test.ts",
+  "test/system/replication/{replaced-masters,simulated-cluster,truncated-logs,wiped-initial-member}.test.ts",
   "test/system/runtimes/{agent-cgroups,container-options,image-config}.test.ts",
   "test/system/scheduling/{gangs,offer-policy,restarts,whatif-fidelity}.test.ts",
   "test/system/security/{expiry,oidc-login,rotation,secured-cluster,setup}.test.ts",
   "test/system/services/{clients,config-files,data,diagnosis,http-routing,placement}.test.ts",
   "test/system/upgrades/{gpus,log-format,passwords,secrets,workloads}.test.ts",
-  "test/system/volumes/older-release.test.ts",
+  "test/system/volumes/{admission,older-release}.test.ts",
   "test/system/web-ui/{errands,namespaces,queue,recording,task-page}.test.ts",
   "test/system/workflows/snakemake.test.ts",
 ];
