@@ -406,6 +406,8 @@ export interface ContainerLimits {
   readonly delegates?: true;
   /** A lower memory limit takes effect once the memory in use fits into it. */
   readonly shrinks?: true;
+  /** The container holds revocable resources. It gets only idle CPU time, and is the first to die when memory runs out. */
+  readonly revocable?: true;
 }
 
 export interface ContainerStarted {

@@ -54,7 +54,12 @@ function combinedLimits(parts: readonly ResourceRequest[]): ContainerLimits {
     ...(Number.isFinite(cpus) ? { cpuQuotaMillis: toMillicpus(cpus) } : {}),
     memoryBytes: limit,
     ...(limit === request ? {} : { softMemoryBytes: request }),
+    ...(parts.some(isRevocable) && { revocable: true }),
   };
+}
+
+function isRevocable({ resources = [] }: ResourceRequest): boolean {
+  return resources.some(({ revocable }) => revocable !== undefined);
 }
 
 function toMillicpus(cpus: number): number {
