@@ -196,6 +196,7 @@ const PART_BY_EVENT: { readonly [Kind in Event["kind"]]: StatePart | null } = {
   AgentReactivated: "agents",
   AgentDrainStarted: "agents",
   AgentDrained: "agents",
+  OversubscriptionChanged: "agents",
   AgentResourcesConverted: "agents",
   MaintenanceScheduled: "maintenance",
   MaintenanceStarted: "maintenance",

@@ -1,13 +1,29 @@
 // An agent's total resources: the resources it declares, plus the effect of operations (reservations and volumes). The
 // log is the source of truth. A reregistering agent declares only its base resources, and the logged conversions are
 // applied again. Removing an agent drops its conversions.
+
 import { add, contains, type Resources, without } from "../allocator/index.ts";
+import { REVOCABLE_META } from "../placement/resources/revocable.ts";
 import type { Agent, Conversions } from "./model.ts";
 
-/** Returns the agent's total resources, including reservations and volumes. */
+/** Returns the agent's total resources, including reservations and volumes, but no revocable resources. */
 export function agentTotal(agent: Pick<Agent, "spec" | "conversions">): Resources {
   const { spec, conversions } = agent;
   return conversions === undefined ? spec.resources : applyConversions(spec.resources, conversions);
+}
+
+/** Returns the revocable resources that the agent offers whenever its gate is open. */
+export function revocableTotal({ oversubscription }: Pick<Agent, "oversubscription">): Resources {
+  const { cpuMillis = 0, memoryMb = 0 } = oversubscription ?? {};
+  return Object.entries({ cpus: cpuMillis, mem: memoryMb * 1_000 })
+    .filter(([, millis]) => millis > 0)
+    .map(([name, millis]) => ({ name, meta: REVOCABLE_META, value: { kind: "scalar", millis } }));
+}
+
+/** Returns the agent's total in the allocator. Running tasks may hold more revocable resources than this. */
+export function allocatableTotal(agent: Pick<Agent, "spec" | "conversions" | "oversubscription">): Resources {
+  const total = agentTotal(agent);
+  return agent.oversubscription?.gate === "open" ? add(total, revocableTotal(agent)) : total;
 }
 
 /** Returns the total if the agent declared `declared`, or null if that no longer covers the converted resources. */

@@ -4,6 +4,7 @@
 import {
   add,
   checkAllocator,
+  contains,
   equal,
   exclusiveOf,
   NO_RESOURCES,
@@ -13,8 +14,9 @@ import {
 } from "../allocator/index.ts";
 import { assert } from "../kernel/assert.ts";
 import type { AgentId, FrameworkId, RoleName } from "../kernel/ids.ts";
+import { isRevocable } from "../placement/resources/revocable.ts";
 import { checkLedger } from "./accounting/invariants.ts";
-import { agentTotal } from "./agent-resources.ts";
+import { agentTotal, allocatableTotal } from "./agent-resources.ts";
 import { isRemote } from "./evolve/agents.ts";
 import { isOfferable } from "./evolve/availability.ts";
 import { executorsOn } from "./evolve/executors.ts";
@@ -353,10 +355,14 @@ function checkAllocations(state: ClusterState, agent: Agent): void {
     allocations.map(({ resources }) => resources),
   );
   const total = state.allocator.agents.get(agent.id)?.total ?? NO_RESOURCES;
-  assert(equal(total, agentTotal(agent)), "the allocator has a different total for the agent", {
+  assert(equal(total, allocatableTotal(agent)), "the allocator has a different total for the agent", {
     id: agent.id,
   });
   assert(remaining !== null, "offered and used resources exceed the agent's total", { id: agent.id });
+  for (const offerId of agent.offers.keys()) {
+    const revocable = state.offers.get(offerId)?.resources.filter(isRevocable) ?? NO_RESOURCES;
+    assert(contains(total, revocable), "an offer has revocable resources that its agent lacks", { offerId });
+  }
   const byClient = new Map<string, Resources>();
   for (const { frameworkId, role, resources } of allocations) {
     const key = JSON.stringify([frameworkId, role]);

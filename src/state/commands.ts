@@ -47,6 +47,7 @@ import type { MoveCommand, ReclaimVolumes, VolumeCommand, VolumeSpec } from "./n
 import type { NamespaceCommand } from "./namespaces/types.ts";
 import type { NetworkCommand, NetworkRequest } from "./network/commands.ts";
 import type { AgentNetworkReport, NetworkRanges } from "./network/model.ts";
+import type { ReportOversubscription } from "./oversubscription/types.ts";
 import type { Policy } from "./policy.ts";
 import type { Inventory } from "./restore/inventory.ts";
 import type { PreemptionCommand } from "./scheduling/model.ts";
@@ -272,6 +273,7 @@ type CommandBody =
   | ReclaimVolumes
   | ImageCommand
   | RefuseImage
+  | ReportOversubscription
   | VolumeBackupCommand
   | BackupCheckCommand
   | SetCondition

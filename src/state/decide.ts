@@ -71,6 +71,7 @@ import { decideNamespace } from "./namespaces/decide.ts";
 import { decideNetwork } from "./network/decide.ts";
 import { withLiftedFences } from "./network/fences.ts";
 import { withNetworkReport } from "./network/subnets.ts";
+import { decideOversubscription } from "./oversubscription/gate.ts";
 import { allocateOptions } from "./requirements.ts";
 import { isRestoring } from "./restore/model.ts";
 import { decideRequest } from "./scheduling/demand/request.ts";
@@ -183,6 +184,8 @@ function dispatch(state: ClusterState, command: Command, context: Context): Deci
     case "untag-image":
     case "remove-images":
       return decideImages(state, command);
+    case "report-oversubscription":
+      return decideOversubscription(state, command);
     case "refuse-image":
       return decideRefuseImage(state, command, context.now);
     case "kill":

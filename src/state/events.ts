@@ -42,6 +42,7 @@ import type {
 import type { VolumeEvent } from "./named-volumes/types.ts";
 import type { NamespaceEvent } from "./namespaces/event-types.ts";
 import type { NetworkEvent } from "./network/events.ts";
+import type { OversubscriptionChanged } from "./oversubscription/types.ts";
 import type { RecordedPolicy } from "./policy.ts";
 import type { RestoreEvent } from "./restore/types.ts";
 import type { PreemptionEvent } from "./scheduling/model.ts";
@@ -67,6 +68,7 @@ type EventBody =
   | VolumeBackupEvent
   | ImageEvent
   | ImageRefused
+  | OversubscriptionChanged
   | ConditionEvent
   | ActionSkipped
   | SecretReencrypted

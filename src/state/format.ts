@@ -148,3 +148,6 @@ export const MOVES_SINCE = 14;
 
 /** The first format in which a small cluster removes its expired certificates. */
 export const CERTIFICATE_PRUNING_SINCE = 14;
+
+/** The first format in which agents have revocable resources. */
+export const OVERSUBSCRIPTION_SINCE = 14;

@@ -12,6 +12,7 @@ import type {
   MinAllocatable,
   RoleConstraints,
 } from "../allocator/index.ts";
+import type { Oversubscription } from "../kernel/agents/oversubscription.ts";
 import type { KillReason } from "../kernel/declarations/kill-cause.ts";
 import type { Skip } from "../kernel/declarations/skips.ts";
 import type { EncodedMessage, StoredTaskInfo } from "../kernel/encoded-message.ts";
@@ -535,6 +536,8 @@ export interface Agent {
   inventory?: InventoryStatus;
   /** Oldest first, and possibly expired. Since format 13. */
   refusedImages?: readonly RefusedImage[];
+  /** As last reported. Omitted if it is turned off. Since format 14. */
+  oversubscription?: Oversubscription;
   /** Omitted while the agent is active. */
   deactivation?: Deactivation;
   /** Live and unreachable tasks on the agent, by framework. */

@@ -1,6 +1,8 @@
 // Resource usage on an agent. Uses are subtracted one by one, because a union would hide a port that is used twice.
+
 import { contains, hasResource, type Resources, withoutExclusive } from "../allocator/index.ts";
 import type { FrameworkId, TaskId } from "../kernel/ids.ts";
+import { withoutRevocable } from "../placement/resources/revocable.ts";
 import { executorsOn } from "./evolve/executors.ts";
 import { frameworkOf, taskOf } from "./lookups.ts";
 import type { Agent, ClusterState } from "./model.ts";
@@ -29,10 +31,14 @@ export function isInUse(uses: Iterable<Resources>, resources: Resources): boolea
   return false;
 }
 
-/** Returns the total minus the uses, or null if they do not fit. Shared resources are not subtracted. */
+/**
+ * Returns the total minus the uses, or null if they do not fit. Shared resources are not subtracted. Neither are revocable
+ * ones, which tasks keep after the agent has stopped offering them.
+ */
 export function subtractUses(total: Resources, uses: Iterable<Resources>): Resources | null {
   let remaining = total;
-  for (const use of uses) {
+  for (const each of uses) {
+    const use = withoutRevocable(each);
     if (!contains(remaining, use)) return null;
     remaining = withoutExclusive(remaining, use);
   }

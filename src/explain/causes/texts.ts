@@ -97,6 +97,7 @@ const ENDS: Readonly<Record<Exclude<EndCode, KillCause>, string>> = {
   signaled: "terminated by a signal",
   killed: "killed",
   "volume-moved": "volume moved",
+  revoked: "evicted from revocable resources",
   "agent-drained": "agent drained",
   "volume-full": "failed while a volume was full",
   "process-limit": "failed after reaching its process limit",

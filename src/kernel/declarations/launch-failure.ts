@@ -35,6 +35,8 @@ export type EndCause =
   /** The agent stopped the command, or the kernel did because it was out of memory. */
   | "killed"
   | "volume-moved"
+  /** It ran on revocable resources, and its agent needed them back. */
+  | "revoked"
   /** Its agent was drained, or taken down for maintenance. */
   | "agent-drained"
   /** The command failed while one of its volumes was full. */

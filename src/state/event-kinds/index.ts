@@ -8,6 +8,7 @@ import { IMAGE_EVENTS } from "../images/events.ts";
 import { IMAGE_REFUSAL_EVENTS } from "../images/refusals.ts";
 import { VOLUME_EVENTS } from "../named-volumes/events.ts";
 import { NAMESPACE_EVENTS } from "../namespaces/events.ts";
+import { OVERSUBSCRIPTION_EVENTS } from "../oversubscription/gate.ts";
 import { RESTORE_EVENTS } from "../restore/events.ts";
 import { PREEMPTION_EVENTS } from "../scheduling/log/events.ts";
 import { QUEUE_EVENTS } from "../scheduling/log/queue-events.ts";
@@ -44,6 +45,7 @@ export const EVENT_KINDS: EventKinds = {
   ...VOLUME_EVENTS,
   ...IMAGE_EVENTS,
   ...IMAGE_REFUSAL_EVENTS,
+  ...OVERSUBSCRIPTION_EVENTS,
   ...VOLUME_BACKUP_EVENTS,
   ...CONDITION_EVENTS,
   ...SKIP_EVENTS,

@@ -13,7 +13,7 @@ import {
 } from "../../allocator/index.ts";
 import { assert } from "../../kernel/assert.ts";
 import type { Millis, WallMillis } from "../../kernel/ids.ts";
-import { addConversion, agentTotal } from "../agent-resources.ts";
+import { addConversion, agentTotal, allocatableTotal } from "../agent-resources.ts";
 import type { AgentReregistered, EventOf, ExecutorRef } from "../events.ts";
 import { GONE_AGENTS_MAX } from "../limits.ts";
 import { agentOf, frameworkOf, taskOf } from "../lookups.ts";
@@ -59,7 +59,7 @@ export function agentReregistered(state: ClusterState, event: AgentReregistered,
   if (agent.refusedImages && !hasSameEmulators(agent.spec, event.spec)) agent.refusedImages = [];
   agent.spec = event.spec;
   invalidateArchitectures(state);
-  if (!equal(before, agentTotal(agent))) updateAgent(state.allocator, agent.id, agentTotal(agent));
+  if (!equal(before, agentTotal(agent))) updateAgent(state.allocator, agent.id, allocatableTotal(agent));
   if (event.attributesChanged === true) clearFiltersOfAgent(state.allocator, agent.id);
   agentResumed(state, event, wall);
   setAgentRemote(state.allocator, agent.id, isRemote(state, event.spec));
@@ -149,7 +149,7 @@ export function agentResourcesConverted(
     agent.volumes = volumes;
     agent.volumesAt = state.eventCount;
   }
-  updateAgent(state.allocator, agentId, agentTotal(agent));
+  updateAgent(state.allocator, agentId, allocatableTotal(agent));
   trackFinishedOperation(state, event);
 }
 

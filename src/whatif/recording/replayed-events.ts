@@ -11,7 +11,7 @@ const ALWAYS: ReadonlySet<Event["kind"]> = new Set<Event["kind"]>([
   ...(["FrameworkSubscribed", "FrameworkDisconnected", "FrameworkRemoved"] as const),
   ...(["AgentRegistered", "AgentReregistered", "AgentResumed"] as const),
   ...(["AgentDisconnected", "AgentUnreachable", "AgentRemoved"] as const),
-  ...(["AgentDeactivated", "AgentReactivated", "AgentDrainStarted"] as const),
+  ...(["AgentDeactivated", "AgentReactivated", "AgentDrainStarted", "OversubscriptionChanged"] as const),
   ...(["MaintenanceScheduled", "MaintenanceStarted", "MaintenanceStopped"] as const),
   ...(["NetworkRangesSet", "AgentNetworkChanged", "NetworkCreated"] as const),
   ...(["ImageAdded", "ImageTagged", "ImageUntagged", "ImageRemoved", "ImageRefused"] as const),

@@ -56,6 +56,8 @@ function commandOf(state: ClusterState, event: Event): Command | null {
       const { owner, name, sizeMb, agentId } = event;
       return { kind: "create-volume", owner, name, sizeMb, agentId: agentOrAny(state, agentId) };
     }
+    case "OversubscriptionChanged":
+      return { ...event, kind: "report-oversubscription" };
     case "ImageRefused":
       return { kind: "refuse-image", agentId: event.agentId, owner: event.owner, name: event.name };
     case "VolumeResized":

@@ -42,7 +42,7 @@ const FRAMEWORKS = `frameworks completedFrameworks absentFrameworks frameworkId 
   builtInPrincipal offerConstraints constraints selector`;
 const AGENTS = `agent agents goneAgents absentAgents agentId agentIds hostname ip version connectionId replacedConnectionId
   corrections run shutdownExecutors shutdownFrameworks lostExecutors deactivation drain draining
-  maintenance windows machines mode unavailability inverse answer architecture emulates refusedImages`;
+  maintenance windows machines mode unavailability inverse answer architecture emulates refusedImages oversubscription gate`;
 const TASKS = `task tasks unreachableTasks completedTasks taskId taskIds executor executors executorId starts group statuses
   latestState uuid unacknowledged acknowledgedUuid kill grace_period terms deadline`;
 const QUEUE = `preemption preempted statements active demand demands demandId demandKey dropped wait gang colocateBy

@@ -2,7 +2,7 @@
 // agent. A register message is complete, and no message from an older connection arrives after it, so anything it omits
 // is not on the agent.
 
-import { contains, NO_RESOURCES, type Resources, withoutExclusive } from "../../../allocator/index.ts";
+import { NO_RESOURCES, type Resources } from "../../../allocator/index.ts";
 import type { ExecutorId, FrameworkId, TaskId, WallMillis } from "../../../kernel/ids.ts";
 import { agentTotal, agentTotalWith } from "../../agent-resources.ts";
 import type { RegisterAgent } from "../../commands.ts";
@@ -135,8 +135,9 @@ function dropUnrecoverable(
     if (event.kind !== "TaskRecovered" || isTerminal(event.status.state)) return true;
     const { frameworkId, taskId } = event;
     const task = taskOf(state, frameworkId, taskId);
-    if (remaining.every((each) => contains(each, task.resources))) {
-      remaining = remaining.map((each) => withoutExclusive(each, task.resources));
+    const rest = remaining.map((each) => subtractUses(each, [task.resources]));
+    if (rest.every((each) => each !== null)) {
+      remaining = rest;
       return true;
     }
     draft.kill.push({ frameworkId, taskId });

@@ -1,0 +1,20 @@
+// What an agent with oversubscription reports to the leader, and what the cluster records of it.
+
+/** Either `open`, or the resource whose usage keeps the gate closed. `unmeasured`: the agent cannot read its usage. */
+export const GATES = ["open", "cpu", "memory", "unmeasured"] as const;
+export type Gate = (typeof GATES)[number];
+
+/** Revocable resources are offered in addition to the agent's own, and only while the gate is open. */
+export interface Oversubscription {
+  /** In thousandths of a CPU. */
+  readonly cpuMillis: number;
+  readonly memoryMb: number;
+  readonly gate: Gate;
+}
+
+export function isSameOversubscription(
+  a: Oversubscription | undefined,
+  b: Oversubscription | undefined,
+): boolean {
+  return a?.gate === b?.gate && a?.cpuMillis === b?.cpuMillis && a?.memoryMb === b?.memoryMb;
+}

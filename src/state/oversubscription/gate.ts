@@ -1,0 +1,65 @@
+// Records that an agent's gate has opened or closed, and adds or removes its revocable resources in the allocator.
+import { formatResources, updateAgent } from "../../allocator/index.ts";
+import { isSameOversubscription } from "../../kernel/agents/oversubscription.ts";
+import { isRevocable } from "../../placement/resources/revocable.ts";
+import { allocatableTotal, revocableTotal } from "../agent-resources.ts";
+import { accepted, type Decision, dropped } from "../decide/decision.ts";
+import type { EventKinds } from "../event-kinds/event-kind.ts";
+import { noEffects } from "../event-kinds/receivers.ts";
+import { OVERSUBSCRIPTION_SINCE } from "../format.ts";
+import { agentOf } from "../lookups.ts";
+import type { ClusterState } from "../model.ts";
+import type { OversubscriptionChanged, ReportOversubscription } from "./types.ts";
+
+/** Agents repeat their reports, so one that cannot be recorded yet is ignored. */
+export function changesOversubscription(state: ClusterState, report: ReportOversubscription): boolean {
+  const agent = state.agents.get(report.agentId);
+  return (
+    state.format >= OVERSUBSCRIPTION_SINCE &&
+    agent?.connection.kind === "connected" &&
+    !isSameOversubscription(agent.oversubscription, report.oversubscription)
+  );
+}
+
+export function decideOversubscription(state: ClusterState, report: ReportOversubscription): Decision {
+  if (!changesOversubscription(state, report)) return dropped();
+  const { agentId, oversubscription } = report;
+  const offers = [...agentOf(state, agentId).offers.keys()].flatMap((offerId) => {
+    const offer = state.offers.get(offerId);
+    return offer?.resources.some(isRevocable) ? [{ frameworkId: offer.frameworkId, offerId }] : [];
+  });
+  return accepted([
+    ...(offers.length === 0 ? [] : [{ kind: "OffersRescinded", cause: "agent-changed", offers } as const]),
+    { kind: "OversubscriptionChanged", agentId, ...(oversubscription && { oversubscription }) },
+  ]);
+}
+
+export const OVERSUBSCRIPTION_EVENTS = {
+  OversubscriptionChanged: {
+    since: OVERSUBSCRIPTION_SINCE,
+    evolve: oversubscriptionChanged,
+    preserve: (cow, { agentId }) => {
+      cow.agent(agentOf(cow.state, agentId));
+      cow.allocator.agents();
+      cow.allocator.agent(agentId);
+    },
+    effects: noEffects,
+    text: (event) => `${event.agentId}: ${gateText(event)}`,
+  },
+} satisfies Partial<EventKinds>;
+
+function oversubscriptionChanged(
+  state: ClusterState,
+  { agentId, oversubscription }: OversubscriptionChanged,
+): void {
+  const agent = agentOf(state, agentId);
+  if (oversubscription === undefined) delete agent.oversubscription;
+  else agent.oversubscription = oversubscription;
+  updateAgent(state.allocator, agentId, allocatableTotal(agent));
+}
+
+function gateText(event: OversubscriptionChanged): string {
+  const gate = event.oversubscription?.gate;
+  if (gate === undefined) return "turned off";
+  return gate === "open" ? `gate open, ${formatResources(revocableTotal(event))}` : `gate closed (${gate})`;
+}
