@@ -39,6 +39,20 @@ function findWorkers(found) {
   };
 }
 
+const SCRIPT_READ = /readFileSync\(\s*new URL\("(\.[^"]*\.(?:sh|pl))", import\.meta\.url\),\s*"utf8",?\s*\)/;
+
+/** Replaces the read of a shell or Perl script with its text, so that a daemon keeps its own version during an upgrade. */
+const inlineScripts = {
+  name: "scripts",
+  transform: {
+    filter: { code: SCRIPT_READ },
+    handler: (code, id) =>
+      code.replace(new RegExp(SCRIPT_READ, "g"), (_, path) =>
+        JSON.stringify(readFileSync(join(dirname(id), path), "utf8")),
+      ),
+  },
+};
+
 /** Leaves all other commands out of a command's bundle. */
 function onlyCommand(module) {
   const needed = ["./program.ts", `./${module}.ts`];
@@ -84,7 +98,13 @@ await import("./" + (${JSON.stringify(names)}.includes(name) && !isGroup ? name 
 async function write(input, dist, plugins) {
   // A module that one command loads on demand may be a static import of another one.
   const checks = { ineffectiveDynamicImport: false };
-  const bundler = await rolldown({ cwd: root, input, platform: "node", plugins, checks });
+  const bundler = await rolldown({
+    cwd: root,
+    input,
+    platform: "node",
+    plugins: [inlineScripts, ...plugins],
+    checks,
+  });
   const { output } = await bundler.write({
     dir: dist,
     format: "esm",

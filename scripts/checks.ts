@@ -6,6 +6,7 @@ const TSC = "typescript-7/bin/tsc";
 
 export const staticChecks: readonly Step[] = [
   { name: "format and lint", command: ["biome", "check", "--error-on-warnings", "."] },
+  { name: "shell and Perl scripts", command: ["scripts/check-scripts.ts"] },
   { name: "types", command: [TSC, "-p", "tsconfig.json"] },
   { name: "types of the pure core, without Node APIs", command: [TSC, "-p", "tsconfig.pure.json"] },
   { name: "types of the web UI", command: [TSC, "-p", "web/tsconfig.json"] },

@@ -1,25 +1,12 @@
 // The script that copies container output to the sandbox files. containerd's own copying stops after the first failed
 // write, and the container then blocks on its next write. The shim instead runs this script as a logging binary for
 // each container.
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { COPY_FUNCTIONS } from "../copy-functions.ts";
 import { replaceUnlessFull } from "../state-file.ts";
 
-/**
- * Descriptors 3 and 4 are the container's stdout and stderr; writing a byte to 5 lets the container start. The files
- * are opened once, before that, because the task could later replace them.
- */
-const SCRIPT = `trap '' HUP PIPE TERM
-exec 6>>"$1/stdout" 7>>"$1/stderr" || exit 1
-echo >&5
-exec 5>&-
-
-${COPY_FUNCTIONS}
-copy 7 <&4 >&7 &
-copy 6 <&3 >&6
-wait
-`;
+const SCRIPT = COPY_FUNCTIONS + readFileSync(new URL("./output.sh", import.meta.url), "utf8");
 
 /**
  * Replaces the script by rename, because running shells are still reading the old file. On a full disk, the old script

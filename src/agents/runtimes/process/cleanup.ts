@@ -1,15 +1,17 @@
 // Runs an executor's cleanup command. The command is a script in the container's state directory, which is removed once
 // it has run. An agent that restarts during a cleanup kills it and runs it again.
 import { spawn } from "node:child_process";
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { open, readFile, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { Clock, Logger } from "../../../kernel/ports.ts";
+import { COPY_FUNCTIONS } from "../copy-functions.ts";
 import { CLEANUP_TIMEOUT_MS } from "../limits.ts";
 import { isAlive, readStat, sendSignal } from "../proc.ts";
-import { RUN_WITH_PIPES } from "./output-pipes.ts";
 import { type CommandOptions, commandLines, quote } from "./shim-script.ts";
 
+const RUN_WITH_PIPES =
+  COPY_FUNCTIONS + readFileSync(new URL("./scripts/run-with-pipes.sh", import.meta.url), "utf8");
 const SCRIPT = "cleanup.sh";
 /** The boot ID, PID and start time of the running script. */
 const PROCESS = "cleanup.pid";

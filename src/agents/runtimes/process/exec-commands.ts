@@ -1,5 +1,6 @@
 // Runs short commands, such as checks, in running containers through a long-lived helper shell. A command exits by
 // itself, is killed with its container, or is killed after an agent restart.
+import { readFileSync } from "node:fs";
 import { mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { ContainerId } from "../../../kernel/ids.ts";
@@ -9,13 +10,9 @@ import { COMMANDS_PER_SHELL } from "../limits.ts";
 import { isAlive, ProcessTable, parseStat, sendSignal } from "../proc.ts";
 import { WAIT_STATUS_KILLED, waitStatusOfCode } from "../wait-status.ts";
 import { type HelperShell, openShell } from "./helper-shell.ts";
-import {
-  type CommandOptions,
-  commandLines,
-  confinementLines,
-  quote,
-  SHIM_FAILED_CODE,
-} from "./shim-script.ts";
+import { type CommandOptions, commandLines, quote, SHELL_PRELUDE } from "./shim-script.ts";
+
+const SETUP = SHELL_PRELUDE + readFileSync(new URL("./scripts/exec-commands.sh", import.meta.url), "utf8");
 
 export interface ExecCommandsOptions {
   /** Absolute path of the directory that records the started processes. */
@@ -86,7 +83,7 @@ export class ExecCommands {
         started: (pid) => resolve({ id, pid }),
         failed: (reason) => reject(new RuntimeFailure("launch-failed", reason)),
       });
-      shell.input.write(`${script(id, command, shell.recordFile)}\n`);
+      shell.input.write(`${script(id, command)}\n`);
     });
   }
 
@@ -114,7 +111,7 @@ export class ExecCommands {
     if (open !== null && open.started < COMMANDS_PER_SHELL) return open;
     const recordFile = join(this.#options.dir, `${process.pid}-${this.#shells++}`);
     const opened = openShell((line) => this.#onStatusLine(line));
-    opened.input.write(`${defaultSignalsSetup(this.#options.env)}\n`);
+    opened.input.write(`ENV_PROGRAM=${quote(this.#options.env)} RECORD_FILE=${quote(recordFile)}\n${SETUP}`);
     const shell: Shell = { ...opened, recordFile, started: 0, running: 0 };
     this.#shell = shell;
     const { process: child } = opened;
@@ -176,31 +173,9 @@ export class ExecCommands {
   }
 }
 
-/**
- * A shell's background jobs ignore SIGINT and SIGQUIT. This sets "$@" to a prefix that restores the defaults, if env(1)
- * supports it.
- */
-function defaultSignalsSetup(env: string): string {
-  const prefix = `${quote(env)} --default-signal=INT,QUIT`;
-  return `if ${prefix} true; then set -- ${prefix}; fi`;
-}
-
 /** Runs as a background job, so that the shell keeps reading commands. */
-function script(id: ContainerId, command: ExecCommand, recordFile: string): string {
-  const orFail = `|| exit ${SHIM_FAILED_CODE}`;
-  return [
-    "{ (",
-    `read -r self </proc/self/stat ${orFail}`,
-    // The record only serves a restarted agent, so a full disk must not fail a health check.
-    `printf '%s\\n' "$self" >>${quote(recordFile)}`,
-    ...confinementLines(command),
-    `cd ${quote(command.sandbox)} ${orFail}`,
-    `echo "begun ${id} \${self%% *}" >&3`,
-    "exec 3>&-",
-    "unset self OLDPWD PWD SHLVL",
-    ...commandLines(command, ['"$@"']),
-    ") </dev/null >/dev/null 2>&1",
-    `echo "ended ${id} $?" >&3`,
-    "} &",
-  ].join("\n");
+function script(id: ContainerId, command: ExecCommand): string {
+  const args = [id, command.sandbox, `${command.oomScoreAdj}`, ...command.cgroups];
+  const lines = commandLines(command, ['"$@"']);
+  return ["{ exec_command() {", ...lines, "}", `run ${args.map(quote).join(" ")}; } &`].join("\n");
 }

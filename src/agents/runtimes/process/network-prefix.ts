@@ -1,16 +1,11 @@
 // Builds the command prefix that moves a plain process into its network namespace, sets its hostname and bind-mounts
 // its name resolution files. Each program execs the next, so the PID does not change.
+import { readFileSync } from "node:fs";
 import type { JoinedNetwork } from "../../../contract/container-options/network-types.ts";
 import { RuntimeFailure } from "../../runtime.ts";
 import { findProgram } from "../programs.ts";
 
-/** Arguments: the path of mount(1), the hostname, source and target pairs up to `--`, and the command. */
-const SETUP = [
-  "unset OLDPWD PWD SHLVL",
-  'mount=$1; printf %s "$2" >/proc/sys/kernel/hostname || exit 125; shift 2',
-  'while [ "$1" != -- ]; do if [ -e "$2" ]; then "$mount" --bind "$1" "$2" || exit 125; fi; shift 2; done',
-  'shift; unset mount; exec "$@"',
-].join("\n");
+const SETUP = readFileSync(new URL("./scripts/enter-network.sh", import.meta.url), "utf8");
 
 /** Returns the arguments to prepend to the command. Rejects with a RuntimeFailure if a required program is missing. */
 export async function networkPrefix({

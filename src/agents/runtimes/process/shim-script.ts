@@ -2,9 +2,10 @@
 // cgroups, starts a new session and execs the command. The shim then waits and writes the exit code to a file. It stays
 // outside the cgroups, so the task's memory limit does not apply to it, and it keeps the agent's user, so the task
 // cannot kill it. Most tasks get the cheaper shim of perl-shim.ts instead, if the host has Perl.
+import { readFileSync } from "node:fs";
 import type { TerminalSize } from "../../runtime.ts";
 import type { Account } from "../accounts.ts";
-import { pipeLines } from "./output-pipes.ts";
+import { COPY_FUNCTIONS } from "../copy-functions.ts";
 
 export interface ShimOptions extends CommandOptions {
   /** Identifies the task in the shim's messages to the agent. */
@@ -52,66 +53,33 @@ const SHELL_NAMES = new Set(["_", "BASHOPTS", "EUID", "OLDPWD", "PPID", "PWD", "
 const LIBRARY_NAME = /^(LD_.*|GLIBC_TUNABLES|GCONV_PATH|LOCPATH)$/;
 const PLAIN_NAME = /^[A-Za-z_][A-Za-z0-9_]*$/;
 
-/**
- * A shell function that takes the fields of the command's /proc/<pid>/stat and prints two shortened stat lines, for the
- * command and the shim. Shells read one byte at a time (0.5 ms per line), so the lines, which the shim reads back, are
- * kept short, and the shim's own stat is not read. The command's start time serves as an upper bound for the shim's.
- */
-const RECORD_FUNCTION = `record() { echo "$1 $2 $3 $4 $5 $6${" 0".repeat(15)} \${22}"; echo "$$ (sh) S${" 0".repeat(18)} \${22}"; }`;
+const SHIM = readFileSync(new URL("./scripts/shim.sh", import.meta.url), "utf8");
+/** What both a shim and the helper shell of short commands need. */
+export const SHELL_PRELUDE = `SHIM_FAILED_CODE=${SHIM_FAILED_CODE}
+${readFileSync(new URL("./scripts/confine.sh", import.meta.url), "utf8")}`;
 
 /** Returns the script. All values are quoted; the caller must have rejected NUL bytes. */
 export function shimScript(options: ShimOptions): string {
-  const started = quote(`${options.dir}/started`);
-  const exit = quote(`${options.dir}/exit`);
-  const owner = options.sandboxOwner;
+  const { sandboxOwner, terminal } = options;
+  const variables = {
+    ID: options.id,
+    DIR: options.dir,
+    PIPES_OUTPUT: options.pipesOutput,
+    SANDBOX_OWNER: sandboxOwner && `${sandboxOwner.uid}:${sandboxOwner.gid}`,
+    TERMINAL_ROWS: terminal?.rows,
+    TERMINAL_COLUMNS: terminal?.columns,
+    TERMINAL_OWNER: terminal && options.runAs?.account.uid,
+  };
   return [
-    "trap : HUP INT PIPE TERM",
-    ...(options.pipesOutput ? pipeLines(quote(options.dir)) : []),
-    RECORD_FUNCTION,
-    "unset OLDPWD PWD SHLVL",
-    "(",
-    `read -r self </proc/self/stat || exit ${SHIM_FAILED_CODE}`,
-    `record $self >${started} || exit ${SHIM_FAILED_CODE}`,
-    ...(owner === undefined ? [] : [`chown ${owner.uid}:${owner.gid} . || exit ${SHIM_FAILED_CODE}`]),
-    ...confinementLines(options),
-    // The agent may have exited in the meantime.
-    `trap '' PIPE`,
-    `{ echo "ready ${options.id}" >&${SHIM_STATUS_FD}; } 2>/dev/null`,
-    `trap - PIPE`,
-    `exec ${SHIM_STATUS_FD}>&-`,
-    ...terminalLines(options),
-    "unset self",
+    COPY_FUNCTIONS,
+    SHELL_PRELUDE,
+    ...Object.entries(variables).map(([name, value = ""]) => `${name}=${quote(`${value}`)}`),
+    `set -- ${options.oomScoreAdj} ${options.cgroups.map(quote).join(" ")}`,
+    "exec_command() {",
     ...commandLines(options),
-    ")",
-    "code=$?",
-    // Lets the copiers finish while the exit is recorded.
-    ...(options.pipesOutput ? ["exec >/dev/null 2>&1"] : []),
-    `read -r pid rest <${started} && kill -s KILL -- "-$pid" 2>/dev/null`,
-    `printf '%03d\\n' "$code" 1<>${exit}`,
-    `{ echo "ended ${options.id} $code" >&${SHIM_STATUS_FD}; } 2>/dev/null`,
-    "",
+    "}",
+    SHIM,
   ].join("\n");
-}
-
-/** Returns the lines that set the shell's OOM score and move it into the cgroups. */
-export function confinementLines({
-  oomScoreAdj,
-  cgroups,
-}: Pick<ShimOptions, "oomScoreAdj" | "cgroups">): readonly string[] {
-  return [
-    // Some sandboxes reject the write, which must not fail the launch.
-    `{ echo ${oomScoreAdj} >/proc/self/oom_score_adj; } 2>/dev/null`,
-    ...cgroups.map(joinLine),
-  ];
-}
-
-/**
- * Moving a process takes a global lock, which waits for an RCU grace period and meanwhile blocks all changes of cgroups. A
- * thread that moves itself needs no such lock. Only cgroup v1 allows that, through `tasks`.
- */
-function joinLine(cgroup: string): string {
-  const [threads, processes] = [quote(`${cgroup}/tasks`), quote(`${cgroup}/cgroup.procs`)];
-  return `if [ -f ${threads} ]; then echo 0 >${threads}; else echo 0 >${processes}; fi || exit ${SHIM_FAILED_CODE}`;
 }
 
 /**
@@ -129,13 +97,6 @@ export function commandLines(options: CommandOptions, before: readonly string[] 
 /** The variables that the exec chain inherits. It sets the others itself. */
 export function exportedVariables({ environment }: CommandOptions): readonly (readonly [string, string])[] {
   return Object.entries(environment).filter(([name]) => isPlain(name));
-}
-
-/** Some programs reopen the terminal by its path, which only its owner may do. */
-function terminalLines({ terminal, runAs }: Pick<ShimOptions, "terminal" | "runAs">): string[] {
-  if (terminal === undefined) return [];
-  const size = `stty rows ${terminal.rows} cols ${terminal.columns}`;
-  return runAs === undefined ? [size] : [size, `chown ${runAs.account.uid} /dev/stdin`];
 }
 
 /** The exec chain: each helper program applies one setting and execs the next, ending with the command. */
