@@ -3,6 +3,7 @@ import { lookup } from "node:dns/promises";
 import { readFile } from "node:fs/promises";
 import { networkInterfaces } from "node:os";
 import { NFT_TABLE, VXLAN_PORT, WIREGUARD_DEVICE } from "../../../agents/cluster-network/limits.ts";
+import { type BaseChain, evaluate, type Packet } from "../../../agents/firewall/rules.ts";
 import { WIREGUARD_PORT } from "../../../contract/cluster-network.ts";
 import { isAtLeast } from "../../../kernel/network/encryption-stages.ts";
 import { isLoopback } from "../../net/host-ip.ts";
@@ -14,7 +15,6 @@ import { isRoot } from "../programs.ts";
 import { managerOf, type Opening, openPort } from "./fixes.ts";
 import { checkClusterForwarding, checkContainerDns, checkForwarding, findBridge } from "./forwarding.ts";
 import { readBaseChains } from "./read.ts";
-import { type BaseChain, evaluate, type Packet } from "./rules.ts";
 
 /** Connections that the firewall should accept. */
 export interface Traffic extends Opening, Pick<Packet, "destination"> {

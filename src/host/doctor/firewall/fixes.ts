@@ -1,6 +1,7 @@
 // Builds the commands that open a port, for the tool that manages the blocking chain.
+
+import type { BaseChain, Packet } from "../../../agents/firewall/rules.ts";
 import type { Remedy } from "../finding.ts";
-import type { BaseChain, Packet } from "./rules.ts";
 
 export interface Opening extends Pick<Packet, "protocol" | "port" | "family"> {
   /** The end of a port range. */

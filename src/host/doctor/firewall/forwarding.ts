@@ -1,10 +1,10 @@
 // Checks that the firewall forwards the traffic of containers on the bridge network. The agent adds its own rules with
 // iptables, but an accept there does not override a drop in another table.
 import { VXLAN_DEVICE } from "../../../agents/cluster-network/limits.ts";
+import { type BaseChain, evaluate, type Packet } from "../../../agents/firewall/rules.ts";
 import { defaultBridge, type Subnet } from "../../../agents/networks/default-bridge.ts";
 import { type Finding, finding } from "../finding.ts";
 import { managerOf, openPort } from "./fixes.ts";
-import { type BaseChain, evaluate, type Packet } from "./rules.ts";
 
 export interface Bridge {
   readonly device: string;

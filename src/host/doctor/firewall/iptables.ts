@@ -8,7 +8,7 @@ import {
   negateIf,
   type Packet,
   type Rule,
-} from "./rules.ts";
+} from "../../../agents/firewall/rules.ts";
 
 type Matcher = (packet: Packet, values: readonly string[]) => Match;
 

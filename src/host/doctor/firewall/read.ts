@@ -1,11 +1,11 @@
 // Reads the kernel's firewall rules with nft and iptables-save.
 import { readFile } from "node:fs/promises";
+import { parseNftables } from "../../../agents/firewall/nftables.ts";
+import type { BaseChain } from "../../../agents/firewall/rules.ts";
 import { err, ok, type Result } from "../../../kernel/result.ts";
 import { type Finding, finding } from "../finding.ts";
 import { installCommand, readProgram } from "../programs.ts";
 import { parseIptables } from "./iptables.ts";
-import { parseNftables } from "./nftables.ts";
-import type { BaseChain } from "./rules.ts";
 
 /** The output of each program. Omitted if it is not installed or failed. */
 export interface Rulesets {

@@ -1,7 +1,7 @@
 // A model of netfilter's filter chains, and what they do with the first packet of a connection. ufw and firewalld
 // translate their settings into these chains, so one evaluation covers all four tools.
 import { BlockList } from "node:net";
-import { ipVersionOf } from "../../../kernel/address.ts";
+import { ipVersionOf } from "../../kernel/address.ts";
 
 /** Null fields are unknown. */
 export interface Packet {
