@@ -5,7 +5,7 @@ import { DEFAULT_MAXIMA, type NamespaceMaxima, type WorkloadPolicy } from "./wor
 
 export type MaximumName = keyof NamespaceMaxima;
 
-export const MAXIMUM_NAMES = Object.keys(DEFAULT_MAXIMA) as readonly MaximumName[];
+export const MAXIMUM_NAMES = [...Object.keys(DEFAULT_MAXIMA), "revocable"] as readonly MaximumName[];
 
 /** What counts toward each limit, in the limit's unit. */
 export type NamespaceUsage = Readonly<Partial<Record<MaximumName, number>>>;
@@ -40,8 +40,19 @@ export const MAXIMA: Readonly<Record<MaximumName, Maximum>> = {
   tokens: { minimum: 0 },
   requests: { minimum: 1, per: "second" },
   streams: { minimum: 1, per: "server" },
+  revocable: { minimum: 0, isPercent: true },
 };
 const VALUE_MAX = 4_000_000;
+
+/** The default is not stored, so that it also bounds the namespaces that earlier releases have created. */
+export function revocablePercentOf(max: NamespaceMaxima | undefined): number {
+  return max?.revocable ?? 50;
+}
+
+/** Returns the limit that applies, or undefined if there is none. */
+export function maximumOf(max: NamespaceMaxima | undefined, name: MaximumName): number | undefined {
+  return name === "revocable" ? revocablePercentOf(max) : max?.[name];
+}
 
 export function parseMaxima(json: unknown): Result<NamespaceMaxima, string> {
   if (!isObject(json)) return err('"max" must be an object');

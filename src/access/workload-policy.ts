@@ -40,7 +40,7 @@ export interface TimeLimits {
   readonly maxSeconds?: number;
 }
 
-/** An absent field sets no limit. */
+/** An absent field sets no limit, except for `revocable`. */
 export interface NamespaceMaxima {
   /** In percent: how much of the cluster's CPUs, memory and disk it may request, where its quota has no limit. */
   readonly share?: number;
@@ -82,10 +82,12 @@ export interface NamespaceMaxima {
   readonly requests?: number;
   /** Its members' open streams and sessions on one server. */
   readonly streams?: number;
+  /** In percent: how much of the agents' revocable CPUs and memory its tasks may hold. Default: 50. */
+  readonly revocable?: number;
 }
 
 /** For new namespaces. */
-export const DEFAULT_MAXIMA: Required<NamespaceMaxima> = {
+export const DEFAULT_MAXIMA: Required<Omit<NamespaceMaxima, "revocable">> = {
   share: 80,
   store: 32,
   memory: 4_096,

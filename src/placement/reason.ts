@@ -45,6 +45,8 @@ export type ReasonFacts =
       readonly needed: number;
       readonly quota: QuotaBound;
     }
+  /** No suitable agent offers enough of this revocable resource. */
+  | { readonly kind: "revocable"; readonly resource: string; readonly needed: number }
   | { readonly kind: "named-volume"; readonly reason: string }
   | {
       readonly kind: "agent-excluded";

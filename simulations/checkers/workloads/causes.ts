@@ -77,6 +77,7 @@ export function isTrue(cause: Cause, facts: Facts): boolean {
     case "dependency":
     case "predecessor":
     case "on-hold":
+    case "revocable":
     case "offers-declined":
       return false;
     // These quote a framework's record or the master's plan, for which there is no second source.

@@ -68,7 +68,14 @@ export class QueueWorld {
     const random = seededRandom(1);
     const capabilities = [{ type: "MULTI_ROLE" }, { type: "PARTITION_AWARE" }] as const;
     const optionsOf = <Item>(name: string, encode: (entry: Item) => [string, string | undefined]) => ({
-      spec: frameworkSpec({ name, user: "root", roles, capabilities, failover_timeout: 1e6 }),
+      spec: frameworkSpec({
+        name,
+        user: "root",
+        roles,
+        capabilities:
+          name === JOBS_FRAMEWORK ? [...capabilities, { type: "REVOCABLE_RESOURCES" }] : capabilities,
+        failover_timeout: 1e6,
+      }),
       random,
       latencyMs,
       ...(hasStores && {

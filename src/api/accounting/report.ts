@@ -116,7 +116,15 @@ function namesOf(by: Grouping, namespace: string, { kind, name, user }: Consumer
   return { ...(by === "job" && { namespace, kind, name }), user: user === "" ? null : user };
 }
 
-function toHours({ cpus, mem, gpus }: Readonly<Amounts> = noAmounts()): ResourceHours {
+function toHours({ cpus, mem, gpus, revocable }: Readonly<Amounts> = noAmounts()): ResourceHours {
   const unit = 1_000 * HOUR_MS;
-  return { cpuHours: cpus / unit, memGbHours: mem / unit / 1_024, gpuHours: gpus / unit };
+  return {
+    cpuHours: cpus / unit,
+    memGbHours: mem / unit / 1_024,
+    gpuHours: gpus / unit,
+    ...(revocable && {
+      revocableCpuHours: revocable.cpus / unit,
+      revocableMemGbHours: revocable.mem / unit / 1_024,
+    }),
+  };
 }

@@ -5,6 +5,7 @@ import type { Request, SchedulerCallRequest } from "../../contract/types.ts";
 import { type AgentId, asId, asWallMillis, type RoleName, type TaskId } from "../../kernel/ids.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import type { Needs } from "../../placement/needs.ts";
+import { isRevocable } from "../../placement/resources/revocable.ts";
 import { maxPackedBytes } from "../../state/codec/packed-size.ts";
 import type { Command } from "../../state/commands.ts";
 import type { ClusterState, Framework } from "../../state/model.ts";
@@ -111,6 +112,8 @@ function demandOf(
   if (error !== null) return err(error);
   const resources = resourcesFromWire(request.resources ?? []);
   if (!resources.ok) return resources;
+  if (request.gang === true && resources.value.some(isRevocable))
+    return err("A gang cannot use revocable resources");
   const role = resources.value.length === 0 ? ok(asId<RoleName>("*")) : roleOf(request, framework);
   if (!role.ok) return role;
   return ok({

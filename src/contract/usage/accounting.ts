@@ -8,6 +8,9 @@ export interface ResourceHours {
   readonly cpuHours: number;
   readonly memGbHours: number;
   readonly gpuHours: number;
+  /** Revocable resources count only in these two, which are absent if there were none. */
+  readonly revocableCpuHours?: number;
+  readonly revocableMemGbHours?: number;
 }
 
 /** A row has the names of its grouping. `(other)` sums what exceeds a limit, and what the client may not view. */
@@ -69,6 +72,20 @@ export const NAME_FIELDS: Readonly<Record<Grouping, readonly (keyof AccountingNa
 
 export const HOURS_FIELDS = ["cpuHours", "memGbHours", "gpuHours"] as const;
 
+/** The columns of a report. Those of revocable resources come last, and only if a row has any. */
+export function hoursFieldsOf(rows: readonly ResourceHours[]): readonly (keyof ResourceHours)[] {
+  const hasRevocable = rows.some(({ revocableCpuHours }) => revocableCpuHours !== undefined);
+  return hasRevocable ? [...HOURS_FIELDS, "revocableCpuHours", "revocableMemGbHours"] : HOURS_FIELDS;
+}
+
+export const HOURS_TITLES: Readonly<Record<keyof ResourceHours, string>> = {
+  cpuHours: "CPU hours",
+  memGbHours: "Memory GB hours",
+  gpuHours: "GPU hours",
+  revocableCpuHours: "Revocable CPU hours",
+  revocableMemGbHours: "Revocable GB hours",
+};
+
 /** Returns the header and one line for each row. */
 export function csvLines({
   by,
@@ -76,13 +93,14 @@ export function csvLines({
   to,
   rows,
 }: Pick<AccountingReport, "by" | "from" | "to" | "rows">): readonly string[] {
+  const hours = hoursFieldsOf(rows);
   const lines = rows.map((row) => [
     from,
     to,
     ...NAME_FIELDS[by].map((field) => csvText(row[field] ?? "")),
-    ...HOURS_FIELDS.map((field) => row[field].toFixed(6)),
+    ...hours.map((field) => (row[field] ?? 0).toFixed(6)),
   ]);
-  return [["from", "to", ...NAME_FIELDS[by], ...HOURS_FIELDS], ...lines].map((cells) => cells.join(","));
+  return [["from", "to", ...NAME_FIELDS[by], ...hours], ...lines].map((cells) => cells.join(","));
 }
 
 /** Spreadsheets take other beginnings for a formula, a number or a date. */

@@ -2,6 +2,7 @@
 // because a table can have hundreds of thousands of rows. src/history/debugger adds the web UI's lists.
 import { type Resources, scalarOf } from "../../allocator/index.ts";
 import { formatAddress } from "../../kernel/address.ts";
+import { regularScalarOf } from "../../placement/resources/revocable.ts";
 import { gpuConditionOf } from "../../state/health/gpus.ts";
 import type { Agent, ClusterState, Framework, Offer, Task } from "../../state/model.ts";
 import { digest } from "../../state/snapshot.ts";
@@ -96,7 +97,7 @@ function scalarAmount(resources: Resources, name: string): number {
 
 function agentUsage(state: ClusterState, agent: Agent, name: string): number {
   let millis = 0;
-  for (const resources of usesOf(state, agent)) millis += scalarOf(resources, name);
+  for (const resources of usesOf(state, agent)) millis += regularScalarOf(resources, name);
   return millis / MILLIS;
 }
 

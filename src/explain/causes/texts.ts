@@ -73,6 +73,7 @@ const CAUSES: { readonly [Kind in Cause["kind"]]: Row<Kind> } = {
   architecture: ["CPU architecture"],
   "agent-excluded": ["agent excluded"],
   queue: ["queue"],
+  revocable: ["revocable resources"],
   preemption: ["preemption"],
   held: ["resources held"],
   "held-for-restart": ["resources held"],

@@ -40,7 +40,7 @@ export function jobsFramework({
 }: JobsFrameworkOptions): BuiltInFramework<JobsStoreEntry, RunningJobs> {
   return {
     store,
-    scheduler: { ...scheduler, name: FRAMEWORK_NAME },
+    scheduler: { ...scheduler, name: FRAMEWORK_NAME, revocableResources: true },
     records: JOBS_RECORDS,
     ownership: jobsOwnership,
     encode: (entry, format) => [

@@ -2,6 +2,8 @@
 
 import { formatResources } from "../../allocator/index.ts";
 import { GPU_TYPE_ATTRIBUTE } from "../../kernel/agents/gpu-type.ts";
+import type { Oversubscription } from "../../kernel/agents/oversubscription.ts";
+import { isRevocable } from "../../placement/resources/revocable.ts";
 import { conditionKey } from "../../state/health/conditions.ts";
 import type { Agent, ClusterState } from "../../state/model.ts";
 import { amountsOf } from "./amounts.ts";
@@ -41,8 +43,16 @@ export function agentRow(state: ClusterState, agent: Agent, held = heldByAgent(s
     gpus: total.gpus,
     gpusUsed: used.gpus,
     ...(held.has(agent.id) && { held: amountsOf(held.get(agent.id) ?? []) }),
+    ...(agent.oversubscription && revocableFields(state, agent, agent.oversubscription)),
     ...(total.gpus > 0 && { gpuType: spec.attributes[GPU_TYPE_ATTRIBUTE] ?? null }),
   };
+}
+
+/** Lists sort only by top-level fields. */
+function revocableFields(state: ClusterState, agent: Agent, { gate, cpuMillis, memoryMb }: Oversubscription) {
+  const used = agentUsage(state, agent, (resources) => resources.filter(isRevocable));
+  const revocable = { gate, cpus: cpuMillis / 1_000, cpusUsed: used.cpus, mem: memoryMb, memUsed: used.mem };
+  return { revocable, revocableCpusUsed: used.cpus };
 }
 
 /** Returns null for an unknown ID. */

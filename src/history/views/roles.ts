@@ -2,7 +2,9 @@
 
 import { dominantShare, type Quota, type Resources, scalarOf, withAncestors } from "../../allocator/index.ts";
 import type { RoleName } from "../../kernel/ids.ts";
+import { withoutRevocable } from "../../placement/resources/revocable.ts";
 import type { ClusterState } from "../../state/model.ts";
+import { regularAllocationOf } from "../../state/scheduling/shares/ledger.ts";
 import { canViewRole } from "../../state/visibility/hidden-roles.ts";
 import { heldByRole } from "./held.ts";
 
@@ -32,7 +34,7 @@ export function* roleRows(state: ClusterState): Generator<RoleRow> {
 function roleRow(state: ClusterState, name: RoleName, frameworks: number, offered: Sums, held: Resources) {
   const { allocator, policy } = state;
   const role = allocator.roles.get(name);
-  const allocated = role?.allocated ?? new Map<string, number>();
+  const allocated = role === undefined ? new Map<string, number>() : regularAllocationOf(role);
   const { resource, numerator, denominator } = dominantShare(
     allocator,
     { role: name },
@@ -84,7 +86,7 @@ function offeredByRole({ offers }: ClusterState): ReadonlyMap<RoleName, Sums> {
     if (optimistic === true) continue;
     for (const ancestor of withAncestors(role)) {
       const sum = sums.get(ancestor) ?? new Map<string, number>();
-      for (const { name, value } of resources)
+      for (const { name, value } of withoutRevocable(resources))
         if (value.kind === "scalar") sum.set(name, (sum.get(name) ?? 0) + value.millis);
       sums.set(ancestor, sum);
     }

@@ -14,6 +14,7 @@ import {
 import { describeAgent } from "../../explain/cluster/why-report.ts";
 import { scalarResources } from "../../frameworks/sdk/placement/needs.ts";
 import { asId, type Millis } from "../../kernel/ids.ts";
+import { withoutRevocable } from "../../placement/resources/revocable.ts";
 import type { DecodeMessage } from "../../state/declarations/kills.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { visibleDemands } from "../../state/scheduling/reports/report.ts";
@@ -98,8 +99,8 @@ function agentRow(
     host: `${hostname}:${agents.get(asId(agentId))?.spec.port}`,
     verdict: verdict.kind,
     text,
-    free: amountsOf(entry?.free ?? []),
-    total: amountsOf(entry?.total ?? []),
+    free: amountsOf(withoutRevocable(entry?.free ?? [])),
+    total: amountsOf(withoutRevocable(entry?.total ?? [])),
   };
 }
 

@@ -18,3 +18,11 @@ export function isSameOversubscription(
 ): boolean {
   return a?.gate === b?.gate && a?.cpuMillis === b?.cpuMillis && a?.memoryMb === b?.memoryMb;
 }
+
+/** The state of an agent's revocable resources, in the CLI and the web UI. */
+export const GATE_TEXTS: Readonly<Record<Gate, string>> = {
+  open: "offered",
+  cpu: "not offered: high CPU usage",
+  memory: "not offered: high memory usage",
+  unmeasured: "not offered: usage unknown",
+};

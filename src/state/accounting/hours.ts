@@ -64,6 +64,7 @@ function flushAccounts(state: ClusterState, ledger: Ledger, time: number): void 
   ledger.ended = new Map();
   for (const [, , account] of pairsOf(ledger.accounts)) {
     Object.assign(account.used, { cpus: 0, mem: 0, gpus: 0 });
+    delete account.used.revocable;
     account.since = time;
   }
 }

@@ -4,6 +4,7 @@
 // Property names are part of the snapshot format and cannot be renamed.
 
 import type { Resources } from "../../allocator/index.ts";
+import { isRevocable } from "../../placement/resources/revocable.ts";
 
 /** The name of a row that sums the workloads, users or roles beyond a limit. */
 export const OTHER = "(other)";
@@ -13,6 +14,8 @@ export interface Amounts {
   cpus: number;
   mem: number;
   gpus: number;
+  /** Not a part of `cpus` and `mem`. Absent while both are 0, so that snapshots before format 14 stay the same. */
+  revocable?: { readonly cpus: number; readonly mem: number };
 }
 
 export interface Consumer {
@@ -114,27 +117,44 @@ export function noAmounts(): Amounts {
   return { cpus: 0, mem: 0, gpus: 0 };
 }
 
-export function addAmounts(sum: Amounts, { cpus, mem, gpus }: Readonly<Amounts>, factor = 1): Amounts {
+export function addAmounts(
+  sum: Amounts,
+  { cpus, mem, gpus, revocable }: Readonly<Amounts>,
+  factor = 1,
+): Amounts {
   sum.cpus += cpus * factor;
   sum.mem += mem * factor;
   sum.gpus += gpus * factor;
+  if (revocable !== undefined) addRevocable(sum, revocable.cpus * factor, revocable.mem * factor);
   return sum;
 }
 
 export function addScalars(sum: Amounts, resources: Resources, sign: 1 | -1 = 1): Amounts {
-  for (const { name, value } of resources) {
+  for (const resource of resources) {
+    const { name, value } = resource;
     if (value.kind !== "scalar") continue;
-    if (name === "cpus") sum.cpus += sign * value.millis;
+    if (isRevocable(resource))
+      addRevocable(sum, name === "cpus" ? sign * value.millis : 0, name === "mem" ? sign * value.millis : 0);
+    else if (name === "cpus") sum.cpus += sign * value.millis;
     else if (name === "mem") sum.mem += sign * value.millis;
     else if (name === "gpus") sum.gpus += sign * value.millis;
   }
   return sum;
 }
 
-export function isPositive({ cpus, mem, gpus }: Readonly<Amounts>): boolean {
-  return cpus > 0 || mem > 0 || gpus > 0;
+function addRevocable(sum: Amounts, cpus: number, mem: number): void {
+  sum.revocable = { cpus: (sum.revocable?.cpus ?? 0) + cpus, mem: (sum.revocable?.mem ?? 0) + mem };
+  if (sum.revocable.cpus === 0 && sum.revocable.mem === 0) delete sum.revocable;
 }
 
-export function toRow({ kind, name, user }: Consumer, { cpus, mem, gpus }: Readonly<Amounts>): Row {
-  return { kind, name, user, cpus, mem, gpus };
+export function isPositive({ cpus, mem, gpus, revocable }: Readonly<Amounts>): boolean {
+  return cpus > 0 || mem > 0 || gpus > 0 || revocable !== undefined;
+}
+
+export function toRow(
+  { kind, name, user }: Consumer,
+  { cpus, mem, gpus, revocable }: Readonly<Amounts>,
+): Row {
+  const row = { kind, name, user, cpus, mem, gpus };
+  return revocable === undefined ? row : { ...row, revocable };
 }

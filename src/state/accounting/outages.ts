@@ -60,7 +60,8 @@ export function correctOutages(
     const held = toRow(charge.held, addScalars(noAmounts(), resources));
     const rest = addAmounts({ ...charge.held }, held, -1);
     // A task that was unreachable during the outage was not charged.
-    if (Math.min(rest.cpus, rest.mem, rest.gpus) < 0) continue;
+    if (Math.min(rest.cpus, rest.mem, rest.gpus, rest.revocable?.cpus ?? 0, rest.revocable?.mem ?? 0) < 0)
+      continue;
     ledger.charges.set(id, { ...charge, held: toRow(held, rest) });
     if (end > outage.from) addCharge(ledger, key, { from: outage.from, to: end, namespace, held });
   }

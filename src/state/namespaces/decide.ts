@@ -16,6 +16,7 @@ import {
   MAX_PRIORITY_SINCE,
   MAXIMA_SINCE,
   NAMESPACE_IDENTITY_SINCE,
+  OVERSUBSCRIPTION_SINCE,
   SHARED_STORAGE_SINCE,
   TIME_LIMITS_SINCE,
   UNIX_USERS_SINCE,
@@ -70,6 +71,11 @@ function checkFormat({ format }: ClusterState, { policy }: NamespaceSettings): D
     isEarly(policy.dockerSocket, DOCKER_SOCKET_SINCE)
   )
     return mastersTooOld();
+  if (isEarly(policy.max?.revocable, OVERSUBSCRIPTION_SINCE))
+    return rejected(
+      "namespace-conflict",
+      `The limit revocable needs log format ${OVERSUBSCRIPTION_SINCE}. ${NOT_FINALIZED}`,
+    );
   return isEarly(policy.timeLimits, TIME_LIMITS_SINCE) || isEarly(policy.maxPriority, MAX_PRIORITY_SINCE)
     ? rejected("namespace-conflict", NOT_FINALIZED)
     : null;

@@ -1,6 +1,7 @@
 // Counts what the tasks and executors of each top-level role hold, so that a launch can be checked against its
 // namespace's limits without a scan. Roles without a namespace are counted too, because one may be created later.
 import type { Resources } from "../../allocator/index.ts";
+import { isRevocable } from "../../placement/resources/revocable.ts";
 import type { ClusterState, Executor, Task } from "../model.ts";
 import type { TaskNetwork } from "../network/model.ts";
 import type { Held } from "./model.ts";
@@ -15,6 +16,8 @@ export const NOTHING_HELD: Readonly<Held> = {
   mem: 0,
   disk: 0,
   gpus: 0,
+  revocableCpus: 0,
+  revocableMem: 0,
 };
 
 /** Call when the task starts to hold its resources, and with -1 when it stops. */
@@ -34,13 +37,20 @@ export function addressesOf(network: TaskNetwork | undefined): number {
 }
 
 export function addResources(held: Held, resources: Resources, sign: 1 | -1 = 1): void {
-  for (const { name, value } of resources) {
+  for (const resource of resources) {
+    const { name, value } = resource;
     if (value.kind === "scalar") {
-      if (name === "cpus" || name === "mem" || name === "disk" || name === "gpus")
+      if (isRevocable(resource))
+        held[name === "cpus" ? "revocableCpus" : "revocableMem"] += sign * value.millis;
+      else if (name === "cpus" || name === "mem" || name === "disk" || name === "gpus")
         held[name] += sign * value.millis;
     } else if (name === "ports" && value.kind === "ranges")
       for (const { begin, end } of value.ranges) held.hostPorts += sign * (end - begin + 1);
   }
+}
+
+export function holdsRevocable({ revocableCpus, revocableMem }: Held): boolean {
+  return revocableCpus + revocableMem > 0;
 }
 
 /** Like `namespaceNameOf`, but allocates nothing for a role without a slash. */
@@ -63,6 +73,9 @@ function count(
   total.tasks += sign * tasks;
   total.addresses += sign * addresses;
   addResources(total, resources, sign);
-  if (total.tasks + total.hostPorts + total.cpus + total.mem + total.disk + total.gpus === 0)
+  if (
+    total.tasks + total.hostPorts + total.cpus + total.mem + total.disk + total.gpus === 0 &&
+    !holdsRevocable(total)
+  )
     held.delete(name);
 }

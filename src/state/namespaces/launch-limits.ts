@@ -1,4 +1,4 @@
-// Refuses a launch that would exceed the limits tasks, addresses or host-ports of its role's namespace.
+// Refuses a launch that would exceed the limits tasks, addresses, host-ports or revocable of its role's namespace.
 
 import { limitMessage } from "../../access/maxima.ts";
 import type { Event } from "../events.ts";
@@ -13,6 +13,7 @@ import { creditsIn } from "../scheduling/restarts/moves.ts";
 import { addResources, addressesOf, NOTHING_HELD, topLevelRole } from "./held.ts";
 import { NAMESPACE_AGENT_ADDRESSES_MAX } from "./limits.ts";
 import type { Held } from "./model.ts";
+import { checkRevocable } from "./revocable.ts";
 import { addressesUsedBy } from "./used.ts";
 
 export interface LimitContext extends AttachContext {
@@ -32,7 +33,7 @@ export interface LimitReached {
 export const ADDRESSES_REMEDY = "Stop tasks, free virtual addresses with `tepui network release`";
 
 export function hasLaunchLimits({ state, role }: RoleContext): boolean {
-  return state.namespaces.size > 0 && state.namespaces.get(topLevelRole(role))?.policy.max !== undefined;
+  return state.namespaces.size > 0 && state.namespaces.has(topLevelRole(role));
 }
 
 /** Adds the launch to `context.held`, unless it exceeds a limit. A launch is refused only for what it needs. */
@@ -49,8 +50,7 @@ export function holdWithinLimits(context: LimitContext, events: readonly Event[]
     ({ key }) => groups.includes(key) || context.restartGroups?.has(key) === true,
   );
   const message =
-    checkTasksAndPorts(context, inCall, needed, kept) ??
-    (needsAddress ? checkAddresses(context, inCall, kept) : null);
+    checkHeld(context, inCall, needed, kept) ?? (needsAddress ? checkAddresses(context, inCall, kept) : null);
   if (message !== null) return { limitReached: message };
   context.held = inCall;
   for (const group of groups) context.restartGroups = (context.restartGroups ?? new Set()).add(group);
@@ -65,7 +65,7 @@ export function countLimitOf(
   if (!hasLaunchLimits({ state, role })) return null;
   const needed = { ...NOTHING_HELD, tasks: gang === undefined ? 1 : count };
   addResources(needed, resources);
-  return checkTasksAndPorts(
+  return checkHeld(
     { state, role },
     needed,
     needed,
@@ -80,10 +80,10 @@ export function exhaustedLimitOf(state: ClusterState, { role }: Demand): string 
   if (maximum !== undefined && addressesUsedBy(state, name) >= maximum)
     return limitMessage(name, "addresses", maximum, ADDRESSES_REMEDY);
   const onePort = { ...NOTHING_HELD, hostPorts: 1 };
-  return checkTasksAndPorts({ state, role }, onePort, onePort, NOTHING_HELD);
+  return checkHeld({ state, role }, onePort, onePort, NOTHING_HELD);
 }
 
-function checkTasksAndPorts(
+function checkHeld(
   { state, role }: RoleContext,
   inCall: Held,
   needed: Held,
@@ -100,7 +100,7 @@ function checkTasksAndPorts(
     before.hostPorts + kept.hostPorts + inCall.hostPorts > hostPorts
   )
     return limitMessage(name, "hostPorts", hostPorts, "Use fewer host ports");
-  return null;
+  return checkRevocable(state, name, inCall, needed);
 }
 
 function checkAddresses(context: LimitContext, inCall: Held, kept: KeptCounts): string | null {

@@ -5,11 +5,14 @@ export interface Held {
   /** On the cluster network, without virtual addresses. */
   addresses: number;
   hostPorts: number;
-  /** These four are in thousandths. */
+  /** The rest are in thousandths. */
   cpus: number;
   mem: number;
   disk: number;
   gpus: number;
+  /** Not a part of `cpus` and `mem`. */
+  revocableCpus: number;
+  revocableMem: number;
 }
 
 /** Immutable. */

@@ -9,8 +9,9 @@ import {
   withAncestors,
 } from "../../allocator/index.ts";
 import { asId, type RoleName } from "../../kernel/ids.ts";
+import { regularScalarOf } from "../../placement/resources/revocable.ts";
 import type { ClusterState } from "../model.ts";
-import { wholeOf } from "../scheduling/demand/demands.ts";
+import { regularDemands, wholeOf } from "../scheduling/demand/demands.ts";
 import { unfilteredState } from "../visibility/unfiltered.ts";
 import { NOTHING_HELD, topLevelRole } from "./held.ts";
 
@@ -77,8 +78,8 @@ function partOf(name: string, total: number, percent: number): number {
  */
 function raiseToOneTask(state: ClusterState, all: ReadonlyMap<string, Map<string, number>>): void {
   const largest = new Map<string, number>();
-  for (const { demands } of state.preemption.statements.values()) {
-    for (const demand of demands) {
+  for (const statement of state.preemption.statements.values()) {
+    for (const demand of regularDemands(statement)) {
       const limits = all.get(topLevelRole(demand.role));
       if (limits === undefined) continue;
       for (const { name, value } of wholeOf(demand).resources) {
@@ -94,7 +95,7 @@ function raiseToOneTask(state: ClusterState, all: ReadonlyMap<string, Map<string
 
 export function mostOnOneAgent({ allocator }: ClusterState, name: string): number {
   let most = 0;
-  for (const { total } of allocator.agents.values()) most = Math.max(most, scalarOf(total, name));
+  for (const { total } of allocator.agents.values()) most = Math.max(most, regularScalarOf(total, name));
   return most;
 }
 
@@ -120,7 +121,7 @@ export function findReachedLimit(
   for (const limited of withAncestors(role)) {
     const entry = state.allocator.roles.get(limited);
     for (const [name, limit] of limitsOf(state, limited)) {
-      const needed = scalarOf(resources, name);
+      const needed = regularScalarOf(resources, name);
       const allocated = entry === undefined ? 0 : (consumedQuota(entry).get(name) ?? 0);
       if (needed === 0 || allocated + needed <= limit) continue;
       const consumed = allocated - offeredIn(state, limited, name);
@@ -136,7 +137,7 @@ function offeredIn({ offers }: ClusterState, role: RoleName, name: string): numb
   let millis = 0;
   for (const offer of offers.values())
     if (offer.optimistic !== true && isInRoleSubtree(offer.role, role))
-      millis += scalarOf(offer.resources, name);
+      millis += regularScalarOf(offer.resources, name);
   return millis;
 }
 

@@ -12,6 +12,7 @@ import { imagesMb } from "../images/size.ts";
 import type { AccessToken, ClusterState, FrameworkSpec } from "../model.ts";
 import { volumesMbOf } from "../named-volumes/namespaces.ts";
 import { NOTHING_HELD, topLevelRole } from "./held.ts";
+import { revocableUsedBy } from "./revocable.ts";
 import { shareUsedBy } from "./share.ts";
 import { CHARACTERS_PER_MB, storeUsedBy } from "./store-usage.ts";
 
@@ -22,6 +23,7 @@ export function usageOf(state: ClusterState, namespace: string): NamespaceUsage 
     publishedPorts: publishedPortsOf(state, namespace).size,
     store: Math.ceil((storeUsedBy(state, namespace) / CHARACTERS_PER_MB) * 100) / 100,
     tasks,
+    revocable: revocableUsedBy(state, namespace),
     addresses: addressesUsedBy(state, namespace),
     hostPorts,
     frameworks: frameworksOf(state, namespace),

@@ -275,6 +275,7 @@ export type PreemptionEvent =
 
 /** What the master does for the next task of a demand. */
 export type DemandVerdict =
+  | { readonly kind: "revocable" }
   | { readonly kind: "preemption-off" }
   /** Every task of the demand has a preemption in progress. */
   | { readonly kind: "in-progress"; readonly preemptions: readonly Preemption[] }

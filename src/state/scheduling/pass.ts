@@ -13,6 +13,7 @@
 // Other tasks may use held resources as *backfill* if they end before the holder starts, or agree to be preempted then.
 // The shortest go first, and some may delay the holder for a bounded time (holds/exceptions.ts).
 // A long-running task that ends leaves a *restart hold*, which only its replacement may use (restarts/model.ts).
+// Demand for revocable resources gets no turn, and waits for ordinary offers.
 // The pass only returns events. grants/advance.ts then notifies and kills a grant's victims, and offers its resources.
 // If the framework launches nothing into them, the demand avoids that agent (demand/unused-grants.ts).
 //
@@ -42,7 +43,7 @@ import type { Context } from "../commands.ts";
 import { accepted, type Decision } from "../decide/decision.ts";
 import { QUEUE_SINCE } from "../format.ts";
 import type { ClusterState } from "../model.ts";
-import { wholeOf } from "./demand/demands.ts";
+import { regularDemands, wholeOf } from "./demand/demands.ts";
 import { Grants } from "./grants/grants.ts";
 import { Holds, staleHolds } from "./holds/holds.ts";
 import { FIRST_REQUEST_WAIT_MS, FRONT_MISSES_MAX, PASS_WORK_MAX } from "./limits.ts";
@@ -247,7 +248,7 @@ export function hasPreemptionWork(state: ClusterState): boolean {
   const { active, holds, restartHolds, statements } = state.preemption;
   if (active.size + holds.size + restartHolds.size > 0) return true;
   if (!isEnabled(state)) return false;
-  for (const { demands } of statements.values()) if (demands.length > 0) return true;
+  for (const statement of statements.values()) if (regularDemands(statement).length > 0) return true;
   // At the end of time, no backoff hides a guarantee.
   return waitingGuarantees(state, asMillis(Number.MAX_SAFE_INTEGER)).next().done !== true;
 }

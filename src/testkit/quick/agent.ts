@@ -4,8 +4,10 @@ import { decodeStored } from "../../contract/codec/encoded.ts";
 import { DRAIN_CANCELED, handoverMsOf } from "../../contract/handover.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import type { TaskStatus } from "../../contract/types.ts";
+import { withEnd } from "../../kernel/declarations/launch-failure.ts";
 import type { AgentId, ExecutorId, FrameworkId } from "../../kernel/ids.ts";
 import type { Timer } from "../../kernel/ports.ts";
+import { usesRevocable } from "../../placement/resources/revocable.ts";
 import type { Decision } from "../../state/decide.ts";
 import type { AgentMessage } from "../../state/effects.ts";
 import { isConnected } from "../../state/lookups.ts";
@@ -50,6 +52,10 @@ interface Process {
 
 const KILLED: Status = { state: "TASK_KILLED" };
 const OVER_LIMIT: Status = { state: "TASK_FAILED", reason: "REASON_MAX_COMPLETION_TIME_REACHED" };
+const EVICTED = withEnd<Status>(
+  { state: "TASK_GONE", reason: "REASON_CONTAINER_PREEMPTED" },
+  { cause: "revoked" },
+);
 const DRAINING = { reason: "REASON_AGENT_DRAINING" } as const;
 /** The master compares the UUIDs of one task only. */
 const TERMINAL_UUID = "f".repeat(32);
@@ -156,6 +162,13 @@ export class QuickAgent {
 
   kill(isSelected: (task: Task) => boolean, status: Status = KILLED): void {
     for (const process of this.#processes) if (isSelected(process.task)) this.#stop(process, status);
+  }
+
+  evictYoungest(): void {
+    const youngest = [...this.#processes].findLast(
+      ({ task, status }) => usesRevocable(task) && !isTerminal(status.state),
+    );
+    if (youngest !== undefined) this.#set(youngest, EVICTED);
   }
 
   /** Ends the tasks that were launched before the latest registration, as a reboot does. */

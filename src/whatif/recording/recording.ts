@@ -29,8 +29,8 @@ export type Input =
   | { readonly kind: "event"; readonly event: Event }
   | { readonly kind: "job"; readonly request: JobRequest }
   | { readonly kind: "services"; readonly change: ServiceChange }
-  /** An agent has stopped its tasks for a shutdown, or has come back without them. */
-  | { readonly kind: "shutdown" | "reboot"; readonly agentId: AgentId }
+  /** An agent has stopped its tasks for a shutdown, has come back without them, or has evicted a revocable one. */
+  | { readonly kind: "shutdown" | "reboot" | "eviction"; readonly agentId: AgentId }
   | { readonly kind: "clock"; readonly wallOffsetMs: number };
 
 /** Plain data, which can be sent to another thread. */
@@ -140,7 +140,9 @@ class LogReader {
     const agent = this.#state.agents.get(agentId);
     if (status.state === "TASK_GONE" || status.state === "TASK_LOST") {
       const sinceMs = at + this.#wallOffsetMs - (agent?.reregisteredAt ?? Number.NEGATIVE_INFINITY);
-      if (sinceMs <= REBOOT_REPORT_MS_MAX) this.#inputs.push({ at, kind: "reboot", agentId });
+      if (taskEndOf(tryStatusToWire(status) ?? {}).cause === "revoked")
+        this.#inputs.push({ at, kind: "eviction", agentId });
+      else if (sinceMs <= REBOOT_REPORT_MS_MAX) this.#inputs.push({ at, kind: "reboot", agentId });
     } else if (status.state === "TASK_KILLED" && agent?.deactivation?.drain == null) {
       if (taskEndOf(tryStatusToWire(status) ?? {}).cause === "agent-drained")
         this.#inputs.push({ at, kind: "shutdown", agentId });

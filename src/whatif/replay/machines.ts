@@ -41,15 +41,17 @@ export class ReplayedMachines {
     }
   }
 
-  endTasks(agentId: AgentId, cause: "shutdown" | "reboot"): void {
+  endTasks(agentId: AgentId, cause: "shutdown" | "reboot" | "eviction"): void {
     const agent = this.#fleet.agents.get(agentId);
     if (cause === "reboot") agent?.loseOlderTasks({ state: "TASK_GONE" });
+    else if (cause === "eviction") agent?.evictYoungest();
     else agent?.kill(() => true, { state: "TASK_KILLED", reason: "REASON_AGENT_DRAINING" });
   }
 
   #replayOn(agent: QuickAgent, event: Event): void {
     const { cluster } = this.#replay;
     const agentId = agent.id;
+    if (event.kind === "OversubscriptionChanged") this.#copyGate(agentId);
     if (event.kind === "AgentReregistered") agent.spec = event.spec;
     if (event.kind === "AgentReregistered" || event.kind === "AgentResumed") this.#reregister(agent);
     else if (event.kind === "AgentDisconnected") agent.disconnect();
@@ -119,5 +121,20 @@ export class ReplayedMachines {
       copy.network = network && { ...network, address: ip };
       noteRefusal(this.#replay, copy.register());
     }
+    this.#copyGate(id);
+  }
+
+  /** A copy offers revocable resources whenever its original does. */
+  #copyGate(id: AgentId): void {
+    const { cluster, unknowns } = this.#replay;
+    const { oversubscription, spec } = cluster.state.agents.get(id) ?? {};
+    if (oversubscription && spec) unknowns.add("oversubscription", spec.hostname);
+    for (const { hostname, originals } of this.#changes.added)
+      if (originals.includes(id))
+        cluster.submit({
+          kind: "report-oversubscription",
+          agentId: asId(hostname),
+          ...(oversubscription && { oversubscription }),
+        });
   }
 }

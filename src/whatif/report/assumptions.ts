@@ -10,6 +10,9 @@ const UNKNOWNS: Readonly<Record<WhatifReport["unknowns"][number]["kind"], string
   health:
     "The log has no start of the simulated version of these services. Their new tasks are healthy at once and never fail",
   autoscaling: "The log has no usage, so autoscaling repeats its recorded decisions and makes no others",
+  oversubscription:
+    "Shares include revocable resources, and can exceed 100%. The log has no usage, so these agents offer such resources and\n" +
+    "  evict their youngest revocable task at the recorded times, whatever runs on them",
   "outside-framework":
     "These frameworks are modeled. They want the tasks that they launched or stated, for the recorded durations, and take the\n" +
     "  first offer that fits. Without stated demand, their waits are upper bounds. They get no restart holds,\n" +

@@ -67,6 +67,7 @@ export interface Unknown {
     | "duration"
     | "health"
     | "autoscaling"
+    | "oversubscription"
     | "outside-framework"
     | "outside-duration"
     | "placement"

@@ -1,5 +1,6 @@
 // The agent details page: resources, attributes, frameworks and tasks.
 
+import { GATE_TEXTS } from "../../../src/kernel/agents/oversubscription.ts";
 import { AgentActions } from "../actions/cluster-actions.tsx";
 import { useView } from "../api/history.ts";
 import { Link } from "../components/link.tsx";
@@ -69,6 +70,14 @@ export function AgentPage({ id }: { readonly id: string }) {
               ))}
             </p>
           </article>
+          {data.revocable && (
+            <article className="allocation">
+              <h2>Revocable resources</h2>
+              <UsageBar label="CPUs" used={data.revocable.cpusUsed} total={data.revocable.cpus} />
+              <UsageBar label="Memory" used={data.revocable.memUsed} total={data.revocable.mem} isMemory />
+              <p className="muted">The free part is {GATE_TEXTS[data.revocable.gate]}.</p>
+            </article>
+          )}
           <article>
             <h2>Details</h2>
             <PropertyList

@@ -1,6 +1,7 @@
 // The list of agents.
 import { useState } from "react";
 import { formatAddress } from "../../../src/kernel/address.ts";
+import { GATE_TEXTS, type Gate } from "../../../src/kernel/agents/oversubscription.ts";
 import { useIsMember } from "../api/identity.ts";
 import { Link } from "../components/link.tsx";
 import { heldText, Meter } from "../components/meter.tsx";
@@ -30,7 +31,9 @@ export interface AgentRow {
   readonly gpus: number;
   readonly gpusUsed: number;
   readonly held?: Readonly<Record<"cpus" | "mem" | "disk" | "gpus", number>>;
+  readonly revocableCpusUsed?: number;
   readonly gpuType?: string | null;
+  readonly revocable?: Pick<AgentRow, "cpus" | "cpusUsed" | "mem" | "memUsed"> & { readonly gate: Gate };
 }
 
 export function agentAddress({ ip, host, port }: AgentRow): string {
@@ -123,6 +126,26 @@ function agentColumns(samples: Usage["byAgent"] = {}): readonly Column<AgentRow>
           format={formatMemory}
         />
       ),
+    },
+    {
+      field: "revocableCpusUsed",
+      title: "Revocable CPUs",
+      width: 1.6,
+      isOptional: true,
+      hasValue: ({ revocable }) => revocable !== undefined,
+      render: ({ revocable }) =>
+        revocable && (
+          <>
+            <Gauge
+              label="Revocable CPUs"
+              allocated={revocable.cpusUsed}
+              held={0}
+              total={revocable.cpus}
+              format={formatNumber}
+            />
+            {revocable.gate !== "open" && <span className="cell-note">{GATE_TEXTS[revocable.gate]}</span>}
+          </>
+        ),
     },
     {
       field: "gpusUsed",

@@ -1,5 +1,5 @@
 // A namespace's quota, and its use of each limit.
-import { limitName, MAXIMA, MAXIMUM_NAMES, type MaximumName } from "../../../src/access/maxima.ts";
+import { limitName, MAXIMA, MAXIMUM_NAMES, type MaximumName, maximumOf } from "../../../src/access/maxima.ts";
 import { defaultTimeLimit, describeTimeLimits } from "../../../src/access/time-limits.ts";
 import type { NamespaceInfo } from "../../../src/contract/namespace-listing.ts";
 import { useView } from "../api/history.ts";
@@ -30,7 +30,7 @@ export function NamespaceLimits({ namespace: { policy, used } }: { readonly name
       <h2>Limits</h2>
       <dl className="limits">
         {MAXIMUM_NAMES.map((name) => (
-          <Limit key={name} name={name} maximum={policy.max?.[name]} used={used?.[name]} />
+          <Limit key={name} name={name} maximum={maximumOf(policy.max, name)} used={used?.[name]} />
         ))}
       </dl>
       {defaultTimeLimit(policy) !== undefined && (

@@ -87,14 +87,15 @@ function Cancel({ row: { kind, name, workload, id, frameworkId, owner } }: { rea
 }
 
 function Workload({ row }: { readonly row: QueueRow }) {
-  const { kind, name, count, isGang, resources } = row;
+  const { kind, name, count, isGang, isRevocable, resources } = row;
+  const traits = [kind, isGang && "gang", isRevocable && "revocable"].filter(Boolean).join(", ");
   const page = pageOf(row);
   const each = formatResources(resources);
   const needs = count === null || count === 1 ? each : `${formatNumber(count)} × ${each}`;
   return (
     <>
       {page === undefined ? name : <Link page={page}>{name}</Link>}
-      <span className="cell-note">{[isGang ? `${kind}, gang` : kind, needs].filter(Boolean).join(": ")}</span>
+      <span className="cell-note">{[traits, needs].filter(Boolean).join(": ")}</span>
     </>
   );
 }

@@ -1,16 +1,11 @@
 // A bar chart of one resource's hours in each period, stacked by the report's largest rows.
 import { useState } from "react";
-import type {
-  AccountingPeriod,
-  AccountingReport,
-  ResourceHours,
+import {
+  type AccountingPeriod,
+  type AccountingReport,
+  type HOURS_FIELDS,
+  HOURS_TITLES,
 } from "../../../src/contract/usage/accounting.ts";
-
-export const HOURS_TITLES: Readonly<Record<keyof ResourceHours, string>> = {
-  cpuHours: "CPU hours",
-  memGbHours: "Memory GB hours",
-  gpuHours: "GPU hours",
-};
 
 const SMALL = new Intl.NumberFormat(undefined, { maximumSignificantDigits: 3 });
 const LARGE = new Intl.NumberFormat(undefined, { maximumFractionDigits: 0 });
@@ -30,7 +25,7 @@ const SLOTS_MIN = 7;
 
 interface HoursChartProps {
   readonly report: AccountingReport;
-  readonly field: keyof ResourceHours;
+  readonly field: (typeof HOURS_FIELDS)[number];
 }
 
 export function HoursChart({ report: { periods, step, total }, field }: HoursChartProps) {
@@ -86,7 +81,7 @@ function Bar({
   peak,
 }: {
   readonly period: AccountingPeriod;
-  readonly field: keyof ResourceHours;
+  readonly field: (typeof HOURS_FIELDS)[number];
   readonly peak: number;
 }) {
   let sum = 0;

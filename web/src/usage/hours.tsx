@@ -4,11 +4,13 @@ import {
   csvLines,
   GROUPINGS,
   HOURS_FIELDS,
+  HOURS_TITLES,
+  hoursFieldsOf,
   NAME_FIELDS,
 } from "../../../src/contract/usage/accounting.ts";
 import { ErrorMessage, Loading } from "../components/status.tsx";
 import { navigateTo, useUiLocation } from "../navigation.ts";
-import { formatHours, HOURS_TITLES, HoursChart } from "./hours-chart.tsx";
+import { formatHours, HoursChart } from "./hours-chart.tsx";
 import { useAccounting } from "./use-accounting.ts";
 
 const PERIODS = [
@@ -96,6 +98,7 @@ function Report({ report }: { readonly report: AccountingReport }) {
 
 function HoursTable({ report: { by, rows, periods } }: { readonly report: AccountingReport }) {
   const fields = by === "job" ? (["name", "kind", "user"] as const) : NAME_FIELDS[by];
+  const hours = hoursFieldsOf(rows);
   const colored = periods[0]?.largest.length ?? 0;
   return (
     <div className="scroll">
@@ -107,7 +110,7 @@ function HoursTable({ report: { by, rows, periods } }: { readonly report: Accoun
                 {NAME_TITLES[field]}
               </th>
             ))}
-            {HOURS_FIELDS.map((field) => (
+            {hours.map((field) => (
               <th key={field} className="number">
                 {HOURS_TITLES[field]}
               </th>
@@ -128,9 +131,9 @@ function HoursTable({ report: { by, rows, periods } }: { readonly report: Accoun
                   )}
                 </td>
               ))}
-              {HOURS_FIELDS.map((field) => (
+              {hours.map((field) => (
                 <td key={field} className="number">
-                  {formatHours(row[field])}
+                  {formatHours(row[field] ?? 0)}
                 </td>
               ))}
             </tr>

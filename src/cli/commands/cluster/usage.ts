@@ -5,7 +5,8 @@ import {
   csvLines,
   GROUPINGS,
   type Grouping,
-  HOURS_FIELDS,
+  HOURS_TITLES,
+  hoursFieldsOf,
   NAME_FIELDS,
   type ResourceHours,
 } from "../../../contract/usage/accounting.ts";
@@ -76,15 +77,15 @@ export function usageLines({ by, from, to, recordedSince, rows, total }: Account
   const period = `from ${start} to ${formatTime(to)} UTC`;
   if (rows.length === 0) return [`Nothing was allocated ${period}.`];
   const fields = NAME_FIELDS[by];
+  const hours = hoursFieldsOf(rows);
+  const hoursCells = (row: ResourceHours) => hours.map((field) => formatHours(row[field] ?? 0));
   const cells = [
     ...rows.map((row) => [...fields.map((field) => row[field] ?? "(unknown)"), ...hoursCells(row)]),
     [...fields.map((_, at) => (at === 0 ? "Total" : "")), ...hoursCells(total)],
   ];
   const headers = [
     ...fields.map((field) => field.toUpperCase()),
-    "CPU HOURS",
-    "MEMORY GB HOURS",
-    "GPU HOURS",
+    ...hours.map((field) => HOURS_TITLES[field].toUpperCase()),
   ];
   return [`Allocated ${period}:`, ...table(headers, cells)];
 }
@@ -104,10 +105,6 @@ function standingLines({ by, standings = [] }: AccountingReport): readonly Line[
     ...table(["POSITION", "NAMESPACE", isByUser ? "USER" : "WEIGHT", "RECENT USAGE"], cells),
     "Recent usage is in hours of the whole cluster, and halves every week.",
   ];
-}
-
-function hoursCells(hours: ResourceHours): readonly string[] {
-  return HOURS_FIELDS.map((field) => formatHours(hours[field]));
 }
 
 /** Keeps three digits of a small amount, so that a short task does not show as 0. */

@@ -1,5 +1,5 @@
 // Advises on limits that would keep one team's mistake within that team. No finding is a failure.
-import { limitName, MAXIMUM_NAMES } from "../../../access/maxima.ts";
+import { limitName, MAXIMUM_NAMES, maximumOf } from "../../../access/maxima.ts";
 import type { NamespaceInfo } from "../../../contract/namespace-listing.ts";
 import { type Finding, finding, listNames, orOk, warnOfNames } from "../../../host/doctor/finding.ts";
 import { storeOvercommitment } from "../namespace/limit-notes.ts";
@@ -28,7 +28,8 @@ export function checkNamespaceLimits(
 }
 
 function checkMissingLimits(namespaces: readonly Limited[]): readonly Finding[] {
-  const missingIn = ({ policy }: Limited) => MAXIMUM_NAMES.filter((name) => policy.max?.[name] === undefined);
+  const missingIn = ({ policy }: Limited) =>
+    MAXIMUM_NAMES.filter((name) => maximumOf(policy.max, name) === undefined);
   const names = namespaces.filter((each) => missingIn(each).length > 0).map(({ name }) => name);
   if (names.length === 0) return [];
   const limits = [...new Set(namespaces.flatMap(missingIn))].map(limitName);

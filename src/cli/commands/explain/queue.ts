@@ -91,7 +91,7 @@ export function queueLines({ now, total, rows }: QueuePage): readonly Line[] {
     row.name,
     row.kind,
     ...runCell(row.kind === "job" ? row.id : null),
-    `${row.count ?? "-"}${row.isGang ? " (gang)" : ""}`,
+    `${row.count ?? "-"}${row.isGang ? " (gang)" : ""}${row.isRevocable ? " (revocable)" : ""}`,
     formatResources(row.resources),
     row.owner ?? "-",
     `${row.priority ?? "-"}`,

@@ -67,6 +67,11 @@ export const runSpecSettings: readonly Setting[] = [
       "also use resources that are held for other work, and be preempted when that work can start, or for fair share",
   },
   {
+    flags: "--revocable",
+    description:
+      "run on the idle CPUs and memory of agents with oversubscription; an evicted task returns to the queue",
+  },
+  {
     flags: "--grace-period <time>",
     description: "time between SIGTERM and SIGKILL when a task is stopped or preempted, such as 1m",
     defaultText: "the agent's",
@@ -105,6 +110,7 @@ export interface RunSpecFlags
   readonly unreachableTimeout?: number | "never";
   readonly timeLimit?: number;
   readonly backfill?: boolean;
+  readonly revocable?: boolean;
   readonly gracePeriod?: number;
   readonly priority: number;
   readonly role?: string;
@@ -143,6 +149,7 @@ export function toRunSpec(args: readonly string[], flags: RunSpecFlags): Partial
     instances,
     priority,
     ...(flags.backfill === true && { backfill: true }),
+    ...(flags.revocable === true && { revocable: true }),
     ...(flags.gracePeriod !== undefined && { taskKillGracePeriodSeconds: flags.gracePeriod }),
     ...(parallel === undefined ? {} : { parallel }),
     ...(role === undefined ? {} : { role }),

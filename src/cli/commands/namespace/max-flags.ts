@@ -14,7 +14,8 @@ export function parseMaxFlag(text: string): readonly [MaximumName, number | unde
     throw new InvalidArgumentError(
       `"${text}" is not of the form memory=512, memory=8G or memory=none, or the word defaults. The limits are ${MAXIMUM_NAMES.map(limitName).join(", ")}.`,
     );
-  return [name, value];
+  // Without a value, this limit would return to its default.
+  return [name, name === "revocable" ? (value ?? 100) : value];
 }
 
 function parseAmount(name: MaximumName, text: string): number | undefined {

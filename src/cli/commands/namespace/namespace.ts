@@ -1,7 +1,7 @@
 // `tepui namespace`: manages namespaces, with their quota, workload policy and members.
 
 import { Command, InvalidArgumentError } from "commander";
-import { limitName, MAXIMUM_NAMES } from "../../../access/maxima.ts";
+import { limitName, MAXIMUM_NAMES, maximumOf } from "../../../access/maxima.ts";
 import { MEMBER_ROLES, type MemberRef, type MemberRole, parseMember } from "../../../access/namespaces.ts";
 import {
   DEFAULT_MAXIMA,
@@ -84,7 +84,7 @@ const changeSettings: readonly Setting[] = [
     flags: "--max <name=value>",
     description:
       "set a limit, or remove it with the value none; sizes are in MB; can be repeated. The word defaults adds the limits that are missing. " +
-      `A new namespace has ${MAXIMUM_NAMES.map((name) => `${limitName(name)}=${DEFAULT_MAXIMA[name]}`).join(", ")}`,
+      `A new namespace has ${MAXIMUM_NAMES.map((name) => `${limitName(name)}=${maximumOf(DEFAULT_MAXIMA, name)}`).join(", ")}`,
     variable: "TEPUI_NAMESPACE_MAX",
     separator: ",",
     parse: (text) => validated(text, parseMaxFlag),

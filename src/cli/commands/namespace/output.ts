@@ -1,5 +1,5 @@
 // The tables of `tepui namespace`.
-import { formatMaximum, limitName, MAXIMA, MAXIMUM_NAMES } from "../../../access/maxima.ts";
+import { formatMaximum, limitName, MAXIMA, MAXIMUM_NAMES, maximumOf } from "../../../access/maxima.ts";
 import { formatMember } from "../../../access/namespaces.ts";
 import { formatRuleValue, POLICY_FIELDS } from "../../../access/policy-rules.ts";
 import { defaultTimeLimit, describeTimeLimits } from "../../../access/time-limits.ts";
@@ -39,7 +39,7 @@ export function printNamespace(namespace: NamespaceInfo): void {
   }
   const limitRows = MAXIMUM_NAMES.map((each) => {
     const [{ per }, used] = [MAXIMA[each], namespace.used?.[each]];
-    const maximum = policy.max?.[each];
+    const maximum = maximumOf(policy.max, each);
     return [
       limitName(each),
       `${formatMaximum(each, maximum)}${per === undefined || maximum === undefined ? "" : ` per ${per}`}`,

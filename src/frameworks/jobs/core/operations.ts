@@ -10,6 +10,7 @@ import type { JobDefinition, RunParameters, Schedule } from "../definitions/type
 import { JOB_CHARACTERS_MAX, JOB_SCHEDULES_MAX, RUN_PARAMETERS_CHARACTERS_MAX } from "./limits.ts";
 import type { Job, JobsState, Run } from "./model.ts";
 import type { JobRejection } from "./ports.ts";
+import { REVOCABLE_JOBS_SINCE } from "./records.ts";
 import { activeRuns, createRun, deleteRun, recordResult, startDependents, stopRun } from "./runs.ts";
 import { setScheduleAlarm } from "./schedules.ts";
 import { NO_PROGRESS, type Step, saveProgress } from "./step.ts";
@@ -31,6 +32,7 @@ export function defineJob(
   const rejection =
     (definition.run.ulimits && checkFinalized(ports, "ulimits outside docker.parameters")) ??
     (definition.run.unreachableStrategy && checkFinalized(ports, "jobs with an unreachableStrategy")) ??
+    checkRevocable(step, definition) ??
     validateDefinition(state, definition);
   if (rejection !== null) return err(rejection);
   writes.push({ kind: "job", id, value: definition });
@@ -47,6 +49,10 @@ export function defineJob(
   });
   for (const schedule of definition.schedules) setScheduleAlarm(step, next, schedule);
   return ok(next);
+}
+
+function checkRevocable({ ports }: Step, { run }: JobDefinition): JobRejection | null {
+  return run.revocable === true ? checkFinalized(ports, "revocable jobs", REVOCABLE_JOBS_SINCE) : null;
 }
 
 /** Returns each schedule's checkpoint. An unchanged schedule keeps its checkpoint; a new or changed one starts now. */
@@ -167,7 +173,8 @@ function removeSubmissions(step: Step, name: string, stopRuns: boolean): Result<
 }
 
 export function submitRun(step: Step, submission: Submission): Result<Run, JobRejection> {
-  const rejection = validateDefinition(step.state, submission.definition);
+  const rejection =
+    checkRevocable(step, submission.definition) ?? validateDefinition(step.state, submission.definition);
   return rejection === null ? submit(step, submission) : err(rejection);
 }
 

@@ -145,6 +145,9 @@ const task = record<Task>(
 /** The first log format in which a run may have `isSubmission`, `after` or `hold`, which earlier releases ignore. */
 export const SUBMISSIONS_SINCE = 13;
 
+/** The first log format in which a job may be revocable. Earlier releases would run it on regular resources. */
+export const REVOCABLE_JOBS_SINCE = 14;
+
 export const JOBS_RECORDS: RecordTypes<{
   framework: string;
   job: StoredJob;
@@ -156,6 +159,6 @@ export const JOBS_RECORDS: RecordTypes<{
   job: recordType(job),
   progress: recordType(progress),
   // `since` makes the runtime follow the log format.
-  run: { ...recordType(run), since: SUBMISSIONS_SINCE },
+  run: { ...recordType(run), since: REVOCABLE_JOBS_SINCE },
   task: recordType(task),
 };

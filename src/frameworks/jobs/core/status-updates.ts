@@ -209,7 +209,8 @@ function handleTerminalStatus(step: Step, runState: RunState, task: Task, status
       ...messageField,
       ...endFields(status),
       ...(drainedHost !== undefined && DRAINED),
-      ...(status.reason === "REASON_CONTAINER_PREEMPTED" && { lostSeconds: lostSecondsOf(step, task) }),
+      ...(status.reason === "REASON_CONTAINER_PREEMPTED" &&
+        runState.run.work.revocable !== true && { lostSeconds: lostSecondsOf(step, task) }),
       endedAt: step.wallMs,
     },
     step,

@@ -34,6 +34,7 @@ export function describeTask(jobId: string, work: RunSpec): Demand {
       timeLimitSeconds: timeLimitSeconds + taskKillGracePeriodSeconds,
     }),
     ...(backfill === true && { backfill }),
+    ...(work.revocable === true && { revocable: true }),
   };
 }
 

@@ -200,6 +200,7 @@ export const runSpec = object<RunSpec>({
   colocateBy: optional(text({ minLength: 1, maxLength: DEMAND_NAME_CHARACTERS_MAX })),
   untilRank0: optional(bool),
   backfill: optional(bool),
+  revocable: optional(bool),
   priority: withDefault(integer(), 0),
   role: optional(text()),
 });

@@ -91,6 +91,8 @@ export interface RunSpec {
   readonly untilRank0?: boolean;
   /** A task may use resources that are held for other work, and is then preempted when that work can start. */
   readonly backfill?: boolean;
+  /** The tasks use only revocable CPUs and memory. An evicted task returns to the queue without using a retry. */
+  readonly revocable?: boolean;
   /** Higher priorities are launched first, are preempted last, and may preempt lower ones in their role. */
   readonly priority: number;
   /** The role whose offers the tasks use. Default: `*`. */

@@ -34,6 +34,17 @@ const RUN_SPEC_RULES: readonly Rule<RunSpec>[] = [
     ({ gang, instances, parallel = instances }) => gang === true && parallel < instances,
     "all tasks of a gang run at the same time",
   ],
+  ["/revocable", ({ revocable, gang }) => revocable === true && gang === true, "a gang cannot be revocable"],
+  [
+    "/revocable",
+    ({ revocable, gpus }) => revocable === true && gpus > 0,
+    "a job with GPUs cannot be revocable",
+  ],
+  [
+    "/revocable",
+    ({ revocable, backfill }) => revocable === true && backfill === true,
+    "a revocable job cannot use backfill, because revocable resources are never held",
+  ],
   ["/colocateBy", ({ gang, colocateBy }) => gang !== true && colocateBy !== undefined, "needs gang"],
   ["/untilRank0", ({ gang, untilRank0 }) => gang !== true && untilRank0 === true, "needs gang"],
   [

@@ -12,6 +12,7 @@ import { qualifiedName } from "../../../kernel/namespaced-names.ts";
 import type { AttributeConstraint, Predicate, Selector } from "../../../placement/constraints/model.ts";
 import type { Needs } from "../../../placement/needs.ts";
 import { add, compareKeys, type Resource, type Resources } from "../../../placement/resources/resources.ts";
+import { canBeRevocable, REVOCABLE_META } from "../../../placement/resources/revocable.ts";
 import { portResources } from "../../../placement/room.ts";
 import type { Demand } from "../scheduler/demand.ts";
 import type {
@@ -29,7 +30,7 @@ export function needsOf(demand: WithVolumes, defaultRole = "*"): Needs {
   const isUnconstrained = constraints.length === 0 || constraints.some((group) => group.length === 0);
   return {
     role: asId<RoleName>(demand.role ?? defaultRole),
-    resources: add(scalarResources(demand.resources), portResources(demand.ports ?? [])),
+    resources: add(scalarResources(demand.resources, demand.revocable), portResources(demand.ports ?? [])),
     constraints: isUnconstrained ? null : constraints.map((group) => group.map(constraintOf)),
     agentId: agentId === undefined ? null : asId<AgentId>(agentId),
     excludedAgentIds: sortedIds(demand.excludedAgentIds ?? []),
@@ -52,11 +53,12 @@ export function needsOf(demand: WithVolumes, defaultRole = "*"): Needs {
   };
 }
 
-export function scalarResources(amounts: Demand["resources"]): Resources {
+export function scalarResources(amounts: Demand["resources"], revocable = false): Resources {
   const resources: Resource[] = [];
   for (const [name, amount] of Object.entries(amounts)) {
     const millis = Math.round(amount * 1_000);
-    if (millis > 0) resources.push({ name, meta: "", value: { kind: "scalar", millis } });
+    const meta = revocable && canBeRevocable(name) ? REVOCABLE_META : "";
+    if (millis > 0) resources.push({ name, meta, value: { kind: "scalar", millis } });
   }
   return resources.sort(compareKeys);
 }

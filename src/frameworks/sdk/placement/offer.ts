@@ -15,6 +15,7 @@ import {
   type ResourceValue,
   without,
 } from "../../../placement/resources/resources.ts";
+import { REVOCABLE_META } from "../../../placement/resources/revocable.ts";
 import { mergeItems } from "../../../placement/resources/sets.ts";
 import { checkRoom, type RoomNeeds, select, UNRESERVED } from "../../../placement/room.ts";
 import { REFUSE_MAINTENANCE_SECONDS } from "../limits.ts";
@@ -122,7 +123,8 @@ const METAS = new WeakMap<WireResource, string>();
 function metaOf(resource: WireResource): string {
   const { disk, revocable, shared, provider_id } = resource;
   const reservations = reservationsOf(resource);
-  if ((reservations ?? disk ?? revocable ?? shared ?? provider_id) === undefined) return "";
+  if ((reservations ?? disk ?? shared ?? provider_id) === undefined)
+    return revocable === undefined ? "" : REVOCABLE_META;
   const meta = METAS.get(resource) ?? JSON.stringify({ reservations, disk, revocable, shared, provider_id });
   METAS.set(resource, meta);
   return meta;

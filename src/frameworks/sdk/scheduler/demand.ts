@@ -14,6 +14,8 @@ export interface Demand {
   readonly count?: number;
   /** The scalar resources of one task and its executor, such as `{ cpus: 1, mem: 512 }` (`mem` and `disk` in MB). */
   readonly resources: Readonly<Record<string, number>>;
+  /** Whether the CPUs and memory are revocable. The master holds and preempts nothing for such tasks. Default: false. */
+  readonly revocable?: boolean;
   /** The specific host ports that each task needs. */
   readonly ports?: readonly number[];
   /** How many host ports with any number each task needs. Default: 0. */

@@ -576,6 +576,7 @@ function frameworkInfo(options: FrameworkOptions): FrameworkInfo {
       { type: "TASK_KILLING_STATE" },
       ...(options.regionAware === true ? [{ type: "REGION_AWARE" } as const] : []),
       ...(options.gpus === true ? [{ type: "GPU_RESOURCES" } as const] : []),
+      ...(options.revocableResources === true ? [{ type: "REVOCABLE_RESOURCES" } as const] : []),
     ],
     ...toOfferFilters(options),
     ...(options.frameworkId === undefined ? {} : { id: { value: options.frameworkId } }),

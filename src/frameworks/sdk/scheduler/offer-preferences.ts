@@ -33,6 +33,8 @@ export interface OfferPreferences {
   readonly regionAware?: boolean;
   /** Whether to receive offers from agents with GPUs (GPU_RESOURCES). Default: false. */
   readonly gpus?: boolean;
+  /** Whether offers include revocable resources (REVOCABLE_RESOURCES), whose tasks an agent may evict. Default: false. */
+  readonly revocableResources?: boolean;
 }
 
 /** A condition on an agent's attribute, hostname, region or zone, for example `{ attribute: "rack", equals: "r1" }`. */

@@ -5,6 +5,7 @@ import type { VolumeListing } from "../../../contract/named-volumes.ts";
 import type { Request, Resource, SchedulerCallRequest } from "../../../contract/types.ts";
 import { groupBy, takeInTurns } from "../../../kernel/lists.ts";
 import type { Needs } from "../../../placement/needs.ts";
+import { canBeRevocable } from "../../../placement/resources/revocable.ts";
 import { BUDGETS_MAX, DEMAND_NAME_CHARACTERS_MAX, DEMAND_REDUCTIONS_MAX, DEMANDS_MAX } from "../limits.ts";
 import { needsOf, withVolumes } from "../placement/needs.ts";
 import { portsResource } from "../tasks/ports.ts";
@@ -16,7 +17,7 @@ import { restartFields } from "./restarts.ts";
 const DURATION_MS_MAX = 9e12;
 
 /**
- * Leaves out demand that no preemption could satisfy now, and the lowest priorities beyond the master's limit.
+ * Leaves out demand that no preemption could satisfy now, and beyond the master's limit, revocable demand and the lowest priorities.
  * Namespaces share that limit evenly, and so do the owners within each.
  * @param roles the framework's roles
  * @param volumes undefined if they have not been read yet
@@ -33,7 +34,10 @@ export function toRequestCall(
     // On the wire, an empty list would allow everything.
     .filter(({ agentIds, acceptedRoles }) => agentIds?.length !== 0 && acceptedRoles?.length !== 0)
     .flatMap((demand) => withVolumes(demand, demand.role ?? firstRole, volumes) ?? [])
-    .sort((a, b) => (b.priority ?? 0) - (a.priority ?? 0));
+    .sort(
+      (a, b) =>
+        Number(a.revocable === true) - Number(b.revocable === true) || (b.priority ?? 0) - (a.priority ?? 0),
+    );
   const requests = withinLimit(byPriority, firstRole).map((demand) =>
     toRequest(demand, demand.role ?? firstRole),
   );
@@ -155,9 +159,16 @@ function nanoseconds(ms: number): { readonly nanoseconds: bigint } {
   return { nanoseconds: BigInt(Math.ceil(Math.min(ms, DURATION_MS_MAX))) * 1_000_000n };
 }
 
-function resourcesOf({ resources, ports = [] }: Demand): readonly Resource[] {
+function resourcesOf({ resources, ports = [], revocable }: Demand): readonly Resource[] {
   const scalars = Object.entries(resources)
     .filter(([, value]) => value > 0)
-    .map(([name, value]): Resource => ({ name, type: "SCALAR", scalar: { value } }));
+    .map(
+      ([name, value]): Resource => ({
+        name,
+        type: "SCALAR",
+        scalar: { value },
+        ...(revocable && canBeRevocable(name) && { revocable: {} }),
+      }),
+    );
   return ports.length === 0 ? scalars : [...scalars, portsResource(ports)];
 }

@@ -23,6 +23,7 @@ export type QueueRow = {
   readonly resources: Readonly<Record<string, number>>;
   readonly priority: number | null;
   readonly isGang: boolean;
+  readonly isRevocable?: true;
   readonly waitingSince: number | null;
   readonly waitMs: number | null;
   /** `not-stated`, `on-hold` and `predecessor`: the work waits for something else than its turn, which `message` names. */

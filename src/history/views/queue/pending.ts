@@ -9,6 +9,7 @@ import { workloadsOf } from "../../../kernel/built-in/frameworks.ts";
 import { asId, type FrameworkId } from "../../../kernel/ids.ts";
 import { maxOf } from "../../../kernel/lists.ts";
 import type { WaitReason } from "../../../placement/reason.ts";
+import { regularScalarOf, withoutRevocable } from "../../../placement/resources/revocable.ts";
 import { checkRoom } from "../../../placement/room.ts";
 import type { ClusterState, Framework } from "../../../state/model.ts";
 import { reportDemand } from "../../../state/scheduling/reports/demand-report.ts";
@@ -172,14 +173,17 @@ export function toResourceRequest(minimum: MinAllocatable | undefined): Resource
 /** A summary of the agents' refusals. It ignores reservations, because the request has no role. */
 export function checkFit(state: ClusterState, request: ResourceRequest): ResourceFit {
   const needs = needsOf({ resources: request });
-  const check = (room: Resources) => checkRoom(needs, scalarResources(amountsOf(room)));
+  const check = (room: Resources) => checkRoom(needs, scalarResources(amountsOf(withoutRevocable(room))));
   const agents = [...state.allocator.agents.values()].filter(({ active }) => active);
   const able = agents.filter(({ total }) => check(total) === null);
   const free = able.filter((each) => each.free.length > 0 && check(each.free) === null).length;
   if (agents.length === 0) return { kind: "no-agents" };
   if (able.length > 0)
     return free > 0 ? { kind: "free", agents: free } : { kind: "full", agents: able.length };
-  const most = (name: string) => [name, maxOf(agents.map(({ total }) => scalarOf(total, name))) / MILLIS];
+  const most = (name: string) => [
+    name,
+    maxOf(agents.map(({ total }) => regularScalarOf(total, name))) / MILLIS,
+  ];
   const refusal = checkRoom(needs, scalarResources(Object.fromEntries(Object.keys(request).map(most))));
   if (refusal?.kind !== "resource") return { kind: "nowhere-together" };
   return {

@@ -11,6 +11,7 @@ import type { PendingPods } from "../../../frameworks/kubernetes/core/summary.ts
 import { builtInKindOf } from "../../../kernel/built-in/frameworks.ts";
 import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import { asId, type FrameworkId, type Millis } from "../../../kernel/ids.ts";
+import { usesRevocable } from "../../../placement/resources/revocable.ts";
 import { frameworkOf } from "../../../state/lookups.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import type { Demand } from "../../../state/scheduling/model.ts";
@@ -139,6 +140,7 @@ function rowOf(state: ClusterState, entry: QueueEntry): QueueRow {
     resources: amountsOf(entry.resources),
     priority,
     isGang,
+    ...(usesRevocable(entry) && { isRevocable: true }),
     waitingSince: Math.round(waitingSince),
     waitMs: Math.round(waitMs),
     reason: reason.kind,

@@ -4,6 +4,7 @@ import { multiply, type Resources, scalarOf } from "../../../allocator/index.ts"
 import type { AgentId, FrameworkId, RoleName } from "../../../kernel/ids.ts";
 import { groupBy } from "../../../kernel/lists.ts";
 import { allowsAgent } from "../../../placement/feasible.ts";
+import { usesRevocable } from "../../../placement/resources/revocable.ts";
 import { splitVolumeDisk } from "../../../placement/room.ts";
 import type { Backoff, Demand, Preemption, PreemptionState, Statement } from "../model.ts";
 
@@ -19,6 +20,12 @@ export function demandKey(demand: Demand): string {
   const key = JSON.stringify([role, name, priority, amounts, ...(id === undefined ? [] : [id])]);
   KEYS.set(demand, key);
   return key;
+}
+
+/** Revocable demand starts only from ordinary offers. It gets no turn, and has no effect on the order or rights of other work. */
+export function regularDemands(statement: Pick<Statement, "demands"> | undefined): readonly Demand[] {
+  const demands = statement?.demands ?? [];
+  return demands.some(usesRevocable) ? demands.filter((each) => !usesRevocable(each)) : demands;
 }
 
 /** Returns a gang as one task with the resources of all. */

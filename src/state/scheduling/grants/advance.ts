@@ -22,7 +22,7 @@ import type { Event } from "../../events.ts";
 import { after, frameworkOf, isConnected } from "../../lookups.ts";
 import type { ClusterState } from "../../model.ts";
 import { imminentMaintenance, siteOf } from "../../placement/sites.ts";
-import { assignPreemptions, backoffOf, coversScalars, isRun } from "../demand/demands.ts";
+import { assignPreemptions, backoffOf, coversScalars, isRun, regularDemands } from "../demand/demands.ts";
 import { isEviction, killPolicyOf } from "../demand/terms.ts";
 import {
   DISCONNECTED_HOLD_MS,
@@ -182,7 +182,7 @@ class AdvancePass {
     const { policy, preemption } = this.#state;
     const own = this.#demanded.get(id);
     if (own === undefined || isRun(own) || victims.length === 0) return false;
-    return (preemption.statements.get(frameworkId)?.demands ?? []).some(
+    return regularDemands(preemption.statements.get(frameworkId)).some(
       (other) =>
         other.priority > own.priority &&
         other.role === role &&

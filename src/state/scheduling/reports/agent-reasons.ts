@@ -1,5 +1,6 @@
 // Applies src/placement to all agents, and reports the deciding refusals.
-import { ConstraintCache, isPlain, type Resources, sum } from "../../../allocator/index.ts";
+import { add, ConstraintCache, isPlain, type Resources, sum } from "../../../allocator/index.ts";
+import type { Gate } from "../../../kernel/agents/oversubscription.ts";
 import { isKubernetes } from "../../../kernel/built-in/frameworks.ts";
 import { asId, type FrameworkId } from "../../../kernel/ids.ts";
 import { CLUSTER_NETWORK, NETWORK_ATTRIBUTE } from "../../../kernel/network-names.ts";
@@ -24,7 +25,9 @@ import {
   unmetText,
 } from "../../../placement/refusal-text.ts";
 import { traitsOfResource } from "../../../placement/resources/metadata.ts";
+import { canBeRevocable, usesRevocable } from "../../../placement/resources/revocable.ts";
 import { countIn } from "../../../placement/room.ts";
+import { agentTotal, revocableTotal } from "../../agent-resources.ts";
 import { gpuConditions } from "../../health/gpus.ts";
 import { frameworkOf } from "../../lookups.ts";
 import type { ClusterState } from "../../model.ts";
@@ -33,6 +36,7 @@ import { siteOf } from "../../placement/sites.ts";
 import { DemandFit } from "../demand/fit.ts";
 import { GPU_AGENTS_NAMED_MAX } from "../limits.ts";
 import type { Demand } from "../model.ts";
+import { revocableShortage } from "./revocable-reasons.ts";
 
 /** Waiting tasks of one kind, or those of a dry run. */
 export interface Work {
@@ -75,6 +79,8 @@ export function agentReasons(
       at === 0 || refusal.kind === "architecture" || !(isPermanent || "needed" in refusal),
   );
   return relevant.map((each, at) => {
+    if (each.refusal.kind === "resource" && canBeRevocable(each.refusal.name) && usesRevocable(needs))
+      return revocableShortage(each.refusal, each.isPermanent, () => gatesFor(state, work));
     const obstacle = {
       ...each,
       refusal: asNetwork(each.refusal),
@@ -90,6 +96,13 @@ export function agentReasons(
       `${absenceText(facts.agent)}, and the task ${obstacle.isPinned ? "can run only" : "would fit"} there`;
     return waitReason(facts, { cause: absence || cause, remedy }, each.isPermanent);
   });
+}
+
+/** The gates of the agents that could run the revocable task if they were idle. */
+function gatesFor(state: ClusterState, work: Work): readonly Gate[] {
+  return [...candidatesOf(state, work, true)]
+    .filter((each) => obstacleOn(work.needs, each, contextOf(state)) === null)
+    .flatMap(({ site }) => state.agents.get(site.agentId)?.oversubscription?.gate ?? []);
 }
 
 /** Withdrawn GPUs are not among the agents' resources, so no refusal mentions them. */
@@ -139,7 +152,9 @@ export function* candidatesOf(state: ClusterState, work: Work, isEmpty = false):
     const entry = state.allocator.agents.get(agent.id);
     if (entry === undefined) continue;
     const site = siteOf(state, agent, needs.role, stated?.frameworkId);
-    const total = capacityOf(needs, entry.total);
+    const total = usesRevocable(needs)
+      ? add(agentTotal(agent), revocableTotal(agent))
+      : capacityOf(needs, entry.total);
     yield {
       site,
       total,

@@ -60,7 +60,7 @@ export function verdictOn(
 }
 
 /** The reason tells as much as these. */
-const REDUNDANT: readonly VerdictReport["kind"][] = ["fits", "fits-no-agent", "at-limit"];
+const REDUNDANT: readonly VerdictReport["kind"][] = ["fits", "fits-no-agent", "at-limit", "revocable"];
 
 /** @param find called only if preempting other tasks could remove the cause */
 export function withVerdict(

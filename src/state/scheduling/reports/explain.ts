@@ -1,6 +1,7 @@
 // Explains what preemption does for a demand, with the code that decides it.
 
 import type { FrameworkId, Millis } from "../../../kernel/ids.ts";
+import { usesRevocable } from "../../../placement/resources/revocable.ts";
 import type { ClusterState } from "../../model.ts";
 import { assignPreemptions, backoffOf, unitOf } from "../demand/demands.ts";
 import { launchBackoffOf } from "../demand/failed-launches.ts";
@@ -20,6 +21,7 @@ export function explainDemand(
   demand: Demand,
   now: Millis,
 ): DemandVerdict {
+  if (usesRevocable(demand)) return { kind: "revocable" };
   const preemptions = assignPreemptions(state.preemption).get(demand) ?? [];
   if (preemptions.length >= demand.count) return { kind: "in-progress", preemptions };
   if (!state.policy.preemption) return { kind: "preemption-off" };

@@ -19,6 +19,7 @@ import {
   withRemedy,
 } from "../../../placement/reason.ts";
 import { WAIT_OR_ADD_AGENT } from "../../../placement/refusal-text.ts";
+import { usesRevocable } from "../../../placement/resources/revocable.ts";
 import type { ClusterState } from "../../model.ts";
 import { countLimitOf, exhaustedLimitOf } from "../../namespaces/launch-limits.ts";
 import { unfilteredState } from "../../visibility/unfiltered.ts";
@@ -42,6 +43,7 @@ import { guaranteeReason, limitReason } from "./quota-reasons.ts";
 import { reportHolds, reportProgress } from "./report.ts";
 import { progressesText } from "./report-text.ts";
 import { restartHoldReason } from "./restart-holds.ts";
+import { revocableLimitReason } from "./revocable-reasons.ts";
 import { unusedGrantsText } from "./unused-grants.ts";
 
 export interface Explained {
@@ -80,7 +82,9 @@ export class Explainer {
     if (state.agents.size === 0) return undefined;
     const [refusal] = agentReasons(state, work, candidatesOf(state, work, true));
     this.#work += REASON_WORK + (refusal === undefined ? 0 : state.agents.size);
-    const reason = refusal?.isPermanent ? refusal : (gangReason(state, work) ?? limitReason(state, work));
+    const reason = refusal?.isPermanent
+      ? refusal
+      : (gangReason(state, work) ?? revocableLimitReason(state, work) ?? limitReason(state, work));
     return reason?.isPermanent ? reason : undefined;
   }
 
@@ -101,7 +105,7 @@ export class Explainer {
   }
 
   explain(work: Work): Explained {
-    const stated = this.isExhausted ? undefined : work.stated;
+    const stated = this.isExhausted || usesRevocable(work.needs) ? undefined : work.stated;
     const waiting = stated && this.view.waitingOf(stated.frameworkId, stated.demand);
     const place = waiting && reportWait(this.#state, this.view, waiting);
     const permanent = this.permanentReason(work);
@@ -117,7 +121,10 @@ export class Explainer {
   }
 
   #temporaryReasons(work: Work, waiting: Waiting | undefined, place: WaitReport | undefined): WaitReasons {
-    const [limit, refusals] = [limitReason(this.#whole, work), agentReasons(this.#whole, work)];
+    const [limit, refusals] = [
+      revocableLimitReason(this.#whole, work) ?? limitReason(this.#whole, work),
+      agentReasons(this.#whole, work),
+    ];
     const count = waiting && place && this.#countLimit(waiting, place);
     const atCount = count ? queueReason("at-limit", count) : undefined;
     const reached = atCount ?? limit;
@@ -208,8 +215,12 @@ export function preemptionReason(verdict: string, message: string): WaitReason {
 }
 
 function kindOf(reason: WaitReason, inQueue: WaitReport["kind"]): WaitReport["kind"] {
-  const isLimit = "quota" in reason && reason.quota.kind === "limit";
+  const isLimit =
+    "quota" in reason
+      ? reason.quota.kind === "limit"
+      : reason.kind === "queue" && reason.reason === "at-limit";
   if (reason.kind === "held-for-restart") return "held";
+  if (reason.kind === "revocable" && !reason.isPermanent) return "full";
   if (reason.isPermanent) return isLimit ? "over-limit" : "too-large";
   if (reason.kind === "queue" && (reason.reason === "at-limit" || reason.reason === "backs-off"))
     return reason.reason;

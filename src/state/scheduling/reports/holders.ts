@@ -1,12 +1,13 @@
 // Names the workloads that use what a waiting task lacks, as far as the user may view them.
 
-import { isInRoleSubtree, scalarOf } from "../../../allocator/index.ts";
+import { isInRoleSubtree } from "../../../allocator/index.ts";
 import { type AgentId, asId, compareText, type RoleName } from "../../../kernel/ids.ts";
 import { groupBy } from "../../../kernel/lists.ts";
 import { formatCount } from "../../../kernel/text/format-count.ts";
 import { obstacleOn } from "../../../placement/obstacle.ts";
 import type { WaitReason, WaitReasons } from "../../../placement/reason.ts";
 import { amountText } from "../../../placement/refusal-text.ts";
+import { regularScalarOf } from "../../../placement/resources/revocable.ts";
 import { workloadOf } from "../../declarations/workloads.ts";
 import { agentOf, findTask, frameworkOf, taskOf } from "../../lookups.ts";
 import type { ClusterState, Task } from "../../model.ts";
@@ -80,7 +81,7 @@ export class Holders {
 
   #describe(scope: string, resource: string, tasks: readonly Task[]): string | undefined {
     const amountOf = (some: readonly Task[]) =>
-      some.reduce((all, { resources }) => all + scalarOf(resources, resource), 0);
+      some.reduce((all, { resources }) => all + regularScalarOf(resources, resource), 0);
     const users = tasks.filter((task) => amountOf([task]) > 0);
     const visible = users.filter(
       ({ frameworkId, id }) => findTask(this.#state, frameworkId, id) !== undefined,

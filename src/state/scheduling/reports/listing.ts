@@ -4,6 +4,7 @@ import type { Resources } from "../../../allocator/index.ts";
 import type { FrameworkId, Millis, RoleName } from "../../../kernel/ids.ts";
 import { partition } from "../../../kernel/lists.ts";
 import type { WaitReason } from "../../../placement/reason.ts";
+import { usesRevocable } from "../../../placement/resources/revocable.ts";
 import type { ClusterState } from "../../model.ts";
 import { countLimitOf } from "../../namespaces/launch-limits.ts";
 import { canViewWork, unfilteredState } from "../../visibility/unfiltered.ts";
@@ -51,11 +52,15 @@ export function listQueue(state: ClusterState, now: Millis): readonly QueueEntry
   const all = [...whole.preemption.statements.values()].flatMap(({ frameworkId, demands }) =>
     demands.map((demand) => view.waitingOf(frameworkId, demand)),
   );
-  const queue = partition(view.holds.order.sorted(all), ({ heldOn }) => heldOn.length > 0).flat();
+  const [revocable, regular] = partition(all, ({ demand }) => usesRevocable(demand));
+  const queue = [
+    ...partition(view.holds.order.sorted(regular), ({ heldOn }) => heldOn.length > 0),
+    revocable,
+  ].flat();
   const starts = forecastStarts(
     whole,
     now,
-    queue.filter(({ demand }) => countLimitOf(whole, demand) === null),
+    queue.filter(({ demand }) => !usesRevocable(demand) && countLimitOf(whole, demand) === null),
   );
   return queue.flatMap((waiting, index) => {
     const { framework, demand, key } = waiting;

@@ -33,6 +33,8 @@ export function verdictText(
   role: string,
 ): string {
   switch (verdict.kind) {
+    case "revocable":
+      return "nothing is preempted or held for a revocable task";
     case "preemption-off":
       return "no task is preempted for it, because the masters run without --preemption";
     case "backs-off":

@@ -11,13 +11,13 @@ import {
   parentOf,
   quotaCharges,
   type Resources,
-  scalarOf,
   WEIGHT_MILLIS_DEFAULT,
   withAncestors,
   without,
 } from "../../../allocator/index.ts";
 import type { AgentId, FrameworkId, RoleName } from "../../../kernel/ids.ts";
 import { groupBy, maxOf } from "../../../kernel/lists.ts";
+import { isRevocable, regularScalarOf } from "../../../placement/resources/revocable.ts";
 import { frameworkOf } from "../../lookups.ts";
 import type { ClusterState, Framework, Task } from "../../model.ts";
 import { limitsOf } from "../../namespaces/share.ts";
@@ -105,7 +105,7 @@ export class Ledger {
     const path = this.pathOf(role);
     for (const resource of exclusiveOf(resources)) {
       const { name, meta, value } = resource;
-      if (value.kind !== "scalar") continue;
+      if (value.kind !== "scalar" || isRevocable(resource)) continue;
       const millis = sign * value.millis;
       const taken = hasAgent ? millis : sign * maxOf(path.map((node) => coveredBy(node, name, millis)));
       for (const node of path) {
@@ -124,9 +124,8 @@ export class Ledger {
   pathOf(role: RoleName): readonly RoleNode[] {
     const known = this.#paths.get(role);
     if (known !== undefined) return known;
-    const own = this.state.allocator.roles.get(role)?.own.allocated ?? NONE;
     const path = [...withAncestors(role)].reverse().map((each) => this.nodeOf(each));
-    path.push({ ...emptyNode(null, role), allocated: new Map(own) });
+    path.push({ ...emptyNode(null, role), allocated: ownRegularOf(this.state, role) });
     this.#paths.set(role, path);
     return path;
   }
@@ -143,7 +142,10 @@ export class Ledger {
     let share = 0;
     for (const [name, total] of this.state.allocator.totals) {
       if (total === 0 || this.state.policy.fairShareExcluded.has(name)) continue;
-      share = Math.max(share, ((node.allocated.get(name) ?? 0) + sign * scalarOf(resources, name)) / total);
+      share = Math.max(
+        share,
+        ((node.allocated.get(name) ?? 0) + sign * regularScalarOf(resources, name)) / total,
+      );
     }
     if (resources.length === 0) node.share = share;
     return share;
@@ -220,8 +222,29 @@ function newNode(state: ClusterState, role: RoleName): RoleNode {
   const entry = state.allocator.roles.get(role);
   const node = emptyNode(role, parentOf(role));
   if (entry === undefined) return node;
-  const amounts = { allocated: new Map(entry.allocated), consumedQuota: consumedQuota(entry) };
+  const amounts = { allocated: regularAllocationOf(entry), consumedQuota: consumedQuota(entry) };
   return { ...node, weight: entry.weightMillis, ...amounts, ...entry.quota, limits: limitsOf(state, role) };
+}
+
+/** In thousandths by name, for the role with its descendants. */
+export function regularAllocationOf({
+  allocated,
+  revocable,
+}: Record<"allocated" | "revocable", ReadonlyMap<string, number>>): Map<string, number> {
+  const regular = new Map(allocated);
+  for (const [name, millis] of revocable) increase(regular, name, -millis);
+  return regular;
+}
+
+/** The allocator sums revocable resources only by subtree, so those of the children are added back. */
+function ownRegularOf({ allocator }: ClusterState, role: RoleName): Map<string, number> {
+  const { own, revocable = NONE } = allocator.roles.get(role) ?? {};
+  const regular = regularAllocationOf({ allocated: own?.allocated ?? NONE, revocable });
+  if (revocable.size === 0) return regular;
+  for (const [other, entry] of allocator.roles)
+    if (parentOf(other) === role)
+      for (const [name, millis] of entry.revocable) increase(regular, name, millis);
+  return regular;
 }
 
 export function increase<Key>(amounts: Map<Key, number>, key: Key, by: number): void {

@@ -4,6 +4,7 @@ import { type Hold, type Lending, withAncestors } from "../../../allocator/index
 import { SERVICES_FRAMEWORK } from "../../../kernel/built-in/frameworks.ts";
 import type { FrameworkId, Millis, RoleName } from "../../../kernel/ids.ts";
 import type { ClusterState, Framework } from "../../model.ts";
+import { regularDemands } from "../demand/demands.ts";
 import { HOLD_TIMEOUT_MS, OFFER_RESPONSE_MS } from "../limits.ts";
 import type { Preemption } from "../model.ts";
 
@@ -50,7 +51,7 @@ export function lendingOf(state: ClusterState): Lending {
 function borrowingRoles(state: ClusterState, frameworkId: FrameworkId): ReadonlySet<RoleName> | "all" {
   const framework = state.frameworks.get(frameworkId);
   if (framework === undefined || !protectsOtherTasks(state, framework)) return "all";
-  const demands = state.preemption.statements.get(frameworkId)?.demands ?? [];
+  const demands = regularDemands(state.preemption.statements.get(frameworkId));
   const roles = new Set(demands.map(({ role }) => role));
   for (const { role, preemptible } of demands) if (!preemptible) roles.delete(role);
   return roles;

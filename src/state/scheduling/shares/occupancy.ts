@@ -2,6 +2,7 @@
 import { exclusiveOf, type Resources } from "../../../allocator/index.ts";
 import type { AgentId, Millis, RoleName } from "../../../kernel/ids.ts";
 import { groupBy, pushAll } from "../../../kernel/lists.ts";
+import { isRevocable } from "../../../placement/resources/revocable.ts";
 import { findExecutor } from "../../lookups.ts";
 import type { ClusterState, Framework, Task } from "../../model.ts";
 import { evictionOf } from "../demand/terms.ts";
@@ -22,6 +23,11 @@ export interface Occupant {
 }
 
 export type End = Pick<Occupant, "endsBy" | "yieldsTo">;
+
+/** A task that has only revocable resources delays no hold. */
+function isInTheWay({ resources, executorId }: Task): boolean {
+  return executorId !== null || !resources.every(isRevocable);
+}
 
 export class Occupancy {
   readonly state: ClusterState;
@@ -74,7 +80,7 @@ export class Occupancy {
       const tasks: Task[] = [];
       for (const id of taskIds.keys()) {
         const task = framework.tasks.get(id);
-        if (task?.holdsResources === true && !this.#victims.has(task)) tasks.push(task);
+        if (task?.holdsResources === true && !this.#victims.has(task) && isInTheWay(task)) tasks.push(task);
       }
       for (const task of tasks) occupants.push(this.#ofTask(framework, task));
       if (framework.executors.has(agentId)) pushAll(occupants, this.#executors(framework, agentId, tasks));

@@ -7,7 +7,7 @@ import { add, NO_RESOURCES } from "../../../allocator/index.ts";
 import type { Millis } from "../../../kernel/ids.ts";
 import { groupBy, partition, takeInTurns } from "../../../kernel/lists.ts";
 import type { ClusterState } from "../../model.ts";
-import { isRun, taskSizeKey, unitOf, wholeOf } from "../demand/demands.ts";
+import { isRun, regularDemands, taskSizeKey, unitOf, wholeOf } from "../demand/demands.ts";
 import { stalledAt } from "../demand/waits.ts";
 import {
   NEWCOMER_USAGE_FACTOR,
@@ -26,8 +26,8 @@ import type { Waiting } from "./waiting.ts";
 
 export function isContested({ preemption }: ClusterState): boolean {
   let first: Demand | undefined;
-  for (const { demands } of preemption.statements.values()) {
-    for (const demand of demands) {
+  for (const statement of preemption.statements.values()) {
+    for (const demand of regularDemands(statement)) {
       if (!isRun(demand)) continue;
       first ??= demand;
       if (!haveSameOwner(first, demand)) return true;

@@ -3,6 +3,7 @@ import { parentOf, type Resources, scalarOf, withAncestors } from "../../../allo
 import type { RoleName } from "../../../kernel/ids.ts";
 import { frameworkOf } from "../../lookups.ts";
 import type { Framework } from "../../model.ts";
+import { regularDemands } from "../demand/demands.ts";
 import type { Demand } from "../model.ts";
 import { increase, type Ledger, type RoleNode } from "./ledger.ts";
 import { protectsOtherTasks, wantedGuarantees } from "./lending.ts";
@@ -35,8 +36,8 @@ export class Shares {
       if (isInUse) this.#compete(role);
     }
     const waiting = new Set<RoleName>();
-    for (const { demands } of preemption.statements.values())
-      for (const { role } of demands) waiting.add(role);
+    for (const statement of preemption.statements.values())
+      for (const { role } of regularDemands(statement)) waiting.add(role);
     for (const role of waiting) this.#compete(role);
     const asking = [...waiting].flatMap((role) => [...withAncestors(role)]);
     this.#contested = [...this.#wanted, ...asking.filter((role) => allocator.quotas.has(role))];

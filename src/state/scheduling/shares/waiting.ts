@@ -11,7 +11,7 @@ import {
 import { frameworkOf } from "../../lookups.ts";
 import type { ClusterState, Framework } from "../../model.ts";
 import { countLimitOf } from "../../namespaces/launch-limits.ts";
-import { assignPreemptions, backoffOf, demandKey } from "../demand/demands.ts";
+import { assignPreemptions, backoffOf, demandKey, regularDemands } from "../demand/demands.ts";
 import { launchBackoffOf } from "../demand/failed-launches.ts";
 import { avoidedBy, type UnloggedGrants, unusedGrantsOf } from "../demand/unused-grants.ts";
 import { DEMAND_NAME_CHARACTERS_MAX } from "../limits.ts";
@@ -47,7 +47,7 @@ export function* waitingDemands(
 ): Generator<Waiting> {
   const assigned = assignPreemptions(state.preemption);
   for (const statement of state.preemption.statements.values()) {
-    for (const demand of statement.demands) {
+    for (const demand of regularDemands(statement)) {
       const heldOn = (assigned.get(demand) ?? []).map(({ agentId }) => agentId);
       const isServed = heldOn.length >= (demand.gang === undefined ? demand.count : 1);
       if (isServed || (backoffOf(statement, demand)?.until ?? now) > now) continue;

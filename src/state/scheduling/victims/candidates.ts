@@ -3,6 +3,7 @@
 import { add, NO_RESOURCES, type Resources, sum } from "../../../allocator/index.ts";
 import type { AgentId, Millis, TaskId } from "../../../kernel/ids.ts";
 import { groupBy } from "../../../kernel/lists.ts";
+import { withoutRevocable } from "../../../placement/resources/revocable.ts";
 import { findExecutor } from "../../lookups.ts";
 import type { Framework, Task } from "../../model.ts";
 import type { Protection, Reason, Victim } from "../model.ts";
@@ -13,7 +14,7 @@ import { lostMsOf, protectsWork, workProtectionOf } from "./lost-work.ts";
 /** `resources` are those on the agent that is being searched. */
 export interface Candidate extends Omit<Victim, "taskIds" | "agentId"> {
   readonly tasks: readonly Task[];
-  /** On all agents. */
+  /** On all agents, without revocable resources, which free neither room nor quota for other demand. */
   readonly total: Resources;
   /** The tasks of its gang, or 0. */
   readonly gangSize: number;
@@ -94,7 +95,9 @@ function candidateOf(
   const executor = hasOwnExecutor ? findExecutor(framework, agentId, executorId) : undefined;
   const isFreed = executor?.holdsResources === true && executor.role === role;
   const ofExecutor = isFreed ? executor.resources : NO_RESOURCES;
-  const total = add(tasks.length === 1 ? first.resources : resourcesOf(tasks), ofExecutor);
+  const whole = add(tasks.length === 1 ? first.resources : resourcesOf(tasks), ofExecutor);
+  const total = withoutRevocable(whole);
+  if (total.length === 0) return null;
   const isLocal = tasks.length === 1 && first.agentId === agentId;
   const local = isLocal ? tasks : tasks.filter((task) => task.agentId === agentId);
   const isDying = tasks.every((task) => task.kill !== null);
@@ -103,7 +106,7 @@ function candidateOf(
     role,
     tasks,
     executorId: isFreed ? executor.id : null,
-    resources: local.length === tasks.length ? total : add(resourcesOf(local), ofExecutor),
+    resources: local.length === tasks.length ? whole : add(resourcesOf(local), ofExecutor),
     total,
     gangSize: terms?.gang === undefined ? 0 : tasks.length,
     reason: isDying ? null : reason,

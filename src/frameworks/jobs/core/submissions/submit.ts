@@ -35,9 +35,13 @@ export function holdBy({ user }: Step): NonNullable<Run["hold"]> {
   return user === undefined ? {} : { by: user };
 }
 
-export function checkFinalized(ports: Step["ports"], feature: string): JobRejection | null {
-  if ((ports.logFormat?.() ?? SUBMISSIONS_SINCE) >= SUBMISSIONS_SINCE) return null;
-  const reason = `${feature} need log format ${SUBMISSIONS_SINCE}; an admin must first run tepui upgrade finalize`;
+export function checkFinalized(
+  ports: Step["ports"],
+  feature: string,
+  since: number = SUBMISSIONS_SINCE,
+): JobRejection | null {
+  if ((ports.logFormat?.() ?? since) >= since) return null;
+  const reason = `${feature} need log format ${since}; an admin must first run tepui upgrade finalize`;
   return { kind: "conflict", reason };
 }
 
