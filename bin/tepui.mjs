@@ -37,6 +37,8 @@ fi
 # random port and is closed immediately.
 if [ "$1" = agent ]; then
   flags="$flags --inspect-port=0 --inspect-publish-uid=http"
+  # Launches that use network file systems may occupy half of these threads: see src/agents/shares/host-shares.ts.
+  export UV_THREADPOOL_SIZE="${UV_THREADPOOL_SIZE:-16}"
 elif [ "$major" -ge 24 ]; then
   flags="$flags --disable-sigusr1"
 fi

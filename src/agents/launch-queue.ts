@@ -8,9 +8,11 @@ import type { AgentOptions } from "./agent-types.ts";
 import { type ContainerRecord, kindOf } from "./checkpoints/records.ts";
 import { LAUNCHES_IN_FLIGHT_MAX } from "./limits.ts";
 import { delegatedInfos, withNetwork } from "./networks/joined-spec.ts";
-import type { Networks, Sandboxes } from "./ports.ts";
-import { type ContainerSpec, type Runtime, RuntimeFailure } from "./runtime.ts";
+import type { Networks, Sandboxes, Shares } from "./ports.ts";
+import { type ContainerSpec, type Runtime, RuntimeFailure, type WithoutSlot } from "./runtime.ts";
+import { launchPaths } from "./shares/launch-paths.ts";
 import type { Effect, Input } from "./supervisor/effects.ts";
+import { untilAborted } from "./until-aborted.ts";
 
 type Launch = Extract<Effect, { readonly do: "launch" }>;
 
@@ -19,6 +21,7 @@ export interface LaunchQueueOptions {
   readonly sandboxes: Sandboxes;
   readonly logs?: AgentOptions["logs"];
   readonly networks: Networks;
+  readonly shares?: Shares;
   readonly issueToken?: AgentOptions["issueToken"];
   readonly joinNamespace?: (container: ContainerRecord) => Promise<void>;
   /** Rejects if one of the GPUs is unusable. */
@@ -90,7 +93,41 @@ export class LaunchQueue {
     }
   }
 
-  async #launch(launch: Launch): Promise<Input> {
+  #launch(launch: Launch): Promise<Input> {
+    const { shares } = this.#options;
+    const inSlot = () => this.#run(launch, (work) => this.#withoutSlot(launch, work));
+    if (shares === undefined || launch.policy?.violation != null) return inSlot();
+    const paths = launchPaths(launch.container.spec);
+    return shares
+      .isAnyOnShare(paths)
+      .then((isOnShare) =>
+        isOnShare ? this.#runOnShares(launch, (signal) => shares.acquire(paths, signal)) : inSlot(),
+      );
+  }
+
+  /** The launch exchanges its slot for one of its shares, so it can delay only the launches that use shares too. */
+  async #runOnShares(launch: Launch, acquire: (signal: AbortSignal) => Promise<() => void>): Promise<Input> {
+    let release: (() => void) | undefined;
+    const withoutSlot: WithoutSlot = async (work) => {
+      release?.();
+      const result = await this.#suspend(launch, (signal) => untilAborted(work(), signal));
+      release = await this.#suspend(launch, acquire);
+      return result;
+    };
+    this.#inFlight--;
+    this.#startNext();
+    try {
+      release = await this.#suspend(launch, acquire);
+      return await this.#run(launch, withoutSlot);
+    } catch (error) {
+      return toFailure(launch.container.containerId, error);
+    } finally {
+      release?.();
+      this.#inFlight++;
+    }
+  }
+
+  async #run(launch: Launch, withoutSlot: WithoutSlot): Promise<Input> {
     const { container, user, policy } = launch;
     const { sandbox, containerId: id } = container;
     if (!this.#shouldLaunch(launch)) return { kind: "launch-cancelled", id };
@@ -100,7 +137,7 @@ export class LaunchQueue {
       // A command that runs inside another container uses that container's sandbox.
       if (container.spec.inside === undefined)
         await this.#options.sandboxes.create(sandbox, user, policy?.boundUser !== undefined);
-      const joined = await this.#joinNetwork(launch);
+      const joined = await this.#joinNetwork(launch, withoutSlot);
       const spec = policy === undefined ? joined : { ...joined, policy };
       if (policy !== undefined) await this.#options.joinNamespace?.(container);
       if (kindOf(container) === "pod") {
@@ -110,15 +147,12 @@ export class LaunchQueue {
       }
       const limited = this.#options.withLayerLimit?.(container, spec) ?? spec;
       const specWithToken = await this.#withToken(container, limited);
-      const { pid } = await this.#options.runtime.launch(specWithToken, (work) =>
-        this.#withoutSlot(launch, work),
-      );
+      const { pid } = await this.#options.runtime.launch(specWithToken, withoutSlot);
       this.#options.logs?.launched(spec);
       if (spec.image === undefined) return { kind: "started", id, pid };
       return { kind: "started", id, pid, image: await this.#options.runtime.imageOf?.(id) };
     } catch (error) {
-      if (error instanceof LaunchCancelled) return { kind: "launch-cancelled", id };
-      return container.spec.gpus === undefined
+      return container.spec.gpus === undefined || error instanceof LaunchCancelled
         ? toFailure(id, error)
         : await this.#failWithGpus(container, error);
     }
@@ -151,7 +185,7 @@ export class LaunchQueue {
   }
 
   /** Joining can be slow, because some networks get addresses from an external service. */
-  async #joinNetwork(launch: Launch): Promise<ContainerSpec> {
+  async #joinNetwork(launch: Launch, withoutSlot: WithoutSlot): Promise<ContainerSpec> {
     const { containerId: id } = launch.container;
     const spec = await this.#withDelegatedNetwork(launch);
     const { network } = spec;
@@ -161,7 +195,7 @@ export class LaunchQueue {
       const resolvConf = spec.image === undefined ? null : await networks.hostResolvConf?.();
       return resolvConf == null ? spec : { ...spec, resolvConf };
     }
-    const joined = await this.#withoutSlot(launch, () =>
+    const joined = await withoutSlot(() =>
       network.owner === undefined ? networks.join(id, network) : networks.find(network.owner),
     );
     // An exec enters the namespaces of its container, which may have outlived the owner of its network.
@@ -184,26 +218,34 @@ export class LaunchQueue {
   /** Releases the launch's slot during the work and reacquires one afterwards, even if the work fails. */
   async #withoutSlot<T>(launch: Launch, work: () => Promise<T>): Promise<T> {
     if (!this.#shouldLaunch(launch)) throw new LaunchCancelled();
-    let suspended: SuspendedLaunch | undefined;
-    const cancelled = new Promise<never>((_resolve, reject) => {
-      suspended = { launch, cancel: () => reject(new LaunchCancelled()) };
-      this.#suspended.add(suspended);
-    });
     this.#inFlight--;
     this.#startNext();
     try {
-      return await Promise.race([work(), cancelled]);
+      return await this.#suspend(launch, (signal) => untilAborted(work(), signal));
     } finally {
-      if (suspended !== undefined) this.#suspended.delete(suspended);
       await new Promise<void>((resolve) => {
         this.#resuming.push(resolve);
         this.#startNext();
       });
     }
   }
+
+  /** The signal is aborted if the launch is canceled during the wait. */
+  async #suspend<T>(launch: Launch, wait: (signal: AbortSignal) => Promise<T>): Promise<T> {
+    if (!this.#shouldLaunch(launch)) throw new LaunchCancelled();
+    const controller = new AbortController();
+    const suspended = { launch, cancel: () => controller.abort(new LaunchCancelled()) };
+    this.#suspended.add(suspended);
+    try {
+      return await wait(controller.signal);
+    } finally {
+      this.#suspended.delete(suspended);
+    }
+  }
 }
 
 function toFailure(id: ContainerId, error: unknown): Input {
+  if (error instanceof LaunchCancelled) return { kind: "launch-cancelled", id };
   const code = error instanceof RuntimeFailure ? error.code : "launch-failed";
   return { kind: "launch-failed", id, code, message: errorMessage(error) };
 }

@@ -175,3 +175,17 @@ export interface ClusterNetworkLink {
   /** Removes the agent's devices and rules from the host. */
   leave(): Promise<void>;
 }
+
+/** The machine's network file systems, on which any system call can block forever. */
+export interface Shares {
+  isAnyOnShare(paths: readonly string[]): Promise<boolean>;
+  /** Waits until the paths respond. Rejects with the signal's reason. */
+  untilResponsive(paths: readonly string[], signal: AbortSignal): Promise<void>;
+  /**
+   * Like `untilResponsive`, and then waits for a slot of the paths' shares.
+   * @returns an idempotent function that releases the slot
+   */
+  acquire(paths: readonly string[], signal: AbortSignal): Promise<() => void>;
+  /** Describes the shares that do not respond, if there are any. */
+  problem(): string | undefined;
+}

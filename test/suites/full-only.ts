@@ -34,6 +34,7 @@ export const FULL_ONLY: readonly string[] = [
   "test/system/application/shop.test.ts",
   "test/system/network/{encryption,hostnames,restarts}.test.ts",
   "test/system/agents/cannot-launch.test.ts",
+  "test/system/agents/shares.test.ts",
   "test/system/agents/{draining,full-disk,hosted-runtime,kills,layers,misconfiguration,recovery,small-disks,volumes}.test.ts",
   "test/system/backups/{damage-debian,lost-machine}.test.ts",
   "test/system/cli/{addresses,operator-commands,shutdown,simulate,simulate-fork,slow-servers,up-signals,workload-names}.test.ts",

@@ -2,6 +2,7 @@
 // exceeds the limit, and each agent process starts with an empty cache.
 import { mkdir, rm } from "node:fs/promises";
 import { join } from "node:path";
+import { untilAborted } from "../until-aborted.ts";
 
 /**
  * Downloads a file to `path`.
@@ -58,7 +59,7 @@ export class DownloadCache {
     entry.users++;
     const release = () => this.#release(key, entry);
     try {
-      await unlessAborted(entry.ready, signal);
+      await untilAborted(entry.ready, signal);
     } catch (error) {
       await release();
       throw error;
@@ -133,17 +134,4 @@ function totalBytes(entries: readonly (readonly [string, Entry])[]): number {
 async function resetDir(dir: string): Promise<void> {
   await rm(dir, { recursive: true, force: true });
   await mkdir(dir, { recursive: true, mode: 0o700 });
-}
-
-async function unlessAborted(work: Promise<void>, signal: AbortSignal): Promise<void> {
-  signal.throwIfAborted();
-  const settled = new AbortController();
-  const aborted = new Promise<never>((_, reject) => {
-    signal.addEventListener("abort", () => reject(signal.reason), { signal: settled.signal });
-  });
-  try {
-    await Promise.race([work, aborted]);
-  } finally {
-    settled.abort();
-  }
 }

@@ -1,11 +1,12 @@
 // The queue of fetches, with limited concurrency. Each fetch starts with a fresh sandbox, which discards partial files
 // from a crashed agent. Each result becomes a supervisor input.
 
+import { localPath } from "../../contract/container-options/uris.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import { groupBy } from "../../kernel/lists.ts";
 import type { ContainerRecord } from "../checkpoints/records.ts";
-import type { Fetcher, MakeRoom, Sandboxes } from "../ports.ts";
+import type { Fetcher, MakeRoom, Sandboxes, Shares } from "../ports.ts";
 import type { LaunchPolicy } from "../runtime.ts";
 import type { Input } from "../supervisor/effects.ts";
 import { FETCHES_IN_FLIGHT_MAX, NAMESPACE_FETCHES_MAX } from "./limits.ts";
@@ -13,6 +14,7 @@ import { FETCHES_IN_FLIGHT_MAX, NAMESPACE_FETCHES_MAX } from "./limits.ts";
 export interface FetchQueueOptions {
   readonly fetcher: Fetcher;
   readonly sandboxes: Sandboxes;
+  readonly shares?: Shares;
   readonly makeRoom?: MakeRoom;
   readonly withRoom: (
     container: ContainerRecord,
@@ -25,6 +27,8 @@ interface Fetch {
   readonly container: ContainerRecord;
   readonly policy: LaunchPolicy | undefined;
   readonly abortController: AbortController;
+  /** The fetch gets no slot until the shares of its files have responded. */
+  isBlocked: boolean;
 }
 
 export class FetchQueue {
@@ -40,8 +44,17 @@ export class FetchQueue {
   add(container: ContainerRecord, policy?: LaunchPolicy): void {
     const abortController = new AbortController();
     this.#abortControllers.set(container.containerId, abortController);
-    this.#waiting.push({ container, policy, abortController });
-    this.#startNext();
+    const { shares } = this.#options;
+    const files = (container.uris ?? []).flatMap(({ value }) => localPath(value) ?? []);
+    const isBlocked = shares !== undefined && files.length > 0 && policy?.violation == null;
+    const fetch = { container, policy, abortController, isBlocked };
+    const unblock = () => {
+      fetch.isBlocked = false;
+      this.#startNext();
+    };
+    this.#waiting.push(fetch);
+    if (isBlocked) shares.untilResponsive(files, abortController.signal).then(unblock, unblock);
+    else this.#startNext();
   }
 
   /** A canceled fetch is reported as failed; immediately, if it was still queued. */
@@ -79,8 +92,9 @@ export class FetchQueue {
   #takeNext(): Fetch | undefined {
     const running = groupBy(this.#inFlight.values(), ({ policy }) => policy?.namespace.name);
     const at = this.#waiting.findIndex(
-      ({ policy }) =>
-        policy === undefined || (running.get(policy.namespace.name)?.length ?? 0) < NAMESPACE_FETCHES_MAX,
+      ({ policy, isBlocked }) =>
+        !isBlocked &&
+        (policy === undefined || (running.get(policy.namespace.name)?.length ?? 0) < NAMESPACE_FETCHES_MAX),
     );
     return at < 0 ? undefined : this.#waiting.splice(at, 1)[0];
   }

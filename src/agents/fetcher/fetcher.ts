@@ -14,6 +14,7 @@ import { addressCheck, assertHostPaths } from "../policy/host-checks.ts";
 import type { Fetcher, FetchRequest } from "../ports.ts";
 import { withSandbox } from "../sandboxes/untrusted-path.ts";
 import { chownContents } from "../sandboxes/untrusted-tree.ts";
+import { assertResponds } from "../shares/probes.ts";
 import { CacheFullError, type Download, DownloadCache } from "./download-cache.ts";
 import { extract } from "./extract.ts";
 import { extractTar } from "./extract-tar.ts";
@@ -191,6 +192,7 @@ class SandboxFetcher implements Fetcher {
   async #open({ uri, user, policy }: FetchItem, signal: AbortSignal): Promise<FileSource> {
     const source = parseSource(uri.value.trim());
     if (source.kind === "file") {
+      await assertResponds(source.path);
       await assertHostPaths(policy, [source.path]);
       return fileSource(source.path, user, policy, signal);
     }

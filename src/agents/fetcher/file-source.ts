@@ -3,10 +3,12 @@
 import { type FileHandle, open, stat } from "node:fs/promises";
 import { userInfo } from "node:os";
 import { addAbortSignal } from "node:stream";
+import { O_PATH } from "../files/file-tree.ts";
 import { allowedDirectories, withHostPath } from "../policy/host-checks.ts";
 import type { LaunchPolicy } from "../runtime.ts";
 import type { Account } from "../runtimes/accounts.ts";
 import { findHostUser } from "../runtimes/host-users.ts";
+import { findShare } from "../shares/find-share.ts";
 import { programOutput } from "./program-output.ts";
 
 /** A user that exists only in the image reads host files as `nobody`. */
@@ -42,18 +44,25 @@ export async function findHostAccount(user: string | null): Promise<Account | nu
   return account?.uid === 0 ? null : account;
 }
 
+/** A share may hang in the middle of the file, so a child process reads it. */
 async function* readAsAgent(
   path: string,
   policy: LaunchPolicy | undefined,
   signal: AbortSignal,
 ): AsyncIterable<Uint8Array> {
-  const file = await withHostPath(policy, path, openRegularFile);
-  yield* addAbortSignal(signal, file.createReadStream());
+  const isOnShare = (await findShare(path)) !== undefined;
+  const file = await withHostPath(policy, path, (found) => openRegularFile(found, isOnShare ? O_PATH : "r"));
+  if (!isOnShare) return yield* addAbortSignal(signal, file.createReadStream());
+  try {
+    yield* programOutput(["cat", "/proc/self/fd/0"], file.fd, signal);
+  } finally {
+    await file.close();
+  }
 }
 
-async function openRegularFile(path: string): Promise<FileHandle> {
+async function openRegularFile(path: string, flags: number | string): Promise<FileHandle> {
   if (!(await stat(path)).isFile()) throw new Error("not a regular file");
-  return await open(path);
+  return await open(path, flags);
 }
 
 /**
@@ -74,7 +83,7 @@ async function* readAs(
   signal: AbortSignal,
 ): AsyncIterable<Uint8Array> {
   const identityArgs = [`--reuid=${uid}`, `--regid=${gid}`, `--groups=${groups.join(",")}`];
-  const allowed = policy === undefined ? ["/"] : await allowedDirectories(policy);
+  const allowed = policy === undefined ? ["/"] : await allowedDirectories(policy, path);
   const command = allowed.includes("/")
     ? ["cat", "--", path]
     : ["sh", "-c", READ_WITHIN, "sh", path, ...allowed];

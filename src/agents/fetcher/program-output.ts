@@ -1,6 +1,7 @@
 // Streams a program's stdout. The stream fails if the program does.
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
+import { addAbortSignal } from "node:stream";
 import { hasCode } from "../../kernel/errors.ts";
 import { FETCH_STDERR_LENGTH_MAX } from "./limits.ts";
 
@@ -28,7 +29,9 @@ export async function* programOutput(
     stderr = (stderr + text).slice(0, FETCH_STDERR_LENGTH_MAX);
   });
   try {
-    for await (const chunk of child.stdout ?? []) yield chunk as Uint8Array;
+    // A program that waits for a file server may outlive SIGKILL.
+    for await (const chunk of child.stdout === null ? [] : addAbortSignal(signal, child.stdout))
+      yield chunk as Uint8Array;
     const code = await exited;
     if (code !== 0) throw new Error(stderr.trim() || `${program} exited with ${code}`);
   } finally {

@@ -23,6 +23,8 @@ export interface TreeMount {
   readonly source?: FileHandle | null;
   /** Why the agent does not enter the mount, phrased to follow its path. */
   readonly refusal?: string;
+  /** Rejects if the agent would block in the mount. */
+  readonly checkResponse?: () => Promise<void>;
 }
 
 /** An open inode. The code that opened it closes `handle`. */
@@ -64,8 +66,9 @@ export class FileTree {
     if (Buffer.byteLength(path) > PATH_BYTES)
       throw new FileError(400, `${parent.path}: the path is too long`);
     if (parent.isHidden) return undefined;
-    const { source, refusal, isReadOnly = parent.isReadOnly } = this.mounts.get(path) ?? {};
+    const { source, refusal, checkResponse, isReadOnly = parent.isReadOnly } = this.mounts.get(path) ?? {};
     if (refusal !== undefined) throw new FileError(409, `${path} ${refusal}`);
+    await checkResponse?.();
     if (source != null)
       return await this.#node(await open(hostPath({ handle: source }), O_PATH), path, isReadOnly);
     const handle = await open(hostPath(parent, name), O_PATH | constants.O_NOFOLLOW).catch(ignoreMissing);

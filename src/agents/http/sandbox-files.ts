@@ -2,11 +2,12 @@
 // the sandboxes is served, even if a task creates or swaps symlinks during a request.
 import { constants, type Stats } from "node:fs";
 import { type FileHandle, lstat, open, readdir, readFile, realpath, stat } from "node:fs/promises";
-import { join, sep } from "node:path";
+import { isAbsolute, join, sep } from "node:path";
 import type { FileError, FileSource, ListedFile, OpenedFile } from "../../http/file-source.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { FILES_LISTED_MAX } from "../limits.ts";
 import { withResolvedPath } from "../sandboxes/untrusted-path.ts";
+import { leavesForShare } from "../shares/find-share.ts";
 
 /**
  * Whether the client may read a path.
@@ -96,6 +97,8 @@ export async function openInSandboxes(
 const READ_FLAGS = constants.O_RDONLY | constants.O_NONBLOCK;
 
 async function openWithin(root: string, candidate: string): Promise<OpenedEntry | null> {
+  if (await leavesForShare(root, isAbsolute(candidate) ? candidate : `${process.cwd()}/${candidate}`))
+    return null;
   const realPath = await realpath(candidate);
   if (!realPath.startsWith(root + sep)) return null;
   const openEntry = async (path: string) => {

@@ -15,6 +15,7 @@ import {
   withResolvedPath,
   withSandbox,
 } from "../sandboxes/untrusted-path.ts";
+import { UnresponsiveShare } from "../shares/probes.ts";
 import { followTrustedLinks, hostWritersOf, resolveListed } from "./listed-directories.ts";
 
 function deny({ namespace }: LaunchPolicy, denial: Denial): never {
@@ -29,16 +30,28 @@ export async function assertHostPaths(
   if (launch !== undefined) for (const path of paths) await resolveAllowed(launch, path);
 }
 
-/** The directories of host-mounts, without the operator's symlinks. */
-export function allowedDirectories({ namespace, hostWriters }: LaunchPolicy): Promise<readonly string[]> {
+/**
+ * The directories of host-mounts, without the operator's symlinks. One whose share does not respond is omitted.
+ * @throws UnresponsiveShare if that directory contains `wanted`
+ */
+export async function allowedDirectories(
+  { namespace, hostWriters }: LaunchPolicy,
+  wanted: string,
+): Promise<readonly string[]> {
   const writers = hostWriters ?? hostWritersOf([namespace.policy]);
-  return Promise.all(namespace.policy.hostMounts.map((path) => resolveListed(path, writers)));
+  const resolve = (path: string) =>
+    resolveListed(path, writers).catch((error: unknown) => {
+      if (error instanceof UnresponsiveShare && !isWithinAny([path], wanted)) return [];
+      throw error;
+    });
+  return (await Promise.all(namespace.policy.hostMounts.map(resolve))).flat();
 }
 
 async function resolveAllowed(launch: LaunchPolicy, path: string): Promise<string> {
-  const directories = await allowedDirectories(launch);
   const resolved = await resolvePath(path);
-  if (resolved !== null && isWithinAny(directories, resolved)) return resolved;
+  // A parent of a resolved path has no symlinks, so the usual case touches none of the other directories.
+  if (resolved !== null && isWithinAny(launch.namespace.policy.hostMounts, resolved)) return resolved;
+  if (resolved !== null && isWithinAny(await allowedDirectories(launch, path), resolved)) return resolved;
   // The message omits the link's target, which the user may not be allowed to know.
   const what = `the host path '${path}', which has a symlink out of the allowed directories`;
   deny(launch, { rule: "host-mounts", what, value: "DIRECTORY" });

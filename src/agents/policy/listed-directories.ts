@@ -7,9 +7,9 @@ import type { WorkloadPolicy } from "../../access/workload-policy.ts";
 import { isWithinAny } from "../../contract/workload-policy/host-paths.ts";
 import type { HostWriters } from "../runtime.ts";
 import { resolvePath } from "../sandboxes/untrusted-path.ts";
+import { findShare, SYMLINKS_MAX } from "../shares/find-share.ts";
+import { assertResponds } from "../shares/probes.ts";
 
-/** The kernel's limit: path_resolution(7). */
-const SYMLINKS_MAX = 40;
 const WRITABLE_BY_OTHERS = 0o022;
 const STICKY = 0o1000;
 
@@ -22,11 +22,23 @@ export function hostWritersOf(policies: readonly WorkloadPolicy[]): HostWriters 
   };
 }
 
-/** An untrusted symlink stays in the result, so no resolved path lies within it. */
+/** An untrusted symlink stays in the result, so no resolved path lies within it. @throws UnresponsiveShare */
 export async function resolveListed(path: string, writers: HostWriters): Promise<string> {
-  if ((await resolvePath(path)) === path) return path;
-  const directories = await Promise.all(writers.directories.map((each) => followTrustedLinks(each, writers)));
+  if ((await isShareRoot(path)) || (await resolvePath(path)) === path) return path;
+  const directories = await Promise.all(
+    writers.directories.map(async (each) =>
+      (await isShareRoot(each)) ? each : await followTrustedLinks(each, writers),
+    ),
+  );
   return await followTrustedLinks(path, { ...writers, directories });
+}
+
+/** A mount point has no symlinks, so its share need not respond. For any other path on a share, it must. */
+async function isShareRoot(path: string): Promise<boolean> {
+  const found = await findShare(path);
+  if (found?.share.point === path) return true;
+  if (found !== undefined) await assertResponds(found);
+  return false;
 }
 
 /** Stops at the first name that a task can replace, and appends the remaining names as they are. */

@@ -16,12 +16,32 @@ export async function rejectIfMounted(
   if (mount !== undefined) throw new Error(`cannot remove ${what} while ${mount} is mounted`);
 }
 
-/** The mount point is the fifth field, with whitespace escaped in octal. */
+export interface MountEntry {
+  readonly point: string;
+  readonly type: string;
+  /** Identifies the file system, which may have several mounts. */
+  readonly device: string;
+  readonly isReadOnly: boolean;
+}
+
 export function mountPoints(mountinfo: string): ReadonlySet<string> {
-  const fields = mountinfo.split("\n").map((line) => line.split(" ")[4] ?? "");
-  return new Set(
-    fields.map((field) => field.replace(/\\([0-7]{3})/g, (_match, octal: string) => byteOf(octal))),
-  );
+  return new Set(mountEntries(mountinfo).map(({ point }) => point));
+}
+
+/** See proc_pid_mountinfo(5). Whitespace in a mount point is escaped in octal. */
+export function mountEntries(mountinfo: string): readonly MountEntry[] {
+  return mountinfo
+    .split("\n")
+    .filter(Boolean)
+    .map((line) => {
+      const [, , device = "", , point = "", options = "", ...rest] = line.split(" ");
+      return {
+        point: point.replace(/\\([0-7]{3})/g, (_match, octal: string) => byteOf(octal)),
+        type: rest[rest.indexOf("-") + 1] ?? "",
+        device,
+        isReadOnly: options.split(",").includes("ro"),
+      };
+    });
 }
 
 function byteOf(octal: string): string {

@@ -7,6 +7,8 @@ import { basename, dirname, join, relative } from "node:path";
 import { promisify } from "node:util";
 import { isWithinAny } from "../../contract/workload-policy/host-paths.ts";
 import { O_PATH } from "../files/file-tree.ts";
+import { leavesForShare } from "../shares/find-share.ts";
+import { assertResponds } from "../shares/probes.ts";
 import { DIR_MODE, orElse } from "../volumes/contents/handles.ts";
 import { outermostSandbox, podVolumeLink } from "./layout.ts";
 
@@ -39,7 +41,9 @@ export async function resolvePath(path: string): Promise<string | null> {
 export async function withSandbox<T>(path: string, use: UsePath<T>, options?: PathOptions): Promise<T> {
   const outermost = outermostSandbox(path);
   if (outermost === path) return await use(path);
-  const [root, resolved] = await Promise.all([realpath(outermost), resolvePath(path)]);
+  const root = await realpath(outermost);
+  if (await leavesForShare(root, path)) await assertResponds(path);
+  const resolved = await resolvePath(path);
   const from = resolved !== null && isWithinAny([root], resolved) ? root : "/";
   if (resolved === null || (from !== root && !(await isInPodVolume(outermost, resolved))))
     throw symlinkError(`a symbolic link leads ${path} out of the parent container's sandbox`);

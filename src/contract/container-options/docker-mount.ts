@@ -34,7 +34,7 @@ export function parseMountOption(value: string, draft: OptionsDraft): string | u
   }
   const source = fields.get("source") ?? fields.get("src") ?? "";
   if (fields.get("type") !== "bind" || source.includes(":")) return expected;
-  const flags = [isReadOnly ? "ro" : "rw", fields.get("bind-propagation") ?? "rprivate"];
+  const flags = [isReadOnly ? "ro" : "rw", fields.get("bind-propagation") ?? ""];
   return parseVolumeOption(
     `${source}:${path}:${flags.join(",")}`,
     draft,

@@ -5,11 +5,11 @@ import { addBindMount, addTmpfs } from "./setters.ts";
 import type { HostMount } from "./types.ts";
 
 /** Flags that have no effect here, such as SELinux labels and Docker Desktop's cache modes. */
-const IGNORED_FLAGS: ReadonlySet<string> = new Set(
-  "rw z Z cached delegated consistent nocopy private rprivate".split(" "),
-);
+const IGNORED_FLAGS: ReadonlySet<string> = new Set("rw z Z cached delegated consistent nocopy".split(" "));
 
 const PROPAGATION: Readonly<Record<string, HostMount["propagation"]>> = {
+  private: "private",
+  rprivate: "private",
   shared: "shared",
   rshared: "shared",
   slave: "slave",

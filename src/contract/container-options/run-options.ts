@@ -89,8 +89,8 @@ function addMount(mount: RunOptionsMount, draft: OptionsDraft): set.Expected {
     return set.addTmpfs(target, [...(mount.tmpfs_options ?? []), ...(readOnly ? ["ro"] : [])], draft);
   if (type === "DOCKER_SOCKET") return set.addDockerSocket(target, draft);
   if (type !== "BIND") return "the type BIND, TMPFS or DOCKER_SOCKET";
-  const propagation = PROPAGATIONS[mount.propagation?.mode ?? "UNKNOWN"];
-  return set.addBindMount({ source, target, readOnly, isMade, ...(propagation && { propagation }) }, draft);
+  const propagation = PROPAGATIONS[mount.propagation?.mode ?? "UNKNOWN"] ?? "private";
+  return set.addBindMount({ source, target, readOnly, isMade, propagation }, draft);
 }
 
 function setLogRotation(change: OptionsDraft["logRotation"], draft: OptionsDraft): undefined {

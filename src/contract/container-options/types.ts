@@ -23,8 +23,8 @@ export interface HostMount {
   readonly readOnly: boolean;
   /** Create the source as a directory if it is missing, as Docker does. */
   readonly isMade: boolean;
-  /** Mount propagation: from the host to the container (`slave`), or in both directions (`shared`). */
-  readonly propagation?: "slave" | "shared";
+  /** Mount propagation: from the host to the container (`slave`), in both directions (`shared`), or none. */
+  readonly propagation?: "slave" | "shared" | "private";
 }
 
 /** A directory in a sandbox, created if missing. */

@@ -9,7 +9,10 @@ import type { FileSettings } from "../../../files/container-files.ts";
 import { FileError } from "../../../files/file-error.ts";
 import { FileTree, hostPath, O_PATH, type TreeMount } from "../../../files/file-tree.ts";
 import { PATH_IS_GONE, withResolvedPath } from "../../../sandboxes/untrusted-path.ts";
+import { isShare, listShares } from "../../../shares/find-share.ts";
+import { assertResponds } from "../../../shares/probes.ts";
 import { orElse } from "../../../volumes/contents/handles.ts";
+import { type MountEntry, mountEntries } from "../../mount-points.ts";
 import { belongsToContainer } from "../../proc.ts";
 import type { Mount } from "../client/methods.ts";
 import { layersOf } from "../spec/image-paths.ts";
@@ -45,6 +48,7 @@ export async function openRunningTree(
     const mounts = parseMountInfo(
       await readFile(`/proc/${pid}/mountinfo`, "utf8"),
       settings?.storagePaths !== undefined,
+      pid,
     );
     // The pid may have been reused.
     return (await belongsToContainer(pid, id)) ? new FileTree(root, mounts) : undefined;
@@ -58,21 +62,27 @@ export async function openRunningTree(
 const ON_NETWORK = "is on a network file system: copy its files with a command in the container";
 const NOT_MOUNTED = "is shared storage, which is mounted only while the container runs";
 
-function parseMountInfo(mountInfo: string, hasStorage: boolean): ReadonlyMap<string, TreeMount> {
-  const rows = mountInfo.split("\n").filter((line) => line !== "");
+function parseMountInfo(mountInfo: string, hasStorage: boolean, pid: number): ReadonlyMap<string, TreeMount> {
   return new Map(
-    rows.map((line) => {
-      const [, , , , point = "", options = ""] = line.split(" ");
-      const path = point.replaceAll(/\\([0-7]{3})/g, (_, code) =>
-        String.fromCharCode(Number.parseInt(code, 8)),
-      );
-      const isRefused = hasStorage && isNetworkType(/ - (\S+)/.exec(line)?.[1] ?? "");
-      return [
-        path,
-        { isReadOnly: options.split(",").includes("ro"), ...(isRefused && { refusal: ON_NETWORK }) },
-      ];
+    mountEntries(mountInfo).map((entry): [string, TreeMount] => {
+      const { point, type, isReadOnly } = entry;
+      if (hasStorage && isNetworkType(type)) return [point, { isReadOnly, refusal: ON_NETWORK }];
+      if (!isShare(entry)) return [point, { isReadOnly }];
+      // An upload enters the mount once for each file.
+      let checked: Promise<void> | undefined;
+      return [point, { isReadOnly, checkResponse: () => (checked ??= checkMountedShare(entry, pid)) }];
     }),
   );
+}
+
+/** Messages name the host's mount point, if there is one. */
+async function checkMountedShare(entry: MountEntry, pid: number): Promise<void> {
+  const share = (await listShares()).find(({ device }) => device === entry.device) ?? entry;
+  await assertResponds({ share, path: `/proc/${pid}/root${entry.point}` }).catch(asFileError);
+}
+
+function asFileError({ message }: Error): never {
+  throw new FileError(409, message);
 }
 
 /** Creates the working directory and the mount points, as a launch would. */
@@ -114,6 +124,7 @@ async function createPath(tree: FileTree, path: string, isFile: boolean): Promis
 
 /** Returns null if the source is gone, or has been replaced with a symlink or another volume. */
 async function openSource(handles: Handles, { source, identity }: LayerMount): Promise<FileHandle | null> {
+  await assertResponds(source).catch(asFileError);
   const handle = await withResolvedPath(source, (path) => handles.open(path)).catch(
     orElse(null, ...PATH_IS_GONE),
   );

@@ -35,7 +35,7 @@ function isOfHost(mount: Mount, { hostPaths }: LaunchPolicy): boolean {
   return mount.kind === "storage" && mount.storage.type === "bind";
 }
 
-/** The file systems below a read-only mount stay writable. */
+/** With an older kernel or runc, the file systems below a read-only mount stay writable. */
 async function isWritable({ source, options }: OciMount): Promise<boolean> {
   if (!options.includes("ro")) return true;
   const dir = await realpath(source).catch(() => source);

@@ -2,6 +2,7 @@
 // with the container.
 
 import { mkdir, open, readdir, rm, stat, writeFile } from "node:fs/promises";
+import { release } from "node:os";
 import { join } from "node:path";
 import type {
   HostMount,
@@ -106,11 +107,19 @@ async function prepareHostMount(
     await stat(path);
     return source;
   };
-  return bind(
-    await withMountSource(policy, source, prepareSource, { creates: isMade }),
-    readOnly,
-    propagation,
-  );
+  // A mount that arrives later keeps the host's flags, so it would be writable.
+  const byDefault = readOnly ? "private" : "slave";
+  const prepared = await withMountSource(policy, source, prepareSource, { creates: isMade });
+  const mount = bind(prepared, readOnly, propagation ?? byDefault);
+  return readOnly && hasRecursiveReadOnly() ? { ...mount, options: [...mount.options, "rro"] } : mount;
+}
+
+/** runc needs mount_setattr(2) for the option `rro`. */
+function hasRecursiveReadOnly(): boolean {
+  const [major = 0, minor = 0] = release()
+    .split(".")
+    .map((part) => Number.parseInt(part, 10));
+  return major > 5 || (major === 5 && minor >= 12);
 }
 
 /** mkdir fails with EEXIST if the source is a file. */
