@@ -28,10 +28,15 @@ export async function detectMachine(workDir: string): Promise<DetectedMachine> {
     hostname: hostname(),
     ip: await defaultAddress(),
     cpus: availableParallelism(),
-    memMb: withoutReserve(Math.floor(totalmem() / BYTES_PER_MB), MEM_RESERVE_MB),
+    memMb: allocatableBytes() / BYTES_PER_MB,
     diskMb: await diskMb(workDir),
     ports: DEFAULT_PORTS,
   };
+}
+
+/** The machine's memory without the reserve for the system. */
+export function allocatableBytes(): number {
+  return withoutReserve(Math.floor(totalmem() / BYTES_PER_MB), MEM_RESERVE_MB) * BYTES_PER_MB;
 }
 
 /** The resources that are advertised when none are configured. */

@@ -147,6 +147,8 @@ export const SESSION_RETENTION_MS = 10_000;
 export const SECRETS_PURGE_MS = 10_000;
 /** How often the limits on each namespace's total memory and processes are adjusted to its containers. */
 export const NAMESPACE_GROUPS_INTERVAL_MS = 2_000;
+/** How often the OOM scores follow the containers' memory usage. */
+export const MEMORY_GUARD_INTERVAL_MS = 1_000;
 /** How often the running tasks are checked for OOM kills. */
 export const OOM_WATCH_INTERVAL_MS = 2_000;
 /** The time between two reports of one task's OOM kills, because each report is written to the log. */

@@ -89,6 +89,8 @@ export interface Runtime {
   resize?(id: ContainerId, pid: number, limits: ContainerLimits): Promise<void>;
   /** Limits the totals of each namespace's containers. Absent if the runtime cannot. */
   readonly namespaceGroups?: NamespaceGroups | undefined;
+  /** Absent if the runtime has no cgroups. */
+  readonly memoryGuard?: MemoryGuard | undefined;
   /** Undefined unless the container is running and has an image of its own. */
   controls?(id: ContainerId): ContainerControls | undefined;
   /** Describes the image that a container was launched from. Absent if the runtime has no images. */
@@ -141,6 +143,17 @@ export interface WantedImage {
   readonly pull: "if-missing" | "always";
 }
 
+/** Prepares for the moment when memory runs out. Both methods must be called periodically. */
+export interface MemoryGuard {
+  /**
+   * Sets the order in which the kernel kills containers, from their requests and their usage.
+   * @param containers the pods, and the containers that are in no pod or other container
+   */
+  rank(containers: ReadonlyMap<ContainerId, ContainerLimits>): Promise<void>;
+  /** Keeps all tasks together out of the system's reserve, except as far as agents offer it. */
+  enforceReserve(offeredBytes: number): Promise<void>;
+}
+
 export interface NamespaceGroups {
   /** Call before a container or a pod is launched, so that it counts toward the group's totals. */
   join(id: ContainerId, current: () => NamespaceGroup): Promise<void>;
@@ -150,8 +163,12 @@ export interface NamespaceGroups {
   usage(): readonly NamespaceGroupUsage[];
 }
 
+export function requestBytesOf({ softMemoryBytes, memoryBytes }: ContainerLimits): number {
+  return softMemoryBytes ?? memoryBytes;
+}
+
 export function requestedBytes({ containers }: Pick<NamespaceGroup, "containers">): number {
-  return [...containers.values()].reduce((sum, each) => sum + (each.softMemoryBytes ?? each.memoryBytes), 0);
+  return [...containers.values()].reduce((sum, each) => sum + requestBytesOf(each), 0);
 }
 
 /** The limit on the memory of all containers in the group, if it has one. */
@@ -418,12 +435,17 @@ export interface ContainerStarted {
 
 export type ContainerPresence = "running" | "elsewhere" | "ended";
 
+/**
+ * Whether the kernel killed one of a container's processes: `true` at its own or its pod's memory limit, "namespace" at the
+ * limit burst, and "machine" if the machine had no more memory for tasks.
+ */
+export type OutOfMemory = boolean | "namespace" | "machine";
+
 export interface ContainerExit {
   readonly id: ContainerId;
   /** Raw wait(2) status: exit code × 256, or the number of the terminating signal. */
   readonly waitStatus: number;
-  /** The kernel killed one of the container's processes for exceeding its memory limit, or its namespace's. */
-  readonly outOfMemory: boolean | "namespace";
+  readonly outOfMemory: OutOfMemory;
   /** Omitted without a memory cgroup, and on cgroup v2 before Linux 5.19. */
   readonly peakMemoryBytes?: number;
   /** A `fork` failed at a limit of processes. It is not checkpointed. */

@@ -2,8 +2,11 @@
 // launching client waits for the exit.
 
 import type { ContainerRecord } from "../checkpoints/records.ts";
+import type { ContainerExit } from "../runtime.ts";
 import { respondToLaunch, respondToWaits } from "../supervisor/waiting-clients.ts";
+import type { AgentState } from "../views/agent-state.ts";
 import type { ContainerOutcome, LifecycleHooks } from "./hooks.ts";
+import { outOfMemory } from "./terminal-statuses.ts";
 
 export const tasklessHooks: LifecycleHooks = {
   onStarted(core, { containerId, pid }) {
@@ -13,7 +16,7 @@ export const tasklessHooks: LifecycleHooks = {
     // Waiting clients were disconnected by the restart and must call again.
   },
   onTerminated(core, container, outcome) {
-    container.exit = toExitRecord(container, outcome);
+    container.exit = toExitRecord(core, container, outcome);
     respondToLaunch(core, container.containerId, {
       status: 400,
       text: container.exit.message ?? "",
@@ -25,6 +28,7 @@ export const tasklessHooks: LifecycleHooks = {
 };
 
 function toExitRecord(
+  state: AgentState,
   container: ContainerRecord,
   outcome: ContainerOutcome,
 ): NonNullable<ContainerRecord["exit"]> {
@@ -32,7 +36,7 @@ function toExitRecord(
     case "exited":
       return {
         waitStatus: outcome.exit.waitStatus,
-        ...(outcome.exit.outOfMemory ? memoryExceeded(container) : {}),
+        ...(outcome.exit.outOfMemory ? memoryExceeded(state, container, outcome.exit) : {}),
       };
     case "not-launched":
       return {
@@ -50,13 +54,7 @@ function toExitRecord(
   }
 }
 
-function memoryExceeded({ spec }: ContainerRecord): {
-  reason: "REASON_CONTAINER_LIMITATION_MEMORY";
-  message: string;
-} {
-  const megabytes = spec.limits.memoryBytes / (1024 * 1024);
-  return {
-    reason: "REASON_CONTAINER_LIMITATION_MEMORY",
-    message: `Memory limit exceeded: the container used more than its ${megabytes} MB`,
-  };
+function memoryExceeded(state: AgentState, container: ContainerRecord, exit: ContainerExit) {
+  const { message = "" } = outOfMemory(state, container, exit);
+  return { reason: "REASON_CONTAINER_LIMITATION_MEMORY", message } as const;
 }

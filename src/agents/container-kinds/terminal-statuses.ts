@@ -48,7 +48,7 @@ export function outOfMemory(
   if (message !== null)
     return { state: "TASK_FAILED", reason: "REASON_CONTAINER_LIMITATION_MEMORY", message };
   const { memoryBytes } = container.limits ?? container.spec.limits;
-  if (memoryBytes === 0) {
+  if (exit.outOfMemory === "machine" || memoryBytes === 0) {
     return {
       state: "TASK_FAILED",
       reason: "REASON_CONTAINER_LIMITATION_MEMORY",

@@ -95,11 +95,11 @@ export function groupOf(state: AgentState, name: string): NamespaceGroup {
 }
 
 /** The containers of a pod, and commands inside a container, are in its cgroup. */
-function isTopLevel({ spec }: ContainerRecord): boolean {
+export function isTopLevel({ spec }: ContainerRecord): boolean {
   return spec.group === undefined && spec.inside === undefined;
 }
 
 /** An executor's requests follow its tasks. `docker update` changes only a task's limits, which its quota does not cover. */
-function requestsOf(container: ContainerRecord): ContainerLimits {
+export function requestsOf(container: ContainerRecord): ContainerLimits {
   return (kindOf(container) === "command" ? undefined : container.limits) ?? container.spec.limits;
 }

@@ -56,6 +56,7 @@ export function createCompositeRuntime(images: Runtime, plain: Runtime): Runtime
     // The runtimes share their cgroups, so either can resize any container.
     resize: async (id, pid, limits) => await plain.resize?.(id, pid, limits),
     namespaceGroups: plain.namespaceGroups,
+    memoryGuard: plain.memoryGuard,
     controls: (id) => images.controls?.(id),
     imageOf: async (id) => (owners.get(id) === images ? await images.imageOf?.(id) : undefined),
     signal: (id, signal) => onAll(candidatesFor(id), (runtime) => runtime.signal(id, signal)),

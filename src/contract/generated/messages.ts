@@ -2134,6 +2134,7 @@ export interface ResourceStatistics {
   readonly mem_kmem_tcp_usage_bytes?: number;
   readonly net_rate_statistics?: ResourceStatisticsRateStatistics;
   readonly net_ephemeral_ports?: ValueRange;
+  readonly mem_working_set_bytes?: number;
 }
 
 export interface ResourceStatisticsRatePercentiles {

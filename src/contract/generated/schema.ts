@@ -1896,6 +1896,7 @@ export const messageRows: Readonly<Record<string, MessageRow>> = {
     ["mem_kmem_tcp_usage_bytes", 53, "optional", "uint64"],
     ["net_rate_statistics", 54, "optional", "ResourceStatisticsRateStatistics"],
     ["net_ephemeral_ports", 55, "optional", "ValueRange"],
+    ["mem_working_set_bytes", 1001, "optional", "uint64"],
   ]],
   ResourceStatisticsRatePercentiles: ["mesos.v1.ResourceStatistics.RatePercentiles", [
     ["min", 1, "optional", "uint64"],

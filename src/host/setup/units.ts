@@ -88,8 +88,7 @@ Delegate=yes
 # Needs systemd 254. With an older version, the agent creates a delegated scope for its tasks.
 DelegateSubgroup=agent
 TasksMax=infinity
-# When memory runs out, the kernel kills tasks first, and the agent keeps running.
-OOMScoreAdjust=-900
+# The agent keeps running when the kernel kills a task.
 OOMPolicy=continue`,
 };
 
@@ -112,6 +111,8 @@ ExecStart=${command} ${daemon} --config ${daemon}.json
 Restart=always
 RestartSec=1
 LimitNOFILE=131072
+# When memory runs out, the kernel kills tasks first.
+OOMScoreAdjust=-900
 ${SETTINGS[daemon]}
 
 [Install]

@@ -8,7 +8,8 @@ import { existsSync, mkdirSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import type { ContainerId } from "../../../kernel/ids.ts";
 import type { Logger } from "../../../kernel/ports.ts";
-import type { ContainerLimits } from "../../runtime.ts";
+import { allocatableBytes } from "../../detect-machine.ts";
+import type { ContainerLimits, ContainerSpec, MemoryGuard } from "../../runtime.ts";
 import {
   controllersIn,
   detectHierarchies,
@@ -22,6 +23,7 @@ import { type Delegation, planDelegation } from "./delegation.ts";
 import { type Hierarchy, parseCgroupMounts } from "./mounts.ts";
 import { type Parents, topLevelDir } from "./namespace-cgroups.ts";
 import { NamespaceParents } from "./namespace-parents.ts";
+import { OomRanking } from "./oom-ranking.ts";
 import {
   type CgroupLocation,
   findPlacement,
@@ -34,6 +36,7 @@ import { resizeCgroup } from "./resize.ts";
 import { appliesToPods, isHardMemoryLimit, settingsFor, updateSettingsFor } from "./settings.ts";
 import { isSafeMemoryLimit } from "./shrinking.ts";
 import { cgroupsOf } from "./statistics.ts";
+import { enforceReserve } from "./system-reserve.ts";
 import { startScope, stopScope } from "./systemd-scope.ts";
 
 /** The agent's part of one hierarchy. */
@@ -61,11 +64,12 @@ export function podDir(parents: Parents, pod: ContainerId): string {
 }
 
 /** Shared by the agent's runtimes. Has no side effects until `start`. */
-export class AgentCgroups {
+export class AgentCgroups implements MemoryGuard {
   readonly namespaces: NamespaceParents = new NamespaceParents(
     () => this.#usable(),
     () => this.prepare(undefined),
   );
+  readonly #ranking = new OomRanking();
   readonly #directory: string;
   readonly #key: string;
   readonly #logger: Logger;
@@ -186,6 +190,25 @@ export class AgentCgroups {
       else await resizeCgroup(dir, found === null ? settings.filter(appliesToPods) : settings);
     }
     return isComplete;
+  }
+
+  /** The oom_score_adj with which a container starts. */
+  oomScoreAdj(spec: ContainerSpec): number {
+    return this.#ranking.scoreAtLaunch(this.#memory(), spec);
+  }
+
+  async rank(containers: ReadonlyMap<ContainerId, ContainerLimits>): Promise<void> {
+    const subtree = this.#memory();
+    if (subtree !== undefined) await this.#ranking.rank(subtree, containers);
+  }
+
+  async enforceReserve(offeredBytes: number): Promise<void> {
+    const subtree = this.#memory();
+    if (subtree !== undefined) await enforceReserve(subtree, offeredBytes, allocatableBytes());
+  }
+
+  #memory(): Subtree | undefined {
+    return this.#usable().find(({ controllers }) => controllers.includes("memory"));
   }
 
   #usable(): readonly Subtree[] {

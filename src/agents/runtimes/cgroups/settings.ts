@@ -17,6 +17,9 @@ export interface Setting {
   readonly optional: boolean;
 }
 
+/** The kernel refuses a weight for an idle cgroup. */
+const NOT_IDLE = optional("cpu.idle", "0");
+
 /**
  * cgroup v1 CPU shares: 1024 per CPU.
  * @param cpuMillis millicores, above 0
@@ -75,7 +78,9 @@ export function updateSettingsFor(
     ? [optional("memory.memsw.limit_in_bytes", "-1"), required("memory.limit_in_bytes", "-1")]
     : [required("memory.max", "max")];
   return [
-    ...(controllers.includes("cpu") ? [...(cpuHard ? [] : cpu), ...cpuSettings(version, limits)] : []),
+    ...(controllers.includes("cpu")
+      ? [NOT_IDLE, ...(cpuHard ? [] : cpu), ...cpuSettings(version, limits)]
+      : []),
     ...(controllers.includes("memory")
       ? [
           ...(softMemoryBytes > 0 ? [] : soft),
@@ -87,17 +92,30 @@ export function updateSettingsFor(
   ];
 }
 
-function cpuSettings(version: 1 | 2, limits: ContainerLimits): Setting[] {
-  const { cpuMillis, cpuHard, cpuQuotaMillis = cpuMillis } = limits;
-  if (cpuMillis <= 0) return [];
+/** The minimum weight is for kernels before 5.15, which lack `cpu.idle`. */
+export function idleSettings(version: 1 | 2): readonly Setting[] {
+  return [NOT_IDLE, weightSetting(version, 1), optional("cpu.idle", "1")];
+}
+
+function weightSetting(version: 1 | 2, cpuMillis: number): Setting {
+  return version === 1
+    ? required("cpu.shares", `${cpuShares(cpuMillis)}`)
+    : required("cpu.weight", `${cpuWeight(cpuMillis)}`);
+}
+
+function cpuSettings(version: 1 | 2, limits: ContainerLimits): readonly Setting[] {
+  const { cpuMillis, cpuHard, cpuQuotaMillis = cpuMillis, revocable } = limits;
+  if (cpuMillis <= 0) return revocable ? idleSettings(version) : [];
+  const weight = revocable ? idleSettings(version) : [weightSetting(version, cpuMillis)];
+  if (!cpuHard) return weight;
   const quota = cpuQuotaUs(cpuQuotaMillis);
-  if (version === 2) {
-    const hard = cpuHard ? [required("cpu.max", `${quota} ${CFS_PERIOD_US}`)] : [];
-    return [required("cpu.weight", `${cpuWeight(cpuMillis)}`), ...hard];
-  }
-  const period = required("cpu.cfs_period_us", `${CFS_PERIOD_US}`);
-  const hard = cpuHard ? [period, required("cpu.cfs_quota_us", `${quota}`)] : [];
-  return [required("cpu.shares", `${cpuShares(cpuMillis)}`), ...hard];
+  return version === 2
+    ? [...weight, required("cpu.max", `${quota} ${CFS_PERIOD_US}`)]
+    : [
+        ...weight,
+        required("cpu.cfs_period_us", `${CFS_PERIOD_US}`),
+        required("cpu.cfs_quota_us", `${quota}`),
+      ];
 }
 
 function memorySettings(version: 1 | 2, limits: ContainerLimits): Setting[] {

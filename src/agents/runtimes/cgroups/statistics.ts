@@ -5,6 +5,7 @@ import type { ResourceStatistics } from "../../../contract/types.ts";
 import type { ContainerId } from "../../../kernel/ids.ts";
 import { ProcessTable } from "../proc.ts";
 import { cgroupPids } from "./cgroups.ts";
+import { memoryValue, workingSetBytes } from "./memory.ts";
 import { type CgroupMount, parseCgroupMounts, parseMembership } from "./mounts.ts";
 import { TEPUI_CGROUP } from "./placement.ts";
 
@@ -13,8 +14,6 @@ export const TICKS_PER_SECOND = 100;
 const US_PER_SECOND = 1_000_000;
 const NS_PER_SECOND = 1_000_000_000;
 const MS_PER_SECOND = 1_000;
-/** Values at or above this mean no limit: cgroup v1 reports the maximum page count in bytes. */
-const UNLIMITED_BYTES = 2 ** 60;
 
 type Statistics = (id: ContainerId, pid: number) => Promise<ResourceStatistics | null>;
 
@@ -158,22 +157,18 @@ async function memoryStatistics(
   const stat = await numbersIn(dir, "memory.stat");
   const statValue = (v1Key: string, v2Key: string) => stat.get(v1Dir === undefined ? v2Key : v1Key);
   const anonymous = statValue("total_rss", "anon");
-  if (anonymous === undefined) {
+  if (dir === undefined || anonymous === undefined) {
     return { mem_rss_bytes: processes.reduce((sum, { rssBytes }) => sum + rssBytes, 0) };
   }
-  const [all, limit, withSwap] = await Promise.all(
-    v1Dir === undefined
-      ? ["memory.current", "memory.max", "memory.swap.current"].map((file) => numberIn(dir, file))
-      : ["memory.usage_in_bytes", "memory.limit_in_bytes", "memory.memsw.usage_in_bytes"].map((file) =>
-          numberIn(dir, file),
-        ),
-  );
+  const version = v1Dir === undefined ? 2 : 1;
+  const withSwap = await numberIn(dir, version === 2 ? "memory.swap.current" : "memory.memsw.usage_in_bytes");
   const files = statValue("total_cache", "file");
   return {
     mem_rss_bytes: anonymous,
     mem_anon_bytes: anonymous,
-    ...ifDefined("mem_total_bytes", all),
-    ...ifDefined("mem_limit_bytes", limit !== undefined && limit < UNLIMITED_BYTES ? limit : undefined),
+    ...ifDefined("mem_total_bytes", memoryValue(version, dir, "usage")),
+    ...ifDefined("mem_working_set_bytes", workingSetBytes(version, dir)),
+    ...ifDefined("mem_limit_bytes", memoryValue(version, dir, "limit")),
     ...(v1Dir === undefined
       ? ifDefined("mem_swap_bytes", withSwap)
       : ifDefined("mem_total_memsw_bytes", withSwap)),

@@ -1,7 +1,8 @@
-// Reads only the CPU time and the memory of a container, for periodic sampling. With cgroups that takes two files, which
+// Reads only the CPU time and the memory of a container, for periodic sampling. With cgroups that takes three files, which
 // are read synchronously: they are in memory, and the thread pool would cost several times as much.
-import { readFileSync } from "node:fs";
 import type { OpenMeter, UsageReading } from "../../usage/sampler.ts";
+import { readText } from "./cgroups.ts";
+import { workingSetBytes } from "./memory.ts";
 import { parseCgroupMounts } from "./mounts.ts";
 import { cgroupsIn, containerStatistics } from "./statistics.ts";
 
@@ -16,30 +17,26 @@ export function createUsageMeters(): OpenMeter {
       const all = await statistics(id, pid);
       if (all === null) return null;
       const { cpus_user_time_secs = 0, cpus_system_time_secs = 0, mem_rss_bytes = 0 } = all;
-      return { cpuSeconds: cpus_user_time_secs + cpus_system_time_secs, memBytes: mem_rss_bytes };
+      return {
+        cpuSeconds: cpus_user_time_secs + cpus_system_time_secs,
+        memBytes: all.mem_working_set_bytes ?? mem_rss_bytes,
+      };
     };
   };
 }
 
-/** Memory is anonymous memory, without the page cache. Returns null if the container lacks one of the controllers. */
+/** Memory is the working set. Returns null if the container lacks one of the controllers. */
 function readCgroups(cgroups: ReadonlyMap<string, string>): UsageReading | null {
   const [unified, cpuacct, memory] = [cgroups.get(""), cgroups.get("cpuacct"), cgroups.get("memory")];
   const cpuSeconds =
     cpuacct === undefined
       ? readNumber(unified, "cpu.stat", /^usage_usec (\d+)/m) / 1e6
       : readNumber(cpuacct, "cpuacct.usage", /^(\d+)/) / 1e9;
-  const memBytes = readNumber(memory ?? unified, "memory.stat", /^(?:total_rss|anon) (\d+)/m);
-  return Number.isNaN(cpuSeconds + memBytes) ? null : { cpuSeconds, memBytes };
+  const dir = memory ?? unified;
+  const memBytes = dir === undefined ? undefined : workingSetBytes(memory === undefined ? 2 : 1, dir);
+  return memBytes === undefined || Number.isNaN(cpuSeconds) ? null : { cpuSeconds, memBytes };
 }
 
 function readNumber(directory: string | undefined, file: string, pattern: RegExp): number {
   return directory === undefined ? Number.NaN : Number(pattern.exec(readText(`${directory}/${file}`))?.[1]);
-}
-
-function readText(path: string): string {
-  try {
-    return readFileSync(path, "utf8");
-  } catch {
-    return "";
-  }
 }

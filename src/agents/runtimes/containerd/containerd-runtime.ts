@@ -4,6 +4,7 @@
 import { constants } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { status } from "@grpc/grpc-js";
+import { isArchivePath } from "../../../contract/container-options/image-reference.ts";
 import { asId, type ContainerId } from "../../../kernel/ids.ts";
 import type { Clock, Logger, Timer } from "../../../kernel/ports.ts";
 import type { ContainerFiles } from "../../files/container-files.ts";
@@ -24,6 +25,7 @@ import {
   type WantedImage,
   type WithoutSlot,
 } from "../../runtime.ts";
+import { assertResponds } from "../../shares/probes.ts";
 import type { AgentCgroups } from "../cgroups/agent-cgroups.ts";
 import { removeEmptyParents } from "../cgroups/cgroups.ts";
 import { containerStatistics } from "../cgroups/statistics.ts";
@@ -71,7 +73,7 @@ import type { RegistrySettings } from "./images/registry/repository.ts";
 import { LayerStore } from "./layers/layer-store.ts";
 import { startWithoutImage } from "./probe.ts";
 import type { LifecycleRecord } from "./records.ts";
-import { openSession, type Session, sharesMemoryLimit } from "./session.ts";
+import { openSession, type Session } from "./session.ts";
 import { killShims, queryShim, runningShims } from "./shim.ts";
 import type { Isolation } from "./spec/isolation.ts";
 import { terminalDir } from "./stdio.ts";
@@ -249,9 +251,9 @@ class ContainerdRuntime implements Runtime {
       onProcessExit: (id: string, exitStatus: number) => state.execs.onExit(id, exitStatus),
       onOutOfMemory: (id: string) => {
         const tracked = state.containers.get(asId<ContainerId>(id));
-        // The OOM event of a pod or a namespace is sent for all its containers. Each container's own cgroup shows
+        // The OOM event of a parent cgroup is sent for all its containers. Each container's own cgroup shows
         // whether it was the victim.
-        if (tracked !== undefined && !sharesMemoryLimit(session, id)) tracked.outOfMemory = true;
+        if (tracked !== undefined) tracked.outOfMemory ||= ranOutOfMemory(session, id);
       },
       onGap: () => this.#reconcile(state, RECONCILE_FIRST_MS),
     };
@@ -468,6 +470,7 @@ class ContainerdRuntime implements Runtime {
 
   pullImage(image: WantedImage, launch: Pick<ContainerSpec, "clusterImages" | "policy">): Promise<void> {
     return this.#guarded(async ({ session }) => {
+      if (isArchivePath(image.name)) await assertResponds(image.name);
       await assertHostPaths(launch.policy);
       await ensureLaunchImage(session.images, launch, image);
     });

@@ -10,7 +10,7 @@ import { assertHostPaths, assertUser } from "../../policy/host-checks.ts";
 import { type ContainerSpec, RuntimeFailure, type TerminalSize, type WithoutSlot } from "../../runtime.ts";
 import { chownContents } from "../../sandboxes/untrusted-tree.ts";
 import { cgroupPids, outOfMemoryKills, peakMemoryIn, readText, removeCgroups } from "../cgroups/cgroups.ts";
-import { outOfMemoryIn } from "../cgroups/namespace-cgroups.ts";
+import { outOfMemoryIn } from "../cgroups/oom-cause.ts";
 import { SETTLE_POLL_MS, SETTLE_ROUNDS } from "../limits.ts";
 import { pause } from "../pause.ts";
 import { sendSignal } from "../proc.ts";
@@ -130,6 +130,8 @@ export async function startContainer(
     const { pid } = await withStdio(session, spec, (stdio) =>
       session.connection.call(createTask, { containerId: spec.id, rootfs: mounts, ...stdio }),
     );
+    // runc sets `cpu.idle` only since version 1.2, and fails on a kernel without it.
+    if (spec.limits.revocable) await session.cgroups.resize(spec.id, pid, spec.limits);
     if (spec.terminal !== undefined) await resizeTerminalOf(session, spec.id, spec.terminal);
     await checkNestedMounts(nested, pid);
     await removePins(pinsDirOf(session, spec.id), true);
@@ -310,8 +312,8 @@ export function countOomKills(session: Session, id: string): number {
 }
 
 /** Whether the container had an OOM kill. Must be called before its task is deleted. */
-export function ranOutOfMemory(session: Session, id: string): boolean | "namespace" {
-  return outOfMemoryIn(cgroupDirsOf(session, id));
+export function ranOutOfMemory(session: Session, id: string): ReturnType<typeof outOfMemoryIn> {
+  return session.cgroups.namespaces.outOfMemory(id) || outOfMemoryIn(cgroupDirsOf(session, id));
 }
 
 /** Must be called before the container's task is deleted. */

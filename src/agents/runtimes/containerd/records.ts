@@ -5,6 +5,7 @@ import { constants } from "node:fs";
 import { mkdir, open, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { asId, type ContainerId } from "../../../kernel/ids.ts";
+import type { OutOfMemory } from "../../runtime.ts";
 
 export type LifecycleRecord =
   /** The container has not started, although containerd may already have resources for it. */
@@ -17,7 +18,7 @@ export type LifecycleRecord =
       readonly stage: "ended";
       readonly pid: number;
       readonly waitStatus: number;
-      readonly outOfMemory: boolean | "namespace";
+      readonly outOfMemory: OutOfMemory;
       readonly peakMemoryBytes?: number;
       readonly isUnseen?: true;
     };

@@ -2,15 +2,13 @@
 
 import { existsSync } from "node:fs";
 import { access } from "node:fs/promises";
-import { dirname, join, relative } from "node:path";
+import { join, relative } from "node:path";
 import { status } from "@grpc/grpc-js";
 import type { ContainerId } from "../../../kernel/ids.ts";
 import type { Logger } from "../../../kernel/ports.ts";
 import type { ImagePeers } from "../../images/local-images.ts";
 import { Quotas } from "../../volumes/quotas.ts";
 import { AgentCgroups, agentKeyOf } from "../cgroups/agent-cgroups.ts";
-import { isNamespaceDir } from "../cgroups/namespace-cgroups.ts";
-import { taskOomScoreAdj } from "../oom-score.ts";
 import { containerCgroup, legacyParent } from "./cgroup-paths.ts";
 import {
   type Connection,
@@ -66,8 +64,6 @@ export interface Session {
   readonly ipcs: Map<string, Promise<PodIpc>>;
   /** The latest deletion of each task that is being deleted. */
   readonly taskDeletions: Map<string, Promise<void>>;
-  /** The containers' oom_score_adj. */
-  readonly oomScoreAdj: number;
 }
 
 /** The IPC resources that a pod's containers share. */
@@ -100,7 +96,6 @@ export async function openSession(options: SessionOptions): Promise<Session> {
     await cgroups.start();
     const limitSwap = canLimitSwap(cgroups);
     options.logger.info("runtime.containerd-connected", { address, version, snapshotter });
-    const oomScoreAdj = taskOomScoreAdj();
     const { directory, isolation } = options;
     const quotas = new Quotas(options.logger);
     const found = {
@@ -109,7 +104,6 @@ export async function openSession(options: SessionOptions): Promise<Session> {
       quotas,
       sockets: new DockerSockets(directory),
       limitSwap,
-      oomScoreAdj,
       podByContainer: new Map(),
       ipcs: new Map(),
       taskDeletions: new Map(),
@@ -128,12 +122,6 @@ export function cgroupDirsOf(
   subtree = cgroups.primary,
 ): readonly string[] {
   return subtree === undefined ? [] : [containerCgroup(subtree, directory, id, podByContainer.get(id))];
-}
-
-export function sharesMemoryLimit(session: Session, id: string): boolean {
-  return (
-    session.podByContainer.has(id) || cgroupDirsOf(session, id).some((dir) => isNamespaceDir(dirname(dir)))
-  );
 }
 
 /** A container's cgroup path, relative to the hierarchy root. */

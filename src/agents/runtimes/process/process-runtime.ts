@@ -15,6 +15,7 @@ import {
   type ContainerSpec,
   type ContainerStarted,
   type ContainerStreams,
+  type MemoryGuard,
   type NamespaceGroups,
   type Runtime,
   RuntimeFailure,
@@ -26,11 +27,10 @@ import { sharesDescriptors, type UsePath, withSandbox } from "../../sandboxes/un
 import { AgentCgroups } from "../cgroups/agent-cgroups.ts";
 import { outOfMemoryKills, peakMemoryIn, removeEmptyCgroups } from "../cgroups/cgroups.ts";
 import { createDelegation, type Delegation } from "../cgroups/delegation.ts";
-import { outOfMemoryIn } from "../cgroups/namespace-cgroups.ts";
+import { outOfMemoryIn } from "../cgroups/oom-cause.ts";
 import { containerStatistics } from "../cgroups/statistics.ts";
 import { diskUsage, inodeUsage } from "../disk-usage.ts";
 import { SETTLE_POLL_MS, SETTLE_ROUNDS, SHIM_RECOVERY_GRACE_MS } from "../limits.ts";
-import { taskOomScoreAdj } from "../oom-score.ts";
 import { pause } from "../pause.ts";
 import {
   belongsToContainer,
@@ -104,7 +104,6 @@ interface RuntimeState {
   readonly tools: Tools;
   readonly records: RecordStore;
   readonly bootId: string;
-  readonly oomScoreAdj: number;
   /** The command line arguments of running processes, read once to find shims by their script path. */
   shims: Promise<ReadonlySet<string>> | undefined;
   readonly handler: (exit: ContainerExit) => void;
@@ -181,7 +180,6 @@ class ProcessRuntime implements Runtime {
       execs,
       shimLauncher,
       shims: undefined,
-      oomScoreAdj: taskOomScoreAdj(),
     };
   }
 
@@ -339,6 +337,10 @@ class ProcessRuntime implements Runtime {
     else await this.#kill(id, this.#processesOf(task));
   }
 
+  get memoryGuard(): MemoryGuard {
+    return this.#cgroups;
+  }
+
   get namespaceGroups(): NamespaceGroups {
     return this.#cgroups.namespaces;
   }
@@ -451,7 +453,7 @@ class ProcessRuntime implements Runtime {
   ): CommandOptions {
     return {
       setsid: state.tools.setsid,
-      oomScoreAdj: state.oomScoreAdj,
+      oomScoreAdj: this.#cgroups.oomScoreAdj(spec),
       rlimitPrefix: rlimitPrefixOf(spec.linux ?? {}, state.tools),
       env: state.tools.env,
       ...(network === undefined ? {} : { network }),
@@ -530,7 +532,7 @@ class ProcessRuntime implements Runtime {
   }
 
   async #report(id: ContainerId, task: Task, state: RuntimeState, exit: ExitStatus): Promise<void> {
-    const outOfMemory = outOfMemoryIn(ownCgroups(task.launch));
+    const outOfMemory = this.#cgroups.namespaces.outOfMemory(id) || outOfMemoryIn(ownCgroups(task.launch));
     const peak = peakMemoryIn(task.launch.cgroups);
     // After a reboot, or on another host, the recorded PIDs belong to other processes.
     if (task.launch.bootId === state.bootId) {

@@ -85,7 +85,7 @@ export async function containerOptions(
     terminal: spec.terminal,
     limitSwap: session.limitSwap,
     cgroupVersion: session.cgroups.primary?.version ?? 1,
-    oomScoreAdj: session.oomScoreAdj,
+    oomScoreAdj: session.cgroups.oomScoreAdj(spec),
   };
   return { ...options, mountedLast: await mountedLast(spec, mountsOf(options)) };
 }
