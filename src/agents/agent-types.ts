@@ -19,6 +19,7 @@ import {
   SANDBOX_RETENTION_MS,
 } from "./limits.ts";
 import type { MasterLinkStatus } from "./master-link.ts";
+import type { OversubscriptionOptions } from "./oversubscription/monitor.ts";
 import type {
   ClusterNetworkLink,
   ContainerLogs,
@@ -82,6 +83,8 @@ export interface AgentOptions {
   readonly backups?: BackupJobs;
   /** If omitted, the agent has the fixed GPUs of its settings. */
   readonly gpus?: GpuHost | undefined;
+  /** If omitted, the agent neither offers revocable resources nor watches their use. */
+  readonly oversubscription?: OversubscriptionOptions | undefined;
   readonly probes: Probes;
   readonly logger: Logger;
   /** `host:port` of every master. Not empty. */

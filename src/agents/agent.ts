@@ -37,7 +37,9 @@ import {
 } from "./limits.ts";
 import { MasterLink } from "./master-link.ts";
 import { recoverNetwork, removeOrphanedNetworks } from "./networks/recovery.ts";
+import { OversubscriptionMonitor } from "./oversubscription/monitor.ts";
 import { denyMemberEntry } from "./policy/launch-policy.ts";
+import { watchMemory } from "./policy/memory-guard.ts";
 import { groupUsage, joinNamespaceGroup, watchNamespaceGroups } from "./policy/namespace-groups.ts";
 import { AgentRejected, listRunningWorkloads } from "./running-workloads.ts";
 import type { ContainerControls, ContainerLimits } from "./runtime.ts";
@@ -96,6 +98,7 @@ class AgentDriver implements Agent {
   readonly #launches: LaunchQueue;
   readonly #launchHealth: LaunchHealth;
   readonly #gpus: GpuInventory | undefined;
+  readonly #oversubscription: OversubscriptionMonitor | undefined;
   readonly #fetches: FetchQueue;
   readonly #checker: Checker;
   readonly #admission: AgentAdmission;
@@ -108,6 +111,7 @@ class AgentDriver implements Agent {
   readonly #lowDisk: LowDiskCollector;
   #finishBatchWait: () => void = () => undefined;
   #stopNamespaceWatch: (() => void) | undefined;
+  #stopMemoryWatch: (() => void) | undefined;
   #stopOomWatch: (() => void) | undefined;
   #exitWaiters: (() => void)[] = [];
   #isRejected = false;
@@ -127,6 +131,13 @@ class AgentDriver implements Agent {
     });
     const onChange = () => this.#enqueueInput({ kind: "tick" });
     this.#gpus = options.gpus && new GpuInventory(this.#core, { ...options, host: options.gpus, onChange });
+    this.#oversubscription =
+      options.oversubscription &&
+      new OversubscriptionMonitor(this.#core, {
+        ...options.oversubscription,
+        clock: options.clock,
+        onInput: (input) => this.#enqueueInput(input),
+      });
     this.#launchHealth = new LaunchHealth(options);
     this.#launches = new LaunchQueue({
       ...options,
@@ -137,6 +148,7 @@ class AgentDriver implements Agent {
       checkGpus: async (spec) => await this.#gpus?.check(spec),
       isRunning: () => this.#phase === "running",
       onInput: (input) => {
+        if (input.kind === "started") this.#oversubscription?.onStarted(input.id);
         if (input.kind === "launch-failed") this.#launchHealth.onLaunchFailed(input.code);
         this.#enqueueInput(input);
       },
@@ -241,8 +253,12 @@ class AgentDriver implements Agent {
     this.#diskWatch.start();
     this.#evictOnDiskPressure();
     this.#lowDisk.start();
+    this.#oversubscription?.start();
     const groups = this.#options.runtime.namespaceGroups;
     this.#stopNamespaceWatch = groups && watchNamespaceGroups(this.#core, groups, this.#options);
+    const guard = this.#options.runtime.memoryGuard;
+    const { resources = [] } = this.#options.settings.info;
+    this.#stopMemoryWatch = guard && watchMemory(this.#core, guard, resources, this.#options);
     this.#stopOomWatch = watchOomKills(this.#core, this.#options, (id, count) =>
       this.#enqueueInput({ kind: "oom-kills", id, count }),
     );
@@ -432,6 +448,7 @@ class AgentDriver implements Agent {
     onDnsConfig?.(frame.names ?? null);
     this.#mover?.onRegistered();
     this.#gpus?.onRegistered();
+    this.#oversubscription?.connect(frame.takesOversubscription ? (report) => this.#link.send(report) : null);
     images?.connect(frame.agentId, (report) => {
       // An older master would send images to an agent that can hold only uploads.
       if (this.#options.runtime.images === undefined ? frame.takesUploads : frame.takesImages)
@@ -543,12 +560,14 @@ class AgentDriver implements Agent {
     this.#gpus?.stop();
     this.#mover?.advance([]);
     this.#stopNamespaceWatch?.();
+    this.#stopMemoryWatch?.();
     this.#stopOomWatch?.();
     this.#timer?.cancel();
     this.#purgeTimer?.cancel();
     this.#diskWatch.stop();
     for (const stop of this.#evictionStops) stop();
     this.#lowDisk.stop();
+    this.#oversubscription?.stop();
     this.#options.logs?.stop();
     this.#options.images?.stop();
     this.#finishBatchWait();

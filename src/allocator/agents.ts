@@ -10,6 +10,7 @@ import {
   scalarOf,
   subtract,
 } from "../placement/resources/resources.ts";
+import { withoutRevocable } from "../placement/resources/revocable.ts";
 import { ensureClient, removeClientIfUnused } from "./clients.ts";
 import { recountBlocked, refreshBlocks } from "./filters/blocking.ts";
 import { clearFiltersOfAgent } from "./filters/filters.ts";
@@ -58,8 +59,8 @@ export function updateAgent(s: AllocatorState, agentId: AgentId, total: Resource
     lost: missing,
   });
   const before = unallocatedOf(agent);
-  subtractQuantities(s.totals, agent.total);
-  addQuantities(s.totals, total);
+  subtractQuantities(s.totals, withoutRevocable(agent.total));
+  addQuantities(s.totals, withoutRevocable(total));
   agent.total = total;
   agent.gpu = scalarOf(total, "gpus") > 0;
   refreshFree(s, agentId, agent, before);
@@ -73,7 +74,7 @@ export function removeAgent(s: AllocatorState, agentId: AgentId): void {
   const before = unallocatedOf(agent);
   for (const [clientNumber, allocated] of [...agent.allocations]) release(s, agent, clientNumber, allocated);
   replaceReservedFree(s, before, NO_RESOURCES);
-  subtractQuantities(s.totals, agent.total);
+  subtractQuantities(s.totals, withoutRevocable(agent.total));
   if (s.withFree.has(agentId)) updateOfferableSums(s, agent.free, NO_RESOURCES);
   s.withFree.delete(agentId);
   s.agents.delete(agentId);

@@ -1,9 +1,11 @@
 // Checks the allocator's invariants by recomputing every derived value and comparing it with the stored one. Used by
 // tests and the simulator; too slow to run after every event.
+
 import { assert } from "../kernel/assert.ts";
 import { type AgentId, compareText, type RoleName } from "../kernel/ids.ts";
 import { traitsOf } from "../placement/resources/metadata.ts";
 import { contains, equal, scalarOf, sum } from "../placement/resources/resources.ts";
+import { withoutRevocable } from "../placement/resources/revocable.ts";
 import { emptyCapabilityCounts, updateCapabilityCounts } from "./capabilities.ts";
 import { isBlocking, isContender, offerableTo } from "./filters/blocking.ts";
 import { WEIGHT_MILLIS_DEFAULT } from "./limits.ts";
@@ -78,7 +80,7 @@ function checkQuantities(s: AllocatorState): void {
   const reserved = new Map<string, Quantities>();
   const revocable = new Map<string, Quantities>();
   for (const agent of s.agents.values()) {
-    addQuantities(totals, agent.total);
+    addQuantities(totals, withoutRevocable(agent.total));
     const seen = new Set<string>();
     for (const resource of unallocatedOf(agent)) {
       const { reservedTo } = traitsOf(resource.meta);

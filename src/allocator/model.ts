@@ -16,7 +16,7 @@ export interface AllocatorState {
   nextClient: ClientNumber;
   /** Roles that have a quota. */
   quotas: Map<RoleName, true>;
-  /** The scalar totals of all agents, including inactive ones, in thousandths by resource name. */
+  /** The non-revocable scalar totals of all agents, including inactive ones, in thousandths by resource name. */
   totals: Map<string, number>;
   /** The active agents that have free resources. */
   withFree: Map<AgentId, true>;

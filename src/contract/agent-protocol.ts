@@ -4,6 +4,7 @@
 // unchanged.
 
 import type { WorkloadPolicy } from "../access/workload-policy.ts";
+import type { Oversubscription } from "../kernel/agents/oversubscription.ts";
 import type { EncodedMessage } from "../kernel/encoded-message.ts";
 import type { TaskScope } from "../kernel/namespaced-names.ts";
 import type { CopyVolumesFrame, MoveReportFrame } from "../kernel/volumes/moves.ts";
@@ -87,6 +88,8 @@ export type FromAgent =
       readonly usableGpus?: number;
       readonly namespaceUsage?: readonly NamespaceAgentUsage[];
     }
+  /** Sent after each registration, at each change, and periodically. A full registration turns it off until then. */
+  | ({ readonly kind: "oversubscription" } & Oversubscription)
   | UsageReport
   | BackupResultFrame
   | MoveReportFrame
@@ -245,6 +248,8 @@ export type ToAgent =
       readonly takesUploads?: boolean;
       /** The master supports `usage-index` and `usage-result` frames. */
       readonly takesUsage?: boolean;
+      /** The master accepts the `oversubscription` frame. */
+      readonly takesOversubscription?: true;
       /** The master supports `retained` frames. */
       readonly takesRetained?: boolean;
     }

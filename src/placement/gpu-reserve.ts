@@ -1,6 +1,7 @@
 // An agent keeps some CPUs and memory for each of its free GPUs, which would be useless without them. The masters state
 // this reserve in an attribute of every offer from an agent with GPUs, and frameworks keep tasks without GPUs out of it.
 import { type Resources, scalarOf, without } from "./resources/resources.ts";
+import { regularScalarOf } from "./resources/revocable.ts";
 
 export const GPU_RESERVE_ATTRIBUTE = "tepui.gpu-reserve";
 
@@ -25,7 +26,7 @@ const PER_GPU_MAX: CpusAndMemory = { cpus: 4_000, mem: 32_768_000 };
 export function reservePerGpu(total: Resources): CpusAndMemory {
   const halves = 2 * Math.max(1, gpusIn(total));
   const part = (name: keyof CpusAndMemory) =>
-    Math.min(PER_GPU_MAX[name], Math.floor(scalarOf(total, name) / halves));
+    Math.min(PER_GPU_MAX[name], Math.floor(regularScalarOf(total, name) / halves));
   return { cpus: part("cpus"), mem: part("mem") };
 }
 

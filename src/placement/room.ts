@@ -18,6 +18,7 @@ import {
   unreserved,
   without,
 } from "./resources/resources.ts";
+import { regularScalarOf } from "./resources/revocable.ts";
 
 export type RoomNeeds = Pick<
   Needs,
@@ -56,8 +57,8 @@ export function checkRoom(needs: RoomNeeds, room: Resources, reserve?: GpuReserv
   if (reserve === undefined || !avoidsGpus(needs)) return null;
   // A task that takes none of a resource cannot make its shortage worse.
   const left = (name: string) => {
-    const taken = scalarOf(needs.resources, name);
-    return taken === 0 ? Number.POSITIVE_INFINITY : scalarOf(room, name) - taken;
+    const taken = regularScalarOf(needs.resources, name);
+    return taken === 0 ? Number.POSITIVE_INFINITY : regularScalarOf(room, name) - taken;
   };
   return strandsGpus(reserve, { cpus: left("cpus"), mem: left("mem"), gpus: scalarOf(room, "gpus") })
     ? { kind: "gpu-reserve" }

@@ -94,6 +94,7 @@ export type TerminationCause =
   /** Too many health checks have failed. */
   | "unhealthy"
   | "disk-limit"
+  | "revoked"
   | "parent-gone"
   | "group-failed"
   | "executor-shutdown"
@@ -157,6 +158,8 @@ export interface ContainerRecord {
   volumes?: readonly string[];
   /** Why the agent stops the container for its disk usage, unless it has exceeded its own allocation. */
   eviction?: string;
+  /** The shortage for which this revocable container is evicted. */
+  revokedFor?: "cpu" | "memory";
   /** The last signal that a user has sent, as with `docker kill`. */
   userSignal?: number;
   /** The OOM kills that its task has survived, as last reported. */

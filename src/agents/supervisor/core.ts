@@ -4,6 +4,7 @@
 import type { DrainRequest } from "../../contract/agent-protocol.ts";
 import type { AgentInfo, ExecutorEvent, FrameworkInfo, Resource } from "../../contract/types.ts";
 import type { NamespacePolicy } from "../../contract/workload-policy/violation.ts";
+import type { Oversubscription } from "../../kernel/agents/oversubscription.ts";
 import { assertDefined } from "../../kernel/assert.ts";
 import { asId, type ContainerId } from "../../kernel/ids.ts";
 import type { Logger, Random } from "../../kernel/ports.ts";
@@ -98,6 +99,8 @@ export interface Core {
   /** Only the GPUs in `info` change. */
   settings: SupervisorSettings;
   readonly gpus: GpuState;
+  /** Not checkpointed. Omitted if it is turned off. */
+  oversubscription?: Oversubscription;
   readonly random: Random;
   readonly logger: Logger;
   now: ClockReading;

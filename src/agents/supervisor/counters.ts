@@ -6,6 +6,8 @@ export interface AgentCounters {
   readonly messages: ValidityCounts;
   /** Containers that failed to launch. */
   launchFailures: number;
+  /** Of revocable containers. */
+  evictions: number;
 }
 
 interface ValidityCounts {
@@ -18,5 +20,6 @@ export function createCounters(): AgentCounters {
     statusUpdates: { valid: 0, invalid: 0 },
     messages: { valid: 0, invalid: 0 },
     launchFailures: 0,
+    evictions: 0,
   };
 }

@@ -59,6 +59,7 @@ export type Input =
   | { readonly kind: "disk-exceeded"; readonly id: ContainerId; readonly reason?: string }
   /** A task of a custom executor has filled one of its own volumes. */
   | { readonly kind: "task-disk-exceeded"; readonly taskKey: string; readonly reason: string }
+  | { readonly kind: "revoke"; readonly id: ContainerId; readonly shortage: "cpu" | "memory" }
   /** Sent after an agent restart. `pid` is null if the runtime does not know the container. */
   | {
       readonly kind: "recovered";

@@ -4,6 +4,7 @@ import type { ContainerId } from "../../kernel/ids.ts";
 import { type ContainerRecord, executorKey, isTerminal, kindOf } from "../checkpoints/records.ts";
 import type { ContainerOutcome } from "../container-kinds/hooks.ts";
 import { hooksFor } from "../container-kinds/kinds.ts";
+import { evictRevocable } from "../oversubscription/eviction.ts";
 import type { ContainerExit, ContainerImage, RuntimeFailureCode } from "../runtime.ts";
 import { releaseVolumes } from "../volumes/volumes.ts";
 import {
@@ -110,6 +111,7 @@ export function onExited(core: Core, exit: ContainerExit): void {
     emitEffect(core, { do: "remove-container", id: exit.id, hasNetwork: true });
     return;
   }
+  if (exit.outOfMemory === "machine") evictRevocable(core, exit.id, "memory");
   if (container.phase === "launching") core.earlyExits.set(exit.id, exit);
   else if (container.phase === "running") finalizeContainer(core, container, toOutcome(container, exit));
 }

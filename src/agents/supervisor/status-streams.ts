@@ -8,6 +8,7 @@ import {
   TERMINAL_STATE_REPORT_MS,
   UPDATES_PENDING_MAX,
 } from "../limits.ts";
+import { withRevocation } from "../oversubscription/containers.ts";
 import { withStatus } from "../views/tasks.ts";
 import { releaseVolumes } from "../volumes/volumes.ts";
 import { type Core, containerOf, emitEffect, forgetTask, saveTask } from "./core.ts";
@@ -16,7 +17,8 @@ import { toHex, withDrainingReason, withKillCause, withMoveReason } from "./stat
 
 /** Appends an update. Returns false if it was dropped because the task is terminal or its queue is full. */
 export function enqueueStatus(core: Core, task: TaskRecord, update: TaskStatus): boolean {
-  const status = withDrainingReason(core, task, withMoveReason(task, withKillCause(core, task, update)));
+  const explained = withKillCause(core, task, withRevocation(core, task, update));
+  const status = withDrainingReason(core, task, withMoveReason(task, explained));
   const isFull = task.updates.length >= UPDATES_PENDING_MAX && !isTerminal(status.state);
   const isAccepted = !isTerminal(task.state) && !isFull;
   core.counters.statusUpdates[isAccepted ? "valid" : "invalid"] += 1;

@@ -15,6 +15,7 @@ import { extendTask } from "../container-kinds/command.ts";
 import { handleGpuCall } from "../gpus/withdrawals.ts";
 import { SANDBOX_SWEEP_MS, SANDBOXES_RETAINED_MAX } from "../limits.ts";
 import { networkJoined } from "../networks/recovery.ts";
+import { evictRevocable } from "../oversubscription/eviction.ts";
 import { replacePolicies, setPolicy } from "../policy/policies.ts";
 import { checkMoves } from "../volumes/moves/local-moves.ts";
 import { infoWithFormerIds, reportRetained } from "../volumes/retained.ts";
@@ -125,6 +126,9 @@ function dispatch(core: Core, input: Input): void {
       return;
     case "task-disk-exceeded":
       onTaskDiskExceeded(core, input.taskKey, input.reason);
+      return;
+    case "revoke":
+      evictRevocable(core, input.id, input.shortage);
       return;
     case "exited":
       onExited(core, input.exit);

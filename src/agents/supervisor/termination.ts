@@ -162,10 +162,10 @@ export function killNow(core: Core, container: ContainerRecord): void {
   core.deadlines.set(killDeadline(container), core.now.monotonicMs + SIGKILL_REPEAT_MS);
 }
 
-/** Sends TASK_KILLING to frameworks with that capability, except when a time or disk limit caused the kill. */
+/** Sends TASK_KILLING to frameworks with that capability, except when a limit or an eviction caused the kill. */
 function sendTaskKilling(core: Core, container: ContainerRecord): void {
   const { executor, ending } = container;
-  if (executor !== null || ending?.cause === "completion-time" || ending?.cause === "disk-limit") return;
+  if (executor !== null || ["completion-time", "disk-limit", "revoked"].includes(ending?.cause ?? "")) return;
   if (!hasCapability(core, container.frameworkId, "TASK_KILLING_STATE")) return;
   for (const task of tasksIn(core, container.containerId)) {
     enqueueStatus(core, task, commandStatus(core, task, container, { state: "TASK_KILLING" }));

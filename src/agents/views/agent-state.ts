@@ -13,6 +13,7 @@ export type AgentState = Readonly<
     | "containersOf"
     | "drain"
     | "drainSinceMs"
+    | "oversubscription"
     | "frameworks"
     | "history"
     | "policies"

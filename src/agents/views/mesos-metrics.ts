@@ -31,12 +31,11 @@ export function mesosMetrics(
   return Object.entries(metrics).sort(([a], [b]) => (a < b ? -1 : 1));
 }
 
-/** Metrics for features that this agent lacks: preemption and resource providers. */
+/** Metrics for resource providers, which this agent lacks. */
 const ALWAYS_ZERO = [
   "resource_provider_manager/events/disconnect",
   "resource_provider_manager/events/subscribe",
   "resource_provider_manager/subscribed",
-  "slave/executors_preempted",
   // An agent that cannot recover its checkpoints does not start.
   "slave/recovery_errors",
 ] as const;
@@ -44,6 +43,7 @@ const ALWAYS_ZERO = [
 function counterMetrics({ counters }: AgentState): Readonly<Record<string, number>> {
   const { statusUpdates, messages, launchFailures } = counters;
   return {
+    "slave/executors_preempted": counters.evictions,
     "slave/container_launch_errors": launchFailures,
     "slave/valid_status_updates": statusUpdates.valid,
     "slave/invalid_status_updates": statusUpdates.invalid,
@@ -52,20 +52,26 @@ function counterMetrics({ counters }: AgentState): Readonly<Record<string, numbe
   };
 }
 
-/** The agent has no revocable resources. */
 function resourceGauges(agentState: AgentState): Readonly<Record<string, number>> {
+  const { settings, oversubscription } = agentState;
   const used = usedResources(agentState);
-  const gauges = SCALARS.flatMap((name) => {
-    const total = sumScalar(agentState.settings.info.resources ?? [], name);
-    const allocated = sumScalar(used, name);
-    return [
-      [`slave/${name}_total`, total],
-      [`slave/${name}_used`, allocated],
-      [`slave/${name}_percent`, total === 0 ? 0 : allocated / total],
-      ...["total", "used", "percent"].map((suffix) => [`slave/${name}_revocable_${suffix}`, 0]),
-    ];
-  });
+  const regular = used.filter((each) => each.revocable === undefined);
+  const revocable = used.filter((each) => each.revocable !== undefined);
+  const { cpuMillis = 0, memoryMb = 0 } = oversubscription?.gate === "open" ? oversubscription : {};
+  const offered = { cpus: cpuMillis / 1_000, mem: memoryMb, gpus: 0, disk: 0 };
+  const gauges = SCALARS.flatMap((name) => [
+    ...usageGauges(name, sumScalar(settings.info.resources ?? [], name), sumScalar(regular, name)),
+    ...usageGauges(`${name}_revocable`, offered[name], sumScalar(revocable, name)),
+  ]);
   return Object.fromEntries(gauges);
+}
+
+function usageGauges(name: string, total: number, used: number): readonly (readonly [string, number])[] {
+  return [
+    [`slave/${name}_total`, total],
+    [`slave/${name}_used`, used],
+    [`slave/${name}_percent`, total === 0 ? 0 : used / total],
+  ];
 }
 
 /** Task counts by state name without the prefix, such as `running`. */

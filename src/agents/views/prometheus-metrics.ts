@@ -62,7 +62,7 @@ export function agentMetrics(
 }
 
 function resourceMetrics(agentState: AgentState): readonly MetricFamily[] {
-  const used = usedResources(agentState);
+  const used = usedResources(agentState).filter(({ revocable }) => revocable === undefined);
   const total = agentState.settings.info.resources ?? [];
   return UNITS.map(([scalar, name, unit]) =>
     gauge(`tepui_agent_${name}`, "The agent's total amount of the resource, and the amount that tasks use.", [

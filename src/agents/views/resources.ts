@@ -7,7 +7,8 @@ const ALWAYS_INCLUDED = ["disk", "mem", "gpus", "cpus"] as const;
 /** Amounts are exact to three decimals. */
 const PRECISION = 1_000;
 
-export function renderResources(resources: readonly Resource[]): Json {
+export function renderResources(all: readonly Resource[]): Json {
+  const resources = all.map((each) => (each.revocable ? { ...each, name: `${each.name}_revocable` } : each));
   const names = new Set([...ALWAYS_INCLUDED, ...resources.map(({ name }) => name)]);
   return Object.fromEntries([...names].map((name) => [name, renderAmount(resources, name)]));
 }

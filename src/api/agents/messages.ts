@@ -14,6 +14,7 @@ import { messageTypes } from "../../contract/message-types.ts";
 import type { ExecutorInfo, FrameworkInfo, KillPolicy } from "../../contract/types.ts";
 import { enumNumbers } from "../../contract/types.ts";
 import { isUsageReport } from "../../contract/usage/frames.ts";
+import { GATES } from "../../kernel/agents/oversubscription.ts";
 import { isMessageObject } from "../../kernel/is-object.ts";
 import { MOVE_FAILURE_CHARACTERS_MAX } from "../../kernel/volumes/moves.ts";
 import type { AgentMessage } from "../../state/effects.ts";
@@ -185,12 +186,19 @@ function isFromAgent(
       return Array.isArray(value.volumes) && value.volumes.every(isRetainedVolume);
     case "inventory":
       return value.item === null || isMessageObject(value.item);
+    case "oversubscription":
+      return isOversubscription(value);
     case "pong":
     case "unregister":
       return true;
     default:
       return false;
   }
+}
+
+function isOversubscription({ gate, cpuMillis, memoryMb }: PlainObject): boolean {
+  const isAmount = (value: unknown) => Number.isSafeInteger(value) && Number(value) >= 0;
+  return GATES.some((each) => each === gate) && isAmount(cpuMillis) && isAmount(memoryMb);
 }
 
 function isRetainedVolume(value: unknown): boolean {

@@ -605,6 +605,7 @@ export class AgentSessions {
       ...(names === undefined ? {} : { names: names() }),
       ...(this.images === undefined ? {} : { takesImages: true, takesUploads: true }),
       ...(this.usage === undefined ? {} : { takesUsage: true }),
+      takesOversubscription: true,
       ...this.changedMasters(session),
       takesRetained: true,
       ...(session.takesPolicies && policies.length > 0 ? { policies } : {}),

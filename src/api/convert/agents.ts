@@ -64,6 +64,10 @@ export function reportCommand(frame: AgentReport, agentId: AgentId, now: Millis)
       return { kind: "unregister-agent", agentId };
     case "network-status":
       return { kind: "report-network", agentId, report: frame.status };
+    case "oversubscription": {
+      const { cpuMillis, memoryMb, gate } = frame;
+      return { kind: "report-oversubscription", agentId, oversubscription: { cpuMillis, memoryMb, gate } };
+    }
     case "move-report":
       return { kind: "report-move", agentId, moveId: frame.moveId, report: frame.report };
     case "retained":

@@ -19,7 +19,7 @@ import type {
 } from "../../contract/types.ts";
 import { formatAddress } from "../../kernel/address.ts";
 import type { AgentId, FrameworkId, TaskId } from "../../kernel/ids.ts";
-import { agentTotal } from "../../state/agent-resources.ts";
+import { allocatableTotal } from "../../state/agent-resources.ts";
 import type { FrameworkView, TaskView } from "../../state/effects.ts";
 import { isOfferable } from "../../state/evolve/availability.ts";
 import type {
@@ -67,7 +67,7 @@ export function agentView(agent: Agent, usage: Usage | null): AgentView {
     pid: agentPid(spec),
     registered_time: timeInfo(agent.registeredAt),
     ...(agent.reregisteredAt === null ? {} : { reregistered_time: timeInfo(agent.reregisteredAt) }),
-    total_resources: resourcesToWire(agentTotal(agent), "both", null),
+    total_resources: resourcesToWire(allocatableTotal(agent), "both", null),
     ...(usage === null
       ? {}
       : {

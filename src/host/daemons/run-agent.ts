@@ -3,6 +3,7 @@
 
 import { chmod, mkdir } from "node:fs/promises";
 import type { IncomingMessage } from "node:http";
+import { freemem } from "node:os";
 import { join, resolve } from "node:path";
 import { type Agent, createAgent } from "../../agents/agent.ts";
 import type { AgentOptions, AgentStatus } from "../../agents/agent-types.ts";
@@ -20,6 +21,7 @@ import { monitorFirewall } from "../../agents/networks/firewall-monitor.ts";
 import { interfaceOf } from "../../agents/networks/host-interfaces.ts";
 import { HostResolver } from "../../agents/networks/host-resolver.ts";
 import { createNetworks, type NetworkSettings } from "../../agents/networks/networks.ts";
+import type { RevocablePercent } from "../../agents/oversubscription/monitor.ts";
 import type { Runtime } from "../../agents/runtime.ts";
 import { AgentCgroups } from "../../agents/runtimes/cgroups/agent-cgroups.ts";
 import { createUsageMeters } from "../../agents/runtimes/cgroups/usage-meter.ts";
@@ -102,6 +104,8 @@ export interface AgentConfig {
   readonly logRotation?: LogRotation;
   /** See `--gc-disk-headroom`; none if omitted. */
   readonly gcDiskHeadroom?: number;
+  /** See `--oversubscription`; off if omitted. */
+  readonly oversubscription?: RevocablePercent | undefined;
   /** The machine's fault domain, if any. */
   readonly domain?: FaultDomain | null;
   readonly tls: ApiTls;
@@ -355,6 +359,11 @@ function buildAgent(
       logger: config.logger,
       openMeter: createUsageMeters(),
     }),
+    oversubscription: {
+      percent: config.oversubscription,
+      openMeter: createUsageMeters(),
+      availableMb: () => freemem() / 2 ** 20,
+    },
     backups: new BackupJobs({
       host: createBackupHost(workDirectory, nodeClock, config.logger),
       clock: nodeClock,

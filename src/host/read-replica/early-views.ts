@@ -28,8 +28,7 @@ function overview(master: Master): object {
 
 export function totalsOf({ frameworks }: ClusterState, { agents, tasks }: ClusterCounts): Totals {
   const { active, deactivated, disconnected, unreachable } = agents.kinds;
-  const totalOf = (name: Scalar) =>
-    (agents.totals.nonRevocable[name] + agents.totals.revocable[name]) / 1_000;
+  const totalOf = (name: Scalar) => agents.totals.nonRevocable[name] / 1_000;
   const byState = { ...tasks.live };
   // The counts do not tell TASK_UNREACHABLE from TASK_LOST.
   for (const { unreachableTasks } of frameworks.values())

@@ -1,5 +1,7 @@
 // Counts agents by state, their total resources, and registrations and removals.
+
 import type { AgentId } from "../../kernel/ids.ts";
+import { revocableTotal } from "../../state/agent-resources.ts";
 import type { AgentRemoved, Event } from "../../state/events.ts";
 import type { Agent, ClusterState } from "../../state/model.ts";
 import { ScalarSums } from "./scalar-sums.ts";
@@ -95,7 +97,9 @@ export class AgentCounts {
   #count(agent: Agent, delta: 1 | -1): void {
     const kind = kindOf(agent);
     this.kinds[kind] += delta;
-    if (kind !== "unreachable") this.totals.add(agent.spec.resources, delta);
+    if (kind === "unreachable") return;
+    this.totals.add(agent.spec.resources, delta);
+    if (agent.oversubscription?.gate === "open") this.totals.add(revocableTotal(agent), delta);
   }
 }
 
@@ -125,6 +129,7 @@ function changesAgent(event: Event): event is Extract<Event, { readonly agentId:
     case "AgentReactivated":
     case "AgentDrainStarted":
     case "AgentDrained":
+    case "OversubscriptionChanged":
       return true;
     default:
       return false;

@@ -55,11 +55,13 @@ export function agentRegistered(
 export function agentReregistered(state: ClusterState, event: AgentReregistered, wall: WallMillis): void {
   const agent = agentOf(state, event.agentId);
   removeLostExecutors(state, agent, event.lostExecutors);
-  const before = agentTotal(agent);
+  const before = allocatableTotal(agent);
+  // The agent may have restarted without the setting. Otherwise it reports its gate again.
+  if (agent.oversubscription !== undefined) delete agent.oversubscription;
   if (agent.refusedImages && !hasSameEmulators(agent.spec, event.spec)) agent.refusedImages = [];
   agent.spec = event.spec;
   invalidateArchitectures(state);
-  if (!equal(before, agentTotal(agent))) updateAgent(state.allocator, agent.id, allocatableTotal(agent));
+  if (!equal(before, agentTotal(agent))) updateAgent(state.allocator, agent.id, agentTotal(agent));
   if (event.attributesChanged === true) clearFiltersOfAgent(state.allocator, agent.id);
   agentResumed(state, event, wall);
   setAgentRemote(state.allocator, agent.id, isRemote(state, event.spec));

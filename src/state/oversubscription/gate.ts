@@ -1,5 +1,5 @@
 // Records that an agent's gate has opened or closed, and adds or removes its revocable resources in the allocator.
-import { formatResources, updateAgent } from "../../allocator/index.ts";
+import { formatResources, scalarOf, updateAgent } from "../../allocator/index.ts";
 import { isSameOversubscription } from "../../kernel/agents/oversubscription.ts";
 import { isRevocable } from "../../placement/resources/revocable.ts";
 import { allocatableTotal, revocableTotal } from "../agent-resources.ts";
@@ -12,12 +12,16 @@ import type { ClusterState } from "../model.ts";
 import type { OversubscriptionChanged, ReportOversubscription } from "./types.ts";
 
 /** Agents repeat their reports, so one that cannot be recorded yet is ignored. */
-export function changesOversubscription(state: ClusterState, report: ReportOversubscription): boolean {
+function changesOversubscription(state: ClusterState, report: ReportOversubscription): boolean {
   const agent = state.agents.get(report.agentId);
   return (
     state.format >= OVERSUBSCRIPTION_SINCE &&
     agent?.connection.kind === "connected" &&
-    !isSameOversubscription(agent.oversubscription, report.oversubscription)
+    !isSameOversubscription(agent.oversubscription, report.oversubscription) &&
+    // This bound keeps the allocator's sums within safe integers.
+    revocableTotal(report).every(
+      (each) => scalarOf([each], each.name) <= scalarOf(agent.spec.resources, each.name),
+    )
   );
 }
 

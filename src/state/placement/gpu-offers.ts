@@ -4,12 +4,12 @@ import {
   ConstraintCache,
   contains,
   type Resources,
-  scalarOf,
   sum,
   without,
 } from "../../allocator/index.ts";
 import type { AgentId, FrameworkId } from "../../kernel/ids.ts";
 import { type GpuReserve, gpusIn, reservePerGpu, withoutGpuReserve } from "../../placement/gpu-reserve.ts";
+import { regularScalarOf } from "../../placement/resources/revocable.ts";
 import { agentOf, frameworkOf } from "../lookups.ts";
 import type { ClusterState, Offer } from "../model.ts";
 import { DemandFit } from "../scheduling/demand/fit.ts";
@@ -44,7 +44,7 @@ export class GpuReserves {
     const perGpu = reservePerGpu(agent.total);
     const free = without(agent.free, this.#heldWithoutGpus(offer.agentId));
     const rest = (name: "cpus" | "mem") =>
-      others * perGpu[name] - (offer.optimistic === true ? 0 : scalarOf(free, name));
+      others * perGpu[name] - (offer.optimistic === true ? 0 : regularScalarOf(free, name));
     return { perGpu, rest: { cpus: rest("cpus"), mem: rest("mem") } };
   }
 
@@ -73,7 +73,7 @@ export class GpuReserves {
   #isNeeded({ frameworkId, role, agentId, resources }: Offer, agent: AgentEntry): boolean {
     const spare = withoutGpuReserve(agent.total, agent.total);
     const exceeds = (demand: Demand, limit: Resources) =>
-      ["cpus", "mem"].some((name) => scalarOf(demand.resources, name) > scalarOf(limit, name));
+      ["cpus", "mem"].some((name) => regularScalarOf(demand.resources, name) > regularScalarOf(limit, name));
     return (this.#state.preemption.statements.get(frameworkId)?.demands ?? []).some((demand) => {
       if (demand.role !== role || gpusIn(demand.resources) > 0) return false;
       if (!exceeds(demand, spare) || exceeds(demand, resources)) return false;

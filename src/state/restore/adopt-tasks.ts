@@ -1,6 +1,8 @@
 // Brings the log up to date with an agent's frameworks, executors and tasks.
+
 import { availableOn, containsWhole, type Resources, withoutExclusive } from "../../allocator/index.ts";
 import { asId, type StreamId } from "../../kernel/ids.ts";
+import { withoutRevocable } from "../../placement/resources/revocable.ts";
 import type { Event, ExecutorRef, TaskRef } from "../events.ts";
 import { FRAMEWORKS_MAX, TASKS_AT_ONCE_MAX, TASKS_PER_FRAMEWORK_MAX } from "../limits.ts";
 import { after, findExecutor, findTask, frameworkOf } from "../lookups.ts";
@@ -112,12 +114,12 @@ export function adoptExecutor(adoption: Adoption, executor: ReportedExecutor): r
     : [{ kind: "ExecutorAdopted", ...executor, agentId: agent.id, resources }];
 }
 
-/** Returns the parts as the agent's total spells them, or null unless all of them are free. */
+/** Returns the parts as the agent's total spells them, or null unless all of their regular resources are free. */
 function findFree({ state, agent }: Adoption, parts: readonly Resources[]): readonly Resources[] | null {
   const available = availableOn(state.allocator, agent.id);
   const known = parts.map((part) => withKnownVolumes(part, available));
   let free = available;
-  for (const part of known) {
+  for (const part of known.map(withoutRevocable)) {
     if (!containsWhole(free, part)) return null;
     free = withoutExclusive(free, part);
   }

@@ -457,7 +457,15 @@ function share(model: ReferenceModel, path: string, framework: number | null): F
   let largest: Fraction = [0n, 1n];
   const counted = countedOnce(allocations);
   for (const name of ["cpus", "mem", "gpus", "disk"].filter((item) => !model.excluded.includes(item))) {
-    const total = [...model.agents.values()].reduce((all, agent) => all + scalarOf(agent.total, name), 0);
+    const total = [...model.agents.values()].reduce(
+      (all, agent) =>
+        all +
+        scalarOf(
+          agent.total.filter(({ meta }) => !parseMeta(meta).revocable),
+          name,
+        ),
+      0,
+    );
     const held = sum(counted.filter((entry) => entry.name === name));
     const fraction: Fraction = [BigInt(held), BigInt(total)];
     if (total > 0 && compare(fraction, largest) > 0) largest = fraction;

@@ -18,7 +18,8 @@ import { killLabels, labeledKill } from "../../../kernel/declarations/kill-cause
 import { taskEndOf } from "../../../kernel/declarations/launch-failure.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
 import { add, NO_RESOURCES, type Resources, scalarOf } from "../../../placement/resources/resources.ts";
-import { agentTotal } from "../../../state/agent-resources.ts";
+import { isRevocable } from "../../../placement/resources/revocable.ts";
+import { allocatableTotal } from "../../../state/agent-resources.ts";
 import { isOfferable } from "../../../state/evolve/availability.ts";
 import type { Agent, Executor, Framework, Offer, Task } from "../../../state/model.ts";
 import { constraintsToWire } from "../../convert/constraints.ts";
@@ -43,7 +44,7 @@ function drainFields(agent: Agent): Json {
 
 export function agentJson(agent: Agent, usage: Usage): Json {
   const { id, spec, registeredAt, reregisteredAt } = agent;
-  const total = agentTotal(agent);
+  const total = allocatableTotal(agent);
   const { domain } = passThroughAgentFields(spec);
   return {
     id,
@@ -69,7 +70,7 @@ export function agentJson(agent: Agent, usage: Usage): Json {
 
 /** Adds the `_full` resource lists that `/slaves` includes. */
 export function fullAgentJson(agent: Agent, usage: Usage): Json {
-  const total = agentTotal(agent);
+  const total = allocatableTotal(agent);
   const unreserved = total.filter((each) => reservationRole(each) === null);
   const reserved = Object.entries(reservedBy(total)).map(([role, roleResources]) => [
     role,
@@ -211,14 +212,18 @@ export function offerJson({ id, frameworkId, agentId, role, resources }: Offer):
 const STANDARD_RESOURCES = ["disk", "mem", "gpus", "cpus"] as const;
 
 /** Returns one number or string per resource name, ignoring reservations. */
-export function resourceAmounts(resources: Resources): Json {
+export function resourceAmounts(all: Resources): Json {
+  const resources = all.map((each) =>
+    isRevocable(each) ? { ...each, name: `${each.name}_revocable` } : each,
+  );
   const names = new Set([...STANDARD_RESOURCES, ...resources.map(({ name }) => name)]);
   return Object.fromEntries([...names].map((name) => [name, amountOf(resources, name)]));
 }
 
 function amountOf(resources: Resources, name: string): number | string {
-  const kind = resources.find((resource) => resource.name === name)?.value.kind ?? "scalar";
-  return kind === "scalar" ? scalarOf(resources, name) / 1_000 : formatMerged(resources, name);
+  const matching = resources.filter((resource) => resource.name === name);
+  const kind = matching[0]?.value.kind ?? "scalar";
+  return kind === "scalar" ? scalarOf(matching, name) / 1_000 : formatMerged(resources, name);
 }
 
 /** Merges all ranges or sets with that name into one string. */

@@ -40,6 +40,11 @@ import { type AgentAccessFlags, agentAccessSettings, toAgentAccessConfig } from 
 import { type FetcherFlags, fetcherSettings, toFetcherCache } from "./fetcher-settings.ts";
 import { type IsolationFlags, isolationSettings, toIsolation } from "./isolation-settings.ts";
 import { type NetworkFlags, networkSettings, toNetworkSettings } from "./network-settings.ts";
+import {
+  type OversubscriptionFlags,
+  oversubscriptionSettings,
+  revocablePercent,
+} from "./oversubscription-setting.ts";
 import { reportedAgentFlags } from "./reported-flags.ts";
 import { type RuntimeName, resolveRuntime, runtimeSetting } from "./runtime-setting.ts";
 import { type Shutdown, watchShutdown } from "./shutdown.ts";
@@ -133,6 +138,7 @@ export const settings: readonly Setting[] = [
   ...networkSettings,
   ...fetcherSettings,
   ...taskLogSettings,
+  ...oversubscriptionSettings,
   {
     flags: "--gc-disk-headroom <share>",
     description:
@@ -198,6 +204,7 @@ export interface AgentFlags
   extends NetworkFlags,
     IsolationFlags,
     FetcherFlags,
+    OversubscriptionFlags,
     TaskLogFlags,
     AgentAccessFlags,
     TlsSettings {
@@ -277,6 +284,7 @@ async function run(flags: AgentFlags): Promise<void> {
     fetcherCache,
     logRotation: toLogRotation(flags),
     gcDiskHeadroom: flags.gcDiskHeadroom,
+    oversubscription: revocablePercent(flags),
     diskWatchMs: flags.enforceContainerDiskQuota === true ? flags.containerDiskWatchInterval * 1_000 : null,
     resources: flags.resources ?? null,
     ...(await toPlacement(flags, logger)),

@@ -6,6 +6,7 @@ import { EVENT_KINDS } from "../../event-kinds/index.ts";
 import type { TaskGroupLaunched } from "../../events.ts";
 import { agentOf, findExecutor } from "../../lookups.ts";
 import { filledExecutor } from "../../opaque.ts";
+import { validateRevocable } from "../../oversubscription/launch.ts";
 import { withKnownVolumes } from "../../volumes.ts";
 import {
   consumeResources,
@@ -51,6 +52,7 @@ function launchReserved(launch: LaunchContext, { executor, tasks }: LaunchGroup)
   const needed = startedExecutor === null ? all : [...all, startedExecutor.resources];
   const error =
     validateGroupSupport(launch) ??
+    validateRevocable(tasks, executor.resources) ??
     consumeResources(launch, needed, () => insufficientResourcesMessage(launch, needed));
   if (error !== null) return error;
   const limits = limitsEachTask ? { limitsEachTask } : {};

@@ -23,6 +23,7 @@ import { findExecutor } from "../../lookups.ts";
 import type { Opaque } from "../../model.ts";
 import type { LimitContext } from "../../namespaces/launch-limits.ts";
 import { filledExecutor, filledTask, opaqueEqual } from "../../opaque.ts";
+import { validateRevocable } from "../../oversubscription/launch.ts";
 import { recordedTerms } from "../../scheduling/demand/terms.ts";
 import type { Grant } from "../../scheduling/queue-model.ts";
 import { withPresumedLoss } from "../../scheduling/victims/lost-work.ts";
@@ -124,7 +125,7 @@ function validateTask(launch: LaunchContext, task: TaskSpec): string | null {
   if (task.hasCommand === (task.executor !== null)) {
     return "Task should have at least one (but not both) of CommandInfo or ExecutorInfo present";
   }
-  return validateTaskInState(launch, task);
+  return validateTaskInState(launch, task) ?? validateRevocable([task], task.executor?.resources);
 }
 
 /** Validates the task against the current state, apart from resource availability and its executor. */

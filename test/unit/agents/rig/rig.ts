@@ -1,7 +1,7 @@
 // A test rig with one machine and one master, on which agent processes are started and killed.
 
 import { createAgent } from "../../../../src/agents/agent.ts";
-import type { Agent, AgentSettings } from "../../../../src/agents/agent-types.ts";
+import type { Agent, AgentOptions, AgentSettings } from "../../../../src/agents/agent-types.ts";
 import type { CheckOutcome } from "../../../../src/agents/checks/outcome.ts";
 import type { ServerProbe } from "../../../../src/agents/checks/probe.ts";
 import type { GpuHost } from "../../../../src/agents/gpus/model.ts";
@@ -62,6 +62,7 @@ export class Rig {
   sandboxBytes = 0;
   transfers: VolumeTransfers | undefined;
   gpus: GpuHost | undefined;
+  oversubscription: AgentOptions["oversubscription"];
   readonly removedSandboxes: string[] = [];
   /** The available fraction of the sandboxes' disk. */
   freeFraction: () => number = () => 1;
@@ -102,6 +103,7 @@ export class Rig {
       volumes: this.volumes.mount(isAlive),
       transfers: this.transfers,
       gpus: this.gpus,
+      oversubscription: this.oversubscription,
       fetcher: { fetch: (request, signal) => this.fetch(request, signal) },
       networks: this.networks,
       probes: {

@@ -41,6 +41,7 @@ describe("an agent", () => {
       takesImages: true,
       takesUploads: true,
       takesUsage: true,
+      takesOversubscription: true,
       takesRetained: true,
     });
     const [known] = master.state().agents.values();

@@ -1,0 +1,22 @@
+// The thresholds of oversubscription. Fractions refer to the agent's regular resources.
+
+/** With a larger share of the memory, the gate would hardly ever open. */
+export const REVOCABLE_PERCENT_MAX = 80;
+
+/** The CPU usage of regular tasks. */
+export const CPU_FRACTIONS = { opensBelow: 0.5, closesAt: 0.6, evictsAt: 0.9 } as const;
+/** The gate counts all revocable memory as used, and eviction counts only what is. */
+export const MEMORY_FRACTIONS = { opensBelow: 0.85, closesAt: 0.9, evictsAt: 0.95 } as const;
+
+/** The time constant of the moving average of CPU usage. */
+export const CPU_AVERAGE_MS = 30_000;
+/** How long revocable tasks wait for CPU time before they are evicted, so that they can run elsewhere. */
+export const STARVED_MS_MAX = 600_000;
+/** How long usage must stay low before a closed gate opens. */
+export const REOPEN_MS = 300_000;
+
+/** The interval between measurements, with and without revocable tasks. */
+export const MEASURE_MS = 1_000;
+export const MEASURE_IDLE_MS = 5_000;
+/** The leader ignores reports until an upgrade is finalized, so the agent repeats them. */
+export const REPORT_REPEAT_MS = 30_000;

@@ -1,0 +1,34 @@
+// The agent's `--oversubscription`.
+import { REVOCABLE_PERCENT_MAX } from "../../../agents/oversubscription/limits.ts";
+import type { RevocablePercent } from "../../../agents/oversubscription/monitor.ts";
+import { wholeNumber } from "../../flags/setting-values.ts";
+
+export const oversubscriptionSettings = [
+  {
+    flags: "--oversubscription <percent>",
+    description:
+      "while real usage is low, also offer this percentage of the agent's CPUs and memory as revocable resources; 0 disables it",
+    default: 0,
+    parse: wholeNumber(0, REVOCABLE_PERCENT_MAX),
+  },
+  {
+    flags: "--oversubscription-memory <percent>",
+    description:
+      "a different percentage for memory; the agent offers revocable resources only while that much is unused",
+    parse: wholeNumber(1, REVOCABLE_PERCENT_MAX),
+  },
+] as const;
+
+export interface OversubscriptionFlags {
+  readonly oversubscription: number;
+  readonly oversubscriptionMemory?: number;
+}
+
+export function revocablePercent({
+  oversubscription: cpus,
+  oversubscriptionMemory: mem,
+}: OversubscriptionFlags): RevocablePercent | undefined {
+  if (cpus > 0) return { cpus, mem: mem ?? cpus };
+  if (mem !== undefined) throw new Error("--oversubscription-memory requires --oversubscription");
+  return undefined;
+}
