@@ -27,6 +27,7 @@ import type {
   Networks,
   Probes,
   Sandboxes,
+  Shares,
   Volumes,
 } from "./ports.ts";
 import type { RunningWorkload } from "./running-workloads.ts";
@@ -69,6 +70,8 @@ export interface AgentOptions {
   /** The TCP and UDP ports that programs on the machine are bound to. If omitted, all count as free. */
   readonly boundPorts?: () => Promise<readonly number[]>;
   readonly fetcher: Fetcher;
+  /** If omitted, all file systems count as local. */
+  readonly shares?: Shares;
   readonly networks: Networks;
   /** If omitted, the agent gets no frames of the cluster network. */
   readonly clusterNetwork?: ClusterNetworkLink;

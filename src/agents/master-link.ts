@@ -25,6 +25,7 @@ import {
   REGISTRATION_MS_MIN,
   UNREGISTER_MS_MAX,
 } from "./limits.ts";
+import type { Shares } from "./ports.ts";
 import { type Resumable, toResumeFrame } from "./resumption.ts";
 import type { MasterFrame } from "./supervisor/effects.ts";
 
@@ -50,6 +51,7 @@ export interface MasterLinkOptions {
   readonly isDnsBlocked?: (() => boolean) | undefined;
   /** Reported with every pong. */
   readonly launchProblem?: () => string | undefined;
+  readonly shares?: Pick<Shares, "problem">;
   /** Reported with every pong. */
   readonly gpuReport?: () => { readonly gpuProblem: string; readonly usableGpus: number } | undefined;
   /** The master refused the registration. Returns true if the next one will differ, so that it is sent at once. */
@@ -302,6 +304,7 @@ export class MasterLink {
     }
     const disk = this.#options.diskStatus?.()?.pressure ?? "none";
     const dns = this.#options.isDnsBlocked?.() === true ? ({ isDnsBlocked: true } as const) : {};
+    const shareProblem = this.#options.shares?.problem();
     const launchProblem = this.#options.launchProblem?.();
     const namespaceUsage = this.#options.namespaceUsage?.() ?? [];
     this.#write({
@@ -309,6 +312,7 @@ export class MasterLink {
       ...(disk === "none" ? {} : { disk }),
       ...dns,
       ...(launchProblem !== undefined && { launchProblem }),
+      ...(shareProblem !== undefined && { shareProblem }),
       ...this.#options.gpuReport?.(),
       ...(namespaceUsage.length > 0 && { namespaceUsage }),
     });

@@ -82,6 +82,8 @@ export type FromAgent =
       readonly isDnsBlocked?: true;
       /** Why the agent cannot launch any task. */
       readonly launchProblem?: string;
+      /** Which of its network file systems do not respond. */
+      readonly shareProblem?: string;
       /** Which GPUs the agent does not offer, and why. */
       readonly gpuProblem?: string;
       /** With `gpuProblem`: how many GPUs are not withdrawn. */

@@ -468,6 +468,7 @@ export class AgentSessions {
       disk,
       isDnsBlocked,
       launchProblem,
+      shareProblem,
       gpuProblem,
       usableGpus,
       namespaceUsage,
@@ -475,6 +476,7 @@ export class AgentSessions {
       disk?: unknown;
       isDnsBlocked?: unknown;
       launchProblem?: unknown;
+      shareProblem?: unknown;
       gpuProblem?: unknown;
       usableGpus?: unknown;
       namespaceUsage?: unknown;
@@ -485,6 +487,7 @@ export class AgentSessions {
       this.health?.reportDisk("agent", session.agentId, disk);
       this.health?.reportDns(session.agentId, isDnsBlocked === true);
       this.health?.reportProblem("cannot-launch", session.agentId, launchProblem);
+      this.health?.reportProblem("share-unresponsive", session.agentId, shareProblem);
       this.health?.reportProblem("gpus-withdrawn", session.agentId, gpuProblem, usableGpus);
       this.context.namespaceReports?.report(session.agentId, namespaceUsage);
     }

@@ -31,7 +31,7 @@ export class ConditionFilter {
 
 function delayMs({ type }: Condition, isRaised: boolean): number {
   if (isRaised) return CONDITION_RAISE_MS;
-  return type === "cannot-launch" || type === "gpus-withdrawn"
+  return type === "cannot-launch" || type === "gpus-withdrawn" || type === "share-unresponsive"
     ? LAUNCH_CONDITION_CLEAR_MS
     : CONDITION_CLEAR_MS;
 }

@@ -9,6 +9,7 @@ import {
   type Condition,
   DNS_CONDITION_SINCE,
   LAUNCH_CONDITION_SINCE,
+  SHARE_CONDITION_SINCE,
   STORE_KEY_CONDITION_SINCE,
 } from "../../state/health/types.ts";
 import type { BaseContext } from "../base-context.ts";
@@ -17,7 +18,7 @@ import { ConditionFilter } from "./condition-filter.ts";
 
 type Subject = Condition["subject"];
 /** The conditions for which an agent reports a reason. */
-type ProblemType = "cannot-launch" | "gpus-withdrawn";
+type ProblemType = "cannot-launch" | "gpus-withdrawn" | "share-unresponsive";
 
 export interface HealthMonitorOptions extends Pick<BaseContext, "master" | "clock"> {
   /** Resolves to null if the master does not respond. */
@@ -40,6 +41,7 @@ export class HealthMonitor {
   readonly #problems: Record<ProblemType, Map<string, Pick<Condition, "reason" | "usableGpus">>> = {
     "cannot-launch": new Map(),
     "gpus-withdrawn": new Map(),
+    "share-unresponsive": new Map(),
   };
   #lackingKeys: readonly string[] = [];
   /** The commit index at the previous check. A follower that does not have it yet is lagging. */
@@ -57,7 +59,7 @@ export class HealthMonitor {
       if (type === "disk-full" || (type === "disk-low" && !this.#disks[subject].has(id)))
         this.reportDisk(subject, id, type === "disk-full" ? "full" : "low");
       else if (type === "dns-blocked") this.#dnsBlocked.add(id);
-      else if (type === "cannot-launch" || type === "gpus-withdrawn")
+      else if (type === "cannot-launch" || type === "gpus-withdrawn" || type === "share-unresponsive")
         this.reportProblem(type, id, reason, usableGpus);
     this.#lackingKeys = [...this.#options.master.state().conditions.values()]
       .filter(({ type }) => type === "store-key-missing")
@@ -119,6 +121,9 @@ export class HealthMonitor {
         ? []
         : this.#problemConditions("cannot-launch", state.agents)),
       ...(state.format < GPU_CONDITION_SINCE ? [] : this.#problemConditions("gpus-withdrawn", state.agents)),
+      ...(state.format < SHARE_CONDITION_SINCE
+        ? []
+        : this.#problemConditions("share-unresponsive", state.agents)),
       ...(state.format < STORE_KEY_CONDITION_SINCE ? [] : this.#lackingKeys).map(
         (id) => ({ subject: "master", id, type: "store-key-missing" }) as const,
       ),

@@ -88,6 +88,8 @@ export type InstanceCause =
   | { readonly kind: "on-hold" | "predecessor"; readonly message: string }
   /** The deployment has not reached this service, because it waits for the listed ones. */
   | { readonly kind: "dependency"; readonly services: readonly string[] }
+  /** A task is being launched on an agent with a network file system that does not respond. */
+  | { readonly kind: "share-unresponsive"; readonly message: string }
   | { readonly kind: "starting" | "stopping"; readonly count: number };
 
 type SchedulerCause =

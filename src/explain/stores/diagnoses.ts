@@ -199,7 +199,7 @@ export function containerDiagnoses(
   const withConflicts = conflictDiagnoser(state);
   const withOomKills = oomDiagnoser(state, "docker");
   const orUnreadable = unreadableDiagnoser(state, "docker");
-  const { stated, absence } = createDiagnosisEnvironment(state, "docker");
+  const { stated, absence, launchDelays } = createDiagnosisEnvironment(state, "docker");
   const pathOf = ({ namespace }: ContainerState, name: string) =>
     namespace === "" ? `/${name}` : `/${namespace}/${name}`;
   return [...readRecords(state, "docker", "container-state/", inflate)]
@@ -210,6 +210,7 @@ export function containerDiagnoses(
       const volumes = mountedVolumes(state, namespace, id, inflate);
       const own = diagnoseContainer(pathOf(each, name), each, {
         reasons: stated(name, namespace || "*"),
+        launchDelays: launchDelays?.(each.task?.agentId),
         hasVolumes: volumes.length > 0,
         isHomeAbsent:
           home !== undefined && absence({ ...home, host: home.hostname })?.state === "unreachable",

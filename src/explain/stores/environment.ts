@@ -7,6 +7,7 @@ import type { Needs } from "../../placement/needs.ts";
 import { type WaitReason, type WaitReasons, withDetail } from "../../placement/reason.ts";
 import type { Refusal } from "../../placement/refusal.ts";
 import { avoidsGpus } from "../../placement/room.ts";
+import { shareProblemOf } from "../../state/health/shares.ts";
 import { agentOf } from "../../state/lookups.ts";
 import { findMaintenance } from "../../state/machines.ts";
 import type { ClusterState } from "../../state/model.ts";
@@ -59,6 +60,10 @@ export function createDiagnosisEnvironment(state: ClusterState, frameworkName: s
     );
   return {
     absence: ({ agentId, host }) => absenceOf(state, agentId, host),
+    launchDelays(agentId = "") {
+      const problem = shareProblemOf(whole, agentId);
+      return problem === undefined ? [] : [{ kind: "share-unresponsive", message: `agent ${problem}` }];
+    },
     hasMaintenance(agentId) {
       const agent = whole.maintenance.machines.size === 0 ? undefined : whole.agents.get(asId(agentId));
       return agent !== undefined && findMaintenance(whole, agent.spec) !== undefined;

@@ -10,6 +10,8 @@ export type ContainerState = Omit<Tracked, "definition" | "endpoints">;
 interface Surroundings {
   /** Why its stated demand waits. */
   readonly reasons: readonly Cause[];
+  /** What may delay a launch on its agent. */
+  readonly launchDelays?: readonly Cause[] | undefined;
   readonly hasVolumes: boolean;
   /** Whether the agent that has its files is unreachable. */
   readonly isHomeAbsent: boolean;
@@ -26,7 +28,9 @@ export function diagnoseContainer(
   const running = task?.phase === "running" && !task.isUnreachable ? 1 : 0;
   const causes =
     absenceCauses(container, surroundings) ?? waitCauses(container, surroundings) ?? causesOf(container);
-  return { kind: "container", name, wanted: null, running, causes };
+  const { launchDelays = [] } = surroundings;
+  const isDelayed = causes[0]?.kind === "starting" && launchDelays.length > 0;
+  return { kind: "container", name, wanted: null, running, causes: isDelayed ? launchDelays : causes };
 }
 
 /** A volume has remedies of its own. */

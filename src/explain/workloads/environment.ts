@@ -14,6 +14,8 @@ export interface Environment {
   readonly absence: (place: Pick<Place, "agentId" | "host">) => AbsentAgent | null;
   /** Whether the agent is in the maintenance schedule, if the caller knows that. */
   readonly hasMaintenance?: (agentId: string) => boolean;
+  /** What may delay a task that the agent has not started yet, if the caller knows that. */
+  readonly launchDelays?: (agentId: string | undefined) => readonly Cause[];
   /** Returns why the task waits, with the deciding cause first. */
   readonly placement: (task: WaitingTask) => readonly Cause[];
   /** The services that the current step of the deployment waits for, if the caller knows them. */

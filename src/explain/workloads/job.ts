@@ -108,13 +108,14 @@ function absentWriters(
     .map((task) => absentWriterCause(volume, task));
 }
 
-function taskCauses(run: Run, task: Task, { absence }: Environment): readonly Cause[] {
+function taskCauses(run: Run, task: Task, { absence, launchDelays }: Environment): readonly Cause[] {
   const { phase, state, message = "", agentId, host, index, attempt, idBase = 0 } = task;
   const id = `${run.jobId}_${run.id}.${index}.${idBase + attempt}`;
   const agent = phase === "live" ? absence(task) : null;
   if (agent !== null) return [{ kind: "agent-unreachable", agent, taskIds: [id] }];
   if (phase === "waiting" && task.cause === "revoked")
     return [{ kind: "preempted", taskId: id, preemptedFor: null, message: `on ${host}: ${message}` }];
+  if (phase === "live" && state === "TASK_STAGING") return launchDelays?.(agentId) ?? [];
   if (phase !== "waiting" || (state !== "TASK_FAILED" && state !== "TASK_ERROR")) return [];
   const details = { restarts: attempt - 1, nextAttemptAt: task.retryAt ?? null, task: { id, agentId, host } };
   return [failureCause({ ...task, message, neverStarted: task.startedAt === undefined }, details)];

@@ -53,7 +53,7 @@ export function diagnoseService(service: ServiceRecords, environment: Environmen
   const present = live.filter(({ id }) => !lostIds.has(id));
   const running = present.filter(({ condition }) => condition === "Running");
   const failures = instanceCountOf(spec) === 0 ? [] : failureCauses(service, live);
-  const starting = present.filter(({ condition }) => STARTING.has(condition)).length;
+  const starting = present.filter(({ condition }) => STARTING.has(condition));
   const hold = service.deployment?.held?.[spec.definition.id];
   const writers = instances.filter((each) => holdsStorage(each, service.specAt(each.specVersion), spec));
   const absentWriters = writers.filter((each) => absenceOf(each, environment) !== null);
@@ -67,7 +67,8 @@ export function diagnoseService(service: ServiceRecords, environment: Environmen
     // A process that crashes also fails its checks.
     ...(failures.length > 0 ? failures : checkCauses(service, running)),
     ...(hasAllWriters ? [] : pendingCauses(service, live, environment)),
-    ...(starting === 0 ? [] : [{ kind: "starting", count: starting } as const]),
+    ...starting.flatMap(({ place }) => environment.launchDelays?.(place?.agentId) ?? []),
+    ...(starting.length === 0 ? [] : [{ kind: "starting", count: starting.length } as const]),
   ]);
   const completed = instances.filter(({ outcome }) => outcome === "complete").length;
   const wanted = isOnEveryAgent(spec) ? null : Math.max(0, instanceCountOf(spec) - completed);

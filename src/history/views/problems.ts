@@ -15,6 +15,7 @@ import { claimConflicts } from "../../state/claims/conflicts.ts";
 import { lostMajority } from "../../state/health/agent-loss.ts";
 import { describeCondition } from "../../state/health/conditions.ts";
 import { gpuConditions } from "../../state/health/gpus.ts";
+import { shareProblemOf } from "../../state/health/shares.ts";
 import { imagesOf } from "../../state/images/catalog.ts";
 import { REMOVAL_PAUSE_AGENTS_MIN } from "../../state/limits.ts";
 import type { Agent, ClusterState } from "../../state/model.ts";
@@ -78,6 +79,7 @@ const KINDS = {
   "volume-drained": ["volumes", "volumes are on a drained agent"],
   "agent-disconnected": ["agents", "agents are disconnected"],
   "dns-blocked": ["agents", "agents cannot serve DNS to their containers"],
+  "share-unresponsive": ["agents", "agents have a file system that does not respond"],
   "gpus-withdrawn": ["agents", "agents have a problem with their GPUs"],
   "deployment-stuck": ["services", "services have a stuck deployment"],
   "drain-stuck": ["maintenance", "drains wait for a service"],
@@ -144,6 +146,7 @@ export function problemsView(
     ...diskProblems(state),
     ...launchProblems(state),
     ...dnsProblems(state),
+    ...shareProblems(state),
     ...gpuProblems(state),
     ...volumeProblems(state),
     ...drainedVolumeProblems(state),
@@ -274,6 +277,23 @@ function launchProblems(state: ClusterState): readonly Problem[] {
       `Agent ${agent.spec.hostname} cannot launch tasks, and gets no new ones until it recovers: ${reason}`,
     );
     return [{ kind: "cannot-launch", severity: "critical", text, view: "agents", id, since }];
+  });
+}
+
+function shareProblems(state: ClusterState): readonly Problem[] {
+  return [...state.conditions.values()].flatMap(({ type, id, since }): readonly Problem[] => {
+    const problem = type === "share-unresponsive" ? shareProblemOf(state, id) : undefined;
+    if (problem === undefined) return [];
+    return [
+      {
+        kind: "share-unresponsive",
+        severity: "warning",
+        text: `Agent ${problem}.`,
+        view: "agents",
+        id,
+        since,
+      },
+    ];
   });
 }
 

@@ -77,6 +77,8 @@ export {
   DEFAULT_HOSTS_DIR,
 } from "../../agents/runtimes/containerd/default-paths.ts";
 
+import { HostShares } from "../../agents/shares/host-shares.ts";
+
 export interface AgentConfig {
   /** `host:port` of the masters. */
   readonly masters: readonly string[];
@@ -348,6 +350,7 @@ function buildAgent(
     sandboxes: createHostSandboxes(workDirectory, parts.logs),
     volumes: createHostVolumes(workDirectory, new Quotas(config.logger), config.diskWatchMs != null),
     boundPorts: async () => (await listeningSockets()).map(({ port }) => port),
+    shares: new HostShares(),
     fetcher: createFetcher({
       uploads: parts.images,
       cacheDir: config.fetcherCache?.dir ?? join(workDirectory, "fetched"),

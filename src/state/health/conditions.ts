@@ -14,7 +14,8 @@ export function conditionKey({ subject, id, type }: Condition): string {
 
 export function isRecorded({ conditions }: Pick<ClusterState, "conditions">, condition: Condition): boolean {
   const recorded = conditions.get(conditionKey(condition));
-  if (condition.type === "gpus-withdrawn" && recorded?.reason !== condition.reason) return false;
+  const tracksReason = condition.type === "gpus-withdrawn" || condition.type === "share-unresponsive";
+  if (tracksReason && recorded?.reason !== condition.reason) return false;
   if (recorded?.usableGpus !== condition.usableGpus) return false;
   return recorded !== undefined && recorded.voters?.join() === condition.voters?.join();
 }
@@ -73,6 +74,10 @@ export const CONDITION_PREDICATES: Readonly<
   "gpus-withdrawn": {
     ConditionRaised: "has a problem with its GPUs",
     ConditionCleared: "no longer has a problem with its GPUs",
+  },
+  "share-unresponsive": {
+    ConditionRaised: "has a file system that does not respond",
+    ConditionCleared: "no longer waits for a file system",
   },
   "store-key-missing": {
     ConditionRaised: "lacks a store key that secrets are encrypted with",

@@ -9,6 +9,8 @@ export const DNS_CONDITION_SINCE = 11;
 export const STORE_KEY_CONDITION_SINCE = 11;
 /** The first format with the condition `cannot-launch`. */
 export const LAUNCH_CONDITION_SINCE = 12;
+/** The first format with the condition `share-unresponsive`. */
+export const SHARE_CONDITION_SINCE = 14;
 
 export interface Condition {
   readonly subject: "master" | "agent";
@@ -21,9 +23,10 @@ export interface Condition {
     | "disk-full"
     | "dns-blocked"
     | "gpus-withdrawn"
+    | "share-unresponsive"
     | "store-key-missing"
     | "cannot-launch";
-  /** For `cannot-launch`: the cause that the agent reported first. For `gpus-withdrawn`: the current causes. */
+  /** For `cannot-launch`: the cause that the agent reported first. For the others: the current causes. */
   readonly reason?: string;
   /** For `gpus-withdrawn`. The agent's resources also count a withdrawn GPU while a task has it. */
   readonly usableGpus?: number;

@@ -53,6 +53,7 @@ export interface MastersView {
       | "disk-full"
       | "dns-blocked"
       | "gpus-withdrawn"
+      | "share-unresponsive"
       | "store-key-missing"
       | "cannot-launch";
     readonly since: number;
