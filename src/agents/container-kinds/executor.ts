@@ -1,6 +1,8 @@
 // Lifecycle hooks for a custom executor's container. The executor must subscribe in time, and its exit terminates its
 // tasks.
+
 import type { TaskStatusReason } from "../../contract/types.ts";
+import { toShellExitCode } from "../../kernel/wait-status.ts";
 import { type ContainerRecord, isTerminal, type TaskRecord } from "../checkpoints/records.ts";
 import { currentSpec } from "../gpus/assignment.ts";
 import type { ContainerExit } from "../runtime.ts";
@@ -15,6 +17,12 @@ import { killedDuringLaunch, notLaunched, outOfDisk, outOfMemory } from "./termi
 
 /** Reported for a container that disappeared, as if SIGKILL had killed it. */
 const WAIT_STATUS_UNKNOWN = 9;
+
+/** What a shell means by these exit codes. */
+const SHELL_FAILURES: Readonly<Record<number, string>> = {
+  126: "its command is not executable, or is on a file system that is mounted noexec",
+  127: "its command was not found",
+};
 
 export const executorHooks: LifecycleHooks = {
   onStarted(core, container) {
@@ -80,11 +88,15 @@ function exitStatusFields(core: Core, container: ContainerRecord, exit: Containe
   if (exit?.outOfMemory) return outOfMemory(core, container, exit);
   if (container.ending?.cause === "disk-limit")
     return outOfDisk(allocatedDiskMb(core, container), container.eviction);
-  const [reason, message] = terminationReason(core, container);
+  const [reason, message] = terminationReason(core, container, exit);
   return { state: "TASK_FAILED", reason, message };
 }
 
-function terminationReason(core: Core, container: ContainerRecord): readonly [TaskStatusReason, string] {
+function terminationReason(
+  core: Core,
+  container: ContainerRecord,
+  exit: ContainerExit | null,
+): readonly [TaskStatusReason, string] {
   const { executorRegistrationMsMax, executorReregistrationMsMax } = core.settings;
   switch (container.ending?.cause) {
     case "registration-timeout":
@@ -98,6 +110,13 @@ function terminationReason(core: Core, container: ContainerRecord): readonly [Ta
         `Executor did not reregister within ${executorReregistrationMsMax} ms`,
       ];
     default:
-      return ["REASON_EXECUTOR_TERMINATED", "Executor terminated"];
+      return ["REASON_EXECUTOR_TERMINATED", `Executor terminated${describeFailedStart(container, exit)}`];
   }
+}
+
+/** An executor that never subscribed had no way to report its failure. */
+function describeFailedStart({ subscribed, ending }: ContainerRecord, exit: ContainerExit | null): string {
+  if (subscribed || ending != null || exit === null || exit.isUnseen) return "";
+  const code = toShellExitCode(exit.waitStatus);
+  return ` with exit code ${code} before it subscribed: ${SHELL_FAILURES[code] ?? "see stderr in its sandbox"}`;
 }

@@ -16,6 +16,9 @@ export interface Chain {
 /** The chain that the CNI firewall plugin reserves for the operator's rules. They take precedence over ours. */
 export const ADMIN_CHAIN = "CNI-ADMIN";
 
+export const MODULES_HINT =
+  "Check that the kernel has the netfilter modules; on RHEL 10, install kernel-modules-extra for the running kernel.";
+
 function chainsOf({ device, subnet, gateway }: Bridge): readonly Chain[] {
   const chain = (table: Chain["table"], parent: string, rules: readonly string[]): Chain => ({
     table,
@@ -55,9 +58,9 @@ export async function ensureChains(chains: readonly Chain[]): Promise<boolean> {
   await iptables(["-N", ADMIN_CHAIN]);
   const result = await runProgram(["iptables-restore", "--wait", "--noflush"], {}, inputs.join(""));
   if (result.succeeded) return true;
-  throw new Error(
-    `cannot add the firewall rules of ${chains[0]?.name}: ${result.stderr.trim() || result.exitDescription}`,
-  );
+  // One line, because the agent reports only the first line as its problem.
+  const reason = result.stderr.trim().replaceAll("\n", "; ") || result.exitDescription;
+  throw new Error(`cannot add the firewall rules of ${chains[0]?.name}: ${reason}. ${MODULES_HINT}`);
 }
 
 async function hasRules({ table, name, rules }: Chain): Promise<boolean> {

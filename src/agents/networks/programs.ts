@@ -7,6 +7,9 @@ import { hasCode } from "../../kernel/errors.ts";
 import { DEFAULT_PATH } from "../runtimes/programs.ts";
 import { PLUGIN_MS_MAX, PLUGIN_OUTPUT_BYTES_MAX } from "./limits.ts";
 
+export const CNI_PACKAGE = "containernetworking-plugins";
+export const CNI_RELEASES = "https://github.com/containernetworking/plugins/releases";
+
 export interface ProgramResult {
   readonly succeeded: boolean;
   readonly stdout: string;
@@ -85,7 +88,7 @@ export async function findPlugin(type: string, dirs: readonly string[]): Promise
 function installHint(type: string): string {
   return type === "mesos-cni-port-mapper"
     ? 'it ships with Mesos, in libexec/mesos; the standard plugin "portmap" also maps ports'
-    : "the standard plugins are in the package containernetworking-plugins";
+    : `the standard plugins are in the package ${CNI_PACKAGE}, or at ${CNI_RELEASES}`;
 }
 
 function isExecutable(path: string): Promise<boolean> {

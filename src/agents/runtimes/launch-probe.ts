@@ -9,19 +9,22 @@ import type { ContainerSpec, Runtime } from "../runtime.ts";
 export async function probeLaunch(runtime: Runtime, workDirectory: string): Promise<void> {
   // The sandboxes may be on a disk of their own.
   const sandbox = join(workDirectory, "slaves", "launch-probe");
-  const spec = (): ContainerSpec => ({
+  await mkdir(sandbox, { recursive: true });
+  try {
+    await runtime.probe?.(probeSpec(sandbox));
+    await runtime.launch(probeSpec(sandbox));
+  } finally {
+    await rm(sandbox, { recursive: true, force: true }).catch(() => undefined);
+  }
+}
+
+export function probeSpec(sandbox: string): ContainerSpec {
+  return {
     id: asId<ContainerId>(`probe-${randomUUID()}`),
     argv: ["/bin/sh", "-c", ":"],
     environment: {},
     sandbox,
     sandboxMount: "/sandbox",
     limits: { cpuMillis: 0, cpuHard: false, memoryBytes: 0 },
-  });
-  await mkdir(sandbox, { recursive: true });
-  try {
-    await runtime.probe?.(spec());
-    await runtime.launch(spec());
-  } finally {
-    await rm(sandbox, { recursive: true, force: true }).catch(() => undefined);
-  }
+  };
 }

@@ -22,6 +22,7 @@ const KEPT_CHECKS: ReadonlySet<unknown> = new Set<Check>([
   ...([
     "cgroups",
     "containerd",
+    "launch",
     "cni",
     "apparmor",
     "kernel",

@@ -15,7 +15,7 @@ import { whyDisabled } from "../containers/cluster-network.ts";
 import { DEFAULT_PLUGINS } from "../containers/networks.ts";
 import type { AgentRuntime, Daemon } from "./daemon.ts";
 import { type Finding, finding, orOk } from "./finding.ts";
-import { installCommand, isRoot, missingPrograms } from "./programs.ts";
+import { installCommand, installRemedy, isRoot, missingPrograms } from "./programs.ts";
 
 const PACKAGES = ["nftables", "iproute2", "iptables", "containernetworking-plugins"];
 
@@ -46,9 +46,7 @@ export async function checkClusterNetwork(
     (await findMissingRequirement([...new Set([...networks.plugins, ...DEFAULT_PLUGINS])])) ??
     (isRoot() ? await findUnsupportedRule() : null);
   if (missing !== null)
-    warn(`the agent cannot join the cluster network: ${missing}`, {
-      commands: [await installCommand(PACKAGES)],
-    });
+    warn(`the agent cannot join the cluster network: ${missing}`, await installRemedy(PACKAGES));
   if ((await missingPrograms(["conntrack"])).length > 0)
     warn("conntrack is not installed, so flows outlive the backends and containers that have been removed", {
       commands: [await installCommand(["conntrack"])],

@@ -1,5 +1,7 @@
 // What the host checks need to know about a master, an agent or a services process on this machine.
+
 import type { NetworkSettings } from "../containers/networks.ts";
+import type { AgentConfig } from "../daemons/run-agent.ts";
 import type { TlsFlags, TlsPaths } from "../tls/files.ts";
 
 export type DaemonKind = "master" | "agent" | "services";
@@ -42,6 +44,7 @@ export interface CertificateFiles {
 }
 
 export interface AgentRuntime {
+  readonly config: AgentConfig["runtime"];
   /** Null for the process runtime. */
   readonly containerdAddress: string | null;
   readonly networks: NetworkSettings;

@@ -43,8 +43,7 @@ export function checkSyncTime(message: string, medianMs: number): Finding {
 export async function checkDisk(daemon: Daemon): Promise<readonly Finding[]> {
   if (daemon.dataDirectory === null) return [];
   const subject = `the disk of ${daemon.dataDirectory}`;
-  let dir = daemon.dataDirectory;
-  while (!existsSync(dir)) dir = dirname(dir);
+  const dir = nearestExisting(daemon.dataDirectory);
   const space = await diskSpace(dir);
   return [
     space === null
@@ -108,4 +107,8 @@ async function openUnnamed(dir: string): Promise<FileHandle> {
   const file = await open(path, "wx", 0o600);
   await unlink(path);
   return file;
+}
+
+export function nearestExisting(path: string): string {
+  return existsSync(path) ? path : nearestExisting(dirname(path));
 }

@@ -4,6 +4,7 @@ export type Check =
   | "settings"
   | "cgroups"
   | "containerd"
+  | "launch"
   | "cni"
   | "apparmor"
   | "kernel"

@@ -10,6 +10,7 @@ import { checkDisk } from "./disk.ts";
 import { type Finding, finding } from "./finding.ts";
 import { checkFirewall } from "./firewall/check.ts";
 import { checkHardLinks } from "./hard-links.ts";
+import { checkLaunch } from "./launch.ts";
 import { checkMasters } from "./masters.ts";
 import { checkNetworkState } from "./network-state.ts";
 import { checkPorts } from "./ports.ts";
@@ -29,9 +30,13 @@ export async function checkHost(daemons: readonly Daemon[], nowMs: number): Prom
     checkCertificates(daemons, nowMs),
     checkMasters(daemons),
   ]);
+  const hasContainerd = findings
+    .flat()
+    .every(({ check, status }) => check !== "containerd" || status === "ok");
+  const launches = await Promise.all(daemons.map((daemon) => checkLaunch(daemon, hasContainerd)));
   // Last, so that the other checks do not delay the measurement of the sync time.
   const disks = await Promise.all(daemons.map(checkDisk));
-  return [...findings, ...disks].flat();
+  return [...findings, ...launches, ...disks].flat();
 }
 
 function checkAgent(daemon: Daemon): readonly Promise<readonly Finding[]>[] {

@@ -7,6 +7,7 @@ export const REQUEST_TIMEOUT_MS = 15_000;
 /** For a check that sends one request for each volume. */
 export const PARALLEL_REQUESTS_MAX = 16;
 export const PROGRAM_TIMEOUT_MS = 15_000;
+export const LAUNCH_TIMEOUT_MS = 60_000;
 export const PROGRAM_OUTPUT_BYTES_MAX = 64 * 1024 * 1024;
 
 /** Clock skew from which schedules and the timestamps of different machines visibly disagree. */

@@ -1,4 +1,5 @@
 // Checks what an agent needs to run containers: containerd, runc and the CNI plugins.
+
 import { once } from "node:events";
 import { createConnection } from "node:net";
 import { defaultBridge } from "../../agents/networks/default-bridge.ts";
@@ -10,10 +11,11 @@ import { DEFAULT_PLUGINS } from "../containers/networks.ts";
 import type { AgentRuntime } from "./daemon.ts";
 import { type Finding, finding, needsRoot, orOk, type Status } from "./finding.ts";
 import { REQUEST_TIMEOUT_MS } from "./limits.ts";
-import { installCommand, missingPrograms } from "./programs.ts";
+import { checkNetfilter } from "./netfilter.ts";
+import { installCommand, installRemedy, missingPrograms } from "./programs.ts";
 
 /** The plugins of the default bridge network. */
-const CNI_PLUGINS = ["loopback", "bridge", "host-local", "firewall", "portmap"];
+const CNI_PLUGINS = ["loopback", "bridge", "host-local", "portmap"];
 
 export async function checkContainerd(
   { containerdAddress: address }: AgentRuntime,
@@ -73,12 +75,15 @@ export async function checkCni(
   const dirs = [...new Set([...networks.plugins, ...DEFAULT_PLUGINS])];
   const paths = await Promise.all(CNI_PLUGINS.map((name) => findPlugin(name, dirs).catch(() => null)));
   const plugins = CNI_PLUGINS.filter((_, i) => paths[i] === null);
-  const findings: Finding[] = [];
+  const findings = [...(await checkNetfilter(severity))];
   const report = async (problem: string, packages: readonly string[]) =>
     findings.push(
-      finding("cni", severity, `${problem}; tasks cannot use the bridge network`, {
-        commands: [await installCommand(packages)],
-      }),
+      finding(
+        "cni",
+        severity,
+        `${problem}; tasks cannot use the bridge network`,
+        await installRemedy(packages),
+      ),
     );
   if (plugins.length > 0)
     await report(`CNI plugins not found in ${dirs.join(", ")}: ${plugins.join(", ")}`, [

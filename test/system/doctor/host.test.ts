@@ -40,7 +40,7 @@ test("a machine without settings passes, with a stub resolver on port 53", async
   expect([problems, skipped]).toEqual([[], ["settings", "clock"]]);
   const passed = findings.filter(({ status }) => status === "ok").map(({ check }) => check);
   expect(passed).toEqual(
-    expect.arrayContaining(["cgroups", "containerd", "cni", "network", "ports", "firewall"]),
+    expect.arrayContaining(["cgroups", "containerd", "launch", "cni", "network", "ports", "firewall"]),
   );
 });
 
@@ -144,6 +144,36 @@ test("a disk that is too small and does not complete writes is found", async () 
     expect.stringMatching(/^failure disk: the disk of \/run\/conf\/disk\/master has 0.0 of/),
     expect.stringMatching(/^failure disk: .* did not complete a write/),
   ]);
+});
+
+test("a test launch in each runtime finds a noexec mount and a missing snapshotter, and leaves nothing behind", async () => {
+  const settings = {
+    runtime: "containerd",
+    "containerd-snapshotter": "missing",
+    "work-dir": "/run/var/agent",
+  };
+  await machine.write("/run/noexec/agent.json", JSON.stringify(settings));
+  await machine.run("mkdir /run/var; mount -t tmpfs -o noexec none /run/var");
+  const { problems } = await doctor(machine, "tepui doctor host --config /run/noexec");
+  expect(problems.filter((each) => each.startsWith("failure launch"))).toEqual([
+    expect.stringMatching(/of a process failed: \/run\/var\/.* mounted noexec/),
+    expect.stringMatching(/of a container failed: .*missing/),
+  ]);
+  expect((await machine.run("ls -A /run/var; ctr -n tepui-doctor containers ls -q")).trim()).toBe("");
+});
+
+test("on RHEL 10, missing netfilter modules are found, and no advice names a package that it lacks", async () => {
+  const warning = "Extension conntrack revision 0 not supported";
+  await machine.write("/run/rhel/iptables-restore", `#!/bin/sh\necho ${warning} >&2; exit 4\n`, 0o755);
+  await machine.write("/run/rhel/dnf", "", 0o755);
+  await machine.write("/run/rhel/release", 'PLATFORM_ID="platform:el10"\n');
+  const mounts = "mount --bind /run/rhel/release /etc/os-release && mount -t tmpfs none /usr/lib/cni";
+  const { findings } = await doctor(machine, `PATH=/run/rhel:$PATH ${afterMounts(mounts)}`);
+  expect(findings.filter(({ check }) => check === "cni")).toMatchObject([
+    { message: expect.stringContaining(warning), fix: expect.stringContaining("kernel-modules-extra") },
+    { fix: expect.stringContaining("/opt/cni/bin") },
+  ]);
+  expect(findings.flatMap(({ commands = [] }) => commands).join()).not.toContain("containernetworking");
 });
 
 test("an invalid settings file is reported with its line", async () => {

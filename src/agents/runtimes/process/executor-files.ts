@@ -2,7 +2,7 @@
 // `tepui`, and a private directory for each executor.
 
 import { chmodSync, chownSync, existsSync, mkdirSync } from "node:fs";
-import { readFile } from "node:fs/promises";
+import { access, constants, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import {
   AGENT_PATH_VARIABLE,
@@ -10,7 +10,9 @@ import {
   PRIVATE_DIR_VARIABLE,
 } from "../../../contract/executor-labels.ts";
 import { replaceFileSync } from "../../../files/replace.ts";
+import { hasCode } from "../../../kernel/errors.ts";
 import type { ContainerId } from "../../../kernel/ids.ts";
+import { RuntimeFailure } from "../../runtime.ts";
 import { removeTree } from "../../sandboxes/untrusted-tree.ts";
 import type { Account } from "../accounts.ts";
 import { mountPoints, rejectIfMounted } from "../mount-points.ts";
@@ -47,6 +49,21 @@ export function createExecutorFiles(
   if (owner !== undefined) chownSync(privateDir, owner.uid, owner.gid);
   chmodSync(options.directory, 0o711);
   writeCommand(options);
+}
+
+/** Rejects if the executor's command uses the script and cannot run it. Its shell would only exit with status 126. */
+export async function assertCommandRuns(
+  { directory }: ExecutorFilesOptions,
+  argv: readonly string[],
+): Promise<void> {
+  if (!argv.some((word) => word.includes(COMMAND_VARIABLE))) return;
+  await access(join(directory, "tepui"), constants.X_OK).catch((error: unknown) => {
+    if (!hasCode(error, "EACCES")) throw error;
+    throw new RuntimeFailure(
+      "launch-failed",
+      `${directory} is on a file system that is mounted noexec, so Kubernetes and fetched programs cannot run. Mount the agent's work directory with the option exec, or change its work-dir`,
+    );
+  });
 }
 
 /** An upgrade may have moved the agent's `tepui` since the running executors were launched. */

@@ -51,6 +51,7 @@ import { type AttachedPipes, attachedStreams, attachPipes, resize } from "./atta
 import { Cleanups, saveCleanup } from "./cleanup.ts";
 import { ExecCommands } from "./exec-commands.ts";
 import {
+  assertCommandRuns,
   createExecutorFiles,
   type ExecutorFilesOptions,
   executorVariables,
@@ -257,13 +258,15 @@ class ProcessRuntime implements Runtime {
 
   /** The cleanup command uses the host network, because the executor's own does not survive a reboot. */
   async #prepareExecutor(
-    { id, executor, sandbox }: ContainerSpec,
+    { id, executor, sandbox, argv }: ContainerSpec,
     dir: string,
     command: CommandOptions,
   ): Promise<void> {
     if (executor === undefined) return;
-    if (this.#executorFiles !== undefined)
+    if (this.#executorFiles !== undefined) {
       createExecutorFiles(this.#executorFiles, id, command.runAs?.account);
+      await assertCommandRuns(this.#executorFiles, argv);
+    }
     const { network: _network, terminal: _terminal, ...options } = command;
     if (executor.cleanupCommand !== undefined)
       await saveCleanup(dir, executor.cleanupCommand, sandbox, options);

@@ -358,7 +358,7 @@ async function stopAgent(agent: RunningAgent, cause: string): Promise<void> {
   else await agent.stop();
 }
 
-function toRuntimeConfig(flags: AgentFlags): Parameters<typeof runAgent>[0]["runtime"] {
+export function toRuntimeConfig(flags: AgentFlags): Parameters<typeof runAgent>[0]["runtime"] {
   if (flags.runtime === "process") return { kind: "process" };
   return {
     kind: "containerd",

@@ -18,7 +18,7 @@ import { parseMembers } from "../../flags/member-addresses.ts";
 import { toOption } from "../../flags/setting-values.ts";
 import { withoutHttps } from "../../flags/settings.ts";
 import { readSettingsFile } from "../../flags/settings-file.ts";
-import { type AgentFlags, settings as agentSettings } from "../daemons/agent.ts";
+import { type AgentFlags, settings as agentSettings, toRuntimeConfig } from "../daemons/agent.ts";
 import { type MasterFlags, settings as masterSettings } from "../daemons/master.ts";
 import { toNetworkSettings } from "../daemons/network-settings.ts";
 import { type ServicesFlags, settings as servicesSettings } from "../daemons/services.ts";
@@ -169,6 +169,7 @@ function fromAgent(flags: AgentFlags) {
       invitation !== undefined && existsSync(joined.tlsCert) ? joined : withMovedCertificate(flags),
     ),
     runtime: {
+      config: toRuntimeConfig({ ...flags, containerdAddress: resolve(flags.containerdAddress) }),
       containerdAddress: flags.runtime === "containerd" ? resolve(flags.containerdAddress) : null,
       networks: toNetworkSettings(flags),
       taskPorts:

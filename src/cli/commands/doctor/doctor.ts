@@ -61,7 +61,7 @@ function parseItem(text: string): string {
 export function doctorCommand(): Command {
   const command = new Command("doctor")
     .description(
-      "Check this machine or a cluster, and say how to fix each finding. Changes nothing. Exits with 1 if a check fails.",
+      "Check this machine or a cluster, and say how to fix each finding. Launches a test task, but changes no setting. Exits with 1 if a check fails.",
     )
     .addArgument(
       new Argument(

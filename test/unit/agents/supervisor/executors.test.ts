@@ -249,6 +249,19 @@ describe("killing", () => {
 });
 
 describe("an executor's termination", () => {
+  test.each([
+    [126, "not executable"],
+    [127, "not found"],
+    [1, "stderr"],
+  ])("with exit code %i before it subscribes names the cause", async (code, cause) => {
+    const rig = new Rig();
+    await rig.startAgent();
+    await rig.run(runInExecutor("t1", executorInfo(EXECUTOR)));
+    rig.machine.exit(rig.machine.running()[0] ?? expect.fail(), code * 256);
+    await rig.clock.advance(100);
+    expect(rig.master.statuses("t1").at(-1)?.message).toMatch(new RegExp(`exit code ${code} .*${cause}`));
+  });
+
   test("is reported before its tasks' TASK_FAILED", async () => {
     const { rig, executor } = await withExecutor();
     rig.machine.exit(rig.machine.running()[0] ?? expect.fail(), 9 * 256);

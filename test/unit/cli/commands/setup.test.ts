@@ -1,6 +1,7 @@
 // Validation and certificate renewal in `tepui setup`.
+import { execFileSync } from "node:child_process";
 import { X509Certificate } from "node:crypto";
-import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { chmod, mkdtemp, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
@@ -46,7 +47,7 @@ test("renews the certificates of all hosts and leaves their other files unchange
   await setup("--renew");
   // The master was set up before an agent was added to its host.
   expect(printed.mock.calls.join("")).toMatch(
-    /m1\/\{tls,raft,services\}\.\{pem,key\} root@10\.0\.0\.1:\/etc\/tepui\/\n.*a2\/tls\.\* root@10\.0\.0\.1:\/etc\/tepui-agent\/\n/s,
+    /m1 && .* \{tls,raft,services\}\.\{pem,key\}\) \| ssh 10\.0\.0\.1 .* \/etc\/tepui\/[\s\S]*a2 && .* tls\.\*\) \| ssh 10\.0\.0\.1 .* \/etc\/tepui-agent\//,
   );
   const after = await read();
   expect(after.map((text, i) => text === before[i])).toEqual([false, false, false, false, true, true]);
@@ -170,7 +171,9 @@ test("--remove replaces a master in the other machines' settings, and its name i
   expect(await text("admin/tls.pem")).toBe(before);
   const output = printed.mock.calls.join("");
   expect(output).toContain(`revoke ${dir}/m3/tls.pem ${dir}/a1/tls.pem ${dir}/m3/services.pem\n`);
-  expect(output).toContain(`${dir}/m2/{master,services}.json root@10.0.0.2:/etc/tepui-master/`);
+  expect(output).toContain(
+    `${dir}/m2 && tar -cf - {master,services}.json) | ssh 10.0.0.2 'sudo tar -xf - --to-command="umask 077; cat > /etc/tepui-master/`,
+  );
   const master = ["10.0.0.1:5050", "10.0.0.2:5050", "10.0.0.4:5050"];
   expect(await read("a2/agent.json")).toMatchObject({ master, zone: "z" });
   expect(await read("m1/services.json")).toMatchObject({ master });
@@ -189,4 +192,25 @@ test("--remove replaces a master in the other machines' settings, and its name i
   await expect(setup("--masters", "m4=10.0.0.5")).rejects.toThrow("the name of a removed one");
   await setup("--masters", "10.0.0.5");
   expect(await read("m5/master.json")).toMatchObject({ id: "m5" });
+});
+
+test("the printed commands need no login as root, and an update keeps a file's mode", async () => {
+  const { parent, printed } = await prepare();
+  const remote = join(parent, "remote");
+  const stubs = `ssh() { [ "$1" = 10.0.0.1 ] && eval "$2"; }
+    sudo() { case $1 in system*) echo "$1";; *) "$@";; esac; }`;
+  const follow = async (...args: string[]) => {
+    printed.mockClear();
+    await setupCommand().parseAsync([join(parent, "my cluster"), ...args], { from: "user" });
+    const command = /^.* ssh .*$/m.exec(printed.mock.calls.join(""))?.[0].replaceAll("/etc/tepui", remote);
+    return execFileSync("bash", ["-ec", `${stubs}\n${command}`], { encoding: "utf8" });
+  };
+  const key = join(remote, "tls.key");
+  expect(await follow("--masters", "10.0.0.1")).toBe("systemd-sysusers\nsystemctl\n");
+  expect((await stat(key)).mode & 0o777).toBe(0o600);
+  await chmod(key, 0o640);
+  await writeFile(key, "old");
+  await follow("--renew");
+  expect(await readFile(key)).toEqual(await readFile(join(parent, "my cluster/m1/tls.key")));
+  expect((await stat(key)).mode & 0o777).toBe(0o640);
 });
