@@ -56,6 +56,8 @@ export interface Endpoint {
 export interface Host extends Endpoint {
   readonly subnet: string;
   readonly directory: string;
+  /** The command prefix that enters the agent's mount namespace, if it has its own. */
+  mounts?: readonly string[];
   agent: Remote<HostRequests>;
 }
 
@@ -150,7 +152,7 @@ export class NetworkLab {
     infos: readonly NetworkInfo[] = [{ name: "cluster" }],
   ): Promise<Endpoint> {
     const { namespace, networks } = await host.agent.call("join", { id, infos });
-    const inside = ["nsenter", `--net=${namespace}`];
+    const inside = [...(host.mounts ?? []), "nsenter", `--net=${namespace}`];
     const peer = new Remote<PeerRequests>(inside, "./network-peer.ts");
     this.#peers.push(peer);
     await peer.call("listen", { name: id, port: 80 });

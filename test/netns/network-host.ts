@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { findFaults } from "../../src/agents/cluster-network/inspection.ts";
 import { type NetworkFrame, readSavedTable } from "../../src/agents/cluster-network/journal.ts";
 import { readKey } from "../../src/agents/cluster-network/wireguard-key.ts";
-import { createNetworks } from "../../src/agents/networks/networks.ts";
+import { createNetworks, DEFAULT_PLUGINS } from "../../src/agents/networks/networks.ts";
 import type { NetworkInfo } from "../../src/contract/types.ts";
 import { openClusterNetwork } from "../../src/host/containers/cluster-network.ts";
 import { errorMessage } from "../../src/kernel/errors.ts";
@@ -16,7 +16,7 @@ const warnings: string[] = [];
 const logger: Logger = { ...silentLogger, warn: (event) => void warnings.push(event) };
 const settings = {
   configurations: join(workDirectory, "cni"),
-  plugins: [],
+  plugins: DEFAULT_PLUGINS,
   bridgeSubnet: null,
   defaultDns: [],
 };
@@ -39,6 +39,7 @@ const requests = {
     networks.join(asId<ContainerId>(id), {
       networks: infos.map((info) => ({ name: info.name ?? "", info })),
     }),
+  delegate: async (id: string) => await networks.delegate?.(asId<ContainerId>(id), { count: 2 }),
   remove: (id: string) => networks.leave(asId<ContainerId>(id)),
   status: async (_: null) => ({ ...clusterNetwork.register(), warnings }),
   repair: (_: null) => networks.repairFirewall(),

@@ -1,7 +1,10 @@
 // Makes the kernel match the agent's table: the nftables table, the routing rules, the links and the iptables chains.
 // Nothing here is needed for a packet to flow, so traffic continues while the agent is down. Calls must not overlap.
+
 import { isAtLeast } from "../../kernel/network/encryption-stages.ts";
 import type { Logger } from "../../kernel/ports.ts";
+import { allowInFirewalld, removeFromFirewalld, subnetSource } from "../firewall/firewalld.ts";
+import { readOpenPorts } from "../firewall/open-ports.ts";
 import { ADMIN_CHAIN, type Chain, ensureChains, removeChains } from "../networks/firewall.ts";
 import { applyRepairs, type Repair } from "../networks/host-repairs.ts";
 import type { Monitor } from "../networks/host-watcher.ts";
@@ -12,10 +15,18 @@ import { fencedIn } from "./fences.ts";
 import { Flows } from "./flows.ts";
 import { commitWithMark, nextMark, readGuard, removeGuard } from "./guard.ts";
 import { hasTable, inspectHost } from "./inspection.ts";
-import type { Layout } from "./layout.ts";
+import { gatewayOf, type Layout } from "./layout.ts";
 import { VXLAN_DEVICE, VXLAN_PORT, WIREGUARD_DEVICE } from "./limits.ts";
 import { routingMonitor, tableMonitors } from "./monitors.ts";
-import { clampSegments, DELETE_TABLE, requireMark, ruleset, setMark, signed } from "./ruleset.ts";
+import {
+  clampSegments,
+  DELETE_TABLE,
+  requireMark,
+  restrictHostBackends,
+  ruleset,
+  setMark,
+  signed,
+} from "./ruleset.ts";
 import type { NetworkTable } from "./table.ts";
 import {
   aliasOf,
@@ -32,6 +43,8 @@ interface Installed {
   readonly alias: string;
   readonly stage: string | undefined;
   readonly elements: Elements;
+  readonly layout: Layout;
+  readonly firewalldRules: string;
   /** The subnets that have a route. */
   readonly peers: Map<string, string>;
 }
@@ -89,6 +102,9 @@ export class DataPath {
   async verify(): Promise<void> {
     this.#mtu = null;
     if (!this.#isTableChanged && !(await hasTable(this.#mark))) this.#installed = null;
+    const installed = this.#installed;
+    if (installed !== null && installed.firewalldRules !== (await rulesForFirewalld(installed.layout)))
+      this.#installed = null;
   }
 
   /** May overlap with other calls. It never turns forwarding on, which must wait for the routing rules. */
@@ -107,6 +123,7 @@ export class DataPath {
     const [tunnel, guard] = await Promise.all([readTunnel(), readGuard()]);
     if (tunnel !== null && !isOwnedBy(tunnel, this.#dir)) return true;
     await removeChains([FORWARD, INPUT]);
+    if (guard.range !== undefined) await removeFromFirewalld([subnetSource(guard.range)]);
     await applyRepairs([...(await removalRepairs()), ...(await blackholeRepairs(undefined))]);
     if (await hasTable()) await runNft(DELETE_TABLE);
     if (tunnel !== null) await deleteTunnel();
@@ -123,13 +140,21 @@ export class DataPath {
     const mark = nextMark((await readGuard()).marks);
     const underlay = isAtLeast(layout.encryption, "accepting") ? await readUnderlay(layout.address) : null;
     const clamp = underlay === null ? "" : clampSegments(containerMtu(layout, underlay));
+    const firewalldRules = await rulesForFirewalld(layout);
     const changed = this.#table.takeChanges();
     const elements = new Elements(this.#table);
     const peers = new Map(this.#table.peers);
-    const script = `${ruleset(layout)}${clamp}${setMark(layout, mark)}${elements.initial()}`;
+    const script = `${ruleset(layout)}${clamp}${firewalldRules}${setMark(layout, mark)}${elements.initial()}`;
     // The old table would admit a deleted flow again.
     await this.#commit(mark, script).finally(() => this.flows.follow(changed.members));
-    this.#installed = { alias: aliasOf(this.#dir, layout), stage: layout.encryption?.stage, elements, peers };
+    this.#installed = {
+      alias: aliasOf(this.#dir, layout),
+      stage: layout.encryption?.stage,
+      elements,
+      peers,
+      layout,
+      firewalldRules,
+    };
     this.flows.sweep(layout);
     this.flows.abort(fencedIn(this.#table));
     this.#logger.info("cluster-network.ready", { device: VXLAN_DEVICE, subnet: layout.subnet });
@@ -191,6 +216,7 @@ export class DataPath {
     if (problem !== null) throw new Error(problem);
     // Last, so that everything that keeps clear text off the underlay is in place if WireGuard fails.
     await this.#apply(await wireguardRepairs(layout, this.#table, key, underlayMtu));
+    await allowInFirewalld([{ ...subnetSource(layout.range), tunnelPort: VXLAN_PORT }]);
     return mtu;
   }
 
@@ -198,6 +224,11 @@ export class DataPath {
     await applyRepairs(repairs);
     for (const { problem } of repairs) this.#logger.info("cluster-network.repaired", { problem });
   }
+}
+
+async function rulesForFirewalld(layout: Layout): Promise<string> {
+  const open = await readOpenPorts(gatewayOf(layout.subnet), layout.address);
+  return open === null ? "" : restrictHostBackends(layout, open);
 }
 
 /** An accept in the nftables table does not override a DROP policy of iptables. That table does the filtering. */

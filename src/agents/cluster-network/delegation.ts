@@ -1,15 +1,18 @@
 // Reserves addresses of the agent's subnet for an executor that starts containers itself. The agent holds their leases in
 // its own IPAM directory, and the executor's CNI configuration assigns only these addresses. They are therefore members
 // of the executor's network before a container has them, and never belong to another namespace in between.
-import { mkdir, rm, writeFile } from "node:fs/promises";
+
+import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { DelegatedNetwork } from "../../contract/container-options/delegated-network.ts";
+import { replaceFile } from "../../files/replace.ts";
 import { hasCode } from "../../kernel/errors.ts";
-import { detach } from "../networks/attachment.ts";
+import { detach, isDefaultFirewall } from "../networks/attachment.ts";
+import type { NetworkConfiguration } from "../networks/configurations.ts";
 import { formatAddress, parseSubnet } from "../networks/default-bridge.ts";
 import { readLeases } from "../networks/leases.ts";
 import { findPlugin, runOrThrow, runProgram } from "../networks/programs.ts";
-import { CNI_NETWORK, cniConfiguration, firewallPlugins, gatewayOf, type Layout } from "./layout.ts";
+import { CNI_NETWORK, cniConfiguration, gatewayOf, type Layout } from "./layout.ts";
 import { VXLAN_DEVICE } from "./limits.ts";
 
 /** The agent's side of the network, once it is set up. */
@@ -70,6 +73,17 @@ export async function delegateAddresses(
   };
 }
 
+/** Updates the CNI configuration that an agent up to 0.13 wrote for a running executor. containerd watches the file. */
+export async function removeFirewallPlugin({
+  cniConfigDir,
+}: Pick<DelegatedNetwork, "cniConfigDir">): Promise<void> {
+  const file = join(cniConfigDir, `${CNI_NETWORK}.conflist`);
+  const old = JSON.parse(await readFile(file, "utf8")) as Pick<NetworkConfiguration, "plugins">;
+  const plugins = old.plugins.filter((plugin) => !isDefaultFirewall(plugin));
+  if (plugins.length < old.plugins.length)
+    await replaceFile(file, JSON.stringify({ ...old, plugins }), { mode: 0o644 });
+}
+
 /** Removes the rules that the executor's containers have left, and frees the addresses. Idempotent. */
 export async function revokeAddresses(leasesDir: string, delegate: Delegate): Promise<void> {
   for (const { address, holder } of await readLeases(join(delegate.dir, "leases", CNI_NETWORK)))
@@ -113,7 +127,7 @@ function removeRules(address: string, containerId: string, pluginFolders: readon
       interface: "eth0",
       network: CNI_NETWORK,
       version,
-      plugins: [...firewallPlugins(), { type: "portmap", capabilities: { portMappings: true } }],
+      plugins: [{ type: "portmap", capabilities: { portMappings: true } }],
       pluginFolders,
       // portmap removes all rules of the container, but only if it is given a mapping.
       capabilities: { portMappings: [{ hostPort: 1, containerPort: 1, protocol: "tcp" }] },

@@ -1,5 +1,4 @@
 // The addresses that an agent uses on the cluster network, and the CNI configuration that follows from them.
-import { existsSync } from "node:fs";
 import type { NetworkConfig } from "../../contract/cluster-network.ts";
 import type { NetworkConfiguration } from "../networks/configurations.ts";
 import { formatAddress, parseSubnet } from "../networks/default-bridge.ts";
@@ -12,14 +11,7 @@ export interface Layout extends Pick<NetworkConfig, "range" | "virtualRange" | "
 
 /** The name under which the CNI plugins know the cluster network and all named networks. */
 export const CNI_NETWORK = "tepui-cluster";
-export const CNI_PLUGINS = ["loopback", "ptp", "host-local", "firewall", "portmap"];
-
-const FIREWALLD_DIR = "/run/firewalld";
-
-/** Only firewalld needs this plugin, which otherwise runs iptables many times for rules that the agent's chains cover. */
-export function firewallPlugins(): readonly { readonly type: "firewall" }[] {
-  return existsSync(FIREWALLD_DIR) ? [{ type: "firewall" }] : [];
-}
+export const CNI_PLUGINS = ["loopback", "ptp", "host-local", "portmap"];
 
 /** The host's own address in a subnet. */
 export function gatewayOf(subnet: string): string {
@@ -61,7 +53,6 @@ export function cniConfiguration(
     versions: ["0.4.0"],
     plugins: [
       { type: "ptp", mtu, ipMasq: false, capabilities: { ips: true }, ipam },
-      ...firewallPlugins(),
       ...(hasPortMappings ? [{ type: "portmap", capabilities: { portMappings: true } }] : []),
     ],
   };

@@ -2,7 +2,9 @@
 // are elements of hash sets, so neither a change nor a packet costs more in a larger cluster. A chain or a verdict map
 // entry per service would: nft loads, and the kernel validates, all of them for every change.
 // Every supported version of nft must accept both these rules and its own listing of them, which operators save.
+
 import { isAtLeast } from "../../kernel/network/encryption-stages.ts";
+import type { PortRange } from "../firewall/open-ports.ts";
 import { formatAddress, parseSubnet } from "../networks/default-bridge.ts";
 import { hex } from "./guard.ts";
 import { type Layout, tunnelAddressOf } from "./layout.ts";
@@ -82,6 +84,27 @@ export function clampSegments(mtu: number): string {
   const size = mtu - TCP_IP_HEADERS_BYTES;
   const rule = `oifname "${VXLAN_DEVICE}" tcp flags & syn == syn tcp option maxseg size > ${size} tcp option maxseg size set ${size}`;
   return `table ${NFT_TABLE} {\n${chain("clamp", [rule], "filter hook postrouting priority -150")}\n}\n`;
+}
+
+/**
+ * firewalld accepts every translated connection, and any developer can declare any port of an agent as a backend. These
+ * rules give a connection through a virtual address the verdict that a direct one would get.
+ */
+export function restrictHostBackends({ virtualRange }: Layout, open: readonly PortRange[]): string {
+  const select = [
+    'iifname "lo" accept',
+    "ct state established, related accept",
+    `${REQUESTED} ${virtualRange} goto open_ports`,
+    `ct status dnat ${TO_VIRTUAL_PORT} goto open_ports`,
+  ];
+  const accept = open.map(
+    ({ protocol, first, last }) => `${protocol} dport ${first === last ? first : `${first}-${last}`} accept`,
+  );
+  const chains = [
+    chain("open_ports", [...accept, "meta l4proto icmp accept", "goto refuse"]),
+    chain("host_backends", select, "filter hook input priority -5"),
+  ];
+  return `table ${NFT_TABLE} {\n${chains.join("\n")}\n}\n`;
 }
 
 /** The commands that make the table set this mark (see guard.ts). */
@@ -281,6 +304,8 @@ function filter({ range, virtualRange }: Layout): readonly string[] {
       "filter_forward",
       [
         "jump fence",
+        // A route out of the network may have a smaller MTU than the tunnel, and may return no ICMP errors.
+        `tcp flags & syn == syn ip saddr ${range} tcp option maxseg size set rt mtu`,
         "ct state established, related accept",
         ...reject,
         `ip daddr ${range} goto admit`,

@@ -186,6 +186,11 @@ async function callPlugin(
   throw new Error(`the CNI plugin "${plugin.type}" of the network "${attachment.network}" failed: ${reason}`);
 }
 
+/** Without these settings, the plugin would put the container in firewalld's trusted zone, which opens all of the host's ports. */
+export function isDefaultFirewall({ type, backend, firewalldZone }: PluginConfiguration): boolean {
+  return type === "firewall" && !backend && !firewalldZone;
+}
+
 function buildPluginInput(
   command: "ADD" | "DEL",
   { network, version, capabilities, result }: Attachment,
@@ -197,6 +202,7 @@ function buildPluginInput(
   const passesPrevResult = result !== undefined && (command === "ADD" || isAtLeast(version, "0.4.0"));
   return {
     ...config,
+    ...(isDefaultFirewall(plugin) ? { backend: "iptables" } : {}),
     cniVersion: version,
     name: network,
     ...(runtimeConfig.length === 0 ? {} : { runtimeConfig: Object.fromEntries(runtimeConfig) }),

@@ -1,6 +1,8 @@
 // The default bridge's device and ports, as the bridge plugin configures them.
+
 import type { Attachment } from "./attachment.ts";
 import { type Bridge, bridgeOf } from "./default-bridge.ts";
+import { bridgeMtu } from "./host-interfaces.ts";
 import {
   forwardingRepairs,
   type Link,
@@ -15,6 +17,8 @@ import {
 interface Interface {
   readonly name?: string;
   readonly mac?: string;
+  /** The network namespace of the container's end. */
+  readonly sandbox?: string;
 }
 
 export function bridgesOf(attachments: readonly Attachment[]): readonly Bridge[] {
@@ -29,7 +33,7 @@ export async function bridgeRepairs(
 ): Promise<readonly Repair[]> {
   const { device, subnet, gateway } = bridge;
   const own = attachments.filter((attachment) => bridgeOf(attachment)?.device === device);
-  const interfaces = own.flatMap(({ result }) => (result?.interfaces ?? []) as readonly Interface[]);
+  const interfaces = own.flatMap(interfacesOf);
   const [bridges, veths, withGateway, routes] = await queryIp<[Link, Link, Link, Route]>([
     "link show type bridge",
     "link show type veth",
@@ -64,8 +68,37 @@ export async function bridgeRepairs(
       commands,
     ),
     ...repairWith("container", `containers are disconnected from the bridge ${device}`, ports),
+    ...mtuRepairs(own, [...veths, ...bridges], await bridgeMtu()),
     ...(await forwardingRepairs([device])),
     // portmap needs it for connections to 127.0.0.1.
     ...(isPublished ? await sysctlRepairs(`conf/${device}/route_localnet`) : []),
+  ];
+}
+
+function interfacesOf({ result }: Attachment): readonly Interface[] {
+  return (result?.interfaces ?? []) as readonly Interface[];
+}
+
+/** Changes the containers' ends first, because only the host's links show whether a repair is needed. */
+function mtuRepairs(
+  attachments: readonly Attachment[],
+  links: readonly Link[],
+  mtu: number,
+): readonly Repair[] {
+  const wrong = new Set(links.filter((link) => link.mtu !== mtu).map(({ ifname }) => ifname));
+  const isWrong = ({ name = "", sandbox }: Interface) => sandbox === undefined && wrong.has(name);
+  const affected = attachments
+    .map(interfacesOf)
+    .filter((each) => each.some(isWrong))
+    .flat();
+  const problem = `the bridge network does not have the MTU of the host's network, ${mtu}`;
+  const command = ({ name }: Interface) => `link set ${name} mtu ${mtu}`;
+  return [
+    ...affected.flatMap((each): Repair[] =>
+      each.sandbox === undefined
+        ? []
+        : [{ kind: "container", problem, namespace: each.sandbox, commands: [command(each)] }],
+    ),
+    ...repairWith("container", problem, [...new Set(affected.filter(isWrong).map(command))]),
   ];
 }

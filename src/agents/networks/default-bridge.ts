@@ -23,6 +23,7 @@ interface Route extends Subnet {
   readonly device: string;
 }
 
+export const ETHERNET_MTU = 1500;
 const ROUTES_FILE = "/proc/net/route";
 /** Tried in order if no subnet is configured: 10.209.0.0/16 to 10.239.0.0/16. */
 const CANDIDATES = Array.from(
@@ -72,12 +73,13 @@ export function formatSubnet({ address, prefix }: Subnet): string {
 export async function defaultBridge(
   subnet: Subnet | null,
   hasPortMappings: boolean,
+  mtu = ETHERNET_MTU,
 ): Promise<NetworkConfiguration> {
   const routes = await readRoutes();
   const free = (subnet === null ? CANDIDATES : [subnet]).find(
     (each) => findConflictingRoute(each, routes) === undefined,
   );
-  if (free !== undefined) return bridgeConfiguration(free, hasPortMappings);
+  if (free !== undefined) return bridgeConfiguration(free, hasPortMappings, mtu);
   if (subnet === null)
     throw new Error("all default bridge subnets overlap with routes of this host: set --bridge-subnet");
   const conflict = findConflictingRoute(subnet, routes);
@@ -147,7 +149,7 @@ export function bridgeOf({ network, plugins }: Attachment): Bridge | null {
   return { device: network, subnet, gateway: formatAddress(parseSubnet(subnet).address + 1) };
 }
 
-function bridgeConfiguration(subnet: Subnet, hasPortMappings: boolean): NetworkConfiguration {
+function bridgeConfiguration(subnet: Subnet, hasPortMappings: boolean, mtu: number): NetworkConfiguration {
   const device = bridgeName(subnet);
   const ipam = {
     type: "host-local",
@@ -161,6 +163,7 @@ function bridgeConfiguration(subnet: Subnet, hasPortMappings: boolean): NetworkC
       {
         type: "bridge",
         bridge: device,
+        mtu,
         isGateway: true,
         // firewall.ts masquerades the whole subnet, with a rule that it can restore after a flush.
         ipMasq: false,
@@ -169,8 +172,6 @@ function bridgeConfiguration(subnet: Subnet, hasPortMappings: boolean): NetworkC
         capabilities: { ips: true },
         ipam,
       },
-      // Adds the container to the trusted zone of firewalld, whose rules apply in addition to those of firewall.ts.
-      { type: "firewall" },
       // portmap is slow even without any mappings.
       ...(hasPortMappings ? [{ type: "portmap", capabilities: { portMappings: true } }] : []),
     ],

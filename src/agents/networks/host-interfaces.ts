@@ -1,6 +1,8 @@
 // Chooses among the interfaces of this machine.
+
 import { networkInterfaces } from "node:os";
-import { readRoutes } from "./default-bridge.ts";
+import { ETHERNET_MTU, readRoutes } from "./default-bridge.ts";
+import { type Link, queryIp, type Route } from "./host-repairs.ts";
 
 /** The bridges and tunnels of Tepui, Docker, Podman and libvirt. Other machines cannot use their addresses. */
 const LOCAL_DEVICE = /^(tepui-|veth|docker|br-[0-9a-f]{12}$|cni|podman|virbr)/;
@@ -50,4 +52,15 @@ export function interfaceOf(address: string, fallback: string): HostInterface | 
   const external = listAddresses().filter(({ internal }) => !internal);
   const find = (wanted: string) => external.find((each) => each.address === wanted);
   return find(address) ?? find(fallback);
+}
+
+/** The largest packet that every route to other machines carries, up to 1500 bytes. Many networks drop larger ones without an ICMP error. */
+export async function bridgeMtu(): Promise<number> {
+  const [links, routes] = await queryIp<[Link, Route]>(["link show", "route show"]);
+  const external = routes.filter(({ dst, dev = "" }) => dst === "default" || !LOCAL_DEVICE.test(dev));
+  const devices = new Set(external.map(({ dev }) => dev));
+  return [
+    ...links.filter(({ ifname }) => devices.has(ifname)),
+    ...external.flatMap(({ metrics = [] }) => metrics),
+  ].reduce((least, { mtu }) => Math.min(least, mtu ?? least), ETHERNET_MTU);
 }

@@ -14,6 +14,8 @@ export type Repair = {
       /** The commands of the kind `container` are for `ip`. They may fail, because the container may have just exited. */
       readonly kind: "ip" | "bridge" | "container";
       readonly commands: readonly string[];
+      /** For the kind `container`: the path of the network namespace, unless it is the host's. */
+      readonly namespace?: string;
     }
 );
 
@@ -34,6 +36,7 @@ export interface Route {
   readonly dev?: string;
   readonly gateway?: string;
   readonly prefsrc?: string;
+  readonly metrics?: readonly { readonly mtu?: number }[];
 }
 
 /** Runs several queries in one process, and returns the rows of each. */
@@ -91,7 +94,10 @@ async function apply(repair: Repair): Promise<void> {
   if (repair.kind === "sysctl") await writeFile(repair.path, repair.value);
   else if (repair.kind === "program") await runOrThrow(repair.argv);
   else if (repair.kind !== "container") await runBatch(repair.kind, repair.commands);
-  else await runProgram(["ip", "-force", "-batch", "-"], {}, `${repair.commands.join("\n")}\n`);
+  else {
+    const enter = repair.namespace === undefined ? [] : ["nsenter", `--net=${repair.namespace}`];
+    await runProgram([...enter, "ip", "-force", "-batch", "-"], {}, `${repair.commands.join("\n")}\n`);
+  }
 }
 
 export async function runBatch(program: "ip" | "bridge", commands: readonly string[]): Promise<void> {

@@ -20,11 +20,14 @@ import {
   type Delegate,
   delegateAddresses,
   type PreparedHost,
+  removeFirewallPlugin,
   revokeAddresses,
 } from "../cluster-network/delegation.ts";
 import { CNI_NETWORK, cniConfiguration } from "../cluster-network/layout.ts";
 import { membershipsOf, mergeRequests } from "../cluster-network/local-members.ts";
 import { localMember } from "../cluster-network/table.ts";
+import { allowInFirewalld, removeFromFirewalld } from "../firewall/firewalld.ts";
+import { customSources, localSources } from "../firewall/sources.ts";
 import type { DnsServers, Networks } from "../ports.ts";
 import { Semaphore } from "../runtimes/semaphore.ts";
 import { type Attachment, type AttachTarget, attach, detach, planAttachment } from "./attachment.ts";
@@ -39,6 +42,7 @@ import { type DefaultDns, defaultDnsOf } from "./default-dns.ts";
 import { writeEtcFiles } from "./etc-files.ts";
 import { ensureBridgeRules } from "./firewall.ts";
 import { deleteFlowsOf } from "./flows.ts";
+import { bridgeMtu } from "./host-interfaces.ts";
 import { applyRepairs } from "./host-repairs.ts";
 import type { HostResolver } from "./host-resolver.ts";
 import { NETWORK_CHANGES_IN_FLIGHT_MAX } from "./limits.ts";
@@ -159,6 +163,7 @@ class CniNetworks implements HostNetworks {
       const found = (await readRecord(this.#dirOf(owner)))?.delegated;
       const network = found ?? (await this.#setUp(owner, () => this.#delegate(owner, spec)));
       await this.#nameServers?.serve([network.nameServer], true);
+      await removeFirewallPlugin(network);
       return network;
     });
   }
@@ -208,6 +213,7 @@ class CniNetworks implements HostNetworks {
       for (const bridge of bridgesOf(attachments)) await this.#ensureBridgeRules(bridge);
       await this.#repairPortMappings(records);
       await removeStaleAddresses(this.#ownership());
+      await allowInFirewalld(await localSources(attachments));
     });
   }
 
@@ -384,6 +390,7 @@ class CniNetworks implements HostNetworks {
       if (bridge !== null) await this.#ensureBridgeRules(bridge);
       await this.#attach(attachment, target, () => writeRecord(dir, record));
     }
+    await allowInFirewalld(await localSources(record.attachments));
     const joined = await this.#describe(owner, hostname, planned, record);
     record.joined = joined;
     await writeRecord(dir, record);
@@ -450,7 +457,9 @@ class CniNetworks implements HostNetworks {
       return await planAttachment(index, request, configured, this.#settings.plugins);
     if (request.name !== BRIDGE)
       throw new Error(this.#unknownNetworkMessage(request.name, [...networks.keys()], errors));
-    const bridge = await defaultBridge(this.#settings.bridgeSubnet, hasPorts(request.info));
+    // The bridge also works without iproute2.
+    const mtu = await bridgeMtu().catch(() => undefined);
+    const bridge = await defaultBridge(this.#settings.bridgeSubnet, hasPorts(request.info), mtu);
     return await planAttachment(index, request, bridge, this.#pluginSearchPath());
   }
 
@@ -527,6 +536,7 @@ class CniNetworks implements HostNetworks {
     for (const attached of record?.attachments.toReversed() ?? []) {
       const dirs = new Set([...attached.pluginFolders, ...this.#pluginSearchPath()]);
       const attachment = { ...attached, pluginFolders: [...dirs] };
+      await removeFromFirewalld(customSources(attachment)).catch((error: unknown) => errors.push(error));
       await detach(attachment, { ...target, namespace }, () => deleteFlows(attachment)).catch(
         (error: unknown) => errors.push(error),
       );

@@ -33,7 +33,7 @@ export interface Ownership {
 
 /** Agents generate UUIDs. Docker, Podman and containerd's CRI use other ids. */
 const AGENT_CONTAINER_ID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
-/** The chain of the CNI firewall plugin, with two rules for each address. */
+/** The chain of the CNI firewall plugin, which the built-in networks used up to 0.13. It has two rules for each address. */
 const FORWARD_CHAIN = "CNI-FORWARD";
 
 export async function removeStaleMappings(own: Ownership, all: readonly PortMappings[]): Promise<void> {

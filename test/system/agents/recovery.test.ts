@@ -115,7 +115,7 @@ test("after a wipe, the agent removes what it has left behind, and its volumes a
     veths: await count("ip -o link | grep -E ' veth[0-9a-f]{8}'"),
     leases: await count("find /var/lib/cni -name '10.*'"),
   });
-  expect(await leftovers()).toEqual({ processes: 3, containers: 2, rules: 4, veths: 2, leases: 1 });
+  expect(await leftovers()).toEqual({ processes: 3, containers: 2, rules: 2, veths: 2, leases: 1 });
   const [{ id }] = JSON.parse(await run("tepui agents list --json"));
   await cluster.stop(host, "agent", "SIGKILL");
   // The containers' network namespaces are mounted, so rm leaves them.

@@ -159,7 +159,10 @@ test.each(["nft", "legacy"])("restored rules converge in both directions (iptabl
     "--comment",
     ...foreign,
   ]);
-  await runIn(machine, ["iptables", "-A", "CNI-FORWARD", "-s", "10.88.0.2", "-j", "ACCEPT"]);
+  // The rules of the CNI firewall plugin, for another program and for an earlier release.
+  await runIn(machine, ["iptables", "-N", "CNI-FORWARD"]);
+  for (const source of ["10.88.0.2", `${PREFIX}2`])
+    await runIn(machine, ["iptables", "-A", "CNI-FORWARD", "-s", source, "-j", "ACCEPT"]);
   expect(await reachesPublishedPort(other)).toBe(true);
   const saved = await runIn(machine, ["iptables-save"]);
   const flowsOf = (address: string) => runIn(machine, ["conntrack", "--dump", "--reply-src", address]);
@@ -202,6 +205,14 @@ test("the bridge, its ports and forwarding are restored", async () => {
       true,
     ]);
   }
+});
+
+test("a launch names the missing kernel module", async () => {
+  await mkdir(join(dir, "bin"));
+  const script =
+    "#!/bin/sh\n{ echo 'Extension conntrack not supported'; echo 'line 5 failed'; } >&2; exit 4\n";
+  await writeFile(join(dir, "bin", "iptables-restore"), script, { mode: 0o755 });
+  await expect(agent(SCRIPT, "join", "web")).rejects.toThrow(/conntrack not supported.*kernel-modules-extra/);
 });
 
 test("a ruleset that nft has saved loads, and iptables can use its tables again", async () => {

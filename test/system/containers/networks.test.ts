@@ -180,7 +180,7 @@ test("the next agent cleans up after a kill during any plugin call", async () =>
     const [enter = "", ...rest] = [...lab.inside("machine"), process.execPath, program, dir, plugins, SUBNET];
     return (await tryRun(enter, [...rest, ...args])) === null ? "done" : "killed";
   };
-  const calls = ["ADD bridge", "ADD firewall", "ADD portmap", "DEL bridge"];
+  const calls = ["ADD bridge", "ADD portmap", "DEL bridge"];
   const joined = calls.map(async (call) => {
     const [command = "", plugin = ""] = call.split(" ");
     return work(
@@ -189,7 +189,7 @@ test("the next agent cleans up after a kill during any plugin call", async () =>
       call.replace(" ", "-"),
     );
   });
-  expect(await Promise.all(joined)).toEqual(["killed", "killed", "killed", "done"]);
+  expect(await Promise.all(joined)).toEqual(["killed", "killed", "done"]);
   const left = () => networkLeftovers(lab.inside("machine"), PREFIX, dir);
   expect(await left()).not.toEqual([]);
   expect(await work(PLUGINS, "leave")).toBe("killed");

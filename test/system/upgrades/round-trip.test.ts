@@ -162,7 +162,13 @@ describe.each(ROLLBACK_RELEASES)("from $commit", (previous) => {
         expect(processes).toMatchObject(kinds.flatMap((kind) => Array(3).fill({ kind, version })));
         // The cluster cannot tell whether the operator has followed advice, so that stays until the finalization.
         const advice = previous.format < 13 ? ["recent usage", "--ip", "emulator", "rtprio"] : [];
-        const remaining = [...advice, "waiting-drains", "image-disk-headroom", "tepui upgrade finalize"];
+        const remaining = [
+          ...advice,
+          "firewalld",
+          "waiting-drains",
+          "image-disk-headroom",
+          "tepui upgrade finalize",
+        ];
         expect(steps).toMatchObject(remaining.map((words) => ({ text: expect.stringContaining(words) })));
       },
       { timeout: 30_000, interval: 1_000 },

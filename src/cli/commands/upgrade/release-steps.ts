@@ -189,6 +189,12 @@ export const RELEASE_STEPS: readonly ReleaseStep[] = [
   },
   {
     since: 14,
+    when: "before",
+    text: "If agents run firewalld, open the host ports that their containers use, because containers will no longer be in its trusted zone. Each agent reloads firewalld once. After its upgrade, run sudo tepui doctor host there.",
+    find: hasRemoteAgents,
+  },
+  {
+    since: 14,
     when: "after",
     text: 'A drain stops an instance after 10 minutes, even without a replacement. To make drains wait, add "waiting-drains": true to the settings of all masters after the finalization, and restart them one at a time.',
     find: async ({ apps }) => (await apps()).length > 0,

@@ -12,6 +12,8 @@ export interface Bridge {
   readonly subnet: string;
 }
 
+/** Reserved by RFC 5737, so firewalld trusts it only if it trusts everyone. */
+const UNRELATED_ADDRESS = "203.0.113.1";
 const RELOAD = "sudo firewall-cmd --reload";
 
 /** The bridge that the agent uses or would create. Rejects if its subnet overlaps with a route. */
@@ -51,14 +53,7 @@ export function checkForwarding(
     });
   const firewalld = chains.find((chain) => chain.hook === "input" && managerOf(chain) === "firewalld");
   if (firewalld === undefined) return findings;
-  if (evaluate(firewalld, packet).path.every((name) => !name.endsWith("IN_trusted")))
-    findings.push(
-      warn(
-        `the bridge subnet ${subnet} is not in firewalld's trusted zone`,
-        "Add it, or running containers lose their outgoing connections and DNS when firewalld reloads.",
-        [`sudo firewall-cmd --permanent --zone=trusted --add-source=${subnet}`, RELOAD],
-      ),
-    );
+  for (const each of checkTrust(firewalld, packet, subnet)) findings.push(each);
   if (/^\s*StrictForwardPorts\s*=\s*(yes|true)/im.test(firewalldConf))
     findings.push(
       warn(
@@ -83,19 +78,7 @@ export function checkClusterForwarding(chains: readonly BaseChain[], range: stri
   };
   return chains.flatMap((chain) => {
     const { table, name, hook } = chain;
-    if (managerOf(chain) === "firewalld") {
-      if (hook !== "input" || evaluate(chain, packet).path.some((each) => each.endsWith("IN_trusted")))
-        return [];
-      return finding(
-        "firewall",
-        "warning",
-        `the cluster network ${range} is not in firewalld's trusted zone`,
-        {
-          fix: "Add it, or firewalld rejects connections from containers on other agents.",
-          commands: [`sudo firewall-cmd --permanent --zone=trusted --add-source=${range}`, RELOAD],
-        },
-      );
-    }
+    if (managerOf(chain) === "firewalld") return checkTrust(chain, packet, range);
     // A container's interface has no fixed name, so a rule for the VXLAN device alone is not enough.
     const outgoing = { ...packet, device: "veth0" };
     if (hook !== "forward" || table === "iptables" || evaluate(chain, outgoing).kind !== "blocked") return [];
@@ -114,7 +97,25 @@ export function checkClusterForwarding(chains: readonly BaseChain[], range: stri
   });
 }
 
-/** Containers send their DNS queries to their own host. The agent opens that port only in iptables, and firewalld has its own check. */
+/** Up to 0.13, this command advised trusting the containers' subnets. */
+function checkTrust(chain: BaseChain, packet: Packet, subnet: string): readonly Finding[] {
+  const isTrusted = (source: string | null) =>
+    evaluate(chain, { ...packet, source }).path.some((name) => name.endsWith("IN_trusted"));
+  if (!isTrusted(packet.source) || isTrusted(UNRELATED_ADDRESS)) return [];
+  return [
+    finding(
+      "firewall",
+      "warning",
+      `${subnet} is in firewalld's trusted zone, so containers can reach every port of this host`,
+      {
+        fix: "Open the ports that containers need. Once the agent runs 0.14 or newer, remove the source that covers this subnet.",
+        commands: [`sudo firewall-cmd --permanent --zone=trusted --remove-source=${subnet}`, RELOAD],
+      },
+    ),
+  ];
+}
+
+/** Containers send their DNS queries to their own host. The agent opens that port only in iptables and firewalld. */
 export function checkContainerDns(
   chains: readonly BaseChain[],
   subnet: string,

@@ -20,6 +20,7 @@ test.each([
   ["these gangs", [], ["train"]],
   ["MIG", [], ["b"]],
   ["--ip", false, true],
+  ["firewalld", false, true],
   ["emulator", false, true],
   ["image-disk-headroom", false, true],
   ["rtprio", [], ["lab", "homes"]],

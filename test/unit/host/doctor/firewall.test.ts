@@ -3,7 +3,11 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { checkTraffic, type Traffic } from "../../../../src/host/doctor/firewall/check.ts";
-import { checkContainerDns, checkForwarding } from "../../../../src/host/doctor/firewall/forwarding.ts";
+import {
+  checkClusterForwarding,
+  checkContainerDns,
+  checkForwarding,
+} from "../../../../src/host/doctor/firewall/forwarding.ts";
 import { parseBaseChains } from "../../../../src/host/doctor/firewall/read.ts";
 
 const read = (name: string) => readFileSync(new URL(`rulesets/${name}.txt`, import.meta.url), "utf8");
@@ -116,14 +120,17 @@ describe("the bridge network", () => {
     ]);
   });
 
-  test("firewalld must trust the subnet and allow published ports", () => {
-    expect(checkForwarding(HOSTS.firewalld, bridge, "StrictForwardPorts=no\n")).toMatchObject([
-      {
-        commands: [expect.stringContaining("--zone=trusted --add-source=10.209.0.0/16"), expect.any(String)],
-      },
-    ]);
-    const trusted = { ...bridge, subnet: "192.168.7.0/24" };
-    expect(checkForwarding(HOSTS.firewalld, trusted, "StrictForwardPorts=yes\n")).toMatchObject([
+  test("firewalld must not trust containers, and must allow published ports", () => {
+    expect(checkForwarding(HOSTS.firewalld, bridge, "StrictForwardPorts=no\n")).toEqual([]);
+    expect(checkClusterForwarding(HOSTS.firewalld, "10.240.0.0/12")).toEqual([]);
+    const subnet = "192.168.7.0/24";
+    const commands = [
+      expect.stringContaining(`--zone=trusted --remove-source=${subnet}`),
+      expect.any(String),
+    ];
+    expect(checkForwarding(HOSTS.firewalld, { ...bridge, subnet }, "")).toMatchObject([{ commands }]);
+    expect(checkClusterForwarding(HOSTS.firewalld, subnet)).toMatchObject([{ commands }]);
+    expect(checkForwarding(HOSTS.firewalld, bridge, "StrictForwardPorts=yes\n")).toMatchObject([
       { message: "firewalld blocks the published ports of containers" },
     ]);
   });
