@@ -7,22 +7,22 @@ import { eventually } from "../support/cluster.ts";
 import type { Machine } from "./machine.ts";
 import type { SetupCluster } from "./setup-cluster.ts";
 
-const COPY_STEP = /^ *scp (\S+) root@(\S+?):(\S+)$/gm;
+const COPY_STEP = /^ *\(cd (\S+) && tar -cf - (\S+)\) \| ssh (\S+) .* cat > (\S+)\/\S+$/gm;
 const RELOAD_TIMEOUT_MS = 60_000;
 
-/** Runs a command that prints `scp` commands, and emulates those. */
+/** Runs a command that prints copy commands, and emulates those. */
 export async function runAndCopy(cluster: SetupCluster, command: string): Promise<void> {
   await copyFiles(cluster, await cluster.workstation.run(command, { env: cluster.admin }));
 }
 
-/** Emulates the `scp` commands in the text. Like `scp`, it overwrites the files in place. */
+/** Emulates the copy commands in the text. Like them, it overwrites the files in place. */
 export async function copyFiles({ workstation, servers }: SetupCluster, steps: string): Promise<void> {
-  for (const [, pattern, host, dir = ""] of steps.matchAll(COPY_STEP)) {
+  for (const [, from, pattern, host, dir = ""] of steps.matchAll(COPY_STEP)) {
     const machine = assertDefined(
       [...servers, workstation].find(({ address }) => address === host),
       `the machine ${host}`,
     );
-    for (const file of (await workstation.run(`echo ${pattern}`)).trim().split(" "))
+    for (const file of (await workstation.run(`echo ${from}/${pattern}`)).trim().split(" "))
       await writeFile(machine.path(join(dir, basename(file))), await readFile(join(workstation.home, file)));
   }
 }

@@ -14,6 +14,9 @@ const CURL =
   "curl -fsS --location-trusted --max-time 10 --cacert $TEPUI_CA --cert $TEPUI_CERT --key $TEPUI_KEY";
 /** A line that `tepui setup` prints for each directory. */
 const INSTALL_STEP =
+  /^ *tar -C (\S+) -cf - \. \| ssh (\S+) '.* tar -C (\S+) -xof - && (?:sudo (.+) && )?sudo systemctl enable --now (.+)'$/gm;
+/** The same up to 0.13. */
+const OLD_INSTALL_STEP =
   /^ *scp -r (\S+) root@(\S+?):(\S+) && ssh \S+ (?:'(.+) && )?systemctl enable --now (.+?)'?$/gm;
 
 export interface SetupCluster extends Site {
@@ -129,10 +132,11 @@ export function workDirectory(site: Site, server: Machine): string {
   return `/var/lib/tepui/${site.name}-${server.hostname}`;
 }
 
-/** Emulates the `scp` and `systemctl` commands in the output of `tepui setup`. */
+/** Emulates the copy and `systemctl` commands in the output of `tepui setup`. */
 export async function followSteps(site: Site, steps: string): Promise<ReadonlyMap<string, Daemon>> {
   const units = new Map<string, Daemon>();
-  for (const [, from = "", host, to = "", createUsers, files = ""] of steps.matchAll(INSTALL_STEP)) {
+  const matches = [INSTALL_STEP, OLD_INSTALL_STEP].flatMap((pattern) => [...steps.matchAll(pattern)]);
+  for (const [, from = "", host, to = "", createUsers, files = ""] of matches) {
     const machine = assertDefined(
       [...site.servers, site.workstation].find(({ address }) => address === host),
       `the machine ${host}`,

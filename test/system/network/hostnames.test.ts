@@ -32,7 +32,7 @@ beforeAll(async () => {
   for (const machine of [host(2), site.workstation]) await machine.run("echo 10.0.0.1 host-1 >> /etc/hosts");
   await host(1).run(`ip route add default via ${site.workstation.address}`);
   const steps = await site.workstation.run("tepui setup production --masters host-1");
-  await followSteps(site, steps.replaceAll("root@host-1", "root@10.0.0.1"));
+  await followSteps(site, steps.replaceAll("ssh host-1", "ssh 10.0.0.1"));
   const invite = () => run("tepui agents invite --json");
   invitation = JSON.parse(await eventually("the master to start", invite, POLL.timeout)).invitation;
 });

@@ -130,7 +130,7 @@ test("the problem list and the metrics warn before the expiry", async () => {
 test("a renewal ends the warnings without a restart, and an invited agent renews by itself", async () => {
   await ageInvitedCertificate();
   copySteps = await run(RENEW);
-  await copyFiles(cluster, copySteps.replace(/^.*root@10\.0\.0\.3.*$/m, ""));
+  await copyFiles(cluster, copySteps.replace(/^.*ssh 10\.0\.0\.3.*$/m, ""));
   expect(JSON.stringify(await doctor())).toContain("the certificate of master m3 expires");
   await poll(warnings).toEqual([]);
   const invited = async () => new X509Certificate(await server(3).read(invitedFile("cert")));

@@ -100,9 +100,9 @@ test("a machine with a master and an agent gets a directory for each", async () 
   const unit = await readFile(join(dir, "trial", "a1", "tepui-agent.service"), "utf8");
   expect(unit).toContain("WorkingDirectory=/etc/tepui-agent\n");
   const alone = await setup("--agents", "10.0.0.9");
-  expect(alone.stdout).toContain("root@10.0.0.9:/etc/tepui && ");
+  expect(alone.stdout).toContain("ssh 10.0.0.9 'sudo mkdir -p /etc/tepui && ");
   const both = await setup("--masters", "m9=10.0.0.9");
-  expect(both.stdout).toContain("root@10.0.0.9:/etc/tepui-master && ");
+  expect(both.stdout).toContain("ssh 10.0.0.9 'sudo mkdir -p /etc/tepui-master && ");
   expect(both.stdout).toContain("systemctl enable --now /etc/tepui-master/tepui-master.service");
 });
 

@@ -10,7 +10,7 @@ import {
   raftAddressOf,
 } from "../../../host/setup/machines.ts";
 import { SERVICES_VARIABLES } from "../../../host/setup/units.ts";
-import { type Address, formatAddress } from "../../../kernel/address.ts";
+import { formatAddress } from "../../../kernel/address.ts";
 import { shellWord } from "../../../kernel/text/shell-word.ts";
 import type { Machines } from "./remove-machines.ts";
 
@@ -46,7 +46,9 @@ async function copyCommands(
     // Uses the original install directory. The default may have changed if another process was added to the machine.
     const unit = await readFile(join(dir, machine.name, `tepui-${daemon}.service`), "utf8").catch(() => "");
     const remoteDir = /^WorkingDirectory=(.+)$/m.exec(unit)?.[1] ?? configDir(plan, machine, daemon);
-    return `  scp ${shellWord(name)}/${machine.name}/${files} root@${scpHost(machine.address)}:${remoteDir}/`;
+    // Overwrites each file in place, which keeps the group and the mode that its unit has given it.
+    const write = `sudo tar -xf - --to-command="umask 077; cat > ${remoteDir}/\\$TAR_FILENAME"`;
+    return `  (cd ${shellWord(name)}/${machine.name} && tar -cf - ${files}) | ssh ${machine.address.host} '${write}'`;
   };
   return await Promise.all([
     ...plan.masters.map(copy("master", masterFiles)),
@@ -79,7 +81,7 @@ export async function removalSteps(
     'keep running. If you have edited a file on its machine, change its "master" or "member" there instead:',
     "",
     ...(await copyCommands(name, dir, { ...plan, ...kept }, files)),
-    ...kept.agents.map(({ address }) => `  ssh root@${address.host} systemctl restart tepui-agent`),
+    ...kept.agents.map(({ address }) => `  ssh ${address.host} sudo systemctl restart tepui-agent`),
     "",
     `To update this shell's list of masters:  . ${shellWord(name)}/admin/env`,
   ];
@@ -91,10 +93,14 @@ export function nextSteps(dir: string, plan: ClusterPlan, { masters, agents }: M
     const remoteDir = configDir(plan, machine, daemon);
     const units = daemon === "master" ? ["master", "services"] : [daemon];
     const enable = `systemctl enable --now ${units.map((unit) => `${remoteDir}/tepui-${unit}.service`).join(" ")}`;
-    // npm, unlike the packages, does not create the users.
-    const remote =
-      daemon === "master" ? `'systemd-sysusers ${remoteDir}/sysusers.conf && ${enable}'` : enable;
-    return `  scp -r ${shellWord(dir)}/${name} root@${scpHost(address)}:${remoteDir} && ssh root@${address.host} ${remote}`;
+    const remote = [
+      `mkdir -p ${remoteDir}`,
+      `tar -C ${remoteDir} -xof -`,
+      // npm, unlike the packages, does not create the users.
+      ...(daemon === "master" ? [`systemd-sysusers ${remoteDir}/sysusers.conf`] : []),
+      enable,
+    ].map((command) => `sudo ${command}`);
+    return `  tar -C ${shellWord(dir)}/${name} -cf - . | ssh ${address.host} '${remote.join(" && ")}'`;
   };
   if (masters.length + agents.length === 0) return [`Updated ${dir}. No machine was added.`];
   if (isLocalCluster(plan)) return localSteps(dir, masters, agents);
@@ -109,6 +115,7 @@ export function nextSteps(dir: string, plan: ClusterPlan, { masters, agents }: M
     ...agents.map(start("agent")),
     ...(plan.initialMembers === null ? join : []),
     "",
+    "These commands need sudo without a password. To log in as another user, such as ubuntu or root, set User in ~/.ssh/config.",
     ...(agents.length === 0
       ? []
       : ["Agents run images if containerd is installed when they start. The .deb installs it."]),
@@ -151,8 +158,4 @@ function localSteps(dir: string, masters: readonly Machine[], agents: readonly M
         ]),
     `To stop it:  kill $(cat ${shellWord(dir)}/*/pid)`,
   ];
-}
-
-function scpHost({ host }: Address): string {
-  return host.includes(":") ? `[${host}]` : host;
 }
