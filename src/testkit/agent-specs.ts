@@ -1,5 +1,6 @@
 // Expands the `agents` option into one hardware description per agent.
 
+import { REVOCABLE_PERCENT_MAX } from "../agents/oversubscription/limits.ts";
 import type { Attribute, Resource } from "../contract/types.ts";
 import { WEB_PORTS } from "../placement/resources/ports.ts";
 import type { AgentMachineOptions } from "./machines/agent-machine.ts";
@@ -9,7 +10,7 @@ import type { AgentSpec } from "./types.ts";
 export interface Hardware
   extends Pick<
     AgentMachineOptions,
-    "info" | "gpus" | "gpuProblem" | "architecture" | "emulates" | "clusterNetwork"
+    "info" | "gpus" | "gpuProblem" | "architecture" | "emulates" | "clusterNetwork" | "revocablePercent"
   > {
   readonly slowness: number;
   /** The hostname. Default: `a` and the agent's number. */
@@ -52,7 +53,16 @@ function toHardware(spec: AgentSpec): Hardware {
     info: infoWith([]),
     ...(spec.ports === undefined && { setupInfo: infoWith(WEB_PORTS) }),
     gpus: gpuNames(gpus),
+    ...revocableOf(spec),
   };
+}
+
+function revocableOf({ oversubscription: percent = 0 }: AgentSpec): Pick<Hardware, "revocablePercent"> {
+  if (!Number.isInteger(percent) || percent < 0 || percent > REVOCABLE_PERCENT_MAX)
+    throw new Error(
+      `an agent's "oversubscription" must be an integer from 0 to ${REVOCABLE_PERCENT_MAX}, got ${percent}`,
+    );
+  return percent === 0 ? {} : { revocablePercent: { cpus: percent, mem: percent } };
 }
 
 export function gpuNames(count: number): readonly string[] {

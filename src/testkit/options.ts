@@ -50,6 +50,7 @@ const KNOWN = {
     region: true,
     zone: true,
     slowness: true,
+    oversubscription: true,
   }),
   "a role": namesOf<RoleSpec>({ guarantees: true, limits: true, weight: true }),
   "a namespace": namesOf<NamespaceSpec>({ guarantees: true, limits: true, policy: true }),

@@ -102,6 +102,8 @@ export interface AgentSpec {
   readonly zone?: string;
   /** Multiplier for the agent's task launch time and disk sync latency. Default: 1. */
   readonly slowness?: number;
+  /** The percentage of `tepui agent --oversubscription`. The agent measures the `usage` of its tasks. Default: 0. */
+  readonly oversubscription?: number;
 }
 
 /** The quota and weight of a role. */

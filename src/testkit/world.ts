@@ -261,7 +261,16 @@ export class ClusterWorld {
   #agentOptions(
     name: string,
     number: number,
-    { info, gpus = [], slowness, clusterNetwork, architecture, emulates, gpuProblem }: Hardware,
+    {
+      info,
+      gpus = [],
+      slowness,
+      clusterNetwork,
+      architecture,
+      emulates,
+      gpuProblem,
+      revocablePercent,
+    }: Hardware,
   ): AgentMachineOptions {
     const { probes, trace } = this;
     const machine = (): AgentMachine => this.agents[number] as AgentMachine;
@@ -276,6 +285,7 @@ export class ClusterWorld {
       architecture,
       emulates,
       gpuProblem,
+      revocablePercent,
       info,
       gpus,
       ...(clusterNetwork && { clusterNetwork }),

@@ -5,7 +5,7 @@ export const FULL_ONLY_ON_REAL_BACKEND: readonly string[] = [
   "test/common/parity/**",
   "test/common/jobs/history.test.ts",
   "test/common/namespaces/{absent-agent,nearly-full}.test.ts",
-  "test/common/scheduling/{maintenance,placement,unused-grants}.test.ts",
+  "test/common/scheduling/{maintenance,oversubscription,placement,unused-grants}.test.ts",
   "test/common/services/{canaries,causes,full-store,moves-at-quota,rebalancing,recorded-causes,stalled-update}.test.ts",
 ];
 
@@ -27,7 +27,7 @@ export const FULL_ONLY: readonly string[] = [
   "test/unit/state/decide/entry-limits.test.ts",
   "test/unit/state/{no-starvation,preemption/failures,wall-clock}.property.test.ts",
 
-  "test/docker/{buildkit,differential,project,restore,shared-namespace,simulation-parity,socket,up-older-runs}.test.ts",
+  "test/docker/{build-proxy,buildkit,differential,project,restore,shared-namespace,simulation-parity,socket,up-older-runs}.test.ts",
   "test/kubernetes/{add-ons,backed-up-claims,differences,failures,gpus,moved-claims,network-policy,node,nodes}.test.ts",
   "test/kubernetes/{pending,restore,shop,store-and-access,trials,up-restart,workloads}.test.ts",
   "test/system/{cloud,java,limits,load}/**",

@@ -212,6 +212,8 @@ export function withDefault<Value>(schema: Schema<Value>, value: NoInfer<Value>)
 export type Fields<Type> = { readonly [Name in keyof Type]-?: Field<Exclude<Type[Name], undefined>> };
 
 export interface ObjectRules {
+  /** Unknown fields that must not be ignored if they are true, with their errors. */
+  readonly refused?: ReadonlyMap<string, string>;
   /** For partial updates: no field is required and no defaults are applied. */
   readonly partial?: boolean;
   /** Marathon uses different error messages for types whose fields have no constraints. */
@@ -240,7 +242,10 @@ export function object(
         );
       const before = issues.violations.length;
       for (const name of Object.keys(json)) {
-        if (!Object.hasOwn(fields, name)) issues.ignoredFields.push({ path, name, known });
+        if (Object.hasOwn(fields, name)) continue;
+        const refusal = json[name] === true ? rules.refused?.get(name) : undefined;
+        if (refusal === undefined) issues.ignoredFields.push({ path, name, known });
+        else fail(issues, `${path}/${name}`, refusal);
       }
       const value: Record<string, unknown> = {};
       for (const [name, field] of entries) {

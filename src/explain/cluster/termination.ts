@@ -55,7 +55,7 @@ export function describeTermination(state: string, fields: StatusFields): Termin
   const { cause, exitCode = null, killCause = cause === "agent-drained" ? "drain" : undefined } = end;
   if (killCause === "health-check")
     return { isFailure: true, ...end, exitCode, reason: endText(killCause), message };
-  const isFailure = state !== "TASK_FINISHED" && state !== "TASK_KILLED";
+  const isFailure = state !== "TASK_FINISHED" && state !== "TASK_KILLED" && cause !== "revoked";
   // The records of services and jobs have no reason.
   const failure =
     REASONS[reason] ?? (launchFailureCode(fields) === undefined ? null : endText("launch-failed"));

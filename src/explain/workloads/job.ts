@@ -113,6 +113,8 @@ function taskCauses(run: Run, task: Task, { absence, launchDelays }: Environment
   const id = `${run.jobId}_${run.id}.${index}.${idBase + attempt}`;
   const agent = phase === "live" ? absence(task) : null;
   if (agent !== null) return [{ kind: "agent-unreachable", agent, taskIds: [id] }];
+  // The run's placement names the limit, for as long as it applies.
+  if (run.work.revocable === true && task.cause === "namespace-limit") return [];
   if (phase === "waiting" && task.cause === "revoked")
     return [{ kind: "preempted", taskId: id, preemptedFor: null, message: `on ${host}: ${message}` }];
   if (phase === "live" && state === "TASK_STAGING") return launchDelays?.(agentId) ?? [];

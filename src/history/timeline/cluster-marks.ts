@@ -2,6 +2,7 @@
 
 import { formatMember, type MemberRef } from "../../access/namespaces.ts";
 import { describeEvent } from "../../debugger/index.ts";
+import { GATE_TEXTS } from "../../kernel/agents/oversubscription.ts";
 import { skipAt } from "../../kernel/declarations/skips.ts";
 import { familiarName, shortId } from "../../kernel/images/short-names.ts";
 import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
@@ -106,6 +107,13 @@ function agentContent(event: Event, state: ClusterState): Content | null {
       return mark(event.config.isForced ? "drain forced" : "drain started");
     case "AgentDrained":
       return mark("drained");
+    case "OversubscriptionChanged": {
+      const gate = event.oversubscription?.gate;
+      // An agent reports `unmeasured` at every start.
+      return gate === "unmeasured"
+        ? null
+        : mark(`revocable resources ${gate === undefined ? "turned off" : GATE_TEXTS[gate]}`);
+    }
     case "AgentDeactivated":
       return mark("deactivated");
     case "AgentReactivated":

@@ -4,7 +4,7 @@ import { inRole } from "../../access/workloads.ts";
 import { describeCause } from "../../explain/causes/texts.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
 import { formatCount } from "../../kernel/text/format-count.ts";
-import { isKilledByDrain } from "../../state/declarations/kills.ts";
+import { isKilledByDrain, isRevoked } from "../../state/declarations/kills.ts";
 import { oomKillsIn, oomKillsOf } from "../../state/declarations/oom-kills.ts";
 import type { Event, EventOf, TaskRef } from "../../state/events.ts";
 import type { ClusterState, Task } from "../../state/model.ts";
@@ -52,6 +52,17 @@ function failureMark(event: EventOf<"TaskStatusUpdated">, state: ClusterState): 
   const { host, content } = found;
   const isFailed = event.status.state === "TASK_FAILED" || event.status.state === "TASK_ERROR";
   const { type } = content.subject;
+  if (isRevoked(event.status)) {
+    const action = type === "task" ? "evicted" : "task evicted";
+    return {
+      ...content,
+      kind: "preemption",
+      severity: "warning",
+      action,
+      host,
+      detail: `from revocable resources on ${host}`,
+    };
+  }
   // Their schedulers record the failure with its cause.
   if (isFailed && (type === "service" || type === "container")) return null;
   const outcome = isFailed ? "failed" : "lost";

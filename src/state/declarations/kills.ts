@@ -15,6 +15,7 @@ import { concatChunks } from "../checkpoint/concat.ts";
 import { delimitedField, STATUS_TAGS, varintFields } from "../codec/protobuf-fields.ts";
 import type { Task, TaskStatus } from "../model.ts";
 
+const REASON_CONTAINER_PREEMPTED = 17;
 const REASON_AGENT_DRAINING = 34;
 
 export type DecodeMessage = (status: TaskStatus) => KillSource & { readonly message?: string };
@@ -41,6 +42,14 @@ export function isKilledByDrain(status: TaskStatus): boolean {
   if (!(wire instanceof Uint8Array)) return taskEndOf(wire).killCause === "drain";
   const fields = varintFields(wire);
   return fields.get(STATUS_TAGS.reason) === REASON_AGENT_DRAINING && fields.get(STATUS_TAGS.healthy) !== 0;
+}
+
+/** Whether the agent has evicted a revocable task. The master's victims have the same reason, but end as TASK_KILLED. */
+export function isRevoked(status: TaskStatus): boolean {
+  if (status.state !== "TASK_GONE" && status.state !== "TASK_LOST") return false;
+  const wire = typeof status.wire === "string" ? encodedMessageBytes(status.wire) : status.wire;
+  if (!(wire instanceof Uint8Array)) return taskEndOf(wire).cause === "revoked";
+  return varintFields(wire).get(STATUS_TAGS.reason) === REASON_CONTAINER_PREEMPTED;
 }
 
 /** Returns why the task was killed, or is being killed. */

@@ -74,7 +74,7 @@ export function countLimitOf(
 }
 
 /** Returns the message of a limit that has nothing left. A demand does not say if it needs addresses or dynamic ports. */
-export function exhaustedLimitOf(state: ClusterState, { role }: Demand): string | null {
+export function exhaustedLimitOf(state: ClusterState, { role }: Pick<Demand, "role">): string | null {
   const name = topLevelRole(role);
   const maximum = state.namespaces.get(name)?.policy.max?.addresses;
   if (maximum !== undefined && addressesUsedBy(state, name) >= maximum)

@@ -104,7 +104,17 @@ function hardwareOf(state: ClusterState, agent: Agent): Hardware {
     gpus,
     emulates,
     gpuProblem,
+    revocablePercent: revocablePercentOf(agent),
     ...(clusterNetwork && { clusterNetwork }),
+  };
+}
+
+function revocablePercentOf({ oversubscription, spec }: Agent): Hardware["revocablePercent"] {
+  if (oversubscription === undefined) return undefined;
+  const percentOf = (name: string, millis: number) => (100 * millis) / (scalarOf(spec.resources, name) || 1);
+  return {
+    cpus: percentOf("cpus", oversubscription.cpuMillis),
+    mem: percentOf("mem", oversubscription.memoryMb * 1_000),
   };
 }
 

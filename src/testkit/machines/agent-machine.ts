@@ -2,6 +2,7 @@
 
 import { type Agent, createAgent } from "../../agents/agent.ts";
 import type { AgentOptions, AgentSettings } from "../../agents/agent-types.ts";
+import type { RevocablePercent } from "../../agents/oversubscription/monitor.ts";
 import type { ContainerSpec } from "../../agents/runtime.ts";
 import type { AgentState } from "../../agents/views/agent-state.ts";
 import type { NetworkSpec } from "../../contract/container-options/network-types.ts";
@@ -15,6 +16,7 @@ import { steadyMs } from "../virtual/sim-clock.ts";
 import type { DiskImage } from "../virtual/sim-disk.ts";
 import { type GpuProblem, SimGpus } from "../virtual/sim-gpus.ts";
 import { oomKills } from "../virtual/sim-memory.ts";
+import { simMeters } from "../virtual/sim-meters.ts";
 import { SimRuntime, type SimRuntimeOptions } from "../virtual/sim-runtime.ts";
 import type { SimTransfers } from "../virtual/sim-transfers.ts";
 import { SimVolumes } from "../virtual/sim-volumes.ts";
@@ -48,6 +50,7 @@ export interface AgentMachineOptions
   /** GPU device names. */
   readonly gpus?: readonly string[];
   readonly gpuProblem?: GpuProblem | undefined;
+  readonly revocablePercent?: RevocablePercent | undefined;
   /** If omitted, the agent moves no volumes. */
   readonly transfers?: SimTransfers;
 }
@@ -147,6 +150,7 @@ export class AgentMachine extends Machine {
       volumes: this.volumes.mount(life),
       transfers: this.#deps.transfers?.mount(life, this.volumes),
       gpus: this.#gpus,
+      oversubscription: { percent: this.#deps.revocablePercent, openMeter: simMeters(this.runtime, clock) },
       fetcher,
       networks,
       probes,

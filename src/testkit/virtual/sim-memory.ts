@@ -1,7 +1,7 @@
 // The OOM killer of a simulated machine. It enforces the limits that the real agent has computed for the cgroups.
 import { policyOf } from "../../agents/policy/launch-policy.ts";
 import { groupOf } from "../../agents/policy/namespace-groups.ts";
-import { groupLimitBytes } from "../../agents/runtime.ts";
+import { groupLimitBytes, requestBytesOf } from "../../agents/runtime.ts";
 import type { AgentState } from "../../agents/views/agent-state.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import { groupBy } from "../../kernel/lists.ts";
@@ -17,7 +17,7 @@ interface Level {
   limitBytes(cgroup: string): number | undefined;
 }
 
-/** Like the kernel, it kills the largest containers of each cgroup that exceeds its limit. */
+/** In each cgroup that exceeds its limit, it kills revocable containers, then those above their request, each by size. */
 export function oomKills(
   running: readonly SimContainer[],
   state: AgentState,
@@ -27,7 +27,7 @@ export function oomKills(
     container,
     bytes: (container.behavior.usage?.().mem ?? 0) * MEGABYTE,
   }));
-  const alive = new Set(sizes.sort((a, b) => a.bytes - b.bytes));
+  const alive = new Set(sizes.sort((a, b) => rankOf(a) - rankOf(b) || a.bytes - b.bytes));
   const kills: OomKill[] = [];
   for (const { cgroupOf, limitBytes, outOfMemory } of levelsOf(state, machineMb))
     for (const [cgroup, members] of groupBy(alive, ({ container }) => cgroupOf(container))) {
@@ -40,6 +40,11 @@ export function oomKills(
       }
     }
   return kills;
+}
+
+function rankOf({ container, bytes }: { readonly container: SimContainer; readonly bytes: number }): number {
+  const { limits } = container.spec;
+  return limits.revocable ? 2 : Number(bytes > requestBytesOf(limits));
 }
 
 /** Containers, pods, namespaces and the machine. */
@@ -60,6 +65,6 @@ function levelsOf(state: AgentState, machineMb: number): readonly Level[] {
       cgroupOf: namespaceOf,
       limitBytes: (name) => groupLimitBytes(groupOf(state, name)),
     },
-    { outOfMemory: true, cgroupOf: ({ machine }) => machine, limitBytes: () => machineMb * MEGABYTE },
+    { outOfMemory: "machine", cgroupOf: ({ machine }) => machine, limitBytes: () => machineMb * MEGABYTE },
   ];
 }

@@ -65,7 +65,7 @@ export interface SimContainer {
 
 export interface OomKill {
   readonly container: SimContainer;
-  readonly outOfMemory: true | "namespace";
+  readonly outOfMemory: true | "namespace" | "machine";
 }
 
 /** Docker's containers have no Mesos variables, but the path of a sandbox has the ids too. */

@@ -9,6 +9,7 @@ import { taskEndOf } from "../../kernel/declarations/launch-failure.ts";
 import type { AgentId, FrameworkId, Millis } from "../../kernel/ids.ts";
 import { isBuiltInStore } from "../../state/built-in/principal.ts";
 import type { Entry } from "../../state/codec.ts";
+import { isRevoked } from "../../state/declarations/kills.ts";
 import type { Event, StoreChanged, TaskStatusUpdated } from "../../state/events.ts";
 import { evolve } from "../../state/evolve.ts";
 import type { ClusterState } from "../../state/model.ts";
@@ -140,8 +141,7 @@ class LogReader {
     const agent = this.#state.agents.get(agentId);
     if (status.state === "TASK_GONE" || status.state === "TASK_LOST") {
       const sinceMs = at + this.#wallOffsetMs - (agent?.reregisteredAt ?? Number.NEGATIVE_INFINITY);
-      if (taskEndOf(tryStatusToWire(status) ?? {}).cause === "revoked")
-        this.#inputs.push({ at, kind: "eviction", agentId });
+      if (isRevoked(status)) this.#inputs.push({ at, kind: "eviction", agentId });
       else if (sinceMs <= REBOOT_REPORT_MS_MAX) this.#inputs.push({ at, kind: "reboot", agentId });
     } else if (status.state === "TASK_KILLED" && agent?.deactivation?.drain == null) {
       if (taskEndOf(tryStatusToWire(status) ?? {}).cause === "agent-drained")

@@ -5,6 +5,8 @@ export type Environment = Readonly<Record<string, string>>;
 export interface AgentSpec {
   readonly cpus: number;
   readonly mem: number;
+  /** In percent. */
+  readonly oversubscription?: number;
   /** Numeric attributes. */
   readonly attributes?: Readonly<Record<string, number>>;
 }

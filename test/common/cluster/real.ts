@@ -84,7 +84,10 @@ function hostnameOf(agent: number): string {
   return `127.0.0.${agent + 1}`;
 }
 
-function agentFlags({ cpus, mem, attributes = {} }: AgentSpec, i: number): readonly string[] {
+function agentFlags(
+  { cpus, mem, attributes = {}, oversubscription }: AgentSpec,
+  i: number,
+): readonly string[] {
   const first = 31_000 + i * PORTS_PER_AGENT;
   const pairs = Object.entries(attributes).map((pair) => pair.join(":"));
   return [
@@ -93,6 +96,7 @@ function agentFlags({ cpus, mem, attributes = {} }: AgentSpec, i: number): reado
       "--resources",
       `cpus:${cpus};mem:${mem};disk:100000;gpus:0;ports:[${first}-${first + PORTS_PER_AGENT - 1}]`,
     ],
+    ...(oversubscription === undefined ? [] : ["--oversubscription", `${oversubscription}`]),
     ...(pairs.length === 0 ? [] : ["--attributes", pairs.join(";")]),
   ];
 }

@@ -42,6 +42,13 @@ function drainFields(agent: Agent): Json {
   };
 }
 
+/** An extension. `resources` has the revocable resources only while the gate is open. */
+function oversubscriptionFields({ oversubscription }: Agent): Json {
+  if (oversubscription === undefined) return {};
+  const { cpuMillis, memoryMb, gate } = oversubscription;
+  return { oversubscription: { cpus: cpuMillis / 1_000, mem: memoryMb, gate } };
+}
+
 export function agentJson(agent: Agent, usage: Usage): Json {
   const { id, spec, registeredAt, reregisteredAt } = agent;
   const total = allocatableTotal(agent);
@@ -65,6 +72,7 @@ export function agentJson(agent: Agent, usage: Usage): Json {
     version: MESOS_VERSION,
     capabilities: agentCapabilities(spec).map(({ type }) => type),
     ...drainFields(agent),
+    ...oversubscriptionFields(agent),
   };
 }
 

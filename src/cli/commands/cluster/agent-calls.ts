@@ -1,4 +1,5 @@
 import { formatAddress } from "../../../kernel/address.ts";
+import type { Gate } from "../../../kernel/agents/oversubscription.ts";
 import { RejectedError } from "../../client/http.ts";
 import { clusterTarget, operatorUpdate, queryLeader } from "../../client/masters.ts";
 import type { OperatorFlags } from "../../flags/client-settings.ts";
@@ -18,7 +19,8 @@ export interface AgentRow extends DrainedAgent {
   readonly hostname: string;
   readonly port: number;
   readonly resources?: { readonly gpus?: number };
-  readonly used_resources?: { readonly gpus?: number };
+  readonly used_resources?: { readonly gpus?: number; readonly cpus_revocable?: number };
+  readonly oversubscription?: { readonly cpus: number; readonly mem: number; readonly gate: Gate };
   readonly attributes?: Readonly<Record<string, string | number>>;
   readonly domain?: {
     readonly fault_domain?: Readonly<Record<"region" | "zone", { readonly name: string }>>;

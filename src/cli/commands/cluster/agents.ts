@@ -3,6 +3,7 @@
 import { Command } from "commander";
 import { formatAddress } from "../../../kernel/address.ts";
 import { GPU_TYPE_ATTRIBUTE } from "../../../kernel/agents/gpu-type.ts";
+import { GATE_TEXTS } from "../../../kernel/agents/oversubscription.ts";
 import { groupBy } from "../../../kernel/lists.ts";
 import { clusterTarget, sendToLeader } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
@@ -106,6 +107,7 @@ function showCommand(group: Command): Command {
       zone: agent.domain?.fault_domain?.zone.name,
       resources: agent.resources,
       allocated: agent.used_resources,
+      revocable: formatRevocable(agent) || undefined,
       attributes: agent.attributes,
       tasks: agent.tasks.length === 0 ? "none" : agent.tasks,
     }),
@@ -184,15 +186,21 @@ export function agentsTable(
 ): readonly Line[] {
   const tasks = frameworks.flatMap((framework) => framework.tasks);
   const hasGpus = slaves.some((agent) => formatGpus(agent) !== "");
+  const hasRevocable = slaves.some((agent) => formatRevocable(agent) !== "");
   const rows = slaves.map((agent) => [
     agent.id,
     formatAddress({ host: agent.hostname, port: agent.port }),
     formatAgentState(agent, now),
     String(tasks.filter(({ slave_id }) => slave_id === agent.id).length),
     ...(hasGpus ? [formatGpus(agent)] : []),
+    ...(hasRevocable ? [formatRevocable(agent)] : []),
     ...(network.size === 0 ? [] : [network.get(agent.id) ?? ""]),
   ]);
-  const optional = [...(hasGpus ? ["GPUS"] : []), ...(network.size === 0 ? [] : ["NETWORK"])];
+  const optional = [
+    ...(hasGpus ? ["GPUS"] : []),
+    ...(hasRevocable ? ["REVOCABLE"] : []),
+    ...(network.size === 0 ? [] : ["NETWORK"]),
+  ];
   return table(["ID", "ADDRESS", "STATE", "TASKS", ...optional], rows);
 }
 
@@ -200,6 +208,12 @@ export function agentsTable(
 function formatGpus({ resources, used_resources: used, attributes }: AgentRow): string {
   if (!resources?.gpus) return "";
   return `${used?.gpus ?? 0}/${resources.gpus} ${attributes?.[GPU_TYPE_ATTRIBUTE] ?? ""}`.trim();
+}
+
+/** Such as `1/4 CPUs, offered`, with the allocated CPUs first. Empty without oversubscription. */
+function formatRevocable({ oversubscription, used_resources: used }: AgentRow): string {
+  if (oversubscription === undefined) return "";
+  return `${used?.cpus_revocable ?? 0}/${oversubscription.cpus} CPUs, ${GATE_TEXTS[oversubscription.gate]}`;
 }
 
 export function formatAgentState(agent: AgentRow, now: number): string {

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command } from "commander";
 import { errorMessage } from "../../../kernel/errors.ts";
+import { groupBy } from "../../../kernel/lists.ts";
 import { queryAgent } from "../../client/agents.ts";
 import { clusterTarget } from "../../client/masters.ts";
 import { isPodTask } from "../../client/pod-tasks.ts";
@@ -11,6 +12,7 @@ import {
   fetchTasks,
   formatAgentAddress,
   matchesAll,
+  servicePathOf,
 } from "../../client/tasks.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
@@ -38,9 +40,11 @@ export interface ResourceStatistics {
   readonly cpus_user_time_secs?: number;
   readonly cpus_system_time_secs?: number;
   readonly cpus_soft_limit?: number;
+  readonly mem_working_set_bytes?: number;
   readonly mem_rss_bytes?: number;
   readonly mem_total_bytes?: number;
   readonly mem_limit_bytes?: number;
+  readonly mem_soft_limit_bytes?: number;
   readonly processes?: number;
 }
 
@@ -53,6 +57,7 @@ export interface TaskUsage {
   readonly cpus: number | null;
   readonly cpusWanted: number | null;
   readonly memoryBytes: number | null;
+  readonly memoryWantedBytes: number | null;
   readonly memoryLimitBytes: number | null;
   readonly processes: number | null;
 }
@@ -91,7 +96,7 @@ async function top(terms: readonly string[], flags: TopFlags): Promise<void> {
     const usage = computeUsage(before, now);
     if (flags.json === true) printJson(usage);
     else {
-      const lines = [...usageTable(usage), ...now.agentErrors];
+      const lines = [...usageTable(usage), ...servicesTable(usage), ...now.agentErrors];
       if (isOnce) print(lines);
       else redraw(await captureOutput(async () => print(lines)));
     }
@@ -145,7 +150,8 @@ export function computeUsage(
       agent: formatAgentAddress(task),
       cpus: cpusUsed(before.statistics.get(id), statistics),
       cpusWanted: statistics?.cpus_soft_limit ?? null,
-      memoryBytes: statistics?.mem_rss_bytes ?? null,
+      memoryBytes: statistics?.mem_working_set_bytes ?? statistics?.mem_rss_bytes ?? null,
+      memoryWantedBytes: statistics?.mem_soft_limit_bytes ?? null,
       memoryLimitBytes: statistics?.mem_limit_bytes ?? null,
       processes: statistics?.processes ?? null,
     };
@@ -180,6 +186,36 @@ export function usageTable(usage: readonly TaskUsage[]): readonly Line[] {
     task.processes === null ? "" : String(task.processes),
   ]);
   return table(["ID", "NAME", "FRAMEWORK", "AGENT", "CPU", "CPUS", "MEMORY (MIB)", "PROCESSES"], rows);
+}
+
+/** Sums the measured tasks of each service. Empty if there are none. */
+export function servicesTable(usage: readonly TaskUsage[]): readonly Line[] {
+  const byService = groupBy(
+    usage.filter(({ cpus }) => cpus !== null),
+    ({ id, framework }) => servicePathOf(id, framework),
+  );
+  const rows = [...byService].flatMap(([path, tasks]) => {
+    if (path === undefined) return [];
+    const sumOf = (field: "cpus" | "cpusWanted" | "memoryBytes" | "memoryWantedBytes") =>
+      tasks.reduce((sum, task) => sum + (task[field] ?? 0), 0);
+    const cpus = usedOfRequested(sumOf("cpus"), sumOf("cpusWanted"), (amount) => amount.toFixed(2));
+    return [
+      [
+        path,
+        `${tasks.length}`,
+        cpus,
+        usedOfRequested(sumOf("memoryBytes"), sumOf("memoryWantedBytes"), mebibytes),
+      ],
+    ];
+  });
+  return rows.length === 0
+    ? []
+    : ["", ...table(["SERVICE", "TASKS", "CPUS USED / REQUESTED", "MIB USED / REQUESTED"], rows)];
+}
+
+function usedOfRequested(used: number, requested: number, format: (amount: number) => string): string {
+  if (requested === 0) return format(used);
+  return `${format(used)} / ${format(requested)} (${Math.round((100 * used) / requested)}%)`;
 }
 
 function mebibytes(bytes: number): string {

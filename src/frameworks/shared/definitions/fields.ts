@@ -28,3 +28,8 @@ export const readMode = oneOf("RO", "RW");
 const secretReference = object<EnvVarSecret>({ secret: required(text()) }, { terseErrors: true });
 export const environmentValue: Schema<EnvVarValueOrSecret> = union(text(), secretReference);
 export const secrets = dictionary(object<SecretDef>({ source: required(nonEmptyText) }));
+
+/** The fields that a service refuses. */
+export const JOBS_ONLY: ReadonlyMap<string, string> = new Map([
+  ["revocable", "only jobs can be revocable, because a service must not be evicted"],
+]);

@@ -130,7 +130,8 @@ export class Explainer {
     const reached = atCount ?? limit;
     const closed = reached && areAllClosed(refusals) ? joined([...refusals, reached]) : undefined;
     if (closed !== undefined) return closed;
-    if (waiting === undefined || place === undefined) return joined([limit, ...refusals]) ?? [NOT_OFFERED];
+    if (waiting === undefined || place === undefined)
+      return joined([limit, ...refusals]) ?? [this.#notOffered(work)];
     if (atCount !== undefined) return [atCount];
     const unused = this.#unusedGrants(waiting, place);
     if (unused !== undefined) return refusals.reduce<WaitReasons>(withDetail, [unused]);
@@ -148,6 +149,12 @@ export class Explainer {
     // The user can have a limit raised, so that remedy stays.
     if (isQueued) return (limit === undefined ? withRemedy : withDetail)(causes, inQueue);
     return place.kind === "lasting-tasks" && place.gang !== undefined ? withDetail(causes, inQueue) : causes;
+  }
+
+  /** Revocable work that has room and still waits may lack an address. */
+  #notOffered({ needs }: Work): WaitReason {
+    const limit = usesRevocable(needs) ? exhaustedLimitOf(this.#whole, needs) : null;
+    return limit === null ? NOT_OFFERED : queueReason("at-limit", limit);
   }
 
   /** The namespace's number of tasks, addresses or ports. */

@@ -80,11 +80,11 @@ export async function startInProcessBackend(options: BackendOptions): Promise<Ba
   };
 }
 
-function hardwareOf({ cpus, mem, attributes: values = {} }: AgentSpec): readonly Hardware[] {
+function hardwareOf({ attributes: values = {}, ...spec }: AgentSpec): readonly Hardware[] {
   const attributes = Object.entries(values).map(
     ([name, value]) => ({ name, type: "SCALAR", scalar: { value } }) as const,
   );
-  return expandAgentSpecs([{ cpus, mem }]).map((each) => ({ ...each, info: { ...each.info, attributes } }));
+  return expandAgentSpecs([spec]).map((each) => ({ ...each, info: { ...each.info, attributes } }));
 }
 
 /** Virtual time passes only during a scenario. @param errors the uncaught errors of all simulated processes */

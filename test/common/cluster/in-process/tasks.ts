@@ -16,6 +16,8 @@ import type { StartingTask, TaskBehavior } from "../../../../src/testkit/types.t
 import type { SimRuntime } from "../../../../src/testkit/virtual/sim-runtime.ts";
 
 const DD = /^(exec )?dd .*\bbs=(\d+)M/;
+/** `dd` keeps its buffer, because nothing reads from the pipe. */
+const HOLD_MEMORY = /^dd .*\bbs=(\d+)M.* \| sleep 3600$/;
 
 export class Tasks {
   readonly #childBytes = new Map<string, number>();
@@ -27,6 +29,8 @@ export class Tasks {
     for (const step of stepsOf(task)) {
       if (step === "tail /dev/zero") return { ...behavior, outOfMemory: true };
       if (step === "tail -f /dev/null") return { ...behavior, runsFor: "24h" };
+      const [, held] = HOLD_MEMORY.exec(step) ?? [];
+      if (held) return { ...behavior, runsFor: "1h", usage: { mem: Number(held) } };
       const [, exec, megabytes] = DD.exec(step) ?? [];
       if (exec) return { ...behavior, runsFor: behavior.runsFor + 1_000, usage: { mem: Number(megabytes) } };
       if (megabytes) {

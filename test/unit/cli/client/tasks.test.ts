@@ -8,7 +8,7 @@ import {
   tasksFromState,
 } from "../../../../src/cli/client/tasks.ts";
 import { tasksTable } from "../../../../src/cli/commands/task/ps.ts";
-import { computeUsage, usageTable } from "../../../../src/cli/commands/task/top.ts";
+import { computeUsage, servicesTable, usageTable } from "../../../../src/cli/commands/task/top.ts";
 
 const slaves = [{ id: "S1", hostname: "host-1", pid: "slave(1)@10.0.0.7:5051" }];
 
@@ -127,6 +127,19 @@ test("computes CPU usage between two samples and sorts by it, highest first", ()
     ["new", null],
   ]);
   expect(usageTable(usage)[1]).toMatch(/150\.0% +3\.0 \/ 32\.0/);
+});
+
+test("top sums what the measured tasks of each service use and request", () => {
+  const usageOf = (id: string, cpus: number | null, framework = "marathon") => ({
+    ...{ id, name: id, framework, agent: "a", cpus, cpusWanted: 2, processes: 1 },
+    ...{ memoryBytes: 2 ** 25, memoryWantedBytes: 2 ** 27, memoryLimitBytes: 2 ** 30 },
+  });
+  const job = usageOf("etl_1.0.1", 1, "jobs");
+  const instances = [0.1, 0.3, null].map((cpus, at) => usageOf(`shop_web.instance-${at}`, cpus));
+  expect(servicesTable([job])).toEqual([]);
+  expect(servicesTable([job, ...instances]).slice(2)).toEqual([
+    expect.stringMatching(/^\/shop\/web +2 +0.40 \/ 4.00 \(10%\) +64.0 \/ 256.0 \(25%\)/),
+  ]);
 });
 
 test("the containers of a service's pod are listed and found under its path", () => {

@@ -159,6 +159,17 @@ test("what the previous release would misread is refused until the upgrade is fi
   expect((await update(run, { priority: 3 })).work.priority).toBe(3);
 });
 
+test("revocable jobs and submissions are refused before log format 14", async () => {
+  world.extraPorts = { logFormat: () => 13 };
+  restart();
+  const definition = job("extra", { run: { revocable: true } });
+  const message = "revocable jobs need log format 14";
+  await expect(as("kim", () => jobs().define(definition, "create"))).rejects.toThrow(message);
+  await expect(as("kim", () => jobs().submit({ definition, after: [], held: false }))).rejects.toThrow(
+    message,
+  );
+});
+
 test("finished submissions are bounded for each owner, and expire", async () => {
   const [kims, held] = [await submit("kims"), await submit("held", { held: true })];
   await world.advance(20);

@@ -22,6 +22,7 @@ import {
 import { configFiles } from "../../../shared/definitions/config-files.ts";
 import {
   environmentValue,
+  JOBS_ONLY,
   labels,
   megabytes,
   nonEmptyText,
@@ -321,11 +322,14 @@ const fields: Fields<App> = {
   autoscaling: optional(autoscaling),
 };
 
-export const appSchema = object<App>(fields);
+export const appSchema = object<App>(fields, { refused: JOBS_ONLY });
 /** A stored app, in which all defaults are filled in. */
 export const storedAppSchema: Schema<AppDefinition> = object<AppDefinition>({
   ...fields,
   upgradeStrategy: optional(object<UpgradeStrategy>(upgradeFields)),
 });
 /** A partial update: no field is required and no defaults are applied. */
-export const partialAppSchema: Schema<Partial<App>> = object<Partial<App>>(fields, { partial: true });
+export const partialAppSchema: Schema<Partial<App>> = object<Partial<App>>(fields, {
+  partial: true,
+  refused: JOBS_ONLY,
+});

@@ -22,6 +22,7 @@ import {
 import { configFiles } from "../../../shared/definitions/config-files.ts";
 import {
   environmentValue,
+  JOBS_ONLY,
   labels,
   megabytes,
   nonEmptyText,
@@ -235,6 +236,6 @@ const fields: Fields<Pod> = {
   legacySharedCgroups: optional(bool),
 };
 
-export const podSchema = object<Pod>(fields);
+export const podSchema = object<Pod>(fields, { refused: JOBS_ONLY });
 /** A stored pod, in which all defaults are filled in. */
 export const storedPodSchema: Schema<PodDefinition> = object<PodDefinition>(fields);
