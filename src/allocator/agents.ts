@@ -128,7 +128,9 @@ export function allocateTo(
   if (resources.length === 0) return;
   const agent = agentOf(s, agentId);
   const { free } = agent;
-  assert(canAllocate(agent, resources), "resources to allocate are not free", { agentId, free, resources });
+  // A task that returns with its agent keeps its revocable resources, even if they are no longer offered.
+  const isFree = canAllocate(agent, withoutRevocable(resources));
+  assert(isFree, "resources to allocate are not free", { agentId, free, resources });
   trackAllocation(s, frameworkId, role, agentId, resources);
   const clientNumber = ensureClient(s, frameworkId, role);
   clientOf(s, clientNumber).given += count;

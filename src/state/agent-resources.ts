@@ -3,6 +3,7 @@
 // applied again. Removing an agent drops its conversions.
 
 import { add, contains, type Resources, without } from "../allocator/index.ts";
+import { openAmounts, type RevocableAmounts } from "../kernel/agents/oversubscription.ts";
 import { REVOCABLE_META } from "../placement/resources/revocable.ts";
 import type { Agent, Conversions } from "./model.ts";
 
@@ -12,9 +13,17 @@ export function agentTotal(agent: Pick<Agent, "spec" | "conversions">): Resource
   return conversions === undefined ? spec.resources : applyConversions(spec.resources, conversions);
 }
 
-/** Returns the revocable resources that the agent offers whenever its gate is open. */
+/** Returns the revocable resources that the agent offers whenever its gate is fully open. */
 export function revocableTotal({ oversubscription }: Pick<Agent, "oversubscription">): Resources {
-  const { cpuMillis = 0, memoryMb = 0 } = oversubscription ?? {};
+  return oversubscription === undefined ? [] : toRevocable(oversubscription);
+}
+
+/** Returns the part of `revocableTotal` that the gate currently allows. */
+export function openRevocable({ oversubscription }: Pick<Agent, "oversubscription">): Resources {
+  return toRevocable(openAmounts(oversubscription));
+}
+
+function toRevocable({ cpuMillis, memoryMb }: RevocableAmounts): Resources {
   return Object.entries({ cpus: cpuMillis, mem: memoryMb * 1_000 })
     .filter(([, millis]) => millis > 0)
     .map(([name, millis]) => ({ name, meta: REVOCABLE_META, value: { kind: "scalar", millis } }));
@@ -23,7 +32,7 @@ export function revocableTotal({ oversubscription }: Pick<Agent, "oversubscripti
 /** Returns the agent's total in the allocator. Running tasks may hold more revocable resources than this. */
 export function allocatableTotal(agent: Pick<Agent, "spec" | "conversions" | "oversubscription">): Resources {
   const total = agentTotal(agent);
-  return agent.oversubscription?.gate === "open" ? add(total, revocableTotal(agent)) : total;
+  return agent.oversubscription?.gate === "open" ? add(total, openRevocable(agent)) : total;
 }
 
 /** Returns the total if the agent declared `declared`, or null if that no longer covers the converted resources. */

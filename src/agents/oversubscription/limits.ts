@@ -1,18 +1,21 @@
 // The thresholds of oversubscription. Fractions refer to the agent's regular resources.
 
-/** With a larger share of the memory, the gate would hardly ever open. */
+/** A larger share of the memory would hardly ever be offered. */
 export const REVOCABLE_PERCENT_MAX = 80;
+
+/** The gate offers the revocable memory in quarters. Finer steps would fill the log with measurements. */
+export const GATE_STEPS = 4;
 
 /** The CPU usage of regular tasks. */
 export const CPU_FRACTIONS = { opensBelow: 0.5, closesAt: 0.6, evictsAt: 0.9 } as const;
-/** The gate counts all revocable memory as used, and eviction counts only what is. */
+/** The gate counts all offered memory as used, and eviction counts only what is. */
 export const MEMORY_FRACTIONS = { opensBelow: 0.85, closesAt: 0.9, evictsAt: 0.95 } as const;
 
 /** The time constant of the moving average of CPU usage. */
 export const CPU_AVERAGE_MS = 30_000;
 /** How long revocable tasks wait for CPU time before they are evicted, so that they can run elsewhere. */
 export const STARVED_MS_MAX = 600_000;
-/** How long usage must stay low before a closed gate opens. */
+/** How long usage must stay low before the gate opens further. */
 export const REOPEN_MS = 300_000;
 
 /** The interval between measurements, with and without revocable tasks. */

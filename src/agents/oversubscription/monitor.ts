@@ -1,7 +1,7 @@
 // Runs the oversubscription policy on an agent's measured usage, and reports the gate to the leader. Eviction needs no
 // master, and continues after oversubscription is turned off, until the last revocable task has ended.
 import type { FromAgent } from "../../contract/agent-protocol.ts";
-import type { Gate } from "../../kernel/agents/oversubscription.ts";
+import { type Gate, isSameOversubscription } from "../../kernel/agents/oversubscription.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import type { Clock, Timer } from "../../kernel/ports.ts";
 import type { Core } from "../supervisor/core.ts";
@@ -11,7 +11,7 @@ import { sumScalar } from "../views/resources.ts";
 import { holdsRevocable } from "./containers.ts";
 import { MEASURE_IDLE_MS, MEASURE_MS, REPORT_REPEAT_MS } from "./limits.ts";
 import { createLoadMeter } from "./load-meter.ts";
-import { type Amounts, assessLoad, type GateState } from "./policy.ts";
+import { type Amounts, assessLoad, type GateState, withheldMbOf } from "./policy.ts";
 
 /** The revocable resources, as percentages of the regular ones. */
 export interface RevocablePercent {
@@ -94,7 +94,7 @@ export class OversubscriptionMonitor {
       if (this.#state === undefined || atMs - this.#state.atMs >= MEASURE_IDLE_MS || this.#hasRevocable())
         await this.#assess(atMs);
     } catch (error) {
-      this.#setGate("unmeasured", { error });
+      this.#setGate("unmeasured", 0, { error });
     }
     if (atMs - this.#reportedAtMs >= REPORT_REPEAT_MS) this.#report();
     this.#timer = null;
@@ -109,32 +109,35 @@ export class OversubscriptionMonitor {
     }
     const usableMb = totalMb + (this.#options.availableMb?.() ?? Number.POSITIVE_INFINITY);
     const capacity = { ...this.#capacity, memoryMb: Math.min(this.#capacity.memoryMb, usableMb) };
-    const offeredMb = this.#core.oversubscription?.memoryMb ?? 0;
+    const shareMb = this.#core.oversubscription?.memoryMb ?? 0;
     const { state, victims, shortage } = assessLoad(this.#state, {
       atMs,
       capacity,
-      offeredMb,
+      shareMb,
       regular,
       revocable,
     });
     this.#state = state;
     // The report precedes the statuses, so that the leader does not offer the victims' resources again.
-    this.#setGate(state.gate, { regular, capacity });
+    this.#setGate(state.gate, withheldMbOf(state, shareMb), { regular, capacity });
     for (const { id } of victims) {
       this.#core.logger.warn("evicting a revocable container", { id, shortage });
       this.#options.onInput({ kind: "revoke", id, shortage });
     }
   }
 
-  #setGate(gate: Gate, details: object = {}): void {
+  #setGate(gate: Gate, withheldMb = 0, details: object = {}): void {
     const { percent } = this.#options;
-    if (percent === undefined || this.#core.oversubscription?.gate === gate) return;
-    this.#core.oversubscription = {
+    if (percent === undefined) return;
+    const next = {
       cpuMillis: Math.round(this.#capacity.cpus * percent.cpus * 10),
       memoryMb: Math.round((this.#capacity.memoryMb * percent.mem) / 100),
       gate,
+      ...(withheldMb > 0 && { withheldMb }),
     };
-    this.#core.logger.info("oversubscription gate changed", { gate, ...details });
+    if (isSameOversubscription(next, this.#core.oversubscription)) return;
+    this.#core.oversubscription = next;
+    this.#core.logger.info("oversubscription gate changed", { ...next, ...details });
     this.#report();
   }
 

@@ -1,7 +1,14 @@
 // Decides from measured usage whether an agent offers revocable resources, and which revocable containers it evicts.
 // Pure, so that the simulator and the benchmark run it too.
 import type { Gate } from "../../kernel/agents/oversubscription.ts";
-import { CPU_AVERAGE_MS, CPU_FRACTIONS, MEMORY_FRACTIONS, REOPEN_MS, STARVED_MS_MAX } from "./limits.ts";
+import {
+  CPU_AVERAGE_MS,
+  CPU_FRACTIONS,
+  GATE_STEPS,
+  MEMORY_FRACTIONS,
+  REOPEN_MS,
+  STARVED_MS_MAX,
+} from "./limits.ts";
 
 export interface Amounts {
   readonly cpus: number;
@@ -16,21 +23,26 @@ export interface RevocableUsage {
 export interface Load<Container extends RevocableUsage> {
   readonly atMs: number;
   readonly capacity: Amounts;
-  /** The revocable memory that an open gate offers. */
-  readonly offeredMb: number;
+  /** The revocable memory that a fully open gate offers. */
+  readonly shareMb: number;
   /** What the regular containers use. */
   readonly regular: Amounts;
   /** Oldest first. */
   readonly revocable: readonly Container[];
 }
 
-export interface GateState {
+interface Opening {
   readonly gate: Gate;
+  /** From 0 for a closed gate to GATE_STEPS. */
+  readonly steps: number;
+  /** When the gate opens further, if usage stays low. */
+  readonly widensAtMs: number;
+}
+
+export interface GateState extends Opening {
   readonly atMs: number;
   /** The moving average of the regular containers' usage. */
   readonly cpuFraction: number;
-  /** When a closed gate opens, if usage stays low. */
-  readonly opensAtMs: number;
   readonly starvedSinceMs: number | null;
 }
 
@@ -64,24 +76,32 @@ function averageCpu(
   return current + (previous.cpuFraction - current) * Math.exp((previous.atMs - atMs) / CPU_AVERAGE_MS);
 }
 
-/** Frameworks can take the whole offer at once, so the gate is open only while all of it would fit. */
-function nextGate(
-  previous: GateState | undefined,
-  load: Load<RevocableUsage>,
-  cpuFraction: number,
-): Pick<GateState, "gate" | "opensAtMs"> {
-  const { atMs, regular, offeredMb, capacity } = load;
-  const { gate = "open", opensAtMs = atMs } = previous ?? {};
-  const threshold = previous?.gate === "open" ? "closesAt" : "opensBelow";
-  const neededMb = regular.memoryMb + Math.max(offeredMb, revocableMb(load));
-  const lacksMemory = neededMb >= MEMORY_FRACTIONS[threshold] * capacity.memoryMb;
-  const lacksCpu = cpuFraction >= CPU_FRACTIONS[threshold];
-  if (!lacksMemory && !lacksCpu) return { gate: atMs >= opensAtMs ? "open" : gate, opensAtMs };
+/** The gate narrows at once, and widens only after usage has stayed below the lower thresholds. */
+function nextGate(previous: GateState | undefined, load: Load<RevocableUsage>, cpuFraction: number): Opening {
+  const { atMs } = load;
+  const { gate = "unmeasured", steps: before = 0, widensAtMs = atMs }: Partial<Opening> = previous ?? {};
+  const lacksCpu = cpuFraction >= CPU_FRACTIONS[before > 0 ? "closesAt" : "opensBelow"];
+  const fitting = stepsWithin(MEMORY_FRACTIONS.opensBelow, load);
+  const target = lacksCpu ? 0 : fitting;
+  if (target > before && atMs < widensAtMs) return { gate, steps: before, widensAtMs };
+  const mustNarrow = lacksCpu || stepsWithin(MEMORY_FRACTIONS.closesAt, load) < before;
+  const steps = mustNarrow ? target : Math.max(before, target);
   // A reason that still holds is kept, because every change enters the log.
-  return {
-    gate: lacksCpu && (gate === "cpu" || !lacksMemory) ? "cpu" : "memory",
-    opensAtMs: atMs + REOPEN_MS,
-  };
+  const reason = lacksCpu && (gate === "cpu" || fitting > 0) ? "cpu" : "memory";
+  return { gate: steps > 0 ? "open" : reason, steps, widensAtMs: atMs + REOPEN_MS };
+}
+
+/** Frameworks can take a whole offer at once, so all of the offered memory has to fit. */
+function stepsWithin(fraction: number, load: Load<RevocableUsage>): number {
+  const roomMb = fraction * load.capacity.memoryMb - load.regular.memoryMb;
+  return roomMb <= revocableMb(load)
+    ? 0
+    : Math.min(GATE_STEPS, Math.floor((GATE_STEPS * roomMb) / load.shareMb));
+}
+
+/** The part of the revocable memory that an open gate does not offer. */
+export function withheldMbOf({ steps }: GateState, shareMb: number): number {
+  return steps === 0 ? 0 : Math.round(shareMb * (1 - steps / GATE_STEPS));
 }
 
 /** Containers above their request go first, and then the youngest, which lose the least work. */

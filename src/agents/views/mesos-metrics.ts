@@ -1,6 +1,7 @@
 // The agent's metrics under Mesos' names.
 import { type MachineLoad, machineMetrics } from "../../contract/metrics/machine.ts";
 import type { TaskState } from "../../contract/types.ts";
+import { openAmounts } from "../../kernel/agents/oversubscription.ts";
 import { shortStateName } from "../../kernel/task-states.ts";
 import type { AgentState } from "./agent-state.ts";
 import { usedResources } from "./legacy-state.ts";
@@ -57,7 +58,7 @@ function resourceGauges(agentState: AgentState): Readonly<Record<string, number>
   const used = usedResources(agentState);
   const regular = used.filter((each) => each.revocable === undefined);
   const revocable = used.filter((each) => each.revocable !== undefined);
-  const { cpuMillis = 0, memoryMb = 0 } = oversubscription?.gate === "open" ? oversubscription : {};
+  const { cpuMillis, memoryMb } = openAmounts(oversubscription);
   const offered = { cpus: cpuMillis / 1_000, mem: memoryMb, gpus: 0, disk: 0 };
   const gauges = SCALARS.flatMap((name) => [
     ...usageGauges(name, sumScalar(settings.info.resources ?? [], name), sumScalar(regular, name)),

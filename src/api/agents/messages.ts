@@ -196,9 +196,9 @@ function isFromAgent(
   }
 }
 
-function isOversubscription({ gate, cpuMillis, memoryMb }: PlainObject): boolean {
+function isOversubscription({ gate, cpuMillis, memoryMb, withheldMb = 0 }: PlainObject): boolean {
   const isAmount = (value: unknown) => Number.isSafeInteger(value) && Number(value) >= 0;
-  return GATES.some((each) => each === gate) && isAmount(cpuMillis) && isAmount(memoryMb);
+  return GATES.some((each) => each === gate) && [cpuMillis, memoryMb, withheldMb].every(isAmount);
 }
 
 function isRetainedVolume(value: unknown): boolean {

@@ -65,8 +65,9 @@ export function reportCommand(frame: AgentReport, agentId: AgentId, now: Millis)
     case "network-status":
       return { kind: "report-network", agentId, report: frame.status };
     case "oversubscription": {
-      const { cpuMillis, memoryMb, gate } = frame;
-      return { kind: "report-oversubscription", agentId, oversubscription: { cpuMillis, memoryMb, gate } };
+      const { cpuMillis, memoryMb, gate, withheldMb } = frame;
+      const oversubscription = { cpuMillis, memoryMb, gate, ...(withheldMb ? { withheldMb } : {}) };
+      return { kind: "report-oversubscription", agentId, oversubscription };
     }
     case "move-report":
       return { kind: "report-move", agentId, moveId: frame.moveId, report: frame.report };

@@ -10,13 +10,20 @@ export interface Oversubscription {
   readonly cpuMillis: number;
   readonly memoryMb: number;
   readonly gate: Gate;
+  /** The part of `memoryMb` that an open gate does not offer, because regular tasks use it. Omitted if 0. */
+  readonly withheldMb?: number;
 }
 
 export function isSameOversubscription(
   a: Oversubscription | undefined,
   b: Oversubscription | undefined,
 ): boolean {
-  return a?.gate === b?.gate && a?.cpuMillis === b?.cpuMillis && a?.memoryMb === b?.memoryMb;
+  return (
+    a?.gate === b?.gate &&
+    a?.cpuMillis === b?.cpuMillis &&
+    a?.memoryMb === b?.memoryMb &&
+    a?.withheldMb === b?.withheldMb
+  );
 }
 
 /** The state of an agent's revocable resources, in the CLI and the web UI. */
@@ -26,3 +33,12 @@ export const GATE_TEXTS: Readonly<Record<Gate, string>> = {
   memory: "not offered: high memory usage",
   unmeasured: "not offered: usage unknown",
 };
+
+/** What the gate currently lets the agent offer. */
+export function openAmounts(oversubscription: Oversubscription | undefined): RevocableAmounts {
+  if (oversubscription?.gate !== "open") return { cpuMillis: 0, memoryMb: 0 };
+  const { cpuMillis, memoryMb, withheldMb = 0 } = oversubscription;
+  return { cpuMillis, memoryMb: Math.max(0, memoryMb - withheldMb) };
+}
+
+export type RevocableAmounts = Pick<Oversubscription, "cpuMillis" | "memoryMb">;

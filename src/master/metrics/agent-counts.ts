@@ -1,7 +1,7 @@
 // Counts agents by state, their total resources, and registrations and removals.
 
 import type { AgentId } from "../../kernel/ids.ts";
-import { revocableTotal } from "../../state/agent-resources.ts";
+import { openRevocable } from "../../state/agent-resources.ts";
 import type { AgentRemoved, Event } from "../../state/events.ts";
 import type { Agent, ClusterState } from "../../state/model.ts";
 import { ScalarSums } from "./scalar-sums.ts";
@@ -99,7 +99,7 @@ export class AgentCounts {
     this.kinds[kind] += delta;
     if (kind === "unreachable") return;
     this.totals.add(agent.spec.resources, delta);
-    if (agent.oversubscription?.gate === "open") this.totals.add(revocableTotal(agent), delta);
+    if (agent.oversubscription?.gate === "open") this.totals.add(openRevocable(agent), delta);
   }
 }
 

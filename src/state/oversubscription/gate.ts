@@ -2,7 +2,7 @@
 import { formatResources, scalarOf, updateAgent } from "../../allocator/index.ts";
 import { isSameOversubscription } from "../../kernel/agents/oversubscription.ts";
 import { isRevocable } from "../../placement/resources/revocable.ts";
-import { allocatableTotal, revocableTotal } from "../agent-resources.ts";
+import { allocatableTotal, openRevocable, revocableTotal } from "../agent-resources.ts";
 import { accepted, type Decision, dropped } from "../decide/decision.ts";
 import type { EventKinds } from "../event-kinds/event-kind.ts";
 import { noEffects } from "../event-kinds/receivers.ts";
@@ -65,5 +65,5 @@ function oversubscriptionChanged(
 function gateText(event: OversubscriptionChanged): string {
   const gate = event.oversubscription?.gate;
   if (gate === undefined) return "turned off";
-  return gate === "open" ? `gate open, ${formatResources(revocableTotal(event))}` : `gate closed (${gate})`;
+  return gate === "open" ? `gate open, ${formatResources(openRevocable(event))}` : `gate closed (${gate})`;
 }

@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import { REOPEN_MS, REPORT_REPEAT_MS, STARVED_MS_MAX } from "../../../src/agents/oversubscription/limits.ts";
 import type { RevocablePercent } from "../../../src/agents/oversubscription/monitor.ts";
 import type { Resource } from "../../../src/contract/types.ts";
+import { openAmounts } from "../../../src/kernel/agents/oversubscription.ts";
 import { assertDefined } from "../../../src/kernel/assert.ts";
 import { taskEndOf } from "../../../src/kernel/declarations/launch-failure.ts";
 import { commandTask, executorInfo, framework, Rig, runCommand, runInExecutor } from "./rig/rig.ts";
@@ -67,14 +68,22 @@ async function hostWith(...revocable: readonly string[]): Promise<Host> {
   return host;
 }
 
-test("memory closes the gate without evicting, and it opens only after usage has stayed lower", async () => {
+test("memory narrows the gate without evicting, and it opens only after usage has stayed lower", async () => {
   const host = await hostWith("a");
   expect(host.reports().at(-1)).toMatchObject({ cpuMillis: 2_000, memoryMb: 400, gate: "open" });
-  expect(await host.gateAfter(2_000, 490)).toBe("open");
-  expect(await host.gateAfter(2_000, 510)).toBe("memory");
-  expect(await host.gateAfter(2 * REOPEN_MS, 460)).toBe("memory");
-  expect(await host.gateAfter(REOPEN_MS - 5_000, 440)).toBe("memory");
-  expect(await host.gateAfter(10_000, 440)).toBe("open");
+  const course = [
+    [2_000, 490, "open", 400],
+    [2_000, 510, "open", 300],
+    [2 * REOPEN_MS, 460, "open", 300],
+    [2_000, 810, "memory", 0],
+    [2 * REOPEN_MS, 760, "memory", 0],
+    [REOPEN_MS - 5_000, 440, "memory", 0],
+    [10_000, 440, "open", 400],
+  ] as const;
+  for (const [ms, serviceMb, ...expected] of course)
+    expect([await host.gateAfter(ms, serviceMb), openAmounts(host.reports().at(-1)).memoryMb]).toEqual(
+      expected,
+    );
   expect(host.ended()).toEqual([]);
 });
 

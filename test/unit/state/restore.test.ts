@@ -13,6 +13,7 @@ import { type AgentId, asId, asMillis, type FrameworkId } from "../../../src/ker
 import { agentTotal } from "../../../src/state/agent-resources.ts";
 import type { Command } from "../../../src/state/commands.ts";
 import type { Effect } from "../../../src/state/effects.ts";
+import { OVERSUBSCRIPTION_SINCE } from "../../../src/state/format.ts";
 import { agentOf } from "../../../src/state/lookups.ts";
 import { findNamedVolume, VOLUME_LIMITS_SINCE } from "../../../src/state/named-volumes/model.ts";
 import { numberOfStatus, uuidOf } from "../../../src/state/operation-uuids.ts";
@@ -540,4 +541,21 @@ test("tokens are revoked only on request", () => {
   });
   const restore = backUp(cluster);
   expect([false, true].map((revokes) => restore(0, revokes).state.tokens.size)).toEqual([1, 0]);
+});
+
+test("adopts a revocable task, although the restored cluster knows no revocable resources", async () => {
+  const cluster = newCluster();
+  cluster.do({ kind: "raise-format", format: OVERSUBSCRIPTION_SINCE });
+  const capabilities = ["MULTI_ROLE", "REVOCABLE_RESOURCES"] as const;
+  const wire = { ...frameworkSpec().wire, capabilities: capabilities.map((type) => ({ type })) };
+  const frameworkId = cluster.subscribe({ capabilities, wire });
+  const restore = backUp(cluster);
+  const host = await new Host(cluster).connect();
+  const oversubscription = { cpuMillis: 1_000, memoryMb: 0, gate: "open" } as const;
+  await host.do({ kind: "report-oversubscription", agentId: host.id, oversubscription });
+  await host.launch(frameworkId, "batch", { resources: [{ ...scalar("cpus", 1), revocable: {} }] });
+  const restored = restore(1_000);
+  await host.connect(restored);
+  expect(restored.task(frameworkId, "batch").resources).toEqual(cluster.task(frameworkId, "batch").resources);
+  expect(host.rig.machine.signals).toEqual([]);
 });

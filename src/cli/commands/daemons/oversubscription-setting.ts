@@ -13,8 +13,7 @@ export const oversubscriptionSettings = [
   },
   {
     flags: "--oversubscription-memory <percent>",
-    description:
-      "a different percentage for memory; the agent offers revocable resources only while that much is unused",
+    description: "the percentage for memory, if it differs from --oversubscription",
     parse: wholeNumber(1, REVOCABLE_PERCENT_MAX),
   },
 ] as const;

@@ -102,7 +102,8 @@ export function agentReasons(
 function gatesFor(state: ClusterState, work: Work): readonly Gate[] {
   return [...candidatesOf(state, work, true)]
     .filter((each) => obstacleOn(work.needs, each, contextOf(state)) === null)
-    .flatMap(({ site }) => state.agents.get(site.agentId)?.oversubscription?.gate ?? []);
+    .flatMap(({ site }) => state.agents.get(site.agentId)?.oversubscription ?? [])
+    .map(({ gate, withheldMb }) => (withheldMb === undefined ? gate : "memory"));
 }
 
 /** Withdrawn GPUs are not among the agents' resources, so no refusal mentions them. */

@@ -22,12 +22,31 @@ import {
   type Millis,
   type RoleName,
 } from "../../../../src/kernel/ids.ts";
+import { OVERSUBSCRIPTION_SINCE } from "../../../../src/state/format.ts";
 import { call, sendRequest } from "../support/client.ts";
 import { AGENT_INFO, FakeAgent } from "../support/fake-agent.ts";
 import { startApi } from "../support/fixture.ts";
 import { CLUSTER, OTHER } from "../support/local-master.ts";
 
 describe("an agent", () => {
+  it.each([{ gate: "ajar" }, { cpuMillis: -1 }, { memoryMb: 0.5 }])(
+    "reports its gate, and is disconnected for %o",
+    async (invalid) => {
+      const { master, port } = await startApi();
+      await master.submit({ kind: "raise-format", format: OVERSUBSCRIPTION_SINCE });
+      const agent = new FakeAgent(port);
+      agent.register();
+      await agent.nextOf("registered");
+      const known = () => [...master.state().agents.values()][0];
+      const report = { cpuMillis: 500, memoryMb: 64, withheldMb: 16, gate: "open" } as const;
+      agent.send({ kind: "oversubscription", ...report });
+      await expect.poll(() => known()?.oversubscription).toEqual(report);
+      agent.send({ kind: "oversubscription", ...report, ...(invalid as object) });
+      await expect.poll(() => known()?.connection.kind).toBe("disconnected");
+      expect(known()?.oversubscription).toEqual(report);
+    },
+  );
+
   it("registers, and its AgentInfo is parsed once", async () => {
     const { master, port } = await startApi();
     const agent = new FakeAgent(port);

@@ -17,6 +17,7 @@ import {
   type FrameworkId,
   type RoleName,
 } from "../../../../src/kernel/ids.ts";
+import { isRevocable } from "../../../../src/placement/resources/revocable.ts";
 import { agentTotal } from "../../../../src/state/agent-resources.ts";
 import type { Conversion, Operation, TaskSpec } from "../../../../src/state/commands.ts";
 import { digestOf, latestRegistration } from "../../../../src/state/decide/agents/resumption.ts";
@@ -41,6 +42,7 @@ import { changeConditions } from "./conditions.ts";
 import { changeImages } from "./images.ts";
 import { changeNamespaces } from "./namespaces.ts";
 import { changeNetwork, randomNetworkRequest } from "./network.ts";
+import { changeGate, revocable } from "./oversubscription.ts";
 import { runPreemption, stateDemand } from "./preemption.ts";
 import { reencryptSecrets } from "./reencryption.ts";
 import { inGroup } from "./restarts.ts";
@@ -102,6 +104,7 @@ export function runStep(cluster: Cluster, { action: what, a, b, c }: Step): void
   for (const [below, action] of ACTIONS) {
     if (what >= below) continue;
     action(cluster, a, b, c);
+    if (c % 7 === 1) changeGate(cluster, a, b);
     if (c % 3 === 0) runPreemption(cluster);
     return;
   }
@@ -155,7 +158,7 @@ function subscribe(cluster: Cluster, a: number, b: number): void {
     roles: [roleName(b % 3), roleName((b % 3) + 1)],
     capabilities: [
       "MULTI_ROLE",
-      ...(aware ? ["PARTITION_AWARE" as const] : []),
+      ...(aware ? (["PARTITION_AWARE", "REVOCABLE_RESOURCES"] as const) : []),
       ...(a % 3 > 0 ? ["SHARED_RESOURCES" as const] : []),
       ...(b % 2 === 0 ? ["REGION_AWARE" as const] : []),
     ],
@@ -193,7 +196,8 @@ function accept(cluster: Cluster, a: number, b: number, c: number): void {
     const executor =
       (a + i) % 3 === 0 ? customExecutor(`e-${b % 4}`, 0.1, c % 11 === 0 ? "other" : "golden") : null;
     const cpus = ((c + i) % 9) / 10 + 0.1;
-    const resources = [...volumesOf(offer.resources, a + i), ...scalars({ cpus, mem: 32 })];
+    const amounts = i !== 1 && offer.resources.some(isRevocable) ? revocable : scalars;
+    const resources = [...volumesOf(offer.resources, a + i), ...amounts({ cpus, mem: 32 })];
     const made = makeResources(resources);
     const task = taskSpec(`t-${(b + i) % 30}`, offer.agentId, {
       cpus,
