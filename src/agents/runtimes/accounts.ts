@@ -9,6 +9,12 @@ export interface Account {
   readonly groups: readonly number[];
 }
 
+/** The part of a passwd entry that a login puts into the environment. */
+export interface Login {
+  readonly name: string;
+  readonly home: string;
+}
+
 /** The largest valid UID or GID. The kernel treats the next value as "unchanged". */
 const MAX_ID = 0xffff_fffe;
 
@@ -27,6 +33,17 @@ export function findAccount(user: string, passwd: string, group: string): Accoun
   const supplementary = base.name === undefined ? [] : groupsOf(base.name, group);
   const groups = [...new Set([base.gid, ...supplementary])].sort((a, b) => a - b);
   return { uid: base.uid, gid: base.gid, groups };
+}
+
+/** @param user as for `findAccount` */
+export function findLogin(user: string, passwd: string): Login | undefined {
+  const name = findUser(user.split(":")[0] ?? "", passwd)?.name;
+  const home = entries(passwd, 6).find((row) => row[0] === name)?.[5] || "/";
+  return name === undefined ? undefined : { name, home };
+}
+
+export function loginVariables(login: Login | undefined): Readonly<Record<string, string>> {
+  return login === undefined ? {} : { HOME: login.home, USER: login.name, LOGNAME: login.name };
 }
 
 /** The name of the current user; undefined if the user has no passwd entry. */

@@ -17,17 +17,21 @@ export async function findProgram(
   dir: string,
   account: Account | undefined,
 ): Promise<string | undefined> {
-  if (name === "") return undefined;
-  const candidates = name.includes("/")
-    ? [resolve(dir, name)]
-    : (path ?? DEFAULT_PATH).split(":").map((entry) => resolve(dir, join(entry, name)));
-  for (const candidate of candidates) {
+  for (const candidate of candidatesOf(name, path, dir)) {
     if (await isExecutable(candidate, account)) return candidate;
   }
   return undefined;
 }
 
-async function isExecutable(path: string, account: Account | undefined): Promise<boolean> {
+/** The absolute paths that execvp(3) would try, in order. */
+export function candidatesOf(name: string, path: string | undefined, dir: string): readonly string[] {
+  if (name === "") return [];
+  return name.includes("/")
+    ? [resolve(dir, name)]
+    : (path ?? DEFAULT_PATH).split(":").map((entry) => resolve(dir, join(entry, name)));
+}
+
+export async function isExecutable(path: string, account: Account | undefined): Promise<boolean> {
   try {
     const found = await stat(path);
     if (!found.isFile()) return false;

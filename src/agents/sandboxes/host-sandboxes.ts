@@ -80,7 +80,8 @@ async function createDir(path: string, user: string | null, isPrivate: boolean):
   if (isPrivate && isRoot) chownSync(path, 0, 0);
   if (isPrivate) chmodSync(path, PRIVATE_DIR_MODE);
   // The owner stays unchanged for a user that exists only in the image. The runtime validates that user.
-  const account = user !== null && isRoot && !isPrivate ? await findHostUser(user) : undefined;
+  const account =
+    user !== null && isRoot && !isPrivate ? await findHostUser(user).catch(() => undefined) : undefined;
   if (account !== undefined) chownSync(path, account.uid, account.gid);
 }
 

@@ -6,6 +6,7 @@ import { type DetectedMachine, detectMachine } from "../../agents/detect-machine
 import { authorizationHeaders, formatAuthorization } from "../../contract/auth/authorization-header.ts";
 import { certificateInfo } from "../../contract/auth/certificate-info.ts";
 import { replaceFiles } from "../../files/replace.ts";
+import { makeSearchableDirectory } from "../../files/umask.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import { REJOIN_ADVICE } from "../../kernel/text/renewal-advice.ts";
 import { detectAgentAddress } from "../net/agent-address.ts";
@@ -37,7 +38,7 @@ export async function joinWithInvitation(
   invitation: string,
   { hostname, ip }: MachineOverrides,
 ): Promise<Joined> {
-  await mkdir(workDirectory, { recursive: true });
+  await makeSearchableDirectory(workDirectory);
   const machine = {
     ...(await detectMachine(workDirectory)),
     ip: await detectAgentAddress(workDirectory, parseInvitation(invitation).masters),

@@ -3,6 +3,7 @@
 // nor wait for two pipes and a child at once.
 import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
+import { INHERITED_UMASK } from "../../../files/umask.ts";
 import { assert } from "../../../kernel/assert.ts";
 import { DISK_FULL_NOTICE } from "../copy-functions.ts";
 import { OUTPUT_BLOCK_BYTES, OUTPUT_DRAIN_BLOCKS_MAX, SHIM_START_TIMEOUT_MS } from "../limits.ts";
@@ -30,6 +31,7 @@ export async function findShimPerl(): Promise<string | undefined> {
 export function perlHelperCommand(perl: string): readonly string[] {
   const numbers = [
     process.pid,
+    INHERITED_UMASK,
     SHIM_STATUS_FD,
     SHIM_FAILED_CODE,
     OUTPUT_BLOCK_BYTES,

@@ -24,6 +24,7 @@ import {
   type VolumeMount,
 } from "../../runtime.ts";
 import { sharesDescriptors, type UsePath, withSandbox } from "../../sandboxes/untrusted-path.ts";
+import { loginVariables } from "../accounts.ts";
 import { AgentCgroups } from "../cgroups/agent-cgroups.ts";
 import { outOfMemoryKills, peakMemoryIn, removeEmptyCgroups } from "../cgroups/cgroups.ts";
 import { createDelegation, type Delegation } from "../cgroups/delegation.ts";
@@ -40,7 +41,6 @@ import {
   readBootId,
   runningArguments,
 } from "../proc.ts";
-import { findProgram } from "../programs.ts";
 import { RetainedStreams } from "../retained-streams.ts";
 import { SpawnThrottle } from "../spawn-throttle.ts";
 import { createTerminalFiles, openTerminalInput, waitUntilFlushed } from "../terminals.ts";
@@ -59,6 +59,7 @@ import {
   updateCommand,
 } from "./executor-files.ts";
 import { type ExitWatch, type WatchedTask, watchExit } from "./exit-watch.ts";
+import { findCommand } from "./find-command.ts";
 import { networkPrefix } from "./network-prefix.ts";
 import { waitUntilCopied } from "./output-pipes.ts";
 import {
@@ -462,7 +463,7 @@ class ProcessRuntime implements Runtime {
       ...(network === undefined ? {} : { network }),
       ...(identity === undefined ? {} : { runAs: identity }),
       ...(spec.policy?.boundUser !== undefined && { noNewPrivileges: true }),
-      environment: spec.environment,
+      environment: { ...loginVariables(identity?.account.login), ...spec.environment },
       argv: [program, ...spec.argv.slice(1)],
       ...terminalOf(spec),
     };
@@ -643,16 +644,6 @@ function terminalOf({ terminal, io }: ContainerSpec): { readonly terminal?: Term
 
 function scriptOf(id: ContainerId, { records }: RuntimeState): string {
   return `${records.dirOf(id)}/run.sh`;
-}
-
-async function findCommand(spec: ContainerSpec, identity: Identity | undefined): Promise<string> {
-  const [name = ""] = spec.argv;
-  const path = spec.environment.PATH;
-  const program = await findProgram(name, path, spec.sandbox, identity?.account);
-  if (program !== undefined) return program;
-  const where = name.includes("/") ? "" : ` in PATH (${path ?? "default"})`;
-  const userHint = spec.user === undefined ? "" : ` that ${spec.user} may execute`;
-  throw new RuntimeFailure("command-not-found", `no program "${name}"${where}${userHint}`);
 }
 
 async function readTask(id: ContainerId, state: RuntimeState): Promise<Task | undefined> {

@@ -3,6 +3,7 @@
 // outside the cgroups, so the task's memory limit does not apply to it, and it keeps the agent's user, so the task
 // cannot kill it. Most tasks get the cheaper shim of perl-shim.ts instead, if the host has Perl.
 import { readFileSync } from "node:fs";
+import { INHERITED_UMASK } from "../../../files/umask.ts";
 import type { TerminalSize } from "../../runtime.ts";
 import type { Account } from "../accounts.ts";
 import { COPY_FUNCTIONS } from "../copy-functions.ts";
@@ -36,7 +37,7 @@ export interface CommandOptions {
   /** Absolute path of env(1). */
   readonly env: string;
   readonly environment: Readonly<Record<string, string>>;
-  /** The program's absolute path and its arguments. */
+  /** The program, as `findCommand` returns it, and its arguments. */
   readonly argv: readonly string[];
   /** Set if stdin is a terminal, which becomes the session's controlling terminal. */
   readonly terminal?: TerminalSize;
@@ -89,6 +90,7 @@ export function shimScript(options: ShimOptions): string {
 export function commandLines(options: CommandOptions, before: readonly string[] = []): readonly string[] {
   const setsid = options.terminal === undefined ? [options.setsid] : [options.setsid, "--ctty"];
   return [
+    `umask ${INHERITED_UMASK.toString(8)}`,
     ...exportedVariables(options).map(([name, value]) => `export ${name}=${quote(value)}`),
     ["exec", ...before, ...[...setsid, ...execChain(options)].map(quote)].join(" "),
   ];
@@ -112,7 +114,7 @@ export function execChain(options: CommandOptions): string[] {
   return [...prefix, ...runAs, ...env, ...options.argv];
 }
 
-function setprivLine(setpriv: string, account: Account, noNewPrivileges = false): string[] {
+export function setprivLine(setpriv: string, account: Account, noNewPrivileges = false): string[] {
   const groups = account.groups.length === 0 ? "--clear-groups" : `--groups=${account.groups.join(",")}`;
   return [
     setpriv,

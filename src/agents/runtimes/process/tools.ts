@@ -2,8 +2,8 @@
 
 import type { LinuxOptions } from "../../../contract/container-options/types.ts";
 import { RuntimeFailure } from "../../runtime.ts";
-import { type Account, currentUserName } from "../accounts.ts";
-import { findHostUser } from "../host-users.ts";
+import { currentUserName } from "../accounts.ts";
+import { findHostUser, type HostUser } from "../host-users.ts";
 import { findProgram } from "../programs.ts";
 import { findShimPerl } from "./perl-shim.ts";
 
@@ -51,7 +51,7 @@ export function rlimitPrefixOf({ rlimits = [] }: LinuxOptions, { prlimit }: Tool
 }
 
 export interface Identity {
-  readonly account: Account;
+  readonly account: HostUser;
   readonly setpriv: string;
 }
 

@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command, InvalidArgumentError } from "commander";
+import { relaxUmask } from "../../../files/umask.ts";
 import { configuredResources, parseAttributes } from "../../../host/config/agent-resources.ts";
 import { readConfigDrive, withInstance } from "../../../host/config/config-drive.ts";
 import { parseDomain } from "../../../host/config/domain.ts";
@@ -247,6 +248,7 @@ export function agentCommand(): Command {
 }
 
 async function run(flags: AgentFlags): Promise<void> {
+  relaxUmask();
   // Install the handlers first, so that a signal during startup is not lost.
   const leaveRequested = waitForLeaveSignal(flags.leaveExitCode);
   const shutdown = watchShutdown();

@@ -1,6 +1,7 @@
 // `tepui kubernetes-executor KIND`: the processes that agents run for a Kubernetes cluster.
 
 import { PRIVATE_DIR_VARIABLE } from "../../../contract/executor-labels.ts";
+import { relaxUmask } from "../../../files/umask.ts";
 import { runExecutor } from "../../../frameworks/kubernetes/executors/run-executor.ts";
 import { EXIT } from "../../../host/exit-codes.ts";
 import { createLogger } from "../../../host/logging/pino-logger.ts";
@@ -39,6 +40,7 @@ const KINDS = new Map<string, (logger: Logger) => Promise<void>>([
 
 /** Exits explicitly, because watches and timers may still be open. */
 export async function runKubernetesExecutor(kind = ""): Promise<never> {
+  relaxUmask();
   const logger = await createLogger({ level: "info", name: kind, pretty: false });
   connections.configure({ logger });
   try {

@@ -1,6 +1,6 @@
 // Joining with a work directory that has a certificate from an earlier join.
 import { X509Certificate } from "node:crypto";
-import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { createServer } from "node:https";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
@@ -33,6 +33,20 @@ async function startFakeMaster(ca: KeyPair, bundle = ca.cert): Promise<number> {
   });
   return (server.address() as AddressInfo).port;
 }
+
+test("under the umask 077, tasks' users can pass through a new work directory, but cannot read the key", async () => {
+  const ca = await createCa("this", NOW);
+  const masters = [`127.0.0.1:${await startFakeMaster(ca)}`];
+  const invitation = formatInvitation({ masters, authority: certificateDigest(ca.cert), token: "t" });
+  const dir = await mkdtemp(join(tmpdir(), "tepui-join-"));
+  onTestFinished(() => rm(dir, { recursive: true }));
+  const umask = process.umask(0o077);
+  onTestFinished(() => void process.umask(umask));
+  const work = join(dir, "tepui/agent");
+  const { tls } = await joinWithInvitation(work, invitation, { hostname: "a1", ip: "127.0.0.1" });
+  const stats = await Promise.all([dir, join(dir, "tepui"), work, tls.key].map((path) => stat(path)));
+  expect(stats.map(({ mode }) => mode & 0o777)).toEqual([0o700, 0o711, 0o711, 0o600]);
+});
 
 test("replaces an unusable certificate and keeps a valid one", async () => {
   const [clusterCa, other] = await Promise.all(["this", "other"].map((name) => createCa(name, NOW)));

@@ -7,8 +7,7 @@ import { unavailableWithUnixUsers } from "../../../../access/unix-users.ts";
 import { capabilitiesOf } from "../../../../contract/container-options/capabilities.ts";
 import type { LinuxOptions } from "../../../../contract/container-options/types.ts";
 import { type ContainerSpec, RuntimeFailure } from "../../../runtime.ts";
-import type { Account } from "../../accounts.ts";
-import { findHostUser } from "../../host-users.ts";
+import { findHostUser, type HostUser } from "../../host-users.ts";
 import type { Mount } from "../client/methods.ts";
 import { resolveInImage } from "./image-paths.ts";
 import { pathInContainer } from "./mounts.ts";
@@ -32,7 +31,7 @@ export async function admitBoundUser(
   spec: ContainerSpec,
   root: readonly Mount[],
   workingDir: string,
-): Promise<Account | undefined> {
+): Promise<HostUser | undefined> {
   if (spec.policy?.boundUser === undefined) return undefined;
   const { boundUser, namespace, hostPaths } = spec.policy;
   const refusals = await Promise.all([

@@ -6,6 +6,7 @@ import { withAllCapabilities } from "../../../../contract/container-options/capa
 import type { CdiMount } from "../../../../contract/devices/cdi-specs.ts";
 import type { ContainerSpec } from "../../../runtime.ts";
 import type { Account } from "../../accounts.ts";
+import type { HostUser } from "../../host-users.ts";
 import type { Mount } from "../client/methods.ts";
 import { DEFAULT_CDI_DIRS } from "../default-paths.ts";
 import { cdiDevicesOf, nodesOf } from "../devices/cdi.ts";
@@ -14,6 +15,7 @@ import type { ReadyImage } from "../images/image-store.ts";
 import { cgroupPathOf, type Session } from "../session.ts";
 import { linuxOptionsOf } from "./bound-user.ts";
 import { etcFileMounts } from "./etc-files.ts";
+import { hostLogin } from "./host-login.ts";
 import { resolveUser } from "./image-accounts.ts";
 import { argvOf } from "./image-command.ts";
 import { prepareImageVolumes } from "./image-volumes.ts";
@@ -33,7 +35,7 @@ export async function containerOptions(
   spec: ContainerSpec,
   image: ReadyImage,
   root: readonly Mount[],
-  account: Account,
+  account: HostUser,
   hostFiles: readonly string[],
 ): Promise<OciOptions> {
   const { sandbox, sandboxMount } = spec;
@@ -50,10 +52,12 @@ export async function containerOptions(
   const { argv, mounts } =
     linux.hasInit === true ? await withInitProcess(command) : { argv: command, mounts: [] };
   const imageVolumes = await prepareImageVolumes(image, root, account);
+  const login = await hostLogin(session, spec, image, root, account);
+  const defaults = [...(isBare ? [] : image.settings.env), ...login.env];
   const options: OciOptions = {
     argv,
     env: [
-      ...mergeEnvironment(isBare ? [] : image.settings.env, spec.environment, spec.agentVariables),
+      ...mergeEnvironment(defaults, spec.environment, spec.agentVariables),
       ...edits.flatMap(({ env = [] }) => env),
     ],
     account: withIds(
@@ -69,6 +73,7 @@ export async function containerOptions(
       ...mounts,
       ...edits.flatMap((each) => (each.mounts ?? []).map(mountOfCdi)),
       ...(await etcFileMounts(session, spec)),
+      ...login.mounts,
       ...(await prepareMounts(session, spec, account)),
     ],
     linux,

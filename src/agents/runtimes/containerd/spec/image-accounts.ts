@@ -32,7 +32,11 @@ export async function resolveUser(user: string, image: string, mounts: readonly 
 }
 
 /** A missing file has no entries. A file that cannot be read is an error, or the user would get the wrong groups. */
-async function readAccountFile(mounts: readonly Mount[], path: string, image: string): Promise<string> {
+export async function readAccountFile(
+  mounts: readonly Mount[],
+  path: string,
+  image: string,
+): Promise<string> {
   try {
     const steps = await resolveInImage(mounts, path);
     const { entry, path: target = "/" } = steps.at(-1) ?? {};

@@ -8,7 +8,7 @@ use POSIX ();
 my $PIDFD_OPEN = 434;
 exit(syscall($PIDFD_OPEN, $$ + 0, 0) < 0) unless @ARGV;
 
-my ($agent, $SHIM_STATUS_FD, $SHIM_FAILED_CODE, $OUTPUT_BLOCK_BYTES, $OUTPUT_DRAIN_BLOCKS_MAX, $DISK_FULL_NOTICE) = @ARGV;
+my ($agent, $umask, $SHIM_STATUS_FD, $SHIM_FAILED_CODE, $OUTPUT_BLOCK_BYTES, $OUTPUT_DRAIN_BLOCKS_MAX, $DISK_FULL_NOTICE) = @ARGV;
 my ($id, $dir, $oom_score, @owner, @cgroups, @environment, @argv, @streams);
 
 sub write_all { POSIX::write($_[0], $_[1], length $_[1]) == length $_[1] }
@@ -52,6 +52,7 @@ sub run_command {
   !@owner or chown(@owner, '.') or fail('cannot change the owner of the sandbox');
   # Some sandboxes reject the write, which must not fail the launch.
   put('/proc/self/oom_score_adj', $oom_score);
+  umask $umask;
   %ENV = @environment;
   join_cgroup($_) for @cgroups;
   report("ready $id");
@@ -93,7 +94,7 @@ sub force_notice {
 
 sub copy_block {
   my ($stream) = @_;
-  my $bytes = sysread $stream->{reader}, my $block, $OUTPUT_BLOCK_BYTES;
+  my $bytes = sysread($stream->{reader}, my $block, $OUTPUT_BLOCK_BYTES);
   return delete $stream->{reader} unless $bytes;
   my $written = append_notice($stream) && syswrite $stream->{file}, $block;
   $stream->{missing} += $bytes - $written;
