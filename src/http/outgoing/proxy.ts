@@ -37,7 +37,7 @@ export function hostnameOf(url: URL): string {
   return url.hostname.replace(/^\[|\]$/g, "");
 }
 
-function readVariable(
+export function readVariable(
   name: string,
   environment: NodeJS.ProcessEnv,
 ): { variable: string; value: string } | null {

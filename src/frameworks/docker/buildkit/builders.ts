@@ -138,7 +138,7 @@ export class Builders {
     { readonly started: Promise<Builder>; readonly removed: Promise<unknown> }
   >();
 
-  /** @param image has buildkitd and what BUILDER_SCRIPT needs */
+  /** @param image has buildkitd and what builder.sh needs */
   constructor(engine: Engine, image: string) {
     this.#engine = engine;
     this.#image = image;

@@ -18,7 +18,8 @@ import { delay, liveRun } from "../streams/runs.ts";
 import { chooseCacheVolume } from "./cache-volume.ts";
 import { type Channel, connectOver } from "./grpc.ts";
 import { BUILDER_CHECK_TIMEOUT_MS, BUILDER_POLL_MS, BUILDER_START_MS } from "./limits.ts";
-import { BUILDER_PORT, BUILDER_SCRIPT, CACHE_DIRECTORY } from "./script.ts";
+import { outgoingVariables } from "./outgoing.ts";
+import { BUILDER_COMMAND, BUILDER_PORT, CACHE_DIRECTORY } from "./script.ts";
 
 const SERVER_NAME = "buildkit.tepui";
 const LOG_LINES = 3;
@@ -49,8 +50,8 @@ export async function startDaemon(engine: Engine, caller: Caller, image: string)
   const {
     container: { id },
   } = await createBuilderContainer(engine, caller, image, {
-    Cmd: ["-c", BUILDER_SCRIPT],
-    Env: [...variables, HIDE_PROCESSES_VARIABLE],
+    Cmd: BUILDER_COMMAND,
+    Env: [...variables, ...(await outgoingVariables(process.env, engine.logger)), HIDE_PROCESSES_VARIABLE],
     HostConfig: { Binds: [`${volume}:${CACHE_DIRECTORY}`] },
   });
   const dial = createDialer(engine.agentClient, clock);

@@ -17,3 +17,5 @@ export const GRPC_MESSAGE_BYTES_MAX = 16 * 2 ** 20;
 export const GRPC_CALLS_MAX = 256;
 /** The HTTP/2 flow control window of one call. */
 export const GRPC_WINDOW_BYTES = 2 ** 20;
+/** The CA certificates that a builder gets in addition to its image's. They must fit in one environment variable. */
+export const BUILDER_CA_BYTES_MAX = 64 * 1024;
