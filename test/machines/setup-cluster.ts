@@ -54,6 +54,8 @@ export interface SetupClusterOptions {
   readonly agents?: number;
   /** What each agent offers, apart from ports. */
   readonly resources?: string;
+  /** By default 1450, as on OpenStack. */
+  readonly mtu?: number;
   /** Runs before the daemons start. `production` is the directory that `tepui setup` created. */
   readonly prepare?: (site: Site, production: string) => Promise<void>;
 }
@@ -61,6 +63,8 @@ export interface SetupClusterOptions {
 export async function startSetupCluster(options: SetupClusterOptions = {}): Promise<SetupCluster> {
   const site = await createSite("setup", 3, options.command);
   const { servers, workstation } = site;
+  for (const machine of [...servers, workstation])
+    await machine.run(`ip link set eth0 mtu ${options.mtu ?? 1450}`);
   const masters = servers.slice(0, options.masters);
   const agents = servers.slice(0, options.agents);
   const list = (machines: readonly Machine[]) => machines.map(({ address }) => address).join(",");

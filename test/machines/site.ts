@@ -23,6 +23,13 @@ ip rule flush; ip rule add priority 32766 lookup main; ip rule add priority 3276
 sysctl -q net.ipv4.ip_forward=0 net.ipv4.conf.all.src_valid_mark=0
 nft flush ruleset`;
 
+/** A hardened server in a company. Nothing listens on the proxy's port, so traffic inside the cluster must not use it. */
+const SERVER_TRAITS = `case $1 in master | services | agent | join | setup)
+  umask g-w,o-rwx
+  export HTTPS_PROXY="\${HTTPS_PROXY-http://127.0.0.1:9}"
+esac
+`;
+
 export interface Site {
   /** Unique on this machine. */
   readonly name: string;
@@ -47,7 +54,9 @@ export async function createSite(label: string, serverCount: number, command = T
   const directory = join(tmpdir(), name);
   const bin = join(directory, "bin");
   await mkdir(bin, { recursive: true });
-  await writeFile(join(bin, "tepui"), launcherScript(command), { mode: 0o755 });
+  // Earlier releases do not work under this umask.
+  const traits = command === TEPUI_COMMAND ? SERVER_TRAITS : "";
+  await writeFile(join(bin, "tepui"), launcherScript(command, traits), { mode: 0o755 });
   const hostnames = Array.from({ length: serverCount }, (_, i) => `host-${i + 1}`);
   const network = await createNetwork(name, [...hostnames, "workstation"], "10.0.0", (host, number) =>
     addOtherInterfaces(name, host, number),
@@ -87,8 +96,8 @@ export async function createSite(label: string, serverCount: number, command = T
 }
 
 /** A shell script that runs the command with the script's arguments. */
-export function launcherScript(command: readonly string[]): string {
-  return `#!/bin/sh\nexec ${command.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(" ")} "$@"\n`;
+export function launcherScript(command: readonly string[], prelude = ""): string {
+  return `#!/bin/sh\n${prelude}exec ${command.map((word) => `'${word.replaceAll("'", "'\\''")}'`).join(" ")} "$@"\n`;
 }
 
 async function startContainerd(server: Machine, registry: string): Promise<void> {

@@ -102,6 +102,20 @@ test.each([
   expect(await run(kim, `stat -c %u:%g homes/kim/${name}`)).toBe("4001:4001\n");
 });
 
+test("under the agent's umask 027, a process reads its upload by its absolute path, and keeps that umask", async () => {
+  const output = await run(
+    kim,
+    `mkdir -p study/data && echo measured > study/data/input
+    tepui job submit -f --upload study -- 'echo $USER $(cat $MESOS_SANDBOX/data/input) $(umask)'`,
+  );
+  expect(output).toContain("kim measured 0027");
+  for (const server of cluster.servers) {
+    const search = "grep -rlsI -D skip 'PRIVATE KEY' /var/lib/tepui /etc/tepui* || true";
+    expect(await server.run(search)).not.toBe("");
+    expect(await server.run(`setpriv --reuid 4001 --regid 4001 --clear-groups ${search}`)).toBe("");
+  }
+});
+
 test("a member cannot choose another user, or enter a colleague's work", async () => {
   await run(
     lee,

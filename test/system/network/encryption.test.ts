@@ -86,7 +86,7 @@ async function networkFindings(machine: Machine): Promise<readonly string[]> {
 }
 
 beforeAll(async () => {
-  cluster = await startSetupCluster();
+  cluster = await startSetupCluster({ mtu: 1500 });
   [one, two, three] = cluster.servers as [Machine, Machine, Machine];
   // Strict reverse path filtering is the default of RHEL.
   await two.run("sysctl -q net.ipv4.conf.all.rp_filter=1");
