@@ -76,7 +76,7 @@ test.each<[string, Partial<ContainerSpec>, string]>([
   ["a container that sets HOME", { image, environment: { HOME: "/own" } }, "/own"],
   [
     "a container that mounts the home",
-    { image, mounts: [{ kind: "host", source: hostHome, target: "/me", readOnly: true }] },
+    { image, mounts: [{ kind: "host", source: hostHome, target: "/me", readOnly: true, isMade: false }] },
     "/me",
   ],
 ])("%s, its checks and its exec sessions know their user", async (_title, changes, expectedHome) => {
