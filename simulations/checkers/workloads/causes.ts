@@ -78,6 +78,7 @@ export function isTrue(cause: Cause, facts: Facts): boolean {
     case "predecessor":
     case "on-hold":
     case "revocable":
+    case "share-unresponsive":
     case "offers-declined":
       return false;
     // These quote a framework's record or the master's plan, for which there is no second source.

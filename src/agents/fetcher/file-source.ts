@@ -1,7 +1,6 @@
 // Reads a local file with the permissions of the task's user, so that an agent running as root does not expose other
 // users' files.
 import { type FileHandle, open, stat } from "node:fs/promises";
-import { userInfo } from "node:os";
 import { addAbortSignal } from "node:stream";
 import { O_PATH } from "../files/file-tree.ts";
 import { allowedDirectories, withHostPath } from "../policy/host-checks.ts";
@@ -38,8 +37,7 @@ export async function fileSource(
 
 /** Returns null for the agent's own user, and undefined for a user that does not exist on the host. */
 export async function findHostAccount(user: string | null): Promise<Account | null | undefined> {
-  const agentUser = userInfo();
-  if (user === null || agentUser.uid !== 0) return null;
+  if (user === null || process.getuid?.() !== 0) return null;
   const account = await findHostUser(user);
   return account?.uid === 0 ? null : account;
 }

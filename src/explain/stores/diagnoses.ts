@@ -210,7 +210,7 @@ export function containerDiagnoses(
       const volumes = mountedVolumes(state, namespace, id, inflate);
       const own = diagnoseContainer(pathOf(each, name), each, {
         reasons: stated(name, namespace || "*"),
-        launchDelays: launchDelays?.(each.task?.agentId),
+        launchDelays: launchDelays?.(home?.agentId),
         hasVolumes: volumes.length > 0,
         isHomeAbsent:
           home !== undefined && absence({ ...home, host: home.hostname })?.state === "unreachable",

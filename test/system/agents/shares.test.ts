@@ -58,7 +58,9 @@ beforeAll(async () => {
     agentFlags: ["--runtime", "containerd", "--containerd-address", containerd.address],
   });
   await cluster.ready();
-  await cli(`namespace create lab --allow host-mounts=${host}/share --allow host-mounts=${host}/homes`);
+  await cli(
+    `namespace create lab --allow host-network --allow host-mounts=${host}/share --allow host-mounts=${host}/homes`,
+  );
 });
 
 afterAll(async () => {
@@ -82,7 +84,7 @@ async function cli(words: string, ...more: readonly string[]): Promise<string> {
 }
 
 const job = (name: string, flags: string, ...more: readonly string[]) =>
-  cli(`job run --name ${name} --retries 0 --cpus 0.1 --mem 32 ${flags}`, ...more);
+  cli(`job run --name ${name} --retries 0 --network host --cpus 0.1 --mem 32 ${flags}`, ...more);
 
 async function count(wanted: string): Promise<number> {
   const { tasks } = (await getJson(`http://${cluster.apis[0]}/tasks`)) as { tasks: { state: string }[] };
@@ -124,6 +126,9 @@ test("a share that hangs delays only the tasks that use it, which have a reason 
   expect(
     await job("lab/other", `--image ${host}/homes/busybox.tar -v ${host}/homes:/data -- ls /data`),
   ).toContain("busybox.tar");
+  expect(await job("parent", `--image ${image} -v ${host}:/host:ro -- ls /host/homes`)).toContain(
+    "busybox.tar",
+  );
   const file = await fetch(`http://127.0.0.1:${cluster.port + 1}/files/download?path=${host}/link/file`);
   expect(file.status).toBe(404);
 
@@ -135,7 +140,7 @@ test("a share that hangs delays only the tasks that use it, which have a reason 
   await cli("service rm web");
   await expect.poll(() => count("TASK_STAGING"), POLL).toBe(waiting);
   onHost(`umount -cl ${host}/share`);
-  await expect.poll(() => count("TASK_FINISHED"), POLL).toBe(Object.keys(jobs).length + 1);
+  await expect.poll(() => count("TASK_FINISHED"), POLL).toBe(Object.keys(jobs).length + 2);
   await expect.poll(() => count("TASK_RUNNING"), POLL).toBe(apps.length);
   await expect.poll(problems, POLL).not.toContain(reason);
   expect(await count("TASK_FAILED")).toBe(0);
