@@ -143,14 +143,19 @@ export interface WantedImage {
   readonly pull: "if-missing" | "always";
 }
 
+export interface RankedLimits extends ContainerLimits {
+  /** The tasks in a delegated cgroup, by the names of their cgroups. */
+  readonly tasks?: ReadonlyMap<string, ContainerLimits>;
+}
+
 /** Prepares for the moment when memory runs out. Both methods must be called periodically. */
 export interface MemoryGuard {
   /**
    * Sets the order in which the kernel kills containers, from their requests and their usage.
    * @param containers the pods, and the containers that are in no pod or other container
    */
-  rank(containers: ReadonlyMap<ContainerId, ContainerLimits>): Promise<void>;
-  /** Keeps all tasks together out of the system's reserve, except as far as agents offer it. */
+  rank(containers: ReadonlyMap<ContainerId, RankedLimits>): Promise<void>;
+  /** Keeps all tasks together out of the system's reserve, except as far as an agent offers it. */
   enforceReserve(offeredBytes: number): Promise<void>;
 }
 

@@ -1,6 +1,6 @@
 // Labels of an ExecutorInfo, for executors that host a runtime of their own, and the environment variables that agents
 // give such executors. Each label needs `privileged` in the workload policy and an executor without an image.
-import type { ExecutorInfo } from "./types.ts";
+import type { ExecutorInfo, TaskInfo } from "./types.ts";
 
 /** `true`: the executor gets a cgroup below its own, in which it may create cgroups. */
 export const DELEGATE_CGROUP_LABEL = "TEPUI_DELEGATE_CGROUP";
@@ -81,4 +81,9 @@ function expectedValue(key: string, value: string): string | null {
   if (key !== PIDS_LIMIT_LABEL) return value === "true" || value === "false" ? null : "true or false";
   const isCount = /^\d+$/.test(value) && Number(value) >= 1 && Number(value) <= KERNEL_PIDS_MAX;
   return isCount || value === "max" ? null : `max or a number from 1 to ${KERNEL_PIDS_MAX}`;
+}
+
+/** The name of the task's cgroup within a delegated one; empty if the task declares none. */
+export function taskCgroupOf({ labels }: Pick<TaskInfo, "labels">): string {
+  return labels?.labels?.findLast(({ key }) => key === TASK_CGROUP_LABEL)?.value ?? "";
 }

@@ -127,6 +127,15 @@ test("a pod without a limit sees the limit that it gets", async () => {
   expect(await run("kubectl describe pod plain")).toContain("Tepui set a memory limit");
 });
 
+test("the agent raises the OOM score of a pod only while it exceeds its request", async () => {
+  await startPod("ranked", "exec sleep 2d", memory("32Mi"));
+  const score = async () => Number(await run("kubectl exec ranked -- cat /proc/1/oom_score_adj"));
+  await expect.poll(score, POLL).toBeLessThanOrEqual(800);
+  await run("kubectl exec ranked -- dd if=/dev/zero of=/memory/file bs=1M count=200");
+  await expect.poll(score, POLL).toBeGreaterThanOrEqual(900);
+  await run("kubectl delete pod ranked");
+});
+
 test("only the pods that exceed their memory suffer, also after restarts of the daemons", async () => {
   const limits = { cpu: "100m", memory: "64Mi" };
   await startPod("guaranteed", "exec sleep 1d", { resources: { limits } });

@@ -4,6 +4,7 @@ import * as firstBoot from "./first-boot.ts";
 import type { Guest } from "./guest.ts";
 import * as kubernetes from "./kubernetes.ts";
 import * as lifecycle from "./lifecycle.ts";
+import * as memory from "./memory.ts";
 import { checkVirtualAddress } from "./network.ts";
 import * as nfs from "./nfs.ts";
 import * as quotas from "./quotas.ts";
@@ -99,7 +100,16 @@ const KUBERNETES: Checks = {
   "tepui kubernetes delete leaves the host as it was": kubernetes.checkDelete,
 };
 
+const MEMORY: Checks = {
+  "the VM boots": memory.checkBoot,
+  "processes die in order and with the true cause, and revocable ones get idle CPU time":
+    memory.checkProcesses,
+  "the reserve accounts for the tasks of an agent in another unit": memory.checkReserve,
+  "containers behave as processes do": memory.checkContainers,
+};
+
 export const PARTS = {
+  memory: MEMORY,
   encryption: ENCRYPTION,
   services: SERVICES,
   resources: RESOURCES,

@@ -11,9 +11,10 @@ import { PARTS, type Part, runChecks } from "./checks.ts";
 import { writeDisks, writeKubernetesDisk } from "./disks.ts";
 import { Guest } from "./guest.ts";
 import { debianImage } from "./image.ts";
+import { writeMemoryDisk } from "./memory.ts";
 import { bootVm, type VmOptions } from "./qemu.ts";
 
-const LOGS = `tail -30 /var/log/cloud-init-output.log; journalctl --no-pager --lines=100 --unit='tepui-*'
+const LOGS = `tail -30 /var/log/cloud-init-output.log || true; journalctl --no-pager --lines=100 --unit='tepui-*'
 find /var/lib/tepui/agent -path '*/executors/*' -type f '(' -name stderr -o -name '*.log' ')' -exec tail -n 15 {} +`;
 
 const ALL_PARTS = Object.keys(PARTS) as Part[];
@@ -46,16 +47,21 @@ async function runInVm(parts: readonly Part[], options: VmOptions): Promise<bool
 await ensurePrograms(["busybox", "mkfs.ext4", "mmdebstrap", "qemu-img", "qemu-system-x86_64", "xorrisofs"]);
 const dir = await mkdtemp(join(tmpdir(), "tepui-vm-"));
 try {
-  process.stdout.write(`Building the image and the package in ${dir}\n`);
-  const [image, isos] = await Promise.all([debianImage(), writeDisks(dir)]);
-  const parts = ALL_PARTS.filter((part) => part !== "kubernetes" && only.includes(part));
+  process.stdout.write(`Building the disks in ${dir}\n`);
+  const parts = ALL_PARTS.filter((part) => part !== "kubernetes" && part !== "memory" && only.includes(part));
   const kubernetes = only.filter((part) => part === "kubernetes");
+  const needsCluster = parts.length + kubernetes.length > 0;
+  const [image, isos] = await Promise.all([debianImage(), needsCluster ? writeDisks(dir) : []]);
   const disks = kubernetes.length === 0 ? [] : [...isos, await writeKubernetesDisk(dir)];
   // An emulated VM uses one core, so Kubernetes runs beside the other parts.
   const passed = await Promise.all([
     runInVm(parts, { image, dir: join(dir, "vm"), isos }),
     runInVm(kubernetes, { image, dir: join(dir, "kubernetes-vm"), isos: disks }),
   ]);
+  if (only.includes("memory")) {
+    const options = { image, dir: join(dir, "memory-vm"), isos: [await writeMemoryDisk(dir)] };
+    passed.push(await runInVm(["memory"], { ...options, kernelArguments: "cloud-init=disabled" }));
+  }
   process.exitCode = passed.every(Boolean) ? 0 : 1;
 } finally {
   if (!isKept) await rm(dir, { recursive: true });

@@ -12,6 +12,7 @@ export interface VmOptions {
   readonly dir: string;
   /** Additional read-only disks. */
   readonly isos: readonly string[];
+  readonly kernelArguments?: string;
 }
 
 export interface Vm {
@@ -28,7 +29,7 @@ const HAS_KVM = existsSync("/dev/kvm") && /\b(vmx|svm)\b/.test(readFileSync("/pr
  */
 const EMULATED_CPU = ["-accel", "tcg,thread=single", "-smp", "1", "-icount", "shift=0"];
 
-export async function bootVm({ image, dir, isos }: VmOptions): Promise<Vm> {
+export async function bootVm({ image, dir, isos, kernelArguments = "" }: VmOptions): Promise<Vm> {
   const disk = join(dir, "disk.qcow2");
   const guestAgentSocket = join(dir, "guest-agent.sock");
   await promisify(execFile)("qemu-img", ["create", "-q", "-f", "qcow2", "-F", "raw", "-b", image.disk, disk]);
@@ -36,7 +37,7 @@ export async function bootVm({ image, dir, isos }: VmOptions): Promise<Vm> {
     HAS_KVM ? ["-accel", "kvm", "-cpu", "host", "-smp", "2"] : EMULATED_CPU,
     ["-m", String(MEMORY_MB), "-nic", "none", "-display", "none"],
     ["-kernel", image.kernel, "-initrd", image.initrd],
-    ["-append", "root=/dev/vda rw console=ttyS0 mitigations=off"],
+    ["-append", `root=/dev/vda rw console=ttyS0 mitigations=off ${kernelArguments}`],
     ["-serial", `file:${join(dir, "console.log")}`],
     ["-drive", `file=${disk},if=virtio,cache=unsafe`],
     isos.flatMap((iso) => ["-drive", `file=${iso},if=virtio,format=raw,readonly=on`]),

@@ -69,6 +69,8 @@ export async function checkOomOrder(guest: Guest): Promise<string> {
   const adjustment = async (pid: string) => Number(await guest.run(`cat /proc/${pid}/oom_score_adj`));
   const agent = await adjustment(await unitProperty(guest, "tepui-agent", "MainPID"));
   assert.ok(agent < 0, `the agent's oom_score_adj is ${agent}`);
+  for (const unit of ["tepui-master", "tepui-services"])
+    assert.equal(await adjustment(await unitProperty(guest, unit, "MainPID")), agent, unit);
   for (const sleeper of Object.values(SLEEPERS))
     assert.ok((await adjustment(await sleeperPid(guest, sleeper))) >= 0, `sleep ${sleeper}`);
   return `the agent's oom_score_adj is ${agent}`;

@@ -1,6 +1,6 @@
 // The containers that use a volume, and the user's command in one of them.
 
-import { parseExecutorLabels, TASK_CGROUP_LABEL } from "../../contract/executor-labels.ts";
+import { parseExecutorLabels, taskCgroupOf } from "../../contract/executor-labels.ts";
 import { randomUuid } from "../../kernel/random.ts";
 import { describeWaitStatus } from "../../kernel/wait-status.ts";
 import { type ContainerRecord, isTerminal, kindOf } from "../checkpoints/records.ts";
@@ -36,7 +36,7 @@ export function taskCgroupsOf(
   if (volumes?.includes(path) || !parseExecutorLabels(executor).delegatesCgroup) return undefined;
   return tasksIn(core, containerId)
     .filter((task) => !isTerminal(task.state) && task.volumes?.includes(path))
-    .map(({ info }) => info.labels?.labels?.findLast(({ key }) => key === TASK_CGROUP_LABEL)?.value ?? "");
+    .map(({ info }) => taskCgroupOf(info));
 }
 
 export function isSteady({ phase, ending }: ContainerRecord): boolean {

@@ -1,11 +1,13 @@
 // Keeps the runtime informed of the containers' memory requests and of the memory that the agent offers.
+
+import { taskCgroupOf } from "../../contract/executor-labels.ts";
 import type { Resource } from "../../contract/types.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import type { Clock, Logger } from "../../kernel/ports.ts";
 import { taskLimits } from "../container-spec/resource-limits.ts";
 import { MEMORY_GUARD_INTERVAL_MS } from "../limits.ts";
-import { type ContainerLimits, type MemoryGuard, requestBytesOf } from "../runtime.ts";
-import type { AgentState } from "../views/agent-state.ts";
+import { type ContainerLimits, type MemoryGuard, type RankedLimits, requestBytesOf } from "../runtime.ts";
+import { type AgentState, tasksWithin } from "../views/agent-state.ts";
 import { isTopLevel, requestsOf } from "./namespace-groups.ts";
 
 /** @returns a function that stops it */
@@ -37,12 +39,20 @@ export function watchMemory(
   };
 }
 
-function limitsByContainer({ containers }: AgentState): ReadonlyMap<ContainerId, ContainerLimits> {
-  const found = new Map<ContainerId, ContainerLimits>();
-  for (const each of containers.values()) {
+function limitsByContainer(state: AgentState): ReadonlyMap<ContainerId, RankedLimits> {
+  const found = new Map<ContainerId, RankedLimits>();
+  for (const each of state.containers.values()) {
     if (!isTopLevel(each) || each.phase !== "running") continue;
-    const softMemoryBytes = requestBytesOf(requestsOf(each));
-    found.set(each.containerId, { ...(each.limits ?? each.spec.limits), softMemoryBytes });
+    const limits = each.limits ?? each.spec.limits;
+    found.set(each.containerId, {
+      ...limits,
+      softMemoryBytes: requestBytesOf(requestsOf(each)),
+      ...(limits.delegates && { tasks: limitsByCgroup(state, each.containerId) }),
+    });
   }
   return found;
+}
+
+function limitsByCgroup(state: AgentState, id: ContainerId): ReadonlyMap<string, ContainerLimits> {
+  return new Map(tasksWithin(state, id).map(({ info }) => [taskCgroupOf(info), taskLimits(info)]));
 }

@@ -133,8 +133,6 @@ export const SHRINK_HEADROOM_BYTES = 16 * 1024 * 1024;
 export const SHRINK_RETRY_MS = 1_000;
 /** The most output per stream that is buffered after an exec process has exited. More than its pipes can hold. */
 export const EXEC_FLUSH_BYTES_MAX = 4_194_304;
-/** How much of the kernel's log is searched for the cause of an OOM kill. */
-export const KERNEL_LOG_RECORDS_MAX = 65_536;
 /** On cgroup v1, an OOM kill is attributed to a container's own limit if its peak usage came this close. */
 export const OWN_MEMORY_LIMIT_MARGIN_BYTES = 2 * 1024 * 1024;
 

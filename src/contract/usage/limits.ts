@@ -16,3 +16,5 @@ export const USAGE_WORKLOADS_MAX = 2_000;
 export const USAGE_POINTS_MAX = 120;
 /** The agents whose usage one query reports separately. */
 export const USAGE_AGENTS_LISTED_MAX = 100;
+/** How much of the kernel's log is searched for the cause of an OOM kill. */
+export const KERNEL_LOG_RECORDS_MAX = 65_536;

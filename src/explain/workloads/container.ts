@@ -84,6 +84,6 @@ function describeRestart(container: ContainerState): string {
 }
 
 function describeExit({ exitCode, isOomKilled, error }: ContainerState): string {
-  const cause = isOomKilled ? endText("out-of-memory") : error;
+  const cause = [isOomKilled && endText("out-of-memory"), error].filter(Boolean).join(": ");
   return `exited with code ${exitCode}${cause === "" ? "" : `: ${cause}`}`;
 }

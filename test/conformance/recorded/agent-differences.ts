@@ -24,8 +24,8 @@ export const AGENT_DIFFERENCES: readonly Difference[] = [
   },
   {
     exchange: /./,
-    what: /(resource_)?statistics\.(cpus_nr_|cpus_throttled_|mem_(anon|cache|file|mapped_file|unevictable|total)_|mem_total_memsw_|processes|threads)\w*: added$/,
-    why: "The recorded agent ran without cgroups; Tepui reports the statistics of a Mesos agent with cgroups.",
+    what: /(resource_)?statistics\.(cpus_nr_|cpus_throttled_|mem_(anon|cache|file|mapped_file|unevictable|total|working_set)_|mem_total_memsw_|processes|threads)\w*: added$/,
+    why: "The recorded agent ran without cgroups; Tepui reports the statistics of a Mesos agent with cgroups, and the working set.",
   },
   {
     exchange: /containers/,

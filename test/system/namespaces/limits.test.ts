@@ -94,6 +94,12 @@ test("limit burst: the kernel kills the namespace's container that is above its 
   await shop.run(`echo '${JSON.stringify(app)}' > app.json; tepui service apply app.json || true`);
   await expect.poll(() => why("greedy"), POLL).toContain(reached("burst (16 MB per agent)"));
   await shop.run("tepui service rm greedy");
+  await shop.shell(`docker run --name burst --memory-reservation 16m busybox sh -c '${app.cmd}'`);
+  const [atOwnLimit, atBurst] = (await shop.run("docker inspect -f '{{.State.Error}}' hog burst")).split(
+    "\n",
+  );
+  expect([atOwnLimit, atBurst]).toEqual(["", expect.stringContaining("burst (16 MB per agent)")]);
+  await shop.run("docker rm burst");
 });
 
 test("limit processes: containers on one agent share it, also after the agent restarts", async () => {

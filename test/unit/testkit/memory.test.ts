@@ -39,6 +39,7 @@ test.each<[string, object, SimulationOptions, number, RegExp]>([
     300,
     /machine ran out/,
   ],
+  ["agent, below its own limit", BURSTING, { agents: [{ mem: 600 }] }, 300, /machine ran out/],
 ])(
   "a task is killed once it exceeds the memory of its %s",
   async (_, definition, options, fitting, message) => {

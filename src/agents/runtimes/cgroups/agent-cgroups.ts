@@ -9,7 +9,7 @@ import { dirname, join, relative, resolve } from "node:path";
 import type { ContainerId } from "../../../kernel/ids.ts";
 import type { Logger } from "../../../kernel/ports.ts";
 import { allocatableBytes } from "../../detect-machine.ts";
-import type { ContainerLimits, ContainerSpec, MemoryGuard } from "../../runtime.ts";
+import type { ContainerLimits, ContainerSpec, MemoryGuard, RankedLimits } from "../../runtime.ts";
 import {
   controllersIn,
   detectHierarchies,
@@ -197,7 +197,7 @@ export class AgentCgroups implements MemoryGuard {
     return this.#ranking.scoreAtLaunch(this.#memory(), spec);
   }
 
-  async rank(containers: ReadonlyMap<ContainerId, ContainerLimits>): Promise<void> {
+  async rank(containers: ReadonlyMap<ContainerId, RankedLimits>): Promise<void> {
     const subtree = this.#memory();
     if (subtree !== undefined) await this.#ranking.rank(subtree, containers);
   }

@@ -4,23 +4,15 @@ import { dirname, join } from "node:path";
 import { readText } from "./cgroups.ts";
 
 export const MEMORY_FILES = {
-  1: {
-    usage: "memory.usage_in_bytes",
-    limit: "memory.limit_in_bytes",
-    request: "memory.soft_limit_in_bytes",
-  },
-  2: { usage: "memory.current", limit: "memory.max", request: "memory.low" },
+  1: { usage: "memory.usage_in_bytes", limit: "memory.limit_in_bytes" },
+  2: { usage: "memory.current", limit: "memory.max" },
 } as const;
 
 /** Values at or above this mean no limit: cgroup v1 reports the maximum page count in bytes. */
 const UNLIMITED_BYTES = 2 ** 60;
 
 /** Undefined if the file is missing or sets no limit. */
-export function memoryValue(
-  version: 1 | 2,
-  dir: string,
-  name: "usage" | "limit" | "request",
-): number | undefined {
+export function memoryValue(version: 1 | 2, dir: string, name: "usage" | "limit"): number | undefined {
   const bytes = Number.parseInt(readText(join(dir, MEMORY_FILES[version][name])), 10);
   return bytes < UNLIMITED_BYTES ? bytes : undefined;
 }

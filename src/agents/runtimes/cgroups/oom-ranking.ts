@@ -2,7 +2,8 @@
 import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { ContainerId } from "../../../kernel/ids.ts";
-import type { ContainerLimits, ContainerSpec } from "../../runtime.ts";
+import { TASK_CGROUP_DEPTH_MAX } from "../../backups/limits.ts";
+import type { ContainerLimits, ContainerSpec, RankedLimits } from "../../runtime.ts";
 import {
   canExceedRequest,
   OOM_SCORE_ADJ_MAX,
@@ -44,7 +45,7 @@ export class OomRanking {
     return score ?? oomScoreAdjOf(limits, 0, contextOf(subtree, dirname(dir), false));
   }
 
-  async rank(subtree: Subtree, containers: ReadonlyMap<ContainerId, ContainerLimits>): Promise<void> {
+  async rank(subtree: Subtree, containers: ReadonlyMap<ContainerId, RankedLimits>): Promise<void> {
     const hasRevocable = [...containers.values()].some(({ revocable }) => revocable);
     const contexts = new Map<string, OomContext>();
     const ranked = new Map<string, Ranked>();
@@ -54,7 +55,7 @@ export class OomRanking {
       contexts.set(dirname(dir), context);
       const candidates =
         limits.delegates && !limits.revocable
-          ? delegatedBelow(subtree, dir)
+          ? tasksBelow(dir, limits.tasks ?? new Map())
           : [{ dir, limits, isDelegated: false }];
       for (const candidate of candidates)
         ranked.set(candidate.dir, await this.#update(subtree, candidate, context));
@@ -72,7 +73,8 @@ export class OomRanking {
     const score = isDelegated ? Math.max(computed, context.base + 1) : computed;
     const before = this.#ranked.get(dir);
     const done = before?.score === score ? before.pids : new Set<number>();
-    if (!isMeasured && done.size > 0) return { score, pids: done };
+    // Only in a delegated cgroup does a new process start with a score that the agent has not chosen.
+    if (!isMeasured && !isDelegated && done.size > 0) return { score, pids: done };
     const pids = await cgroupPids([dir]);
     for (const pid of pids.filter((each) => !done.has(each))) {
       // An executor protects a process, such as a pod's sandbox, by leaving it the executor's own score.
@@ -89,15 +91,15 @@ function contextOf({ version, mount, parent }: Subtree, dir: string, hasRevocabl
   return { base: taskOomScoreAdj(), machineBytes, sharedBytes, hasRevocable };
 }
 
-/** An executor declares the request of a cgroup that it has created as that cgroup's soft limit. */
-function delegatedBelow(subtree: Subtree, parent: string): readonly Candidate[] {
+function tasksBelow(
+  parent: string,
+  tasks: ReadonlyMap<string, ContainerLimits>,
+  depth = 0,
+): readonly Candidate[] {
+  if (tasks.size === 0 || depth === TASK_CGROUP_DEPTH_MAX) return [];
   return dirsIn(parent).flatMap((name) => {
-    const dir = join(parent, name);
-    const softMemoryBytes = memoryValue(subtree.version, dir, "request") ?? 0;
-    if (softMemoryBytes === 0) return delegatedBelow(subtree, dir);
-    return [
-      { dir, limits: { cpuMillis: 0, cpuHard: false, memoryBytes: 0, softMemoryBytes }, isDelegated: true },
-    ];
+    const [dir, limits] = [join(parent, name), tasks.get(name)];
+    return limits === undefined ? tasksBelow(dir, tasks, depth + 1) : [{ dir, limits, isDelegated: true }];
   });
 }
 

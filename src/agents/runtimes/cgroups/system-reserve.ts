@@ -1,5 +1,4 @@
-// Keeps tasks out of the memory that is reserved for the system, with a limit on `BASE/tepui`. The agents that share this
-// cgroup compute the same limit, because each publishes the memory that it offers as the soft limit of its parent cgroup.
+// Keeps tasks out of the memory that is reserved for the system, with a limit on `BASE/tepui`.
 import { dirname, join } from "node:path";
 import { dirsIn } from "./cgroups.ts";
 import { MEMORY_FILES, memoryValue, unreclaimableBytes } from "./memory.ts";
@@ -20,20 +19,15 @@ export async function enforceReserve(
 ): Promise<void> {
   // systemd and other agents remove empty cgroups.
   if (memoryValue(version, parent, "usage") === undefined) return;
-  await setValue(version, parent, "request", offeredBytes);
   const shared = dirname(parent);
-  const limit = Math.max(
-    offeredIn(version, shared),
-    allocatableBytes - usedInOtherUnits(version, dirname(shared)),
-  );
-  if (limit > 0 && isSafeMemoryLimit(version, shared, limit)) await setValue(version, shared, "limit", limit);
-}
-
-/** An agent that was killed leaves its parent cgroup behind, so offers add up only among agents with tasks. */
-function offeredIn(version: 1 | 2, shared: string): number {
-  const parents = dirsIn(shared).map((name) => join(shared, name));
-  const inUse = parents.length === 1 ? parents : parents.filter((dir) => dirsIn(dir).length > 0);
-  return inUse.reduce((sum, dir) => sum + (memoryValue(version, dir, "request") ?? 0), 0);
+  const bytes = Math.max(offeredBytes, allocatableBytes - usedInOtherUnits(version, dirname(shared)));
+  // The kernel would round to pages.
+  const limit = Math.ceil(bytes / BYTES_PER_MB) * BYTES_PER_MB;
+  const current = memoryValue(version, shared, "limit");
+  // Another agent in the same cgroup may have raised the limit to the memory that it offers.
+  if (current !== undefined && current > limit && dirsIn(shared).length > 1) return;
+  if (limit === current || limit === 0 || !isSafeMemoryLimit(version, shared, limit)) return;
+  await resizeCgroup(shared, [{ file: MEMORY_FILES[version].limit, value: `${limit}`, optional: false }]);
 }
 
 /** Under systemd, each agent has its own unit as its base, and no cgroup that Tepui may change contains them all. */
@@ -43,16 +37,4 @@ function usedInOtherUnits(version: 1 | 2, base: string): number {
     .map((name) => join(dirname(base), name))
     .filter((unit) => unit !== base && dirsIn(unit).includes(TEPUI_CGROUP))
     .reduce((sum, unit) => sum + unreclaimableBytes(version, join(unit, TEPUI_CGROUP)), 0);
-}
-
-async function setValue(
-  version: 1 | 2,
-  dir: string,
-  name: "request" | "limit",
-  bytes: number,
-): Promise<void> {
-  // The kernel rounds to pages.
-  const rounded = Math.ceil(bytes / BYTES_PER_MB) * BYTES_PER_MB;
-  if (memoryValue(version, dir, name) === rounded) return;
-  await resizeCgroup(dir, [{ file: MEMORY_FILES[version][name], value: `${rounded}`, optional: false }]);
 }

@@ -122,8 +122,9 @@ function handleEnd(step: Step, container: Tracked, task: Task, status: TaskStatu
 function reportedExit(status: TaskStatus): Exit | undefined {
   const { state, reason, message = "" } = status;
   if (reason === "REASON_CONTAINER_LAUNCH_FAILED") return undefined;
+  // Only a kill at the container's own limit has a limitation, and Docker reports no error for that.
   if (reason === "REASON_CONTAINER_LIMITATION_MEMORY")
-    return { exitCode: KILLED_EXIT_CODE, isOomKilled: true };
+    return { exitCode: KILLED_EXIT_CODE, isOomKilled: true, error: status.limitation ? "" : message };
   if (reason === "REASON_CONTAINER_LIMITATION_DISK") return { exitCode: KILLED_EXIT_CODE, error: message };
   const { cause, exitCode } = taskEndOf(status);
   if (exitCode === undefined) return state === "TASK_FINISHED" ? { exitCode: 0 } : undefined;

@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { exhaustedCgroupOf } from "../../../contract/metrics/oom-log.ts";
 import { hasCode } from "../../../kernel/errors.ts";
 import { HOST_POLL_MS } from "./limits.ts";
 import { run } from "./run.ts";
@@ -52,6 +53,11 @@ export async function prepareCgroup(delegated: string): Promise<NodeCgroup> {
 /** The directories in one hierarchy where the kubelet may put the pod. */
 export function podCgroups(root: string, uid: string): readonly string[] {
   return QOS_CGROUPS.map((qos) => join(root, "kubepods", qos, `pod${uid}`));
+}
+
+/** Whether the kernel killed the pod at a limit that it shares with others. Kubernetes reports every kill as OOMKilled. */
+export function wasKilledBelowLimit(uid: string): boolean {
+  return exhaustedCgroupOf(`/pod${uid}`)?.includes(`/pod${uid}`) === false;
 }
 
 /** Needs neither the API server nor the kubelet. With `pids.max` at 0, the kubelet cannot restart the containers. */

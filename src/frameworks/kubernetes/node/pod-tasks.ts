@@ -44,6 +44,7 @@ export interface PodTaskPorts {
   readonly logger: Logger;
   /** Kills the pod's processes without the kubelet, which cannot restart them. Resolves when they have exited. */
   killProcesses(uid: string): Promise<void>;
+  wasKilledBelowLimit?(uid: string): boolean;
   report(taskId: string, outcome: Outcome): void;
 }
 
@@ -216,8 +217,10 @@ export class PodTasks {
         this.#tasks.delete(task.id);
         const killCause = killCauseOf(task, outcome);
         const exitCode = exitCodeOf(task.seen?.status);
+        const isBelowLimit = killCause === "out-of-memory" && this.#ports.wasKilledBelowLimit?.(task.pod.uid);
         this.#ports.report(task.id, {
           ...outcome,
+          ...(isBelowLimit && { message: `${outcome.message}: its node or the machine ran out of memory` }),
           ...(killCause && { killCause }),
           ...(exitCode !== undefined && { exitCode }),
         });

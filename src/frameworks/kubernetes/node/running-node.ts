@@ -16,7 +16,7 @@ import { type ExecutorHandlers, parseData } from "../executors/run-executor.ts";
 import { isAtLeast, versionProblems } from "../executors/versions.ts";
 import { enforcePolicies } from "../network/policy/enforcer.ts";
 import type { Configure, PodReport, PodTaskData } from "../protocol.ts";
-import { killPodProcesses, type NodeCgroup } from "./cgroups.ts";
+import { killPodProcesses, type NodeCgroup, wasKilledBelowLimit } from "./cgroups.ts";
 import type { NodeSettings } from "./configuration.ts";
 import { waitForGpus } from "./gpu-inventory.ts";
 import { GpuTurns } from "./gpu-turns.ts";
@@ -63,6 +63,7 @@ export class RunningNode implements ExecutorHandlers {
       clock: executor.clock,
       logger,
       killProcesses: (uid) => killPodProcesses(node.cgroup, uid),
+      wasKilledBelowLimit,
       report: (taskId, { state, message, killCause: cause, ...exit }) => {
         this.#memory.remove(taskId);
         this.#turns.remove((task) => task.taskId === taskId);

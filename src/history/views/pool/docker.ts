@@ -51,7 +51,7 @@ function containerRow(container: ContainerRecord, task: Task | undefined) {
     state: status,
     health: container.health?.status ?? null,
     exitCode: container.exitCode,
-    error: container.isOomKilled ? "Out of memory" : container.error,
+    error: container.error || (container.isOomKilled ? "Out of memory" : ""),
     restarts: container.restartCount,
     ports: [
       ...new Set(container.ports.map((port) => `${port.hostPort}→${port.containerPort}/${port.protocol}`)),

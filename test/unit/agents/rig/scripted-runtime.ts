@@ -57,6 +57,7 @@ export class ScriptedMachine {
   diskUsage = (_spec: ContainerSpec): number | Promise<number> => this.diskBytes;
   /** The OOM kills reported for every container. If undefined when an agent starts, its runtime counts none. */
   oomKills: number | undefined;
+  memoryGuard: Runtime["memoryGuard"];
   #nextPid = 100;
 
   constructor(clock: VirtualClock) {
@@ -73,6 +74,7 @@ export class ScriptedMachine {
       isAlive() ? Promise.resolve().then(work) : never;
     return {
       name,
+      memoryGuard: this.memoryGuard,
       start: (onExit) =>
         whileAlive(() => {
           handler = onExit;

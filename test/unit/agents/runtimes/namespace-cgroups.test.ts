@@ -7,8 +7,8 @@ import { CONTROLLERS } from "../../../../src/agents/runtimes/cgroups/mounts.ts";
 import {
   namespaceDir,
   namespaceSettings,
-  outOfMemoryIn,
 } from "../../../../src/agents/runtimes/cgroups/namespace-cgroups.ts";
+import { outOfMemoryIn } from "../../../../src/agents/runtimes/cgroups/oom-cause.ts";
 import { asId, type ContainerId } from "../../../../src/kernel/ids.ts";
 
 const MB = 1024 * 1024;
@@ -48,18 +48,39 @@ const v2 = (events: number) => ({
   "memory.events.local": `oom ${events}\n`,
 });
 
-test.each([
-  ["v1, below its own limit", v1(32), "namespace"],
-  ["v1, at its own limit", v1(64), true],
-  ["v2, below its own limit", v2(0), "namespace"],
-  ["v2, at its own limit", v2(1), true],
-  ["without a kill", { "memory.events": "oom_kill 0\n" }, false],
-])("the cause of a container's OOM kill: %s", async (_name, files, cause) => {
-  const parent = mkdtempSync(join(tmpdir(), "tepui-cgroup-"));
-  onTestFinished(() => rmSync(parent, { recursive: true }));
-  const dir = join(namespaceDir(parent, "shop"), "a");
+const AGENT = "/tepui/0123456789ab";
+const CONTAINER = join(namespaceDir(AGENT, "shop"), "a");
+
+function cgroupWith(own: object, ofNamespace: object): string {
+  const mount = mkdtempSync(join(tmpdir(), "tepui-cgroup-"));
+  onTestFinished(() => rmSync(mount, { recursive: true }));
+  const dir = join(mount, CONTAINER);
   mkdirSync(dir, { recursive: true });
-  writeFileSync(join(dirname(dir), "memory.stat"), "");
-  for (const [name, text] of Object.entries(files)) writeFileSync(join(dir, name), text);
-  expect(outOfMemoryIn([dir])).toBe(cause);
+  for (const [name, text] of Object.entries(own)) writeFileSync(join(dir, name), text);
+  for (const [name, text] of Object.entries(ofNamespace)) writeFileSync(join(dirname(dir), name), text);
+  return dir;
+}
+
+test.each([
+  ["v1, below its own limit", v1(32), v1(64), "namespace"],
+  ["v1, at its own limit", v1(64), v1(64), true],
+  ["v1, below both limits", v1(32), v1(32), "machine"],
+  ["v2, below its own limit", v2(0), v2(1), "namespace"],
+  ["v2, at its own limit", v2(1), v2(1), true],
+  ["v2, below both limits", v2(0), v2(0), "machine"],
+  ["without a kill", { "memory.events": "oom_kill 0\n" }, v2(1), false],
+])("the cause of a container's OOM kill: %s", (_name, own, ofNamespace, cause) => {
+  expect(outOfMemoryIn([cgroupWith(own, ofNamespace)], [])).toBe(cause);
+});
+
+test.each([
+  ["global_oom", "machine"],
+  ["oom_memcg=/tepui", "machine"],
+  [`oom_memcg=${dirname(CONTAINER)}`, "namespace"],
+  [`oom_memcg=${CONTAINER}`, true],
+])("the kernel's log overrides a peak that the page cache caused: %s", (context, cause) => {
+  const record = (exhausted: string, victim: string) =>
+    `6,1,1,-;oom-kill:constraint=CONSTRAINT_MEMCG,nodemask=(null),cpuset=/,mems_allowed=0,${exhausted},task_memcg=${victim},task=dd`;
+  const log = [record(context, CONTAINER), record(`oom_memcg=${CONTAINER}b`, `${CONTAINER}b`)];
+  expect(outOfMemoryIn([cgroupWith(v1(64), v1(64))], log)).toBe(cause);
 });

@@ -1,6 +1,10 @@
 // A task survives the OOM kill of one of its processes, as on cgroup v1.
-import { expect, test } from "vitest";
-import { OOM_REPORT_INTERVAL_MS, OOM_WATCH_INTERVAL_MS } from "../../../../src/agents/limits.ts";
+import { expect, test, vi } from "vitest";
+import {
+  MEMORY_GUARD_INTERVAL_MS,
+  OOM_REPORT_INTERVAL_MS,
+  OOM_WATCH_INTERVAL_MS,
+} from "../../../../src/agents/limits.ts";
 import { OOM_KILLS_LABEL } from "../../../../src/kernel/declarations/oom-kills.ts";
 import { FRAMEWORK, Rig, runCommand } from "../rig/rig.ts";
 
@@ -51,4 +55,19 @@ test("a command that exits by itself fails for its memory, even with status 0", 
     state: "TASK_FAILED",
     reason: "REASON_CONTAINER_LIMITATION_MEMORY",
   });
+});
+
+test("a restarted agent ranks the running containers and enforces the reserve, also after a failure", async () => {
+  const rig = await afterOomKill("run", 0);
+  const guard = { rank: vi.fn().mockRejectedValueOnce(new Error("EIO")), enforceReserve: vi.fn() };
+  rig.kill();
+  rig.machine.memoryGuard = guard;
+  await rig.startAgent();
+  await rig.clock.advance(2 * MEMORY_GUARD_INTERVAL_MS);
+  const running = rig.machine.launched.map(
+    ({ id, limits }) => [id, { ...limits, softMemoryBytes: limits.memoryBytes }] as const,
+  );
+  expect(running).toHaveLength(1);
+  expect(guard.rank).toHaveBeenLastCalledWith(new Map(running));
+  expect(guard.enforceReserve).toHaveBeenCalled();
 });

@@ -16,7 +16,7 @@ function pod(status: Pod["status"] = { phase: "Running" }, metadata: object = {}
 }
 
 /** A node with the task `t`. `calls` has what reached the API server and the host, and `reports` the terminal statuses. */
-function node({ isBound = true, timeLimitMs = Number.POSITIVE_INFINITY } = {}) {
+function node({ isBound = true, isBelowLimit = false, timeLimitMs = Number.POSITIVE_INFINITY } = {}) {
   const clock = new VirtualClock();
   const world = {
     isReachable: true,
@@ -55,6 +55,7 @@ function node({ isBound = true, timeLimitMs = Number.POSITIVE_INFINITY } = {}) {
       calls.push(`SIGKILL ${uid}`);
       return world.exited;
     },
+    wasKilledBelowLimit: () => isBelowLimit,
     report: (id, { state, message, exitCode }) => {
       reports.push(`${id} ${state} ${message}`);
       exitCodes.push(exitCode);
@@ -84,6 +85,15 @@ test.each<[Pod, string]>([
   await clock.advance(5000);
   expect(reports).toEqual([`t ${expected}`]);
   expect(calls).toEqual(["SIGKILL u1"]);
+});
+
+test("the status of a pod that was killed below its own limit names the cause", async () => {
+  const { tasks, clock, reports } = node({ isBelowLimit: true });
+  tasks.podChanged(pod({ phase: "Failed", containerStatuses: OUT_OF_MEMORY }));
+  await clock.advance(0);
+  expect(reports).toEqual([
+    expect.stringContaining("(OOMKilled): its node or the machine ran out of memory"),
+  ]);
 });
 
 const exitedWith = (...codes: number[]) =>
