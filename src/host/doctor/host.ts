@@ -16,6 +16,7 @@ import { checkNetworkState } from "./network-state.ts";
 import { checkPorts } from "./ports.ts";
 import { checkCni, checkContainerd } from "./runtime.ts";
 import { checkRestic, checkRsync } from "./volume-programs.ts";
+import { checkWorkDirectory } from "./work-directory.ts";
 
 export async function checkHost(daemons: readonly Daemon[], nowMs: number): Promise<readonly Finding[]> {
   if (daemons.length === 0)
@@ -52,6 +53,7 @@ function checkAgent(daemon: Daemon): readonly Promise<readonly Finding[]>[] {
         checkClusterNetwork(daemon, runtime),
         checkAppArmor(daemon),
         checkHardLinks(),
+        checkWorkDirectory(daemon.dataDirectory),
         checkRestic(),
         checkNetworkState(daemon),
       ];

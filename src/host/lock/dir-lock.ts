@@ -8,7 +8,8 @@ import { randomBytes } from "node:crypto";
 import { closeSync, ftruncateSync, openSync, writeSync } from "node:fs";
 import { mkdir, rename, rm, writeFile } from "node:fs/promises";
 import { hostname } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
+import { makeSearchableDirectory } from "../../files/umask.ts";
 import { isDiskFull } from "../../kernel/errors.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import { DirInUse } from "./dir-in-use.ts";
@@ -39,6 +40,8 @@ const HOLDER_FILE = "lock.holder";
  * @throws DirInUse
  */
 export async function lockDir(dir: string, options: LockOptions = {}): Promise<DirLock> {
+  // A master may be the first to create the parent of an agent's work directory.
+  await makeSearchableDirectory(dirname(dir));
   await mkdir(dir, { recursive: true });
   const path = join(dir, LOCK_FILE);
   // A raw descriptor, because an unreferenced FileHandle would be garbage-collected and release the lock.
