@@ -3,6 +3,7 @@ import { expect, it } from "vitest";
 import { add, formatResources, type Resources } from "../../../src/allocator/index.ts";
 import { resourcesFromWire } from "../../../src/api/convert/resources.ts";
 import { resourceAmounts } from "../../../src/api/endpoints/legacy/views.ts";
+import { restartGroupLabel } from "../../../src/kernel/declarations/restart-group.ts";
 import { asId, asTerm } from "../../../src/kernel/ids.ts";
 import { fullReserveOf } from "../../../src/placement/gpu-reserve.ts";
 import { isRevocable } from "../../../src/placement/resources/revocable.ts";
@@ -112,6 +113,7 @@ const VOLUME = scalars({ disk: 1 }).map((each) => ({ ...each, meta: '{"disk":{"p
 it.each([
   ["cannot use GPUs", { resources: add(SMALL, scalars({ gpus: 1 })) }],
   ["cannot use persistent volumes", { resources: add(SMALL, VOLUME) }],
+  ["of a service", { wire: { labels: { labels: [restartGroupLabel("db")] } } }],
   ["of a gang", { terms: { gang: "g" } }],
 ])("refuses a revocable task: %s", (text, overrides) => {
   expect(statusFields(open().launch(overrides))).toMatchObject([

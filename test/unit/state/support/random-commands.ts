@@ -201,7 +201,7 @@ function accept(cluster: Cluster, a: number, b: number, c: number): void {
     const made = makeResources(resources);
     const task = taskSpec(`t-${(b + i) % 30}`, offer.agentId, {
       cpus,
-      executor,
+      executor: executor && { ...executor, resources: amounts({ cpus: 0.1 }) },
       ...(made.ok ? { resources: made.value } : {}),
       ...randomNetworkRequest(a + c + i),
       ...(b % 4 === 1 ? { priority: 1 } : {}),
@@ -210,7 +210,9 @@ function accept(cluster: Cluster, a: number, b: number, c: number): void {
     tasks.push(
       executor === null && (b + c) % 4 > 0
         ? { ...task, wire: encodedWire(task.taskId) }
-        : inGroup("random", task),
+        : amounts === revocable
+          ? task
+          : inGroup("random", task),
     );
   }
   const launch: Operation = c % 5 === 0 ? groupOf(tasks, b) : { kind: "launch", operationId: null, tasks };
