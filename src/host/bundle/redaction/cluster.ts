@@ -89,7 +89,7 @@ export const clusterRule: Rule = allow(
     fences: allow("id agentId subnet hosts ports task frameworkId taskId", { statuses: taskStatus }),
     ledger:
       allow(`periods accounts ended executors outages charges namespaces namespace rows consumer kind name user held
-      used labels workload`),
+      used labels workload revocable`),
     // It has cycles, and only indexes the ids, roles, resources and constraints that are listed above.
     allocator: (value) => value,
   },
