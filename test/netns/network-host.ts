@@ -39,7 +39,7 @@ const requests = {
     networks.join(asId<ContainerId>(id), {
       networks: infos.map((info) => ({ name: info.name ?? "", info })),
     }),
-  delegate: async (id: string) => await networks.delegate?.(asId<ContainerId>(id), { count: 2 }),
+  delegate: async (id: string) => await networks.delegate?.(asId<ContainerId>(id), { count: 2, taskId: id }),
   remove: (id: string) => networks.leave(asId<ContainerId>(id)),
   status: async (_: null) => ({ ...clusterNetwork.register(), warnings }),
   repair: (_: null) => networks.repairFirewall(),

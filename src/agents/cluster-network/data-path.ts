@@ -16,7 +16,7 @@ import { Flows } from "./flows.ts";
 import { commitWithMark, nextMark, readGuard, removeGuard } from "./guard.ts";
 import { hasTable, inspectHost } from "./inspection.ts";
 import { gatewayOf, type Layout } from "./layout.ts";
-import { VXLAN_DEVICE, VXLAN_PORT, WIREGUARD_DEVICE } from "./limits.ts";
+import { MARK_MASK, VXLAN_DEVICE, VXLAN_PORT, WIREGUARD_DEVICE } from "./limits.ts";
 import { routingMonitor, tableMonitors } from "./monitors.ts";
 import {
   clampSegments,
@@ -240,6 +240,8 @@ function iptablesChains({ range, virtualRange, subnet, encryption }: Layout): re
   // excluded, because any developer can declare any port of an agent as a backend.
   const translated = [
     `-m conntrack --ctorigdst ${virtualRange} -j RETURN`,
+    // The nftables table clears its mark for the virtual addresses outside that range.
+    `-m mark --mark 0x0/0x${MARK_MASK.toString(16)} -j RETURN`,
     `-s ${subnet} -m conntrack --ctstate DNAT -j ACCEPT`,
   ];
   const decrypted = isAtLeast(encryption, "accepting")

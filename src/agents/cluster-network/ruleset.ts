@@ -297,7 +297,12 @@ function filter({ range, virtualRange }: Layout): readonly string[] {
     chain("filter_output", ["jump fence", ...reject], "filter hook output priority -10"),
     chain(
       "filter_input",
-      [REJECT_LISTINGS, `ip saddr @internal ip daddr != ${range} ct state new reject`],
+      [
+        REJECT_LISTINGS,
+        `ip saddr @internal ip daddr != ${range} ct state new reject`,
+        // Tells the iptables chain of data-path.ts to leave the connection to the host's rules.
+        `ct state new ${TO_VIRTUAL_PORT} meta mark set meta mark & ${hex(~MARK_MASK)}`,
+      ],
       "filter hook input priority -20",
     ),
     chain(

@@ -118,6 +118,28 @@ test("a virtual address leads only to open ports", async () => {
   }
 });
 
+test("with iptables instead, no virtual address opens a port, but an executor's own NAT rule does", async () => {
+  const ports = [OPEN, CLOSED].map((port) => ({
+    protocol: "tcp" as const,
+    port,
+    backends: [{ address: other.address, port }],
+  }));
+  await lab.send([
+    { kind: "virtual-address", name: CHOSEN, value: { address: CHOSEN, backends: [], ports } },
+  ]);
+  await shell(
+    other,
+    `iptables -A INPUT -p tcp --dport ${CLOSED} -j REJECT
+    iptables -t nat -A PREROUTING -d 192.0.2.8 -j DNAT --to-destination ${other.address}`,
+  );
+  expect(await reaches(remote, CHOSEN, OPEN)).toBe(true);
+  expect(await reaches(remote, CHOSEN, CLOSED)).toBe(false);
+  expect(await reaches(remote, "192.0.2.8", CLOSED)).toBe(true);
+  // Rewriting the chain would reset its counters.
+  await other.agent.call("repair", null);
+  expect(await shell(other, "iptables -S TEPUI-CLUSTER-INPUT -v")).toMatch(/DNAT -c [1-9]/);
+});
+
 test("the containers that an earlier release made trusted lose that access", async () => {
   const foreign = "10.88.0.2";
   const addresses = [member.address, bridged.address, custom.address, foreign];

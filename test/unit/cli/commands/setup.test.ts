@@ -201,7 +201,7 @@ test("the printed commands need no login as root, and an update keeps a file's m
     sudo() { case $1 in system*) echo "$1";; *) "$@";; esac; }`;
   const follow = async (...args: string[]) => {
     printed.mockClear();
-    await setupCommand().parseAsync([join(parent, "my cluster"), ...args], { from: "user" });
+    await setupCommand().parseAsync([join(parent, "trial"), ...args], { from: "user" });
     const command = /^.* ssh .*$/m.exec(printed.mock.calls.join(""))?.[0].replaceAll("/etc/tepui", remote);
     return execFileSync("bash", ["-ec", `${stubs}\n${command}`], { encoding: "utf8" });
   };
@@ -211,6 +211,6 @@ test("the printed commands need no login as root, and an update keeps a file's m
   await chmod(key, 0o640);
   await writeFile(key, "old");
   await follow("--renew");
-  expect(await readFile(key)).toEqual(await readFile(join(parent, "my cluster/m1/tls.key")));
+  expect(await readFile(key)).toEqual(await readFile(join(parent, "trial/m1/tls.key")));
   expect((await stat(key)).mode & 0o777).toBe(0o640);
 });
