@@ -193,7 +193,7 @@ export const HOST_CONFIG: Fields = {
   IpcMode: refused(text, 'the modes are "private", "shareable" and "host"', "private", "shareable", "host"),
   Cgroup: refused(text, CGROUPS),
   Links: honored(texts),
-  OomScoreAdj: warning(integer, "all containers of an agent have the same OOM score adjustment"),
+  OomScoreAdj: warning(integer, "agents set the OOM score of their containers"),
   PidMode: refused(text, 'the only mode is "host"', "host"),
   Privileged: honored(flag),
   PublishAllPorts: honored(flag),
