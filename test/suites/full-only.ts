@@ -49,6 +49,7 @@ export const FULL_ONLY: readonly string[] = [
   "test/system/replication/{clock-jumps,mutants,network-faults,recover,replay,restored-follower}.test.ts",
   "test/system/replication/{replaced-masters,simulated-cluster,truncated-logs,wiped-initial-member}.test.ts",
   "test/system/runtimes/{agent-cgroups,container-options,image-config}.test.ts",
+  "test/system/runtimes/memory/memory.test.ts",
   "test/system/scheduling/{gangs,offer-policy,restarts,whatif-fidelity}.test.ts",
   "test/system/security/{expiry,oidc-login,rotation,secured-cluster,setup}.test.ts",
   "test/system/services/{clients,config-files,data,diagnosis,http-routing,placement}.test.ts",
