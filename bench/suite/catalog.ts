@@ -144,6 +144,13 @@ export const BENCHMARKS: readonly Benchmark[] = [
     needsRoot: true,
   },
   {
+    name: "oversubscription",
+    about: "a service beside revocable tasks",
+    seconds: 90,
+    tables: ["oversubscription"],
+    needsRoot: true,
+  },
+  {
     name: "bind-mounts",
     about: "uploads of small files, against rsync",
     seconds: 70,
