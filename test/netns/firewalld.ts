@@ -1,10 +1,12 @@
 // Runs a real firewalld on a lab's host, with a mount namespace and a D-Bus of its own. Nothing is installed.
+
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdir, writeFile } from "node:fs/promises";
 import { cached } from "../support/cache.ts";
 import { eventually } from "../support/cluster.ts";
 import { unpackDebianPackages } from "../support/debian-packages.ts";
+import { IS_THOROUGH } from "../support/thorough.ts";
 import { type Host, shell } from "./cluster-network.ts";
 
 const PYTHON_MODULES = ["firewall", "nftables", "dbus", "gi"];
@@ -25,7 +27,11 @@ export interface Firewalld {
 }
 
 export async function startFirewalld(host: Host): Promise<Firewalld> {
-  const root = await cached("firewalld", PACKAGES, (dir) => unpackDebianPackages(PACKAGES, dir));
+  const root = await cached("firewalld", [PACKAGES, IS_THOROUGH], async (dir) => {
+    await unpackDebianPackages(PACKAGES, dir);
+    // The full suite uses firewalld 2, which dispatches packets to policies differently.
+    if (IS_THOROUGH) await unpackDebianPackages(["firewalld", "python3-firewall"], dir, "trixie");
+  });
   const dir = `${host.directory}-firewalld`;
   await mkdir(dir, { recursive: true });
   await writeFile(`${dir}/bus.conf`, BUS_CONFIG);

@@ -15,6 +15,19 @@ export async function isFirewalldRunning(): Promise<boolean> {
   return REQUIRED_PATHS.every(existsSync) && (await busctl<boolean>([...BUS, "NameHasOwner", "s", NAME]));
 }
 
+export async function firewalldMajorVersion(): Promise<number> {
+  const { data } = await busctl<{ data: string }>([
+    NAME,
+    ROOT,
+    "org.freedesktop.DBus.Properties",
+    "Get",
+    "ss",
+    NAME,
+    "version",
+  ]);
+  return Number.parseInt(data, 10);
+}
+
 /**
  * @param method with its interface, as in `zone.getSources`. Those of `config` use the permanent configuration.
  * @param object the path of a permanent zone or policy

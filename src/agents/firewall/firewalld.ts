@@ -1,9 +1,16 @@
 // Makes firewalld forward the containers' traffic and accept their DNS queries, with two policies of Tepui's own. The
-// containers get no zone, so the operator's zones decide which of the host's other ports they can reach.
+// containers get no zone of their own, so the operator's zones decide which of the host's other ports they can reach.
+
 import { isInSubnet } from "../networks/default-bridge.ts";
 import { Semaphore } from "../runtimes/semaphore.ts";
-import { callFirewalld, isFirewalldRunning, type Settings } from "./firewalld-client.ts";
+import {
+  callFirewalld,
+  firewalldMajorVersion,
+  isFirewalldRunning,
+  type Settings,
+} from "./firewalld-client.ts";
 import { reloadFirewalld } from "./firewalld-reload.ts";
+import { bindToDefaultZone, unbindFromDefaultZone } from "./firewalld-zones.ts";
 
 export interface Source {
   /** An IPv4 subnet, whose rules are permanent, or one container's address, whose rules last until a reload. */
@@ -32,20 +39,25 @@ export function subnetSource(subnet: string): Source {
 export function allowInFirewalld(sources: readonly Source[]): Promise<void> {
   return change(sources, async () => {
     await createPolicies();
+    const binds = (await firewalldMajorVersion()) >= 2;
     for (const { name, rulesOf } of POLICIES) {
       const add =
         (added: readonly Source[]): Edit =>
-        (rules) => [...new Set([...rules, ...added.flatMap(rulesOf)])];
+        (rules) => [...new Set([...rules, ...added.flatMap((each) => rulesOf(each, binds))])];
       await editPolicy(name, add(sources), add(sources.filter(isSubnet)));
     }
+    if (binds) for (const each of sources) await bindToDefaultZone(each.address, isSubnet(each));
   });
 }
 
 /** Undoes `allowInFirewalld`, but keeps the policies. */
 export function removeFromFirewalld(sources: readonly Source[]): Promise<void> {
   const remove: Edit = (rules) =>
-    rules.filter((rule) => !sources.some((each) => rule.startsWith(ruleStart(each))));
+    rules.filter(
+      (rule) => !sources.some((each) => rule.startsWith(ruleStart(each)) || rule === rejectRule(each)),
+    );
   return change(sources, async () => {
+    for (const { address } of sources) await unbindFromDefaultZone(address);
     const active = await callFirewalld<string[]>("policy.getPolicies");
     for (const { name } of POLICIES) if (active.includes(name)) await editPolicy(name, remove, remove);
   });
@@ -98,8 +110,17 @@ async function removeFromTrustedZone(sources: readonly Source[]): Promise<void> 
   }
 }
 
-function forwardRules(source: Source): readonly string[] {
-  return [`${ruleStart(source)} accept`];
+function forwardRules(source: Source, isBound: boolean): readonly string[] {
+  return [`${ruleStart(source)} accept`, ...(isBound ? [rejectRule(source)] : [])];
+}
+
+/** A zone forwards among its members, which would open the containers' unpublished ports to other machines. */
+function rejectRule({ address }: Source): string {
+  return `rule priority="1" ${familyOf(address)} destination address="${address}" reject`;
+}
+
+function familyOf(address: string): string {
+  return `family="ipv${address.includes(":") ? 6 : 4}"`;
 }
 
 function hostRules(source: Source): readonly string[] {
@@ -115,7 +136,7 @@ function hostRules(source: Source): readonly string[] {
 
 /** Rules are compared as text, so they are spelled as firewalld prints them. */
 function ruleStart({ address }: Source): string {
-  return `rule family="ipv${address.includes(":") ? 6 : 4}" source address="${address}"`;
+  return `rule ${familyOf(address)} source address="${address}"`;
 }
 
 function isSubnet({ address }: Source): boolean {

@@ -87,6 +87,9 @@ test("containers on every kind of network work, and reach only the host's open p
   expect(await reaches(member, remote.address, 80)).toBe(true);
   expect(await reaches(other, host.address, 8_080)).toBe(true);
   expect(await reaches(remote, "10.240.1.1", CLOSED)).toBe(false);
+  await shell(other, `ip route add ${bridged.address} via ${host.address}`);
+  expect(await reaches(other, bridged.address, 80)).toBe(false);
+  await shell(other, `ip route delete ${bridged.address}`);
 });
 
 test("the operator's runtime settings survive the creation of the policies", async () => {
@@ -143,6 +146,7 @@ test("with iptables instead, no virtual address opens a port, but an executor's 
 test("the containers that an earlier release made trusted lose that access", async () => {
   const foreign = "10.88.0.2";
   const addresses = [member.address, bridged.address, custom.address, foreign];
+  await configure("--remove-source=10.209.0.0/16 || true");
   await configure(`--zone=trusted ${addresses.map((each) => `--add-source=${each}/32`).join(" ")}`);
   expect(await reaches(bridged, host.address, CLOSED)).toBe(true);
   await repair();
