@@ -48,11 +48,10 @@ export function agentRow(state: ClusterState, agent: Agent, held = heldByAgent(s
   };
 }
 
-/** Lists sort only by top-level fields. */
 function revocableFields(state: ClusterState, agent: Agent, { gate, cpuMillis, memoryMb }: Oversubscription) {
   const used = agentUsage(state, agent, (resources) => resources.filter(isRevocable));
   const revocable = { gate, cpus: cpuMillis / 1_000, cpusUsed: used.cpus, mem: memoryMb, memUsed: used.mem };
-  return { revocable, revocableCpusUsed: used.cpus };
+  return { revocable };
 }
 
 /** Returns null for an unknown ID. */

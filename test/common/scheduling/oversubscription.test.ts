@@ -3,6 +3,7 @@ import { expect, onTestFinished } from "vitest";
 import { clusterTests, IS_IN_PROCESS } from "../cluster/tests.ts";
 import { until } from "../cluster/until.ts";
 import type { User } from "../cluster/user.ts";
+import { predict } from "../parity/comparison.ts";
 
 const holding = (megabytes: number) => `dd if=/dev/zero bs=${megabytes}M count=1 | sleep 3600`;
 const WEB = {
@@ -76,6 +77,14 @@ test.real(
   },
 );
 
+test.inSteps("a fork of the cluster keeps the revocable tasks and the agent's setting", async (cluster) => {
+  await predict(cluster, async (fork) => {
+    await fork.run("10s");
+    expect(fork.tasks({ framework: "jobs", state: "TASK_RUNNING" })).toHaveLength(4);
+    expect(fork.why("lab/array")).toContain("other revocable tasks use them");
+  });
+});
+
 test.real(
   "a task that is evicted for the service's memory waits, although its job has no retries",
   async ({ admin }) => {
@@ -101,14 +110,11 @@ test.realOnly("the web UI shows revocable resources apart from regular ones", as
   await signIn(page, "", kim.env.TEPUI_TOKEN ?? "");
   const row = page.getByRole("row", { name: /8 of 8.+of 4.+high memory usage/ });
   await row.waitFor();
-  await page.screenshot({ path: "/tmp/borrow/a.png" });
   await row.getByRole("link").click();
   await page.getByRole("heading", { name: "Revocable resources" }).waitFor();
   await assertUsable(page);
-  await page.screenshot({ path: "/tmp/borrow/b.png" });
   await page.goto("usage");
   await page.getByRole("columnheader", { name: "Revocable CPU hours" }).waitFor();
-  await page.screenshot({ path: "/tmp/borrow/c.png", fullPage: true });
   await page.goto("why");
   await page.getByText("job, revocable").waitFor();
 });

@@ -31,7 +31,6 @@ export interface AgentRow {
   readonly gpus: number;
   readonly gpusUsed: number;
   readonly held?: Readonly<Record<"cpus" | "mem" | "disk" | "gpus", number>>;
-  readonly revocableCpusUsed?: number;
   readonly gpuType?: string | null;
   readonly revocable?: Pick<AgentRow, "cpus" | "cpusUsed" | "mem" | "memUsed"> & { readonly gate: Gate };
 }
@@ -100,15 +99,20 @@ function agentColumns(samples: Usage["byAgent"] = {}): readonly Column<AgentRow>
       field: "cpusUsed",
       title: "Allocated CPUs",
       width: 1.5,
-      render: ({ id, cpus, cpusUsed, held }) => (
-        <Gauge
-          label="CPUs"
-          allocated={cpusUsed}
-          held={held?.cpus}
-          total={cpus}
-          used={samples[id]?.cpusUsed}
-          format={formatNumber}
-        />
+      render: ({ id, cpus, cpusUsed, held, revocable }) => (
+        <>
+          <Gauge
+            label="CPUs"
+            allocated={cpusUsed}
+            held={held?.cpus}
+            total={cpus}
+            used={samples[id]?.cpusUsed}
+            format={formatNumber}
+          />
+          {revocable && (
+            <span className="cell-note">{`${formatNumber(revocable.cpusUsed)} of ${formatNumber(revocable.cpus)} revocable, ${GATE_TEXTS[revocable.gate]}`}</span>
+          )}
+        </>
       ),
     },
     {
@@ -126,26 +130,6 @@ function agentColumns(samples: Usage["byAgent"] = {}): readonly Column<AgentRow>
           format={formatMemory}
         />
       ),
-    },
-    {
-      field: "revocableCpusUsed",
-      title: "Revocable CPUs",
-      width: 1.6,
-      isOptional: true,
-      hasValue: ({ revocable }) => revocable !== undefined,
-      render: ({ revocable }) =>
-        revocable && (
-          <>
-            <Gauge
-              label="Revocable CPUs"
-              allocated={revocable.cpusUsed}
-              held={0}
-              total={revocable.cpus}
-              format={formatNumber}
-            />
-            {revocable.gate !== "open" && <span className="cell-note">{GATE_TEXTS[revocable.gate]}</span>}
-          </>
-        ),
     },
     {
       field: "gpusUsed",
