@@ -44,6 +44,7 @@ import {
   networkReport,
   networkRequest,
 } from "../unit/state/support/network.ts";
+import { reportGate } from "../unit/state/support/oversubscription.ts";
 import { failLaunch, holdOnce, preemptOnce } from "../unit/state/support/preemption.ts";
 import { populate, runStep } from "../unit/state/support/random-commands.ts";
 import { reencryptSecrets } from "../unit/state/support/reencryption.ts";
@@ -139,7 +140,8 @@ function simulate(seed: string): History {
     // Masters' wall clocks differ and are corrected.
     if (step > FORMAT_RAISED_AT && step % 100 === 0) cluster.wallOffsetMs = (step % 700) * 20_000 - 5_000_000;
     const number = (): number => random.uint32() % 1_000_001;
-    runStep(cluster, { action: random.uint32() % 100, a: number(), b: number(), c: number() });
+    // The scripted steps need offers of regular resources, so the gates stay closed.
+    runStep(cluster, { action: random.uint32() % 100, a: number(), b: number(), c: number() }, false);
     if (step > STEPS / 3 && rare[0]?.(cluster) === true) rare.shift();
     if (snapshot === undefined && cluster.log.length >= SNAPSHOT_AT) {
       snapshotAfter = cluster.log.length;
@@ -170,6 +172,8 @@ function raiseFormat(cluster: Cluster): void {
   ];
   cluster.do({ kind: "change-store", store, expect: [], put, deleted: [], usesReserve: true });
   cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
+  for (const agentId of cluster.state.agents.keys())
+    for (const gate of ["open", "memory"] as const) reportGate(cluster, agentId, gate);
 }
 
 /** The following steps produce events that random commands rarely do. Each returns false if it cannot run yet. */

@@ -6,24 +6,27 @@ export const REVOCABLE_PERCENT_MAX = 80;
 /** The gate offers the revocable memory in quarters. Finer steps would fill the log with measurements. */
 export const GATE_STEPS = 4;
 
+interface Thresholds {
+  /** The usage below which the gate opens. */
+  readonly opensBelow: number;
+  /** The usage at which the gate narrows or closes. */
+  readonly closesAt: number;
+  /** The usage that leads to evictions. */
+  readonly evictsAt: number;
+}
+
 /** The CPU usage of regular tasks. */
-export const CPU_FRACTIONS = {
-  /** The CPU usage below which a closed gate opens. */
+export const CPU_FRACTIONS: Thresholds = {
   opensBelow: 0.5,
-  /** The CPU usage at which the gate closes. */
   closesAt: 0.6,
-  /** The CPU usage at which revocable tasks count as starved. */
   evictsAt: 0.9,
-} as const;
+};
 /** The gate counts all offered memory as used, and eviction counts only what is. */
-export const MEMORY_FRACTIONS = {
-  /** The memory usage up to which the gate opens. */
+export const MEMORY_FRACTIONS: Thresholds = {
   opensBelow: 0.85,
-  /** The memory usage at which the gate narrows, and to which eviction returns. */
   closesAt: 0.9,
-  /** The memory usage at which eviction starts. */
   evictsAt: 0.95,
-} as const;
+};
 
 /** The time constant of the moving average of CPU usage. */
 export const CPU_AVERAGE_MS = 30_000;

@@ -67,6 +67,7 @@ export function agentListKind(
       agent.reregisteredAt,
       agent.deactivation,
       agent.conversions,
+      agent.oversubscription,
       ...usageInputs,
     ],
     encode,

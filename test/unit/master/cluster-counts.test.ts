@@ -7,6 +7,7 @@ import { totalsOf } from "../../../src/host/read-replica/early-views.ts";
 import { asIndex } from "../../../src/kernel/ids.ts";
 import { ClusterCounts } from "../../../src/master/metrics/cluster-counts.ts";
 import { SCALARS } from "../../../src/master/metrics/scalar-sums.ts";
+import { isRevocable, regularScalarOf } from "../../../src/placement/resources/revocable.ts";
 import { evolve } from "../../../src/state/evolve.ts";
 import type { ClusterState, Task } from "../../../src/state/model.ts";
 import { createClusterState } from "../../../src/state/snapshot.ts";
@@ -103,6 +104,7 @@ function fromCounts({ tasks, agents, offers }: ClusterCounts) {
     agents: agents.kinds,
     totals: agents.totals.nonRevocable,
     held: offers.held.nonRevocable,
+    revocableMem: [agents.totals.revocable.mem, offers.held.revocable.mem],
   };
 }
 
@@ -142,10 +144,14 @@ function fromScan(state: ClusterState): ReturnType<typeof fromCounts> {
         reachable.reduce((all, { spec }) => all + scalarOf(spec.resources, name), 0),
       ]),
     ),
+    revocableMem: [
+      reachable.flatMap(({ id }) => state.allocator.agents.get(id)?.total ?? []),
+      offers.flatMap(({ resources }) => resources),
+    ].map((list) => list.filter(isRevocable).reduce((all, each) => all + scalarOf([each], "mem"), 0)),
     held: sum(
       SCALARS.map((name) => [
         name,
-        offers.reduce((all, { resources }) => all + scalarOf(resources, name), 0),
+        offers.reduce((all, { resources }) => all + regularScalarOf(resources, name), 0),
       ]),
     ),
   };

@@ -99,12 +99,12 @@ export function populate(cluster: Cluster): void {
 }
 
 /** Runs a step. A step with nothing to act on advances time instead. */
-export function runStep(cluster: Cluster, { action: what, a, b, c }: Step): void {
+export function runStep(cluster: Cluster, { action: what, a, b, c }: Step, changesGates = true): void {
   cluster.wait(c % 4 === 0 ? 0 : c % 3_000);
   for (const [below, action] of ACTIONS) {
     if (what >= below) continue;
     action(cluster, a, b, c);
-    if (c % 7 === 1) changeGate(cluster, a, b);
+    if (changesGates && c % 7 === 1) changeGate(cluster, a, b);
     if (c % 3 === 0) runPreemption(cluster);
     return;
   }
