@@ -132,7 +132,9 @@ export function podTaskOf(
     labels: {
       labels: [
         ...labels,
-        ...(volumes.length === 0 ? selectorLabelsOf(state, pod) : volumeLabelsOf(state, pod)),
+        // The masters need the whole placement to move the pod's volumes.
+        ...(volumes.length === 0 ? selectorLabelsOf(state, pod) : [placementLabel(placementOf(state, pod))]),
+        { key: TASK_CGROUP_LABEL, value: `pod${uid}` },
       ],
     },
     kill_policy: killPolicyOf(Math.min(Math.max(terminationGracePeriodSeconds, 0), EVICTION_SECONDS)),
@@ -149,14 +151,6 @@ function selectorLabelsOf(state: State, pod: Pod) {
   return selectsAgents
     ? [placementLabel({ constraints: agentConstraintsOf(state, pod, UNRESTRICTED), ...selectedAgents(pod) })]
     : [];
-}
-
-/** What the masters and the agent need to know to move and back up the pod's volumes. */
-function volumeLabelsOf(state: State, pod: Pod) {
-  return [
-    placementLabel(placementOf(state, pod)),
-    { key: TASK_CGROUP_LABEL, value: `pod${pod.metadata.uid}` },
-  ];
 }
 
 /** The pods of operators and add-ons count toward the cluster's creator. */

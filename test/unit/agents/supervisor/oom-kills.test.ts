@@ -6,7 +6,7 @@ import {
   OOM_WATCH_INTERVAL_MS,
 } from "../../../../src/agents/limits.ts";
 import { OOM_KILLS_LABEL } from "../../../../src/kernel/declarations/oom-kills.ts";
-import { FRAMEWORK, Rig, runCommand } from "../rig/rig.ts";
+import { executorInfo, FRAMEWORK, Rig, runCommand, runInExecutor } from "../rig/rig.ts";
 
 const REPORTED_MS = 3 * OOM_WATCH_INTERVAL_MS;
 
@@ -70,4 +70,18 @@ test("a restarted agent ranks the running containers and enforces the reserve, a
   expect(running).toHaveLength(1);
   expect(guard.rank).toHaveBeenLastCalledWith(new Map(running));
   expect(guard.enforceReserve).toHaveBeenCalled();
+});
+
+test("the tasks in a delegated cgroup are ranked by their own requests", async () => {
+  const rig = new Rig();
+  const rank = vi.fn();
+  rig.machine.memoryGuard = { rank, enforceReserve: vi.fn() };
+  await rig.startAgent();
+  const labeled = (key: string, value: string) => ({ labels: { labels: [{ key, value }] } });
+  const frame = runInExecutor("t", executorInfo("e", labeled("TEPUI_DELEGATE_CGROUP", "true")));
+  const resources = [{ name: "mem", type: "SCALAR", scalar: { value: 48 } }] as const;
+  await rig.run({ ...frame, task: { ...frame.task, resources, ...labeled("TEPUI_TASK_CGROUP", "pod1") } });
+  await rig.clock.advance(MEMORY_GUARD_INTERVAL_MS);
+  const ranked = rank.mock.lastCall?.[0].get(rig.machine.launched[0]?.id);
+  expect(ranked.tasks.get("pod1")).toMatchObject({ memoryBytes: 48 * 1024 * 1024 });
 });
