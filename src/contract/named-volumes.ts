@@ -316,6 +316,8 @@ export class VolumePlacement {
   readonly #unsupportedAgents: ReadonlySet<string>;
   /** The disk space of the volumes claimed so far, by agent. */
   readonly #claimedMb = new Map<string, number>();
+  /** The part of it that comes from each offer. */
+  readonly #claimedMbByOffer = new Map<string, number>();
   readonly #claimedCounts = new Map<string, number>();
   readonly #crowdedAgents: VolumeListing["crowdedAgents"];
 
@@ -327,7 +329,10 @@ export class VolumePlacement {
   }
 
   /** Returns why a task with these volumes cannot launch on the offer, or null if it can. */
-  check(requests: readonly VolumeNeed[], offer: Pick<Offer, "agent_id" | "resources">): string | null {
+  check(
+    requests: readonly VolumeNeed[],
+    offer: Pick<Offer, "agent_id" | "resources"> & Partial<Pick<Offer, "id">>,
+  ): string | null {
     if (requests.length === 0) return null;
     if (this.#locations === undefined) return "The list of volumes has not been read from the masters yet";
     const agentId = offer.agent_id.value;
@@ -339,7 +344,11 @@ export class VolumePlacement {
     }
     if (this.#unsupportedAgents.has(agentId)) return "The agent's version does not support named volumes";
     const added = this.#newSizes(resolved);
-    if (added.length === 0) return null;
+    const takenMb = this.#claimedMbByOffer.get(offer.id?.value ?? "") ?? 0;
+    if (added.length === 0)
+      return takenMb <= unreservedDiskMb(offer.resources ?? [])
+        ? null
+        : `New volumes take ${takenMb} MB of the offer's disk`;
     const role = offer.resources?.[0]?.allocation_info?.role ?? "";
     const count = added.length + (this.#claimedCounts.get(agentId) ?? 0);
     if (agentsWithoutRoom(this.#crowdedAgents, role, count).includes(agentId))
@@ -350,12 +359,17 @@ export class VolumePlacement {
   }
 
   /** Records a launch, so that later tasks follow the volumes that it creates. */
-  claim(given: readonly VolumeNeed[], offer: Pick<Offer, "agent_id" | "hostname" | "resources">): void {
-    const { agent_id, hostname } = offer;
+  claim(
+    given: readonly VolumeNeed[],
+    offer: Pick<Offer, "agent_id" | "hostname" | "resources"> & Partial<Pick<Offer, "id">>,
+  ): void {
+    const { id, agent_id, hostname } = offer;
     const requests = this.#resolve(given, offer);
     const agentId = agent_id.value;
     const added = this.#newSizes(requests);
     this.#claimedMb.set(agentId, (this.#claimedMb.get(agentId) ?? 0) + sumOf(added));
+    if (id !== undefined && added.length > 0)
+      this.#claimedMbByOffer.set(id.value, (this.#claimedMbByOffer.get(id.value) ?? 0) + sumOf(added));
     this.#claimedCounts.set(agentId, (this.#claimedCounts.get(agentId) ?? 0) + added.length);
     for (const { name } of requests) {
       if (this.#locations?.has(name) === false) this.#locations.set(name, { agentId, hostname });
