@@ -82,12 +82,14 @@ interface History {
   readonly snapshotAfter: number;
 }
 
+/** Few seeds cover every kind, so the search starts at one that is known to. */
+const FIRST_SEED = 71;
 const SEEDS_MAX = 100;
 
 /** @throws Error if no seed covers every kind; add a scripted step to `rare` then */
 function findCompleteHistory(): History {
   let missing: readonly string[] = [];
-  for (let seed = 1; seed <= SEEDS_MAX; seed++) {
+  for (let seed = FIRST_SEED; seed < FIRST_SEED + SEEDS_MAX; seed++) {
     const history = simulate(`life ${seed}`);
     const kinds = new Set(history.entries.flatMap(({ events }) => events.map(({ kind }) => kind as string)));
     const lacking = Object.keys(EVENT_KINDS).filter((kind) => !kinds.has(kind));
