@@ -134,7 +134,7 @@ test("a share that hangs delays only the tasks that use it, which have a reason 
 
   const reason = `the file system at ${host}/share (fuse) does not respond`;
   await expect.poll(problems, POLL).toContain(reason);
-  for (const command of ["why web", "why lab/member", "doctor"])
+  for (const command of ["why web", "why /lab/member", "doctor"])
     expect((await attempt(command)).stdout.replace(/\s+/g, " ")).toContain(reason);
 
   await cli("service rm web");
