@@ -8,11 +8,12 @@ import type { FrameworkAddress, MasterAddress, RunningTask, ZoneChange } from ".
 import { workloadsOf } from "../../kernel/built-in/frameworks.ts";
 import { type EncodedMessage, toEncodedMessage } from "../../kernel/encoded-message.ts";
 import type { AgentId, FrameworkId, TaskId } from "../../kernel/ids.ts";
+import { groupOfAddress } from "../../kernel/namespaced-names.ts";
 import { createRecoveryCheck } from "../../master/recovery.ts";
 import type { Master } from "../../master/types.ts";
 import type { Event } from "../../state/events.ts";
 import type { ClusterState, Framework, Task, TaskStatus } from "../../state/model.ts";
-import { namespaceOfAddress, namespaceOfTask, namespacesKey } from "../../state/network/task-namespace.ts";
+import { namespaceOfAddress, namespaceOfTask } from "../../state/network/task-namespace.ts";
 import { parseAddressOrThrow } from "../net/tcp-network.ts";
 import { HealthFeed } from "./health-feed.ts";
 
@@ -22,6 +23,8 @@ const BATCH_MS = 50;
 const POLL_MS = 500;
 /** About one millisecond of work on the main thread. */
 const CHANGES_PER_MESSAGE_MAX = 100;
+/** Finding the namespaces of this many tasks takes about as long as sending one change. */
+const TASKS_SCANNED_PER_STEP = 20;
 
 export interface DnsFeed {
   stop(): void;
@@ -48,7 +51,8 @@ class Feed {
   /** The changes being sent; null while idle. */
   #sending: Iterator<ZoneChange | null> | null = null;
   #masters = "";
-  #namespaces = "";
+  /** Those that were created or deleted since the last batch. */
+  #namespaces = new Set<string>();
   #isStopped = false;
   readonly #hasRecovered: () => boolean;
 
@@ -69,26 +73,29 @@ class Feed {
 
   #poll(): void {
     const state = this.#master.state();
-    const namespaces = namespacesKey(state);
-    if (state !== this.#state || namespaces !== this.#namespaces) {
-      this.#namespaces = namespaces;
+    if (state !== this.#state) {
       this.#unwatch();
       this.#state = state;
       this.#dirty = new DirtySet();
       this.#health = new HealthFeed();
       this.#unwatch = this.#master.watch((event) => {
-        // New ranges release all virtual addresses, which the event does not list.
-        if (event.kind === "NetworkRangesSet") {
-          for (const name of state.network.addresses.keys()) this.#dirty.virtualAddresses.add(name);
-          this.#scheduleBatch();
-        }
-        const hasChanges = "store" in event ? this.#health.apply(event, state) : this.#dirty.add(event);
-        if (hasChanges) this.#scheduleBatch();
+        if (this.#record(event, state)) this.#scheduleBatch();
       });
       this.#sending = null;
       this.#masters = "";
       this.#startSending(fullSync(state, this.#mastersChange(), this.#health));
     } else if (this.#mastersText() !== this.#masters) this.#scheduleBatch();
+  }
+
+  /** @returns whether there is something to send */
+  #record(event: Event, state: ClusterState): boolean {
+    if (event.kind === "NamespaceCreated") this.#namespaces.add(event.namespace.name);
+    else if (event.kind === "NamespaceDeleted") this.#namespaces.add(event.name);
+    // New ranges release all virtual addresses, which the event does not list.
+    else if (event.kind === "NetworkRangesSet")
+      for (const name of state.network.addresses.keys()) this.#dirty.virtualAddresses.add(name);
+    else return "store" in event ? this.#health.apply(event, state) : this.#dirty.add(event);
+    return true;
   }
 
   #scheduleBatch(): void {
@@ -99,11 +106,12 @@ class Feed {
   }
 
   #pendingChanges(): Iterator<ZoneChange | null> {
-    const dirty = this.#dirty;
+    const [dirty, namespaces] = [this.#dirty, this.#namespaces];
+    this.#namespaces = new Set();
     this.#dirty = new DirtySet();
     const mastersChanged = this.#mastersText() !== this.#masters;
     const others = [...(mastersChanged ? [this.#mastersChange()] : []), ...this.#health.takeChanges()];
-    return this.#state === null ? [].values() : changesFor(this.#state, dirty, others);
+    return this.#state === null ? [].values() : changesFor(this.#state, dirty, namespaces, others);
   }
 
   #startSending(changes: Iterator<ZoneChange | null>): void {
@@ -119,7 +127,8 @@ class Feed {
       await (batch.length > 0 ? this.#send(batch) : setImmediate());
       if (!isDone || this.#sending !== changes) continue;
       this.#sending = null;
-      if (!this.#dirty.isEmpty() || this.#health.hasChanges()) this.#scheduleBatch();
+      if (!this.#dirty.isEmpty() || this.#namespaces.size > 0 || this.#health.hasChanges())
+        this.#scheduleBatch();
       return;
     }
   }
@@ -237,8 +246,9 @@ function* fullSync(
 function* changesFor(
   state: ClusterState,
   dirty: DirtySet,
+  namespaces: ReadonlySet<string>,
   others: readonly ZoneChange[],
-): Generator<ZoneChange> {
+): Generator<ZoneChange | null> {
   yield* others;
   for (const id of dirty.agents) yield agentChange(state, id);
   for (const name of dirty.virtualAddresses) yield virtualAddressChange(state, name);
@@ -246,6 +256,27 @@ function* changesFor(
   for (const [frameworkId, tasks] of dirty.tasks) {
     const framework = state.frameworks.get(frameworkId);
     if (framework !== undefined) for (const id of tasks) yield taskChange(state, framework, id);
+  }
+  if (namespaces.size > 0) yield* namespaceChanges(state, namespaces);
+}
+
+/** The objects that the creation of these namespaces hides, or that their deletion reveals. */
+function* namespaceChanges(
+  state: ClusterState,
+  namespaces: ReadonlySet<string>,
+): Generator<ZoneChange | null> {
+  for (const name of state.network.addresses.keys())
+    if (namespaces.has(groupOfAddress(name))) yield virtualAddressChange(state, name);
+  let scanned = 0;
+  for (const framework of state.frameworks.values()) {
+    // The zone has no tasks of a hidden framework, so it needs all of them when the framework is revealed.
+    const isAffected = groupsOf(framework).some((name) => namespaces.has(name));
+    if (isAffected) yield frameworkChange(state, framework.id);
+    for (const task of framework.tasks.values()) {
+      if (isAffected || namespaceOfTask({ namespaces }, framework.spec, task) !== undefined)
+        yield taskChange(state, framework, task.id);
+      else if (++scanned % TASKS_SCANNED_PER_STEP === 0) yield null;
+    }
   }
 }
 
@@ -270,11 +301,14 @@ function frameworkChange(state: ClusterState, id: FrameworkId): ZoneChange {
   return { kind: "framework", id, info: isListed ? frameworkAddress(framework) : null };
 }
 
-/** The built-in frameworks serve all namespaces, whichever roles they have at the moment. */
-function isInNamespace({ namespaces }: ClusterState, { spec }: Framework): boolean {
-  const { roles } = spec;
-  if (workloadsOf(spec).workloads !== undefined || roles.length === 0) return false;
-  return roles.every((role) => namespaces.has(namespaceNameOf(role)));
+function isInNamespace({ namespaces }: ClusterState, framework: Framework): boolean {
+  const groups = groupsOf(framework);
+  return groups.length > 0 && groups.every((name) => namespaces.has(name));
+}
+
+/** The top-level roles. The built-in frameworks serve all namespaces, whichever roles they have at the moment. */
+function groupsOf({ spec }: Framework): readonly string[] {
+  return workloadsOf(spec).workloads === undefined ? spec.roles.map(namespaceNameOf) : [];
 }
 
 /** The address of the framework's web UI, or else its hostname. */

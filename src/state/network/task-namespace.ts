@@ -12,7 +12,7 @@ import type { Agent, ClusterState, Task } from "../model.ts";
  * namespace may still have another role.
  */
 export function namespaceOfTask(
-  { namespaces }: ClusterState,
+  { namespaces }: { readonly namespaces: Pick<ReadonlySet<string>, "has" | "size"> },
   framework: Named,
   { id, role }: Pick<Task, "id" | "role">,
 ): string | undefined {

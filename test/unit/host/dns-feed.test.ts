@@ -2,6 +2,7 @@
 
 import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
+import type { ZoneChange } from "../../../src/dns/changes.ts";
 import { ClusterZone } from "../../../src/dns/zone/cluster-zone.ts";
 import type { Instance } from "../../../src/frameworks/services/model.ts";
 import { encodeValue } from "../../../src/frameworks/services/store/codec.ts";
@@ -19,7 +20,16 @@ function stateOf(...tasks: readonly string[]) {
     const wire = { name: id, task_id: { value: id }, agent_id: { value: "S1" } };
     return [
       id,
-      { id, agentId: "S1", wire, state: "TASK_RUNNING", kill: null, unacknowledged: null, statuses: [] },
+      {
+        id,
+        role: id,
+        agentId: "S1",
+        wire,
+        state: "TASK_RUNNING",
+        kill: null,
+        unacknowledged: null,
+        statuses: [],
+      },
     ];
   });
   const spec = { name: "marathon", principal: null, wire: { hostname: "10.0.0.9" } };
@@ -115,6 +125,44 @@ test("the zone follows state changes and state replacement", async () => {
 
   state = stateOf("web");
   await expect.poll(all).toEqual([1, 0, 1, 1, 1]);
+  feed.stop();
+});
+
+test("creating or deleting a namespace sends only its own tasks, frameworks and virtual addresses", async () => {
+  const state = stateOf("shop", "api");
+  for (const { spec, tasks } of stateOf("driver").frameworks.values())
+    state.frameworks.set("G", {
+      id: "G",
+      tasks,
+      spec: Object.assign(spec, { name: "spark", roles: ["shop/etl"] }),
+    });
+  state.network.addresses
+    .set("db.shop.svc", { address: "198.18.0.1" })
+    .set("db.svc", { address: "198.18.0.2" });
+  const watchers: ((event: Event) => void)[] = [];
+  const zone = new ClusterZone({ ipSources: ["host"], lookup: async () => [] });
+  let sent: readonly ZoneChange[] = [];
+  const master = masterOf(
+    () => state,
+    (watcher) => watchers.push(watcher),
+  );
+  const feed = startDnsFeed(master, async (changes) => {
+    sent = changes;
+    for (const change of changes) zone.apply(change);
+  });
+  const names = ["shop.marathon", "spark", "driver.spark", "db.shop.svc", "api.marathon", "db.svc"];
+  const all = () => names.map((name) => zone.find(name).records.length);
+  await expect.poll(all).toEqual([1, 1, 1, 1, 1, 1]);
+
+  watchers.at(-1)?.({ kind: "NamespaceCreated", namespace: { name: "shop" } } as Event);
+  state.namespaces.set("shop", { name: "shop" });
+  await expect.poll(all).toEqual([0, 0, 0, 0, 1, 1]);
+  expect(sent).toHaveLength(4);
+
+  watchers.at(-1)?.({ kind: "NamespaceDeleted", name: "shop" });
+  state.namespaces.delete("shop");
+  await expect.poll(all).toEqual([1, 1, 1, 1, 1, 1]);
+  expect(sent).toHaveLength(4);
   feed.stop();
 });
 
