@@ -8,6 +8,7 @@ import {
   findRouteCollision,
   findUnsupportedRule,
 } from "../../agents/cluster-network/requirements.ts";
+import type { NetworkTable } from "../../agents/cluster-network/table.ts";
 import { findMissingWireguard } from "../../agents/cluster-network/wireguard.ts";
 import type { NetworkConfig } from "../../contract/cluster-network.ts";
 import { isAtLeast } from "../../kernel/network/encryption-stages.ts";
@@ -15,6 +16,7 @@ import { whyDisabled } from "../containers/cluster-network.ts";
 import { DEFAULT_PLUGINS } from "../containers/networks.ts";
 import type { AgentRuntime, Daemon } from "./daemon.ts";
 import { type Finding, finding, orOk } from "./finding.ts";
+import { checkNeighborTable } from "./neighbor-table.ts";
 import { installCommand, installRemedy, isRoot, missingPrograms } from "./programs.ts";
 
 const PACKAGES = ["nftables", "iproute2", "iptables", "containernetworking-plugins"];
@@ -26,10 +28,12 @@ export function whyNotJoining({ runtime, advertisedHost, masterApis }: Daemon): 
 }
 
 /** The ranges that the masters last sent to the agent; null before its first registration. */
-export async function clusterNetworkOf({ dataDirectory }: Daemon): Promise<NetworkConfig | null> {
-  return dataDirectory === null
-    ? null
-    : (await readSavedTable(join(dataDirectory, "cluster-network"))).config;
+export async function clusterNetworkOf(daemon: Daemon): Promise<NetworkConfig | null> {
+  return (await savedTableOf(daemon))?.config ?? null;
+}
+
+async function savedTableOf({ dataDirectory }: Daemon): Promise<NetworkTable | null> {
+  return dataDirectory === null ? null : await readSavedTable(join(dataDirectory, "cluster-network"));
 }
 
 /** Finds only warnings, because the agent works without the network. */
@@ -51,7 +55,8 @@ export async function checkClusterNetwork(
     warn("conntrack is not installed, so flows outlive the backends and containers that have been removed", {
       commands: [await installCommand(["conntrack"])],
     });
-  const config = await clusterNetworkOf(daemon);
+  const table = await savedTableOf(daemon);
+  const config = table?.config ?? null;
   const wireguard = isAtLeast(config?.encryption, "accepting") ? await findMissingWireguard() : null;
   if (wireguard !== null)
     warn(`the cluster network is encrypted, but ${wireguard}`, {
@@ -67,5 +72,9 @@ export async function checkClusterNetwork(
         fix: `Give it a priority above ${GUARD_PRIORITY + 3}. wg-quick does so if it starts before the agent.`,
       },
     );
-  return orOk(findings, "network", "the host has what the cluster network needs");
+  return orOk(
+    [...findings, ...(await checkNeighborTable([...(table?.peers.values() ?? [])]))],
+    "network",
+    "the host has what the cluster network needs",
+  );
 }
