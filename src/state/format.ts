@@ -146,6 +146,9 @@ export const WAITING_DRAINS_SINCE = 14;
 /** The first format in which a restart names the running task that it replaces. */
 export const MOVES_SINCE = 14;
 
+/** The first format in which the event DemandStated omits what has not changed. */
+export const UNCHANGED_DEMAND_SINCE = 14;
+
 /** The first format in which a small cluster removes its expired certificates. */
 export const CERTIFICATE_PRUNING_SINCE = 14;
 

@@ -11,6 +11,7 @@ import { asId, type FrameworkId } from "../kernel/ids.ts";
 import type { Event, TaskLaunched, TaskStatusUpdated } from "../state/events.ts";
 import { findTask, frameworkOf } from "../state/lookups.ts";
 import type { ClusterState } from "../state/model.ts";
+import { wholeRequest } from "../state/scheduling/demand/unchanged.ts";
 import { launchesOf } from "../state/task-groups.ts";
 import type { BuiltIns } from "./recording/built-ins.ts";
 import { type Owner, type RunResult, StatsCollector } from "./report/stats.ts";
@@ -61,7 +62,10 @@ export class Observer {
       for (const offer of event.offers)
         this.stats.offered(offer, state.agents.get(offer.agentId)?.spec.hostname ?? offer.agentId);
     else if (event.kind === "DemandStated" && this.#builtIns.kinds.get(event.frameworkId) === "services")
-      this.services.readDemand(event.demands, at);
+      this.services.readDemand(
+        wholeRequest(state.preemption.statements.get(event.frameworkId), event).demands,
+        at,
+      );
     else if (event.kind === "TaskStatusUpdated") this.#readStatus(state, event, at);
     else if (event.kind === "TaskLaunched" || event.kind === "TaskGroupLaunched") {
       const [first] = launchesOf(event);

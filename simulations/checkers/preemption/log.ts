@@ -1,8 +1,10 @@
 // Checks every preemption in the committed log. It reads the state for the tasks and agents, but keeps its own record of
 // demand and holds, and does not use the code that selects victims.
+
 import type { AgentId } from "../../../src/kernel/ids.ts";
 import type { Event, TaskLaunched } from "../../../src/state/events.ts";
 import type { ClusterState, Task } from "../../../src/state/model.ts";
+import { wholeRequest } from "../../../src/state/scheduling/demand/unchanged.ts";
 import type { Outcome, Preemption } from "../../../src/state/scheduling/model.ts";
 import { type Check, createCheck } from "../check.ts";
 import type { LogReplica } from "../log-replica.ts";
@@ -43,7 +45,11 @@ export class PreemptionLog {
   /** Sees the state before the event. */
   observe(event: Event, wall: number): void {
     this.#forgetUsedClaims();
-    if (event.kind === "DemandStated") this.#demand.stated(event);
+    if (event.kind === "DemandStated")
+      this.#demand.stated({
+        ...event,
+        ...wholeRequest(this.state.preemption.statements.get(event.frameworkId), event),
+      });
     else if (event.kind === "TaskLaunched") this.#launched(event);
     else if (event.kind === "PreemptionStarted") this.#started(event.preemption);
     else if (event.kind === "PreemptionAdvanced" && event.phase === "stopping") this.#enforced(event.id);

@@ -51,6 +51,15 @@ export interface Request {
   readonly areRestartsPartial?: true;
 }
 
+/** A REQUEST call in the log. `wholeRequest` restores its lists. */
+export interface LoggedRequest extends Request {
+  /** The items that the lists omit, because the framework's statement has them already. Since format 14. */
+  readonly unchanged?: Readonly<Record<"demands" | "budgets" | "restarts", readonly UnchangedRange[]>>;
+}
+
+/** `count` known items from the index `from` on, which follow the first `changedBefore` logged items. */
+export type UnchangedRange = readonly [changedBefore: number, from: number, count: number];
+
 /** A framework's latest REQUEST, minus the tasks that it has launched since. */
 export interface Statement extends Request {
   readonly frameworkId: FrameworkId;
@@ -241,7 +250,7 @@ export type PreemptionCommand =
   | { readonly kind: "advance-preemptions" };
 
 export type PreemptionEvent =
-  | ({ readonly kind: "DemandStated"; readonly frameworkId: FrameworkId } & Request)
+  | ({ readonly kind: "DemandStated"; readonly frameworkId: FrameworkId } & LoggedRequest)
   /** Precedes the status update that reports the change. Budgets count only healthy tasks. */
   | {
       readonly kind: "TaskHealthChanged";

@@ -1,6 +1,7 @@
 // The model of a framework whose code a replay cannot run. It wants the tasks that it launched or stated in the log, states
 // their recorded demand, and responds to offers with its recorded delay and filters. A recorded SUPPRESS or teardown waits
 // until the replay has caught up with the work.
+
 import { builtInKindOf } from "../../kernel/built-in/frameworks.ts";
 import { creatorLabels } from "../../kernel/declarations/workload.ts";
 import { toEncodedMessage } from "../../kernel/encoded-message.ts";
@@ -11,6 +12,7 @@ import type { FrameworkEvent } from "../../state/effects.ts";
 import type { Event } from "../../state/events.ts";
 import { findTask, frameworkOf, isConnected } from "../../state/lookups.ts";
 import type { Framework, Offer, Task } from "../../state/model.ts";
+import { wholeList } from "../../state/scheduling/demand/unchanged.ts";
 import type { Request } from "../../state/scheduling/model.ts";
 import { isTerminal } from "../../state/statuses.ts";
 import { taskKey } from "../../testkit/fork/task-lives.ts";
@@ -68,7 +70,11 @@ export class OutsideFramework {
     } else if (event.kind === "FrameworkDisconnected")
       cluster.submit({ ...event, kind: "disconnect-framework" });
     else if (event.kind === "FrameworkRemoved") this.#isLeaving = true;
-    else if (event.kind === "DemandStated") this.#budgets = event;
+    else if (event.kind === "DemandStated")
+      this.#budgets = {
+        budgets: wholeList(this.#budgets?.budgets ?? [], event.budgets, event.unchanged?.budgets),
+        protectsOtherTasks: event.protectsOtherTasks,
+      };
     else if (event.kind === "FrameworkSuppressed") for (const role of event.roles) this.#toSuppress.add(role);
     else if (event.kind === "FrameworkRevived") this.#revive(event.roles);
     this.#syncSoon();

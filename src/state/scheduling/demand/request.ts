@@ -6,11 +6,12 @@ import { isBuiltInFramework } from "../../built-in/principal.ts";
 import type { Context } from "../../commands.ts";
 import { accepted, type Decision, dropped } from "../../decide/decision.ts";
 import { connectedFramework } from "../../decide/frameworks.ts";
-import { MOVES_SINCE, PREEMPTION_SINCE, RESTART_HOLDS_SINCE } from "../../format.ts";
+import { MOVES_SINCE, PREEMPTION_SINCE, RESTART_HOLDS_SINCE, UNCHANGED_DEMAND_SINCE } from "../../format.ts";
 import type { ClusterState, Framework } from "../../model.ts";
 import { opaqueEqual } from "../../opaque.ts";
 import type { PreemptionCommand, Request, RequestedDemand } from "../model.ts";
 import { inActiveFormat } from "./older-formats.ts";
+import { withoutUnchanged } from "./unchanged.ts";
 import { recordedDemands } from "./waits.ts";
 
 /** Demands in roles that the framework has left since the call was validated are dropped. */
@@ -51,7 +52,8 @@ export function decideRequest(
     })
   )
     return dropped();
-  return accepted([{ kind: "DemandStated", frameworkId, ...request }]);
+  const logged = state.format >= UNCHANGED_DEMAND_SINCE ? withoutUnchanged(known, request) : request;
+  return accepted([{ kind: "DemandStated", frameworkId, ...logged }]);
 }
 
 /** Such a demand's launch is refused in its turn. Until then, its priority must not pass or preempt other work. */

@@ -14,13 +14,17 @@ export function recordedDemands(
   { now, wall }: Context,
 ): readonly Demand[] {
   if (format < QUEUE_SINCE) return requested;
-  const earlier = [...(known?.dropped ?? []).map(({ demand }) => demand), ...(known?.demands ?? [])];
-  const waits = new Map(earlier.map((demand) => [demandKey(demand), demand.wait]));
+  const waits = new Map(knownDemands(known).map((demand) => [demandKey(demand), demand.wait]));
   return requested.map(({ waitingSince = wall, ...demand }, index) => {
     const since = (now - Math.max(0, wall - waitingSince)) as Millis;
     const wait = waits.get(demandKey(demand)) ?? { since, statedAt: now, index, launchedAt: null };
     return { ...demand, wait };
   });
+}
+
+/** Logged events refer to positions in this list, so its order is a part of the log format. */
+export function knownDemands(known: Statement | undefined): readonly Demand[] {
+  return [...(known?.dropped ?? []).map(({ demand }) => demand), ...(known?.demands ?? [])];
 }
 
 /** Demand that was stated before the upgrade to format 12 has no record until its next statement. */

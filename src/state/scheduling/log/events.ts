@@ -13,6 +13,7 @@ import { LAUNCH_BACKOFF_SINCE, PREEMPTION_SINCE } from "../../format.ts";
 import { agentOf } from "../../lookups.ts";
 import type { ClusterState } from "../../model.ts";
 import { preemptionBackedOff } from "../demand/failed-launches.ts";
+import { countUnchanged } from "../demand/unchanged.ts";
 import type { Demand, Preemption, Victim } from "../model.ts";
 import {
   demandStated,
@@ -31,8 +32,7 @@ export const PREEMPTION_EVENTS = {
     evolve: demandStated,
     preserve: (cow) => cow.preemption(),
     effects: noEffects,
-    text: (e) =>
-      `${e.frameworkId}: ${e.demands.map(demandText).join(", ") || "no demand"}; ${e.budgets.length} budgets`,
+    text: statementText,
     onWallClock: (event, toWall) => ({
       ...event,
       demands: event.demands.map((demand) => withWaitOnWallClock(demand, toWall)),
@@ -144,6 +144,12 @@ function onWallClock<Timed extends Pick<Preemption, "deadline" | "offer">>(
 ): Timed {
   const { deadline, offer } = timed;
   return { ...timed, deadline: toWall(deadline), offer: offer && { ...offer, madeAt: toWall(offer.madeAt) } };
+}
+
+function statementText({ frameworkId, demands, budgets, unchanged }: EventOf<"DemandStated">): string {
+  const others = countUnchanged(unchanged?.demands);
+  const parts = [...demands.map(demandText), ...(others > 0 ? [`${others} unchanged`] : [])];
+  return `${frameworkId}: ${parts.join(", ") || "no demand"}; ${budgets.length + countUnchanged(unchanged?.budgets)} budgets`;
 }
 
 function demandText({ count, name, role, resources, gang }: Demand): string {

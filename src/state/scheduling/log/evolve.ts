@@ -9,25 +9,22 @@ import { LAUNCH_BACKOFF_SINCE, UNUSED_GRANTS_SINCE } from "../../format.ts";
 import { findTask, taskOf } from "../../lookups.ts";
 import type { ClusterState } from "../../model.ts";
 import { demandKey, demandsMatching, isSameWork, type Launch } from "../demand/demands.ts";
+import { wholeRequest } from "../demand/unchanged.ts";
 import { afterLaunch, withUnusedGrant } from "../demand/unused-grants.ts";
 import { DEMANDS_MAX } from "../limits.ts";
 import type { Demand, Preemption, Statement } from "../model.ts";
 
 export function demandStated({ preemption }: ClusterState, event: EventOf<"DemandStated">): void {
-  const { frameworkId, demands, budgets, protectsOtherTasks } = event;
-  const {
-    backoffs = [],
-    droppedAt = null,
-    isCurrent,
-    dropped,
-    unusedGrants,
-  } = preemption.statements.get(frameworkId) ?? {};
+  const { frameworkId } = event;
+  const known = preemption.statements.get(frameworkId);
+  const { demands, budgets, protectsOtherTasks, restarts } = wholeRequest(known, event);
+  const { backoffs = [], droppedAt = null, isCurrent, dropped, unusedGrants } = known ?? {};
   const statement = {
     frameworkId,
     demands,
     budgets,
     protectsOtherTasks,
-    ...(event.restarts !== undefined && { restarts: event.restarts }),
+    ...(restarts !== undefined && { restarts }),
     ...(event.areRestartsPartial && { areRestartsPartial: event.areRestartsPartial }),
     isCurrent: true,
     droppedAt,
