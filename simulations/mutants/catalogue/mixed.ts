@@ -131,8 +131,8 @@ export const MIXED_MUTANTS: readonly Mutant[] = [
     "A job's run that waits at its namespace's limit blocks the later runs of all namespaces.",
     edit(
       "frameworks/jobs/core/offers",
-      "const waiting = sortedWaitingRuns(step.state);",
-      "const waiting = sortedWaitingRuns(step.state).slice(0, 1);",
+      "return runState !== undefined && guardRun(",
+      "const [first] = inTurn(step.state.waiting.groups(), () => true);\nreturn run === first && runState !== undefined && guardRun(",
     ),
   ),
 ];

@@ -2,7 +2,7 @@
 // created are no requests: the replayed core creates them itself.
 
 import type { Run, RunCause } from "../../frameworks/jobs/core/model.ts";
-import { compareByAge } from "../../frameworks/jobs/core/runs.ts";
+import { compareByAge } from "../../frameworks/jobs/core/queue/run-group.ts";
 import type { JobsStoreEntry } from "../../frameworks/jobs/core/store-entries.ts";
 import { updateBetween } from "../../frameworks/jobs/core/update-run.ts";
 import type { RunUpdate } from "../../frameworks/jobs/definitions/run-requests.ts";

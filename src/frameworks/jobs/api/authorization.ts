@@ -10,9 +10,10 @@ import {
 } from "../../shared/auth/launch-requirements.ts";
 import { visibleDefinition } from "../../shared/auth/redaction.ts";
 import type { Rights } from "../../shared/auth/rights.ts";
+import { cachedCheck, VisibleMap } from "../../shared/auth/visible-map.ts";
 import { type Namespaces, withBoundUser } from "../../shared/definitions/namespaces.ts";
 import type { Rejection } from "../../shared/definitions/rejection.ts";
-import type { JobsState } from "../core/model.ts";
+import type { JobsView } from "../core/model.ts";
 import type { JobRejection, RunningJobs } from "../core/ports.ts";
 import { checkPredecessors } from "../core/submissions/predecessors.ts";
 import type { RunSpec } from "../definitions/types.ts";
@@ -38,7 +39,6 @@ export function restrictedJobs(jobs: RunningJobs, rights: Rights, namespaces: Na
       (runSpec === undefined ? undefined : rights.checkLaunch(requirementsOfJob(id, runSpec)));
     if (rejection !== undefined) throw new JobForbidden(rejection);
   };
-  let visibleState: JobsState | undefined;
   const change = async <Value>(
     action: string,
     id: string,
@@ -48,18 +48,14 @@ export function restrictedJobs(jobs: RunningJobs, rights: Rights, namespaces: Na
     const result = await (principal === null
       ? act()
       : jobs.onBehalfOf({ principal, action, about: [pathOfJob(id)] }, act));
-    visibleState = undefined;
     if (result.ok || result.error.kind !== "has-dependents") return result;
     const dependents = result.error.dependents.map((id) => (mayView(id) ? id : "(hidden)"));
     return err({ kind: "has-dependents", dependents });
   };
   return {
     ...jobs,
-    state() {
-      visibleState ??=
-        rights.mayViewAll && rights.mayChangeAll ? jobs.state() : visibleJobs(jobs.state(), rights);
-      return visibleState;
-    },
+    state: () =>
+      rights.mayViewAll && rights.mayChangeAll ? jobs.state() : visibleJobs(jobs.state(), rights),
     async define(given, ...rest) {
       // A change of schedules must not make a job from before the binding run as the client's user.
       const run =
@@ -120,27 +116,23 @@ export function restrictedJobs(jobs: RunningJobs, rights: Rights, namespaces: Na
   };
 }
 
-function visibleJobs(state: JobsState, rights: Rights): JobsState {
-  const mayView = (id: string): boolean => rights.mayView(pathOfJob(id));
+function visibleJobs(state: JobsView, rights: Rights): JobsView {
+  const mayView = cachedCheck((id) => rights.mayView(pathOfJob(id)));
   const redact = (id: string, run: RunSpec) => visibleDefinition(run, pathOfJob(id), rights);
-  const jobs = [...state.jobs].filter(([id]) => mayView(id));
-  const runs = [...state.runs].filter(([, { run }]) => mayView(run.jobId));
-  const dependents = [...state.dependents].filter(([id]) => mayView(id));
   return {
     ...state,
-    jobs: new Map(
-      jobs.map(([id, { definition, progress }]) => [
-        id,
-        { definition: { ...definition, run: redact(id, definition.run) }, progress },
-      ]),
+    jobs: new VisibleMap(state.jobs, ({ definition, progress }, id) =>
+      mayView(id) ? { definition: { ...definition, run: redact(id, definition.run) }, progress } : undefined,
     ),
-    runs: new Map(
-      runs.map(([id, { run, ...rest }]) => [
-        id,
-        { ...rest, run: { ...run, work: redact(run.jobId, run.work) } },
-      ]),
+    runs: new VisibleMap(state.runs, (runState) => {
+      const { run } = runState;
+      return mayView(run.jobId)
+        ? { ...runState, run: { ...run, work: redact(run.jobId, run.work) } }
+        : undefined;
+    }),
+    dependents: new VisibleMap(state.dependents, (others, id) =>
+      mayView(id) ? new Set([...others].filter(mayView)) : undefined,
     ),
-    dependents: new Map(dependents.map(([id, others]) => [id, new Set([...others].filter(mayView))])),
   };
 }
 

@@ -1,6 +1,7 @@
 // Handlers for Metronome's REST API.
 
 import { isObject } from "../../../kernel/is-object.ts";
+import { groupBy } from "../../../kernel/lists.ts";
 import { ok, type Result } from "../../../kernel/result.ts";
 import { errorReply, json, message, type Reply } from "../../shared/api/reply.ts";
 import { type ApiRequest, bodyOf, queryFlag } from "../../shared/api/request.ts";
@@ -218,13 +219,9 @@ function hasTasks(request: ApiRequest): boolean {
 /** Lists the runs that have not launched a task yet. */
 export function getQueue(jobs: RunningJobs): Reply {
   const { runs, waiting } = jobs.state();
-  const queued = new Map<string, { readonly runId: string }[]>();
-  for (const id of waiting) {
-    const runState = runs.get(id);
-    if (runState === undefined || runState.tasks.size > 0) continue;
-    queued.set(runState.run.jobId, [...(queued.get(runState.run.jobId) ?? []), { runId: id }]);
-  }
-  return json([...queued].map(([jobId, ids]) => ({ jobId, runs: ids })));
+  const unstarted = [...waiting].flatMap((id) => runs.get(id) ?? []).filter(({ tasks }) => tasks.size === 0);
+  const byJob = groupBy(unstarted, ({ run }) => run.jobId);
+  return json([...byJob].map(([jobId, own]) => ({ jobId, runs: own.map(({ run }) => ({ runId: run.id })) })));
 }
 
 function idOf({ params }: ApiRequest): string {

@@ -2,7 +2,7 @@
 // their defaults.
 
 import { exitFields } from "../../../kernel/declarations/launch-failure.ts";
-import type { Job, JobProgress, JobsState, Run, RunState, Task } from "../core/model.ts";
+import type { Job, JobProgress, JobsView, Run, RunState, Task } from "../core/model.ts";
 import { activeRuns } from "../core/runs.ts";
 import { taskIdOf } from "../core/step.ts";
 import { exitOfRun, summarizeTasks } from "../core/summary.ts";
@@ -13,7 +13,7 @@ import { renderCron } from "../schedule/cron.ts";
 
 /** @param nextOf returns a schedule's next run time, if it has one */
 export function renderJob(
-  state: JobsState,
+  state: JobsView,
   { definition, progress }: Job,
   embed: ReadonlySet<string>,
   nextOf: (schedule: Schedule) => number | undefined,
@@ -106,7 +106,7 @@ function summaryOf({
 }
 
 /** Newest first. */
-function finishedRuns({ runs, runsByJob }: JobsState, jobId: string, hasTasks: boolean): object {
+function finishedRuns({ runs, runsByJob }: JobsView, jobId: string, hasTasks: boolean): object {
   const all = [...(runsByJob.get(jobId) ?? [])].flatMap((id) => runs.get(id) ?? []).reverse();
   const finished = all.filter(({ run }) => run.end !== undefined);
   const isSuccess = ({ run }: RunState): boolean => run.end?.outcome === "succeeded";

@@ -2,11 +2,13 @@
 import type { Demand } from "../../sdk/pure.ts";
 import { describeTask } from "../definitions/demand.ts";
 import type { JobsState } from "./model.ts";
-import { sortedWaitingRuns } from "./offers.ts";
-import { launchableCount, queuedAt } from "./runs.ts";
+import { frontOf } from "./queue/front.ts";
+import { queuedAt } from "./queue/run-group.ts";
+import { launchableCount } from "./runs.ts";
 
 export function demandOf(state: JobsState): readonly Demand[] {
-  return sortedWaitingRuns(state).map((runState) => {
+  const front = frontOf(state.waiting.groups()).flatMap(({ id }) => state.runs.get(id) ?? []);
+  return front.map((runState) => {
     const { run, tasks, ready } = runState;
     const { backfill, ...demand } = describeTask(run.jobId, run.work);
     const wasPreempted = (index: number) => tasks.get(index)?.preemptions !== undefined;

@@ -7,6 +7,7 @@ import {
   FINISHED_SUBMISSIONS_MAX,
   FULL_STORE_RESULT_MS_MIN,
   HISTORY_CHECK_MS,
+  LARGE_JOB_RUNS,
   RESULT_MS_MIN,
 } from "./limits.ts";
 import type { JobsState, Run } from "./model.ts";
@@ -31,6 +32,8 @@ function historiesOf({ runs, runsByJob }: JobsState, jobId: string): readonly (r
  * @param finished the run that has just finished. While the store is full, it replaces an older one.
  */
 export function surplusRuns({ state, room, nowMs }: Step, jobId: string, finished?: Run): readonly string[] {
+  const isLarge = (state.runsByJob.get(jobId)?.size ?? 0) > LARGE_JOB_RUNS;
+  if (isLarge && finished?.cause.kind === "request" && !room.isFull(jobId)) return [];
   return historiesOf(state, jobId).flatMap((history) => {
     let needsRoom = finished !== undefined && history.includes(finished) && room.isFull(jobId);
     const rule = { countMax: FINISHED_RUNS_MAX, needsRoom: () => needsRoom };

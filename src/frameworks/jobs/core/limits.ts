@@ -12,6 +12,8 @@ export const RESULT_MS_MIN = 24 * 3_600_000;
 export const FULL_STORE_RESULT_MS_MIN = 3_600_000;
 /** Between two searches for the jobs' runs that only their minimum age had kept. */
 export const HISTORY_CHECK_MS = 600_000;
+/** In a job with more runs, the end of a requested run leaves the history to that search. */
+export const LARGE_JOB_RUNS = 200;
 /** The runs that one request names, including those that a submission waits for. */
 export const RUNS_PER_REQUEST_MAX = 500;
 /** The tasks of one namespace's finished runs, which its limit `store` does not count. The oldest runs are deleted. */

@@ -9,6 +9,14 @@ import type { OfferControl } from "../../runtime/offer-control.ts";
 import type { Reconciler } from "../../runtime/reconciler.ts";
 import type { Skewed } from "../../runtime/steady-time.ts";
 import type { JobDefinition, RunSpec } from "../definitions/types.ts";
+import type { WaitingRuns } from "./queue/waiting-runs.ts";
+
+/** The state as the API reads it. A client's view hides and redacts entries. */
+export interface JobsView extends Omit<JobsState, "jobs" | "runs" | "dependents"> {
+  readonly jobs: ReadonlyMap<string, Job>;
+  readonly runs: ReadonlyMap<string, RunState>;
+  readonly dependents: ReadonlyMap<string, Set<string>>;
+}
 
 export interface JobsState {
   frameworkId?: string;
@@ -20,12 +28,13 @@ export interface JobsState {
   readonly dependents: Map<string, Set<string>>;
   /** By run: the submissions that wait for it. */
   readonly successors: Map<string, Set<string>>;
+  /** By job: its unfinished runs that have `replaces`. */
+  readonly replacements: Map<string, Set<string>>;
   /** By owner: the ids of the finished submissions, in the order in which they finished. */
   readonly finishedSubmissions: Map<string | undefined, Set<string>>;
   /** When `expiredRuns` next visits the jobs, in steady time. */
   nextHistoryCheckMs?: number;
-  /** The runs that have tasks waiting for an offer. */
-  readonly waiting: Set<string>;
+  readonly waiting: WaitingRuns;
   /** The roles of the waiting runs. It may have further roles until the next offer or timer. */
   wantedRoles: Set<string>;
   readonly offerControl: OfferControl;

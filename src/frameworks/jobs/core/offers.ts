@@ -8,17 +8,25 @@ import type { Offer, OfferOperation } from "../../../contract/types.ts";
 import type { Address } from "../../../kernel/address.ts";
 import { assert } from "../../../kernel/assert.ts";
 import { groupBy, maxOf, pushAll } from "../../../kernel/lists.ts";
+import { matchRegex } from "../../../placement/constraints/regex.ts";
 import { type Candidate, ranked, spreadOver } from "../../../placement/rank.ts";
 import { fitsInto } from "../../../placement/room.ts";
 import { withSkew } from "../../runtime/steady-time.ts";
-import { type OpenOffer, offerForVolumes, openOffer, refuseSecondsFor } from "../../sdk/placement/offer.ts";
+import {
+  checkOffer,
+  type OpenOffer,
+  offerForVolumes,
+  openOffer,
+  refuseSecondsFor,
+} from "../../sdk/placement/offer.ts";
 import { needsOfTask } from "../definitions/demand.ts";
 import { volumeRequestsOfJob } from "../definitions/volumes.ts";
 import { DECLINE_SECONDS, DECLINE_VOLUME_SECONDS, LAUNCHES_PER_STEP_MAX } from "./limits.ts";
 import type { JobsState, Run, RunState, Task } from "./model.ts";
 import { hasAbandonedWriter } from "./one-writer.ts";
 import type { TaskPlacement, TaskToPlace } from "./ports.ts";
-import { canLaunch, compareByWait, launchableCount, refreshWaiting, refreshWantedRoles } from "./runs.ts";
+import { compareByTurn, inTurn } from "./queue/run-group.ts";
+import { canLaunch, launchableCount, refreshWaiting, refreshWantedRoles } from "./runs.ts";
 import { jobOf, type Step, saveTask, taskIdOf } from "./step.ts";
 
 interface OfferPlan extends Candidate {
@@ -29,11 +37,8 @@ interface OfferPlan extends Candidate {
 }
 
 /** Whether a waiting run has a named volume. */
-export function needsVolumes({ waiting, runs }: JobsState): boolean {
-  return [...waiting].some((id) => {
-    const run = runs.get(id)?.run;
-    return run !== undefined && volumeRequestsOfJob(run.jobId, run.work).length > 0;
-  });
+export function needsVolumes({ waiting }: JobsState): boolean {
+  return waiting.groups().some(({ hasVolumes }) => hasVolumes);
 }
 
 export function handleOffers(step: Step, offers: readonly Offer[], listing?: VolumeListing): void {
@@ -95,15 +100,35 @@ function launchAll(step: Step, available: readonly OfferPlan[], listing: VolumeL
     refreshWaiting(step, runState);
     return launches >= LAUNCHES_PER_STEP_MAX && canLaunch(step.state, runState);
   }
-  const launch = (runState: RunState, plans: readonly OfferPlan[]) =>
-    step.guard(
-      () => `the launches of job ${runState.run.jobId}`,
-      () => launchRun(runState, plans),
+  function launch(run: Run, plans: readonly OfferPlan[]): boolean {
+    const runState = step.state.runs.get(run.id);
+    return runState !== undefined && guardRun(step, run, () => launchRun(runState, plans)) === true;
+  }
+  const named = [...byRun.keys()].flatMap((id) => step.state.waiting.get(id ?? "") ?? []);
+  if (named.sort(compareByTurn).some((run) => launch(run, byRun.get(run.id) ?? []))) return true;
+  for (const run of candidatesFor(step, ordinary)) if (launch(run, ordinary)) return true;
+  return false;
+}
+
+function guardRun<Value>(step: Step, { jobId }: Run, work: () => Value): Value | undefined {
+  return step.guard(() => `the launches of job ${jobId}`, work);
+}
+
+/** Yields the runs that may fit what is left of the offers, in the order of the queue. */
+function candidatesFor(step: Step, plans: readonly OfferPlan[]): Iterable<Run> {
+  if (plans.length === 0) return [];
+  const context = { wallMs: step.wallMs, matches: matchRegex };
+  const fits = ({ jobId, work }: Run): boolean => {
+    const needs = needsOfTask(jobId, work);
+    return plans.some(
+      ({ remaining, budget }) =>
+        !budget.isFull && fitsInto(needs, remaining.room) && checkOffer(needs, remaining, context) === null,
     );
-  const waiting = sortedWaitingRuns(step.state);
-  return (
-    waiting.some((runState) => launch(runState, byRun.get(runState.run.id) ?? [])) ||
-    waiting.some((runState) => runState.run.work.gang !== true && launch(runState, ordinary))
+  };
+  return inTurn(
+    step.state.waiting.groups().filter(({ task }) => task.gang !== true),
+    // Even a run that does not fit must claim its volumes for `followLaunches`.
+    (run, { hasVolumes }) => hasVolumes || guardRun(step, run, () => fits(run)) !== false,
   );
 }
 
@@ -112,13 +137,6 @@ function followLaunches({ run, tasks }: RunState, volumes: VolumePlacement): voi
   const requests = volumeRequestsOfJob(run.jobId, run.work);
   const live = requests.length === 0 ? undefined : [...tasks.values()].find(({ phase }) => phase === "live");
   if (live !== undefined) volumes.claim(requests, { agent_id: { value: live.agentId }, hostname: live.host });
-}
-
-export function sortedWaitingRuns(state: JobsState): readonly RunState[] {
-  const runStates = [...state.waiting].flatMap((id) => state.runs.get(id) ?? []);
-  return runStates.sort(({ run: a }, { run: b }) => {
-    return b.work.priority - a.work.priority || compareByWait(a, b);
-  });
 }
 
 /**

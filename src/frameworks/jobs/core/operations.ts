@@ -8,7 +8,7 @@ import { atMost } from "../../shared/definitions/violations.ts";
 import { definitionOfRun, type Submission } from "../definitions/run-requests.ts";
 import type { JobDefinition, RunParameters, Schedule } from "../definitions/types.ts";
 import { JOB_CHARACTERS_MAX, JOB_SCHEDULES_MAX, RUN_PARAMETERS_CHARACTERS_MAX } from "./limits.ts";
-import type { Job, JobsState, Run } from "./model.ts";
+import type { Job, JobsState, JobsView, Run } from "./model.ts";
 import type { JobRejection } from "./ports.ts";
 import { REVOCABLE_JOBS_SINCE } from "./records.ts";
 import { activeRuns, createRun, deleteRun, recordResult, startDependents, stopRun } from "./runs.ts";
@@ -114,7 +114,7 @@ const COUNTS = [
 ] as const;
 
 /** A stored job that is above a limit can still be changed, as long as it does not grow. */
-export function validateDefinition(state: JobsState, definition: JobDefinition): JobRejection | null {
+export function validateDefinition(state: JobsView, definition: JobDefinition): JobRejection | null {
   const stored = state.jobs.get(definition.id)?.definition;
   for (const [path, what, limit, countOf] of COUNTS) {
     const count = countOf(definition);
@@ -128,7 +128,7 @@ export function validateDefinition(state: JobsState, definition: JobDefinition):
     : { kind: "invalid", ...violation };
 }
 
-function validateDependencies({ jobs }: JobsState, { id, dependencies }: JobDefinition): JobRejection | null {
+function validateDependencies({ jobs }: JobsView, { id, dependencies }: JobDefinition): JobRejection | null {
   const parents = dependencies.map((dependency) => dependency.id);
   const unknown = parents.filter((parent) => parent !== id && !jobs.has(parent));
   if (unknown.length > 0) return { kind: "unknown-dependencies", ids: unknown };

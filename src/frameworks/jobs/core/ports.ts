@@ -14,7 +14,7 @@ import type { Demand } from "../../sdk/pure.ts";
 import type { Namespaces } from "../../shared/definitions/namespaces.ts";
 import type { RunUpdate, Submission } from "../definitions/run-requests.ts";
 import type { JobDefinition, RunParameters, RunSpec, Schedule } from "../definitions/types.ts";
-import type { Job, JobsState, Run } from "./model.ts";
+import type { Job, JobsView, Run } from "./model.ts";
 import type { JobsStoreEntry } from "./store-entries.ts";
 
 export interface JobsPorts extends RuntimePorts<JobsStoreEntry> {
@@ -91,7 +91,7 @@ export interface RunningJobs {
   readonly quarantine?: Quarantine | undefined;
   readonly restore?: Restore | undefined;
   /** Callers must not modify the result. */
-  state(): JobsState;
+  state(): JobsView;
   handle(input: JobsInput): Promise<void>;
   readonly adopter: Adopter;
   /** Whether the next offers need the list of named volumes. */

@@ -3,7 +3,8 @@
 import type { JobsState, RunState, Task } from "./model.ts";
 import { linkJob } from "./operations.ts";
 import type { JobsPorts } from "./ports.ts";
-import { addRun, canLaunch, compareByAge } from "./runs.ts";
+import { compareByAge } from "./queue/run-group.ts";
+import { addRun, canLaunch } from "./runs.ts";
 import { setScheduleAlarm } from "./schedules.ts";
 import { setUnreachableAlarm } from "./status-updates.ts";
 import { NO_PROGRESS, newState, retryAtOf, roleOf, setAlarm, setTask } from "./step.ts";
@@ -35,7 +36,7 @@ export function restoreJobsState(
   }
   restoreHistory(state, runs);
   for (const entry of values("task")) addTask(state, entry, nowMs);
-  for (const [id, runState] of state.runs) if (canLaunch(state, runState)) state.waiting.add(id);
+  for (const runState of state.runs.values()) if (canLaunch(state, runState)) state.waiting.put(runState.run);
   for (const job of state.jobs.values())
     for (const schedule of job.definition.schedules) setScheduleAlarm({ state, ports }, job, schedule);
   setAlarm(state, { at: nowMs, kind: "delete-orphans" });

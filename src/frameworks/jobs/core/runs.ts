@@ -11,7 +11,7 @@ import type { RunParameters } from "../definitions/types.ts";
 import { surplusRuns } from "./history.ts";
 import { launchDeadlineOf, NO_DEADLINE, setLaunchAlarm } from "./launch-deadline.ts";
 import { CLOCK_AHEAD_MS_MAX } from "./limits.ts";
-import type { Job, JobsState, Run, RunCause, RunResult, RunState, Task } from "./model.ts";
+import type { Job, JobsState, JobsView, Run, RunCause, RunResult, RunState, Task } from "./model.ts";
 import { writersAmong } from "./one-writer.ts";
 import { parentParameters, withParameters } from "./parameters.ts";
 import { recordSkip } from "./skips.ts";
@@ -85,18 +85,6 @@ function newRunId({ state, ports, wallMs }: Step): string {
   }
 }
 
-export function compareByAge(a: Run, b: Run): number {
-  return toSteady(a, a.createdAt) - toSteady(b, b.createdAt) || (a.id < b.id ? -1 : 1);
-}
-
-export function compareByWait(a: Run, b: Run): number {
-  return toSteady(a, queuedAt(a)) - toSteady(b, queuedAt(b)) || compareByAge(a, b);
-}
-
-export function queuedAt({ createdAt, deferredMs = 0 }: Run): number {
-  return createdAt + deferredMs;
-}
-
 /** Otherwise a run could be held for a week, and then pass all that have waited for resources. */
 export function queuedNow({ nowMs }: Step, run: Run): Pick<Run, "deferredMs"> {
   return { deferredMs: Math.max(0, nowMs - toSteady(run, run.createdAt)) };
@@ -109,12 +97,14 @@ export function addRun(state: JobsState, run: Run): RunState {
   if (run.id > state.lastRunId) state.lastRunId = run.id;
   const runs = state.runsByJob.get(run.jobId) ?? new Set();
   if (!run.isSubmission) state.runsByJob.set(run.jobId, runs.add(run.id));
+  if (run.replaces !== undefined && run.end === undefined)
+    state.replacements.set(run.jobId, (state.replacements.get(run.jobId) ?? new Set()).add(run.id));
   setLaunchAlarm(state, run);
   return runState;
 }
 
 /** Returns the job's unfinished runs, oldest first. */
-export function activeRuns({ runs, runsByJob }: JobsState, jobId: string): readonly RunState[] {
+export function activeRuns({ runs, runsByJob }: JobsView, jobId: string): readonly RunState[] {
   const all = [...(runsByJob.get(jobId) ?? [])].flatMap((id) => runs.get(id) ?? []);
   return all.filter(({ run }) => run.end === undefined);
 }
@@ -124,18 +114,17 @@ export function refreshWaiting(step: Step, runState: RunState): void {
   const { state } = step;
   const { id } = runState.run;
   if (!canLaunch(state, runState)) state.waiting.delete(id);
-  else if (!state.waiting.has(id)) {
-    state.waiting.add(id);
+  else if (state.waiting.get(id) === undefined) {
+    state.waiting.put(runState.run);
     const role = roleOf(runState.run.work);
     state.wantedRoles.add(role);
     state.offerControl.request(role);
   }
 }
 
-/** Visits every waiting run, so it is not part of each step. */
+/** Visits every group of waiting runs, so it is not part of each step. */
 export function refreshWantedRoles(state: JobsState): void {
-  const waiting = [...state.waiting].flatMap((id) => state.runs.get(id) ?? []);
-  state.wantedRoles = new Set(waiting.map(({ run }) => roleOf(run.work)));
+  state.wantedRoles = new Set(state.waiting.groups().flatMap(({ task }) => task.role ?? []));
 }
 
 export function canLaunch(state: JobsState, runState: RunState): boolean {
@@ -221,19 +210,30 @@ function finishRun(step: Step, runState: RunState, result: RunResult): void {
     for (const id of step.room.onFinished(state, runState)) deleteRun(step, id);
     return;
   }
+  refreshReplacements(step, jobId);
   const job = state.jobs.get(jobId);
   if (job === undefined) {
     deleteRun(step, runState.run.id);
     return;
   }
   recordResult(step, job, result);
-  for (const next of activeRuns(state, jobId)) refreshWaiting(step, next);
   for (const id of surplusRuns(step, jobId, runState.run)) deleteRun(step, id);
   for (const id of step.room.onFinished(state, runState)) deleteRun(step, id);
   if (result.outcome === "succeeded") startDependents(step, jobId, runState.run.id);
   else
     for (const id of state.dependents.get(jobId) ?? [])
       recordSkip(step, id, skipAt(wallMs, "dependency-failed", jobId));
+}
+
+function refreshReplacements(step: Step, jobId: string): void {
+  const { runs, replacements } = step.state;
+  const ids = replacements.get(jobId) ?? new Set();
+  for (const id of ids) {
+    const runState = runs.get(id);
+    if (runState === undefined || runState.run.end !== undefined) ids.delete(id);
+    else refreshWaiting(step, runState);
+  }
+  if (ids.size === 0) replacements.delete(jobId);
 }
 
 /** A failure spreads through alarms, because a chain of submissions can be too long for one step. */

@@ -11,6 +11,7 @@ import type { RunSpec } from "../definitions/types.ts";
 import { RECONCILE_INTERVAL_MS, REVIVE_INTERVAL_MS } from "./limits.ts";
 import type { Alarm, Job, JobProgress, JobsState, Run, RunState, Task } from "./model.ts";
 import type { JobsPorts } from "./ports.ts";
+import { WaitingRuns } from "./queue/waiting-runs.ts";
 import type { JobsStoreEntry } from "./store-entries.ts";
 import type { StoreRoom } from "./store-room.ts";
 
@@ -39,8 +40,9 @@ export function newState(): JobsState {
     runsByJob: new Map(),
     dependents: new Map(),
     successors: new Map(),
+    replacements: new Map(),
     finishedSubmissions: new Map(),
-    waiting: new Set(),
+    waiting: new WaitingRuns(),
     wantedRoles: new Set(),
     offerControl: new OfferControl([DEFAULT_ROLE], { repeatMs: REVIVE_INTERVAL_MS }),
     reconciler: new Reconciler(RECONCILE_INTERVAL_MS),
@@ -77,8 +79,9 @@ export function saveProgress({ state, writes }: Step, job: Job, changed: Partial
   return next;
 }
 
-export function saveRun({ writes }: Step, runState: RunState, run: Run): void {
+export function saveRun({ state, writes }: Step, runState: RunState, run: Run): void {
   runState.run = run;
+  if (state.waiting.get(run.id) !== undefined) state.waiting.put(run);
   writes.push({ kind: "run", id: run.id, value: run });
 }
 

@@ -14,6 +14,7 @@ export function redacted<Value>(value: Value): Value {
 
 /** Definitions are immutable, and each request of a viewer of the whole cluster passes all of them. */
 const hiddenForms = new WeakMap<object, object>();
+const redactedForms = new WeakMap<object, object>();
 
 /** A definition as the client may read it. A user who may change it could also read its secrets. */
 export function visibleDefinition<Value extends object>(
@@ -24,7 +25,10 @@ export function visibleDefinition<Value extends object>(
   if (rights.mayChange(path)) return value;
   const hidden = (hiddenForms.get(value) as Value | undefined) ?? withHiddenPasswords(value);
   hiddenForms.set(value, hidden);
-  return rights.isRedacted(path) ? redacted(hidden) : hidden;
+  if (!rights.isRedacted(path)) return hidden;
+  const forViewer = (redactedForms.get(value) as Value | undefined) ?? redacted(hidden);
+  redactedForms.set(value, forViewer);
+  return forViewer;
 }
 
 /** Whether a definition was copied from a viewer's response. Storing it would overwrite the real values. */

@@ -8,7 +8,7 @@ import { serviceDiagnoser } from "../../../explain/stores/diagnoses.ts";
 import type { Inflate } from "../../../explain/stores/store-records.ts";
 import { deferralOf } from "../../../explain/workloads/job.ts";
 import type { Run, Task } from "../../../frameworks/jobs/core/model.ts";
-import { queuedAt } from "../../../frameworks/jobs/core/runs.ts";
+import { queuedAt } from "../../../frameworks/jobs/core/queue/run-group.ts";
 import type { PendingPods } from "../../../frameworks/kubernetes/core/summary.ts";
 import { priorityOf } from "../../../frameworks/services/core/run-spec.ts";
 import { isBuiltIn, JOBS_FRAMEWORK } from "../../../kernel/built-in/frameworks.ts";

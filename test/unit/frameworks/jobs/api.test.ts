@@ -108,7 +108,7 @@ it("manages a job's schedules and preserves them when the job is updated", async
 });
 
 it("starts, returns and stops runs", async () => {
-  await call("POST", "/v1/jobs", METRONOME);
+  await call("POST", "/v1/jobs", { ...METRONOME, run: { ...METRONOME.run, placement: { constraints: [] } } });
   const path = `/v1/jobs/${METRONOME.id}`;
   const started = await call("POST", `${path}/runs`);
   expect(started.status).toBe(201);

@@ -1,5 +1,6 @@
 // After a subscription, the jobs repeat the kills of ending runs, and no others.
 import { expect, test, vi } from "vitest";
+import { WaitingRuns } from "../../../../src/frameworks/jobs/core/queue/waiting-runs.ts";
 import { liveTasks, onSubscribed } from "../../../../src/frameworks/jobs/core/reconciliation.ts";
 
 function stateWith(frameworkId?: string) {
@@ -14,7 +15,7 @@ function stateWith(frameworkId?: string) {
   return {
     frameworkId,
     runs,
-    waiting: ["active"],
+    waiting: new WaitingRuns(),
     offerControl: { onSubscribed: vi.fn() },
     reconciler: { onSubscribed: vi.fn() },
   };

@@ -1,16 +1,16 @@
 // A submission starts after its predecessors, the runs in its `after`, have succeeded. It fails if one of them does not.
 import { removedRunReason } from "../history.ts";
-import type { JobsState, Run, RunState } from "../model.ts";
+import type { JobsState, JobsView, Run, RunState } from "../model.ts";
 import type { JobRejection } from "../ports.ts";
 import { dropSucceededPredecessors, stopRun } from "../runs.ts";
 import { type Step, setAlarm } from "../step.ts";
 
-export function checkPredecessors(state: JobsState, after: readonly string[]): JobRejection | null {
+export function checkPredecessors(state: JobsView, after: readonly string[]): JobRejection | null {
   const obstacle = findObstacle(state, after);
   return obstacle === undefined ? null : { kind: "conflict", reason: `cannot start after ${obstacle}` };
 }
 
-function findObstacle({ runs }: JobsState, after: readonly string[]): string | undefined {
+function findObstacle({ runs }: JobsView, after: readonly string[]): string | undefined {
   for (const id of after) {
     const run = runs.get(id)?.run;
     if (run === undefined)

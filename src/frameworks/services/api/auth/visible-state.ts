@@ -2,19 +2,37 @@
 
 import { visibleDefinition } from "../../../shared/auth/redaction.ts";
 import type { Rights } from "../../../shared/auth/rights.ts";
+import { cachedCheck, VisibleMap } from "../../../shared/auth/visible-map.ts";
 import { parentsOf, ROOT } from "../../../shared/definitions/paths.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { DesiredState, OfferStatistics, RunSpec, ServicesState } from "../../model.ts";
 
 export function visibleState(state: ServicesState, rights: Rights): ServicesState {
-  const visible = rights.mayViewAll ? state : filterState(state, rights.mayView);
-  const { desired, versions, offers } = visible;
+  const { desired, instances, deployments } = state;
+  const { mayViewAll, isMember } = rights;
+  const mayView = mayViewAll ? () => true : cachedCheck(rights.mayView);
+  const byPath = <Value>(all: ReadonlyMap<PathId, Value>, show = (value: Value) => value) =>
+    new VisibleMap(all, (value, id) => (mayView(id) ? show(value) : undefined));
   const redact = (spec: RunSpec) => visibleDefinition(spec, spec.definition.id, rights);
+  let groups = mayViewAll ? desired.groups : undefined;
   return {
-    ...visible,
-    desired: { ...desired, specs: mapValues(desired.specs, redact) },
-    versions: mapValues(versions, (specs) => mapValues(specs, redact)),
-    offers: rights.isMember ? mapValues(offers, (statistics) => withOwnOffers(statistics, rights)) : offers,
+    ...state,
+    desired: {
+      specs: byPath(desired.specs, redact),
+      get groups() {
+        groups ??= visibleDesiredState(desired, mayView).groups;
+        return groups;
+      },
+    },
+    versions: byPath(state.versions, (specs) => new VisibleMap(specs, redact)),
+    instances: new VisibleMap(instances, (each) => (mayView(each.specId) ? each : undefined)),
+    instancesOf: byPath(state.instancesOf),
+    deployments: new VisibleMap(deployments, (each) =>
+      [...each.after.keys()].every(mayView) ? each : undefined,
+    ),
+    delays: byPath(state.delays),
+    lastFailures: byPath(state.lastFailures),
+    offers: byPath(state.offers, (each) => (isMember ? withOwnOffers(each, rights) : each)),
   };
 }
 
@@ -30,26 +48,6 @@ function withOwnOffers(statistics: OfferStatistics, { mayView }: Rights): OfferS
     mayView(`/${offer.allocation_info?.role}`),
   );
   return { ...statistics, unusedOffers };
-}
-
-function mapValues<Value>(all: ReadonlyMap<string, Value>, map: (value: Value) => Value): Map<string, Value> {
-  return new Map([...all].map(([key, value]) => [key, map(value)]));
-}
-
-function filterState(state: ServicesState, mayView: (id: PathId) => boolean): ServicesState {
-  const { desired, deployments, instances } = state;
-  const instancesOf = filterKeys(state.instancesOf, mayView);
-  return {
-    ...state,
-    desired: visibleDesiredState(desired, mayView),
-    versions: filterKeys(state.versions, mayView),
-    instances: new Map([...instances].filter(([, { specId }]) => instancesOf.has(specId))),
-    instancesOf,
-    deployments: new Map([...deployments].filter(([, { after }]) => [...after.keys()].every(mayView))),
-    delays: filterKeys(state.delays, mayView),
-    lastFailures: filterKeys(state.lastFailures, mayView),
-    offers: filterKeys(state.offers, mayView),
-  };
 }
 
 function filterKeys<Value>(
