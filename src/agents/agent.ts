@@ -430,7 +430,7 @@ class AgentDriver implements Agent {
     // A shutdown in response to a registration means that the master rejected the agent.
     if (frame.kind === "shutdown" && !this.#link.status().registered) this.#isRejected = true;
     if (frame.kind === "registered") this.#onRegistered(frame);
-    if (frame.kind === "network-config" || frame.kind === "network-changes")
+    if (frame.kind === "network-config" || frame.kind === "network-changes" || frame.kind === "network-table")
       this.#options.clusterNetwork?.receive(frame, (status) => this.#link.send(status));
     else if (frame.kind === "backup-job")
       this.#options.backups?.receive(frame, (result) => this.#link.send(result));
@@ -659,12 +659,14 @@ class AgentDriver implements Agent {
     if (this.#gpus?.isOutdated) this.#link.registerAgain();
     this.#gpus?.onRegistering();
     const clusterNetwork = this.#options.clusterNetwork?.register();
+    const networkDigest = this.#options.clusterNetwork?.digest?.();
     const frame = {
       ...buildRegistration(this.#core, this.#options.version),
       ...(this.#options.backups && { takesBackups: true, checksBackups: true }),
       takesAdmission: true,
       takesUnixUsers: true,
       ...(this.#mover && { movesVolumes: true }),
+      ...(networkDigest !== undefined && { networkDigest }),
     };
     this.#link.register(attempt, clusterNetwork === undefined ? frame : { ...frame, clusterNetwork });
   }

@@ -173,6 +173,7 @@ const toAgentFields: Readonly<Record<string, Readonly<Record<string, Check>>>> =
         isStringOrNull(value.subnet)),
   },
   "network-changes": { changes: (value) => Array.isArray(value) && value.every(isObject) },
+  "network-table": { step: isString },
   "images-plan": { kept: isStrings, cached: isStrings, dropped: isStrings, copied: isStrings },
   "image-sources": { digest: isString, sources: (value) => Array.isArray(value) && value.every(isObject) },
   "usage-query": {

@@ -16,6 +16,7 @@ import type {
 } from "../contract/container-options/network-types.ts";
 import type { LaunchImages } from "../contract/images/frames.ts";
 import type { DiskSpace } from "../contract/metrics/disk-space.ts";
+import type { NetworkTableFrame, TableResponse } from "../contract/network-table/frames.ts";
 import type { CommandInfoURI } from "../contract/types.ts";
 import type { ContainerId } from "../kernel/ids.ts";
 import type { CheckOutcome } from "./checks/outcome.ts";
@@ -167,10 +168,12 @@ export interface ClusterNetworkLink {
   readonly table?: NetworkTable;
   /** Returns the status for the first frame of a new connection. */
   register(): AgentNetworkStatus;
+  /** Of the table, for the same frame. */
+  digest?(): string;
   /** @param send reports later changes of the status, and confirms barriers */
   receive(
-    frame: NetworkConfigFrame | NetworkChangesFrame,
-    send: (frame: NetworkStatusFrame | NetworkAppliedFrame) => void,
+    frame: NetworkConfigFrame | NetworkChangesFrame | NetworkTableFrame,
+    send: (frame: NetworkStatusFrame | NetworkAppliedFrame | TableResponse) => void,
   ): void;
   /** Removes the agent's devices and rules from the host. */
   leave(): Promise<void>;

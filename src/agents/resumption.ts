@@ -18,6 +18,7 @@ export function toResumeFrame(frame: RegisterAgent, { agentId, registration }: R
     digest: digest.value(),
     ...(frame.takesVolumeChanges === true && { takesVolumeChanges: true }),
     ...(frame.takesUnixUsers === true && { takesUnixUsers: true }),
+    ...(frame.networkDigest !== undefined && { networkDigest: frame.networkDigest }),
     ...(instance !== undefined && { instance }),
     ...(takesAdmission !== undefined && { takesAdmission }),
     ...(takesBackups !== undefined && { takesBackups }),

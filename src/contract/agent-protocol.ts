@@ -21,6 +21,7 @@ import type {
 } from "./cluster-network.ts";
 import type { ImageOrder, ImageReport, LaunchImages } from "./images/frames.ts";
 import type { InventoryFrame, InventoryRequestFrame } from "./inventory.ts";
+import type { NetworkTableFrame, TableResponse } from "./network-table/frames.ts";
 import type {
   AgentInfo,
   DurationInfo,
@@ -73,6 +74,7 @@ export type FromAgent =
     }
   | NetworkStatusFrame
   | NetworkAppliedFrame
+  | TableResponse
   | ImageReport
   | InventoryFrame
   /** `disk` is the pressure on the work directory's disk. Omitted if there is none, and by older agents. */
@@ -183,6 +185,8 @@ export interface RegisterAgent {
   readonly takesPingIntervals?: boolean;
   /** Present if the agent supports `network-config` and `network-changes` frames, even if it cannot join. */
   readonly clusterNetwork?: AgentNetworkStatus;
+  /** Of the agent's copy of the network's table. Present if the agent supports `network-table` frames. */
+  readonly networkDigest?: string;
   /** Tasks without an acknowledged terminal update, each with the latest state that was sent or is queued. */
   readonly tasks: readonly {
     readonly frameworkId: string;
@@ -200,7 +204,13 @@ export interface RegisterAgent {
 export interface ResumeAgent
   extends Pick<
     RegisterAgent,
-    "instance" | "takesAdmission" | "takesBackups" | "checksBackups" | "takesRunOptions" | "clusterNetwork"
+    | "instance"
+    | "takesAdmission"
+    | "takesBackups"
+    | "checksBackups"
+    | "takesRunOptions"
+    | "clusterNetwork"
+    | "networkDigest"
   > {
   readonly kind: "resume";
   readonly agentId: string;
@@ -308,6 +318,7 @@ export type ToAgent =
   | AgentVolumeChanges
   | NetworkConfigFrame
   | NetworkChangesFrame
+  | NetworkTableFrame
   | ImageOrder
   | InventoryRequestFrame
   | UsageQueryFrame

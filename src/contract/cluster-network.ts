@@ -123,7 +123,10 @@ export interface NetworkConfig {
   readonly encryption?: EncryptionConfig;
 }
 
-/** Changes to the agent's table, in order. Only agents with a subnet and no problem receive them. */
+/**
+ * Changes to the agent's table, in order. Only agents with a subnet and no problem receive them. Unless the agent or the
+ * leader is too old for network-table/frames.ts, this frame carries only barriers.
+ */
 export interface NetworkChangesFrame {
   readonly kind: "network-changes";
   readonly changes: readonly NetworkChange[];
@@ -161,6 +164,8 @@ export type NetworkChange =
   /** Older agents ignore it. */
   | { readonly kind: "fence"; readonly id: string; readonly value: FencedTargets | null };
 
+export type NetworkRow = Exclude<NetworkChange, { readonly kind: "begin" | "complete" }>;
+
 /** Where tasks that were declared gone may still run. Agents reset the connections to them. */
 export interface FencedTargets {
   /** Container addresses. One that a member has is not fenced. */
@@ -170,6 +175,8 @@ export interface FencedTargets {
   /** The agent's addresses, and the inclusive ranges of the host ports on them. */
   readonly hosts: readonly string[];
   readonly ports: readonly { readonly begin: number; readonly end: number }[];
+  /** When it was raised, in cluster time. Older leaders omit it, and send the oldest fence first. */
+  readonly at?: number;
 }
 
 export interface VirtualAddress {

@@ -42,6 +42,10 @@ export const ROLE_LEVELS_MAX = 32;
 export const SHUTDOWN_DELAY_SECONDS_MAX = 600;
 /** The declared backends of one virtual address, over all its ports. A port without backends counts as one. */
 export const DECLARED_BACKENDS_MAX = 1_000;
+/** Tasks that receive the connections to one virtual address. It keeps a row within a frame. */
+export const BACKENDS_PER_ADDRESS_MAX = 10_000;
+/** A key or a hash of the cluster network's table, as an agent reports it. */
+export const TABLE_KEY_CHARACTERS_MAX = 4_096;
 /** The addresses that an agent reserves for one executor. It has 253. */
 export const DELEGATED_ADDRESSES_MAX = 240;
 

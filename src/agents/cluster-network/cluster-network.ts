@@ -14,6 +14,7 @@ import type {
   NetworkStatusFrame,
 } from "../../contract/cluster-network.ts";
 import { BRIDGE } from "../../contract/container-options/network-spec.ts";
+import type { NetworkTableFrame, TableResponse } from "../../contract/network-table/frames.ts";
 import type { NetworkInfo } from "../../contract/types.ts";
 import type { TaskScope } from "../../kernel/namespaced-names.ts";
 import { isAtLeast } from "../../kernel/network/encryption-stages.ts";
@@ -33,6 +34,7 @@ import { Journal, type NetworkFrame } from "./journal.ts";
 import type { Layout } from "./layout.ts";
 import { HANDSHAKE_POLL_MS, REMOVAL_ATTEMPTS_MAX, REMOVAL_RETRY_MS, VXLAN_DEVICE } from "./limits.ts";
 import { loadLocalMembers } from "./local-members.ts";
+import { TableReceiver } from "./receiver.ts";
 import {
   findMissingRequirement,
   findRouteCollision,
@@ -64,6 +66,7 @@ export class ClusterNetwork implements ClusterNetworkLink {
   readonly table = new NetworkTable();
   readonly #options: ClusterNetworkOptions;
   readonly #journal: Journal;
+  readonly #receiver = new TableReceiver(this.table, (frame) => this.#journal.apply(frame));
   readonly #dataPath: DataPath;
   readonly #containerRules: ContainerRules;
   /** The latest update of those rules. It runs outside the lock, so that it delays no other container. */
@@ -111,20 +114,33 @@ export class ClusterNetwork implements ClusterNetworkLink {
   register(): AgentNetworkStatus {
     this.#send = null;
     this.#connection++;
+    this.#receiver.reset();
     this.#reported = JSON.stringify(this.#status());
     return this.#status();
   }
 
-  receive(frame: NetworkFrame, send: (frame: NetworkStatusFrame | NetworkAppliedFrame) => void): void {
-    if (frame.kind === "network-config") this.#send = send;
+  digest(): string {
+    return this.#receiver.digest();
+  }
+
+  receive(
+    frame: NetworkFrame | NetworkTableFrame,
+    send: (frame: NetworkStatusFrame | NetworkAppliedFrame | TableResponse) => void,
+  ): void {
+    if (frame.kind === "network-config") {
+      this.#send = send;
+      this.#journal.apply(frame);
+      void this.sync();
+      return;
+    }
     const connection = this.#connection;
-    const barrier = frame.kind === "network-changes" ? frame.barrier : undefined;
-    if (barrier === undefined) this.#journal.apply(frame);
+    const barriers = this.#receiver.receive(frame, send);
+    if (this.#receiver.isBehind) return;
     void this.sync().then(async () => {
-      if (barrier !== undefined) await this.#containersUpdated;
+      if (barriers.length > 0) await this.#containersUpdated;
       // The leader of a later connection may be too old for the frame.
-      if (barrier !== undefined && connection === this.#connection)
-        send({ kind: "network-applied", barrier });
+      if (connection === this.#connection)
+        for (const barrier of barriers) send({ kind: "network-applied", barrier });
     });
   }
 

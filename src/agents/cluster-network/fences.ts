@@ -22,7 +22,8 @@ export function fencedIn({ fences, members, localMembers, peers }: NetworkTable)
 /** Newest first, because the set is bounded. */
 function portsIn(fences: NetworkTable["fences"]): ReadonlySet<string> {
   const keys = new Set<string>();
-  for (const { hosts, ports } of [...fences.values()].reverse())
+  const oldestFirst = [...fences.values()].sort((a, b) => (a.at ?? 0) - (b.at ?? 0));
+  for (const { hosts, ports } of oldestFirst.reverse())
     for (const { begin, end } of ports)
       for (let port = begin; port <= Math.min(end, 65_535) && keys.size < FENCED_PORTS_MAX; port++)
         for (const host of hosts) keys.add(`${host} . ${port}`);

@@ -12,6 +12,7 @@ import {
   type NetworkChange,
   type NetworkConfig,
   type NetworkMembership,
+  type NetworkRow as Row,
   SCOPE_LABEL,
   type VirtualAddress,
 } from "../../contract/cluster-network.ts";
@@ -39,8 +40,6 @@ export interface ChangedKeys {
   readonly members: Set<string>;
   readonly fences: Set<string>;
 }
-
-type Row = Exclude<NetworkChange, { readonly kind: "begin" | "complete" }>;
 
 const NONE: ReadonlySet<string> = new Set();
 
@@ -86,7 +85,7 @@ export class NetworkTable {
     return this.#local;
   }
 
-  /** By id, oldest first. */
+  /** By id. */
   get fences(): ReadonlyMap<string, FencedTargets> {
     return this.#fences;
   }
@@ -128,6 +127,10 @@ export class NetworkTable {
     const { address = "" } = this.networksOf(peer).find((each) => each.name === name) ?? {};
     const [host = ""] = address.split("/");
     return isStaticAddress(address) && overlaps(subnetOf(own), host) ? host : undefined;
+  }
+
+  discardSnapshot(): void {
+    this.#snapshot = null;
   }
 
   apply(change: NetworkChange): void {

@@ -264,6 +264,7 @@ function handleFrame(core: Core, frame: MasterFrame): void {
       core.clusterRanges = frame.config === null ? [] : [frame.config.range, frame.config.virtualRange];
       return;
     case "network-changes":
+    case "network-table":
     case "admission-query":
     case "backup-job":
     case "images-plan":

@@ -11,6 +11,7 @@ import { taskInfoOf } from "../../contract/codec/encoded.ts";
 import { decodeReports, isReportsFrame, type ReceivedReport } from "../../contract/codec/status-reports.ts";
 import { isImageReport } from "../../contract/images/frames.ts";
 import { messageTypes } from "../../contract/message-types.ts";
+import { isHashesFrame } from "../../contract/network-table/frames.ts";
 import type { ExecutorInfo, FrameworkInfo, KillPolicy } from "../../contract/types.ts";
 import { enumNumbers } from "../../contract/types.ts";
 import { isUsageReport } from "../../contract/usage/frames.ts";
@@ -170,6 +171,10 @@ function isFromAgent(
       return isNetworkStatus(value.status);
     case "network-applied":
       return Number.isSafeInteger(value.barrier);
+    case "network-hashes":
+      return isHashesFrame(value);
+    case "network-snapshot-wanted":
+      return true;
     case "admission-result":
       return isAdmissionResult(value);
     case "backup-result":

@@ -20,6 +20,7 @@ import {
   type NetworkConfig,
 } from "../../contract/cluster-network.ts";
 import type { InventoryItem } from "../../contract/inventory.ts";
+import { isTableText } from "../../contract/network-table/frames.ts";
 import { type AgentId, asId, type MemberId } from "../../kernel/ids.ts";
 import type { Connection, ConnectionHandler, Timer } from "../../kernel/ports.ts";
 import { randomUuid } from "../../kernel/random.ts";
@@ -237,12 +238,22 @@ export class AgentSessions {
     this.links.setSubscribed(network, isJoined && session.phase === "registered");
   }
 
-  private linkOf(session: Session, status: AgentNetworkStatus, takesChanges: boolean): AgentLink {
+  private linkOf(
+    session: Session,
+    status: AgentNetworkStatus,
+    {
+      takesNetworkChanges,
+      networkDigest: digest,
+    }: Pick<RegisterAgent, "takesNetworkChanges" | "networkDigest">,
+  ): AgentLink {
+    const table = isTableText(digest) && { table: { digest, isInTransfer: false } };
     const send = (frame: Uint8Array) => this.writeFrame(session, frame);
-    const link = { status, send, bufferedBytes: () => session.connection.bufferedBytes() };
+    const link = { status, send, bufferedBytes: () => session.connection.bufferedBytes(), ...table };
     const sendBarrier = (barrier: number) =>
       this.sendTo(session, { kind: "network-changes", changes: [], barrier });
-    return takesChanges ? { ...link, barriers: new Barriers(sendBarrier, this.context.clock) } : link;
+    return takesNetworkChanges === true
+      ? { ...link, barriers: new Barriers(sendBarrier, this.context.clock) }
+      : link;
   }
 
   private frameOf(message: Exclude<AgentMessage, { readonly kind: "network-config" }>): ToAgent {
@@ -311,6 +322,8 @@ export class AgentSessions {
     else if (message.kind === "pong") this.onPong(session, message);
     else if (message.kind === "inventory") this.onInventory(session, message.item, frame.length);
     else if (message.kind === "network-applied") session.network?.barriers?.confirm(message.barrier);
+    else if (message.kind === "network-hashes" || message.kind === "network-snapshot-wanted")
+      this.links.receive(session.network, message);
     else if (session.phase === "registered" && session.agentId !== null) {
       this.report(session, session.agentId, message);
     } else this.closeWithReason(session, `received a ${message.kind} frame before the agent registered`);
@@ -366,9 +379,7 @@ export class AgentSessions {
     session.takesAdmission = frame.takesAdmission === true;
     session.takesPingIntervals = frame.takesPingIntervals === true;
     session.network =
-      frame.clusterNetwork === undefined
-        ? null
-        : this.linkOf(session, frame.clusterNetwork, frame.takesNetworkChanges === true);
+      frame.clusterNetwork === undefined ? null : this.linkOf(session, frame.clusterNetwork, frame);
     session.launches = new LaunchBatcher(Math.min(frame.tasksPerRunMax ?? 0, TASKS_PER_RUN_MAX), (runs) =>
       this.write(session, runs),
     );

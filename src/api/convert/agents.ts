@@ -83,6 +83,8 @@ export function reportCommand(frame: AgentReport, agentId: AgentId, now: Millis)
     case "register":
     case "resume":
     case "network-applied":
+    case "network-hashes":
+    case "network-snapshot-wanted":
     case "pong":
       return null;
   }

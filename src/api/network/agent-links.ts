@@ -2,6 +2,7 @@
 // joined are known only here, not in the log.
 
 import type { AgentNetworkStatus } from "../../contract/cluster-network.ts";
+import type { NetworkHashesFrame, TableResponse } from "../../contract/network-table/frames.ts";
 import { ipVersionOf } from "../../kernel/address.ts";
 import type { AgentId } from "../../kernel/ids.ts";
 import { isMessageObject } from "../../kernel/is-object.ts";
@@ -17,18 +18,28 @@ import type { Barriers } from "./barriers.ts";
 
 const PUBLIC_KEY = /^[A-Za-z0-9+/]{42}[AEIMQUYcgkosw048]=$/;
 
+/** The agent's table, once it has read the frames that it was sent. */
+export interface HeldTable {
+  /** Null if the agent has asked for a snapshot. */
+  readonly digest: string | null;
+  readonly isInTransfer: boolean;
+}
+
 export interface AgentLink extends Pick<Connection, "send" | "bufferedBytes"> {
   status: AgentNetworkStatus;
   /** Absent for an agent that is too old. */
   readonly barriers?: Barriers;
+  /** Absent for an agent that is too old for `network-table` frames. */
+  table?: HeldTable;
 }
 
 export class AgentLinks {
   readonly all = new Map<AgentId, AgentLink>();
   /** The links that receive the table. An agent that reconnects has a new link. */
   readonly subscribers = new Set<AgentLink>();
-  /** Called when a link has become a subscriber. */
+  /** Called when a link has become a subscriber, or a subscriber has asked for a snapshot. */
   onSubscribe: (link: AgentLink) => void = () => undefined;
+  onHashes: (link: AgentLink, frame: NetworkHashesFrame) => void = () => undefined;
   /** Resolves when the events so far have been sent to the subscribers. */
   whenPublished: () => Promise<void> = () => Promise.resolve();
 
@@ -36,6 +47,15 @@ export class AgentLinks {
   async whenApplied(): Promise<void> {
     await this.whenPublished();
     await Promise.all([...this.subscribers].map(({ barriers }) => barriers?.pass()));
+  }
+
+  receive(link: AgentLink | null, frame: TableResponse): void {
+    if (link?.table === undefined) return;
+    if (frame.kind === "network-hashes") this.onHashes(link, frame);
+    else {
+      link.table = { digest: null, isInTransfer: true };
+      if (this.subscribers.has(link)) this.onSubscribe(link);
+    }
   }
 
   remove(agentId: AgentId): void {

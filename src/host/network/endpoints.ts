@@ -10,7 +10,7 @@ import { overlaps } from "../../kernel/cidr.ts";
 import type { EncodedMessage } from "../../kernel/encoded-message.ts";
 import type { AgentId, FrameworkId, TaskId } from "../../kernel/ids.ts";
 import { findTask } from "../../state/lookups.ts";
-import type { ClusterState } from "../../state/model.ts";
+import type { ClusterState, Framework } from "../../state/model.ts";
 import type { TaskNetwork } from "../../state/network/model.ts";
 import { namespaceOfTask } from "../../state/network/task-namespace.ts";
 import { isTerminal } from "../../state/statuses.ts";
@@ -21,6 +21,8 @@ export interface Endpoint {
   readonly frameworkId: FrameworkId;
   readonly taskId: TaskId;
   readonly agentId: AgentId;
+  /** As it was when the task was read. */
+  readonly framework: Framework["spec"];
   /** Identifies the container. The tasks of a pod share one. */
   readonly container: string;
   readonly network: TaskNetwork;
@@ -72,6 +74,7 @@ export function readEndpoint(
     frameworkId,
     taskId,
     agentId,
+    framework: spec,
     container,
     network,
     address,
@@ -80,6 +83,16 @@ export function readEndpoint(
     adoptedBy,
     changedContainer,
   };
+}
+
+/** Whether a change of its framework or of the namespaces has affected the endpoint. It decodes no status. */
+export function isOutdated(state: ClusterState, endpoint: Endpoint): boolean {
+  const { frameworkId, taskId, framework, network, adoptedBy } = endpoint;
+  const task = findTask(state, frameworkId, taskId);
+  const spec = state.frameworks.get(frameworkId)?.spec;
+  if (task?.network === undefined || spec === undefined || isTerminal(task.state)) return true;
+  if (spec.name !== framework.name || spec.principal !== framework.principal) return true;
+  return network.namespace === undefined && adoptedBy !== namespaceOfTask(state, spec, task);
 }
 
 /**

@@ -1,9 +1,10 @@
 // Feeds the cluster network's table from the leader to the agents. Like the DNS feed, it only records which objects an
 // event touched, and reads them later in short slices. It runs only on the leader of a cluster that an agent has joined.
 
-import { setImmediate } from "node:timers/promises";
 import type { AgentLink, AgentLinks } from "../../api/index.ts";
 import { isStageConfirmed } from "../../api/network/encryption-progress.ts";
+import type { Entry, NetworkHashesFrame } from "../../contract/network-table/frames.ts";
+import { entriesOf } from "../../contract/network-table/rows.ts";
 import type { ZoneChange } from "../../dns/changes.ts";
 import { errorStack } from "../../kernel/errors.ts";
 import type { Logger } from "../../kernel/ports.ts";
@@ -15,13 +16,14 @@ import type { ClusterState } from "../../state/model.ts";
 import { encryptionOf } from "../../state/network/encryption.ts";
 import { hasJoined, type NetworkRanges } from "../../state/network/model.ts";
 import { rangesProblem } from "../../state/network/subnets.ts";
-import { namespacesKey } from "../../state/network/task-namespace.ts";
 import { DirtySet } from "../dns/feed.ts";
 import { HealthFeed } from "../dns/health-feed.ts";
 import { FenceRows } from "./fences.ts";
-import { NETWORK_BATCH_MS, NETWORK_POLL_MS, NETWORK_STEPS_PER_TURN_MAX } from "./limits.ts";
+import { BATCH_PAUSE_MS_MAX, BATCH_PAUSE_MS_PER_AGENT, NETWORK_BATCH_MS, NETWORK_POLL_MS } from "./limits.ts";
+import { OlderAgents } from "./older-agents.ts";
 import { Publisher } from "./publisher.ts";
-import { NetworkRows, type Row } from "./rows.ts";
+import { NetworkRows } from "./rows.ts";
+import { runInSlices } from "./slices.ts";
 
 export interface NetworkFeedOptions {
   readonly master: Pick<Master, "state" | "status" | "watch" | "confirmRead" | "submit">;
@@ -50,6 +52,7 @@ export function startNetworkFeed(options: NetworkFeedOptions): () => void {
     poll();
     feed?.subscribe(link);
   };
+  links.onHashes = (link, frame) => feed?.receive(link, frame);
   links.whenPublished = async () => {
     poll();
     await feed?.whenPublished();
@@ -61,6 +64,7 @@ export function startNetworkFeed(options: NetworkFeedOptions): () => void {
   return () => {
     clearInterval(timer);
     links.onSubscribe = () => undefined;
+    links.onHashes = () => undefined;
     links.whenPublished = () => Promise.resolve();
     feed?.stop();
   };
@@ -94,15 +98,19 @@ class TermFeed {
   readonly #options: NetworkFeedOptions;
   readonly #state: ClusterState;
   readonly #term: number;
-  /** A new or deleted namespace can change any row, so it starts a new feed. */
-  readonly #namespaces: string;
   readonly #rows: NetworkRows;
   readonly #fences: FenceRows;
   readonly #publisher: Publisher;
+  readonly #olderAgents: OlderAgents;
   readonly #health = new HealthFeed();
   readonly #unwatch: () => void;
   #batchTimer: NodeJS.Timeout | undefined;
   #dirty = new DirtySet();
+  #dirtyNamespaces = new Set<string>();
+  /** New ranges replace every entry, so they start a new feed. */
+  #hasNewRanges = false;
+  /** When the pause after the latest batch ends. */
+  #pausedUntil = 0;
   /** Callers of `whenPublished` that wait for the next run. */
   #waiting: (() => void)[] = [];
   #hasFreedAgents = false;
@@ -112,11 +120,12 @@ class TermFeed {
     const { master, links, ranges, logger } = options;
     this.#options = options;
     this.#state = master.state();
-    this.#namespaces = namespacesKey(this.#state);
     this.#term = master.status().term;
     this.#rows = new NetworkRows(this.#state);
     this.#fences = new FenceRows(this.#state.network);
-    this.#publisher = new Publisher(links.subscribers);
+    this.#publisher = new Publisher(links.subscribers, (error) => this.#fail(error));
+    this.#olderAgents = new OlderAgents(links.subscribers);
+    for (const link of links.subscribers) this.subscribe(link);
     this.#unwatch = master.watch((event) => this.#record(event));
     const problem = rangesProblem(this.#state.network, ranges);
     if (problem !== null) logger.error("cluster network settings refused", { problem });
@@ -127,7 +136,7 @@ class TermFeed {
     const { master } = this.#options;
     if (this.#phase === "stopped" || master.state() !== this.#state) return false;
     const { ready, term } = master.status();
-    return ready && term === this.#term && namespacesKey(this.#state) === this.#namespaces;
+    return ready && term === this.#term && !this.#hasNewRanges;
   }
 
   /** Whether an agent has given up its subnet or address, or encryption has ended, since the last call. */
@@ -139,7 +148,13 @@ class TermFeed {
 
   /** While the table is loading, agents keep the one that the previous leader sent. */
   subscribe(link: AgentLink): void {
-    if (this.#phase !== "loading") this.#publisher.sendSnapshot(link);
+    if (link.table === undefined) this.#olderAgents.subscribe(link);
+    else if (this.#phase !== "loading") this.#publisher.subscribe(link);
+    if (this.#olderAgents.isWaiting()) this.#schedule();
+  }
+
+  receive(link: AgentLink, frame: NetworkHashesFrame): void {
+    this.#publisher.receive(link, frame);
   }
 
   /** Resolves when the events so far have been sent to the agents, or the feed has stopped. */
@@ -154,16 +169,25 @@ class TermFeed {
     this.#unwatch();
     clearTimeout(this.#batchTimer);
     this.#publisher.stop();
+    this.#olderAgents.stop();
   }
 
   #record(event: Event): void {
     if (event.kind === "AgentRemoved" || event.kind === "AgentDisconnected") this.#hasFreedAgents = true;
     if (event.kind === "NetworkEncryptionChanged" && event.encryption.stage === "off")
       this.#hasFreedAgents = true;
-    if (event.kind === "FenceRaised" || event.kind === "FencesLifted") this.#schedule();
+    if (event.kind === "NetworkRangesSet") this.#hasNewRanges = true;
+    else if (event.kind === "NamespaceCreated") this.#recordNamespace(event.namespace.name);
+    else if (event.kind === "NamespaceDeleted") this.#recordNamespace(event.name);
+    else if (event.kind === "FenceRaised" || event.kind === "FencesLifted") this.#schedule();
     else if ("store" in event) {
       if (this.#health.apply(event, this.#state)) this.#schedule();
     } else if (!this.#isOtherTask(event) && this.#dirty.add(event)) this.#schedule();
+  }
+
+  #recordNamespace(name: string): void {
+    this.#dirtyNamespaces.add(name);
+    this.#schedule();
   }
 
   /** Whether the event concerns a task that does not use the network. */
@@ -175,34 +199,47 @@ class TermFeed {
   #schedule(): void {
     if (this.#phase !== "idle") return;
     this.#phase = "busy";
-    this.#batchTimer = setTimeout(() => this.#start(this.#dirtyObjects()), NETWORK_BATCH_MS).unref();
+    const delayMs = Math.max(NETWORK_BATCH_MS, this.#pausedUntil - performance.now());
+    this.#batchTimer = setTimeout(() => this.#start(this.#dirtyObjects()), delayMs).unref();
   }
 
   /** A failure must not stop the master: agents keep their tables, and the next poll starts a new feed. */
+  #fail(error: unknown): void {
+    this.#options.logger.error("network feed failed", { error: errorStack(error) });
+    this.stop();
+  }
+
   #start(steps: Iterable<unknown>): void {
     const waiting = this.#waiting;
     this.#waiting = [];
     this.#run(steps)
-      .catch((error: unknown) => {
-        this.#options.logger.error("network feed failed", { error: errorStack(error) });
-        this.stop();
-      })
+      .catch((error: unknown) => this.#fail(error))
       .finally(() => {
         for (const resolve of waiting) resolve();
       });
   }
 
   async #run(steps: Iterable<unknown>): Promise<void> {
-    const rows: Row[] = [];
-    let count = 0;
-    for (const _ of this.#stepsAndRows(steps, rows)) {
-      if (++count % NETWORK_STEPS_PER_TURN_MAX === 0) await setImmediate();
-      if (this.#isStopped()) return;
-    }
+    const { master, links } = this.#options;
+    const entries: Entry[] = [];
+    await runInSlices(this.#collect(steps, entries), () => this.#isStopped());
+    if (this.#isStopped()) return;
     // The leader's state includes uncommitted events. If they do not commit, the next poll starts a new feed.
-    if (rows.length > 0 && !(await this.#options.master.confirmRead())) this.stop();
-    if (!this.#isStopped()) await this.#publisher.publish(rows);
+    if (entries.length > 0 && !(await master.confirmRead())) this.stop();
+    if (this.#isStopped()) return;
+    const changes = await this.#publisher.publish(entries);
+    await this.#olderAgents.publish(changes, this.#publisher.entries);
+    const pauseMs = Math.min(links.subscribers.size * BATCH_PAUSE_MS_PER_AGENT, BATCH_PAUSE_MS_MAX);
+    if (changes.length > 0) this.#pausedUntil = performance.now() + pauseMs;
+    if (this.#phase === "loading") await runInSlices(this.#subscribeAll(), () => this.#isStopped());
     if (!this.#isStopped()) this.#finishRun();
+  }
+
+  *#subscribeAll(): Generator<void> {
+    const { subscribers } = this.#options.links;
+    this.#phase = "busy";
+    for (const link of [...subscribers])
+      if (link.table !== undefined && subscribers.has(link)) yield this.#publisher.subscribe(link);
   }
 
   #isStopped(): boolean {
@@ -210,19 +247,24 @@ class TermFeed {
   }
 
   #finishRun(): void {
-    const wasLoading = this.#phase === "loading";
     this.#phase = "idle";
-    if (wasLoading) for (const link of this.#options.links.subscribers) this.subscribe(link);
-    const hasChanges = !this.#dirty.isEmpty() || this.#health.hasChanges() || this.#fences.hasChanges();
-    if (hasChanges || this.#waiting.length > 0) this.#schedule();
+    const hasChanges =
+      this.#dirtyNamespaces.size > 0 ||
+      !this.#dirty.isEmpty() ||
+      this.#health.hasChanges() ||
+      this.#fences.hasChanges();
+    if (hasChanges || this.#waiting.length > 0 || this.#olderAgents.isWaiting()) this.#schedule();
   }
 
   /** Health comes last, so that it is at least as recent as the tasks that were read. */
-  *#stepsAndRows(steps: Iterable<unknown>, rows: Row[]): Generator<unknown> {
+  *#collect(steps: Iterable<unknown>, entries: Entry[]): Generator<unknown> {
     yield* steps;
     yield* this.#applyHealth(this.#health.takeChanges());
-    for (const row of this.#rows.takeChanges()) yield rows.push(row);
-    for (const row of this.#fences.takeChanges()) yield rows.push(row);
+    for (const group of this.#rows.takeChanges()) {
+      for (const entry of group) entries.push(entry);
+      yield;
+    }
+    for (const entry of this.#fences.takeChanges().flatMap(entriesOf)) yield entries.push(entry);
   }
 
   *#applyHealth(changes: Iterable<ZoneChange | null>): Generator<void> {
@@ -244,7 +286,10 @@ class TermFeed {
 
   *#dirtyObjects(): Generator<void> {
     const { agents, frameworks, tasks, virtualAddresses } = this.#dirty;
+    const namespaces = this.#dirtyNamespaces;
     this.#dirty = new DirtySet();
+    this.#dirtyNamespaces = new Set();
+    yield* this.#rows.refreshNamespaces(namespaces);
     for (const id of agents) yield* this.#rows.refreshAgent(id);
     for (const id of frameworks) yield* this.#rows.refreshFramework(id);
     for (const name of virtualAddresses) yield this.#rows.refreshVirtualAddress(name);

@@ -33,11 +33,12 @@ export class FenceRows {
   }
 }
 
-function targetsOf({ subnet, task, hosts, ports }: Fence): FencedTargets {
+function targetsOf({ subnet, task, hosts, ports, at }: Fence): FencedTargets {
   return {
     subnet: task === undefined ? subnet : null,
     addresses: task === undefined ? [] : containerAddresses(subnet, agentStatuses(task.statuses)),
     hosts: hosts.filter((host) => ipVersionOf(host) === 4 && !isSpecialUse(host)),
     ports,
+    at,
   };
 }

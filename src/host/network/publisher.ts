@@ -1,142 +1,190 @@
-// Holds the committed rows of the agents' table and sends them: a snapshot to each new subscriber, then only changes.
+// Brings each subscriber from the table that it has to the leader's, and keeps it there. An agent that needs more than
+// one frame, or reads slowly, gets a transfer at its own pace.
 import { setImmediate, setTimeout } from "node:timers/promises";
-import { isDeepStrictEqual } from "node:util";
-import { Packr } from "msgpackr";
-import type { AgentLink } from "../../api/index.ts";
-import {
-  NETWORK_CHANGES_PER_FRAME_MAX,
-  type NetworkChange,
-  type NetworkChangesFrame,
-} from "../../contract/cluster-network.ts";
-import { BACKENDS_PER_CHANGE, NETWORK_BATCH_MS, SNAPSHOT_UNSENT_BYTES_MAX } from "./limits.ts";
-import type { Row } from "./rows.ts";
+import type { AgentLink, HeldTable } from "../../api/network/agent-links.ts";
+import type { Entry, NetworkHashesFrame } from "../../contract/network-table/frames.ts";
+import { EMPTY_DIGEST } from "../../contract/network-table/hash-tree.ts";
+import { Comparison } from "./comparison.ts";
+import { NETWORK_BATCH_MS, TRANSFER_LAG_MAX, TRANSFER_UNSENT_BYTES_MAX } from "./limits.ts";
+import { runInSlices } from "./slices.ts";
+import { Patch, packStep, type Version, Versions } from "./versions.ts";
 
-const packr = new Packr({ useRecords: false });
+const BEGIN_CHANGES = packStep({ step: "begin", isSnapshot: false });
+const BEGIN_SNAPSHOT = packStep({ step: "begin", isSnapshot: true });
 
+interface Transfer {
+  /** The version to which the frames lead. */
+  version: Version;
+  frames: Iterator<Uint8Array>;
+}
+
+/** A subscriber is current, or has a transfer, or waits for a comparison. */
 export class Publisher {
   readonly #subscribers: ReadonlySet<AgentLink>;
-  readonly #rows = new Map<string, Row>();
-  /** The subscribers whose snapshot has begun. They also receive changes, which the snapshot's later rows include. */
-  readonly #receivers = new Set<AgentLink>();
-  /** The snapshots in progress, which take turns. */
-  readonly #snapshots = new Map<AgentLink, Iterator<Uint8Array>>();
-  /** The last frame packed at each position of a snapshot. After a failover, all agents need nearly the same frames. */
-  readonly #packed: { readonly rows: readonly Row[]; readonly frame: Uint8Array }[] = [];
+  readonly #onError: (error: unknown) => void;
+  readonly #versions = new Versions();
+  readonly #current = new Set<AgentLink>();
+  readonly #transfers = new Map<AgentLink, Transfer>();
+  /** By the digest of the agents' table. */
+  readonly #comparisons = new Map<string, Comparison>();
+  /** No transfer may end meanwhile, because it could include a part of the next version. */
+  #isUpdating = false;
   #isSending = false;
+  #isStopped = false;
 
-  constructor(subscribers: ReadonlySet<AgentLink>) {
+  constructor(subscribers: ReadonlySet<AgentLink>, onError: (error: unknown) => void) {
     this.#subscribers = subscribers;
+    this.#onError = onError;
   }
 
-  /** Sends the rows that differ from the published ones. They must be committed. */
-  async publish(rows: readonly Row[]): Promise<void> {
-    for (const chunk of chunksOf(rows)) {
-      const changes = chunk.filter((row) => this.#store(row));
-      if (changes.length > 0) this.#broadcast(pack(changes));
-      await setImmediate();
+  get entries(): ReadonlyMap<string, unknown> {
+    return this.#versions.tree.entries;
+  }
+
+  /**
+   * Resolves when each subscriber was sent the changes or the start of a transfer. Calls must not overlap.
+   * @param entries must be committed
+   * @returns those that have changed the table
+   */
+  async publish(entries: readonly Entry[]): Promise<readonly Entry[]> {
+    const changed: Entry[] = [];
+    await runInSlices(this.#publishSteps(entries, changed), () => this.#isStopped);
+    return changed;
+  }
+
+  /** Call only after the whole table has been published. */
+  subscribe(link: AgentLink): void {
+    this.#current.delete(link);
+    this.#transfers.delete(link);
+    for (const { links } of this.#comparisons.values()) links.delete(link);
+    const { digest = null, isInTransfer } = link.table ?? {};
+    if (digest === this.#versions.latest.digest && !isInTransfer) this.#current.add(link);
+    else if (digest === null || digest === EMPTY_DIGEST) this.#sendSnapshot(link);
+    else {
+      begin(link, BEGIN_CHANGES);
+      const patch = this.#versions.patchFor(digest);
+      if (patch === undefined) this.#compare(link, digest);
+      else this.#transfer(link, patch);
     }
   }
 
-  /** Call only after the whole table has been published, because the snapshot replaces the agent's table. */
-  sendSnapshot(link: AgentLink): void {
-    this.#snapshots.set(link, this.#snapshotFrames(link));
-    if (!this.#isSending) void this.#sendSnapshots();
+  receive(link: AgentLink, frame: NetworkHashesFrame): void {
+    const comparison = this.#comparisons.get(frame.digest);
+    if (this.#isStopped || comparison?.links.has(link) !== true) return;
+    const outcome = comparison.receive(link, frame);
+    if (outcome === "pending") return;
+    this.#comparisons.delete(frame.digest);
+    const { links, version, keys } = comparison;
+    const patch = outcome === "done" ? this.#versions.addPatch(frame.digest, version, keys) : null;
+    for (const each of links) {
+      if (patch === null) this.#sendSnapshot(each);
+      else this.#transfer(each, patch);
+    }
   }
 
   stop(): void {
-    this.#snapshots.clear();
-    this.#receivers.clear();
+    this.#isStopped = true;
   }
 
-  /** @returns whether the table changed */
-  #store(row: Row): boolean {
-    const key = keyOf(row);
-    if ((row.kind === "peer" ? row.address : row.value) === null) return this.#rows.delete(key);
-    if (isDeepStrictEqual(this.#rows.get(key), row)) return false;
-    this.#rows.set(key, row);
-    return true;
+  *#publishSteps(entries: readonly Entry[], changed: Entry[]): Generator<unknown> {
+    const previous = this.#versions.latest;
+    this.#isUpdating = true;
+    yield* this.#versions.update(entries, changed);
+    this.#isUpdating = false;
+    if (changed.length === 0) return;
+    for (const link of this.#current) yield this.#sendLatest(link, previous);
   }
 
-  #broadcast(frame: Uint8Array): void {
-    for (const link of this.#receivers) {
-      if (this.#subscribers.has(link)) link.send(frame);
-      else this.#receivers.delete(link);
+  #sendLatest(link: AgentLink, previous: Version): void {
+    const { digest, frames } = this.#versions.latest;
+    const onlyFrame = frames.length === 1 ? frames[0] : undefined;
+    if (link.table?.digest === digest) return;
+    if (!this.#subscribers.has(link)) this.#current.delete(link);
+    else if (onlyFrame !== undefined && link.bufferedBytes() <= TRANSFER_UNSENT_BYTES_MAX)
+      send(link, onlyFrame, { digest, isInTransfer: false });
+    else {
+      this.#current.delete(link);
+      begin(link, BEGIN_CHANGES);
+      // At once, so that the frames share one write.
+      this.#advance(link, this.#transfer(link, new Patch(previous, [])));
     }
   }
 
-  /** Reads the live table lazily, so no frame holds a row that is older than a change already sent. */
-  *#snapshotFrames(link: AgentLink): Generator<Uint8Array> {
-    this.#receivers.add(link);
-    yield pack([{ kind: "begin" }]);
-    let position = 0;
-    for (const chunk of chunksOf(this.#rows.values())) yield this.#packChunk(position++, chunk);
-    yield pack([{ kind: "complete" }]);
+  #sendSnapshot(link: AgentLink): void {
+    begin(link, BEGIN_SNAPSHOT);
+    this.#transfer(link, this.#versions.snapshot());
   }
 
-  #packChunk(position: number, rows: readonly Row[]): Uint8Array {
-    const last = this.#packed[position];
-    if (last?.rows.length === rows.length && last.rows.every((row, i) => row === rows[i])) return last.frame;
-    const frame = pack(rows);
-    this.#packed[position] = { rows, frame };
-    return frame;
+  #compare(link: AgentLink, digest: string): void {
+    const { tree, latest } = this.#versions;
+    const comparison = this.#comparisons.get(digest) ?? new Comparison(digest, tree, latest);
+    this.#comparisons.set(digest, comparison);
+    comparison.links.add(link);
+    this.#wake();
   }
 
-  /** Sends one frame per turn of the event loop, and skips agents that read slowly. */
-  async #sendSnapshots(): Promise<void> {
+  #transfer(link: AgentLink, patch: Patch): Transfer {
+    const transfer = { version: patch.version, frames: patch.frames() };
+    this.#transfers.set(link, transfer);
+    this.#wake();
+    return transfer;
+  }
+
+  #wake(): void {
+    if (!this.#isSending) this.#sendAll().catch(this.#onError);
+  }
+
+  async #sendAll(): Promise<void> {
     this.#isSending = true;
-    while (this.#snapshots.size > 0) {
-      let hasSent = false;
-      for (const link of this.#snapshots.keys()) {
-        if (!this.#advance(link)) continue;
-        hasSent = true;
-        await setImmediate();
-      }
-      if (!hasSent && this.#snapshots.size > 0) await setTimeout(NETWORK_BATCH_MS, null, { ref: false });
+    await setImmediate();
+    while (!this.#isStopped && this.#transfers.size + this.#comparisons.size > 0) {
+      await runInSlices(this.#round(), () => this.#isStopped);
+      await setTimeout(NETWORK_BATCH_MS, null, { ref: false });
     }
     this.#isSending = false;
-    this.#packed.length = 0;
   }
 
-  /** @returns whether a frame was sent */
-  #advance(link: AgentLink): boolean {
-    const isSubscribed = this.#subscribers.has(link);
-    if (isSubscribed && link.bufferedBytes() > SNAPSHOT_UNSENT_BYTES_MAX) return false;
-    const next = isSubscribed ? this.#snapshots.get(link)?.next() : undefined;
-    if (next === undefined || next.done === true) {
-      this.#snapshots.delete(link);
-      return false;
+  *#round(): Generator<void> {
+    for (const [digest, comparison] of this.#comparisons) {
+      const { links, version } = comparison;
+      for (const link of links) if (!this.#subscribers.has(link)) links.delete(link);
+      if (links.size > 0 && this.#versions.lagOf(version) <= 1) yield comparison.poll();
+      else {
+        this.#comparisons.delete(digest);
+        for (const link of links) this.#sendSnapshot(link);
+      }
     }
-    link.send(next.value);
-    return true;
+    for (const [link, transfer] of this.#transfers) {
+      if (!this.#subscribers.has(link)) this.#transfers.delete(link);
+      else if (this.#versions.lagOf(transfer.version) > TRANSFER_LAG_MAX) this.#sendSnapshot(link);
+      else yield this.#advance(link, transfer);
+    }
+  }
+
+  #advance(link: AgentLink, transfer: Transfer): void {
+    let room = TRANSFER_UNSENT_BYTES_MAX - link.bufferedBytes();
+    while (room > 0 && !this.#isUpdating) {
+      const frame: Uint8Array | undefined = transfer.frames.next().value;
+      const { digest, next } = transfer.version;
+      if (frame !== undefined) {
+        link.send(frame);
+        room -= frame.length;
+      } else if (next !== null) Object.assign(transfer, { version: next, frames: next.frames.values() });
+      else {
+        this.#transfers.delete(link);
+        this.#current.add(link);
+        send(link, packStep({ step: "end", digest }), { digest, isInTransfer: false });
+        return;
+      }
+    }
   }
 }
 
-function keyOf(row: Row): string {
-  if (row.kind === "peer") return row.subnet;
-  if (row.kind === "member") return row.address;
-  return row.kind === "fence" ? `fence ${row.id}` : `vip ${row.name}`;
+function begin(link: AgentLink, frame: Uint8Array): void {
+  send(link, frame, { digest: link.table?.digest ?? null, isInTransfer: true });
 }
 
-function pack(changes: readonly NetworkChange[]): Uint8Array {
-  return packr.pack({ kind: "network-changes", changes } satisfies NetworkChangesFrame);
-}
-
-/** Yields each chunk as soon as it is full, without reading ahead. */
-function* chunksOf(rows: Iterable<Row>): Generator<readonly Row[]> {
-  let chunk: Row[] = [];
-  let weight = 0;
-  for (const row of rows) {
-    chunk.push(row);
-    weight += 1 + backendCount(row) / BACKENDS_PER_CHANGE;
-    if (weight < NETWORK_CHANGES_PER_FRAME_MAX) continue;
-    yield chunk;
-    chunk = [];
-    weight = 0;
-  }
-  if (chunk.length > 0) yield chunk;
-}
-
-function backendCount(row: Row): number {
-  if (row.kind !== "virtual-address" || row.value === null) return 0;
-  return row.value.ports.reduce((sum, { backends }) => sum + backends.length, row.value.backends.length);
+function send(link: AgentLink, frame: Uint8Array, result: HeldTable): void {
+  link.table = result;
+  link.send(frame);
 }

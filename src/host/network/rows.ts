@@ -1,19 +1,19 @@
-// Computes the rows of the agents' table from the cluster state, incrementally: a change to a task costs time
-// proportional to the backends of its own virtual addresses, whatever the size of the cluster.
+// Computes the entries of the agents' table from the cluster state, incrementally: a change to a task costs the same,
+// whatever the size of its service and of the cluster.
 
-import type { Member, NetworkChange, VirtualAddress, VirtualPort } from "../../contract/cluster-network.ts";
+import type { Member } from "../../contract/cluster-network.ts";
+import type { Entry } from "../../contract/network-table/frames.ts";
+import { entriesOf } from "../../contract/network-table/rows.ts";
 import type { HealthChange } from "../../dns/changes.ts";
 import { DeclaredHealth } from "../../dns/zone/declared-health.ts";
 import type { AgentId, FrameworkId, TaskId } from "../../kernel/ids.ts";
-import { qualifiedName } from "../../kernel/namespaced-names.ts";
+import { groupOfAddress, qualifiedName } from "../../kernel/namespaced-names.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { type NetworkAgent, virtualAddressNames } from "../../state/network/model.ts";
 import { namespaceOfAddress } from "../../state/network/task-namespace.ts";
 import { deletePair, setPair } from "../../state/pairs.ts";
-import { type Endpoint, readEndpoint, taskKey } from "./endpoints.ts";
-import { BACKENDS_PER_ADDRESS_MAX } from "./limits.ts";
-
-export type Row = Exclude<NetworkChange, { readonly kind: "begin" | "complete" }>;
+import { Backends } from "./backends.ts";
+import { type Endpoint, isOutdated, readEndpoint, taskKey } from "./endpoints.ts";
 
 /** Endpoints by a property and then by task key. */
 type Index = Map<string, Map<string, Endpoint>>;
@@ -28,6 +28,11 @@ export class NetworkRows {
   readonly #byMemberAddress: Index = new Map();
   readonly #byVirtualAddress: Index = new Map();
   readonly #subnets = new Map<AgentId, string>();
+  readonly #subnetOwners = new Map<string, AgentId>();
+  /** The endpoints that a namespace can adopt. */
+  readonly #unscoped = new Set<Endpoint>();
+  readonly #backends = new Backends();
+  readonly #changedContainers = new Set<string>();
   readonly #changedPeers = new Map<string, Pick<NetworkAgent, "address" | "publicKey"> | null>();
   readonly #changedMembers = new Set<string>();
   readonly #changedAddresses = new Set<string>();
@@ -44,9 +49,11 @@ export class NetworkRows {
       this.#markContainer(before);
       for (const [index, value] of this.#indexesOf(before)) deletePair(index, value, key);
       this.#endpoints.delete(key);
+      this.#unscoped.delete(before);
     }
     if (after === null) return;
     this.#endpoints.set(key, after);
+    if (after.network.namespace === undefined) this.#unscoped.add(after);
     for (const [index, value] of this.#indexesOf(after)) setPair(index, value, key, after);
     this.#markContainer(after);
   }
@@ -57,17 +64,30 @@ export class NetworkRows {
     const before = this.#subnets.get(id);
     this.#subnets.delete(id);
     // A freed subnet may already belong to another agent.
-    if (before !== undefined && before !== agent?.subnet && ![...this.#subnets.values()].includes(before))
+    if (before !== undefined && this.#subnetOwners.get(before) === id) {
+      this.#subnetOwners.delete(before);
       this.#changedPeers.set(before, null);
+    }
     if (agent !== undefined) {
       this.#subnets.set(id, agent.subnet);
+      this.#subnetOwners.set(agent.subnet, id);
       this.#changedPeers.set(agent.subnet, agent);
     }
-    yield* this.#refreshAll(this.#byAgent.get(id));
+    yield;
+    for (const { frameworkId, taskId } of [...(this.#byAgent.get(id)?.values() ?? [])])
+      yield this.refreshTask(frameworkId, taskId);
   }
 
   refreshFramework(id: FrameworkId): Generator<void> {
-    return this.#refreshAll(this.#byFramework.get(id));
+    return this.#refreshOutdated(this.#byFramework.get(id)?.values() ?? []);
+  }
+
+  /** @param names the namespaces that were created or deleted */
+  *refreshNamespaces(names: ReadonlySet<string>): Generator<void> {
+    if (names.size === 0) return;
+    for (const name of this.#state.network.addresses.keys())
+      yield names.has(groupOfAddress(name)) ? this.refreshVirtualAddress(name) : undefined;
+    yield* this.#refreshOutdated(this.#unscoped);
   }
 
   refreshVirtualAddress(name: string): void {
@@ -82,22 +102,33 @@ export class NetworkRows {
       }
   }
 
-  /** Yields the rows that may have changed since the last call. A member precedes the addresses that lead to it. */
-  *takeChanges(): Generator<Row> {
+  /** Yields the entries that may have changed since the last call, in small groups. */
+  *takeChanges(): Generator<readonly Entry[]> {
     for (const [subnet, peer] of this.#changedPeers) {
       const { address = null, publicKey } = peer ?? {};
-      yield { kind: "peer", subnet, address, ...(publicKey !== undefined && { publicKey }) };
+      yield entriesOf({ kind: "peer", subnet, address, ...(publicKey !== undefined && { publicKey }) });
     }
     for (const address of this.#changedMembers)
-      yield { kind: "member", address, value: this.#member(address) };
-    for (const name of this.#changedAddresses)
-      yield { kind: "virtual-address", name, value: this.#virtualAddress(name) };
-    for (const changed of [this.#changedPeers, this.#changedMembers, this.#changedAddresses]) changed.clear();
+      yield entriesOf({ kind: "member", address, value: this.#member(address) });
+    for (const name of this.#changedAddresses) yield this.#takeVirtualAddress(name);
+    for (const container of this.#changedContainers) {
+      const tasks = [...(this.#byContainer.get(container)?.values() ?? [])];
+      this.#backends.setContainer(container, this.#isReady({ container }) ? tasks : []);
+      yield [];
+    }
+    for (const entry of this.#backends.takeChanges()) yield [entry];
+    for (const changed of [
+      this.#changedPeers,
+      this.#changedMembers,
+      this.#changedAddresses,
+      this.#changedContainers,
+    ])
+      changed.clear();
   }
 
-  *#refreshAll(endpoints: ReadonlyMap<string, Endpoint> | undefined): Generator<void> {
-    for (const { frameworkId, taskId } of [...(endpoints?.values() ?? [])])
-      yield this.refreshTask(frameworkId, taskId);
+  *#refreshOutdated(endpoints: Iterable<Endpoint>): Generator<void> {
+    for (const each of [...endpoints])
+      yield isOutdated(this.#state, each) ? this.refreshTask(each.frameworkId, each.taskId) : undefined;
   }
 
   #indexesOf({
@@ -118,13 +149,14 @@ export class NetworkRows {
 
   /** One task's readiness affects the other tasks of its pod. */
   #markContainer({ container }: Endpoint): void {
+    this.#changedContainers.add(container);
     for (const { members, network } of this.#byContainer.get(container)?.values() ?? []) {
       for (const address of members) this.#changedMembers.add(address);
       for (const name of virtualAddressNames(network)) this.#changedAddresses.add(name);
     }
   }
 
-  #isReady({ container }: Endpoint): boolean {
+  #isReady({ container }: Pick<Endpoint, "container">): boolean {
     for (const { isReady } of this.#byContainer.get(container)?.values() ?? []) if (!isReady) return false;
     return true;
   }
@@ -134,7 +166,9 @@ export class NetworkRows {
     const launchedAt = ({ frameworkId, taskId }: Endpoint) =>
       this.#state.frameworks.get(frameworkId)?.tasks.get(taskId)?.launchedAt ?? 0;
     const holders = [...(this.#byMemberAddress.get(address)?.values() ?? [])];
-    const newest = holders.sort((a, b) => launchedAt(a) - launchedAt(b)).at(-1);
+    const newest = holders
+      .sort((a, b) => launchedAt(a) - launchedAt(b) || (a.taskId < b.taskId ? -1 : 1))
+      .at(-1);
     if (newest === undefined) return null;
     const {
       adoptedBy,
@@ -148,38 +182,16 @@ export class NetworkRows {
     return { networks: [...networks, ...added], isReady, adoptedBy, ...changed };
   }
 
-  #virtualAddress(name: string): VirtualAddress | null {
+  /** Its backends are entries of their own. */
+  #takeVirtualAddress(name: string): readonly Entry[] {
     const record = this.#state.network.addresses.get(name);
-    if (record === undefined) return null;
-    const ready = [...(this.#byVirtualAddress.get(name)?.values() ?? [])].filter((each) =>
-      this.#isReady(each),
-    );
-    const backends = ready.flatMap(({ address, network }) =>
-      address !== null && network.services.includes(name) ? [address] : [],
-    );
+    if (this.#backends.setDeclared(name, record?.declared))
+      for (const { container } of this.#byVirtualAddress.get(name)?.values() ?? [])
+        this.#changedContainers.add(container);
     const namespace = namespaceOfAddress(this.#state, name);
-    return {
-      ...(namespace === undefined ? {} : { namespace }),
-      address: record.address,
-      backends: [...new Set(backends)].sort().slice(0, BACKENDS_PER_ADDRESS_MAX),
-      ports: record.declared?.filter((each) => each.backends.length > 0) ?? virtualPorts(name, ready),
-    };
+    const scope = namespace === undefined ? {} : { namespace };
+    const value =
+      record === undefined ? null : { ...scope, address: record.address, backends: [], ports: [] };
+    return entriesOf({ kind: "virtual-address", name, value });
   }
-}
-
-/** Sorted, so that equal rows compare equal. */
-function virtualPorts(name: string, ready: readonly Endpoint[]): readonly VirtualPort[] {
-  const targets = new Map<string, Omit<VirtualPort, "backends"> & { address: string; targetPort: number }>();
-  for (const { address, network } of ready)
-    for (const each of network.ports)
-      if (address !== null && each.name === name)
-        targets.set(`${each.protocol} ${each.port} ${address} ${each.targetPort}`, { ...each, address });
-  const ports = new Map<string, VirtualPort & { backends: VirtualPort["backends"][number][] }>();
-  const sorted = [...targets].sort(([a], [b]) => (a < b ? -1 : 1)).slice(0, BACKENDS_PER_ADDRESS_MAX);
-  for (const [, { protocol, port, address, targetPort }] of sorted) {
-    const entry = ports.get(`${protocol} ${port}`) ?? { protocol, port, backends: [] };
-    entry.backends.push({ address, port: targetPort });
-    ports.set(`${protocol} ${port}`, entry);
-  }
-  return [...ports.values()];
 }

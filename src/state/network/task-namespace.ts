@@ -57,8 +57,3 @@ export function checkNamespaceSupport({ id, spec }: Agent): string | null {
     ? null
     : `Agent ${spec.hostname} (${id}, version ${spec.version}) does not support the networks and volumes of namespaces: upgrade it`;
 }
-
-/** Changes when a namespace is created or deleted. */
-export function namespacesKey({ namespaces }: ClusterState): string {
-  return [...namespaces.keys()].join();
-}

@@ -33,7 +33,7 @@ async function setUp() {
     await agent.nextOf("registered");
     return { agent, table, peers: () => table.current?.peers.size };
   }
-  return { networks, connect };
+  return { networks, connect, port };
 }
 
 test("agents get their subnets and peers, and the listing says why the others have not joined", async () => {
@@ -104,4 +104,20 @@ test("the SDK declares up to DECLARED_BACKENDS_MAX backends, which agents receiv
   expect(await networks.addresses()).toMatchObject([{ dnsName: "web.dev.svc.mesos", ports: ports(0) }]);
   await networks.release("web.dev");
   await expect.poll(received, POLL).toBeUndefined();
+});
+
+test("the leader asks about an unknown table, and sends a snapshot on request", async () => {
+  const agent = new FakeAgent((await setUp()).port);
+  const clusterNetwork = { problem: null, address: "10.0.0.1", localNetworks: [] };
+  const next = () => agent.nextOf("network-table");
+  agent.register(undefined, AGENT_INFO, { clusterNetwork, networkDigest: "unknown" });
+  expect([await next(), await next()]).toMatchObject([{ isSnapshot: false }, { step: "query", nodes: [0] }]);
+  agent.send({ kind: "network-hashes", digest: "unknown", nodes: [0], hashes: [[]] });
+  expect(await next()).toMatchObject({ step: "query" });
+  agent.send({ kind: "network-snapshot-wanted" });
+  expect([await next(), await next(), await next()]).toMatchObject([
+    { isSnapshot: true },
+    { step: "entries" },
+    { step: "end" },
+  ]);
 });

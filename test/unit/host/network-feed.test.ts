@@ -1,16 +1,14 @@
 // The feed from the leader's state to the agents' tables.
+
 import { unpack } from "msgpackr";
-import { expect, onTestFinished, test, vi } from "vitest";
-import { AgentLinks } from "../../../src/api/index.ts";
+import { expect, test, vi } from "vitest";
 import {
   NETWORK_CHANGES_PER_FRAME_MAX,
   type NetworkChange,
   type NetworkChangesFrame,
 } from "../../../src/contract/cluster-network.ts";
-import { type NetworkFeedOptions, startNetworkFeed } from "../../../src/host/network/feed.ts";
-import { Publisher } from "../../../src/host/network/publisher.ts";
+import { RowPublisher } from "../../../src/host/network/row-publisher.ts";
 import { type AgentId, asId, asMillis } from "../../../src/kernel/ids.ts";
-import type { Command } from "../../../src/state/commands.ts";
 import type { Event } from "../../../src/state/events.ts";
 import { evolve } from "../../../src/state/evolve.ts";
 import { FORMAT_VERSION } from "../../../src/state/format.ts";
@@ -18,6 +16,7 @@ import type { NetworkRequest } from "../../../src/state/network/commands.ts";
 import { ReceivedTable } from "../../support/network-table.ts";
 import { Cluster, launchGroup, scalars, settings, taskSpec } from "../state/support/cluster.ts";
 import { joinNetwork, networkReport, networkRequest, vip } from "../state/support/network.ts";
+import { startLeader } from "./network/leader.ts";
 
 const POLL = { timeout: 20_000, interval: 10 };
 const DB = networkRequest("cluster", ["db.svc"]);
@@ -44,31 +43,9 @@ function setUp() {
   return { cluster, agentId, frameworkId, launch, run };
 }
 
-/** Runs the feed on the cluster. `leader.isCommitted` decides when and whether reads are confirmed. */
+/** Its subscribers are older agents, which receive whole rows. */
 function startFeed(cluster: Cluster) {
-  const watchers = new Set<(event: Event) => void>();
-  cluster.onDecide = (_again, decision) => {
-    for (const event of decision.kind === "accepted" ? decision.events : [])
-      for (const watcher of watchers) watcher(event);
-  };
-  const leader = { term: 1, isCommitted: Promise.resolve(true), reads: 0 };
-  const master = {
-    state: () => cluster.state,
-    status: () => ({ ready: true, term: leader.term }),
-    watch: (watcher: (event: Event) => void) => {
-      watchers.add(watcher);
-      return () => watchers.delete(watcher);
-    },
-    confirmRead: () => {
-      leader.reads += 1;
-      return leader.isCommitted;
-    },
-    submit: async (command: Command) => cluster.do(command),
-  };
-  const links = new AgentLinks();
-  onTestFinished(
-    startNetworkFeed({ master, links, ranges: settings.network } as unknown as NetworkFeedOptions),
-  );
+  const { leader, links } = startLeader(cluster);
   function subscribe(id: AgentId = asId("receiver")) {
     const table = new ReceivedTable();
     const frames: (readonly NetworkChange[])[] = [];
@@ -269,7 +246,7 @@ test("concurrent snapshots share their frames, unless a row has changed in betwe
     const status = { problem: null, address: null, localNetworks: [] };
     return { frames, status, send: (frame: Uint8Array) => void frames.push(frame), bufferedBytes: () => 0 };
   });
-  const publisher = new Publisher(new Set(links));
+  const publisher = new RowPublisher(new Set(links));
   const peer = (address: string) => ({ kind: "peer", subnet: "10.240.0.0/24", address }) as const;
   await publisher.publish([peer("10.0.0.1")]);
   for (const link of links) publisher.sendSnapshot(link);

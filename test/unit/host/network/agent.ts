@@ -1,0 +1,87 @@
+// An agent's table, journal and receiver, on a connection whose frames the test delivers.
+import { setTimeout } from "node:timers/promises";
+import { pack } from "msgpackr";
+import { Journal } from "../../../../src/agents/cluster-network/journal.ts";
+import { TableReceiver } from "../../../../src/agents/cluster-network/receiver.ts";
+import { NetworkTable } from "../../../../src/agents/cluster-network/table.ts";
+import { unpackToAgent } from "../../../../src/agents/frames.ts";
+import { decodeAgentFrame } from "../../../../src/api/agents/messages.ts";
+import type { AgentLink, AgentLinks } from "../../../../src/api/index.ts";
+import type { TableResponse } from "../../../../src/contract/network-table/frames.ts";
+import { networkReport } from "../../state/support/network.ts";
+
+export class TableAgent {
+  readonly table = new NetworkTable();
+  readonly journal: Journal;
+  readonly receiver = new TableReceiver(this.table, (frame) => this.journal.apply(frame));
+  unread: Uint8Array[] = [];
+  /** Of the current connection, in both directions. */
+  bytes = 0;
+  snapshots = 0;
+  readonly responses: TableResponse["kind"][] = [];
+  readonly barriers: number[] = [];
+  alter = (response: TableResponse) => response;
+  #connection: { readonly links: AgentLinks; readonly link: AgentLink } | null = null;
+
+  /** @param dir needed only to flush the journal */
+  constructor(dir = "") {
+    this.journal = new Journal(dir, this.table);
+  }
+
+  /** @param isOlder whether one of the two sides knows no digests */
+  connect(links: AgentLinks, isOlder = false): this {
+    this.disconnect();
+    this.receiver.reset();
+    [this.bytes, this.snapshots] = [0, 0];
+    const { unread } = this;
+    const link: AgentLink = {
+      status: networkReport("10.0.0.2"),
+      send: (frame) => void unread.push(frame),
+      bufferedBytes: () => unread.reduce((sum, { length }) => sum + length, 0),
+      ...(!isOlder && { table: { digest: this.receiver.digest(), isInTransfer: false } }),
+    };
+    this.#connection = { links, link };
+    links.setSubscribed(link, true);
+    return this;
+  }
+
+  disconnect(): void {
+    this.#connection?.links.setSubscribed(this.#connection.link, false);
+    this.unread = [];
+  }
+
+  read(count = this.unread.length): void {
+    for (const bytes of this.unread.splice(0, count)) {
+      const decoded = unpackToAgent(bytes);
+      const frame = decoded.ok ? decoded.value : null;
+      if (frame?.kind !== "network-table" && frame?.kind !== "network-changes")
+        throw new Error("invalid frame");
+      this.bytes += bytes.length;
+      if ("isSnapshot" in frame && frame.isSnapshot) this.snapshots++;
+      for (const each of this.receiver.receive(frame, (response) => this.#send(response)))
+        this.barriers.push(each);
+    }
+  }
+
+  rows(): readonly string[] {
+    return this.table
+      .rows()
+      .map((row) => JSON.stringify(row))
+      .sort();
+  }
+
+  #send(response: TableResponse): void {
+    const bytes = pack(this.alter(response));
+    this.bytes += bytes.length;
+    this.responses.push(response.kind);
+    this.#connection?.links.receive(this.#connection.link, decodeAgentFrame(bytes) as TableResponse);
+  }
+}
+
+/** Delivers frames until no agent waits for any. */
+export async function settle(agents: readonly TableAgent[]): Promise<void> {
+  do {
+    for (const agent of agents) agent.read();
+    await setTimeout(1);
+  } while (agents.some(({ receiver, unread }) => receiver.isBehind || unread.length > 0));
+}
