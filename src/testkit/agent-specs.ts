@@ -1,7 +1,7 @@
 // Expands the `agents` option into one hardware description per agent.
 
-import { REVOCABLE_PERCENT_MAX } from "../agents/oversubscription/limits.ts";
 import type { Attribute, Resource } from "../contract/types.ts";
+import { REVOCABLE_PERCENT_MAX } from "../kernel/agents/oversubscription.ts";
 import { WEB_PORTS } from "../placement/resources/ports.ts";
 import type { AgentMachineOptions } from "./machines/agent-machine.ts";
 import type { AgentSpec } from "./types.ts";

@@ -1,8 +1,5 @@
 // The thresholds of oversubscription. Fractions refer to the agent's regular resources.
 
-/** A larger share of the memory would hardly ever be offered. */
-export const REVOCABLE_PERCENT_MAX = 80;
-
 /** The gate offers the revocable memory in quarters. Finer steps would fill the log with measurements. */
 export const GATE_STEPS = 4;
 

@@ -1,7 +1,12 @@
 // Runs the oversubscription policy on an agent's measured usage, and reports the gate to the leader. Eviction needs no
 // master, and continues after oversubscription is turned off, until the last revocable task has ended.
+
 import type { FromAgent } from "../../contract/agent-protocol.ts";
-import { type Gate, isSameOversubscription } from "../../kernel/agents/oversubscription.ts";
+import {
+  type Gate,
+  isSameOversubscription,
+  type RevocablePercent,
+} from "../../kernel/agents/oversubscription.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import type { Clock, Timer } from "../../kernel/ports.ts";
 import type { Core } from "../supervisor/core.ts";
@@ -12,12 +17,6 @@ import { holdsRevocable } from "./containers.ts";
 import { MEASURE_IDLE_MS, MEASURE_MS, REPORT_REPEAT_MS } from "./limits.ts";
 import { createLoadMeter } from "./load-meter.ts";
 import { type Amounts, assessLoad, type GateState, withheldMbOf } from "./policy.ts";
-
-/** The revocable resources, as percentages of the regular ones. */
-export interface RevocablePercent {
-  readonly cpus: number;
-  readonly mem: number;
-}
 
 export interface OversubscriptionOptions {
   /** If omitted, the agent offers no revocable resources. */

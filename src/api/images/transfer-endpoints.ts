@@ -27,7 +27,7 @@ import { findImage, restrictionOf } from "./lookup.ts";
 import { spareUploads } from "./usage.ts";
 
 const NO_AGENT =
-  "No connected agent supports cluster images. They need an up-to-date agent that uses containerd";
+  "No connected agent supports cluster images. They need an up-to-date agent that uses containerd. If one is restarting, try again";
 
 type TicketContext = ApiContext &
   Pick<ImageTicket, "client"> & { readonly architecture?: string | undefined };

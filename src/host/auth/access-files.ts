@@ -2,6 +2,7 @@
 
 import { createHash } from "node:crypto";
 import { stat } from "node:fs/promises";
+import { resolve } from "node:path";
 import { type Acls, parseAcls } from "../../access/acls.ts";
 import { type Credentials, parseCredentialLines, parseCredentialsJson } from "../../access/credentials.ts";
 import { parseRateLimits, type RateLimits } from "../../access/rate-limits.ts";
@@ -46,7 +47,7 @@ export async function watchAccessFiles(paths: AccessPaths, logger: Logger): Prom
     const file = toFilePath(path.trim());
     const found = await watchFile(file, (text) => parse(text, file), logger).catch((error: unknown) => {
       const isMissing = (error as NodeJS.ErrnoException).code === "ENOENT";
-      throw isMissing ? new Error(`file not found: ${file}`) : error;
+      throw isMissing ? new Error(`file not found: ${resolve(file)}`) : error;
     });
     watched.push(found);
     return found.content;

@@ -4,6 +4,15 @@
 export const GATES = ["open", "cpu", "memory", "unmeasured"] as const;
 export type Gate = (typeof GATES)[number];
 
+/** The revocable resources, as percentages of the regular ones. */
+export interface RevocablePercent {
+  readonly cpus: number;
+  readonly mem: number;
+}
+
+/** A larger share of the memory would hardly ever be offered. */
+export const REVOCABLE_PERCENT_MAX = 80;
+
 /** Revocable resources are offered in addition to the agent's own, and only while the gate is open. */
 export interface Oversubscription {
   /** In thousandths of a CPU. */

@@ -22,7 +22,7 @@ export function checkBoundChange(user: string | null, before: Images, after: Ima
   return denied === undefined
     ? null
     : `You cannot set or remove the tag ${denied}, because other members' tasks may run it as their Unix users. ` +
-        `Use a tag that starts with ${prefix}, or ask a cluster operator`;
+        `Use a tag that starts with ${prefix} (--tag), or ask a cluster operator`;
 }
 
 function tagsOf(images: Images) {

@@ -2,11 +2,11 @@
 
 import { type Agent, createAgent } from "../../agents/agent.ts";
 import type { AgentOptions, AgentSettings } from "../../agents/agent-types.ts";
-import type { RevocablePercent } from "../../agents/oversubscription/monitor.ts";
 import type { ContainerSpec } from "../../agents/runtime.ts";
 import type { AgentState } from "../../agents/views/agent-state.ts";
 import type { NetworkSpec } from "../../contract/container-options/network-types.ts";
 import type { Resource } from "../../contract/types.ts";
+import type { RevocablePercent } from "../../kernel/agents/oversubscription.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import type { Clock, Random } from "../../kernel/ports.ts";
 import { seededRandom } from "../../kernel/random.ts";

@@ -90,7 +90,7 @@ test.real(
   async ({ admin }) => {
     await admin.run("service apply -", { ...WEB, cmd: holding(245) });
     await kim.shows("why array", /Evicted.*short of memory/);
-    await kim.shows("why array", "the memory usage is too high on 1 agent");
+    await kim.shows("why array", "the memory usage was recently too high on 1 agent");
     await admin.shows("agents list", "not offered: high memory usage");
     await kim.shows("events array", "task evicted");
     await admin.shows("events", "revocable resources not offered: high memory usage");

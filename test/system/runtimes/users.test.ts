@@ -35,11 +35,12 @@ beforeAll(async () => {
   await chown(home, Number(uid), Number(gid));
   await chmod(home, 0o700);
   await buildBusyboxArchive(image, { Env: ["PATH=/bin", "USER=builder"] });
+  const umask = process.umask(0o027);
   daemon = await startContainerd({
     directory: join(directory, "daemon"),
     logger: silentLogger,
     clock: realClock,
-  });
+  }).finally(() => process.umask(umask));
 });
 
 afterAll(async () => {

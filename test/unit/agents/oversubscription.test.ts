@@ -1,8 +1,8 @@
 // An agent opens and closes its gate by measured usage, and evicts revocable tasks when it runs short.
 import { expect, test } from "vitest";
 import { REOPEN_MS, REPORT_REPEAT_MS, STARVED_MS_MAX } from "../../../src/agents/oversubscription/limits.ts";
-import type { RevocablePercent } from "../../../src/agents/oversubscription/monitor.ts";
 import type { Resource } from "../../../src/contract/types.ts";
+import type { RevocablePercent } from "../../../src/kernel/agents/oversubscription.ts";
 import { openAmounts } from "../../../src/kernel/agents/oversubscription.ts";
 import { assertDefined } from "../../../src/kernel/assert.ts";
 import { taskEndOf } from "../../../src/kernel/declarations/launch-failure.ts";

@@ -1,6 +1,6 @@
 // The lifecycle of one container in containerd: snapshot, container object, task and cleanup.
 
-import { access, readdir, writeFile } from "node:fs/promises";
+import { access, chmod, readdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { status } from "@grpc/grpc-js";
 import { asId, type ContainerId } from "../../../kernel/ids.ts";
@@ -191,7 +191,11 @@ export async function prepareRoot(
 ): Promise<readonly Mount[]> {
   const labels = { "containerd.io/gc.root": new Date().toISOString() };
   const request = { snapshotter: session.snapshotter, key: id, parent: image.snapshot, labels };
-  return (await session.connection.call(prepareSnapshot, request)).mounts;
+  const { mounts } = await session.connection.call(prepareSnapshot, request);
+  const upper = upperDirOf(mounts);
+  // containerd applies its umask to the root directory. With 027, only root could run a program.
+  if (upper !== undefined) await chmod(upper, 0o755);
+  return mounts;
 }
 
 async function prepareContainer(

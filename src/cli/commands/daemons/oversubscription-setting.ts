@@ -1,6 +1,7 @@
 // The agent's `--oversubscription`.
-import { REVOCABLE_PERCENT_MAX } from "../../../agents/oversubscription/limits.ts";
-import type { RevocablePercent } from "../../../agents/oversubscription/monitor.ts";
+
+import type { RevocablePercent } from "../../../kernel/agents/oversubscription.ts";
+import { REVOCABLE_PERCENT_MAX } from "../../../kernel/agents/oversubscription.ts";
 import { wholeNumber } from "../../flags/setting-values.ts";
 
 export const oversubscriptionSettings = [

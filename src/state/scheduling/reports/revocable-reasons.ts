@@ -19,8 +19,8 @@ const USE_REGULAR = "run the task on regular resources";
 
 const OBSTACLES: Readonly<Record<Gate, string>> = {
   open: "other revocable tasks use them",
-  cpu: "the CPU usage is too high",
-  memory: "the memory usage is too high",
+  cpu: "the CPU usage was recently too high",
+  memory: "the memory usage was recently too high",
   unmeasured: "the usage has not been measured",
 };
 
