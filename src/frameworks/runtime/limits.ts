@@ -76,6 +76,12 @@ export const REFUSED_ACCEPT_SECONDS = 1;
 export const RECONCILE_ALL_INTERVAL_MS = 600_000;
 /** Tasks in one RECONCILE call. */
 export const RECONCILE_TASKS_MAX = 1_000;
+/** Between two checks for the tasks that an implicit reconciliation has not reported. Milliseconds. */
+export const UNREPORTED_CHECK_MS = 1_000;
+/** With fewer responses between two checks, the implicit reconciliation counts as finished or lost. */
+export const UNREPORTED_PROGRESS_MIN = 100;
+/** The tasks that each check then reconciles explicitly. */
+export const UNREPORTED_TASKS_PER_CHECK = 5_000;
 /** Interval at which a framework compares its claims with its work, in case an update has failed. */
 export const CLAIMS_SYNC_MS = 5_000;
 /** The delay before a failed watch of the claims starts again. */

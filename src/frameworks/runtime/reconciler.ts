@@ -2,7 +2,13 @@
 // It asks again until the master responds, because a call can be lost and a master that is being restored stays silent.
 // The SDK keeps a reconciliation from overtaking the task's ACCEPT.
 import type { SchedulerAction, TaskRef } from "./core.ts";
-import { RECONCILE_ALL_INTERVAL_MS, RECONCILE_TASKS_MAX } from "./limits.ts";
+import {
+  RECONCILE_ALL_INTERVAL_MS,
+  RECONCILE_TASKS_MAX,
+  UNREPORTED_CHECK_MS,
+  UNREPORTED_PROGRESS_MIN,
+  UNREPORTED_TASKS_PER_CHECK,
+} from "./limits.ts";
 
 export class Reconciler {
   /** If false, all tasks are reconciled only after a subscription. */
@@ -12,6 +18,9 @@ export class Reconciler {
   readonly #unconfirmed = new Map<string, { readonly task: TaskRef; readonly at: number }>();
   /** No deadline in `#unconfirmed` is earlier. */
   #retryAt = Number.POSITIVE_INFINITY;
+  /** The tasks of a large framework that the implicit reconciliation has not reported yet. */
+  readonly #unreported = new Map<string, TaskRef>();
+  #nextCheck: { readonly at: number; readonly sizeBefore: number } | undefined;
   #requested: TaskRef[] = [];
   /** Undefined while the framework is not subscribed. */
   #reconcileAllAt: number | undefined;
@@ -24,7 +33,9 @@ export class Reconciler {
   /** When `flush` must be called again, or infinity. */
   get dueAt(): number {
     const at = this.#reconcileAllAt;
-    return at === undefined ? Number.POSITIVE_INFINITY : Math.min(at, this.#retryAt);
+    return at === undefined
+      ? Number.POSITIVE_INFINITY
+      : Math.min(at, this.#retryAt, this.#nextCheck?.at ?? at);
   }
 
   onSubscribed(): void {
@@ -46,6 +57,7 @@ export class Reconciler {
   /** Call it for every status update, and for a task that the core gives up. */
   confirm(taskId: string): void {
     this.#unconfirmed.delete(taskId);
+    this.#unreported.delete(taskId);
   }
 
   /** Reconciles the task once, at the end of the step. */
@@ -61,14 +73,38 @@ export class Reconciler {
     const requested = this.#requested;
     if (requested.length > 0) this.#requested = [];
     if (this.#reconcileAllAt === undefined) return [];
-    if (nowMs < this.#reconcileAllAt) return explicitCalls([...requested, ...this.#overdue(nowMs)]);
+    if (nowMs < this.#reconcileAllAt)
+      return explicitCalls([...requested, ...this.#overdue(nowMs), ...this.#omitted(nowMs)]);
     this.#reconcileAllAt = this.isPeriodic ? nowMs + RECONCILE_ALL_INTERVAL_MS : Number.POSITIVE_INFINITY;
     this.#unconfirmed.clear();
     this.#retryAt = Number.POSITIVE_INFINITY;
-    const tasks = liveTasks();
+    this.#unreported.clear();
+    const all = liveTasks();
+    // Asking for each task as well would make the master report all of them twice.
+    const [tasks, later] = all.length > RECONCILE_TASKS_MAX ? [[], all] : [all, []];
+    for (const task of later) this.#unreported.set(task.taskId, task);
+    this.#checkLater(nowMs);
     for (const task of tasks) this.expect(task, nowMs);
     // Implicit reconciliation finds the tasks that the core does not know.
     return [...explicitCalls([...tasks, ...requested]), { kind: "reconcile", tasks: [] }];
+  }
+
+  /** Returns some of the tasks that remain once the responses to the implicit reconciliation have stopped. */
+  #omitted(nowMs: number): readonly TaskRef[] {
+    if (this.#nextCheck === undefined || nowMs < this.#nextCheck.at) return [];
+    const hasStopped = this.#nextCheck.sizeBefore - this.#unreported.size < UNREPORTED_PROGRESS_MIN;
+    const tasks = hasStopped ? [...this.#unreported.values()].slice(0, UNREPORTED_TASKS_PER_CHECK) : [];
+    for (const task of tasks) {
+      this.#unreported.delete(task.taskId);
+      this.expect(task, nowMs);
+    }
+    this.#checkLater(nowMs);
+    return tasks;
+  }
+
+  #checkLater(nowMs: number): void {
+    const { size } = this.#unreported;
+    this.#nextCheck = size === 0 ? undefined : { at: nowMs + UNREPORTED_CHECK_MS, sizeBefore: size };
   }
 
   #overdue(nowMs: number): readonly TaskRef[] {

@@ -70,6 +70,10 @@ export const VOLUME_DECLINE_SECONDS = 5;
 export const DEMAND_DELAY_MS = 200;
 /** After a long statement, the next one waits this long for each of its demands. Milliseconds. */
 export const DELAY_PER_DEMAND_MS = 2;
+/** It also waits this many times as long as the last one took to compute. */
+export const DEMAND_PAUSE_FACTOR = 10;
+/** The longest such wait. It is well below the time that the master gives a framework to state a restart. */
+export const DEMAND_DELAY_MS_MAX = 2_000;
 /** Interval at which an unchanged statement of demand is repeated. Milliseconds. */
 export const DEMAND_REPEAT_MS = 30_000;
 /** Kinds of waiting tasks in one statement. Those with the lowest priority are left out. */

@@ -4,7 +4,14 @@
 import type { VolumeListing } from "../../../contract/named-volumes.ts";
 import type { SchedulerCallRequest } from "../../../contract/types.ts";
 import { FrameworkError } from "../errors.ts";
-import { DELAY_PER_DEMAND_MS, DEMAND_DELAY_MS, DEMAND_REPEAT_MS, VOLUMES_TIMEOUT_MS } from "../limits.ts";
+import {
+  DELAY_PER_DEMAND_MS,
+  DEMAND_DELAY_MS,
+  DEMAND_DELAY_MS_MAX,
+  DEMAND_PAUSE_FACTOR,
+  DEMAND_REPEAT_MS,
+  VOLUMES_TIMEOUT_MS,
+} from "../limits.ts";
 import type { PlatformClock, PlatformTimer } from "../platform.ts";
 import { warn } from "../warnings.ts";
 import type { Demand, DisruptionBudgets } from "./demand.ts";
@@ -102,6 +109,7 @@ export class DemandReporter {
 
   async #sendIfChanged(): Promise<void> {
     if (!this.#isSubscribed) return;
+    const startedAt = this.#options.clock.monotonicMs();
     const demands = this.#demand?.(this.#volumes) ?? [];
     this.#readVolumes(demands);
     const budgets = this.#budgets?.() ?? { budgets: [] };
@@ -110,7 +118,11 @@ export class DemandReporter {
       typeof value === "bigint" ? String(value) : value,
     );
     // Long statements are expensive, for the master too, and must not slow down the launches.
-    this.#delayMs = Math.max(DEMAND_DELAY_MS, DELAY_PER_DEMAND_MS * (request.requests?.length ?? 0));
+    const pauseMs = Math.max(
+      DELAY_PER_DEMAND_MS * (request.requests?.length ?? 0),
+      DEMAND_PAUSE_FACTOR * (this.#options.clock.monotonicMs() - startedAt),
+    );
+    this.#delayMs = Math.min(Math.max(DEMAND_DELAY_MS, pauseMs), DEMAND_DELAY_MS_MAX);
     if (json === this.#stated) return;
     this.#stated = json;
     this.#hasStatedDemand = (request.requests ?? []).length > 0;

@@ -108,7 +108,8 @@ test("a hidden job can be no dependency or predecessor, and no error names it", 
 
 test("a viewer sees its namespace's jobs and runs without their environments", () => {
   const work = { ...RUN, env: { KEY: "(redacted)" } };
-  expect(setUp(memberOfShop("viewer")).jobs.state()).toEqual({
+  const { jobs, runs, dependents } = setUp(memberOfShop("viewer")).jobs.state();
+  expect({ jobs: new Map(jobs), runs: new Map(runs), dependents: new Map(dependents) }).toEqual({
     jobs: new Map([["shop.a", { definition: definitionOf("shop.a", work), progress: {} }]]),
     runs: new Map([["run-shop.a", { run: { id: "run-shop.a", jobId: "shop.a", work }, live: 1 }]]),
     dependents: new Map([["shop.a", new Set(["shop.a"])]]),

@@ -5,6 +5,8 @@ import {
   CALL_EFFECT_MS,
   RECONCILE_ALL_INTERVAL_MS,
   RECONCILE_TASKS_MAX,
+  UNREPORTED_CHECK_MS,
+  UNREPORTED_TASKS_PER_CHECK,
 } from "../../../../src/frameworks/runtime/limits.ts";
 import { OfferControl, type OfferControlOptions } from "../../../../src/frameworks/runtime/offer-control.ts";
 import { Reconciler } from "../../../../src/frameworks/runtime/reconciler.ts";
@@ -102,10 +104,26 @@ describe("the reconciler", () => {
     const reconciler = new Reconciler(5_000);
     const tasks = Array.from({ length: RECONCILE_TASKS_MAX + 1 }, (_, i) => ({ taskId: `t${i}` }));
     reconciler.onSubscribed();
-    expect(reconciler.flush(() => tasks, 0)).toEqual([
+    expect([0, UNREPORTED_CHECK_MS].flatMap((nowMs) => reconciler.flush(() => tasks, nowMs))).toEqual([
+      call(),
       call(...tasks.slice(0, -1)),
       call(...tasks.slice(-1)),
-      call(),
     ]);
+  });
+
+  it.each([
+    ["only for the tasks that the responses omit", [3_000, 2_999, 0, 0], [0, 0, 1, 1]],
+    ["for all tasks in parts if the implicit call is lost", [0, 0], [UNREPORTED_TASKS_PER_CHECK, 1_000]],
+  ])("in a large framework, asks %s", (_, responses, expected) => {
+    const reconciler = new Reconciler(5_000);
+    const tasks = Array.from({ length: 6_000 }, (_, i) => ({ taskId: `t${i}` }));
+    reconciler.onSubscribed();
+    expect(reconciler.flush(() => tasks, 0)).toEqual([call()]);
+    const asked = responses.map((count) => {
+      for (const { taskId } of tasks.splice(0, count)) reconciler.confirm(taskId);
+      const calls = reconciler.flush(() => [], reconciler.dueAt);
+      return calls.flatMap((each) => (each.kind === "reconcile" ? each.tasks : [])).length;
+    });
+    expect(asked).toEqual(expected);
   });
 });

@@ -1,5 +1,5 @@
 // When the SDK sends REQUEST calls, and what they contain.
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import type { VolumeInfo } from "../../../../src/contract/named-volumes.ts";
 import type { SchedulerCallRequest } from "../../../../src/contract/types.ts";
 import { type Demand, Framework, FrameworkError } from "../../../../src/frameworks/sdk/index.ts";
@@ -55,6 +55,24 @@ test("a long statement delays the next one", async () => {
   await clock.advance(DEMAND_DELAY_MS);
   reporter.setDemand(() => []);
   await clock.advance(DEMANDS_MAX * DELAY_PER_DEMAND_MS - 1);
+  expect(sent).toHaveLength(1);
+  await clock.advance(1);
+  expect(sent).toHaveLength(2);
+});
+
+test.each([
+  [50, 500],
+  [900, 2_000],
+])("after a statement that took %i ms, the next one waits %i ms", async (tookMs, waitMs) => {
+  const { clock, sent, reporter } = subscribedReporter();
+  reporter.setBudgets(() => {
+    const endMs = clock.monotonicMs() + tookMs;
+    vi.spyOn(clock, "monotonicMs").mockReturnValueOnce(endMs);
+    return BUDGETS;
+  });
+  await clock.advance(DEMAND_DELAY_MS);
+  reporter.setBudgets(() => ({ budgets: [] }));
+  await clock.advance(waitMs - 1);
   expect(sent).toHaveLength(1);
   await clock.advance(1);
   expect(sent).toHaveLength(2);

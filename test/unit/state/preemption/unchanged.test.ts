@@ -42,7 +42,8 @@ test.each([12, 13])("format %i logs the whole statement", (format) => {
 });
 
 function resubscribe(cluster: PreemptingCluster, frameworkId: FrameworkId): void {
-  cluster.do({ kind: "disconnect-framework", frameworkId });
+  cluster.disconnectFramework(frameworkId);
+  expect(cluster.state.preemption.statements.get(frameworkId)?.demands).toEqual([]);
   cluster.subscribe({ roles: [asId("lab")], failoverTimeoutMs: 1_000_000 }, frameworkId);
 }
 
