@@ -6,16 +6,18 @@ export function followApps({ servicesApi, services, clock, signal, fail }: Engin
   let unsubscribe: (() => void) | undefined;
   let followed: ReturnType<typeof servicesApi.services>;
   let isRunning = false;
-  let isStale = false;
-  async function synchronize(): Promise<void> {
-    isStale = true;
+  /** The ids of the apps that have changed. Undefined stands for all. */
+  let stale = new Set<unknown>();
+  async function synchronize(appId?: unknown): Promise<void> {
+    stale.add(appId);
     if (isRunning) return;
     isRunning = true;
-    while (isStale && !signal.aborted) {
+    while (stale.size > 0 && !signal.aborted) {
       // Lets the scheduler finish its batch of events.
       await new Promise<void>((resolve) => clock.after(0, resolve));
-      isStale = false;
-      await services.synchronize();
+      const changed = stale;
+      stale = new Set();
+      await services.synchronize((id) => changed.has(undefined) || changed.has(id));
     }
     isRunning = false;
   }
@@ -24,7 +26,9 @@ export function followApps({ servicesApi, services, clock, signal, fail }: Engin
     if (servicesApi.services() !== followed) {
       unsubscribe?.();
       followed = servicesApi.services();
-      unsubscribe = followed?.listen(() => void synchronize().catch(fail));
+      unsubscribe = followed?.listen(
+        ({ appId, runSpecId }) => void synchronize(appId ?? runSpecId).catch(fail),
+      );
     }
     void synchronize().catch(fail);
     timer = clock.after(SERVICE_SYNC_INTERVAL_MS, tick);

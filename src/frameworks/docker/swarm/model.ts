@@ -94,7 +94,7 @@ export interface SwarmServices {
   rollBack(change: ServiceChange, service: Service, reason: string): Promise<void>;
   remove(caller: Caller, service: Service): Promise<void>;
   /** Brings records and published ports up to date with the apps, and rolls failed updates back. Never rejects. */
-  synchronize(): Promise<void>;
+  synchronize(isAffected: (appId: string) => boolean): Promise<void>;
 }
 
 export interface TaskContainer extends Container {

@@ -3,6 +3,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { errorMessage } from "../../../kernel/errors.ts";
+import { AGENT_ADDRESSES_POLL_MS_PER_AGENT } from "../../runtime/limits.ts";
 import { toSteady, toWall, withSkew } from "../../runtime/steady-time.ts";
 import { instancesOf, type ServicesState } from "../../services/public.ts";
 import { invalid } from "../containers/request/decode.ts";
@@ -34,6 +35,7 @@ export class DockerServices implements SwarmServices {
   readonly #records: Table<ServiceRecord>;
   /** The latest change of each service, by namespace and name. */
   readonly #changes = new Map<string, Promise<unknown>>();
+  #recordNodesAt = Number.NEGATIVE_INFINITY;
 
   constructor(engine: Engine) {
     this.#engine = engine;
@@ -117,17 +119,25 @@ export class DockerServices implements SwarmServices {
     });
   }
 
-  async synchronize(): Promise<void> {
+  async synchronize(isAffected: (appId: string) => boolean): Promise<void> {
     const { servicesApi, logger } = this.#engine;
     const records = servicesApi.services() === undefined ? [] : this.#records.all();
     const report = (error: unknown) =>
       logger.warn("docker.service-not-synchronized", { error: errorMessage(error) });
-    const idle = records.filter((record) => !this.#changes.has(keyOf(record)));
+    const idle = records.filter((record) => isAffected(record.appId) && !this.#changes.has(keyOf(record)));
     await Promise.all(
       idle.map((record) => this.#inOrder(record, () => this.#synchronize(record)).catch(report)),
     );
-    // The masters do not list an unreachable agent, so it must be known before.
-    if (records.length > 0) listNodes(this.#engine).catch(() => undefined);
+    if (records.length > 0) void this.#recordNodes();
+  }
+
+  /** The masters do not list an unreachable agent, so it must be known before. A larger cluster is listed less often. */
+  async #recordNodes(): Promise<void> {
+    const { clock } = this.#engine;
+    if (clock.monotonicMs() < this.#recordNodesAt) return;
+    this.#recordNodesAt = Number.POSITIVE_INFINITY;
+    const nodes = await listNodes(this.#engine).catch(() => []);
+    this.#recordNodesAt = clock.monotonicMs() + AGENT_ADDRESSES_POLL_MS_PER_AGENT * nodes.length;
   }
 
   async #synchronize(record: ServiceRecord): Promise<void> {

@@ -45,6 +45,10 @@ export interface Core {
   readonly parts: StepOutput[];
   /** Run specs whose instances may differ from the desired state. */
   readonly dirty: Set<PathId>;
+  /** When the next large run spec may converge: see pacing.ts. */
+  nextTurnAt: number;
+  /** True in a step that handles inputs. A user's request takes effect at once. */
+  isPaced: boolean;
   readonly timers: TimerQueue;
   /** The launch queue: ids of unplaced instances by run spec, oldest first. */
   readonly launchQueue: Map<PathId, Set<string>>;
@@ -162,6 +166,8 @@ export function newCore(random: Random, placement: Core["placement"]): Core {
     actions: [],
     parts: [],
     dirty: new Set(),
+    nextTurnAt: Number.NEGATIVE_INFINITY,
+    isPaced: false,
     timers: new TimerQueue(),
     launchQueue: new Map(),
     queuedRoles: new QueuedRoles(),
@@ -255,12 +261,7 @@ export function snapshotOf({ state, offerTallies }: Core): ServicesState {
 }
 
 export function instancesOf(core: Core, specId: PathId): readonly Instance[] {
-  const instances: Instance[] = [];
-  for (const id of core.state.instancesOf.get(specId) ?? []) {
-    const instance = core.state.instances.get(id);
-    if (instance !== undefined) instances.push(instance);
-  }
-  return instances;
+  return core.state.listInstances(specId);
 }
 
 /** Returns the version of the run spec that the instance was created from. */

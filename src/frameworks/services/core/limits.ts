@@ -27,6 +27,14 @@ export const LAUNCHES_PER_OFFER = 10;
 /** When launches have used up a batch, the remaining run specs record at most this many rejections of its offers. */
 export const REJECTIONS_PER_BATCH = 2_000;
 
+/** If more run specs are queued, each is matched only to the offers for its role, and records no rejections of the others. */
+export const LONG_QUEUE_SPECS = 20;
+
+/** The convergence of run specs with more instances is paced. Together, they get this burst and then this rate. */
+export const LARGE_SPEC_INSTANCES = 100;
+export const CONVERGED_INSTANCES_AT_ONCE = 25_000;
+export const CONVERGED_INSTANCES_PER_MS = 50;
+
 /** Unused offers retained per queued run spec: the latest one from each of this many agents. */
 export const UNUSED_OFFERS_MAX = 20;
 

@@ -31,7 +31,8 @@ import { handleStatusUpdate } from "./tasks/status-updates.ts";
 /** Runs after every input batch and user request. */
 export function finishStep(core: Core): readonly StepOutput[] {
   core.updatedInstances.clear();
-  convergeAll(core);
+  convergeAll(core, () => core.isPaced);
+  core.isPaced = false;
   flushReconciliation(core);
   releaseVacatedAgents(core);
   reviveOrSuppress(core);
@@ -40,6 +41,7 @@ export function finishStep(core: Core): readonly StepOutput[] {
 }
 
 export function handleInput(core: Core, input: Input): void {
+  core.isPaced = true;
   switch (input.kind) {
     case "subscribed":
       core.homeRegion = input.homeRegion;
@@ -53,7 +55,7 @@ export function handleInput(core: Core, input: Input): void {
     case "offers":
       detectReturnedAgents(core, input.offers);
       // Converge first, because earlier inputs may have changed the launch queue.
-      convergeAll(core);
+      convergeAll(core, (specId) => !core.launchQueue.has(specId) && !core.everyAgentSpecs.has(specId));
       handleOffers(core, input.offers, input.volumes);
       break;
     case "rescinded":
@@ -103,7 +105,7 @@ export function handleInput(core: Core, input: Input): void {
 function onStatus(core: Core, status: TaskStatus): void {
   const id = instanceIdOf(status.task_id.value);
   if (core.updatedInstances.has(id)) {
-    convergeAll(core);
+    convergeAll(core, () => true);
     core.updatedInstances.clear();
   }
   core.updatedInstances.add(id);

@@ -22,6 +22,7 @@ import { isIdle, isReady, requeueOrRemove, retireInstance } from "./instances.ts
 import { isLeaving, mustMove } from "./leaving-agents.ts";
 import { stableInstances } from "./min-healthy-time.ts";
 import { withoutOutcome } from "./outcomes.ts";
+import { takeTurn } from "./pacing.ts";
 import { makeRoomForRepairs } from "./repair-room.ts";
 import { recordEnded } from "./repairs.ts";
 import { SCALE_DOWN } from "./replace.ts";
@@ -29,10 +30,12 @@ import { finishChecks } from "./replacement-checks.ts";
 import { rollingUpdate, runCanaries, scale } from "./replicated.ts";
 import { checkTimeouts } from "./timeouts.ts";
 
-export function convergeAll(core: Core): void {
+/** @param mayWait whether a large run spec may stay dirty until its turn */
+export function convergeAll(core: Core, mayWait: (specId: PathId) => boolean): void {
   const deploymentIds = new Set<string | undefined>();
   // Run specs that become dirty during the loop are visited again.
   for (const specId of core.dirty) {
+    if (mayWait(specId) && !takeTurn(core, specId)) continue;
     core.dirty.delete(specId);
     guardSpec(core, specId, () => converge(core, specId));
     deploymentIds.add(core.deploymentOf.get(specId));

@@ -42,12 +42,13 @@ import { peerInstancesOf, peersOf } from "../instances/peers.ts";
 import {
   LAUNCHES_PER_BATCH,
   LAUNCHES_PER_OFFER,
+  LONG_QUEUE_SPECS,
   REFUSE_IDLE_SECONDS,
   REFUSE_WAITING_SECONDS,
   REJECTIONS_PER_BATCH,
 } from "../limits.ts";
 import { restartPolicyOf } from "../restart-policy.ts";
-import { isPinned } from "../run-spec.ts";
+import { isPinned, roleOf } from "../run-spec.ts";
 import { SpreadOffers } from "../spread/spread-offers.ts";
 import { activeTasks } from "../tasks/reconcile.ts";
 import { inLaunchOrder } from "./launch-order.ts";
@@ -97,28 +98,33 @@ export function handleOffers(core: Core, offers: readonly Offer[], listing?: Vol
       volumes,
     }),
   );
-  const isFromLeavingAgent = ({ remaining }: OfferPlan): boolean =>
-    isAgentLeaving(core, remaining.offer.agent_id.value);
-  const staying = plans.filter((offer) => !isFromLeavingAgent(offer));
   const mayFit = mayFitAnyOf(core, [...core.launchQueue.keys()]);
   const whole = withoutCutOffers(core, plans, mayFit);
   const spreader = new SpreadOffers(core, whole);
-  const batch = {
-    plans,
-    staying,
-    leaving: plans.filter(isFromLeavingAgent),
-    shortlist: shortlistOf(staying),
-    mayFit,
-    spreader,
-    volumes,
-  };
-  const isComplete = placeAll(core, batch);
+  const isComplete = placeAll(core, batchOf(core, plans, { mayFit, spreader, volumes }));
   for (const { place, hasGpus, remaining } of whole)
     core.agents.onOffer({ place, room: remaining.room, hasGpus });
   for (const offer of plans) if (!offer.budget.isFull) releaseOrphans(core, offer);
   const awaiting = plans.filter(({ role }) => spreader.waitingRoles.has(role));
   const wanted = stillWanted(core, isComplete ? awaiting : plans);
   acceptOrDecline(core, plans, volumes.refuseSecondsMax, wanted);
+}
+
+function batchOf(
+  core: Core,
+  plans: readonly OfferPlan[],
+  shared: Pick<Batch, "mayFit" | "spreader" | "volumes">,
+): Batch {
+  const [leaving, staying] = partition(plans, ({ place }) => isAgentLeaving(core, place.agentId));
+  return { ...shared, plans, staying, leaving, shortlist: shortlistOf(staying) };
+}
+
+/** Returns a lookup of the offers for a run spec. Volumes may be reserved for an earlier role, so they need all offers. */
+function splitByRole(core: Core, batch: Batch): (spec: RunSpec) => Batch | undefined {
+  if (core.launchQueue.size <= LONG_QUEUE_SPECS) return () => batch;
+  const byRole = groupBy(batch.plans, ({ role }) => role);
+  const parts = new Map([...byRole].map(([role, plans]) => [role, batchOf(core, plans, batch)]));
+  return (spec) => (isPinned(spec) ? batch : parts.get(roleOf(spec)));
 }
 
 /**
@@ -160,15 +166,19 @@ function stillWanted(core: Core, plans: readonly OfferPlan[]): Set<OfferPlan> {
  * @returns false if run specs are left for later offers
  */
 function placeAll(core: Core, batch: Batch): boolean {
-  const { plans, mayFit } = batch;
-  const launchesMax = Math.max(LAUNCHES_PER_BATCH, LAUNCHES_PER_OFFER * plans.length);
+  const partFor = splitByRole(core, batch);
+  const hasNoOffers = (id: string) => ![...(core.state.versions.get(id)?.values() ?? [])].some(partFor);
+  const launchesMax = Math.max(LAUNCHES_PER_BATCH, LAUNCHES_PER_OFFER * batch.plans.length);
   let [launches, rejections] = [0, 0];
-  for (const [spec, instances] of inLaunchOrder(core)) {
+  for (const [spec, instances] of inLaunchOrder(core, hasNoOffers)) {
     if (launches >= launchesMax || rejections >= REJECTIONS_PER_BATCH) return false;
-    const placed = guardSpec(core, spec.definition.id, () => placeQueued(core, spec, instances, batch)) ?? 0;
+    const part = partFor(spec);
+    if (part === undefined) continue;
+    const placed = guardSpec(core, spec.definition.id, () => placeQueued(core, spec, instances, part)) ?? 0;
     launches += placed;
-    const isUsedUp = placed === 0 && launches > 0 && !plans.some(({ remaining }) => mayFit(remaining.room));
-    if (isUsedUp) rejections += plans.length;
+    const isUsedUp =
+      placed === 0 && launches > 0 && !batch.plans.some(({ remaining }) => batch.mayFit(remaining.room));
+    if (isUsedUp) rejections += part.plans.length;
   }
   for (const [specId, spec] of core.everyAgentSpecs) {
     guardSpec(core, specId, () => placeOnEveryAgent(core, spec, batch.staying));

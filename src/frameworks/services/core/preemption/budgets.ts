@@ -32,7 +32,7 @@ function budgetOf(core: Core, specId: PathId): DisruptionBudget | undefined {
   if (healthyMin === undefined) return undefined;
   let tasksPerInstance = taskCountOf(core.state.specs.get(specId));
   let miscounted = 0;
-  for (const instance of instancesOf(core, specId)) {
+  for (const instance of isSettled(core, specId, tasksPerInstance) ? [] : instancesOf(core, specId)) {
     const spec = specOf(core, instance);
     tasksPerInstance = Math.max(tasksPerInstance, taskCountOf(spec));
     // The master no longer counts its own victim, and would spare it if the minimum rose.
@@ -41,6 +41,14 @@ function budgetOf(core: Core, specId: PathId): DisruptionBudget | undefined {
   }
   const minHealthy = healthyMin === 0 ? 0 : healthyMin * tasksPerInstance + miscounted;
   return { name: specId, taskIdPrefixes: [instanceIdPrefix(specId)], minHealthy };
+}
+
+/** Whether no instance can affect the budget. It avoids reading the instances of most run specs. */
+function isSettled({ state, readyCounts }: Core, specId: PathId, tasksPerInstance: number): boolean {
+  return (
+    readyCounts.get(specId) === state.instancesOf.get(specId)?.size &&
+    [...(state.versions.get(specId)?.values() ?? [])].every((each) => taskCountOf(each) <= tasksPerInstance)
+  );
 }
 
 function taskCountOf(spec: RunSpec | undefined): number {

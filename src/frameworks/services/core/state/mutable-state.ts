@@ -26,6 +26,8 @@ export class MutableState {
   readonly deferred = new CopyOnWriteMap<PathId, number>();
   /** Nested maps and sets that are in no snapshot and can be modified in place. */
   private unshared = new WeakSet<object>();
+  /** The results of `listInstances`, which a convergence and a statement of demand each need several times. */
+  private readonly lists = new Map<PathId, readonly Instance[]>();
 
   snapshot(offers: ReadonlyMap<PathId, OfferStatistics>): ServicesState {
     this.unshared = new WeakSet();
@@ -43,12 +45,26 @@ export class MutableState {
     };
   }
 
+  listInstances(specId: PathId): readonly Instance[] {
+    const known = this.lists.get(specId);
+    if (known !== undefined) return known;
+    const list: Instance[] = [];
+    for (const id of this.instancesOf.get(specId) ?? []) {
+      const instance = this.instances.get(id);
+      if (instance !== undefined) list.push(instance);
+    }
+    if (list.length > 0) this.lists.set(specId, list);
+    return list;
+  }
+
   putInstance(instance: Instance): void {
+    this.lists.delete(instance.specId);
     if (!this.instances.has(instance.id)) this.writableInstanceIds(instance.specId).add(instance.id);
     this.instances.set(instance.id, instance);
   }
 
   deleteInstance({ id, specId }: Instance): void {
+    this.lists.delete(specId);
     this.instances.delete(id);
     const ids = this.writableInstanceIds(specId);
     ids.delete(id);

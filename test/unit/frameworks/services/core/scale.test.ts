@@ -1,6 +1,7 @@
 // Ten times the agents, instances or apps cost about ten times the work. Work is counted as lookups of instances.
 import { expect, test, vi } from "vitest";
-import { type Core, newCore } from "../../../../../src/frameworks/services/core/core.ts";
+import { visibleState } from "../../../../../src/frameworks/services/api/auth/visible-state.ts";
+import { type Core, newCore, snapshotOf } from "../../../../../src/frameworks/services/core/core.ts";
 import { changeDesiredState } from "../../../../../src/frameworks/services/core/deployments/change.ts";
 import type { Input } from "../../../../../src/frameworks/services/core/inputs.ts";
 import {
@@ -9,11 +10,13 @@ import {
   REFUSE_WAITING_SECONDS,
   REJECTIONS_PER_BATCH,
 } from "../../../../../src/frameworks/services/core/limits.ts";
+import { budgetsOf } from "../../../../../src/frameworks/services/core/preemption/budgets.ts";
 import { load } from "../../../../../src/frameworks/services/core/state/load.ts";
 import { finishStep, handleInput } from "../../../../../src/frameworks/services/core/step.ts";
 import type { AppDefinition } from "../../../../../src/frameworks/services/definitions/types.ts";
 import { placeInstance } from "../../../../../src/frameworks/services/placement/place-instance.ts";
 import { seededRandom } from "../../../../../src/kernel/random.ts";
+import { memberOfShop } from "../../support/rights.ts";
 import { app, ports, scalar } from "../placement/samples.ts";
 
 const EVERY_AGENT = { labels: { TEPUI_EVERY_AGENT: "true" } };
@@ -46,18 +49,28 @@ function reportStatuses(core: Core): void {
   handleInputs(core, statuses);
 }
 
+/** A cached list counts as a lookup of each of its instances. */
+function countLookups({ state }: Core): () => number {
+  const [get, list] = [state.instances.get.bind(state.instances), state.listInstances.bind(state)];
+  let count = 0;
+  state.instances.get = (id) => {
+    count++;
+    return get(id);
+  };
+  state.listInstances = (id) => {
+    count += state.instancesOf.get(id)?.size ?? 0;
+    return list(id);
+  };
+  return () => count;
+}
+
 /**
  * Counts the lookups of a deployment and an update, each followed by one more offer from every agent, one at a time.
  */
 function lookups(agents: number, apps: Apps): number {
   const core = newCore(seededRandom("scale"), { place: placeInstance, secret: () => undefined });
   load(core, []);
-  const get = core.state.instances.get.bind(core.state.instances);
-  let count = 0;
-  core.state.instances.get = (id) => {
-    count++;
-    return get(id);
-  };
+  const count = countLookups(core);
   for (const cmd of ["old", "new"]) {
     const specs = apps(agents).map(
       (overrides, at) => [`/a${at}`, app({ id: `/a${at}`, cmd, cpus: 0.1, ...overrides })] as const,
@@ -73,7 +86,7 @@ function lookups(agents: number, apps: Apps): number {
     expect(core.state.deployments.size).toBe(0);
     expect([...core.state.instances.values()]).toHaveLength(agents);
   }
-  return count;
+  return count();
 }
 
 test.each<readonly [string, Apps]>([
@@ -87,11 +100,15 @@ test.each<readonly [string, Apps]>([
 });
 
 /** Queues apps of ten instances, of which four apps fill an agent. */
-function coreWithQueue(instances: number, place = placeInstance): Core {
+function coreWithQueue(
+  instances: number,
+  place = placeInstance,
+  overrides: Partial<AppDefinition> = {},
+): Core {
   const core = newCore(seededRandom("scale"), { place, secret: () => undefined });
   load(core, []);
   const ids = Array.from({ length: instances / 10 }, (_, at) => `/a${at}`);
-  const specs = new Map(ids.map((id) => [id, app({ id, cpus: 0.1, instances: 10 })]));
+  const specs = new Map(ids.map((id) => [id, app({ id, cpus: 0.1, instances: 10, ...overrides })]));
   changeDesiredState(core, (desired) => ({ ...desired, specs }));
   finishStep(core);
   return core;
@@ -139,4 +156,58 @@ test("a long queue does not reject every used-up offer, and learns its reason fr
   const responses = handleInputs(core, [{ kind: "offers", offers: leftovers }]);
   expect(responses).toMatchObject([{ kind: "decline", refuseSeconds: REFUSE_WAITING_SECONDS }]);
   expect(core.offerTallies.unusedOffersOf("/a499")[0]).toMatchObject({ reason: "InsufficientCpus" });
+});
+
+test("a long queue is not matched to the offers for another role", () => {
+  const core = coreWithQueue(800);
+  const count = countLookups(core);
+  const offers = offersOf(20).map((offer) => ({ ...offer, allocation_info: { role: "other" } }));
+  expect(handleInputs(core, [{ kind: "offers", offers }])).toMatchObject([{ kind: "decline" }]);
+  expect(count()).toBe(0);
+});
+
+function runningCore(apps: number, overrides: Partial<AppDefinition>): Core {
+  const core = coreWithQueue(10 * apps, placeInstance, overrides);
+  handleInputs(core, [{ kind: "offers", offers: offersOf(30) }]);
+  reportStatuses(core);
+  return core;
+}
+
+test("the budgets of healthy apps read no instances", () => {
+  const core = runningCore(5, { upgradeStrategy: { minimumHealthCapacity: 0.5, maximumOverCapacity: 1 } });
+  const count = countLookups(core);
+  expect(budgetsOf(core).budgets.map(({ minHealthy }) => minHealthy)).toEqual([5, 5, 5, 5, 5]);
+  expect(count()).toBe(0);
+});
+
+test("a member's lookup of one app checks only its path", () => {
+  const rights = memberOfShop("viewer");
+  const mayView = vi.spyOn(rights, "mayView");
+  const all = snapshotOf(coreWithQueue(100));
+  const [id = ""] = all.instancesOf.get("/a1") ?? [];
+  const { desired, instances } = visibleState(all, rights);
+  expect([desired.specs.has("/a1"), instances.has(id), mayView.mock.calls]).toEqual([
+    false,
+    false,
+    [["/a1"]],
+  ]);
+});
+
+test("a stream of updates does not converge a large app for each, and its timer catches up", () => {
+  const unreachableStrategy = { inactiveAfterSeconds: 0, expungeAfterSeconds: 600 };
+  const core = runningCore(1, { instances: 1_000, unreachableStrategy });
+  const tasks = [...core.state.instances.values()].flatMap((each) => Object.values(each.tasks));
+  const lose = (count: number): void => {
+    for (const { id } of tasks.splice(0, count))
+      handleInputs(core, [{ kind: "status", status: { task_id: { value: id }, state: "TASK_UNREACHABLE" } }]);
+  };
+  lose(50);
+  const count = countLookups(core);
+  lose(250);
+  expect(count()).toBeLessThan(5 * 250);
+  while ((core.timers.next() ?? Number.POSITIVE_INFINITY) < 100) {
+    core.nowMs = core.timers.next() ?? 0;
+    handleInputs(core, [{ kind: "time" }]);
+  }
+  expect(core.launchQueue.get("/a0")?.size).toBe(300);
 });
