@@ -51,7 +51,7 @@ test("after a failover in mid-update, one agent is asked, and all get only the d
     [...members(200, 10_100), ...members(100, 200, false)],
     [first],
   );
-  await expect.poll(() => first.unread.length).toBe(2);
+  await expect.poll(() => first.unread.length, { timeout: 20_000 }).toBe(2);
   first.read();
   await publisher.publish([...members(0, 10), ...members(500, 510, false)]);
   await settle([first]);
@@ -92,7 +92,7 @@ test("a wrong difference never takes effect, and a barrier waits for the snapsho
   const next = await lead(members(1, 51), [first]);
   await settle([first]);
   second.connect(next.links).unread.push(pack({ kind: "network-changes", changes: [], barrier: 7 }));
-  await expect.poll(() => second.unread.length).toBe(4);
+  await expect.poll(() => second.unread.length, { timeout: 20_000 }).toBe(4);
   second.read();
   expect([second.rows(), second.barriers, second.responses]).toEqual([
     before,
