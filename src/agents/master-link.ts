@@ -1,6 +1,7 @@
 // The agent's connection to the leading master: finds the leader, registers, detects timeouts and reconnects with
 // backoff. Only the latest connection is used; frames from older ones are ignored.
 
+import { sinceField } from "../access/namespaces.ts";
 import type {
   DnsContact,
   FromAgent,
@@ -11,6 +12,7 @@ import type {
 import { STATUSES_FRAME_BYTES_MAX } from "../contract/agent-protocol.ts";
 import type { InventoryItem, InventoryRequestFrame } from "../contract/inventory.ts";
 import type { DiskStatus } from "../contract/metrics/disk-pressure.ts";
+import type { NamespacePolicy } from "../contract/workload-policy/violation.ts";
 import type { Clock, Connection, Logger, Network, Random, Timer } from "../kernel/ports.ts";
 import { below } from "../kernel/random.ts";
 import type { Result } from "../kernel/result.ts";
@@ -94,6 +96,8 @@ export class MasterLink {
   #registered = false;
   #wasRegistered = false;
   #resumable: Resumable | null = null;
+  /** As the masters have sent them, so that the next leader need not. */
+  #policies: readonly NamespacePolicy[] = [];
   /** The connection is open, and the master has not responded yet. */
   #awaitsResponse = false;
   #stopped = true;
@@ -139,7 +143,9 @@ export class MasterLink {
     if (attempt !== this.#attempt) return;
     const resumable = this.#resumable;
     this.#write(
-      resumable !== null && resumable.agentId === frame.agentId ? toResumeFrame(frame, resumable) : frame,
+      resumable !== null && resumable.agentId === frame.agentId
+        ? toResumeFrame(frame, resumable, this.#policies)
+        : frame,
     );
   }
 
@@ -294,7 +300,20 @@ export class MasterLink {
       return;
     }
     if (frame.kind === "registered") this.#onRegistered(frame);
-    this.#options.onFrame(frame);
+    this.#options.onFrame(this.#trackPolicies(frame));
+  }
+
+  /** @returns the frame, with the policies that the master has left out */
+  #trackPolicies(frame: MasterFrame): MasterFrame {
+    if (frame.kind === "registered") {
+      if (frame.keepsPolicies === true) return { ...frame, policies: this.#policies };
+      this.#policies = frame.policies ?? [];
+    } else if (frame.kind === "policy") {
+      const { namespace: name, policy } = frame;
+      const others = this.#policies.filter((each) => each.name !== name);
+      this.#policies = policy === null ? others : [...others, { name, policy, ...sinceField(frame) }];
+    }
+    return frame;
   }
 
   #onPing(silenceMsMax: number | undefined): void {

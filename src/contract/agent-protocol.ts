@@ -218,6 +218,8 @@ export interface ResumeAgent
   readonly registration: number;
   /** The `WorkloadDigest` of what `register` would list. */
   readonly digest: number;
+  /** Of the workload policies that this process has received, if any. Older masters ignore it. */
+  readonly policiesDigest?: string;
   readonly takesUnixUsers?: boolean;
   readonly takesVolumeChanges?: boolean;
 }
@@ -254,6 +256,8 @@ export type ToAgent =
       readonly masters?: readonly string[];
       /** The workload policies of all namespaces. Absent if there are none. */
       readonly policies?: readonly NamespacePolicy[];
+      /** Replaces `policies` if they have the `policiesDigest` of this connection's `resume` frame. */
+      readonly keepsPolicies?: boolean;
       /** The master supports `images-held` and `image-wanted` frames. */
       readonly takesImages?: boolean;
       /** The master knows the field `holds` of `images-held`. */

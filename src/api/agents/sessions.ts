@@ -63,6 +63,7 @@ import { LaunchBatcher } from "./launch-batcher.ts";
 import { LivenessProbe } from "./liveness-probe.ts";
 import { type AgentReport, decodeAgentFrame, toAgentMessage, toDrainRequest } from "./messages.ts";
 import { Pinger, type PingerPorts } from "./pinger.ts";
+import { PolicyList } from "./policy-list.ts";
 import { ReconnectDelays } from "./reconnect-delays.ts";
 import { RegistrationQueue } from "./registration-queue.ts";
 import { VolumeSender } from "./volume-sender.ts";
@@ -101,6 +102,8 @@ interface Session {
   /** Whether the agent accepts notifications of revoked certificates. */
   takesRevoked: boolean;
   takesPolicies: boolean;
+  /** From the `resume` frame. */
+  policiesDigest: string | null;
   takesUnixUsers: boolean;
   takesRunOptions: boolean;
   takesBackups: boolean;
@@ -123,6 +126,7 @@ export class AgentSessions {
   private readonly packr = new Packr({ useRecords: false });
   private readonly pingFrame = Uint8Array.from(this.packr.pack({ kind: "ping" } satisfies ToAgent));
   private readonly reconnectDelays = new ReconnectDelays();
+  private readonly policies = new PolicyList();
   private readonly registrations = new RegistrationQueue();
   private readonly byConnection = new Map<string, Session>();
   private readonly byAgent = new Map<AgentId, Session>();
@@ -180,6 +184,7 @@ export class AgentSessions {
       volumes: null,
       takesRevoked: false,
       takesPolicies: false,
+      policiesDigest: null,
       takesUnixUsers: false,
       takesRunOptions: false,
       takesBackups: false,
@@ -391,6 +396,7 @@ export class AgentSessions {
     else if (this.byAgent.has(agentId) || this.registering.has(agentId)) this.requestRegistration(session);
     else {
       this.setFeatures(session, Object.assign(frame, RESUMING_AGENT_FEATURES));
+      session.policiesDigest = frame.policiesDigest ?? null;
       const { registration, digest, clusterNetwork: network } = frame;
       const { id: connectionId, holder } = session;
       this.submitRegister(session, {
@@ -603,11 +609,6 @@ export class AgentSessions {
     session.timer?.cancel();
     session.pinger = new Pinger(this.pingerPorts, session, session.takesPingIntervals);
     const registration = this.registrationOf(session, agentId);
-    const policies = [...namespaces.values()].map(({ name, policy, since }) => ({
-      name,
-      policy,
-      ...sinceField({ since }),
-    }));
     this.sendTo(session, {
       kind: "registered",
       agentId,
@@ -622,7 +623,7 @@ export class AgentSessions {
       takesOversubscription: true,
       ...this.changedMasters(session),
       takesRetained: true,
-      ...(session.takesPolicies && policies.length > 0 ? { policies } : {}),
+      ...(session.takesPolicies && this.policies.fieldsFor(namespaces, session.policiesDigest)),
     });
     this.sendRevoked(session, [...this.context.master.state().revokedCertificates.keys()]);
     this.backups?.connect(agentId, session, (frame) => this.sendTo(session, frame));
