@@ -37,7 +37,7 @@ function setUp() {
       networkReport(`10.0.1.${++hosts}`),
     );
   addAgent();
-  const frameworkId = cluster.subscribe({ roles: ["shop"] });
+  const frameworkId = cluster.subscribe({ roles: [asId("shop")] });
   const report = (id: string, agentId: AgentId, host: number, healthy: boolean) => {
     const ip_address = cluster.state.network.agents.get(agentId)?.subnet.replace("0/24", String(host));
     const wire = { healthy, container_status: { network_infos: [{ ip_addresses: [{ ip_address }] }] } };
@@ -136,7 +136,7 @@ test("no row changes while an agent and a framework return to a new leader", asy
         [[frameworkId, "t0", "TASK_RUNNING"]],
         agentId,
       ),
-    () => cluster.subscribe({ roles: ["shop"] }, frameworkId),
+    () => cluster.subscribe({ roles: [asId("shop")] }, frameworkId),
   ]) {
     step();
     await links.whenPublished();
