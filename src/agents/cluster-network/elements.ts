@@ -1,9 +1,10 @@
 // Translates changes of the agent's table into nft commands on the sets of ruleset.ts. It remembers the elements of
-// each row, so the commands for a change cover only that row.
+// each row, so the commands for a change cover only what differs.
 import { createHash } from "node:crypto";
 import { CLUSTER_NETWORK, type VirtualAddress } from "../../contract/cluster-network.ts";
+import { assignSlots } from "./backend-slots.ts";
 import { type Fenced, fencedIn } from "./fences.ts";
-import { BACKENDS_MAX, NFT_TABLE } from "./limits.ts";
+import { NFT_TABLE } from "./limits.ts";
 import { slotKey } from "./ruleset.ts";
 import type { ChangedKeys, NetworkTable } from "./table.ts";
 
@@ -13,6 +14,17 @@ interface Element {
   /** Only in a map. */
   readonly value?: string;
 }
+
+/** The backends of a virtual address, or of one of its ports. */
+interface Pool {
+  /** Undefined if the backends serve all ports. */
+  readonly protocol: string | undefined;
+  /** As `ADDRESS`, or with a protocol as `ADDRESS:PORT`. */
+  readonly slots: readonly string[];
+}
+
+/** By the part of the elements' keys that precedes the slot. No pool is empty. */
+type Pools = ReadonlyMap<string, Pool>;
 
 /** A backend that a virtual address no longer has. */
 export interface RemovedBackend {
@@ -35,9 +47,12 @@ export class Elements {
   readonly #table: NetworkTable;
   /** By row, then by the element's text. */
   readonly #rows = new Map<string, ReadonlyMap<string, Element>>();
-  readonly #virtualAddresses = new Map<string, VirtualAddress>();
-  /** The named networks that have a set: those with a member on this agent. */
-  #networks: ReadonlySet<string> = new Set();
+  /** By virtual address. */
+  readonly #pools = new Map<string, Pools>();
+  /** The sets of the named networks that have a member on this agent. */
+  #networks: ReadonlyMap<string, string> = new Map();
+  /** The sets that contain each member. */
+  readonly #members = new Map<string, readonly string[]>();
   /** The container addresses of all fences, also those that a member has. */
   #fenceAddresses: ReadonlySet<string> = new Set();
 
@@ -67,8 +82,7 @@ export class Elements {
         "peers",
         [...this.#table.peers.values()].map((key) => ({ set: "peers", key })),
       );
-    for (const address of new Set([...members, ...networks.members]))
-      this.#setRow(batch, `member ${address}`, this.#memberships(address));
+    for (const address of new Set([...members, ...networks.members])) this.#updateMember(batch, address);
     const listings = this.#table.listings.map(({ host, port }) => ({
       set: "listings",
       key: `${host} . ${port}`,
@@ -95,22 +109,33 @@ export class Elements {
   }
 
   #updateVirtualAddress(batch: Batch, address: string): readonly RemovedBackend[] {
-    const [old, current] = [this.#virtualAddresses.get(address), this.#table.virtualAddressAt(address)];
-    if (current === undefined) this.#virtualAddresses.delete(address);
-    else this.#virtualAddresses.set(address, current);
-    this.#setRow(batch, `virtual ${address}`, current === undefined ? [] : backendElements(current));
-    const kept = udpBackends(current);
-    return [...udpBackends(old)].filter(([key]) => !kept.has(key)).map(([, backend]) => backend);
+    const old: Pools = this.#pools.get(address) ?? new Map();
+    const current = poolsOf(this.#table.virtualAddressAt(address), old);
+    if (current.size === 0) this.#pools.delete(address);
+    else this.#pools.set(address, current);
+    for (const [key, pool] of old)
+      for (const element of elementsOnlyIn(pool, current.get(key), key)) batch.delete(element);
+    for (const [key, pool] of current)
+      for (const element of elementsOnlyIn(pool, old.get(key), key)) batch.add(element);
+    return removedUdpBackendsOf(address, old, current);
   }
 
-  #memberships(address: string): readonly Element[] {
+  #updateMember(batch: Batch, key: string): void {
+    const [old, current] = [this.#members.get(key) ?? [], this.#setsOf(key)];
+    for (const set of old) if (!current.includes(set)) batch.delete({ set, key });
+    for (const set of current) if (!old.includes(set)) batch.add({ set, key });
+    if (current.length === 0) this.#members.delete(key);
+    else this.#members.set(key, current);
+  }
+
+  #setsOf(address: string): readonly string[] {
     const sets = this.#table
       .networksOf(address)
-      .filter(({ name }) => name === CLUSTER_NETWORK || this.#networks.has(name))
-      .map(({ name }) => setOf(name));
+      .map(({ name }) => (name === CLUSTER_NETWORK ? "cluster" : this.#networks.get(name)))
+      .filter((set) => set !== undefined);
     if (this.#table.localMembers.get(address)?.namespace !== undefined) sets.push("namespaced");
     if (this.#table.isInternal(address)) sets.push("internal");
-    return sets.map((set) => ({ set, key: address }));
+    return [...new Set(sets)];
   }
 
   /** @returns the commands to run before and after the element changes, and the members whose elements change */
@@ -118,16 +143,16 @@ export class Elements {
     const local = [...this.#table.localMembers.keys()].flatMap((address) => this.#table.networksOf(address));
     const current = new Set(local.map(({ name }) => name).filter((name) => name !== CLUSTER_NETWORK));
     const added = [...current].filter((name) => !this.#networks.has(name));
-    const removed = [...this.#networks].filter((name) => !current.has(name));
-    this.#networks = current;
+    const removed = [...this.#networks.keys()].filter((name) => !current.has(name));
     if (added.length + removed.length === 0) return { before: [], after: [], members: [] };
+    this.#networks = new Map([...current].map((name) => [name, setOf(name)]));
     return {
       before: added.map((name) => `add set ${NFT_TABLE} ${setOf(name)} { type ipv4_addr; }`),
       after: [
         `flush chain ${NFT_TABLE} shared`,
-        ...[...current]
-          .map(setOf)
-          .map((set) => `add rule ${NFT_TABLE} shared ip saddr @${set} ip daddr @${set} accept`),
+        ...[...this.#networks.values()].map(
+          (set) => `add rule ${NFT_TABLE} shared ip saddr @${set} ip daddr @${set} accept`,
+        ),
         ...removed.map((name) => `delete set ${NFT_TABLE} ${setOf(name)}`),
       ],
       members: [...added, ...removed].flatMap((name) => [...this.#table.addressesIn(name)]),
@@ -170,35 +195,53 @@ function append(lists: Map<string, string[]>, key: string, item: string): void {
 
 /** A hash, because a framework chooses the network's name. */
 function setOf(network: string): string {
-  if (network === CLUSTER_NETWORK) return "cluster";
   return `network_${createHash("sha256").update(network).digest("hex").slice(0, 20)}`;
 }
 
-function backendElements({ address, backends, ports }: VirtualAddress): readonly Element[] {
-  return [
-    ...backends
-      .slice(0, BACKENDS_MAX)
-      .map((value, slot) => ({ set: "backends", key: `${address} . ${slotKey(slot)}`, value })),
-    ...ports.flatMap(({ protocol, port, backends: targets }) => {
-      const key = `${address} . ${protocol} . ${port}`;
-      const slots = targets.slice(0, BACKENDS_MAX).flatMap((target, slot) => [
-        { set: "backend_addresses", key: `${key} . ${slotKey(slot)}`, value: target.address },
-        { set: "backend_ports", key: `${key} . ${slotKey(slot)}`, value: String(target.port) },
-      ]);
-      return slots.length === 0 ? [] : [{ set: "ports", key }, ...slots];
-    }),
-  ];
+function poolsOf(value: VirtualAddress | undefined, old: Pools): Pools {
+  const pools = new Map<string, Pool>();
+  if (value === undefined) return pools;
+  const add = (key: string, backends: readonly string[], protocol?: string) => {
+    if (backends.length > 0)
+      pools.set(key, { protocol, slots: assignSlots(old.get(key)?.slots ?? [], backends) });
+  };
+  add(value.address, value.backends);
+  for (const { protocol, port, backends } of value.ports) {
+    const targets = backends.map((each) => `${each.address}:${each.port}`);
+    add(`${value.address} . ${protocol} . ${port}`, targets, protocol);
+  }
+  return pools;
 }
 
-function udpBackends(value: VirtualAddress | undefined): ReadonlyMap<string, RemovedBackend> {
-  if (value === undefined) return new Map();
-  const { address: virtualAddress, backends, ports } = value;
-  const all: readonly RemovedBackend[] = [
-    ...backends.map((backend) => ({ virtualAddress, backend })),
-    ...ports
-      .filter(({ protocol }) => protocol === "udp")
-      .flatMap((each) => each.backends)
-      .map(({ address, port }) => ({ virtualAddress, backend: address, port })),
-  ];
-  return new Map(all.map((each) => [`${each.backend} ${each.port}`, each]));
+function* elementsOnlyIn(
+  { protocol, slots }: Pool,
+  other: Pool | undefined,
+  poolKey: string,
+): Generator<Element> {
+  if (protocol !== undefined && other === undefined) yield { set: "ports", key: poolKey };
+  for (const [slot, backend] of slots.entries()) {
+    if (backend === other?.slots[slot]) continue;
+    const key = `${poolKey} . ${slotKey(slot)}`;
+    if (protocol === undefined) yield { set: "backends", key, value: backend };
+    else {
+      const [address = "", port = ""] = backend.split(":");
+      yield { set: "backend_addresses", key, value: address };
+      yield { set: "backend_ports", key, value: port };
+    }
+  }
+}
+
+function removedUdpBackendsOf(virtualAddress: string, old: Pools, current: Pools): readonly RemovedBackend[] {
+  if (old.size === 0) return [];
+  const kept = udpBackends(current);
+  return [...udpBackends(old)]
+    .filter((each) => !kept.has(each))
+    .map((each) => {
+      const [backend = "", port] = each.split(":");
+      return { virtualAddress, backend, ...(port !== undefined && { port: Number(port) }) };
+    });
+}
+
+function udpBackends(pools: Pools): ReadonlySet<string> {
+  return new Set([...pools.values()].flatMap(({ protocol, slots }) => (protocol === "tcp" ? [] : slots)));
 }

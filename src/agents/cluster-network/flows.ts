@@ -7,12 +7,12 @@ import type { RemovedBackend } from "./elements.ts";
 import { abortFencedSockets } from "./fenced-sockets.ts";
 import type { Fenced } from "./fences.ts";
 import { contains, type Layout } from "./layout.ts";
-import { REMOVED_MEMBERS_MAX } from "./limits.ts";
+import { FLOW_DUMP_BYTES_MAX, FLOW_DUMP_BYTES_PER_DELETION, REMOVED_MEMBERS_MAX } from "./limits.ts";
 import type { NetworkTable } from "./table.ts";
 
 interface Deletion {
-  /** An address that the flows have. */
-  readonly address: string;
+  /** Addresses that the flows have. */
+  readonly addresses: readonly string[];
   readonly isUdpOnly: boolean;
   /** Options of `conntrack --delete`. */
   readonly filter: readonly string[];
@@ -64,15 +64,24 @@ export class Flows {
           void this.#forget(address, false);
       } else if (old !== undefined) this.#removeRemote(address, old);
     }
+    for (const oldest of this.#removed.keys()) {
+      if (this.#removed.size <= REMOVED_MEMBERS_MAX) break;
+      this.#removed.delete(oldest);
+    }
   }
 
   /** @param ownAddress the agent's address */
   leaveBackends(backends: readonly RemovedBackend[], ownAddress: string): void {
-    for (const { virtualAddress: address, backend, port } of backends) {
+    for (const { virtualAddress, backend, port } of backends) {
       const source = ["--reply-src", backend, ...(port === undefined ? [] : ["--reply-port-src", `${port}`])];
       // portmap translates a published port of this host once more, so the reply source may not be the backend.
-      const filter = ["--orig-dst", address, ...(backend === ownAddress ? [] : source)];
-      void this.#delete({ address, isUdpOnly: true, filter });
+      const isOwn = backend === ownAddress;
+      const filter = ["--orig-dst", virtualAddress, ...(isOwn ? [] : source)];
+      void this.#delete({
+        addresses: isOwn ? [virtualAddress] : [virtualAddress, backend],
+        isUdpOnly: true,
+        filter,
+      });
     }
   }
 
@@ -91,11 +100,13 @@ export class Flows {
       return source === destination || !(all.includes(source) || all.includes(ownAddress));
     };
     void this.#enqueue(async () => {
-      const { stdout } = await runProgram(["conntrack", "--dump", ...UDP], {});
-      const flows = [...stdout.matchAll(/ dst=([\d.]+) .* src=([\d.]+) /g)];
-      const stale = flows.filter(([, destination = "", source = ""]) => isStale(destination, source));
-      for (const filter of new Set(stale.map(([, to, from]) => `--orig-dst ${to} --reply-src ${from}`)))
-        await runProgram(["conntrack", "--delete", ...UDP, ...filter.split(" ")], {});
+      const { stdout } = await runProgram(["conntrack", "--dump", ...UDP], {}, "", FLOW_DUMP_BYTES_MAX);
+      const flows = stdout.matchAll(/ dst=([\d.]+) .* src=([\d.]+) /g);
+      for (const pair of new Set(Array.from(flows, ([, to, from]) => `${to} ${from}`))) {
+        const [to = "", from = ""] = pair.split(" ");
+        if (isStale(to, from))
+          await runProgram(["conntrack", "--delete", ...UDP, "--orig-dst", to, "--reply-src", from], {});
+      }
     });
   }
 
@@ -115,14 +126,12 @@ export class Flows {
   /** The container may still run, as on an unreachable agent, so its TCP connections stay until the address is reused. */
   #removeRemote(address: string, { identity }: Holder): void {
     this.#removed.set(address, identity);
-    const [oldest = ""] = this.#removed.keys();
-    if (this.#removed.size > REMOVED_MEMBERS_MAX) this.#removed.delete(oldest);
     void this.#forget(address, true);
   }
 
   #forget(address: string, isUdpOnly: boolean): Promise<void> {
-    void this.#delete({ address, isUdpOnly, filter: ["--orig-src", address] });
-    return this.#delete({ address, isUdpOnly, filter: ["--reply-src", address] });
+    void this.#delete({ addresses: [address], isUdpOnly, filter: ["--orig-src", address] });
+    return this.#delete({ addresses: [address], isUdpOnly, filter: ["--reply-src", address] });
   }
 
   /** Deletions that arrive during a run share the next one. */
@@ -140,14 +149,20 @@ export class Flows {
   }
 }
 
+function addressesIn(flows: string): ReadonlySet<string> {
+  return new Set(flows.match(/(?<= (?:src|dst)=)\S+/g));
+}
+
 /** Lists the flows first, because most addresses have none. */
 async function deleteFlows(deletions: readonly Deletion[]): Promise<void> {
   const protocol = deletions.every(({ isUdpOnly }) => isUdpOnly) ? UDP : [];
-  const listed = await runProgram(["conntrack", "--dump", ...protocol], {});
-  const addresses = new Set(listed.stdout.match(/(?<= (?:src|dst)=)\S+/g));
-  for (const { address, isUdpOnly, filter } of deletions) {
+  const bytesMax = Math.min(deletions.length * FLOW_DUMP_BYTES_PER_DELETION, FLOW_DUMP_BYTES_MAX);
+  const listed = await runProgram(["conntrack", "--dump", ...protocol], {}, "", bytesMax);
+  const inAll = addressesIn(listed.stdout);
+  const inUdp = addressesIn(listed.stdout.match(/^udp .*/gm)?.join("\n") ?? "");
+  for (const { addresses, isUdpOnly, filter } of deletions) {
     // A list that is too long is cut off.
-    if (listed.succeeded && !addresses.has(address)) continue;
+    if (listed.succeeded && !addresses.every((each) => (isUdpOnly ? inUdp : inAll).has(each))) continue;
     // The exit code is 1 if no flow matches.
     await runProgram(["conntrack", "--delete", ...(isUdpOnly ? UDP : []), ...filter], {});
   }

@@ -14,6 +14,8 @@ export const WIREGUARD_PADDING_BYTES = 16;
 /** Keepalives start a handshake without traffic, and keep NAT bindings. */
 export const WIREGUARD_KEEPALIVE_SECONDS = 25;
 export const WIREGUARD_DUMP_BYTES_MAX = 16 * 1024 * 1024;
+/** The peers in one `wg set` command. Linux allows at least 128 KiB of arguments. */
+export const WIREGUARD_PEERS_PER_COMMAND_MAX = 500;
 /** How often the agent looks for a handshake that is missing. */
 export const HANDSHAKE_POLL_MS = 1_000;
 /**
@@ -54,5 +56,7 @@ export const JOURNAL_APPENDED_BYTES_MIN = 1024 * 1024;
 export const FENCED_PORTS_MAX = 65_536;
 /** Enough for about 400,000 connections. */
 export const FLOW_DUMP_BYTES_MAX = 64 * 1024 * 1024;
+/** A list of connections saves one process for each deletion, so a few deletions do not justify a long one. */
+export const FLOW_DUMP_BYTES_PER_DELETION = 512 * 1024;
 /** The sockets in one filter of `ss`, whose size the kernel limits. */
 export const SOCKETS_PER_ABORT_MAX = 200;

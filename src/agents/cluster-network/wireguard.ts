@@ -20,6 +20,7 @@ import {
   WIREGUARD_DEVICE as DEVICE,
   WIREGUARD_DUMP_BYTES_MAX,
   WIREGUARD_KEEPALIVE_SECONDS,
+  WIREGUARD_PEERS_PER_COMMAND_MAX,
 } from "./limits.ts";
 import type { NetworkTable } from "./table.ts";
 
@@ -181,19 +182,25 @@ function peerRepairs(layout: Layout, table: Peers, key: OwnKey, device: Device |
   );
   const removals = [...(device?.peers.keys() ?? [])]
     .filter((each) => !kept.has(each))
-    .flatMap((each) => ["peer", each, "remove"]);
+    .map((each) => ["peer", each, "remove"]);
   const settings = [
     ...(setsKey ? ["private-key", key.file] : []),
     ...(device?.port === WIREGUARD_PORT ? [] : ["listen-port", `${WIREGUARD_PORT}`]),
-    ...wanted
-      .filter((peer) => !kept.has(peer.key))
-      .flatMap((peer) => [
-        ...["peer", peer.key, "endpoint", `${peer.address}:${WIREGUARD_PORT}`, "allowed-ips", peer.allowed],
-        ...["persistent-keepalive", `${WIREGUARD_KEEPALIVE_SECONDS}`],
-      ]),
   ];
+  const additions = wanted
+    .filter((peer) => !kept.has(peer.key))
+    .map((peer) => [
+      ...["peer", peer.key, "endpoint", `${peer.address}:${WIREGUARD_PORT}`, "allowed-ips", peer.allowed],
+      ...["persistent-keepalive", `${WIREGUARD_KEEPALIVE_SECONDS}`],
+    ]);
   const problem = `the key, port or peers of ${DEVICE} are missing or stale`;
-  return [removals, settings]
+  return [...inCommands(removals), settings, ...inCommands(additions)]
     .filter((words) => words.length > 0)
     .map((words) => ({ kind: "program", problem, argv: ["wg", "set", DEVICE, ...words] }));
+}
+
+/** @param peers the arguments for each peer */
+function* inCommands(peers: readonly (readonly string[])[]): Generator<readonly string[]> {
+  for (let at = 0; at < peers.length; at += WIREGUARD_PEERS_PER_COMMAND_MAX)
+    yield peers.slice(at, at + WIREGUARD_PEERS_PER_COMMAND_MAX).flat();
 }
