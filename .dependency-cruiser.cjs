@@ -3,6 +3,7 @@ const allowedImports = {
   kernel: [],
   placement: [],
   files: [],
+  nftables: [],
   access: [],
   log: [],
   raft: [],
@@ -15,8 +16,8 @@ const allowedImports = {
   explain: ["contract", "state", "allocator", "frameworks"],
   history: ["explain", "access", "log", "raft", "state", "allocator", "debugger", "frameworks", "whatif"],
   api: ["explain", "access", "contract", "http", "state", "master", "allocator"],
-  agents: ["access", "contract", "files", "http"],
-  frameworks: ["explain", "contract", "files", "http"],
+  agents: ["access", "contract", "files", "http", "nftables"],
+  frameworks: ["explain", "contract", "files", "http", "nftables"],
   dns: ["contract", "http"],
   testkit: [
     "explain",

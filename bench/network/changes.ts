@@ -4,7 +4,7 @@ import type { NetworkChange } from "../../src/contract/cluster-network.ts";
 import { type Host, memberRow, type NetworkLab, serviceRow } from "../../test/netns/cluster-network.ts";
 
 const BACKENDS_PER_SERVICE = 3;
-/** The agents' `nft monitor` processes read each loaded element afterwards, on the cores that all hosts share. */
+/** The agents' nftables monitors read each loaded element afterwards, on the cores that all hosts share. */
 const SETTLE_MS_PER_SERVICE = 0.5;
 
 function virtualAddress(service: number): string {

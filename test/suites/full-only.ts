@@ -32,7 +32,7 @@ export const FULL_ONLY: readonly string[] = [
   "test/kubernetes/{pending,restore,shop,store-and-access,trials,up-restart,workloads}.test.ts",
   "test/system/{cloud,java,limits,load}/**",
   "test/system/application/shop.test.ts",
-  "test/system/network/{encryption,hostnames,restarts}.test.ts",
+  "test/system/network/{encryption,hostnames,large-table,restarts}.test.ts",
   "test/system/agents/cannot-launch.test.ts",
   "test/system/agents/shares.test.ts",
   "test/system/agents/{draining,full-disk,hosted-runtime,kills,layers,misconfiguration,recovery,small-disks,volumes}.test.ts",

@@ -29,6 +29,7 @@ import {
 } from "./ruleset.ts";
 import type { NetworkTable } from "./table.ts";
 import {
+  agreesWithPeers,
   aliasOf,
   containerMtu,
   deleteTunnel,
@@ -81,7 +82,9 @@ export class DataPath {
     const onChange = () => {
       this.#isTableChanged = true;
     };
-    return [...tableMonitors(onChange), routingMonitor(() => this.#mark, onContainerLink)];
+    const isIntended = (line: string) =>
+      this.#installed !== null && agreesWithPeers(line, this.#installed.layout, this.#installed.peers);
+    return [...tableMonitors(onChange), routingMonitor(() => this.#mark, onContainerLink, isIntended)];
   }
 
   /** Applies the table's changes, or rebuilds everything if that is not possible. @returns the containers' MTU */

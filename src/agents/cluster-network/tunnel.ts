@@ -1,6 +1,7 @@
 // The VXLAN device, and for each peer a route, a neighbor entry and a forwarding entry. A device's MAC address follows
 // from its subnet, so the kernel needs no ARP, no learning and no multicast.
 import { createHash } from "node:crypto";
+import { numberToIpv4, subnetOf } from "../../kernel/cidr.ts";
 import { isAtLeast } from "../../kernel/network/encryption-stages.ts";
 import {
   type Link,
@@ -11,6 +12,7 @@ import {
   routesOf,
   runBatch,
 } from "../networks/host-repairs.ts";
+import { ROUTES_OUTPUT_BYTES_MAX } from "../networks/limits.ts";
 import { runOrThrow } from "../networks/programs.ts";
 import { gatewayOf, type Layout, tunnelAddressOf } from "./layout.ts";
 import {
@@ -21,6 +23,11 @@ import {
   WIREGUARD_OVERHEAD_BYTES,
   WIREGUARD_PADDING_BYTES,
 } from "./limits.ts";
+
+const ROUTE_LINE = new RegExp(`^\\[ROUTE\\](\\S+) via ([\\d.]+) dev ${DEVICE} src (\\S+) onlink$`);
+const NEIGHBOR_LINE = new RegExp(
+  `^\\[NEIGH\\]([\\d.]+) dev ${DEVICE} +(?:lladdr (\\S+) (NOARP )?PERMANENT|FAILED)$`,
+);
 
 type Peer = readonly [subnet: string, endpoint: string | undefined];
 
@@ -161,7 +168,7 @@ async function readEntries({ subnet, range, virtualRange }: Layout): Promise<rea
       `${routesOf(DEVICE)} exact ${virtualRange}`,
       `neighbor show dev ${DEVICE} nud permanent`,
     ]),
-    runOrThrow(["bridge", "-json", "fdb", "show", "dev", DEVICE]),
+    runOrThrow(["bridge", "-json", "fdb", "show", "dev", DEVICE], {}, "", ROUTES_OUTPUT_BYTES_MAX),
   ]);
   return [
     ...addresses.map(() => entry.address(gatewayOf(subnet))),
@@ -200,6 +207,27 @@ export function peerChanges(layout: Layout, peers: readonly Peer[]): readonly Re
       .filter(([, endpoint]) => (endpoint === undefined) === isRemoved)
       .flatMap((peer) => peerEntries(layout, peer));
   return changeEntries(entries(false), entries(true));
+}
+
+/** Whether a line of `ip monitor` reports that a peer has got its entry, or that an entry of no peer is gone. */
+export function agreesWithPeers(line: string, layout: Layout, peers: ReadonlyMap<string, string>): boolean {
+  const reported = reportedEntry(line.replace("]Deleted ", "]").trim());
+  if (reported === null) return false;
+  const subnet = subnetOf(layout.subnet.replace(/^[^/]+/, reported.gateway));
+  const entries = peers.has(subnet) ? peerEntries(layout, [subnet, peers.get(subnet)]) : [];
+  if (/\]Deleted | FAILED/.test(line)) return entries.length === 0;
+  return entries.some(({ key, value }) => key === reported.key && value === reported.value);
+}
+
+/** Null unless the line has the form of a peer's entry. */
+function reportedEntry(line: string): (Entry & { readonly gateway: string }) | null {
+  const [, dst, gateway = "", prefsrc = ""] = ROUTE_LINE.exec(line) ?? [];
+  if (dst !== undefined) return { ...entry.route({ dst, gateway, prefsrc }), gateway };
+  const [, address, mac = "", isFdb] = NEIGHBOR_LINE.exec(line) ?? [];
+  if (address === undefined) return null;
+  if (isFdb === undefined) return { ...entry.neighbor(address, mac), gateway: address };
+  const octets = mac.split(":").slice(2).join("");
+  return { ...entry.fdb(mac, address), gateway: numberToIpv4(Number.parseInt(octets, 16)) };
 }
 
 /** Its addresses, routes and peers disappear with it. */

@@ -2,6 +2,7 @@
 // iptables-legacy reports no changes.
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Logger } from "../../kernel/ports.ts";
+import { NEW_GENERATION, nftMonitorCommand } from "../../nftables/monitor.ts";
 import { NFT_TABLE } from "../cluster-network/limits.ts";
 import { HostWatcher, type Monitor } from "./host-watcher.ts";
 import { FIREWALL_CHECK_MS } from "./limits.ts";
@@ -9,8 +10,8 @@ import type { HostNetworks } from "./networks.ts";
 
 /** Includes the rules of iptables-nft. The cluster network watches its own table, which changes with every backend. */
 const FIREWALL_RULES: Monitor = {
-  argv: ["nft", "monitor", "rules"],
-  isRelevant: (line) => !line.includes(` rule ${NFT_TABLE} `),
+  argv: nftMonitorCommand("rules"),
+  isRelevant: (line) => !line.includes(` rule ${NFT_TABLE} `) && !line.startsWith(NEW_GENERATION),
 };
 const LINKS: Monitor = { argv: ["ip", "-4", "monitor", "link", "address", "route", "netconf"] };
 

@@ -2,6 +2,7 @@
 // changes nothing, so `tepui doctor` reports what the agent would repair.
 import { readFile, writeFile } from "node:fs/promises";
 import { join, relative } from "node:path";
+import { ROUTES_OUTPUT_BYTES_MAX } from "./limits.ts";
 import { runOrThrow, runProgram } from "./programs.ts";
 
 export type Repair = {
@@ -44,7 +45,12 @@ export async function queryIp<Rows extends readonly object[]>(
   queries: { readonly [I in keyof Rows]: string },
   options: readonly string[] = [],
 ): Promise<{ readonly [I in keyof Rows]: readonly Rows[I][] }> {
-  const output = await runOrThrow(["ip", "-json", ...options, "-batch", "-"], {}, `${queries.join("\n")}\n`);
+  const output = await runOrThrow(
+    ["ip", "-json", ...options, "-batch", "-"],
+    {},
+    `${queries.join("\n")}\n`,
+    ROUTES_OUTPUT_BYTES_MAX,
+  );
   // ip prints an empty object for each link that a filter excludes.
   const parse = (line: string) => (JSON.parse(line) as object[]).filter((row) => Object.keys(row).length > 0);
   return output.trim().split("\n").map(parse) as never;

@@ -1,5 +1,5 @@
 // Runs a repair whenever the kernel reports a change of the host's network. Node has no netlink sockets, so the
-// notifications come from `nft monitor` and `ip monitor`. Some changes have none, such as those of iptables-legacy and of
+// notifications come from src/nftables and `ip monitor`. Some changes have none, such as those of iptables-legacy and of
 // most sysctls, so callers also repair periodically.
 import { type ChildProcess, spawn } from "node:child_process";
 import { readFile } from "node:fs/promises";

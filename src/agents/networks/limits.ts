@@ -6,6 +6,8 @@ export const PLUGIN_MS_MAX = 60_000;
 export const PLUGIN_OUTPUT_BYTES_MAX = 1024 * 1024;
 /** The same for a list of iptables rules, which includes those of other programs. */
 export const RULES_OUTPUT_BYTES_MAX = 64 * 1024 * 1024;
+/** The same for a list of routes or neighbors, which has entries for every agent of the cluster. */
+export const ROUTES_OUTPUT_BYTES_MAX = 64 * 1024 * 1024;
 /** Maximum number of concurrent network setups and teardowns; the rest are queued. */
 export const NETWORK_CHANGES_IN_FLIGHT_MAX = 4;
 /** Interval for checking the firewall rules, in addition to the checks that notifications cause. */

@@ -60,8 +60,14 @@ export async function runOrThrow(
   argv: readonly string[],
   environment: Readonly<Record<string, string>> = {},
   input = "",
+  outputBytesMax = PLUGIN_OUTPUT_BYTES_MAX,
 ): Promise<string> {
-  const { succeeded, stdout, stderr, exitDescription } = await runProgram(argv, environment, input);
+  const { succeeded, stdout, stderr, exitDescription } = await runProgram(
+    argv,
+    environment,
+    input,
+    outputBytesMax,
+  );
   if (!succeeded) throw new Error(stderr.trim() || `${argv.join(" ")}: ${exitDescription}`);
   return stdout;
 }

@@ -2,6 +2,7 @@
 import { execFile, spawn } from "node:child_process";
 import type { Socket } from "node:net";
 import { createInterface } from "node:readline";
+import { nftMonitorCommand } from "../../../nftables/monitor.ts";
 import { HOST_REPAIR_INTERVAL_MS } from "./limits.ts";
 
 /** The table of `setUpServiceRange`, which each of its repairs deletes. */
@@ -21,7 +22,7 @@ export function runWithInput(command: string, input: string): Promise<void> {
 /** Calls `repair` periodically, and when an nftables table is deleted, as in a firewall reload, until the process exits. */
 export function keepRepaired(repair: (deletedTable?: string) => void): void {
   setInterval(repair, HOST_REPAIR_INTERVAL_MS).unref();
-  const argv = ["--pdeathsig", "KILL", "nft", "monitor", "destroy", "tables"];
+  const argv = ["--pdeathsig", "KILL", ...nftMonitorCommand("tables")];
   const monitor = spawn("setpriv", argv, { stdio: ["ignore", "pipe", "ignore"] });
   monitor.on("error", () => undefined).unref();
   createInterface({ input: (monitor.stdout as Socket).unref() }).on("line", (line) => {

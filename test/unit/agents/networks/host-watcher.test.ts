@@ -1,5 +1,6 @@
 import { expect, onTestFinished, test, vi } from "vitest";
 import { routingMonitor } from "../../../../src/agents/cluster-network/monitors.ts";
+import { agreesWithPeers } from "../../../../src/agents/cluster-network/tunnel.ts";
 import { HostWatcher } from "../../../../src/agents/networks/host-watcher.ts";
 
 /** @returns the process IDs of the monitors that have been started */
@@ -26,9 +27,43 @@ test.runIf(process.platform === "linux")(
   30_000,
 );
 
+test("a change of a peer's entries causes a repair only if it differs from the table", () => {
+  const layout = {
+    range: "10.240.0.0/12",
+    virtualRange: "198.18.0.0/15",
+    subnet: "10.240.0.0/24",
+    address: "",
+  };
+  const peers = new Map<string, string>();
+  const { isRelevant } = routingMonitor(
+    () => 0,
+    vi.fn(),
+    (line) => agreesWithPeers(line, layout, peers),
+  );
+  const added = [
+    "[NEIGH]10.99.0.2 dev tepui-vxlan lladdr 02:54:0a:f0:02:01 NOARP PERMANENT ",
+    "[NEIGH]10.240.2.1 dev tepui-vxlan lladdr 02:54:0a:f0:02:01 PERMANENT ",
+    "[ROUTE]10.240.2.0/24 via 10.240.2.1 dev tepui-vxlan src 10.240.0.1 onlink ",
+  ];
+  const deleted = [
+    ...added.map((line) => line.replace("]", "]Deleted ")),
+    "[NEIGH]10.240.2.1 dev tepui-vxlan FAILED ",
+  ];
+  const relevant = () => [...added, ...deleted].filter((line) => isRelevant?.(line));
+  expect(relevant()).toEqual(added);
+  peers.set("10.240.2.0/24", "10.99.0.2");
+  expect(relevant()).toEqual(deleted);
+  peers.set("10.240.2.0/24", "10.99.0.3");
+  expect(relevant()).toEqual([added[0], ...deleted]);
+});
+
 test("a change of a container's link does not cause a repair of the whole host", () => {
   const onContainerLink = vi.fn();
-  const { isRelevant } = routingMonitor(() => 0x100000, onContainerLink);
+  const { isRelevant } = routingMonitor(
+    () => 0x100000,
+    onContainerLink,
+    () => false,
+  );
   const ofContainers = [
     "[LINK]7: vethc67bbd41@if2: <BROADCAST,MULTICAST> mtu 1450 qdisc noop state DOWN group default",
     "[ADDR]Deleted 7: vethc67bbd41    inet 10.240.1.1/32 scope global vethc67bbd41",
