@@ -10,6 +10,8 @@ export const BATCH_PAUSE_MS_PER_AGENT = 1 / 16;
 export const BATCH_PAUSE_MS_MAX = 250;
 /** The work between yields to the event loop. Milliseconds. */
 export const NETWORK_SLICE_MS = 4;
+/** The same on a busy leader. */
+export const NETWORK_SLICE_MS_MAX = 200;
 /** An older agent's snapshot pauses while its connection has more unsent bytes. */
 export const SNAPSHOT_UNSENT_BYTES_MAX = 1024 * 1024;
 /** The same for a transfer, whose frames are compressed. All agents may have one at once. */

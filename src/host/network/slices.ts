@@ -1,13 +1,16 @@
 // Runs long work without delaying the master's other work.
 import { setImmediate } from "node:timers/promises";
-import { NETWORK_SLICE_MS } from "./limits.ts";
+import { NETWORK_SLICE_MS, NETWORK_SLICE_MS_MAX } from "./limits.ts";
 
+/** A slice may take as long as the other work before it, or a busy leader would make changes faster than it sends them. */
 export async function runInSlices(steps: Iterable<unknown>, isStopped: () => boolean): Promise<void> {
-  let start = performance.now();
+  let end = performance.now() + NETWORK_SLICE_MS;
   for (const _ of steps) {
-    if (performance.now() - start >= NETWORK_SLICE_MS) {
+    const pausedAt = performance.now();
+    if (pausedAt >= end) {
       await setImmediate();
-      start = performance.now();
+      const now = performance.now();
+      end = now + Math.min(Math.max(NETWORK_SLICE_MS, now - pausedAt), NETWORK_SLICE_MS_MAX);
     }
     if (isStopped()) return;
   }
