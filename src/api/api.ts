@@ -7,7 +7,7 @@ import { hostname } from "node:os";
 import type { Duplex } from "node:stream";
 import { hasLostRights, holderOf } from "../access/holder.ts";
 import { type Principal, parsePrincipal } from "../access/principal.ts";
-import { peerCertificate } from "../contract/auth/request-credential.ts";
+import { peerCertificate, usedCertificate } from "../contract/auth/request-credential.ts";
 import { MASTER_PATHS } from "../contract/calls/master-calls.ts";
 import { MASTERS_HEADER } from "../contract/known-masters.ts";
 import { LISTEN_BACKLOG } from "../http/connections/limits.ts";
@@ -383,7 +383,7 @@ class HttpApi implements Api {
    * certificate.
    */
   private certificateName({ socket }: IncomingMessage): string | null {
-    const certificate = peerCertificate(socket);
+    const certificate = usedCertificate(socket) ?? peerCertificate(socket);
     if (certificate === null || this.context.master.state().revokedCertificates.has(certificate.id))
       return null;
     return parsePrincipal(certificate.name, certificate.role)?.name ?? null;

@@ -489,7 +489,9 @@ const NO_SUCH_NAMESPACE = { 404: ["No such namespace.", TEXT] } as const;
 
 export const NAMESPACE_DOCS: RouteDocs = {
   "GET /tepui/v1/namespaces": [
-    ok("List the namespaces that the client may view", typed("NamespaceList")),
+    ok("List the namespaces that the client may view", typed("NamespaceList"), {
+      query: { details: [STRING, "`false` leaves out the members, the quota and the usage."] },
+    }),
     ok("Get a namespace", typed("Namespace"), { suffix: "/{name}", responses: NO_SUCH_NAMESPACE }),
     ok(
       "List what a namespace owns, or has left at its deletion; needs `manage_namespaces`",

@@ -3,18 +3,22 @@ import type { NamespaceUsage } from "../../access/maxima.ts";
 import type { NamespaceMaxima } from "../../access/workload-policy.ts";
 import type { NamespaceAgentUsage } from "../../contract/agent-protocol.ts";
 import { isMessageObject } from "../../kernel/is-object.ts";
-import { maxOf } from "../../kernel/lists.ts";
+import { groupBy, maxOf } from "../../kernel/lists.ts";
 
 const MEASURED = ["disk", "logs", "burst", "processes", "pids"] as const;
 
 export class NamespaceReports {
-  /** By agent. */
-  readonly #reports = new Map<string, readonly NamespaceAgentUsage[]>();
+  /** By agent and namespace. */
+  readonly #reports = new Map<string, ReadonlyMap<string, readonly NamespaceAgentUsage[]>>();
 
   report(agentId: string, reported: unknown): void {
     const valid = Array.isArray(reported) ? reported.filter(isUsage) : [];
     if (valid.length === 0) this.#reports.delete(agentId);
-    else this.#reports.set(agentId, valid);
+    else
+      this.#reports.set(
+        agentId,
+        groupBy(valid, ({ namespace }) => namespace),
+      );
   }
 
   /**
@@ -27,9 +31,7 @@ export class NamespaceReports {
     max: NamespaceMaxima = {},
   ): NamespaceUsage {
     for (const agentId of this.#reports.keys()) if (!agents.has(agentId)) this.#reports.delete(agentId);
-    const own = [...this.#reports.values()].flatMap((report) =>
-      report.filter((usage) => usage.namespace === namespace),
-    );
+    const own = [...this.#reports.values()].flatMap((report) => report.get(namespace) ?? []);
     return Object.fromEntries(
       MEASURED.filter((name) => max[name] !== undefined).map((name) => [
         name,

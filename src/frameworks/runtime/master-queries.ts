@@ -178,7 +178,7 @@ export function namespacesFetcher(masters: readonly string[], platform: Platform
   let hasClusterNetwork = false;
   return async () => {
     const { namespaces = [], localNetworks = [] } =
-      (await get<NamespaceListing>("/tepui/v1/namespaces")) ?? {};
+      (await get<NamespaceListing>("/tepui/v1/namespaces?details=false")) ?? {};
     if (namespaces.length === 0) return NO_NAMESPACES;
     hasClusterNetwork ||= typeof (await get<NetworkListing>("/tepui/v1/networks"))?.range === "string";
     return {

@@ -118,3 +118,13 @@ it("keeps all of several simultaneous changes of bindings", async () => {
   const bindings = master.state().namespaces.get("shop")?.policy.unixUsers;
   expect(bindings?.map(({ user }) => user).sort()).toEqual(["kim", "lee"]);
 });
+
+it("lists the policies without computing the usage, for the frameworks that poll them", async () => {
+  const { port } = await startApi();
+  await call(port, "/tepui/v1/namespaces", { name: "shop" });
+  const first = async (query: string) =>
+    JSON.parse((await sendRequest(port, { path: `/tepui/v1/namespaces${query}` })).text).namespaces[0];
+  const { used, ...rest } = await first("");
+  expect(used).toBeDefined();
+  expect(await first("?details=false")).toEqual(rest);
+});

@@ -36,7 +36,12 @@ export async function getNamespaces(context: GatedContext, request: PathRequest)
   const { namespaces } = context.master.state();
   if (/^\/[^/]+\/remains$/.test(rest)) return await getRemains(context, request);
   if (rest === "" || rest === "/") {
-    const visible = viewNamespaces(context, principal, [...namespaces.values()]);
+    const visible = viewNamespaces(
+      context,
+      principal,
+      [...namespaces.values()],
+      request.query.get("details") !== "false",
+    );
     const localNetworks = visible.length === 0 ? [] : localNetworkNames(context.master.state());
     const listing = { namespaces: visible, ...(localNetworks.length > 0 && { localNetworks }) };
     return await confirmReply(context, legacyJson(JSON.stringify(listing), null), target);

@@ -18,32 +18,39 @@ interface ViewContext extends Partial<Pick<GatedContext, "namespaceReports">> {
   readonly gate: Pick<GatedContext["gate"], "canView">;
 }
 
-/** Omits the namespaces that the client may not view. */
+/**
+ * Omits the namespaces that the client may not view.
+ * @param hasDetails includes members, quota and usage, which takes time in proportion to the agents and offers
+ */
 export function viewNamespaces(
   { master, gate, namespaceReports }: ViewContext,
   principal: Principal | null,
   namespaces: readonly Namespace[],
+  hasDetails = true,
 ): readonly NamespaceInfo[] {
   const state = master.state();
   const can = (permission: Permission, role: string): boolean =>
     gate.canView(principal, { permission, object: { role } });
   const visible = namespaces.filter(({ name }) => can("view_roles", name));
-  const offered = offeredAmounts(state, new Set(visible.map(({ name }) => asId<RoleName>(name))));
+  const offered = hasDetails
+    ? offeredAmounts(state, new Set(visible.map(({ name }) => asId<RoleName>(name))))
+    : null;
   return visible.map(({ name, policy, members, since }) => {
     const role = asId<RoleName>(name);
     const named = withPrincipals(state, members);
-    const details = can("get_quotas", name)
-      ? {
-          members: named,
-          ...quotaOf(state, name),
-          allocated: allocatedTo(state, role, offered.get(role)),
-          used: {
-            ...usageOf(state, name),
-            stores: mostStores(state, named),
-            ...namespaceReports?.highest(name, state.agents, policy.max),
-          },
-        }
-      : { members: [], guarantees: {}, limits: {}, allocated: {} };
+    const details =
+      offered !== null && can("get_quotas", name)
+        ? {
+            members: named,
+            ...quotaOf(state, name),
+            allocated: allocatedTo(state, role, offered.get(role)),
+            used: {
+              ...usageOf(state, name),
+              stores: mostStores(state, named),
+              ...namespaceReports?.highest(name, state.agents, policy.max),
+            },
+          }
+        : { members: [], guarantees: {}, limits: {}, allocated: {} };
     const yourRole = principal?.memberships?.find(({ namespace }) => namespace === name)?.role ?? null;
     return { name, ...sinceField({ since }), policy, ...details, yourRole };
   });
