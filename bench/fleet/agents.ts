@@ -4,21 +4,23 @@ import { randomUUID } from "node:crypto";
 import { MasterLink } from "../../src/agents/master-link.ts";
 import type { MasterFrame } from "../../src/agents/supervisor/effects.ts";
 import {
+  type NamespaceAgentUsage,
   PROTOCOL_VERSION,
   type RegisterAgent,
-  type StatusReport,
   TASKS_PER_RUN_MAX,
 } from "../../src/contract/agent-protocol.ts";
-import type { TaskState } from "../../src/contract/types.ts";
+import type { FrameworkInfo, TaskInfo, TaskState, TaskStatus } from "../../src/contract/types.ts";
 import { createUpgradeDialer } from "../../src/host/net/upgrade-dialer.ts";
 import { nodeClock } from "../../src/host/node/clock.ts";
 import { nodeRandom } from "../../src/host/node/random.ts";
 import { numberToIpv4 } from "../../src/kernel/cidr.ts";
 import { type Network, silentLogger } from "../../src/kernel/ports.ts";
+import { isTerminal } from "../../src/state/statuses.ts";
 
 /** The number of agents that register for the first time concurrently. */
 const REGISTERING_MAX = 500;
-const FIRST_IP = 10 * 2 ** 24 + 1;
+/** 10.1.0.1, which is outside the subnet of the simulated machines. */
+const FIRST_IP = 10 * 2 ** 24 + 2 ** 16 + 1;
 const scalar = (name: string, value: number) => ({ name, type: "SCALAR" as const, scalar: { value } });
 const RESOURCES = [
   scalar("cpus", 12),
@@ -42,6 +44,8 @@ export interface FleetOptions {
   readonly skipsStarting?: boolean;
   readonly onRegistered?: () => void;
   readonly onLaunch?: () => void;
+  /** Creates an agent of a subclass. */
+  readonly create?: (number: number, masters: readonly string[]) => EmulatedAgent;
 }
 
 /**
@@ -60,7 +64,8 @@ export async function startFleet(
     while (next < agents) {
       const first = next % masters.length;
       const rotated = [...masters.slice(first), ...masters.slice(0, first)];
-      const agent = new EmulatedAgent(next++, rotated, counts, options);
+      const agent = options.create?.(next, rotated) ?? new EmulatedAgent(next, rotated, counts, options);
+      next++;
       fleet.push(agent);
       await agent.start();
     }
@@ -73,16 +78,18 @@ export async function startFleet(
 
 interface Task {
   readonly frameworkId: string;
-  readonly state: TaskState;
-  /** Resent after each registration. */
-  unacknowledged: StatusReport | null;
+  state: TaskState;
+  /** The first has been sent, and is resent after each registration. */
+  readonly unacknowledged: TaskStatus[];
 }
 
-class EmulatedAgent {
+export type StatusFields = Pick<TaskStatus, "state" | "healthy" | "reason" | "container_status">;
+
+export class EmulatedAgent {
   readonly #number: number;
   readonly #counts: FleetCounts;
   readonly #options: FleetOptions;
-  readonly #link: MasterLink;
+  protected readonly link: MasterLink;
   readonly #instance = randomUUID();
   readonly #tasks = new Map<string, Task>();
   #id: string | undefined;
@@ -92,14 +99,15 @@ class EmulatedAgent {
     this.#number = number;
     this.#counts = counts;
     this.#options = options;
-    this.#link = new MasterLink({
+    this.link = new MasterLink({
       masters,
       network: options.network ?? createUpgradeDialer(),
       clock: nodeClock,
       random,
       logger: silentLogger,
-      onDialed: (attempt) => this.#link.register(attempt, this.#registration()),
-      onFrame: (frame) => this.#onFrame(frame),
+      onDialed: (attempt) => this.link.register(attempt, this.registration()),
+      onFrame: (frame) => this.onFrame(frame),
+      namespaceUsage: () => this.namespaceUsage(),
       onRevoked: () => undefined,
       onRejected: fail,
       onDuplicateId: fail,
@@ -109,71 +117,90 @@ class EmulatedAgent {
   start(): Promise<void> {
     return new Promise((resolve) => {
       this.#onStarted = resolve;
-      this.#link.start();
+      this.link.start();
     });
   }
 
   stop(): void {
-    this.#link.stop();
+    this.link.stop();
   }
 
-  #onFrame(frame: MasterFrame): void {
+  protected onFrame(frame: MasterFrame): void {
     if (frame.kind === "registered") this.#onRegistered(frame);
-    else if (frame.kind === "run") this.#run(frame.framework.id?.value, frame.task.task_id.value);
-    else if (frame.kind === "run-tasks") {
-      for (const { task_id } of frame.tasks) this.#run(frame.framework.id?.value, task_id.value);
-    } else if (frame.kind === "kill") this.#report(frame.frameworkId, frame.taskId, "TASK_KILLED");
-    else if (frame.kind === "acknowledge") this.#onAcknowledged(frame.taskId);
+    else if (frame.kind === "run") this.#run(frame.framework, frame.task);
+    else if (frame.kind === "run-tasks") for (const task of frame.tasks) this.#run(frame.framework, task);
+    else if (frame.kind === "kill") this.report(frame.taskId, { state: "TASK_KILLED" });
+    else if (frame.kind === "acknowledge") this.#acknowledge(frame.taskId, frame.uuid);
     else if (frame.kind === "shutdown") fail(frame.message);
   }
 
   #onRegistered({ agentId, takesImages, takesUsage }: Extract<MasterFrame, { kind: "registered" }>): void {
     this.#id = agentId;
-    if (takesImages === true) this.#link.send({ kind: "images-held", key: this.#instance, digests: [] });
-    if (takesUsage === true) this.#link.send({ kind: "usage-index", namespaces: [], paths: [] });
-    for (const { unacknowledged } of this.#tasks.values())
-      if (unacknowledged !== null) this.#link.send({ kind: "status", ...unacknowledged });
+    if (takesImages === true) this.link.send({ kind: "images-held", key: this.#instance, digests: [] });
+    if (takesUsage === true) this.sendUsageIndex();
+    for (const task of this.#tasks.values()) this.#sendNext(task);
     this.#options.onRegistered?.();
     this.#onStarted();
   }
 
-  #run(frameworkId = "", taskId: string): void {
-    if (this.#tasks.has(taskId)) return;
+  protected sendUsageIndex(): void {
+    this.link.send({ kind: "usage-index", namespaces: [], paths: [] });
+  }
+
+  protected namespaceUsage(): readonly NamespaceAgentUsage[] {
+    return [];
+  }
+
+  #run(framework: FrameworkInfo, task: TaskInfo): void {
+    if (this.#tasks.has(task.task_id.value)) return;
+    const frameworkId = framework.id?.value ?? "";
+    this.#tasks.set(task.task_id.value, { frameworkId, state: "TASK_STAGING", unacknowledged: [] });
     this.#counts.launched++;
     this.#options.onLaunch?.();
-    this.#report(
-      frameworkId,
-      taskId,
-      this.#options.skipsStarting === true ? "TASK_RUNNING" : "TASK_STARTING",
-    );
+    this.launch(task, framework);
   }
 
-  #onAcknowledged(taskId: string): void {
+  protected launch({ task_id }: TaskInfo, _framework: FrameworkInfo): void {
+    if (this.#options.skipsStarting !== true) this.report(task_id.value, { state: "TASK_STARTING" });
+    this.report(task_id.value, { state: "TASK_RUNNING" });
+  }
+
+  #acknowledge(taskId: string, uuid: Uint8Array): void {
     const task = this.#tasks.get(taskId);
-    if (task?.unacknowledged == null) return;
-    task.unacknowledged = null;
-    if (task.state === "TASK_STARTING") this.#report(task.frameworkId, taskId, "TASK_RUNNING");
-    else if (task.state === "TASK_RUNNING") this.#counts.running++;
-    else this.#tasks.delete(taskId);
+    const status = task?.unacknowledged[0];
+    if (task === undefined || status?.uuid === undefined || Buffer.compare(status.uuid, uuid) !== 0) return;
+    task.unacknowledged.shift();
+    if (isTerminal(status.state)) this.#tasks.delete(taskId);
+    this.onAcknowledged(status);
+    this.#sendNext(task);
   }
 
-  #report(frameworkId: string, taskId: string, state: TaskState): void {
-    if (state === "TASK_KILLED") this.#counts.running--;
-    const status = {
+  protected onAcknowledged({ state }: TaskStatus): void {
+    if (state === "TASK_RUNNING") this.#counts.running++;
+    else if (isTerminal(state)) this.#counts.running--;
+  }
+
+  protected report(taskId: string, fields: StatusFields): void {
+    const task = this.#tasks.get(taskId);
+    if (task === undefined || isTerminal(task.state)) return;
+    task.state = fields.state;
+    task.unacknowledged.push({
       task_id: { value: taskId },
       agent_id: { value: this.#id ?? "" },
       executor_id: { value: taskId },
-      state,
       source: "SOURCE_EXECUTOR",
       timestamp: Date.now() / 1_000,
       uuid: Buffer.from(randomUUID().replaceAll("-", ""), "hex"),
-    } as const;
-    const report = { frameworkId, status, latestState: state };
-    this.#tasks.set(taskId, { frameworkId, state, unacknowledged: report });
-    this.#link.send({ kind: "status", ...report });
+      ...fields,
+    });
+    if (task.unacknowledged.length === 1) this.#sendNext(task);
   }
 
-  #registration(): RegisterAgent {
+  #sendNext({ frameworkId, state, unacknowledged: [status] }: Task): void {
+    if (status !== undefined) this.link.send({ kind: "status", frameworkId, status, latestState: state });
+  }
+
+  protected registration(): RegisterAgent {
     const tasks = Array.from(this.#tasks, ([taskId, { frameworkId, state }]) => ({
       frameworkId,
       taskId,

@@ -85,7 +85,6 @@ function reportAll(results: readonly (Workload & Measurement)[]): void {
       { ...firstLaunch, bound: 1 },
       { ...allBack, bound: 10 },
     ],
-    headlines: [firstLaunch, allBack],
   });
   report({
     id: "fleet-steady",

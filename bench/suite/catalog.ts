@@ -46,6 +46,13 @@ export const BENCHMARKS: readonly Benchmark[] = [
   { name: "simulator", about: "the speed of simulations", seconds: 60, tables: ["simulator"] },
   { name: "whatif", about: "tepui whatif on a day of 100 agents", seconds: 90, tables: ["whatif"] },
   {
+    name: "scale",
+    about: "the whole product with the settings of tepui setup",
+    seconds: 1_200,
+    tables: ["scale", "scale-costs"],
+    needsRoot: true,
+  },
+  {
     name: "fleet",
     about: "failover with 50,000 agents",
     seconds: 270,

@@ -5,13 +5,23 @@ export interface ChangeNotification {
   readonly touched?: readonly string[];
 }
 
+export type Get = (
+  path: string,
+  init: { signal?: AbortSignal; headers?: Record<string, string> },
+) => Promise<Response>;
+
+/** For a master without TLS or authentication. */
+export function getFrom(api: string): Get {
+  return (path, init) => fetch(`http://${api}${path}`, init);
+}
+
 /** Calls the listener for each notification that reports a change, until the signal aborts. */
 export async function subscribeToChanges(
-  api: string,
+  get: Get,
   signal: AbortSignal,
   listener: (notification: ChangeNotification) => unknown,
 ): Promise<void> {
-  const response = await fetch(`http://${api}/tepui/v1/history/live`, { signal });
+  const response = await get("/tepui/v1/history/live", { signal });
   if (response.body === null) return;
   const decoder = new TextDecoder();
   let rest = "";

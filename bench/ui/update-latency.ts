@@ -1,6 +1,6 @@
 // Measures the time from the commit of a change until an open web UI client has a response that includes it.
 import { setTimeout as pause } from "node:timers/promises";
-import { subscribeToChanges } from "./notifications.ts";
+import { getFrom, subscribeToChanges } from "./notifications.ts";
 
 /** Long enough that change notifications are not rate limited. */
 const PAUSE_MS = 1_100;
@@ -10,7 +10,7 @@ export async function measureUpdateLatency(api: string, count: number): Promise<
   const latencies: number[] = [];
   let onVisible: () => void = () => undefined;
   let expectedWeight = 0;
-  void subscribeToChanges(api, abort.signal, async () => {
+  void subscribeToChanges(getFrom(api), abort.signal, async () => {
     const response = await fetch(`http://${api}/tepui/v1/history/roles?search=bench`);
     const { rows } = (await response.json()) as { readonly rows: readonly { readonly weight: number }[] };
     if (rows[0]?.weight === expectedWeight) onVisible();

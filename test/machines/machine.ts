@@ -31,6 +31,8 @@ export interface ProgramOptions {
 export interface Daemon {
   /** Standard output and standard error so far. */
   log(): string;
+  /** The process id outside the machine; undefined once the process has exited. */
+  pid(): number | undefined;
   /** Resolves when the process has exited. */
   stop(signal?: NodeJS.Signals): Promise<void>;
 }
@@ -130,6 +132,7 @@ export class Machine {
     const exited = once(nsenter, "exit");
     return {
       log: () => readFileSync(file, "utf8"),
+      pid: () => childOf(nsenter),
       async stop(signal = "SIGTERM") {
         // nsenter forks to enter the pid namespace, and forwards no signals.
         const pid = childOf(nsenter);

@@ -1,0 +1,68 @@
+// Measures the whole product in a large cluster with the settings of `tepui setup`. Needs root. See
+// docs/reference/performance.md.
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { progress } from "../fleet/progress.ts";
+import { createCleanup } from "../raft-vs-etcd/cleanup.ts";
+import { parseOptions } from "../suite/benchmark.ts";
+import { startScaleCluster } from "./cluster.ts";
+import { Phases } from "./phases.ts";
+import { type Figures, Scenario } from "./scenario.ts";
+import { reportAll } from "./tables.ts";
+import { ZONES } from "./workload.ts";
+
+const PRELOAD = new URL("./profiler-preload.ts", import.meta.url);
+/** For the daemons to write the profiles of the last phase. */
+const PROFILE_WRITE_MS = 4_000;
+
+const options = parseOptions(
+  "Measures a deployment, a rolling update, a failover and the loss of a zone, with the settings of tepui setup. Needs root.",
+  {
+    agents: ["400,4000", "the numbers of emulated agents, one for each cluster"],
+    phaseSeconds: [900, "the time limit of each phase"],
+    logs: ["", "a directory for the daemons' logs"],
+    profile: [false, "also write a CPU profile of each phase and thread there"],
+  },
+);
+const sizes = options.agents.split(",").map(Number);
+const cleanup = createCleanup();
+
+async function measure(agents: number): Promise<Figures> {
+  progress(`starting a cluster for ${agents} agents`);
+  const directory = resolve(options.logs, `${agents}`);
+  const phaseFile = options.profile ? join(directory, "phase") : null;
+  if (options.logs !== "") mkdirSync(directory, { recursive: true });
+  if (phaseFile !== null) writeFileSync(phaseFile, "");
+  const flags = phaseFile === null ? [] : [`--import=${PRELOAD.href}?phase=${encodeURIComponent(phaseFile)}`];
+  const cluster = await startScaleCluster(flags, cleanup);
+  try {
+    return await new Scenario(
+      cluster,
+      new Phases(cluster, 1_000 * options.phaseSeconds, phaseFile),
+      agents,
+    ).run();
+  } finally {
+    if (options.profile) await sleep(PROFILE_WRITE_MS);
+    if (options.logs !== "")
+      for (const [name, { log }] of cluster.units)
+        writeFileSync(join(directory, `${name.replace("/", ".")}.log`), log());
+  }
+}
+
+if (!sizes.every((size) => Number.isInteger(size) && size >= ZONES))
+  throw new Error(`--agents needs numbers of at least ${ZONES}, not '${options.agents}'`);
+if (options.profile && options.logs === "") throw new Error("--profile needs --logs");
+const interrupted = new Promise<never>((_, reject) => {
+  for (const event of ["SIGINT", "SIGTERM", "uncaughtException"]) process.on(event, reject);
+});
+const results: Figures[] = [];
+try {
+  for (const agents of sizes)
+    results.push(await Promise.race([measure(agents), interrupted]).finally(cleanup.run));
+} catch (error) {
+  console.error(error);
+  process.exitCode = 1;
+}
+reportAll(results);
+process.exit();
