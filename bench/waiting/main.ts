@@ -1,4 +1,5 @@
 // Measures `tepui queue` on a full cluster of emulated agents, with a few large arrays and with many small runs.
+// It also measures what a finished run costs beside a short and a long queue.
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import type { QueuePage } from "../../src/history/index.ts";
@@ -8,12 +9,14 @@ import { ServicesProcess } from "../services/process.ts";
 import { secondsOf, until } from "../services/workload.ts";
 import { parseOptions, report, selectParts } from "../suite/benchmark.ts";
 import { cost, type Figure } from "../suite/table.ts";
+import { FinishingAgent, measureTurnover, type Site } from "./turnover.ts";
 
 const AGENT_CPUS = 12;
 const ARRAY_TASKS = 10_000;
 const RUNS_PER_JOB = 100;
 const REQUESTS_AT_ONCE = 200;
 const REPETITIONS = 5;
+const SHORT_QUEUE_RUNS = 100;
 const TARGET_MS = 1_000;
 const NAMESPACE = "lab";
 const POLICY =
@@ -23,7 +26,7 @@ const options = parseOptions("Measures how long `tepui queue` takes while many t
   tasks: [100_000, "waiting tasks"],
   runTasks: [5, "tasks of each small run"],
   agents: [50, "emulated agents"],
-  only: ["", "arrays or runs"],
+  only: ["", "arrays, runs, or turnover, which runs only on request"],
 });
 
 async function tepui(master: string, line: string): Promise<string> {
@@ -67,8 +70,7 @@ async function timeCommand(master: string, runs: number): Promise<readonly Figur
   return times.map((ms) => cost(ms, "ms"));
 }
 
-async function measure(instances: number) {
-  const runs = Math.ceil(options.tasks / instances);
+async function withQueue<Value>(runs: number, instances: number, measure: (site: Site) => Promise<Value>) {
   const cluster = await startBenchCluster(false);
   const master = cluster.leader.api;
   const services = new ServicesProcess({
@@ -77,9 +79,12 @@ async function measure(instances: number) {
     profiles: undefined,
   });
   const counts: FleetCounts = { launched: 0, running: 0 };
+  const finishers: Site["finishers"] = [];
   let stopFleet = (): void => undefined;
   try {
-    stopFleet = await startFleet([master], options.agents, counts);
+    stopFleet = await startFleet([master], options.agents, counts, {
+      create: (number, masters) => new FinishingAgent(number, masters, counts, finishers),
+    });
     await tepui(master, `namespace create ${NAMESPACE} ${POLICY}`);
     await services.ready();
     const slots = options.agents * AGENT_CPUS;
@@ -87,8 +92,7 @@ async function measure(instances: number) {
     await until("a full cluster", () => counts.running === slots);
     const seconds = await secondsOf(() => submit(services, "waiting", runs, instances));
     console.error(`submitted ${runs} runs in ${seconds.toFixed(1)} s`);
-    const name = `${runs.toLocaleString("en")} runs of ${instances.toLocaleString("en")}`;
-    return { name, figures: await timeCommand(master, runs) };
+    return await measure({ master, services, finishers });
   } finally {
     stopFleet();
     await services.kill("SIGKILL");
@@ -96,14 +100,31 @@ async function measure(instances: number) {
   }
 }
 
+const parts = [...selectParts(options.only || "arrays,runs", ["arrays", "runs", "turnover"])];
 const results = [];
-for (const part of selectParts(options.only, ["arrays", "runs"]))
-  results.push(await measure(part === "arrays" ? ARRAY_TASKS : options.runTasks));
-report({
-  id: "queue-listing",
-  columns: ["Waiting tasks", "First call", "Later calls", "For one namespace"],
-  rows: results.map(({ name, figures }) => [name, ...figures]),
-  targets: results.flatMap(({ name, figures }) =>
-    figures.slice(1, 2).map((figure) => ({ name, figure, bound: TARGET_MS })),
-  ),
-});
+for (const part of parts.filter((each) => each !== "turnover")) {
+  const instances = part === "arrays" ? ARRAY_TASKS : options.runTasks;
+  const runs = Math.ceil(options.tasks / instances);
+  const name = `${runs.toLocaleString("en")} runs of ${instances.toLocaleString("en")}`;
+  results.push({
+    name,
+    figures: await withQueue(runs, instances, ({ master }) => timeCommand(master, runs)),
+  });
+}
+if (results.length > 0)
+  report({
+    id: "queue-listing",
+    columns: ["Waiting tasks", "First call", "Later calls", "For one namespace"],
+    rows: results.map(({ name, figures }) => [name, ...figures]),
+    targets: results.flatMap(({ name, figures }) =>
+      figures.slice(1, 2).map((figure) => ({ name, figure, bound: TARGET_MS })),
+    ),
+  });
+if (parts.includes("turnover")) {
+  const rows = [];
+  for (const runs of [SHORT_QUEUE_RUNS, Math.ceil(options.tasks / options.runTasks)]) {
+    const figures = await withQueue(runs, 1, (site) => measureTurnover(site, `${NAMESPACE}.waiting0`));
+    rows.push([runs.toLocaleString("en"), ...figures]);
+  }
+  report({ id: "queue-turnover", columns: ["Waiting runs", "CPU time of the services", "Event log"], rows });
+}
