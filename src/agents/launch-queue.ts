@@ -98,11 +98,14 @@ export class LaunchQueue {
     const inSlot = () => this.#run(launch, (work) => this.#withoutSlot(launch, work));
     if (shares === undefined || launch.policy?.violation != null) return inSlot();
     const paths = launchPaths(launch.container.spec);
+    const acquire = async (signal: AbortSignal) => {
+      // A check or an exec fails instead of waiting. Otherwise its task would count as healthy during the outage.
+      if (launch.container.spec.inside !== undefined) await shares.assertResponsive(paths);
+      return await shares.acquire(paths, signal);
+    };
     return shares
       .isAnyOnShare(paths)
-      .then((isOnShare) =>
-        isOnShare ? this.#runOnShares(launch, (signal) => shares.acquire(paths, signal)) : inSlot(),
-      );
+      .then((isOnShare) => (isOnShare ? this.#runOnShares(launch, acquire) : inSlot()));
   }
 
   /** The launch exchanges its slot for one of its shares, so it can delay only the launches that use shares too. */

@@ -182,6 +182,8 @@ export interface ClusterNetworkLink {
 /** The machine's network file systems, on which any system call can block forever. */
 export interface Shares {
   isAnyOnShare(paths: readonly string[]): Promise<boolean>;
+  /** Rejects with a RuntimeFailure unless the paths respond within a few seconds. */
+  assertResponsive(paths: readonly string[]): Promise<void>;
   /** Waits until the paths respond. Rejects with the signal's reason. */
   untilResponsive(paths: readonly string[], signal: AbortSignal): Promise<void>;
   /**

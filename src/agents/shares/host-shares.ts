@@ -4,7 +4,7 @@ import type { Shares } from "../ports.ts";
 import { untilAborted } from "../until-aborted.ts";
 import { findShares, type PathOnShare } from "./find-share.ts";
 import { SHARE_RECHECK_MS } from "./limits.ts";
-import { probe, shareProblem, untilResponds } from "./probes.ts";
+import { assertResponds, probe, shareProblem, untilResponds } from "./probes.ts";
 
 const NODE_THREADS_DEFAULT = 4;
 
@@ -21,6 +21,10 @@ export class HostShares implements Shares {
 
   async isAnyOnShare(paths: readonly string[]): Promise<boolean> {
     return (await findShares(paths)).length > 0;
+  }
+
+  async assertResponsive(paths: readonly string[]): Promise<void> {
+    await Promise.all(paths.map(assertResponds));
   }
 
   async untilResponsive(paths: readonly string[], signal: AbortSignal): Promise<void> {

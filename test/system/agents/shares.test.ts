@@ -137,6 +137,10 @@ test("a share that hangs delays only the tasks that use it, which have a reason 
   for (const command of ["why web", "why /lab/member", "doctor"])
     expect((await attempt(command)).stdout.replace(/\s+/g, " ")).toContain(reason);
 
+  await cli("service run --name idle --cpus 0.1 --mem 32 -- sleep 600");
+  expect((await attempt(`exec idle -- ${host}/share/sleep 0`)).stderr).toContain(reason);
+  await cli("service rm idle");
+
   await cli("service rm web");
   await expect.poll(() => count("TASK_STAGING"), POLL).toBe(waiting);
   onHost(`umount -cl ${host}/share`);
