@@ -5,7 +5,7 @@ export const NETWORK_BATCH_MS = 20;
 /** How often to check whether this master leads a cluster that uses the network. Milliseconds. */
 export const NETWORK_POLL_MS = 250;
 /** A batch costs a write to each agent, so the pause after it grows with their number. Milliseconds. */
-export const BATCH_PAUSE_MS_PER_AGENT = 1 / 16;
+export const BATCH_PAUSE_MS_PER_AGENT = 1 / 2;
 /** Leaves most of the agents' BACKEND_REMOVAL_MS for sending and applying a change. */
 export const BATCH_PAUSE_MS_MAX = 250;
 /** The work between yields to the event loop. Milliseconds. */
