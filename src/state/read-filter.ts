@@ -111,9 +111,19 @@ export class ReadFilter {
 
   /** Resource totals still cover the whole cluster. */
   state(state: ClusterState): ClusterState {
+    return this.#currentIn(state).#filter(state);
+  }
+
+  /** Whether the filtered state would have the framework. Unlike `state`, this reads no task. */
+  showsFramework(state: ClusterState, framework: Framework): boolean {
+    const current = this.#currentIn(state);
+    return current.#canViewAllWorkloads || current.#hasFramework(framework);
+  }
+
+  #currentIn(state: ClusterState): ReadFilter {
     const isCurrent = ({ namespace, since }: Membership): boolean =>
       since === undefined || state.namespaces.get(namespace)?.since === since;
-    return this.#keepingMemberships(isCurrent).#filter(state);
+    return this.#keepingMemberships(isCurrent);
   }
 
   #filter(state: ClusterState): ClusterState {
@@ -235,13 +245,20 @@ export class ReadFilter {
     return isVisible(this.#acls, this.#principal, permission, object);
   }
 
+  #hasFramework(framework: Framework): boolean {
+    const roles = this.#isMember ? framework.spec.roles : [];
+    return canViewFramework(
+      (permission, object) => this.#canView(permission, object),
+      frameworkAclObject(framework),
+      roles,
+    );
+  }
+
   #frameworks(all: ClusterState["frameworks"]): ClusterState["frameworks"] {
     const visible: ClusterState["frameworks"] = new Map();
     for (const [id, framework] of all) {
       const owner = frameworkAclObject(framework);
-      const roles = this.#isMember ? framework.spec.roles : [];
-      if (!canViewFramework((permission, object) => this.#canView(permission, object), owner, roles))
-        continue;
+      if (!this.#hasFramework(framework)) continue;
       const isReadable = (task: Task): boolean =>
         this.#canView("view_tasks", taskAclObject(owner, task.id, task.role));
       visible.set(id, {

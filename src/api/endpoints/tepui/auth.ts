@@ -17,7 +17,7 @@ import { DNS_DOMAIN_DEFAULT } from "../../../contract/cluster-network.ts";
 import { taskNameMatcher } from "../../../contract/codec/task-name.ts";
 import { findSubjects } from "../../../explain/cluster/why.ts";
 import type { ClusterState } from "../../../state/model.ts";
-import { visibleState } from "../../../state/read-filter.ts";
+import { createReadFilter, type ReadFilter, readerOf, visibleState } from "../../../state/read-filter.ts";
 import { findAnyFramework, frameworkAclObject, roleOfTask } from "../../../state/visibility/acl-objects.ts";
 import { NOT_CAUGHT_UP } from "../../auth/state-age.ts";
 import { type ApiContext, confirmReply } from "../../context.ts";
@@ -116,9 +116,8 @@ export async function canI(
   const query = Array.isArray(args) && args.every(isString) ? parsePermissionQuery(args) : null;
   if (query === null) return badRequest(`Expecting a query such as: ${QUERY_EXAMPLES.join("; ")}`);
   const state = context.master.state();
-  const object = resolveObject(state, query, (all) =>
-    isMember(principal) ? visibleState(all, context.gate.acls(), principal) : all,
-  );
+  const filter = isMember(principal) ? createReadFilter(readerOf(context.gate.acls(), principal)) : null;
+  const object = resolveObject(state, query, filter);
   if (object === null)
     return confirmReply(context, text(404, `No ${query.objectKind} is called '${query.name}'`), target);
   const { permission } = query;
@@ -159,18 +158,23 @@ async function findOther({ master, gate }: ApiContext, as: unknown): Promise<Pri
 
 /**
  * Returns null if no task or framework has that name.
- * @param restrict reduces the state to the part in which names are looked up
+ * @param filter reduces the state to the part in which names are looked up
  */
 function resolveObject(
   state: ClusterState,
   { objectKind, name }: PermissionQuery,
-  restrict: (state: ClusterState) => ClusterState,
+  filter: ReadFilter | null,
 ): AclObject | null {
   if (name === null || objectKind === "none") return {};
   if (objectKind !== "task" && objectKind !== "framework") return { [objectKind]: name };
+  // A framework's server asks this for each of its clients, so it must not take longer with more tasks.
+  if (objectKind === "framework")
+    for (const each of state.frameworks.values())
+      if ((each.id === name || each.spec.name === name) && filter?.showsFramework(state, each) !== false)
+        return frameworkAclObject(each);
   const matchesName = taskNameMatcher(name);
   const found = findSubjects(
-    restrict(state),
+    filter?.state(state) ?? state,
     name,
     (task) => objectKind === "task" && matchesName(task.wire),
   ).find((each) => objectKind === "framework" || "taskId" in each);

@@ -1,8 +1,9 @@
 // A secured master: framework ownership, authorization of views and tasks, and tokens.
 import { createHash } from "node:crypto";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { parseAcls } from "../../../../src/access/acls.ts";
 import { parseCredentialsJson } from "../../../../src/access/credentials.ts";
+import type { Principal } from "../../../../src/access/principal.ts";
 import { createAccessGate } from "../../../../src/api/index.ts";
 import { formatAuthorization } from "../../../../src/contract/auth/authorization-header.ts";
 import { createCa, issueCertificate } from "../../../../src/http/ca.ts";
@@ -32,6 +33,10 @@ async function startSecured(acls: object = {}, readwrite = true, readonly = true
     findToken: (id: string) => lateBound.master?.state().tokens.get(id) ?? null,
     isCertificateValid: () => true,
     verifyJwt: async () => null,
+    withMemberships: (principal: Principal): Principal =>
+      principal.role === "member"
+        ? { ...principal, memberships: [{ namespace: "shop", role: "developer" }] }
+        : principal,
   };
   const requiresAuthentication = { readonly, readwrite, frameworks: false, agents: false };
   const fixture = await startApi({}, undefined, {
@@ -327,6 +332,30 @@ test("can-i does not describe an object that the principal may not view", async 
   expect(await request("kim")).toMatchObject({ isAllowed: true, subject: { user: "bank" } });
   expect(await request("web")).toMatchObject({ isAllowed: false, subject: {} });
   expect((await request("web")).subject).toEqual({});
+});
+
+test("can-i finds a member's framework without reading its tasks, and hides other frameworks", async () => {
+  const { port, master } = await startSecured();
+  await call(port, "/tepui/v1/namespaces", { name: "shop" }, as("kim"));
+  const member = { principal: "lee", namespace: "shop", role: "developer" };
+  const { token } = JSON.parse((await call(port, "/tepui/v1/tokens", member, as("kim"))).text);
+  const own = await idOf(await subscribe(port, { ...INFO, name: "own", role: "shop" }, {}, as("kim")));
+  await idOf(await subscribe(port, { ...INFO, name: "foreign" }, {}, as("kim")));
+  const statusOf = async (name: string) =>
+    (
+      await call(
+        port,
+        "/tepui/v1/can-i",
+        { words: ["view_frameworks", name] },
+        { Authorization: `Bearer ${token}` },
+      )
+    ).status;
+  const { tasks = new Map() } = master.state().frameworks.get(own.value) ?? {};
+  const iterate = vi.fn(() => tasks.entries());
+  Object.assign(tasks, { [Symbol.iterator]: iterate });
+  expect(await statusOf("own")).toBe(200);
+  expect(iterate).not.toHaveBeenCalled();
+  expect(await statusOf("foreign")).toBe(404);
 });
 
 test("a framework's server can check the permissions of a client that presented a certificate", async () => {
