@@ -133,7 +133,7 @@ export type SchedulerAction =
   /** An empty list requests implicit reconciliation of all tasks. */
   | { readonly kind: "reconcile"; readonly tasks: readonly TaskRef[] }
   /** Sets the framework's roles (UPDATE_FRAMEWORK). Must precede the first `revive` in a new role. */
-  | { readonly kind: "roles"; readonly roles: readonly string[] }
+  | { readonly kind: "roles"; readonly roles: readonly string[]; readonly minimumOffers?: MinimumOffers }
   | { readonly kind: "revive"; readonly roles: readonly string[] }
   | { readonly kind: "suppress"; readonly roles: readonly string[] };
 
@@ -146,3 +146,6 @@ export interface ExecutorRef {
   readonly executorId: string;
   readonly agentId: string;
 }
+
+/** By role, the sets of scalar resources of which an offer must contain one. */
+export type MinimumOffers = Readonly<Record<string, readonly Readonly<Record<string, number>>[]>>;

@@ -2,7 +2,8 @@
 // sent only for new work while filters may be in place. Any call can be lost, so both calls are repeated if they have no effect.
 import { namespaceNameOf } from "../../contract/auth/namespaces.ts";
 import type { Offer } from "../../contract/types.ts";
-import type { SchedulerAction } from "./core.ts";
+import { isDeepEqual } from "../../kernel/deep-equal.ts";
+import type { MinimumOffers, SchedulerAction } from "./core.ts";
 import { CALL_EFFECT_MS } from "./limits.ts";
 
 export interface OfferControlOptions {
@@ -37,6 +38,8 @@ export class OfferControl {
   #isSubscribed = false;
   /** Undefined if the master may not know all roles. */
   #rolesSentAt: number | undefined;
+  /** Sent with the roles. Undefined if there have never been any. */
+  #minimumOffers: MinimumOffers | undefined;
   #revivedAt = NEVER;
   #dueAt = Number.POSITIVE_INFINITY;
 
@@ -83,6 +86,13 @@ export class OfferControl {
       this.#rolesSentAt = undefined;
     }
     this.#namespaces = byName;
+  }
+
+  /** @param minimums only of roles that the next `flush` needs */
+  setMinimumOffers(minimums: MinimumOffers): void {
+    if (isDeepEqual(minimums, this.#minimumOffers ?? {})) return;
+    this.#minimumOffers = minimums;
+    this.#rolesSentAt = undefined;
   }
 
   /** The role has new work, which may fit offers that were declined. */
@@ -148,7 +158,12 @@ export class OfferControl {
     for (const [name, role] of this.#roles)
       if (needed.has(name)) this.#dueAt = Math.min(this.#dueAt, this.#reviveAt(role, repeats));
     const calls: SchedulerAction[] = [];
-    if (this.#rolesSentAt === undefined) calls.push({ kind: "roles", roles: this.roles });
+    if (this.#rolesSentAt === undefined)
+      calls.push({
+        kind: "roles",
+        roles: this.roles,
+        ...(this.#minimumOffers && { minimumOffers: this.#minimumOffers }),
+      });
     this.#rolesSentAt ??= nowMs;
     if (idle.length > 0) calls.push({ kind: "suppress", roles: idle });
     if (revived.length > 0) calls.push({ kind: "revive", roles: revived });
@@ -164,8 +179,8 @@ export class OfferControl {
   }
 
   #markRevived(role: Role, nowMs: number): void {
-    // The master ignores a REVIVE for a role that it does not know.
-    const mayBeUnknown = role.phase === "revived" && !role.wasOffered;
+    // The master ignores a REVIVE for a role that it does not know, and makes no offer below an outdated minimum.
+    const mayBeUnknown = role.phase === "revived" && (!role.wasOffered || this.#minimumOffers !== undefined);
     if (mayBeUnknown && nowMs >= (this.#rolesSentAt ?? nowMs) + CALL_EFFECT_MS) this.#rolesSentAt = undefined;
     Object.assign(role, { phase: "revived", since: nowMs, request: undefined });
   }

@@ -147,7 +147,10 @@ export class Scheduler {
     const framework = this.#framework;
     switch (action.kind) {
       case "roles":
-        return framework.updatePreferences({ roles: action.roles });
+        return framework.updatePreferences({
+          roles: action.roles,
+          ...(action.minimumOffers && { minimumOffers: action.minimumOffers }),
+        });
       case "revive":
         return framework.revive(action.roles);
       case "suppress":

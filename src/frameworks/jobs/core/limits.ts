@@ -62,6 +62,8 @@ export const UNREACHABLE_MS_MAX = 5 * 60_000;
 export const LOST_LAUNCHES_MAX = 20;
 /** The capacity of each calendar cache. A full cache is cleared. */
 export const CALENDAR_CACHE_SIZE_MAX = 20_000;
+/** With fewer waiting roles, declining small offers costs less than an UPDATE_FRAMEWORK for each change of a minimum. */
+export const MINIMUM_OFFERS_ROLES_MIN = 8;
 /** The filter duration for declined offers. A new run revives offers. */
 export const DECLINE_SECONDS = 300;
 /** The filter duration while a run waits for a named volume: only new offers reveal that the volume became usable. */

@@ -13,6 +13,7 @@ import { confineRoles } from "./namespace-roles.ts";
 import { handleOffers, needsVolumes } from "./offers.ts";
 import { defineJob, markSucceeded, removeJob, startJob, stopJobRun, submitRun } from "./operations.ts";
 import type { JobsInput, JobsPorts, RunningJobs } from "./ports.ts";
+import { minimumOffersOf } from "./queue/minimum-offers.ts";
 import { liveTasks, onSubscribed } from "./reconciliation.ts";
 import { restoreJobsState } from "./restore.ts";
 import { retryRun } from "./retry.ts";
@@ -50,6 +51,7 @@ export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): 
       onTimer: handleAlarms,
       finish: ({ writes, actions, nowMs }) => {
         const reconciles = reconciler.flush(() => liveTasks(state), nowMs);
+        offerControl.setMinimumOffers(minimumOffersOf(state.waiting.groups()));
         const calls = [...actions, ...reconciles, ...offerControl.flush(state.wantedRoles, nowMs)];
         return transactionsOf(writes).map((entries, at, all) => ({
           entries,

@@ -647,6 +647,24 @@ describe("a schedule", () => {
   });
 });
 
+it("states the smallest waiting task of each role as its minimum offer, while many roles wait", async () => {
+  const roles = Array.from({ length: 8 }, (_, at) => `team-${at}`);
+  const small = job("small", { run: { role: "team-0", cpus: 8, mem: 64 } });
+  const core = await harnessWith(
+    small,
+    ...roles.map((role) => job(role, { run: { role, cpus: 4, mem: 512 } })),
+  );
+  const minimums = () => core.sent("roles").findLast((call) => call.kind === "roles")?.minimumOffers;
+  for (const role of roles.slice(0, -1)) await core.jobs.start(role);
+  expect(minimums()).toBeUndefined();
+  await core.jobs.start("team-7");
+  expect(minimums()).toEqual(Object.fromEntries(roles.map((role) => [role, [{ cpus: 4, mem: 512 }]])));
+  await core.jobs.start("small");
+  expect(minimums()?.["team-0"]).toEqual([{ cpus: 4, mem: 64 }]);
+  await core.jobs.remove("team-7", { stopRuns: true });
+  expect(minimums()).toEqual({});
+});
+
 describe("a failover", () => {
   it("resumes a waiting run in its role", async () => {
     const core = await harnessWith(job("a", { run: { role: "eng" } }));

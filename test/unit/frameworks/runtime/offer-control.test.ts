@@ -34,6 +34,18 @@ describe("offer control", () => {
     expect(control.flush(A, 3)).toEqual([]);
   });
 
+  it("repeats the minimum offers while a role gets none, because their change may be lost", () => {
+    const control = subscribed(A);
+    const minimumOffers = { a: [{ cpus: 1 }] };
+    control.onOffers(offers, 0);
+    control.setMinimumOffers(minimumOffers);
+    control.request("a");
+    expect(control.flush(A, 0)).toEqual([{ ...roles, minimumOffers }, revive]);
+    control.setMinimumOffers({ ...minimumOffers });
+    expect(control.flush(A, 1)).toEqual([]);
+    expect(control.flush(A, 60_000)).toEqual([{ ...roles, minimumOffers }, revive]);
+  });
+
   it("gives up the roles of a deleted namespace", () => {
     const control = subscribed(NONE);
     control.onNamespaces(new Map(Object.entries({ lab: {}, shop: {} })));
