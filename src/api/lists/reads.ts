@@ -86,7 +86,7 @@ export class Reads {
     const objectsMin = limits.readReplicaObjectsMin ?? READ_REPLICA_OBJECTS_MIN;
     if (
       this.#reader !== null &&
-      (feed?.survivesFailover === true || hasAtLeastObjects(master.state(), objectsMin))
+      (feed?.survivesFailover === true || isLong(query, master.state(), objectsMin))
     ) {
       if (!(await master.confirmRead())) return null;
       // Every write acknowledged before the request is now committed, and the replica waits until it has applied them.
@@ -163,6 +163,11 @@ export class Reads {
     const { version } = advertised();
     return { id, ...parsed.value, version, ...(domain === undefined ? {} : { domain }) };
   }
+}
+
+/** The list of agents has no tasks. The services poll it, which would keep a replica running on every leader. */
+function isLong({ kind }: ListQuery, state: ClusterState, objectsMin: number): boolean {
+  return kind === "slaves" ? state.agents.size >= objectsMin : hasAtLeastObjects(state, objectsMin);
 }
 
 /** Whether the cluster has at least `count` agents and tasks in total. */

@@ -1,5 +1,5 @@
 // The read replica serves long lists, with the same results as the main thread.
-import { afterEach, expect, it } from "vitest";
+import { afterEach, expect, it, vi } from "vitest";
 import { parseAcls } from "../../../../src/access/acls.ts";
 import { authorize } from "../../../../src/access/authorizer.ts";
 import { ALLOW_ALL_GATE, type Gate, type Identity } from "../../../../src/api/auth/gate.ts";
@@ -64,6 +64,16 @@ it("each list is byte-identical from either thread and includes everything commi
   expect(reader.queries.every(([, asOf]) => asOf === master.status().commitIndex)).toBe(true);
   reader.isAvailable = false;
   expect(await responses(fixture)).toEqual(fromReplica);
+});
+
+it("the list of a few agents needs no replica, however many tasks they run", async () => {
+  const { port, master, reader } = await start(100);
+  for (const { tasks } of master.state().frameworks.values())
+    vi.spyOn(tasks, "size", "get").mockReturnValue(100);
+  await sendRequest(port, { path: "/slaves" });
+  expect(reader.queries).toHaveLength(0);
+  await sendRequest(port, { path: "/roles" });
+  expect(reader.queries).toHaveLength(1);
 });
 
 it("a filtered list is the same from either thread", async () => {
