@@ -14,7 +14,9 @@ const outcomes: Record<string, { succeeded: number; failed: number; lastError?: 
 /** Follows redirects itself, because `fetch` drops the token on the way to another host. */
 async function send(url: string, init: RequestInit = {}, token = TEPUI_TOKEN): Promise<Response> {
   const headers = { ...init.headers, Authorization: `Bearer ${token}`, "Content-Type": "application/json" };
-  const response = await fetch(url, { ...init, headers, redirect: "manual" });
+  const response = await fetch(url, { ...init, headers, redirect: "manual" }).catch(
+    ({ message, cause }: Error) => Promise.reject(new Error(`${url}: ${cause ?? message}`)),
+  );
   if (response.ok) return response;
   const text = await response.text();
   if (response.status === 307)
@@ -38,13 +40,9 @@ function record(name: string, error?: unknown): void {
 }
 
 /** Failures are only counted, because the benchmark kills masters. */
-async function repeat(
-  name: string,
-  pauseMs: number,
-  action: (round: number) => Promise<unknown>,
-): Promise<never> {
-  for (let round = 0; ; round++) {
-    await action(round).then(
+async function repeat(name: string, pauseMs: number, action: () => Promise<unknown>): Promise<never> {
+  for (;;) {
+    await action().then(
       () => record(name),
       (error: unknown) => record(name, error),
     );
@@ -54,15 +52,16 @@ async function repeat(
 
 const functions = {
   request,
-  startReaders(hosts: readonly string[]) {
-    const master = (round: number) => `https://${hosts[round % hosts.length]}:5050`;
-    void repeat("web UI", RECONNECT_MS, (round) =>
+  /** @param uiHost the master on which the web UI is open */
+  startReaders(hosts: readonly string[], uiHost: string) {
+    const master = `https://${uiHost}:5050`;
+    void repeat("web UI", RECONNECT_MS, () =>
       openOverviewPage(
-        (path, init) => send(`${master(round)}${path}`, init),
+        (path, init) => send(`${master}${path}`, init),
         () => record("web UI"),
       ),
     );
-    void repeat("usage", USAGE_MS, (round) => request("GET", `${master(round)}/tepui/v1/usage?window=1h`));
+    void repeat("usage", USAGE_MS, () => request("GET", `${master}/tepui/v1/usage?window=1h`));
     for (const host of hosts) {
       for (const target of ["5050/metrics", "5059/metrics/prometheus"])
         void repeat("Prometheus", SCRAPE_MS, () => request("GET", `https://${host}:${target}`));

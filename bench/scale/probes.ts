@@ -8,7 +8,7 @@ import { appOf, NAMESPACES, namespaceAt } from "./workload.ts";
 export const PROBE_NAMESPACE = namespaceAt(NAMESPACES.length - 1);
 const PROBE_MS = 300;
 
-/** Starts probes at a fixed rate, however long the earlier ones take. A failed probe fails the measurement. */
+/** Starts probes at a fixed rate, however long the earlier ones take. A call's time includes its retries. */
 export async function probeDuring(
   work: Promise<unknown>,
   cluster: ScaleCluster,
@@ -17,6 +17,7 @@ export async function probeDuring(
 ) {
   const { servicesApi, masterApi, fleet } = cluster;
   const [calls, starts]: [number[], number[]] = [[], []];
+  let failedCalls = 0;
   async function call(
     api: typeof masterApi,
     method: string,
@@ -24,12 +25,18 @@ export async function probeDuring(
     body: object | null = null,
   ): Promise<void> {
     const sentAt = now();
-    await api(method, path, body, token);
+    const onFailure = (error: unknown): boolean => {
+      progress(`  ${method} ${path}: ${String(error).split("\n")[0]}`);
+      failedCalls++;
+      // An earlier attempt has deleted it.
+      return method === "DELETE" && String(error).includes(": 404 ");
+    };
+    await phases.until(() => api(method, path, body, token).then(() => true, onFailure), 1_000);
     calls.push(now() - sentAt);
   }
   async function probe(id: string): Promise<void> {
     const createdAt = now();
-    await call(servicesApi, "POST", "/v2/apps", appOf({ id, instances: 1 }));
+    await call(servicesApi, "PUT", `/v2/apps${id}?force=true`, appOf({ id, instances: 1 }));
     await call(servicesApi, "GET", `/v2/apps${id}`);
     await call(servicesApi, "GET", `/v1/jobs/${PROBE_NAMESPACE}.batch`);
     await call(masterApi, "GET", `/tepui/v1/namespaces/${PROBE_NAMESPACE}`);
@@ -45,7 +52,7 @@ export async function probeDuring(
     probes.push(started);
   } while (!(await Promise.race([ended, sleep(PROBE_MS, false)])));
   await Promise.all(probes);
-  return { calls: percentiles(calls), starts: percentiles(starts) };
+  return { failedCalls, calls: percentiles(calls), starts: percentiles(starts) };
 }
 
 function percentiles(milliseconds: readonly number[]) {

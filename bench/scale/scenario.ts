@@ -127,12 +127,16 @@ export class Scenario {
   }
 
   async #joinNetwork(): Promise<void> {
-    const { fleet, clients, masters } = this.#cluster;
+    const { fleet, clients, masters, leader } = this.#cluster;
     await fleet.call("joinNetwork");
     await this.#untilFleet(({ joined }) => joined === this.#agents);
     await clients.call(
       "startReaders",
       masters.map(({ address }) => address),
+      assertDefined(
+        masters.find((each) => each !== leader()),
+        "a follower",
+      ).address,
     );
   }
 
@@ -183,7 +187,8 @@ export class Scenario {
         servicesApi("PUT", `/v2/apps${service.id}`, appOf(service, rounds)),
       );
       await this.#phases.until(
-        async () => !(await servicesApi("GET", "/v2/deployments")).includes("/app-"),
+        async () =>
+          (await servicesApi("GET", "/v2/deployments").catch(progress))?.includes("/app-") === false,
         SLOW_POLL_MS,
       );
     }

@@ -22,6 +22,7 @@ const ROWS = {
   "Rolling update, duration": ({ update }) => cost(update.secondsEach, "s"),
   "Rolling update, median API call": ({ update }) => cost(update.calls.p50, "s"),
   "Rolling update, p99 of API calls": ({ update }) => cost(update.calls.p99, "s"),
+  "Rolling update, failed API calls": ({ update }) => cost(update.failedCalls),
   "Rolling update, median start": ({ update }) => cost(update.starts.p50, "s"),
   "Rolling update, p99 of starts": ({ update }) => cost(update.starts.p99, "s"),
   "Rolling update, elections": (run) => cost(phase(run, "rolling update").elections),
