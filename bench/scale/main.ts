@@ -19,7 +19,7 @@ const PROFILE_WRITE_MS = 4_000;
 const options = parseOptions(
   "Measures a deployment, a rolling update, a failover and the loss of a zone, with the settings of tepui setup. Needs root.",
   {
-    agents: ["400,4000", "the numbers of emulated agents, one for each cluster"],
+    agents: ["40,400", "the numbers of emulated agents, one for each cluster"],
     phaseSeconds: [900, "the time limit of each phase"],
     logs: ["", "a directory for the daemons' logs"],
     profile: [false, "also write a CPU profile of each phase and thread there"],

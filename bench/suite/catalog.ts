@@ -48,7 +48,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   {
     name: "scale",
     about: "the whole product with the settings of tepui setup",
-    seconds: 1_200,
+    seconds: 660,
     tables: ["scale", "scale-costs"],
     needsRoot: true,
   },

@@ -10,6 +10,7 @@ import {
   DEMANDS_MAX,
 } from "../../../../src/frameworks/sdk/limits.ts";
 import { DemandReporter } from "../../../../src/frameworks/sdk/scheduler/demand-reporter.ts";
+import { asMillis } from "../../../../src/kernel/ids.ts";
 import { VirtualClock } from "../../raft/support/virtual-clock.ts";
 import { ScriptedMaster } from "./scripted-master.ts";
 
@@ -66,7 +67,7 @@ test.each([
 ])("after a statement that took %i ms, the next one waits %i ms", async (tookMs, waitMs) => {
   const { clock, sent, reporter } = subscribedReporter();
   reporter.setBudgets(() => {
-    const endMs = clock.monotonicMs() + tookMs;
+    const endMs = asMillis(clock.monotonicMs() + tookMs);
     vi.spyOn(clock, "monotonicMs").mockReturnValueOnce(endMs);
     return BUDGETS;
   });
