@@ -18,6 +18,7 @@ export const FULL_ONLY: readonly string[] = [
   "test/unit/allocator/explain/explain.property.test.ts",
   "test/unit/api/{mutated-calls,recorded}.test.ts",
   "test/unit/cli/commands/debug.test.ts",
+  "test/unit/frameworks/jobs/minimum-offers.test.ts",
   "test/unit/frameworks/services/core/scale.test.ts",
   "test/unit/host/read-replica/on-demand.test.ts",
   "test/unit/{log,master}/archive.test.ts",
