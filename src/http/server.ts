@@ -14,7 +14,7 @@ import { hasCode } from "../kernel/errors.ts";
 import { addCaReport } from "./ca-report.ts";
 import { coalesceWrites } from "./coalesce-writes.ts";
 import type { Protocol } from "./connections/pool.ts";
-import { connections } from "./connections/process-pool.ts";
+import { acceptBursts, connections } from "./connections/process-pool.ts";
 import { IncomingMessage, Server, ServerResponse, STATUS_CODES } from "./node-http.ts";
 
 const HTTPS_ONLY =
@@ -104,6 +104,7 @@ class HttpServer extends Server {
     }
     const [first, second] = details;
     if (event === "connection" && first instanceof Socket) {
+      acceptBursts.onAccept();
       connections.admit(first);
       if (this.#tls === null) this.#serve(first);
       else this.#tls.acceptor.accept(first);

@@ -49,6 +49,8 @@ export const TRANSFER_POLL_MS = 20;
 export const AGENTS_LOST_MS = 15_000;
 /** The same after an election, because agents take up to 20 s to notice that the previous leader is silent. */
 export const AGENTS_AWAITED_MS = 27_000;
+/** A new leader waits longer while further agents arrive at least this often. */
+export const AGENTS_ARRIVING_MS = 5_000;
 /** Both waits end within this share of `--agent-reconnect-timeout`. */
 export const AGENTS_LOST_TIMEOUT_SHARE_MAX = 0.9;
 /** Longer than leadership takes to go around all masters of the largest cluster. */

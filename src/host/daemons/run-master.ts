@@ -58,6 +58,7 @@ import { PRIVATE_DIR_MODE } from "../node/disk.ts";
 import { type LagMonitor, startLagMonitor } from "../node/event-loop-lag.ts";
 import { nodeHash } from "../node/hash.ts";
 import { nodeRandom } from "../node/random.ts";
+import { yieldingClock } from "../node/yielding-clock.ts";
 import { createRoomCheck, scheduleIndexing } from "../read-replica/index-schedule.ts";
 import { createReadReplica, type HostReadReplica } from "../read-replica/read-replica.ts";
 import { type ApiTls, type OpenTls, openApiTls } from "../tls/api-tls.ts";
@@ -287,7 +288,7 @@ function buildMaster(
       joining,
       settings,
       policy,
-      clock: nodeClock,
+      clock: yieldingClock,
       random: nodeRandom(),
       logger,
       newHash: nodeHash,

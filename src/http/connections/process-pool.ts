@@ -1,5 +1,7 @@
 // The pool that all listeners of this thread share. It is module state because the limit on open files is the process's.
+
 import { readFileSync } from "node:fs";
+import { AcceptBursts } from "./accept-bursts.ts";
 import { OPEN_FILES_DEFAULT, OPEN_FILES_REFRESH_MS } from "./limits.ts";
 import { ConnectionPool } from "./pool.ts";
 
@@ -12,6 +14,7 @@ const clock = {
 };
 
 export const connections: ConnectionPool = new ConnectionPool(clock, followOpenFilesLimit());
+export const acceptBursts: AcceptBursts = new AcceptBursts(clock.monotonicMs);
 
 /** Reads the soft limit, which Node raises to the hard limit when it starts. */
 function followOpenFilesLimit(): () => number {

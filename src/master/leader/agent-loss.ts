@@ -7,6 +7,7 @@ import { REMOVAL_PAUSE_AGENTS_MIN, REMOVAL_PAUSE_MS } from "../../state/limits.t
 import type { ClusterState } from "../../state/model.ts";
 import { isRestoring } from "../../state/restore/model.ts";
 import {
+  AGENTS_ARRIVING_MS,
   AGENTS_AWAITED_MS,
   AGENTS_LOST_MS,
   AGENTS_LOST_TIMEOUT_SHARE_MAX,
@@ -26,6 +27,8 @@ interface TermMemory {
   mayTransfer: boolean;
   lostSince?: number | undefined;
   pausedUntil: number;
+  /** The most agents that were connected while the majority was awaited, and when the last of them arrived. */
+  arrivals?: { readonly count: number; readonly at: Millis };
 }
 
 /** One for all terms of a master. All times are on the cluster clock. */
@@ -52,12 +55,15 @@ export class AgentLossGuard {
     const term = this.#term;
     // A restored cluster launches nothing until the backup's agents have returned or timed out.
     if (isRestoring(state)) return;
-    if (lostMajority(state) === undefined) {
+    const absent = lostMajority(state);
+    if (absent === undefined) {
       term.hasHadAgents = true;
       term.mayTransfer = true;
       term.lostSince = undefined;
       return;
     }
+    const count = absent.total - absent.lost;
+    if (!term.hasHadAgents && count > (term.arrivals?.count ?? 0)) term.arrivals = { count, at: now };
     const { agentReconnectMs } = this.#options.settings;
     const waitMs = Math.min(
       term.hasHadAgents ? AGENTS_LOST_MS : AGENTS_AWAITED_MS,
@@ -66,7 +72,7 @@ export class AgentLossGuard {
     const loss = lostMajority(state, ({ deadline }) => now >= deadline - agentReconnectMs + waitMs);
     if (loss === undefined) return;
     this.#extendPause(loss, now);
-    if (!term.mayTransfer) return;
+    if (!term.mayTransfer || this.#awaitsArrivals(now)) return;
     term.mayTransfer = false;
     this.#transferredAt = now;
     void this.#transfer(this.#successors(state), loss);
@@ -78,6 +84,13 @@ export class AgentLossGuard {
     const limit = settings.agentRemovalLimit;
     if (now >= this.#term.pausedUntil || limit?.scope !== "mass-loss") return settings;
     return { ...settings, agentRemovalLimit: { ...limit, isPaused: true } };
+  }
+
+  /** An election would disconnect the agents that have returned. Without the pause, only an election extends the others' deadlines. */
+  #awaitsArrivals(now: Millis): boolean {
+    const { arrivals } = this.#term;
+    const isPaused = this.settingsAt(now).agentRemovalLimit?.isPaused === true;
+    return isPaused && arrivals !== undefined && now - arrivals.at < AGENTS_ARRIVING_MS;
   }
 
   #extendPause({ lost, total }: LostMajority, now: Millis): void {

@@ -1,0 +1,40 @@
+// Node accepts only one connection per turn of the event loop. A leader whose turns take 100 ms would accept ten of its
+// agents a second. So work that can wait gives way while every turn brings a new connection.
+import { ACCEPT_BURST_MS_MAX } from "./limits.ts";
+
+export class AcceptBursts {
+  readonly #monotonicMs: () => number;
+  #hasAccepted = false;
+  /** Null outside a burst. */
+  #deferred: (() => void)[] | null = null;
+
+  constructor(monotonicMs: () => number) {
+    this.#monotonicMs = monotonicMs;
+  }
+
+  onAccept(): void {
+    this.#hasAccepted = true;
+    if (this.#deferred !== null) return;
+    this.#deferred = [];
+    this.#watch(this.#monotonicMs() + ACCEPT_BURST_MS_MAX);
+  }
+
+  /** Like `setImmediate`, but waits for the end of a burst. Actions keep their order. */
+  defer(action: () => void): void {
+    if (this.#deferred === null) setImmediate(action);
+    else this.#deferred.push(action);
+  }
+
+  #watch(endMs: number): void {
+    setImmediate(() => {
+      if (this.#hasAccepted && this.#monotonicMs() < endMs) this.#watch(endMs);
+      else this.#end();
+      this.#hasAccepted = false;
+    });
+  }
+
+  #end(): void {
+    for (const action of this.#deferred ?? []) setImmediate(action);
+    this.#deferred = null;
+  }
+}
