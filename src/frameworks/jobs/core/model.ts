@@ -8,8 +8,8 @@ import type { Skip } from "../../../kernel/declarations/skips.ts";
 import type { OfferControl } from "../../runtime/offer-control.ts";
 import type { Reconciler } from "../../runtime/reconciler.ts";
 import type { Skewed } from "../../runtime/steady-time.ts";
+import type { Demand } from "../../sdk/pure.ts";
 import type { JobDefinition, RunSpec } from "../definitions/types.ts";
-import type { WaitingRuns } from "./queue/waiting-runs.ts";
 
 /** The state as the API reads it. A client's view hides and redacts entries. */
 export interface JobsView extends Omit<JobsState, "jobs" | "runs" | "dependents"> {
@@ -34,7 +34,7 @@ export interface JobsState {
   readonly finishedSubmissions: Map<string | undefined, Set<string>>;
   /** When `expiredRuns` next visits the jobs, in steady time. */
   nextHistoryCheckMs?: number;
-  readonly waiting: WaitingRuns;
+  readonly waiting: RunQueue;
   /** The roles of the waiting runs. It may have further roles until the next offer or timer. */
   wantedRoles: Set<string>;
   readonly offerControl: OfferControl;
@@ -181,3 +181,21 @@ export type Alarm =
   | { readonly at: number; readonly kind: "retry"; readonly runId: string; readonly index: number }
   | { readonly at: number; readonly kind: "unreachable"; readonly runId: string; readonly index: number }
   | { readonly at: number; readonly kind: "delete-orphans" };
+
+/** Waiting runs of one owner whose tasks have the same needs. */
+export interface RunGroup {
+  readonly key: string;
+  readonly task: Demand;
+  readonly hasVolumes: boolean;
+  /** In the order of the queue. */
+  readonly runs: Run[];
+}
+
+/** The runs that have tasks waiting for an offer. It iterates over their ids. */
+export interface RunQueue extends Iterable<string> {
+  readonly size: number;
+  get(id: string): Run | undefined;
+  groups(): readonly RunGroup[];
+  put(run: Run): void;
+  delete(id: string): void;
+}

@@ -1,9 +1,10 @@
 // The front of the queue: the runs among which the SDK chooses those that fit into a statement of demand.
+
 import { namespaceNameOf } from "../../../../contract/auth/namespaces.ts";
 import { groupBy, partition } from "../../../../kernel/lists.ts";
 import { DEMANDS_MAX } from "../../../sdk/pure.ts";
-import type { Run } from "../model.ts";
-import { compareByTurn, inTurn, type RunGroup } from "./run-group.ts";
+import type { Run, RunGroup } from "../model.ts";
+import { compareByTurn, inTurn } from "./run-group.ts";
 
 /** The SDK may leave out demand with named volumes, so that takes nothing from the shares of other runs. */
 export function frontOf(groups: readonly RunGroup[]): readonly Run[] {

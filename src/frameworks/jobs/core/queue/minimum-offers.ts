@@ -3,7 +3,7 @@
 import { groupBy, minOf } from "../../../../kernel/lists.ts";
 import type { MinimumOffers } from "../../../runtime/core.ts";
 import { MINIMUM_OFFERS_ROLES_MIN } from "../limits.ts";
-import type { RunGroup } from "./run-group.ts";
+import type { RunGroup } from "../model.ts";
 
 const RESOURCES = ["cpus", "mem", "gpus"] as const;
 

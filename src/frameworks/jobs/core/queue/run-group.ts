@@ -1,16 +1,7 @@
 // Waiting runs of one owner whose tasks have the same needs. An offer that does not fit one of them fits none.
 import { heapPop, heapPush } from "../../../../kernel/heap.ts";
 import { toSteady } from "../../../runtime/steady-time.ts";
-import type { Demand } from "../../../sdk/pure.ts";
-import type { Run } from "../model.ts";
-
-export interface RunGroup {
-  readonly key: string;
-  readonly task: Demand;
-  readonly hasVolumes: boolean;
-  /** In the order of the queue. */
-  readonly runs: Run[];
-}
+import type { Run, RunGroup } from "../model.ts";
 
 export function compareByAge(a: Run, b: Run): number {
   return toSteady(a, a.createdAt) - toSteady(b, b.createdAt) || Number(a.id > b.id) - Number(a.id < b.id);

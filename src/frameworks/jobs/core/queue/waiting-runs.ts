@@ -1,9 +1,9 @@
 // The runs that have tasks waiting for an offer. They are kept in sorted groups, so that no step visits all of them.
 import { describeTask } from "../../definitions/demand.ts";
-import type { Run } from "../model.ts";
-import { indexAfter, type RunGroup } from "./run-group.ts";
+import type { Run, RunGroup, RunQueue } from "../model.ts";
+import { indexAfter } from "./run-group.ts";
 
-export class WaitingRuns {
+export class WaitingRuns implements RunQueue {
   readonly #byId = new Map<string, { readonly run: Run; readonly group: RunGroup }>();
   readonly #groups = new Map<string, RunGroup>();
 
