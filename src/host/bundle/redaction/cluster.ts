@@ -1,7 +1,9 @@
 // The allow-list of events and of the state. They share it, so that redacted events lead to the redacted state.
+
 import { parseStored } from "../../../frameworks/runtime/records/codec.ts";
 import type { Event } from "../../../state/events.ts";
 import type { ClusterState } from "../../../state/model.ts";
+import { ENDED_BY_RESTORE } from "../../../state/named-volumes/moves/restore.ts";
 import { encodeSnapshot } from "../../../state/snapshot.ts";
 import { taskStatus, wire } from "./messages.ts";
 import type { Hide } from "./placeholders.ts";
@@ -85,6 +87,8 @@ export const clusterRule: Rule = allow(
     max: dictionary(hidden),
     timeLimits: dictionary(hidden),
     failure: dictionary(hidden),
+    // The reducer writes this text, so a replay of redacted events has it too.
+    moveFailure: (value, hide, parent) => (value === ENDED_BY_RESTORE ? kept : hidden)(value, hide, parent),
     digests: dictionary(hidden),
     fences: allow("id agentId subnet hosts ports task frameworkId taskId", { statuses: taskStatus }),
     ledger:

@@ -8,6 +8,8 @@ import { isInitialized, putVolume } from "../labels.ts";
 import { persistentVolumeOf } from "../model.ts";
 import { isMoving } from "./model.ts";
 
+export const ENDED_BY_RESTORE = "The masters were restored";
+
 /** Call after the agents' inventories are marked as awaited. */
 export function forgetMoves(state: ClusterState): void {
   for (const { move, ...volume } of [...state.namedVolumes.values()].filter(isMoving)) {
@@ -16,7 +18,7 @@ export function forgetMoves(state: ClusterState): void {
     if (agent?.inventory !== undefined)
       agent.inventory = { ...agent.inventory, volumesAt: Math.min(agent.inventory.volumesAt, since - 1) };
     for (const event of destroyEvents(state, move.other)) agentResourcesConverted(state, event);
-    putVolume(state, { ...volume, moveFailure: "The masters were restored" }, isInitialized(state, volume));
+    putVolume(state, { ...volume, moveFailure: ENDED_BY_RESTORE }, isInitialized(state, volume));
   }
 }
 
