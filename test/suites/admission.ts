@@ -1,13 +1,17 @@
 import { cpus } from "node:os";
+import { relative } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect } from "vitest";
 import { lockAny } from "../support/locks.ts";
+import { ROOT, recordedDurations } from "./recorded-durations.ts";
 import { CONCURRENT_FILES, runsKubernetes } from "./workers.ts";
 
 /** So many files run however busy the machine is. */
 const SLOTS = Math.max(1, CONCURRENT_FILES - 1);
 const IDLE_CORES_MIN = 0.4;
 const IDLE_WINDOW_MS = 4_000;
+/** A few idle seconds say nothing about a longer file, and three such files together time out. */
+const WITHOUT_SLOT_SECONDS_MAX = 220;
 
 /** A slot is a lock, which the file holds until its process exits. */
 function slots(kind: string): readonly string[] {
@@ -27,4 +31,5 @@ if (path.includes("/test/system/continuity/")) for (const each of slots("kuberne
 else if (runsKubernetes(path)) await lockAny(slots("kubernetes"));
 // A file that starts without a slot still takes the next free one, so that its successor needs idle CPU time again.
 const slot = lockAny(slots("any"));
-while (!(await Promise.race([slot, hasIdleCpu()])));
+if ((recordedDurations()[relative(ROOT, path)] ?? 0) > WITHOUT_SLOT_SECONDS_MAX) await slot;
+else while (!(await Promise.race([slot, hasIdleCpu()])));
