@@ -101,7 +101,8 @@ test("the first instance is in neither DNS nor the ingress until it is ready", a
 
   await writeFile(readyFile("1"), "");
   await eventually("the ingress to reach version 1", async () => (await versionAt(servicePort)) === "1");
-  expect(await srvPorts()).toEqual([await portOf("1")]);
+  // DNS and the ingress learn of the readiness independently.
+  await expect.poll(srvPorts, { timeout: 10_000 }).toEqual([await portOf("1")]);
   expect(await resolver.resolve4("web.marathon.mesos")).toEqual(["127.0.0.1"]);
 });
 
