@@ -1,5 +1,5 @@
 // A map with a Merkle tree over its content. Equal maps have the same digest, whatever their histories. A sum of the
-// entries' hashes would be cheaper, but whoever chooses enough names could make two sums equal.
+// entries' hashes would be cheaper, but a user who chooses enough names could make two sums equal.
 // The tree's shape and hash functions are a part of the agent protocol.
 import { createHash } from "node:crypto";
 import type { ChildHashes, Entry } from "./frames.ts";
