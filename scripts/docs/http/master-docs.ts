@@ -35,7 +35,10 @@ export const MESOS_DOCS: RouteDocs = {
   "GET /help": ok("List the endpoints", content("text/html", STRING)),
   "GET /state": list("Get all agents, frameworks and tasks"),
   "GET /state-summary": list("Get agents and frameworks with task counts"),
-  "GET /slaves": list("List agents", { slave_id: [STRING, "Filters by agent."] }),
+  "GET /slaves": list("List agents", {
+    slave_id: [STRING, "Filters by agent."],
+    details: [STRING, "`false` leaves the `_full` fields out of the list of all agents."],
+  }),
   "GET /frameworks": list("List frameworks", FRAMEWORK_ID),
   "GET /tasks": list("List tasks", {
     ...FRAMEWORK_ID,

@@ -258,8 +258,15 @@ async function getCommitIndex(context: ApiContext, { target }: PathRequest): Pro
 }
 
 function listHandler(kind: "slaves" | "frameworks", idName: string): EndpointHandler {
-  return async (context, request) =>
-    longJson(context, request, await context.reads.query({ kind, id: request.query.get(idName) }));
+  return async (context, request) => {
+    const id = request.query.get(idName);
+    const wantsTotals = kind === "slaves" && id === null && request.query.get("details") === "false";
+    return longJson(
+      context,
+      request,
+      await context.reads.query(wantsTotals ? { kind: "agent-totals" } : { kind, id }),
+    );
+  };
 }
 
 function longJson(

@@ -79,6 +79,10 @@ export class Lists {
         const legacy = this.#touch(this.#legacy);
         return (readView) => legacy[query.kind](readView, query.id);
       }
+      case "agent-totals": {
+        const legacy = this.#touch(this.#legacy);
+        return (readView) => legacy.agentTotals(readView);
+      }
       case "summary": {
         const summary = this.#touch(this.#summary);
         const { host } = this.#options.advertised();

@@ -11,6 +11,8 @@ export type ListQuery =
   | { readonly kind: "state" | "summary" }
   /** One item, selected by its id, or all items if the id is null. */
   | { readonly kind: "slaves" | "frameworks"; readonly id: string | null }
+  /** `/slaves` without the lists of resources, whose length follows the number of tasks. */
+  | { readonly kind: "agent-totals" }
   | { readonly kind: "tasks"; readonly page: TasksQuery }
   /** A complete MasterResponse, or the body of `/roles`. */
   | { readonly kind: "roles"; readonly form: Format | "legacy" };

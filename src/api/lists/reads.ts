@@ -165,9 +165,10 @@ export class Reads {
   }
 }
 
-/** The list of agents has no tasks. The services poll it, which would keep a replica running on every leader. */
-function isLong({ kind }: ListQuery, state: ClusterState, objectsMin: number): boolean {
-  return kind === "slaves" ? state.agents.size >= objectsMin : hasAtLeastObjects(state, objectsMin);
+/** The services poll the agents' totals, which would otherwise keep a replica running on every leader. */
+function isLong(query: ListQuery, state: ClusterState, objectsMin: number): boolean {
+  const growsWithTasks = query.kind !== "agent-totals" && (query.kind !== "slaves" || query.id === null);
+  return growsWithTasks ? hasAtLeastObjects(state, objectsMin) : state.agents.size >= objectsMin;
 }
 
 /** Whether the cluster has at least `count` agents and tasks in total. */

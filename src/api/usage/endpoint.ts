@@ -12,23 +12,27 @@ import type { ApiContext } from "../context.ts";
 import type { EndpointHandler } from "../endpoints/request.ts";
 import { badRequest, legacyJson, type Reply, text } from "../http/reply.ts";
 import { collectUsage, type Usage, type UsageViewer } from "./collect.ts";
-import { forwardUsage, parseForwarded } from "./forward.ts";
+import { forwardUsage, parseForwarded, wantsUsers } from "./forward.ts";
 import { parseUsageQuery, type UsageQuery } from "./query.ts";
 
-export const usageReply: EndpointHandler = (context, { query, principal }, { request }) =>
-  context.isLeading()
-    ? serveUsage(context, query, principal)
-    : forwardUsage(context, query, principal, request);
+/** A follower finds the users in its own history, so that its web UI does not start the leader's read replica too. */
+export const usageReply: EndpointHandler = async (context, { query, principal }, { request }) => {
+  if (context.isLeading()) return await serveUsage(context, query, principal, wantsUsers(request));
+  const reply = await forwardUsage(context, query, principal, request);
+  if (reply.status !== 200) return reply;
+  return legacyJson(JSON.stringify(await withDeployers(context, JSON.parse(String(reply.body)))), null);
+};
 
 export const forwardedUsageReply: EndpointHandler = (context, { query, body }, { request }) => {
   const principal = parseForwarded(context, request, body);
-  return principal.ok ? serveUsage(context, query, principal.value) : principal.error;
+  return principal.ok ? serveUsage(context, query, principal.value, wantsUsers(request)) : principal.error;
 };
 
 async function serveUsage(
   context: ApiContext,
   parameters: URLSearchParams,
   principal: Principal | null,
+  hasUsers: boolean,
 ): Promise<Reply> {
   const { clock, gate, usageAgents, usageCache } = context;
   const { agents } = context.master.state();
@@ -39,11 +43,12 @@ async function serveUsage(
     return text(404, `Agent '${query.agent}' is not in the cluster, so its usage history is not available`);
   const reader = readerOf(gate.acls(), principal);
   const usage = await usageCache.get(
-    JSON.stringify([query, reader]),
+    JSON.stringify([query, reader, hasUsers]),
     async () => {
       usageAgents.retain(agents);
       const viewer = reader === undefined ? UNRESTRICTED : viewerOf(context, principal);
-      return await withDeployers(context, await collectUsage({ clock, usageAgents, agents }, query, viewer));
+      const collected = await collectUsage({ clock, usageAgents, agents }, query, viewer);
+      return hasUsers ? await withDeployers(context, collected) : collected;
     },
     principal,
   );

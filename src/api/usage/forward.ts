@@ -11,6 +11,8 @@ import { resolveUpstream } from "../proxy/upstreams.ts";
 
 /** Prevents a loop between masters that each take the other for the leader. */
 const FORWARDED_HEADER = "tepui-forwarded";
+/** That header's value if the follower adds the consumers' users. Followers of older releases send "true". */
+const WITHOUT_USERS = "without-users";
 const NO_LEADER = text(503, "The leader has changed: try again");
 
 export async function forwardUsage(
@@ -27,7 +29,10 @@ export async function forwardUsage(
   const request = hasCertificate
     ? { method: "POST", path: `/tepui/v1/forwarded-usage?${query}`, body: JSON.stringify(principal) }
     : { method: "GET", path: `/tepui/v1/usage?${query}`, body: "" };
-  const headers = { [FORWARDED_HEADER]: "true", ...(authorization === undefined ? {} : { authorization }) };
+  const headers = {
+    [FORWARDED_HEADER]: WITHOUT_USERS,
+    ...(authorization === undefined ? {} : { authorization }),
+  };
   const { signal } = new AbortController();
   const response = await sendUpstream({ ...leader.value, trust }, { ...request, headers }, signal);
   if ("body" in response) return response;
@@ -37,6 +42,10 @@ export async function forwardUsage(
   const { statusCode = 502 } = response;
   if (body === notFound().body) return text(501, "The leader runs an older release, without usage history");
   return statusCode === 200 ? legacyJson(body, null) : text(statusCode, body);
+}
+
+export function wantsUsers({ headers }: IncomingMessage): boolean {
+  return headers[FORWARDED_HEADER] !== WITHOUT_USERS;
 }
 
 /** Returns the client that a follower has authenticated. */

@@ -87,7 +87,12 @@ export async function fetchAgents(
   masters: readonly string[],
   platform: Platform,
 ): Promise<readonly ListedAgent[]> {
-  const { status, text } = await query(masters, platform, {}, { method: "GET", path: "/slaves" });
+  const { status, text } = await query(
+    masters,
+    platform,
+    {},
+    { method: "GET", path: "/slaves?details=false" },
+  );
   if (status !== 200) throw new FrameworkError("refused", text, status);
   return (JSON.parse(text) as { readonly slaves: readonly ListedAgent[] }).slaves;
 }

@@ -17,6 +17,7 @@ import { ENTRY_BYTES_MAX, UNCOMMITTED_BYTES_MAX } from "../../raft/index.ts";
 import type { Command, Context } from "../../state/commands.ts";
 import { dueAgents } from "../../state/decide/agents/removal-rate.ts";
 import { hasExpired } from "../../state/decide/deadlines.ts";
+import { accepted } from "../../state/decide/decision.ts";
 import { automaticFormat } from "../../state/decide/format.ts";
 import { type Decision, decide } from "../../state/decide.ts";
 import type { Effect } from "../../state/effects.ts";
@@ -254,6 +255,8 @@ export class LeaderTerm {
       return this.outageGate.filter(state, command, decide(state, command, context));
     const { clock } = this.options.master;
     const started = clock.monotonicMs();
+    // Passes pile up behind a long queue of commands, and would then run without their pauses.
+    if (command.kind === "preempt" && started < this.preemptAt) return accepted([]);
     const decision = decide(state, command, context);
     const ended = clock.monotonicMs();
     if (command.kind === "preempt") {

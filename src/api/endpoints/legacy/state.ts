@@ -44,11 +44,7 @@ export class LegacyState {
     const cluster = yield* clusterUsage(readView);
     const agents = cluster.agents.filter(({ agent }) => isReachable(agent));
     const active = agents.filter(({ agent }) => isOfferable(agent)).length;
-    const slaves = yield* this.#cache.pagesOf(
-      readView.agentsKey,
-      agents,
-      agentListKind(({ agent, usage }) => encodeListItem(agentJson(agent, usage))),
-    );
+    const slaves = yield* this.#cache.pagesOf(readView.agentsKey, agents, AGENTS);
     const frameworks = yield* this.#frameworks(readView, cluster, readView.frameworks);
     const completed_frameworks = yield* this.#frameworks(readView, cluster, readView.completedFrameworks);
     const json = {
@@ -80,6 +76,13 @@ export class LegacyState {
             reachable.filter(({ agent }) => agent.id === selectedId),
             FULL_AGENTS,
           );
+    return spliceLists({ slaves: [], recovered_slaves: [] }, { slaves });
+  }
+
+  *agentTotals(readView: ReadView): Steps<Chunks> {
+    const { agents } = yield* clusterUsage(readView);
+    const reachable = agents.filter(({ agent }) => isReachable(agent));
+    const slaves = yield* this.#cache.pagesOf(readView.agentsKey, reachable, AGENTS);
     return spliceLists({ slaves: [], recovered_slaves: [] }, { slaves });
   }
 
@@ -140,6 +143,7 @@ function* encodeUncached<Item, Snapshot>(
 
 const COMMA = Buffer.from(",");
 
+const AGENTS = agentListKind(({ agent, usage }) => encodeListItem(agentJson(agent, usage)));
 const FULL_AGENTS = agentListKind(({ agent, usage }) => encodeListItem(fullAgentJson(agent, usage)));
 
 const OFFERS: ListKind<Offer, Offer> = {

@@ -18,6 +18,7 @@ const PATHS = [
   "/state",
   "/state-summary",
   "/slaves",
+  "/slaves?details=false",
   "/frameworks",
   "/tasks",
   "/roles",
@@ -66,14 +67,18 @@ it("each list is byte-identical from either thread and includes everything commi
   expect(await responses(fixture)).toEqual(fromReplica);
 });
 
-it("the list of a few agents needs no replica, however many tasks they run", async () => {
+it("the totals of a few agents need no replica, however many tasks they run", async () => {
   const { port, master, reader } = await start(100);
   for (const { tasks } of master.state().frameworks.values())
     vi.spyOn(tasks, "size", "get").mockReturnValue(100);
-  await sendRequest(port, { path: "/slaves" });
+  const totals = await sendRequest(port, { path: "/slaves?details=false" });
   expect(reader.queries).toHaveLength(0);
-  await sendRequest(port, { path: "/roles" });
+  const full = await sendRequest(port, { path: "/slaves" });
   expect(reader.queries).toHaveLength(1);
+  expect(full.text).toContain("used_resources_full");
+  expect(JSON.parse(totals.text)).toEqual(
+    JSON.parse(full.text, (key, value) => (key.endsWith("_full") ? undefined : value)),
+  );
 });
 
 it("a filtered list is the same from either thread", async () => {
