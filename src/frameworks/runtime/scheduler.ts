@@ -9,6 +9,7 @@ import { callOf } from "./calls.ts";
 import type { ExecutorInput, RunningCore, SchedulerAction } from "./core.ts";
 import { RequestError } from "./errors.ts";
 import { REFUSED_ACCEPT_SECONDS } from "./limits.ts";
+import { RoleCalls } from "./role-calls.ts";
 
 const TOO_LARGE = 413;
 
@@ -33,6 +34,7 @@ export class Scheduler {
   readonly #framework: Framework;
   /** The ids of the valid offers that wait for the list of volumes. */
   readonly #waitingOffers = new Set<string>();
+  #roleCalls = new RoleCalls((action) => this.#sendNow(action));
 
   constructor(options: SchedulerOptions) {
     const { settings, frameworkId, roles } = options;
@@ -58,6 +60,8 @@ export class Scheduler {
       })
       .on("disconnected", ({ reason }) => {
         logger.info("disconnected from the masters", { reason });
+        this.#roleCalls.take();
+        this.#roleCalls = new RoleCalls((action) => this.#sendNow(action));
         this.#waitingOffers.clear();
         return core.handle({ kind: "disconnected" });
       })
@@ -101,7 +105,12 @@ export class Scheduler {
 
   /** Does not retry: the core reconciles after the next subscription. */
   send(action: SchedulerAction): void {
-    this.#call(action).catch((error: unknown) => {
+    if ("roles" in action) this.#roleCalls.add(action);
+    else void this.#sendNow(action);
+  }
+
+  #sendNow(action: SchedulerAction): Promise<void> {
+    return this.#call(action).catch((error: unknown) => {
       const isTransient = error instanceof FrameworkError && error.code !== "refused";
       const fields = { call: action.kind, error: errorMessage(error) };
       if (isTransient) this.#options.logger.debug("scheduler call lost", fields);

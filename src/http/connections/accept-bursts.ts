@@ -16,7 +16,7 @@ export class AcceptBursts {
     this.#hasAccepted = true;
     if (this.#deferred !== null) return;
     this.#deferred = [];
-    this.#watch(this.#monotonicMs() + ACCEPT_BURST_MS_MAX);
+    this.#watch();
   }
 
   /** Like `setImmediate`, but waits for the end of a burst. Actions keep their order. */
@@ -25,9 +25,12 @@ export class AcceptBursts {
     else this.#deferred.push(action);
   }
 
-  #watch(endMs: number): void {
+  /** The time counts from the end of the first turn, whose work was already scheduled and may take all of it. */
+  #watch(since?: number): void {
     setImmediate(() => {
-      if (this.#hasAccepted && this.#monotonicMs() < endMs) this.#watch(endMs);
+      const now = this.#monotonicMs();
+      const startMs = since ?? now;
+      if (this.#hasAccepted && now - startMs < ACCEPT_BURST_MS_MAX) this.#watch(startMs);
       else this.#end();
       this.#hasAccepted = false;
     });

@@ -36,6 +36,8 @@ export class DemandReporter {
   #demand: ((volumes?: VolumeListing) => readonly Demand[]) | undefined;
   #budgets: (() => DisruptionBudgets) | undefined;
   #isSubscribed = false;
+  /** A statement waits for earlier calls. Further ones would pile up in front of the next REVIVE. */
+  #isQueued = false;
   #delayMs = DEMAND_DELAY_MS;
   #delayTimer: PlatformTimer | undefined;
   #repeatTimer: PlatformTimer | undefined;
@@ -81,6 +83,7 @@ export class DemandReporter {
   /** Reports at once, so that the budgets precede the first REVIVE. */
   onSubscribed(): void {
     this.#isSubscribed = true;
+    this.#isQueued = false;
     this.#stated = undefined;
     if (this.#isActive()) this.#report();
   }
@@ -98,6 +101,8 @@ export class DemandReporter {
   }
 
   #report(): void {
+    if (this.#isQueued) return;
+    this.#isQueued = true;
     this.#options
       .inOrder(() => this.#sendIfChanged())
       .catch((error: unknown) => {
@@ -108,6 +113,7 @@ export class DemandReporter {
   }
 
   async #sendIfChanged(): Promise<void> {
+    this.#isQueued = false;
     if (!this.#isSubscribed) return;
     const startedAt = this.#options.clock.monotonicMs();
     const demands = this.#demand?.(this.#volumes) ?? [];

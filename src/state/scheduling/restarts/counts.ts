@@ -18,7 +18,7 @@ interface GroupCounts extends Held {
 
 type IsOwn = (group: Pick<GroupCounts, "key" | "name">) => boolean;
 
-type Index = Map<string, Map<string, GroupCounts>>;
+type Index = Map<string, readonly GroupCounts[]>;
 
 /** One call checks many launches. The live state changes in place, so the revision is part of the key. */
 const INDEXES = new WeakMap<ClusterState, { readonly revision: number; readonly index: Index }>();
@@ -50,10 +50,8 @@ function countsOf(tasks: readonly Task[]): KeptCounts {
 
 function heldByOthers(state: ClusterState, role: string, isOwn: IsOwn): KeptCounts {
   if (state.preemption.restartHolds.size === 0) return NOTHING_HELD;
-  if (INDEXES.get(state)?.revision !== state.eventCount)
-    INDEXES.set(state, { revision: state.eventCount, index: indexOf(state) });
   const total = { tasks: 0, addresses: 0, hostPorts: 0 };
-  for (const group of INDEXES.get(state)?.index.get(topLevelRole(role))?.values() ?? []) {
+  for (const group of cachedGroups(state, topLevelRole(role))) {
     if (isOwn(group)) continue;
     total.tasks += group.tasks;
     total.addresses += group.addresses;
@@ -62,17 +60,26 @@ function heldByOthers(state: ClusterState, role: string, isOwn: IsOwn): KeptCoun
   return total;
 }
 
-function indexOf(state: ClusterState): Index {
-  const index: Index = new Map();
+function cachedGroups(state: ClusterState, namespace: string): readonly GroupCounts[] {
+  const cached = INDEXES.get(state);
+  const index: Index = cached?.revision === state.eventCount ? cached.index : new Map();
+  const groups = index.get(namespace) ?? groupsIn(state, namespace);
+  INDEXES.set(state, { revision: state.eventCount, index: index.set(namespace, groups) });
+  return groups;
+}
+
+/** Every ACCEPT repeats this, so it reads no task of another namespace. */
+function groupsIn(state: ClusterState, namespace: string): readonly GroupCounts[] {
+  const groups = new Map<string, GroupCounts>();
   for (const hold of state.preemption.restartHolds.values()) {
-    const [namespace, key, running] = [topLevelRole(hold.role), groupKey(hold), runningTasksOf(state, hold)];
-    const groups = index.get(namespace) ?? new Map<string, GroupCounts>();
+    if (topLevelRole(hold.role) !== namespace) continue;
+    const [key, running] = [groupKey(hold), runningTasksOf(state, hold)];
     const counts = groups.get(key) ?? { ...NOTHING_HELD, key, name: demandNameOf(state, hold) };
-    index.set(namespace, groups.set(key, counts));
+    groups.set(key, counts);
     counts.tasks += hold.taskIds.length - running.length;
     if (running.length > 0) continue;
     counts.addresses += hold.addresses;
     addResources(counts, hold.resources);
   }
-  return index;
+  return [...groups.values()];
 }

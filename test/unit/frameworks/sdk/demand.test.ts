@@ -17,7 +17,10 @@ import { ScriptedMaster } from "./scripted-master.ts";
 const resources = { cpus: 1 };
 const BUDGETS = { budgets: [{ name: "db", taskIdPrefixes: ["db-"], minHealthy: 2 }] };
 
-function subscribedReporter(isRejected: (request: SchedulerCallRequest) => boolean = () => false) {
+function subscribedReporter(
+  isRejected: (request: SchedulerCallRequest) => boolean = () => false,
+  inOrder = (work: () => Promise<void>) => work(),
+) {
   const clock = new VirtualClock();
   const sent: SchedulerCallRequest[] = [];
   const volumes = [{ name: "data", agentId: "a7" } as VolumeInfo];
@@ -26,7 +29,7 @@ function subscribedReporter(isRejected: (request: SchedulerCallRequest) => boole
     roles: () => ["web"],
     volumes: async () => ({ volumes, unsupportedAgents: [] }),
     gather: async () => false,
-    inOrder: (work) => work(),
+    inOrder,
     send: async (request) => {
       if (isRejected(request)) throw new FrameworkError("refused", "invalid regex");
       sent.push(request);
@@ -48,6 +51,25 @@ test("sends nothing until demand is set, and then omits work that launches withi
   count = 0;
   await clock.advance(1);
   expect(sent).toMatchObject([{ requests: [] }]);
+});
+
+test("only one statement waits behind slow calls, and it has the latest demand", async () => {
+  const queued: (() => Promise<void>)[] = [];
+  const { clock, sent, reporter } = subscribedReporter(undefined, async (work) => void queued.push(work));
+  for (let length = 1; length <= 5; length++) {
+    reporter.setDemand(() => Array.from({ length }, () => ({ resources })));
+    await clock.advance(DEMAND_DELAY_MS);
+  }
+  expect(queued).toHaveLength(1);
+  await queued.pop()?.();
+  expect(sent[0]?.requests).toHaveLength(5);
+  reporter.refresh();
+  await clock.advance(DEMAND_DELAY_MS);
+  expect(queued).toHaveLength(1);
+  // The end of a subscription drops the calls that wait.
+  reporter.onDisconnected();
+  reporter.onSubscribed();
+  expect(queued).toHaveLength(2);
 });
 
 test("a long statement delays the next one", async () => {

@@ -38,6 +38,21 @@ test("endless connections delay other work for a bounded time, and keep its orde
   expect(done).toEqual([0, 1, 2]);
 });
 
+test("steps that each outlast a burst do not limit the master to one connection per step", async () => {
+  let [now, steps] = [0, 0];
+  const bursts = new AcceptBursts(() => now);
+  const step = () => {
+    now += 2 * ACCEPT_BURST_MS_MAX;
+    if (++steps < 50) bursts.defer(step);
+  };
+  bursts.defer(step);
+  for (let accepted = 0; accepted < 50; accepted++) {
+    bursts.onAccept();
+    await setImmediate();
+  }
+  expect(steps).toBe(1);
+});
+
 test("a canceled action does not run", async () => {
   const action = vi.fn();
   yieldingClock.after(0, action).cancel();
