@@ -33,7 +33,7 @@ export class ScaleAgent extends EmulatedAgent {
   /** By task id. */
   readonly containers = new Map<string, Container>();
   /** `healthy` and `batch` count current tasks, and the others count events. */
-  readonly counts = { registrations: 0, joined: 0, healthy: 0, started: 0, batch: 0 };
+  readonly counts = { registrations: 0, joined: 0, healthy: 0, started: 0, batch: 0, launchesAndEnds: 0 };
   registeredAt = 0;
   readonly #onRunning: (path: string) => void;
   #freeAddresses: string[] = [];
@@ -109,6 +109,7 @@ export class ScaleAgent extends EmulatedAgent {
     const address = assertDefined(this.#freeAddresses.shift(), "a free address");
     this.containers.set(task.task_id.value, { id: randomUUID(), address, workload, isHealthy: false });
     if (workload.kind === "job") this.counts.batch++;
+    this.counts.launchesAndEnds++;
     this.#indexTimer ??= setTimeout(() => this.sendUsageIndex(), USAGE_SAMPLE_MS);
     super.launch(task, framework);
     const healthy = {
@@ -140,6 +141,7 @@ export class ScaleAgent extends EmulatedAgent {
       this.counts.started++;
     } else if (state === "TASK_RUNNING") this.#onRunning(container.workload.name);
     if (!isTerminal(state)) return;
+    this.counts.launchesAndEnds++;
     if (container.isHealthy) this.counts.healthy--;
     if (container.workload.kind === "job") this.counts.batch--;
     this.containers.delete(task_id.value);

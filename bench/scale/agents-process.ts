@@ -78,6 +78,7 @@ const functions = {
     healthy: total("healthy"),
     started: total("started"),
     batch: total("batch"),
+    launchesAndEnds: total("launchesAndEnds"),
     bytes: dialers.reduce((sum, { counts }) => sum + counts.bytes, 0),
     networkBytes: dialers.reduce((sum, { counts }) => sum + counts.networkBytes, 0),
   }),

@@ -62,9 +62,7 @@ export class Scenario {
       await phases.run("steady state", () => sleep(STEADY_MS));
       const update = await phases.run("rolling update", () => this.#updateWithProbes(token));
       await phases.run("settling", () => this.#settle());
-      const oneEnd = await phases.run("one instance ends", () =>
-        this.#withNetworkBytes(() => this.#endInstance()),
-      );
+      const oneEnd = await phases.run("one instance ends", () => this.#endOnlyOneInstance());
       const namespace = await phases.run("new namespace", () =>
         this.#withNetworkBytes(() => this.#addNamespace()),
       );
@@ -203,9 +201,21 @@ export class Scenario {
     await this.#phases.until(() => this.#cluster.fleet.call("haveOneTable"));
   }
 
-  async #endInstance(): Promise<object> {
+  /** The measurement is repeated if a preemption in the queue coincides with it. */
+  async #endOnlyOneInstance() {
+    const count = async () => (await this.#cluster.fleet.call("status")).launchesAndEnds;
+    for (let attempt = 1; ; attempt++) {
+      const before = await count();
+      const result = await this.#withNetworkBytes(() => this.#scaleDownBy(attempt));
+      if ((await count()) === before + 1) return { ...result, attempt };
+      await this.#untilQuiet();
+    }
+  }
+
+  /** @param ended since the deployment */
+  async #scaleDownBy(ended: number): Promise<object> {
     const { id, instances } = assertDefined(servicesOf(this.#agents)[0], "the large service");
-    await this.#cluster.servicesApi("PUT", `/v2/apps${id}`, { instances: instances - 1 });
+    await this.#cluster.servicesApi("PUT", `/v2/apps${id}`, { instances: instances - ended });
     this.#instances--;
     await this.#untilDeployed();
     return {};
