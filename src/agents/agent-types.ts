@@ -45,6 +45,7 @@ import type { SupervisorSummary } from "./supervisor/supervisor.ts";
 import type { UsageHistory } from "./usage/usage-history.ts";
 import type { AgentState } from "./views/agent-state.ts";
 import type { VolumeTransfers } from "./volumes/moves/types.ts";
+import type { BlockStorage } from "./volumes/rbd/block-storage.ts";
 
 export interface AgentOptions {
   readonly clock: Clock;
@@ -67,6 +68,8 @@ export interface AgentOptions {
   readonly volumes: Volumes;
   /** If omitted, the agent moves no volumes. */
   readonly transfers?: VolumeTransfers | undefined;
+  /** If omitted, the agent takes no Ceph volumes. */
+  readonly blockStorage?: BlockStorage | undefined;
   /** The TCP and UDP ports that programs on the machine are bound to. If omitted, all count as free. */
   readonly boundPorts?: () => Promise<readonly number[]>;
   readonly fetcher: Fetcher;

@@ -1,0 +1,73 @@
+// The port through which an agent uses Ceph's block devices. Its steps make no decisions: takeover.ts orders them.
+
+/** The agent keeps the key only in memory. */
+export interface CephAccess {
+  readonly monitors: readonly string[];
+  /** Without the prefix `client.`. */
+  readonly user: string;
+  readonly key: string;
+}
+
+export interface BlockImage {
+  readonly pool: string;
+  /** Unique among all pools, and a valid file name. */
+  readonly name: string;
+}
+
+export interface ImageDescription {
+  readonly sizeMb: number;
+  readonly metadata: Readonly<Record<string, string>>;
+}
+
+/** An image that is a block device of this machine. It outlives the agent process, but not a reboot. */
+export interface Attachment {
+  /** Of the Ceph client, with its nonce. Null if it is unknown, or if the client has exited. */
+  readonly address: string | null;
+  readonly isMounted: boolean;
+}
+
+/**
+ * Every step ends within a bounded time, blocks no thread of the agent, and rejects with a message for users that does not
+ * contain the key. A step that rejects may still take effect. The agent runs one step at a time for each image.
+ * `dir` is the absolute path of the image's mount point.
+ */
+export interface BlockStorage {
+  /** The `fsid` of the Ceph cluster. */
+  clusterId(access: CephAccess): Promise<string>;
+  /** Resolves to null only if Ceph responds that the pool has no such image. */
+  describe(access: CephAccess, image: BlockImage): Promise<ImageDescription | null>;
+  /** Whether nothing was ever written to the image. */
+  isEmpty(access: CephAccess, image: BlockImage): Promise<boolean>;
+  /** Succeeds without a change if the image exists. */
+  create(access: CephAccess, image: BlockImage, sizeMb: number): Promise<void>;
+  /** Never shrinks the image. */
+  grow(access: CephAccess, image: BlockImage, sizeMb: number): Promise<void>;
+  /** Succeeds if the image does not exist. May reject while a client has it attached. */
+  remove(access: CephAccess, image: BlockImage): Promise<void>;
+  /** Null removes the key, if it exists. It does not use the attachment's client, so no fence prevents it. */
+  setMetadata(access: CephAccess, image: BlockImage, key: string, value: string | null): Promise<void>;
+  /** Blocklists one client for decades. It cannot change what a client that attaches afterwards has read or written. */
+  fence(access: CephAccess, address: string): Promise<void>;
+  /** The agent asks this periodically for each mounted image. */
+  isFenced(access: CephAccess, address: string): Promise<boolean>;
+
+  /** Resolves to null if nothing of an attachment is left on this machine. Works while Ceph is down. */
+  inspect(image: BlockImage, dir: string): Promise<Attachment | null>;
+  /** Attaches an image that is not attached, with a new client, and writes nothing. @returns the client's address */
+  attach(access: CephAccess, image: BlockImage): Promise<string>;
+  /** Makes a durable, empty file system on the attached image, whatever it contains. */
+  format(image: BlockImage): Promise<void>;
+  /** Creates the mount point, and mounts the attached image. */
+  mount(image: BlockImage, dir: string): Promise<void>;
+  /** Extends the mounted file system to the image's size, which is at least `sizeMb`. Idempotent. */
+  growFileSystem(image: BlockImage, dir: string, sizeMb: number): Promise<void>;
+  /** The bytes in use on the mounted file system. */
+  usage(image: BlockImage, dir: string): Promise<number>;
+  /**
+   * Writes all cached data, unmounts, and removes the empty mount point. Succeeds if nothing is mounted.
+   * @param isForced the client is fenced: cached data is dropped, and open files do not prevent the step
+   */
+  unmount(image: BlockImage, dir: string, isForced: boolean): Promise<void>;
+  /** Ends the client, which never writes afterwards. Succeeds if there is none. @param isForced as for `unmount` */
+  detach(image: BlockImage, isForced: boolean): Promise<void>;
+}
