@@ -8,6 +8,7 @@ import type { Oversubscription } from "../kernel/agents/oversubscription.ts";
 import type { EncodedMessage } from "../kernel/encoded-message.ts";
 import type { TaskScope } from "../kernel/namespaced-names.ts";
 import type { CopyVolumesFrame, MoveReportFrame } from "../kernel/volumes/moves.ts";
+import type { RbdReportFrame, RbdVolumesFrame } from "../kernel/volumes/rbd.ts";
 import type { RetainedFrame } from "../kernel/volumes/retained.ts";
 import type { AdmissionQueryFrame, AdmissionResultFrame } from "./admission/frames.ts";
 import type { AgentVolume } from "./agent-volume.ts";
@@ -99,6 +100,7 @@ export type FromAgent =
   | MoveReportFrame
   | AdmissionResultFrame
   | RetainedFrame
+  | RbdReportFrame
   /** The agent is shutting down permanently (SIGUSR1) and has killed its tasks. */
   | { readonly kind: "unregister" };
 
@@ -163,6 +165,8 @@ export interface RegisterAgent {
   readonly takesVolumeOptions?: boolean;
   /** The agent acts on `AgentVolume.move`, and supports `copy-volumes` frames. */
   readonly movesVolumes?: boolean;
+  /** The agent can attach Ceph volumes, and supports `rbd-volumes` frames. */
+  readonly takesRbd?: boolean;
   /** The agent applies the `scope` of `run` and `run-group` frames. Older agents ignore it. */
   readonly takesScopes?: boolean;
   /** The agent supports `revoked` frames. Older agents close the connection on one. */
@@ -320,6 +324,7 @@ export type ToAgent =
   | { readonly kind: "shutdown-framework"; readonly frameworkId: string }
   | AgentVolumes
   | AgentVolumeChanges
+  | RbdVolumesFrame
   | NetworkConfigFrame
   | NetworkChangesFrame
   | NetworkTableFrame

@@ -1,5 +1,6 @@
 // The frames with which an agent tells a restored cluster what it has. The master requests them in response to `register`.
 import type { StoredImage } from "../kernel/images/stored-image.ts";
+import type { RbdAssignment } from "../kernel/volumes/rbd.ts";
 import type { AgentVolume } from "./agent-volume.ts";
 import type { NetworkMembership } from "./cluster-network.ts";
 import type { ExecutorInfo, FrameworkInfo, Resource, TaskInfo, TaskState, TaskStatus } from "./types.ts";
@@ -25,6 +26,8 @@ export type InventoryItem =
   /** From `AgentVolumes.converted`. */
   | { readonly type: "resource"; readonly resource: Resource }
   | ({ readonly type: "volume" } & Omit<AgentVolume, "source">)
+  /** As the latest `rbd-volumes` frame had it. */
+  | ({ readonly type: "rbd-volume" } & RbdAssignment)
   | { readonly type: "framework"; readonly info: FrameworkInfo }
   | InventoryExecutor
   | InventoryTask

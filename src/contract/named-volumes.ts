@@ -9,6 +9,8 @@ import type { ContainerInfo, Offer, Parameter, Resource, TaskInfo, Volume } from
 
 /** The disk space that a new volume reserves unless its request has a size. */
 export const VOLUME_SIZE_MB_DEFAULT = 128;
+/** The size of a new Ceph volume unless its request has one. */
+export const RBD_SIZE_MB_DEFAULT = 1_024;
 export const VOLUMES_PER_TASK_MAX = 64;
 const VOLUME_SIZE_MB_MAX = 2 ** 30;
 const VOLUME_NAME_CHARACTERS_MAX = 200;
@@ -23,6 +25,8 @@ export interface VolumeRequest {
   readonly readOnly?: boolean;
   /** The size of the volume if it is new. Without one, it reserves 128 MB and may grow beyond that. */
   readonly sizeMb?: number;
+  /** `rbd` keeps a new volume on Ceph, with 1 GB by default. Without it, an existing volume is used wherever it is. */
+  readonly driver?: "rbd";
   /** Do not fill an empty volume from the image. */
   readonly noCopy?: boolean;
   /** Mount only this directory or file of the volume. A missing directory is created. */
@@ -41,6 +45,14 @@ export interface VolumeInfo {
   readonly sizeMb: number;
   /** The volume is held to its size. Otherwise `sizeMb` is only reserved. */
   readonly isLimited?: true;
+  /** Set for a volume on Ceph. Its agent is the one that it was last assigned to. */
+  readonly driver?: "rbd";
+  /** Of a Ceph volume: `POOL/IMAGE`. */
+  readonly image?: string;
+  /** No task on a reachable agent uses this Ceph volume, so a launch on another agent takes it over. */
+  readonly isFree?: true;
+  /** Why the agent has not mounted this Ceph volume yet. Its tasks wait. */
+  readonly waitsFor?: string;
   readonly agentId: string;
   readonly hostname: string;
   /** The data directory, relative to the agent's work directory. */
@@ -92,6 +104,8 @@ export interface VolumeListing {
   readonly volumes: readonly VolumeInfo[];
   /** The ids of the agents whose version has no named volumes. */
   readonly unsupportedAgents: readonly string[];
+  /** Absent unless the cluster is configured for Ceph volumes. */
+  readonly rbd?: { readonly unsupportedAgents: readonly string[] };
   /** The agents that take fewer new volumes than a task may mount: only `count`, from the namespace or else from anyone. */
   readonly crowdedAgents?: readonly {
     readonly agentId: string;
@@ -102,6 +116,26 @@ export interface VolumeListing {
   readonly servicesOwners?: readonly string[];
   /** Only with `?shared=true`. */
   readonly shared?: readonly SharedStorageInfo[];
+}
+
+/** The response of `/tepui/v1/ceph`. It never has the key. */
+export interface CephInfo {
+  /** Null unless Ceph is configured. */
+  readonly config: {
+    readonly monitors: readonly string[];
+    readonly pool: string;
+    readonly user: string;
+    readonly fsid: string;
+  } | null;
+  readonly volumes: number;
+  /** The images of removed volumes that no agent has deleted yet. */
+  readonly pendingDeletions: readonly { readonly image: string; readonly problem?: string }[];
+  /** Only with `?check=true`: whether each connected agent can use the pool. */
+  readonly agents?: readonly {
+    readonly agentId: string;
+    readonly hostname: string;
+    readonly error: string | null;
+  }[];
 }
 
 /** Shared storage that tasks mount. */
@@ -144,7 +178,7 @@ export function namedVolume(request: VolumeRequest): Volume {
     mode: readOnly === true ? "RO" : "RW",
     source: {
       type: "DOCKER_VOLUME",
-      docker_volume: { driver: "local", name, ...options },
+      docker_volume: { driver: request.driver ?? "local", name, ...options },
       ...(password !== undefined && { secret: { type: "VALUE", value: { data: utf8Of(password) } } }),
     },
   };
@@ -158,7 +192,7 @@ function utf8Of(text: string): Uint8Array {
   );
 }
 
-/** Whether the volume is a directory on one agent, and not shared storage. */
+/** Whether one agent at a time has the volume, which is therefore not shared storage. */
 export function isOnAgent({ driverOptions }: Pick<VolumeRequest, "driverOptions">): boolean {
   return driverOptions === undefined;
 }
@@ -180,11 +214,14 @@ export function validateVolumeOptions({
   name,
   subpath,
   sizeMb,
+  driver,
   driverOptions,
 }: Omit<VolumeRequest, "containerPath">): string | null {
   if (subpath !== undefined && (subpath.startsWith("/") || normalizeTarget(`x/${subpath}`) === null))
     return `Invalid subpath ${JSON.stringify(subpath)} of volume "${name}": expected a relative path without ".."`;
   if (driverOptions === undefined) return null;
+  if (driver === "rbd")
+    return `Invalid options of volume "${name}": the driver rbd takes no type, device or o`;
   const storage = parseStorage(driverOptions);
   if (!storage.ok) return `Invalid options of volume "${name}": ${storage.error}`;
   return sizeMb === undefined
@@ -192,9 +229,15 @@ export function validateVolumeOptions({
     : `Invalid options of volume "${name}": shared storage has no size. For a tmpfs, use o=size=100m`;
 }
 
-/** Whether the driver means a named volume. Other drivers are not supported. */
+/** Whether this is the default driver. The only other one is `rbd`, which each mount must name itself. */
 export function isLocalDriver(driver: string | undefined): boolean {
   return driver === undefined || ["", "local"].includes(driver.trim());
+}
+
+/** Returns null for a driver that is not supported. */
+function driverField(driver: string | undefined): Pick<VolumeRequest, "driver"> | null {
+  if (isLocalDriver(driver)) return {};
+  return driver?.trim() === "rbd" ? { driver: "rbd" } : null;
 }
 
 /** Returns the volume driver that the container's DockerInfo names. */
@@ -239,8 +282,8 @@ export function containerVolume(
   }
   if (source?.type !== "DOCKER_VOLUME" || source.docker_volume === undefined) return null;
   const { name, driver, driver_options } = source.docker_volume;
-  if (!isLocalDriver(driver)) return null;
-  let request: VolumeRequest = { ...mount, name };
+  if (driverField(driver) === null) return null;
+  let request: VolumeRequest = { ...mount, name, ...driverField(driver) };
   for (const { key, value } of driver_options?.parameter ?? []) {
     const sizeMb = key === "size" ? parseVolumeSize(value) : undefined;
     if (sizeMb !== undefined) request = { ...request, sizeMb };
@@ -285,12 +328,12 @@ function mountVolume(value: string): VolumeRequest | null {
   const isSet = (key: string) => fields.has(key) && !["false", "0"].includes(fields.get(key) ?? "");
   const name = fields.get("source") ?? fields.get("src");
   const containerPath = fields.get("target") ?? fields.get("destination") ?? fields.get("dst");
-  if ((fields.get("type") ?? "volume") !== "volume" || !isLocalDriver(fields.get("volume-driver")))
-    return null;
+  const driver = driverField(fields.get("volume-driver"));
+  if ((fields.get("type") ?? "volume") !== "volume" || driver === null) return null;
   if (name === undefined || containerPath === undefined) return null;
   if (![...fields.keys()].every((key) => MOUNT_KEYS.has(key))) return null;
   const flags = { readOnly: isSet("readonly") || isSet("ro"), noCopy: isSet("volume-nocopy") };
-  return { name, containerPath, ...flags, ...subpathOf(fields.get("volume-subpath")) };
+  return { name, containerPath, ...flags, ...driver, ...subpathOf(fields.get("volume-subpath")) };
 }
 
 type VolumeNeed = Pick<VolumeRequest, "name" | "sizeMb">;

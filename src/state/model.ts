@@ -403,6 +403,7 @@ export interface AgentSpec {
   /** The agent mounts shared storage and subpaths. */
   readonly takesVolumeOptions?: true;
   readonly movesVolumes?: true;
+  readonly takesRbd?: true;
   /** The agent keeps networks and named volumes within a task's namespace. */
   readonly takesScopes?: true;
   /** The attributes that offer constraints match on. Missing for agents in logs of older versions. */

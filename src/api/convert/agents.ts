@@ -71,6 +71,8 @@ export function reportCommand(frame: AgentReport, agentId: AgentId, now: Millis)
     }
     case "move-report":
       return { kind: "report-move", agentId, moveId: frame.moveId, report: frame.report };
+    case "rbd-report":
+      return { kind: "report-rbd", agentId, report: frame.report };
     case "retained":
       return { kind: "reclaim-volumes", agentId, volumes: frame.volumes };
     case "images-held":
@@ -127,6 +129,7 @@ function agentSpec({
   takesNamedVolumes,
   takesVolumeOptions,
   movesVolumes,
+  takesRbd,
   takesScopes,
   info,
   ip,
@@ -152,6 +155,7 @@ function agentSpec({
     ...(takesNamedVolumes === true ? { takesNamedVolumes } : {}),
     ...(takesVolumeOptions === true ? { takesVolumeOptions } : {}),
     ...(movesVolumes === true ? { movesVolumes } : {}),
+    ...(takesRbd === true ? { takesRbd } : {}),
     ...(takesScopes === true ? { takesScopes } : {}),
     facts: constraintInputs(info),
     version,

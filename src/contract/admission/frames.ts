@@ -1,4 +1,6 @@
 // The frames in which the leader asks an agent whether tasks could start on it. An agent needs `takesAdmission`.
+
+import type { CephAccess, CephTask } from "../../kernel/volumes/rbd.ts";
 import type { LaunchImages } from "../images/frames.ts";
 
 export const ADMISSION_REASON_CHARACTERS_MAX = 700;
@@ -35,6 +37,8 @@ export interface AdmissionQuery {
   readonly images: readonly ImagePull[];
   /** Named volumes on the agent whose size the leader needs. */
   readonly measured: readonly { readonly owner: string; readonly name: string }[];
+  /** Requires `takesRbd`. */
+  readonly ceph?: CephTask & { readonly access: CephAccess };
 }
 
 export interface AdmissionQueryFrame extends AdmissionQuery {
@@ -50,6 +54,8 @@ export interface AgentVerdict {
   /** Of the `measured` volumes together. */
   readonly usedBytes?: number;
   readonly freeBytes?: number;
+  /** The result of a check of Ceph. */
+  readonly fsid?: string;
 }
 
 export interface AdmissionResultFrame extends AgentVerdict {
@@ -58,9 +64,10 @@ export interface AdmissionResultFrame extends AgentVerdict {
 }
 
 export function isAdmissionResult(frame: Readonly<Record<string, unknown>>): boolean {
-  const { id, status, reason, usedBytes = 0, freeBytes = 0 } = frame;
+  const { id, status, reason, usedBytes = 0, freeBytes = 0, fsid = "" } = frame;
   return (
     (status === "passed" || status === "pending" || status === "refused") &&
+    typeof fsid === "string" &&
     typeof reason === "string" &&
     reason.length <= ADMISSION_REASON_CHARACTERS_MAX &&
     [id, usedBytes, freeBytes].every(Number.isFinite)

@@ -4,6 +4,7 @@ import type { Skip } from "../../kernel/declarations/skips.ts";
 import type { AgentId, ExecutorId, FrameworkId, TaskId, WallMillis } from "../../kernel/ids.ts";
 import type { BackupPolicy, BackupSize } from "../../kernel/volumes/backup-policy.ts";
 import type { MovePhase, MoveReport } from "../../kernel/volumes/moves.ts";
+import type { RbdImage, RbdReport } from "../../kernel/volumes/rbd.ts";
 import type { RetainedVolume } from "../../kernel/volumes/retained.ts";
 
 export interface VolumeName {
@@ -20,6 +21,7 @@ export interface VolumeSpec {
   readonly isLimited?: true;
   /** The task of a custom executor uses it, and the executor does not. */
   readonly isLinked?: true;
+  readonly driver?: "rbd";
 }
 
 export interface VolumeUser {
@@ -36,7 +38,65 @@ export interface VolumePlace {
   readonly sizeMb: number;
   /** A user chose the size, so the agent holds the volume to it. Since format 11. */
   readonly isLimited?: true;
+  /** The data is in the Ceph image `persistenceId`, which is assigned to the agent. Since format 14. */
+  readonly rbd?: RbdState;
 }
+
+export interface RbdState extends Omit<RbdImage, "image"> {
+  /** The event count at the assignment. */
+  readonly epoch: number;
+  readonly initialized: boolean;
+  /** The one client that may write. A new assignment keeps it, until it is released or fenced. */
+  readonly holder: { readonly agentId: AgentId; readonly address: string } | null;
+  /** Why the assigned agent cannot mount the image. */
+  readonly problem?: string;
+}
+
+export interface CephConfig extends Omit<RbdImage, "image"> {
+  readonly monitors: readonly string[];
+  readonly user: string;
+  /** The user's key, encrypted with the store key. */
+  readonly sealed: string;
+}
+
+/** An image that a user has given up, and that no agent has deleted yet. */
+export interface DiscardedImage extends RbdImage, VolumeName {
+  readonly sizeMb: number;
+  readonly holder: string | null;
+  /** Why the latest attempt failed. */
+  readonly problem?: string;
+}
+
+/** Immutable. */
+export interface CephState {
+  readonly config: CephConfig | null;
+  readonly discarded: readonly DiscardedImage[];
+}
+
+export type RbdCommand =
+  | { readonly kind: "configure-ceph"; readonly config: CephConfig | null }
+  | { readonly kind: "report-rbd"; readonly agentId: AgentId; readonly report: RbdReport }
+  | { readonly kind: "report-rbd-deletion"; readonly image: string; readonly problem: string | null };
+
+/** A volume has a second image while it is being restored. */
+export interface ImageOfVolume extends VolumeName {
+  readonly image: string;
+}
+
+export type RbdEvent =
+  | { readonly kind: "CephConfigured"; readonly config: CephConfig | null }
+  /** The tasks on the former agent, `from`, no longer count as users. */
+  | ({
+      readonly kind: "RbdAssigned";
+      readonly agentId: AgentId;
+      readonly from: AgentId;
+      readonly epoch: number;
+    } & ImageOfVolume)
+  | ({ readonly kind: "RbdHolderChanged"; readonly holder: RbdState["holder"] } & ImageOfVolume)
+  | ({ readonly kind: "RbdProblemChanged"; readonly problem: string | null } & ImageOfVolume)
+  /** Nothing else leads to the deletion of an image. */
+  | ({ readonly kind: "RbdImageDiscarded"; readonly agentId: AgentId } & DiscardedImage)
+  | { readonly kind: "RbdDeletionEnded"; readonly image: string; readonly problem: string | null };
 
 /** Immutable. */
 export interface NamedVolume extends VolumeName, VolumePlace {
@@ -143,6 +203,7 @@ export type VolumeCommand =
       readonly kind: "create-volume";
       readonly sizeMb: number;
       readonly isLimited?: true;
+      readonly driver?: "rbd";
       /** Null selects the agent with the most free disk space. */
       readonly agentId: AgentId | null;
     } & VolumeName)

@@ -1,0 +1,77 @@
+// Named volumes on Ceph, as masters and agents describe them to each other. The frames require `takesRbd`.
+
+export const CEPH_NOT_CONFIGURED =
+  "The cluster is not configured for Ceph volumes: an admin must run `tepui volume ceph set`";
+
+export const RBD_PROBLEM_CHARACTERS_MAX = 600;
+
+/** An agent keeps the key only in memory. */
+export interface CephAccess {
+  readonly monitors: readonly string[];
+  /** Without the prefix `client.`. */
+  readonly user: string;
+  readonly key: string;
+}
+
+export interface RbdImage {
+  /** Identifies the Ceph cluster. */
+  readonly fsid: string;
+  readonly pool: string;
+  /** Never reused. It is also the volume's persistence id. */
+  readonly image: string;
+}
+
+/** A volume that is assigned to an agent. */
+export interface RbdAssignment extends RbdImage {
+  readonly owner: string;
+  readonly name: string;
+  readonly sizeMb: number;
+  /** A task has run with the volume, so its image must be neither created nor formatted. */
+  readonly initialized: boolean;
+  /** Increases with each assignment, also across restores of the masters. */
+  readonly epoch: number;
+  /** The address of the one Ceph client that may write. */
+  readonly holder: string | null;
+  /** The holder is on another agent, which is reachable and is about to release the volume. */
+  readonly awaitsRelease?: true;
+  /** The image receives a backup, and no task may mount it yet. */
+  readonly isRestoreTarget?: true;
+}
+
+/**
+ * All of the agent's assignments. It follows each registration and each change, and precedes the tasks that use them.
+ * The agent stops the tasks of an unlisted volume and releases it, but never deletes its image.
+ */
+export interface RbdVolumesFrame {
+  readonly kind: "rbd-volumes";
+  readonly volumes: readonly RbdAssignment[];
+  /** A string says why the master has none to give. */
+  readonly access: CephAccess | string;
+}
+
+export type RbdReport = { readonly image: string } & (
+  | /** The compare-and-set. It has succeeded once the assignment of this epoch has `address` as its holder. */
+  {
+      readonly step: "claim";
+      readonly epoch: number;
+      readonly formerAddress: string | null;
+      readonly address: string;
+    }
+  /** The client is unmounted and detached. */
+  | { readonly step: "released"; readonly address: string }
+  /** Why the agent cannot mount the volume, or null. */
+  | { readonly step: "problem"; readonly epoch: number; readonly problem: string | null }
+);
+
+/** Idempotent. */
+export interface RbdReportFrame {
+  readonly kind: "rbd-report";
+  readonly report: RbdReport;
+}
+
+/** Work that any agent can do for the leader. */
+export type CephTask =
+  /** Checks that the user can read the pool, and finds the `fsid`. */
+  | { readonly do: "check"; readonly pool: string }
+  /** Fences the image's clients and deletes it. A missing image is a success, unless the `fsid` differs. */
+  | ({ readonly do: "delete"; readonly holder: string | null } & RbdImage);
