@@ -1,10 +1,12 @@
 // Fails if the generated reference pages do not match the code.
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { generatedFiles, REFERENCE_DIR } from "./main.ts";
+import { generatedFiles, obsoleteFiles, REFERENCE_DIR } from "./main.ts";
 
-for (const [name, content] of Object.entries(await generatedFiles())) {
-  if (readFileSync(join(REFERENCE_DIR, name), "utf8") === content) continue;
+const generated = await generatedFiles();
+for (const name of [...Object.keys(generated), ...obsoleteFiles(generated)]) {
+  const path = join(REFERENCE_DIR, name);
+  if (existsSync(path) && readFileSync(path, "utf8") === generated[name]) continue;
   process.stderr.write(`docs/reference/${name} is out of date: run npm run docs\n`);
   process.exitCode = 1;
 }

@@ -1,35 +1,64 @@
 // Renders the CLI reference as Markdown from the command definitions.
 import type { Argument, Command, Option } from "commander";
 import { commandPath, examplesFor, formatExamples } from "../../src/cli/commands/examples.ts";
-import { COMMAND_GROUPS, COMMANDS } from "../../src/cli/commands/registry.ts";
+import { COMMANDS } from "../../src/cli/commands/registry.ts";
 import { createProgram } from "../../src/cli/program.ts";
-import { code, fenced, page, row, table } from "./markdown.ts";
+import { code, fenced, fileName, type Pages, page, row, table } from "./markdown.ts";
 
 /** An option that is identical in at least this many commands is described only once. */
 const SHARED_MIN = 5;
 const OPTION_COLUMNS = ["Option", "Description", "Default", "Environment variable"];
 
-export async function cliReference(): Promise<string> {
+/** These pages divide the large groups of `tepui --help`. Every other command is on the page of its group. */
+const SUBJECTS: Readonly<Record<string, readonly string[]>> = {
+  Services: ["apply", "service", "rebalance"],
+  Jobs: ["job"],
+  Docker: ["docker"],
+  Kubernetes: ["kubernetes"],
+  Networking: ["network", "dns"],
+  Volumes: ["volume"],
+  "Images and layers": ["image", "layer"],
+  "Secrets and stores": ["secret", "store"],
+  "Roles and quotas": ["roles", "quota", "usage", "weights"],
+  "Backup and recovery": ["orphans"],
+};
+
+export async function cliReference(): Promise<Pages> {
   const program = await createProgram(COMMANDS);
   const shared = sharedOptionRows(program);
-  return page([
+  const subjects = [...new Set(program.commands.map(subjectOf))].map((title) => ({
+    title,
+    commands: program.commands.filter((command) => subjectOf(command) === title),
+    path: `cli/${fileName(title)}`,
+  }));
+  const overview = page([
     "# CLI reference",
     escapeText(program.description()),
     table(
-      ["Group", "Commands"],
-      COMMAND_GROUPS.map(({ title, commands }) =>
-        row([title, commands.map(({ name }) => link(name)).join(", ")]),
-      ),
+      ["Subject", "Commands"],
+      subjects.map(({ title, commands, path }) => row([`[${title}](${path})`, links(commands, path)])),
     ),
     "## Shared options",
     "Each command lists which of these options it accepts.",
     table(OPTION_COLUMNS, [...shared]),
-    ...COMMAND_GROUPS.flatMap(({ title }) => [
-      `## ${title}`,
-      ...program.commands
-        .filter((command) => command.helpGroup() === `${title}:`)
-        .flatMap((command) => commandSection(command, shared, "###")),
-    ]),
+  ]);
+  const pages = subjects.map(({ title, commands, path }) => [path, subjectPage(title, commands, shared)]);
+  return { "cli.md": overview, ...Object.fromEntries(pages) };
+}
+
+function subjectOf(command: Command): string {
+  const subject = Object.keys(SUBJECTS).find((title) => SUBJECTS[title]?.includes(command.name()));
+  return subject ?? command.helpGroup().replace(/:$/, "");
+}
+
+function subjectPage(title: string, commands: readonly Command[], shared: ReadonlySet<string>): string {
+  return page([
+    `# CLI: ${title}`,
+    "This page is part of the [CLI reference](../cli.md).",
+    commands
+      .map((command) => `- ${[links([command]), links(command.commands)].filter(Boolean).join(": ")}`)
+      .join("\n"),
+    ...commands.flatMap((command) => commandSection(command, shared, "##")),
   ]);
 }
 
@@ -72,7 +101,7 @@ function commandSection(command: Command, shared: ReadonlySet<string>, heading: 
       OPTION_COLUMNS,
       options.map(optionRow).filter((text) => !shared.has(text)),
     ),
-    sharedFlags.length === 0 ? "" : `[Shared options](#shared-options): ${sharedFlags.join(", ")}.`,
+    sharedFlags.length === 0 ? "" : `[Shared options](../cli.md#shared-options): ${sharedFlags.join(", ")}.`,
     fenced("text", helpNotes(command)),
     fenced("sh", formatExamples(examplesFor(command))),
   ];
@@ -122,6 +151,8 @@ function escapeText(text: string): string {
   return text.replace(/[<*[\\]/g, "\\$&");
 }
 
-function link(name: string): string {
-  return `[${code(name)}](#tepui-${name})`;
+function links(commands: readonly Command[], path = ""): string {
+  return commands
+    .map((command) => `[${code(command.name())}](${path}#tepui-${commandPath(command).replaceAll(" ", "-")})`)
+    .join(", ");
 }

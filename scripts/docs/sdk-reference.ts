@@ -1,7 +1,7 @@
 // Renders the SDK reference as Markdown from the exported declarations and their doc comments.
-import { join } from "node:path";
+import { join, relative } from "node:path";
 import ts from "typescript";
-import { code, fenced, page, row, table } from "./markdown.ts";
+import { code, fenced, fileName, type Pages, page, row, table } from "./markdown.ts";
 import { docComment, exportsOf, isMesosMessage, ROOT } from "./program.ts";
 
 const PACKAGE_EXPORTS: Readonly<Record<string, { readonly default: string }>> = ts.readConfigFile(
@@ -16,6 +16,30 @@ export const ENTRY_POINTS = {
   "tepui/simulation": sourceOf("./simulation"),
 };
 
+/** An export is on the first page of its entry point whose pattern matches its source file, or else on the one without a pattern. */
+const SUBJECTS: readonly Subject[] = [
+  { title: "Schedulers", module: "tepui/sdk" },
+  {
+    title: "Tasks",
+    module: "tepui/sdk",
+    files: /\/tasks\/|time-limits|kill-cause|launch-failure|\/workload\.ts/,
+  },
+  {
+    title: "Demand and admission",
+    module: "tepui/sdk",
+    files: /demand|admission|restart|placement|\/limits/,
+  },
+  { title: "Executors", module: "tepui/sdk", files: /executor/ },
+  { title: "Key-value store", module: "tepui/sdk", files: /\/store|declarations/ },
+  { title: "Volumes", module: "tepui/sdk", files: /volume|storage/ },
+  { title: "Images", module: "tepui/sdk", files: /images/ },
+  { title: "Networks", module: "tepui/sdk", files: /network/ },
+  { title: "Namespaces", module: "tepui/sdk", files: /namespace|policy|maxima/ },
+  { title: "Running containers", module: "tepui/sdk/agent" },
+  { title: "Framework runtime", module: "tepui/framework" },
+  { title: "Simulation", module: "tepui/simulation" },
+];
+
 const KINDS = [
   ["Classes", ts.SymbolFlags.Class],
   ["Functions and constants", ts.SymbolFlags.Value],
@@ -25,8 +49,15 @@ const KINDS = [
 const INTRO = `The \`tepui\` package has these entry points: \`tepui/sdk\` for [writing a framework](../guides/writing-a-framework.md),
 \`tepui/sdk/agent\` for the files, streams and processes of its running containers,
 \`tepui/framework\` for [supplying only its decisions](../guides/writing-a-framework.md#use-the-framework-runtime), and
-\`tepui/simulation\` for [testing it against a simulated cluster](../guides/testing-a-framework.md).
-A \`?\` marks an optional property. The \`readonly\` modifier is omitted.`;
+\`tepui/simulation\` for [testing it against a simulated cluster](../guides/testing-a-framework.md).`;
+
+const NOTATION = "A `?` marks an optional property. The `readonly` modifier is omitted.";
+
+interface Subject {
+  readonly title: string;
+  readonly module: keyof typeof ENTRY_POINTS;
+  readonly files?: RegExp;
+}
 
 interface Export {
   readonly name: string;
@@ -35,7 +66,7 @@ interface Export {
   readonly deprecation: string | undefined;
 }
 
-export function sdkReference(program: ts.Program): string {
+export function sdkReference(program: ts.Program): Pages {
   const checker = program.getTypeChecker();
   const modules = Object.entries(ENTRY_POINTS).map(([name, file]) => ({
     name,
@@ -46,14 +77,16 @@ export function sdkReference(program: ts.Program): string {
   const deprecated = modules.flatMap(({ exports }) =>
     exports.flatMap((each) => deprecatedRows(checker, each)),
   );
-  return page([
+  const sections = modules.map(({ name, exports }) => moduleSection(checker, name, exports));
+  const overview = page([
     "# SDK reference",
     INTRO,
-    ...modules.flatMap(({ name, exports }) => moduleSection(checker, name, exports)),
+    ...sections.flatMap(({ blocks }) => blocks),
     "## Deprecated names",
     "These names still work.",
     table(["Name", "Replacement"], deprecated),
   ]);
+  return { "sdk.md": overview, ...Object.fromEntries(sections.flatMap(({ pages }) => pages)) };
 }
 
 function sourceOf(entryPoint: string): string {
@@ -78,30 +111,58 @@ function deprecatedRows(checker: ts.TypeChecker, { name, symbol, deprecation }: 
   });
 }
 
-function moduleSection(checker: ts.TypeChecker, module: string, exports: readonly Export[]): string[] {
+/** Returns an entry point's part of the overview, and its pages. */
+function moduleSection(checker: ts.TypeChecker, module: string, exports: readonly Export[]) {
   const current = exports.filter(({ deprecation }) => deprecation === undefined);
   const messages = current.filter(({ symbol }) => isMesosMessage(symbol)).map(({ name }) => code(name));
   const own = current.filter(({ symbol }) => !isMesosMessage(symbol));
+  const subjects = SUBJECTS.filter((subject) => subject.module === module).map((subject, _, all) => ({
+    subject,
+    path: `sdk/${fileName(subject.title)}`,
+    items: own.filter((item) => subjectOf(item, all) === subject),
+  }));
+  const rows = subjects.map(({ subject, path, items }) =>
+    row([`[${subject.title}](${path})`, links(items, path)]),
+  );
+  return {
+    blocks: [
+      `## ${module}`,
+      table(["Subject", "Exports"], rows),
+      messages.length === 0
+        ? ""
+        : `The Mesos v1 message types ${messages.join(", ")} are also exported. [openapi.json](openapi.json) lists their fields.`,
+    ],
+    pages: subjects.map(({ subject, path, items }) => [path, subjectPage(checker, subject, items)] as const),
+  };
+}
+
+function subjectOf({ symbol }: Export, subjects: readonly Subject[]): Subject | undefined {
+  const file = relative(ROOT, symbol.declarations?.[0]?.getSourceFile().fileName ?? ROOT);
+  return subjects.find(({ files }) => files?.test(file)) ?? subjects.find(({ files }) => files === undefined);
+}
+
+function subjectPage(checker: ts.TypeChecker, subject: Subject, exports: readonly Export[]): string {
   const groups = KINDS.map((kind) => ({
     title: kind[0],
-    items: own.filter(({ symbol }) => KINDS.find(([, flags]) => symbol.flags & flags) === kind),
+    items: exports.filter(({ symbol }) => KINDS.find(([, flags]) => symbol.flags & flags) === kind),
   })).filter(({ items }) => items.length > 0);
-  const link = ({ name }: Export): string => `[${code(name)}](#${name.toLowerCase()})`;
-  return [
-    `## ${module}`,
-    groups.map(({ title, items }) => `- ${title}: ${items.map(link).join(", ")}`).join("\n"),
-    messages.length === 0
-      ? ""
-      : `The Mesos v1 message types ${messages.join(", ")} are also exported. [openapi.json](openapi.json) lists their fields.`,
+  return page([
+    `# SDK: ${subject.title}`,
+    `Import these names from ${code(subject.module)}. The [SDK reference](../sdk.md) lists all others.\n${NOTATION}`,
+    groups.map(({ title, items }) => `- ${title}: ${links(items)}`).join("\n"),
     ...groups.flatMap(({ items }) => items.flatMap((item) => exportSection(checker, item))),
-  ];
+  ]);
+}
+
+function links(exports: readonly Export[], path = ""): string {
+  return exports.map(({ name }) => `[${code(name)}](${path}#${name.toLowerCase()})`).join(", ");
 }
 
 function exportSection(checker: ts.TypeChecker, { name, symbol }: Export): string[] {
   const all = symbol.declarations ?? [];
   // The last declaration of an overloaded function is its implementation.
   const declarations = all.length > 1 && symbol.flags & ts.SymbolFlags.Function ? all.slice(0, -1) : all;
-  const heading = [`### ${name}`, docComment(checker, symbol), tagList(declarations)];
+  const heading = [`## ${name}`, docComment(checker, symbol), tagList(declarations)];
   if (!(symbol.flags & (ts.SymbolFlags.Class | ts.SymbolFlags.Interface)))
     return [...heading, fenced("ts", declarations.map(signature).join("\n"))];
   const members = publicMembers(checker, symbol).filter((member) => deprecationOf(member) === undefined);

@@ -143,6 +143,13 @@ export async function ensureNewRestic(): Promise<string> {
   return path;
 }
 
+/** Returns the paths of mdBook and lychee, which build and check the manual's site. */
+export function ensureSitePrograms(): Promise<readonly string[]> {
+  const packages = ["mdbook=0.5.2", "lychee=0.23.0"];
+  const advice = `put ${packages.join(" and ")} on the PATH`;
+  return ensureFromConda("site", ["mdbook", "lychee"], packages, advice, process.env);
+}
+
 /** Returns the path of Nomad, which the benchmarks compare with. */
 export async function ensureNomad(env = process.env): Promise<string> {
   const [path = ""] = await ensureFromConda(

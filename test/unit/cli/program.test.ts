@@ -193,7 +193,7 @@ describe("former names", () => {
 });
 
 test("the reference has every command, and describes shared options once", async () => {
-  const reference = await cliReference();
+  const reference = Object.values(await cliReference()).join("");
   for (const command of commands) expect(reference).toContain(`# tepui ${commandPath(command)}\n`);
   expect(reference.split("| `--config <file>` |")).toHaveLength(2);
   expect(reference).toMatch(/\| `--dns-ttl <seconds>` \| .+ \| `5` \| `TEPUI_DNS_TTL` \|/);

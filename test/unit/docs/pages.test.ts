@@ -3,6 +3,7 @@
 import { existsSync, globSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
+import { INDEX, linkedFiles, summaryOf } from "../../../scripts/docs/site/summary.ts";
 import { allLimits } from "../../../scripts/limits.ts";
 import { currentPage, pageWithLimits } from "../../../scripts/limits-table.ts";
 import { COMMANDS } from "../../../src/cli/commands/registry.ts";
@@ -46,9 +47,11 @@ test("every limit has a doc comment", async () => {
 });
 
 test.each(pages)("%s links only to existing files", (page) => {
-  const links = [...read(page).matchAll(/\]\(([^)#\s]+)[^)]*\)/g)].map(([, target = ""]) => target);
-  const local = links.filter((target) => !/^[a-z]+:/.test(target));
-  expect(local.filter((target) => !existsSync(join(root, dirname(page), target)))).toEqual([]);
+  expect(linkedFiles(page, read(page)).filter((file) => !existsSync(join(root, file)))).toEqual([]);
+});
+
+test(`${INDEX} lists every page exactly once`, () => {
+  expect(linkedFiles("SUMMARY.md", summaryOf(read(INDEX))).toSorted()).toEqual(pages.toSorted());
 });
 
 const manual = pages.filter((page) => page !== "CHANGELOG.md");
