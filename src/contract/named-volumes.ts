@@ -336,8 +336,27 @@ function mountVolume(value: string): VolumeRequest | null {
   return { name, containerPath, ...flags, ...driver, ...subpathOf(fields.get("volume-subpath")) };
 }
 
-type VolumeNeed = Pick<VolumeRequest, "name" | "sizeMb">;
-type Location = Pick<VolumeInfo, "agentId" | "hostname" | "reason" | "namespace">;
+type VolumeNeed = Pick<VolumeRequest, "name" | "sizeMb" | "driver">;
+type Location = Pick<VolumeInfo, "agentId" | "hostname" | "reason" | "namespace" | "driver" | "isFree">;
+
+export function isOnCeph({ driver }: { readonly driver?: string | undefined }): boolean {
+  return driver === "rbd";
+}
+
+/** Returns why no agent can mount the volume with the requested driver, or null. */
+export function driverProblem(
+  request: VolumeNeed,
+  existing: Pick<VolumeInfo, "driver"> | undefined,
+  rbd: VolumeListing["rbd"],
+): string | null {
+  const { name } = request;
+  if (!isOnCeph(request)) return null;
+  if (rbd === undefined)
+    return `Volume "${name}" needs Ceph, which is not configured. An admin must run: tepui volume ceph`;
+  return existing === undefined || isOnCeph(existing)
+    ? null
+    : `Volume "${name}" is a local volume. To bring it to Ceph, stop its tasks, back it up, and run: tepui volume restore ${name} --driver rbd --replace`;
+}
 
 const NO_ROOM_FOR_VOLUMES = "at its limit of volumes, or at the namespace's share of it";
 
@@ -363,12 +382,14 @@ export class VolumePlacement {
   readonly #claimedMbByOffer = new Map<string, number>();
   readonly #claimedCounts = new Map<string, number>();
   readonly #crowdedAgents: VolumeListing["crowdedAgents"];
+  readonly #rbd: VolumeListing["rbd"];
 
   /** @param listing the framework's own volumes; undefined if they could not be read */
   constructor(listing: VolumeListing | undefined) {
     this.#locations = listing && new Map(listing.volumes.map((volume) => [volume.name, volume]));
     this.#unsupportedAgents = new Set(listing?.unsupportedAgents);
     this.#crowdedAgents = listing?.crowdedAgents;
+    this.#rbd = listing?.rbd;
   }
 
   /** Returns why a task with these volumes cannot launch on the offer, or null if it can. */
@@ -380,10 +401,9 @@ export class VolumePlacement {
     if (this.#locations === undefined) return "The list of volumes has not been read from the masters yet";
     const agentId = offer.agent_id.value;
     const resolved = this.#resolve(requests, offer);
-    for (const { name } of resolved) {
-      const location = this.#locations.get(name);
-      if (location !== undefined && (location.agentId !== agentId || location.reason !== undefined))
-        return location.reason ?? `Volume "${name}" is on agent ${location.hostname}`;
+    for (const request of resolved) {
+      const refusal = this.#checkLocation(request, agentId);
+      if (refusal !== null) return refusal;
     }
     if (this.#unsupportedAgents.has(agentId)) return "The agent's version does not support named volumes";
     const added = this.#newSizes(resolved);
@@ -401,7 +421,7 @@ export class VolumePlacement {
     return neededMb <= freeMb ? null : `A new volume needs ${neededMb} MB of unreserved disk`;
   }
 
-  /** Records a launch, so that later tasks follow the volumes that it creates. */
+  /** Records a launch, so that later tasks follow the volumes that it creates or takes over. */
   claim(
     given: readonly VolumeNeed[],
     offer: Pick<Offer, "agent_id" | "hostname" | "resources"> & Partial<Pick<Offer, "id">>,
@@ -414,9 +434,21 @@ export class VolumePlacement {
     if (id !== undefined && added.length > 0)
       this.#claimedMbByOffer.set(id.value, (this.#claimedMbByOffer.get(id.value) ?? 0) + sumOf(added));
     this.#claimedCounts.set(agentId, (this.#claimedCounts.get(agentId) ?? 0) + added.length);
-    for (const { name } of requests) {
-      if (this.#locations?.has(name) === false) this.#locations.set(name, { agentId, hostname });
+    for (const { name, driver } of requests) {
+      const { isFree, ...known } = this.#locations?.get(name) ?? { isFree: true, ...(driver && { driver }) };
+      if (isFree) this.#locations?.set(name, { ...known, agentId, hostname });
     }
+  }
+
+  #checkLocation(request: VolumeNeed, agentId: string): string | null {
+    const location = this.#locations?.get(request.name);
+    const problem = driverProblem(request, location, this.#rbd) ?? location?.reason;
+    if (problem !== undefined) return problem;
+    if (location !== undefined && !location.isFree && location.agentId !== agentId)
+      return `Volume "${request.name}" is on agent ${location.hostname}`;
+    return isOnCeph(location ?? request) && this.#rbd?.unsupportedAgents.includes(agentId)
+      ? "The agent cannot attach Ceph volumes; see tepui doctor"
+      : null;
   }
 
   /** In an offer to a role of the namespace `shop`, `data` means `shop/data`. */
@@ -434,7 +466,7 @@ export class VolumePlacement {
   }
 
   #newSizes(requests: readonly VolumeNeed[]): readonly number[] {
-    const missing = requests.filter(({ name }) => this.#locations?.has(name) !== true);
+    const missing = requests.filter((each) => !isOnCeph(each) && this.#locations?.has(each.name) !== true);
     const sizes = new Map(missing.map(({ name, sizeMb }) => [name, sizeMb ?? VOLUME_SIZE_MB_DEFAULT]));
     return [...sizes.values()];
   }

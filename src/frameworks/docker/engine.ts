@@ -250,6 +250,8 @@ export interface Volumes {
   recorded(namespace: string, name: string): VolumeSpec | undefined;
   /** The ids of the containers that mount each volume, by its name. */
   usersOf(namespace: string): ReadonlyMap<string, readonly string[]>;
+  /** Rejects with 409 if the cluster lacks the driver, or the volume has another one. */
+  checkDriver(caller: Caller, volume: Pick<VolumeSpec, "name" | "driver">): Promise<void>;
   /** Creates the volume unless it exists. */
   ensure(caller: Caller, volume: VolumeSpec): Promise<Volume>;
   /** Creates or replaces the volume's record. Reads see it at once. */

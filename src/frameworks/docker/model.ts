@@ -17,6 +17,7 @@ export interface ContainerMount extends MountPoint {
     readonly subpath?: string;
     /** The volume is shared storage. */
     readonly driverOptions?: StorageOptions;
+    readonly driver?: "rbd";
     /** An empty volume is not filled from the image. */
     readonly noCopy?: boolean;
     /** The disk space that a new volume reserves. */

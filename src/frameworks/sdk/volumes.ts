@@ -1,6 +1,12 @@
 // The client of the masters' named volumes. It does not need a subscribed framework.
 
-import type { VolumeInfo, VolumeListing, VolumeMovePlan } from "../../contract/named-volumes.ts";
+import {
+  driverProblem,
+  type VolumeInfo,
+  type VolumeListing,
+  type VolumeMovePlan,
+} from "../../contract/named-volumes.ts";
+import { FrameworkError } from "./errors.ts";
 import type { Identity } from "./identity.ts";
 import type { Platform } from "./platform.ts";
 import { neverRetry } from "./transport/deletion.ts";
@@ -39,12 +45,16 @@ export class Volumes {
 
   /**
    * Creates an empty volume, or returns the existing one if it matches the options.
-   * @param options `size` is in MB or has a unit; `agent` is an id or a hostname, by default the agent with the most free disk
+   * @param options `size` is in MB or has a unit; `agent` is an id or a hostname, by default the agent with the most free disk;
+   * the `driver` `rbd` keeps the volume on Ceph
    */
   async create(
     name: string,
-    options: { readonly size?: number | string; readonly agent?: string } = {},
+    options: { readonly size?: number | string; readonly agent?: string; readonly driver?: "rbd" } = {},
   ): Promise<VolumeInfo> {
+    // Older masters would create a local volume.
+    const problem = options.driver && driverProblem({ name, ...options }, undefined, (await this.list()).rbd);
+    if (problem) throw new FrameworkError("refused", problem, 409);
     return JSON.parse(await this.#request("POST", {}, JSON.stringify({ name, ...options }))) as VolumeInfo;
   }
 
@@ -69,11 +79,12 @@ export class Volumes {
   /**
    * Starts to move volumes to one of their agents, so that one task can mount them all. Those that no task uses move
    * first, and then the smaller ones.
-   * @param volumes from `list`
+   * @param all from `list`; a free Ceph volume needs no move
    * @param agentId the only agent to consider, if it has one of them
    * @returns false if they are on one agent, or one of them is moving or unavailable
    */
-  async gather(volumes: readonly VolumeInfo[], agentId?: string): Promise<boolean> {
+  async gather(all: readonly VolumeInfo[], agentId?: string): Promise<boolean> {
+    const volumes = all.filter(({ isFree }) => !isFree);
     const agents = new Set(volumes.map((volume) => volume.agentId));
     if (agents.size < 2 || volumes.some(({ status, move }) => status !== "available" || move)) return false;
     const elsewhere = (id: string) => volumes.filter((volume) => volume.agentId !== id);

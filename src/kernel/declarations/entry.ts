@@ -92,7 +92,12 @@ export const SUBMISSIONS_FEATURE = "a submission or a held run";
 export const CANARIES_FEATURE = "canaries";
 export const CANARIES_SINCE = 14;
 
-/** The field for an entry whose workload mounts shared storage or a subpath. */
-export function needsVolumeOptions(isUsed: boolean): Pick<Declaration, "needs"> {
+/** An item of `needs`. The releases before this log format would create a local volume. */
+export const CEPH_FEATURE = "a Ceph volume";
+export const CEPH_FEATURE_SINCE = 14;
+
+/** The field for an entry whose workload mounts shared storage, a subpath or a Ceph volume. It names the newest feature. */
+export function needsVolumeOptions(isUsed: boolean, usesCeph: boolean): Pick<Declaration, "needs"> {
+  if (usesCeph) return { needs: [CEPH_FEATURE] };
   return isUsed ? { needs: ["shared storage or a subpath"] } : {};
 }

@@ -2,7 +2,7 @@
 // would ignore. It would mount an empty local volume in place of shared storage, for example.
 
 import { DOCKER_FRAMEWORK, JOBS_FRAMEWORK, SERVICES_FRAMEWORK } from "../../kernel/built-in/frameworks.ts";
-import { CANARIES_FEATURE, SUBMISSIONS_FEATURE } from "../../kernel/declarations/entry.ts";
+import { CANARIES_FEATURE, CEPH_FEATURE, SUBMISSIONS_FEATURE } from "../../kernel/declarations/entry.ts";
 import type { ChangeStore } from "../commands.ts";
 import type { ClusterState } from "../model.ts";
 import { findStore, storeIdOf } from "../stores.ts";
@@ -33,6 +33,7 @@ export function checkOlderLease({ stores }: ClusterState, change: ChangeStore): 
         (each) =>
           change.usesReserve !== true ||
           each === CANARIES_FEATURE ||
+          each === CEPH_FEATURE ||
           (change.isUnversioned === true && each === SUBMISSIONS_FEATURE),
       );
       if (feature !== undefined)

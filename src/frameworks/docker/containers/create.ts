@@ -1,6 +1,7 @@
 // Creates a container from the body of a create request. Nothing is stored until the whole request has been validated.
 
 import { parseStorage } from "../../../contract/container-options/storage.ts";
+import { isOnCeph } from "../../../contract/named-volumes.ts";
 import { namespaceOfSurvivor, runsDefinition } from "../core/adoption.ts";
 import { containerIdOf, launchNumberOf } from "../core/step.ts";
 import type { Engine, ResolvedImage } from "../engine.ts";
@@ -89,6 +90,7 @@ export async function createContainer(
   for (const { name } of volumeRequestsOf({ namespace, definition })) checkClusterName(name);
   const launchable = { id, namespace, name: name ?? id, createdBy, definition, endpoints };
   await authorizeCreate(engine, caller, launchable, warn);
+  for (const volume of volumes.filter(isOnCeph)) await engine.volumes.checkDriver(caller, volume);
   const limitWarning = defaultLimitWarning(engine, launchable);
   if (limitWarning !== undefined) warn(limitWarning);
   if (caller.address === null) await checkBindSources(definition);

@@ -15,7 +15,7 @@ export function eligibleAgents(
   const visitedVolumes = new Set<string>();
   let allowed: readonly string[] | undefined;
   for (const each of related) {
-    const names = builder.volumesOf(each).map(({ name }) => name);
+    const names = builder.volumesOf(each).flatMap(({ name }) => (volumes.get(name)?.isFree ? [] : name));
     const existing = names.map((name) => volumes.get(name)).find((volume) => volume !== undefined);
     const agentId = existing?.agentId ?? each.home?.agentId;
     if (agentId !== undefined)

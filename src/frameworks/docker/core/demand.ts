@@ -27,13 +27,14 @@ export function describeWaiting(context: Context, container: Tracked, volumes: V
     container.launches === 0
       ? []
       : [...state.leftovers.values()].filter(({ layer }) => layer === container.id);
+  const former = destination === undefined && container.formerHome ? [container.formerHome] : [];
   return {
     ...builder.describe(container),
     name: container.name,
     role: roleOf(container),
     ...(agentIds && { agentIds }),
     ...(agentId !== undefined && other === undefined && { agentId }),
-    excludedAgentIds: left.map((leftover) => leftover.agentId),
+    excludedAgentIds: [...left, ...former].map((each) => each.agentId),
   };
 }
 

@@ -1,6 +1,7 @@
 // Handles containers that wait for an agent which makes no offers. The master's response to the reconciliation of a task
 // that does not exist tells whether the agent is registered, unreachable or gone.
 
+import { isOnCeph } from "../../../contract/named-volumes.ts";
 import type { TaskStatus } from "../../../contract/types.ts";
 import { CHECKS_PER_STEP_MAX } from "./limits.ts";
 import type { Tracked } from "./model.ts";
@@ -45,7 +46,8 @@ export function handleProbe(step: Step, { task_id, agent_id, state }: TaskStatus
 /** A restart policy says that running matters more than the layer, unless the container has data on the agent. */
 function leaveGoneAgent(step: Step, container: Tracked, mayReturn: boolean): void {
   const { layerAgentId, home, definition } = container;
-  const isStateless = step.builder.volumesOf(container).length === 0 && definition.agentIds === undefined;
+  const volumes = step.builder.volumesOf(container).map((each) => step.state.volumes.get(each.name) ?? each);
+  const isStateless = volumes.every(isOnCeph) && definition.agentIds === undefined;
   if (layerAgentId === undefined || (isStateless && definition.hostConfig.RestartPolicy.Name !== "no")) {
     save(step, container, { home: undefined, layerAgentId: undefined, runs: [] });
     step.state.offerControl.request(roleOf(container));

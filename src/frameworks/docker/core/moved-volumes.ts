@@ -4,16 +4,32 @@ import type { VolumeInfo } from "../../../contract/named-volumes.ts";
 import type { Home, Tracked } from "./model.ts";
 import { roleOf, type Step, save, saveLeftover } from "./step.ts";
 
-/** @param volumes those of the container that exist */
-export function destinationOf({ definition }: Tracked, volumes: readonly VolumeInfo[]): string | undefined {
+/**
+ * @param all the volumes of the container that exist
+ * @param mayLeave whether the container follows a free Ceph volume, which otherwise comes to the container
+ */
+export function destinationOf(
+  { definition, formerHome }: Tracked,
+  all: readonly VolumeInfo[],
+  mayLeave = false,
+): string | undefined {
+  const pinning = all.filter(({ isFree }) => !isFree);
+  const volumes = pinning.length === 0 && (mayLeave || formerHome !== undefined) ? all.slice(0, 1) : pinning;
   const agentId = volumes[0]?.agentId;
   const isSettled = volumes.every((volume) => volume.agentId === agentId && volume.status === "available");
   return isSettled && definition.agentIds?.includes(agentId ?? "") !== false ? agentId : undefined;
 }
 
-export function followVolumes(step: Step, container: Tracked, volumes: readonly VolumeInfo[]): Tracked {
+/** @param offered the agents that have made offers, by id */
+export function followVolumes(
+  step: Step,
+  container: Tracked,
+  volumes: readonly VolumeInfo[],
+  offered: ReadonlyMap<string, unknown>,
+): Tracked {
   const { home, formerHome, layerAgentId } = container;
-  const agentId = destinationOf(container, volumes);
+  const mayLeave = !offered.has(home?.agentId ?? "") && offered.has(volumes[0]?.agentId ?? "");
+  const agentId = destinationOf(container, volumes, mayLeave);
   if (agentId === undefined) return container;
   const files = formerHome ?? (layerAgentId === undefined ? undefined : home);
   const isBack = files?.agentId === agentId;

@@ -108,7 +108,7 @@ function launchWithVolumes(step: Step, container: Tracked, wait: Wait, batch: Ba
   const volumes = existingVolumes(step, container, step.state.volumes);
   // A start does not time out during a move.
   if (volumes.some(({ move }) => move !== undefined)) wait.since = step.nowMs;
-  const followed = followVolumes(step, container, volumes);
+  const followed = followVolumes(step, container, volumes, batch.sites);
   if (followed !== container) wait.since = step.nowMs;
   if (awaitsFiles(followed)) return false;
   const demand = describeWaiting(step, followed, step.state.volumes);

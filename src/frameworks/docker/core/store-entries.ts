@@ -1,5 +1,6 @@
 // The core's keys in the store. A container has two, so that a change of its state does not write its definition again.
 
+import { isOnCeph } from "../../../contract/named-volumes.ts";
 import {
   chargeTo,
   type Declaration,
@@ -37,7 +38,10 @@ export function containerEntries(before: Tracked | undefined, after: Tracked): r
     paths: [pathOfContainer(after)],
     ...declareObject("container", after.name),
     images: digestsIn([definition.imageId]),
-    ...needsVolumeOptions(usesVolumeOptions(definition)),
+    ...needsVolumeOptions(
+      usesVolumeOptions(definition),
+      definition.mounts.some(({ options = {} }) => isOnCeph(options)),
+    ),
   };
   const stateEntry: Entry = [STATE_PREFIX + after.id, state, false, declares];
   if (before?.definition === definition && before.endpoints === endpoints) return [stateEntry];

@@ -132,6 +132,7 @@ const mountOptions = record<NonNullable<ContainerMount["options"]>>(
     isApiSocket: flag,
     subpath: string,
     driverOptions: record({ type: string, device: string }, { o: string }),
+    driver: constant("rbd"),
     noCopy: boolean,
     sizeMb: number,
     tmpfs: string,

@@ -52,7 +52,10 @@ const copy = record<Copy>(
 
 const volume = record<VolumeRecord>(
   { name: string, labels: stringMap, options: stringMap, createdAt: number },
-  { uploads: record({ namespace: string, copies: list(copy), usedAtMs: number }, {}) },
+  {
+    driver: constant("rbd"),
+    uploads: record({ namespace: string, copies: list(copy), usedAtMs: number }, {}),
+  },
 );
 
 const file = {

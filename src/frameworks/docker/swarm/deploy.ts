@@ -3,6 +3,7 @@ import { type AppDefinition, UPDATE_DELAY_LABEL, withoutCanaryLabels } from "../
 import type { Engine } from "../engine.ts";
 import type { Caller } from "../http/caller.ts";
 import { hasStatus } from "../images/catalog.ts";
+import { driverField } from "../volumes/model.ts";
 import { swarmIdOf } from "./find.ts";
 import { REVISION_LABEL, type Revision, SERVICE_ID_LABEL, type ServiceRecord } from "./model.ts";
 import { callServices } from "./services-api.ts";
@@ -90,6 +91,7 @@ export async function deployApp(
         name,
         labels: VolumeOptions?.Labels ?? {},
         options: VolumeOptions?.DriverConfig?.Options ?? {},
+        ...driverField(VolumeOptions?.DriverConfig?.Name),
       })
       .catch(() => undefined);
   }

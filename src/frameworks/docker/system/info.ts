@@ -36,7 +36,7 @@ const RUNTIME = {
   Driver: "overlayfs",
   DriverStatus: [],
   Plugins: {
-    Volume: ["local"],
+    Volume: ["local", "rbd"],
     Network: ["bridge", "host", "null", "overlay"],
     Authorization: null,
     Log: ["json-file", "local"],

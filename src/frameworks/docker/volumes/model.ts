@@ -6,6 +6,7 @@ export interface VolumeSpec {
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly options: Readonly<Record<string, string>>;
+  readonly driver?: "rbd";
 }
 
 export interface VolumeRecord extends VolumeSpec {
@@ -24,6 +25,16 @@ export interface Volume extends VolumeRecord {
 /** Whether the volume is shared storage, of which the masters know nothing. */
 export function isShared({ options }: Pick<VolumeSpec, "options">): boolean {
   return ["type", "device", "o"].some((key) => Object.hasOwn(options, key));
+}
+
+/** A restore can bring a volume to Ceph, so the masters' record comes first. */
+export function driverOf(volume: Pick<Volume, "driver" | "placed">): string {
+  return (volume.placed ?? volume).driver ?? "local";
+}
+
+/** @param name a driver that the request's decoder has accepted */
+export function driverField(name: string | undefined): Pick<VolumeSpec, "driver"> {
+  return name === "rbd" ? { driver: name } : {};
 }
 
 /** For viewers: the mount options may contain a password. */

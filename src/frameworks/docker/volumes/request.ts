@@ -8,23 +8,31 @@ import {
 } from "../../../contract/named-volumes.ts";
 import type { Random } from "../../../kernel/ports.ts";
 import { honored, invalid, objectOf, opaque, refused, text, textMap } from "../containers/request/decode.ts";
-import { isShared, type VolumeSpec } from "./model.ts";
+import { driverField, isShared, type VolumeSpec } from "./model.ts";
 
 /** Docker's mark of a volume that has a generated name. */
 export const ANONYMOUS_LABEL = "com.docker.volume.anonymous";
 
+export const VOLUME_DRIVER = refused(
+  text,
+  'the volume drivers are "local" and "rbd", and agents run no volume plugins',
+  "local",
+  "rbd",
+);
+
 const VOLUME_REQUEST = objectOf({
   Name: honored(text),
-  Driver: refused(text, 'the only volume driver is "local"', "local"),
+  Driver: VOLUME_DRIVER,
   DriverOpts: honored(textMap),
   Labels: honored(textMap),
   ClusterVolumeSpec: refused(opaque, "agents have no CSI plugins"),
 });
 
-export type VolumeOptions = Pick<VolumeRequest, "sizeMb" | "driverOptions">;
+export type VolumeOptions = Pick<VolumeRequest, "sizeMb" | "driver" | "driverOptions">;
 
 interface CreateRequest {
   readonly Name?: string;
+  readonly Driver?: string;
   readonly DriverOpts?: VolumeSpec["options"];
   readonly Labels?: VolumeSpec["labels"];
 }
@@ -34,21 +42,32 @@ export function parseVolumeRequest(body: unknown, random: Random): VolumeSpec {
   const reject = (warning: string) => {
     throw invalid(warning.replace(" is ignored:", " is not supported:"));
   };
-  const { Name, DriverOpts = {}, Labels = {} } = VOLUME_REQUEST.decode(body, "", reject) as CreateRequest;
+  const {
+    Name,
+    Driver,
+    DriverOpts = {},
+    Labels = {},
+  } = VOLUME_REQUEST.decode(body, "", reject) as CreateRequest;
   if (Name !== undefined) checkVolumeName(Name);
   return completeVolume(
-    { ...(Name === undefined ? {} : { name: Name }), labels: Labels, options: DriverOpts },
+    {
+      ...(Name === undefined ? {} : { name: Name }),
+      labels: Labels,
+      options: DriverOpts,
+      ...driverField(Driver),
+    },
     random,
   );
 }
 
 export function completeVolume(
-  { name, labels = {}, options = {} }: Partial<VolumeSpec>,
+  { name, labels = {}, options = {}, driver }: Partial<VolumeSpec>,
   random: Random,
 ): VolumeSpec {
-  parseVolumeOptions({ name: name ?? "", options });
-  if (name !== undefined) return { name, labels, options };
-  return { name: randomId(random), labels: { ...labels, [ANONYMOUS_LABEL]: "" }, options };
+  const spec = { name: name ?? "", labels, options, ...driverField(driver) };
+  parseVolumeOptions(spec);
+  if (name !== undefined) return spec;
+  return { ...spec, name: randomId(random), labels: { ...labels, [ANONYMOUS_LABEL]: "" } };
 }
 
 export function checkVolumeName(name: string): void {
@@ -69,11 +88,16 @@ export function checkClusterName(name: string): void {
 }
 
 /** As in Docker, a size without a unit is in bytes. */
-export function parseVolumeOptions({ name, options }: Pick<VolumeSpec, "name" | "options">): VolumeOptions {
+export function parseVolumeOptions({ name, options, driver }: Omit<VolumeSpec, "labels">): VolumeOptions {
   const { size, type, device, o, ...others } = options;
   const [other] = Object.keys(others);
-  if (other !== undefined) throw invalid(`create ${name}: invalid option: "${other}"`);
+  const hint =
+    driver === undefined
+      ? ""
+      : ": the driver rbd takes only size, because the cluster chooses the pool and the image";
+  if (other !== undefined) throw invalid(`create ${name}: invalid option: "${other}"${hint}`);
   const parsed = {
+    ...driverField(driver),
     ...(size !== undefined && { sizeMb: parseSize(size) }),
     ...(isShared({ options }) && {
       driverOptions: { type: type ?? "", device: device ?? "", ...(o && { o }) },

@@ -6,7 +6,7 @@ import { booleanParam, filtersParam } from "../http/query.ts";
 import type { Call, Reply, Route } from "../http/route.ts";
 import { UPLOAD_LABELS } from "../uploads/api.ts";
 import { collectMirror } from "../uploads/collect.ts";
-import { redactOptions, type Volume } from "./model.ts";
+import { driverOf, redactOptions, type Volume } from "./model.ts";
 import { parseVolumeRequest } from "./request.ts";
 import { isAnonymous } from "./volumes.ts";
 
@@ -19,18 +19,21 @@ export const volumeRoutes: readonly Route[] = [
   { method: "DELETE", path: "/volumes/:name+", access: "change", handle: remove },
 ];
 
-export function volumeView({ name, labels, options, createdAt, placed }: Volume, caller: Caller) {
+export function volumeView(volume: Volume, caller: Caller) {
+  const { name, labels, options, createdAt, placed } = volume;
   const orNull = (map: object) => (Object.keys(map).length === 0 ? null : map);
   return {
     CreatedAt: new Date(createdAt).toISOString().replace(/\.\d+Z$/, "Z"),
-    Driver: "local",
+    Driver: driverOf(volume),
     Labels: orNull(labels),
     // Relative to the agent's work directory.
     Mountpoint: placed?.path ?? "",
     Name: name,
     Options: orNull(caller.isRedacted ? redactOptions(options) : visibleTo(caller, options)),
     Scope: "local",
-    ...(placed && { Status: { Agent: placed.hostname, State: placed.status, Reason: placed.reason } }),
+    ...(placed && {
+      Status: { Agent: placed.hostname, State: placed.status, Reason: placed.reason ?? placed.waitsFor },
+    }),
   };
 }
 
@@ -48,7 +51,7 @@ async function list(call: Call): Promise<Reply> {
   const selected = all.filter(
     (volume) =>
       matchesName(volume.name) &&
-      filters.matches("driver", (driver) => driver === "local") &&
+      filters.matches("driver", (driver) => driver === driverOf(volume)) &&
       filters.matchesLabels(volume.labels) &&
       (dangling === undefined || dangling === isDangling(volume)),
   );

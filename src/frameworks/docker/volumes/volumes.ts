@@ -1,7 +1,7 @@
 // A namespace's volumes: the records of those that Docker's clients created, and the masters' named volumes. A record's
 // named volume appears at the first launch, on the agent of that container.
 
-import { type VolumeInfo, volumePath } from "../../../contract/named-volumes.ts";
+import { driverProblem, isOnCeph, type VolumeInfo, volumePath } from "../../../contract/named-volumes.ts";
 import { needsVolumeOptions } from "../../../kernel/declarations/entry.ts";
 import { FrameworkError, type Volumes as NamedVolumes } from "../../sdk/index.ts";
 import type { Engine, Table, Volumes } from "../engine.ts";
@@ -9,7 +9,7 @@ import type { Caller } from "../http/caller.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Container } from "../model.ts";
 import { userRequestOf } from "../state/audit.ts";
-import { isShared, type Volume, type VolumeRecord, type VolumeSpec } from "./model.ts";
+import { driverOf, isShared, type Volume, type VolumeRecord, type VolumeSpec } from "./model.ts";
 import { clusterVolumeName, dockerVolumeName } from "./names.ts";
 import { ANONYMOUS_LABEL, checkClusterName } from "./request.ts";
 
@@ -56,6 +56,7 @@ export class DockerVolumes implements Volumes {
     const clusterName = clusterVolumeName(namespace, spec.name);
     checkClusterName(clusterName);
     authorize(caller, spec.name);
+    if (isOnCeph(spec)) await this.checkDriver(caller, spec);
     // A foreign volume gets no record, so that prune never removes it.
     const mayBeForeign = !isAnonymous(spec) && this.recorded(namespace, spec.name) === undefined;
     const found = mayBeForeign ? (await this.list(caller)).find(({ name }) => name === spec.name) : undefined;
@@ -63,9 +64,25 @@ export class DockerVolumes implements Volumes {
     if (existing !== undefined) return existing;
     const record = { ...spec, createdAt: this.#engine.clock.wallMs() };
     const request = userRequestOf(caller, "created volume", spec.name);
-    await this.#records.put(namespace, spec.name, record, { request, ...needsVolumeOptions(isShared(spec)) });
-    this.#emit(namespace, "create", spec.name);
+    await this.#records.put(namespace, spec.name, record, {
+      request,
+      ...needsVolumeOptions(isShared(spec), isOnCeph(spec)),
+    });
+    this.#emit(namespace, "create", spec);
     return record;
+  }
+
+  async checkDriver(caller: Caller, spec: Pick<VolumeSpec, "name" | "driver">): Promise<void> {
+    const [{ rbd }, volumes] = await Promise.all([this.#named.list(), this.list(caller)]);
+    const existing = volumes.find(({ name }) => name === spec.name);
+    const name = clusterVolumeName(caller.namespace, spec.name);
+    const problem = driverProblem({ ...spec, name }, existing?.placed, rbd);
+    if (problem !== null) throw new EngineError(409, problem);
+    if (existing !== undefined && driverOf(existing) !== driverOf(spec))
+      throw new EngineError(
+        409,
+        `volume ${spec.name} already exists with the driver "${driverOf(existing)}"`,
+      );
   }
 
   async save(caller: Caller, record: VolumeRecord): Promise<void> {
@@ -75,7 +92,7 @@ export class DockerVolumes implements Volumes {
     const isNew = this.recorded(namespace, record.name) === undefined;
     const request = isNew ? userRequestOf(caller, "created volume", record.name) : undefined;
     await this.#records.put(namespace, record.name, record, { request });
-    if (isNew) this.#emit(namespace, "create", record.name);
+    if (isNew) this.#emit(namespace, "create", record);
   }
 
   usersOf(namespace: string): ReadonlyMap<string, readonly string[]> {
@@ -116,7 +133,8 @@ export class DockerVolumes implements Volumes {
     await Promise.all(unused.map((record) => this.#destroy({ namespace, principal: null }, record)));
   }
 
-  async #destroy(owner: Owner, { name, labels, options, createdAt }: VolumeRecord): Promise<void> {
+  async #destroy(owner: Owner, volume: Volume): Promise<void> {
+    const { name, labels, options, createdAt } = volume;
     const { namespace } = owner;
     if (!isShared({ options })) await this.#removeData(namespace, name);
     const request = userRequestOf(owner, "removed volume", name);
@@ -126,10 +144,10 @@ export class DockerVolumes implements Volumes {
         namespace,
         name,
         { name, labels, options, createdAt },
-        needsVolumeOptions(isShared({ options })),
+        needsVolumeOptions(isShared({ options }), false),
       );
     await this.#records.delete(namespace, name, { request });
-    this.#emit(namespace, "destroy", name);
+    this.#emit(namespace, "destroy", volume);
   }
 
   async #removeData(namespace: string, name: string): Promise<void> {
@@ -151,8 +169,9 @@ export class DockerVolumes implements Volumes {
     );
   }
 
-  #emit(namespace: string, action: string, id: string): void {
-    this.#engine.events.emit({ namespace, type: "volume", action, id, attributes: { driver: "local" } });
+  #emit(namespace: string, action: string, volume: VolumeSpec): void {
+    const attributes = { driver: driverOf(volume) };
+    this.#engine.events.emit({ namespace, type: "volume", action, id: volume.name, attributes });
   }
 }
 

@@ -135,7 +135,12 @@ function candidatesFor(step: Step, plans: readonly OfferPlan[]): Iterable<Run> {
 /** The listing may lack a volume that a launch in progress creates. The run's other tasks follow that launch. */
 function followLaunches({ run, tasks }: RunState, volumes: VolumePlacement): void {
   const requests = volumeRequestsOfJob(run.jobId, run.work);
-  const live = requests.length === 0 ? undefined : [...tasks.values()].find(({ phase }) => phase === "live");
+  const live =
+    requests.length === 0
+      ? undefined
+      : [...tasks.values()].find(
+          ({ phase, unreachableSince }) => phase === "live" && unreachableSince === undefined,
+        );
   if (live !== undefined) volumes.claim(requests, { agent_id: { value: live.agentId }, hostname: live.host });
 }
 

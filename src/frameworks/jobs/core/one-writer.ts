@@ -39,5 +39,7 @@ export function hasAbandonedWriter(state: JobsState, run: Run, listing: VolumeLi
     const task = state.runs.get(parsed.runId)?.tasks.get(parsed.index);
     return task?.phase !== "live" || task.attempt !== parsed.attempt;
   };
-  return listing.volumes.some(({ name, users }) => names.includes(name) && users.some(isAbandoned));
+  return listing.volumes.some(
+    ({ name, users, isFree }) => !isFree && names.includes(name) && users.some(isAbandoned),
+  );
 }

@@ -1,6 +1,7 @@
 // Handles task status updates: kills tasks that should not be running, and retries failed tasks according to the
 // restart policy.
 
+import { isOnCeph } from "../../../contract/named-volumes.ts";
 import type { TaskStatus } from "../../../contract/types.ts";
 import { type KillReason, killReason } from "../../../kernel/declarations/kill-cause.ts";
 import {
@@ -158,7 +159,11 @@ function unreachableTimeout(state: JobsState, runState: RunState, since: number)
   const mayRetry = retryObstacle(restart, 0, toSteady(run, run.createdAt), since) === null;
   const isDispensable = gang === true && (mayRetry || isEnding(runState));
   // The next attempt needs the same agent, where it would start while the old tasks are still being killed.
-  if (isDispensable && run.stopping === undefined && volumeRequestsOfJob(run.jobId, run.work).length > 0)
+  if (
+    isDispensable &&
+    run.stopping === undefined &&
+    !volumeRequestsOfJob(run.jobId, run.work).every(isOnCeph)
+  )
     return "data-unreachable";
   if (strategy !== undefined) return strategy.inactiveAfterSeconds * SECOND_MS;
   // A gang's other tasks are idle meanwhile, so it waits only to keep two attempts from writing to the same files.

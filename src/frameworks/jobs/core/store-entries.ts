@@ -12,7 +12,7 @@ import { declareGauges, declareObject } from "../../../kernel/declarations/objec
 import { decodeRecord, encodeRecord } from "../../runtime/records/codec.ts";
 import { fromStoredJob, toStoredJob } from "../definitions/stored.ts";
 import type { JobDefinition } from "../definitions/types.ts";
-import { jobUsesVolumeOptions } from "../definitions/volumes.ts";
+import { jobUsesCeph, jobUsesVolumeOptions } from "../definitions/volumes.ts";
 import type { JobProgress, Run, Task } from "./model.ts";
 import { JOBS_RECORDS } from "./records.ts";
 
@@ -52,13 +52,14 @@ export function declarationOf(entry: JobsStoreEntry): Declaration {
   const uploads = run.artifacts.flatMap(({ uri }) => uploadIdOf(uri) ?? []);
   const [paths, images] = [[pathOfJob(jobId)], digestsIn([run.docker?.image, run.ucr?.image.id, ...uploads])];
   const { isSubmission, hold, end }: Partial<Run> = entry.kind === "run" ? entry.value : {};
+  const usesCeph = jobUsesCeph(run);
   return {
     paths,
     ...((entry.kind === "job" || isSubmission) && declareObject("job", jobId)),
     ...(images.length > 0 && { images }),
     ...(uploads.length > 0 && end && declareGauges({ "finished-at-ms": Math.ceil(end.at) })),
-    ...needsVolumeOptions(jobUsesVolumeOptions(run)),
-    ...((isSubmission ?? hold ?? uploads.length > 0) && { needs: [SUBMISSIONS_FEATURE] }),
+    ...needsVolumeOptions(jobUsesVolumeOptions(run), usesCeph),
+    ...(!usesCeph && (isSubmission ?? hold ?? uploads.length > 0) && { needs: [SUBMISSIONS_FEATURE] }),
   };
 }
 

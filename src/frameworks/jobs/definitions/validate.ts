@@ -90,6 +90,11 @@ const RUN_SPEC_RULES: readonly Rule<RunSpec>[] = [
     "subpath and driverOptions need a volume with a name",
   ],
   [
+    "/volumes",
+    ({ volumes }) => volumes.some(({ name, driver }) => !name && driver),
+    "driver needs a volume with a name",
+  ],
+  [
     "/secrets",
     ({ env, volumes, secrets }) => {
       const used = [

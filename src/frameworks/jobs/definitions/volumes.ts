@@ -1,6 +1,11 @@
 // The container and the named volumes of a job.
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
-import { hasVolumeOptions, isOnAgent, type VolumeRequest } from "../../../contract/named-volumes.ts";
+import {
+  hasVolumeOptions,
+  isOnAgent,
+  isOnCeph,
+  type VolumeRequest,
+} from "../../../contract/named-volumes.ts";
 import { scopedVolumes } from "../../shared/definitions/named-volumes.ts";
 import type { AppVolume, Container } from "../../shared/definitions/types.ts";
 import type { JobVolume, RunSpec } from "./types.ts";
@@ -40,6 +45,10 @@ export function volumeRequestsOfJob(id: string, runSpec: RunSpec): readonly Volu
 
 export function jobUsesVolumeOptions(runSpec: RunSpec): boolean {
   return hasVolumeOptions(scopedVolumes("/job", containerOfJob(runSpec)));
+}
+
+export function jobUsesCeph(runSpec: RunSpec): boolean {
+  return mountsOfJob("job", runSpec).some(isOnCeph);
 }
 
 /** Whether a task can write outside its sandbox. Any directory of a host may be a network file system. */

@@ -3,6 +3,8 @@
 import { normalizeReference } from "../../../contract/container-options/image-reference.ts";
 import {
   agentsWithoutRoom,
+  driverProblem,
+  isOnCeph,
   VOLUME_SIZE_MB_DEFAULT,
   type VolumeInfo,
   type VolumeListing,
@@ -22,6 +24,7 @@ import type {
 } from "../scheduler/offer-preferences.ts";
 
 type WithVolumes = Demand & Pick<Needs, "volumeDiskMb">;
+type ListedVolume = Pick<VolumeInfo, "namespace" | "name" | "agentId" | "reason" | "driver" | "isFree">;
 
 /** Named volumes count only after `withVolumes`. */
 export function needsOf(demand: WithVolumes, defaultRole = "*"): Needs {
@@ -79,7 +82,7 @@ export function withVolumes(
   role: string,
   listing:
     | (Omit<VolumeListing, "volumes"> & {
-        readonly volumes: readonly Pick<VolumeInfo, "namespace" | "name" | "agentId" | "reason">[];
+        readonly volumes: readonly ListedVolume[];
       })
     | undefined,
 ): WithVolumes | undefined {
@@ -87,32 +90,42 @@ export function withVolumes(
   if (namedVolumes.length === 0) return demand;
   if (demand.gang === true && (demand.count ?? 1) > 1) return withVolumes(asOneTask(demand), role, listing);
   if (listing === undefined) return undefined;
-  let { agentId } = demand;
-  let [volumeDiskMb, added] = [0, 0];
-  for (const [name, { sizeMb }] of new Map(namedVolumes.map((each) => [each.name, each]))) {
-    const qualified = qualifiedName(role.split("/")[0] ?? "", name);
-    const volume =
-      listing.volumes.find((each) => each.name === name) ??
-      listing.volumes.find((each) => each.name === qualified && each.namespace !== undefined);
-    if (volume === undefined) {
-      volumeDiskMb += Math.ceil(sizeMb ?? VOLUME_SIZE_MB_DEFAULT);
-      added++;
-    } else if (volume.reason !== undefined || (agentId ?? volume.agentId) !== volume.agentId)
-      return undefined;
-    else agentId = volume.agentId;
-  }
+  const mounts = [...new Map(namedVolumes.map((each) => [each.name, each])).values()].map((request) => ({
+    request,
+    volume: findVolume(listing.volumes, role, request.name),
+  }));
+  const pins = mounts.flatMap(({ volume }) => (volume === undefined || volume.isFree ? [] : volume.agentId));
+  const { agentId = pins[0] } = demand;
+  if (pins.some((id) => id !== agentId)) return undefined;
+  if (mounts.some(({ request, volume }) => volume?.reason ?? driverProblem(request, volume, listing.rbd)))
+    return undefined;
+  const added = mounts.flatMap(({ request, volume }) => (volume || isOnCeph(request) ? [] : request));
+  const volumeDiskMb = added.reduce(
+    (sum, { sizeMb }) => sum + Math.ceil(sizeMb ?? VOLUME_SIZE_MB_DEFAULT),
+    0,
+  );
+  const needsCeph = mounts.some(({ request, volume }) => isOnCeph(volume ?? request));
   return {
     ...demand,
     resources: { ...resources, disk: (resources.disk ?? 0) + volumeDiskMb },
     volumeDiskMb,
-    // The first task decides where new volumes are, and the others follow it.
+    // The first task decides where new and free volumes are, and the others follow it.
     ...(agentId === undefined ? { count: 1 } : { agentId }),
     excludedAgentIds: [
       ...excludedAgentIds,
       ...listing.unsupportedAgents,
-      ...agentsWithoutRoom(listing.crowdedAgents, role, added),
+      ...agentsWithoutRoom(listing.crowdedAgents, role, added.length),
+      ...(needsCeph ? (listing.rbd?.unsupportedAgents ?? []) : []),
     ],
   };
+}
+
+function findVolume(volumes: readonly ListedVolume[], role: string, name: string): ListedVolume | undefined {
+  const qualified = qualifiedName(role.split("/")[0] ?? "", name);
+  return (
+    volumes.find((each) => each.name === name) ??
+    volumes.find((each) => each.name === qualified && each.namespace !== undefined)
+  );
 }
 
 /** A gang that mounts a volume runs on one agent. */

@@ -10,6 +10,7 @@ import type { PathId } from "../../shared/definitions/types.ts";
 import {
   exclusiveStorageOf,
   exclusiveVolumesOf,
+  hasLocalVolume,
   hasWritableVolume,
   namedVolumesOf,
   writableStorageOf,
@@ -202,7 +203,12 @@ export function volumeRequestsOf({ definition }: RunSpec): readonly VolumeReques
   return NAMED_VOLUMES.get(definition) ?? [];
 }
 
-/** True if a volume of any kind ties the instances to their agent. */
+/** True if no other agent can reach the instances' data. */
+export function hasLocalData(spec: RunSpec): boolean {
+  return isResident(spec) || hasLocalVolume(spec.definition);
+}
+
+/** True if a volume of any kind ties running instances to their agent. They leave it together, when the volume moves. */
 export function isPinned(spec: RunSpec): boolean {
   return isResident(spec) || volumeRequestsOf(spec).length > 0;
 }

@@ -1,7 +1,12 @@
 // The named volumes that an app or a pod mounts.
 
 import { readLabel } from "../../../contract/labels.ts";
-import { hasVolumeOptions, isOnAgent, type VolumeRequest } from "../../../contract/named-volumes.ts";
+import {
+  hasVolumeOptions,
+  isOnAgent,
+  isOnCeph,
+  type VolumeRequest,
+} from "../../../contract/named-volumes.ts";
 import { scopedVolumes } from "../../shared/definitions/named-volumes.ts";
 import { exclusiveVolumes, sharesVolumes, writableStorage } from "../../shared/definitions/one-writer.ts";
 import type { Container } from "../../shared/definitions/types.ts";
@@ -17,6 +22,15 @@ export function namedVolumesOf(definition: Definition): readonly VolumeRequest[]
 
 export function usesVolumeOptions(definition: Definition): boolean {
   return hasVolumeOptions(mountsOf(definition));
+}
+
+export function usesCeph(definition: Definition): boolean {
+  return mountsOf(definition).some(isOnCeph);
+}
+
+/** Whether a named volume may be on the disk of an agent, so that no other agent can take it over. */
+export function hasLocalVolume(definition: Definition): boolean {
+  return !namedVolumesOf(definition).every(isOnCeph);
 }
 
 function mountsOf(definition: Definition): readonly VolumeRequest[] {

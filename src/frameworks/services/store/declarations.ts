@@ -12,7 +12,7 @@ import type { Declaration } from "../../sdk/index.ts";
 import { hasVolumes } from "../core/instances/instances.ts";
 import { healthChecksOf, imagesOf } from "../core/run-spec.ts";
 import type { StateEntry } from "../core/state/entries.ts";
-import { usesVolumeOptions } from "../definitions/mounted-volumes.ts";
+import { usesCeph, usesVolumeOptions } from "../definitions/mounted-volumes.ts";
 import type { Deployment, Instance, RunSpec } from "../model.ts";
 
 export function declarationOf(entry: StateEntry): Declaration {
@@ -24,7 +24,8 @@ export function declarationOf(entry: StateEntry): Declaration {
   if (entry.kind === "wanted") return { paths: [entry.id], ...declareObject("service", entry.id) };
   if (entry.kind !== "spec") return { paths: [entry.id] };
   const images = pinnedImages(entry.value);
-  const needs = needsVolumeOptions(usesVolumeOptions(entry.value.definition));
+  const { definition } = entry.value;
+  const needs = needsVolumeOptions(usesVolumeOptions(definition), usesCeph(definition));
   return { paths: [entry.id], ...(images.length > 0 && { images }), ...needs };
 }
 

@@ -3,12 +3,13 @@
 import type { StorageOptions } from "../../../contract/container-options/storage.ts";
 import {
   isOnAgent,
+  isOnCeph,
   parameterVolume,
   type VolumeRequest,
   validateVolumeName,
   validateVolumeOptions,
 } from "../../../contract/named-volumes.ts";
-import { bool, integer, object, optional, required, text, withDefault } from "./combinators.ts";
+import { bool, integer, object, oneOf, optional, required, text, withDefault } from "./combinators.ts";
 import { megabytes, nonEmptyText, readMode } from "./fields.ts";
 import type { AppVolume, Container, NamedVolume, PathId } from "./types.ts";
 import { type Violations, when } from "./violations.ts";
@@ -26,6 +27,7 @@ export const volumeOptions = {
       o: optional(text()),
     }),
   ),
+  driver: optional(oneOf("local", "rbd")),
 };
 
 export const namedVolumeSchema = object<NamedVolume>({
@@ -40,10 +42,11 @@ export function toVolumeRequest(volume: AppVolume): readonly VolumeRequest[] {
   const { containerPath } = volume;
   const readOnly = "mode" in volume && volume.mode === "RO";
   if ("name" in volume) {
-    const { name, size, noCopy = false, subpath, driverOptions } = volume;
+    const { name, size, noCopy = false, subpath, driver, driverOptions } = volume;
     const options = {
       ...(size && { sizeMb: size }),
       ...(subpath && { subpath }),
+      ...(driver === "rbd" && { driver }),
       ...(driverOptions && { driverOptions }),
     };
     return [{ name, containerPath, readOnly, noCopy, ...options }];
@@ -113,7 +116,7 @@ export function* validateNamedVolumes(
     yield* when(
       isOnEveryAgent,
       "",
-      `volume ${name} lives on one agent, so the service cannot run on every agent`,
+      `volume ${name} lives on one agent${isOnCeph(request) ? " at a time" : ""}, so the service cannot run on every agent`,
     );
   }
 }

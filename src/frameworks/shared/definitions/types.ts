@@ -89,7 +89,7 @@ export type AppVolume =
   | AppHostVolume
   | NamedVolume;
 
-/** A Tepui extension: a volume that lives on one agent and outlives the service. */
+/** A Tepui extension: a volume that lives on one agent or on Ceph, and outlives the service. */
 export interface NamedVolume {
   readonly containerPath: string;
   readonly name: string;
@@ -102,6 +102,8 @@ export interface NamedVolume {
   readonly subpath?: string;
   /** Mounts shared storage, such as an NFS export, instead of a directory on one agent. */
   readonly driverOptions?: StorageOptions;
+  /** `rbd` keeps the volume on Ceph, so that its tasks can run on any agent. */
+  readonly driver?: "local" | "rbd";
 }
 
 export interface ContainerPortMapping {

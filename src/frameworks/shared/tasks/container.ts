@@ -176,11 +176,13 @@ function volumeOf(volume: AppVolume, secretOf: SecretOf): readonly Volume[] {
   }
   if ("external" in volume) {
     const { name = "", provider } = volume.external;
+    // The masters would take the plugin `rbd` for a named volume, whose name nobody has scoped or authorized.
+    const driver = driverOf(volume) === "rbd" ? "dvdi/rbd" : driverOf(volume) || "dvdi";
     // The agent rejects both kinds with a message that names the volume.
     const source =
       provider === "csi"
         ? ({ type: "CSI_VOLUME" } as const)
-        : ({ type: "DOCKER_VOLUME", docker_volume: { name, driver: driverOf(volume) || "dvdi" } } as const);
+        : ({ type: "DOCKER_VOLUME", docker_volume: { name, driver } } as const);
     return [{ container_path, mode: volume.mode, source }];
   }
   return [{ container_path, mode: volume.mode, host_path: volume.hostPath }];

@@ -8,7 +8,7 @@ const csiOptions = allow("pluginName capability accessMode accessType fsType");
 const driverOptions = byKey(volumeOptionRule);
 
 const volumes = allow(
-  "name containerPath hostPath host subpath mode secret persistent type profileName constraints external provider",
+  "name containerPath hostPath host subpath mode secret persistent type profileName constraints external provider driver",
   {
     driverOptions,
     options: (value, hide, parent) =>

@@ -95,7 +95,10 @@ export const dockerConfig: Rule = allow(
     Labels: labels,
     ExposedPorts: hiddenValues,
     PortBindings: dictionary(allow("HostIp HostPort")),
-    options: allow("subpath upload", { driverOptions: byKey(volumeOptionRule), content: hiddenValues }),
+    options: allow("subpath upload driver", {
+      driverOptions: byKey(volumeOptionRule),
+      content: hiddenValues,
+    }),
   },
 );
 

@@ -1,4 +1,6 @@
 // Every field of the Engine API 1.45's requests that create or update a container, and what happens to it.
+
+import { VOLUME_DRIVER } from "../../volumes/request.ts";
 import {
   type Fields,
   flag,
@@ -28,7 +30,6 @@ const REAL_TIME = "agents do not schedule containers in real time";
 const CPU_SET = "the CPUs of a machine are not assigned to containers. Use NanoCpus (--cpus)";
 const CGROUPS = "agents manage the cgroups of their containers";
 const SYSTEM_PATHS = "agents mask the usual paths of /proc and /sys unless the container is privileged";
-const ONLY_LOCAL = 'the only volume driver is "local"';
 const MAC_ADDRESS = "the cluster network is routed, so other containers see no MAC address";
 
 const HEALTHCHECK: Fields = {
@@ -80,7 +81,7 @@ const BIND_OPTIONS: Fields = {
 const VOLUME_OPTIONS: Fields = {
   NoCopy: honored(flag),
   Labels: honored(textMap),
-  DriverConfig: honored(objectOf({ Name: refused(text, ONLY_LOCAL, "local"), Options: honored(textMap) })),
+  DriverConfig: honored(objectOf({ Name: VOLUME_DRIVER, Options: honored(textMap) })),
   Subpath: honored(text),
 };
 
@@ -177,7 +178,11 @@ export const HOST_CONFIG: Fields = {
   PortBindings: honored(mapOf(listOf(objectOf(PORT_BINDING)))),
   RestartPolicy: RESTART_POLICY,
   AutoRemove: honored(flag),
-  VolumeDriver: refused(text, ONLY_LOCAL, "local"),
+  VolumeDriver: refused(
+    text,
+    "agents run no volume plugins; for Ceph, run docker volume create -d rbd",
+    "local",
+  ),
   VolumesFrom: honored(texts),
   Mounts: honored(omitted(listOf(objectOf(MOUNT)))),
   ConsoleSize: honored({ ...listOf(integer), zero: [0, 0] }),

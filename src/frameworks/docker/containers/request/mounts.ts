@@ -1,7 +1,7 @@
 // Combines Binds, Mounts, VolumesFrom, Tmpfs and the configuration's Volumes into the mounts of a container.
 import { posix } from "node:path";
 import type { Container, ContainerMount } from "../../model.ts";
-import type { VolumeSpec } from "../../volumes/model.ts";
+import { driverField, driverOf, type VolumeSpec } from "../../volumes/model.ts";
 import { checkVolumeName, checkVolumeOptions, type VolumeOptions } from "../../volumes/request.ts";
 import type { ContainerConfig, HostConfig, MountRequest } from "../api-types.ts";
 import { isDockerSocket } from "../bind-advice.ts";
@@ -128,12 +128,17 @@ function parseVolumeMount(
   common: Common,
   context: MountContext,
 ) {
-  const { NoCopy = false, Subpath, Labels = {}, DriverConfig: { Options = {} } = {} } = VolumeOptions;
+  const { NoCopy = false, Subpath, Labels = {}, DriverConfig: { Name, Options = {} } = {} } = VolumeOptions;
   if (Source === undefined && !common.RW)
     throw invalid(`${configError("volume")}must not set ReadOnly mode when using anonymous volumes`);
   if (Source === undefined && Subpath !== undefined)
     throw invalid(`${configError("volume")}must not set Subpath when using anonymous volumes`);
-  const volume = { ...(Source === undefined ? {} : { name: Source }), labels: Labels, options: Options };
+  const volume = {
+    ...(Source === undefined ? {} : { name: Source }),
+    labels: Labels,
+    options: Options,
+    ...driverField(Name),
+  };
   return volumeMount(volume, { ...common, Mode: "z" }, { noCopy: NoCopy, subpath: Subpath }, context);
 }
 
@@ -176,7 +181,15 @@ function volumeMount(
   const { name, ...own } = context.useVolume(volume);
   const options = { ...(noCopy && { noCopy }), ...(subpath && { subpath }), ...own };
   checkVolumeOptions({ name, ...options });
-  return { Type: "volume", Name: name, Source: "", ...common, Driver: "local", Propagation: "", options };
+  return {
+    Type: "volume",
+    Name: name,
+    Source: "",
+    ...common,
+    Driver: driverOf(own),
+    Propagation: "",
+    options,
+  };
 }
 
 /** `CONTAINER`, `CONTAINER:ro` or `CONTAINER:rw`. */

@@ -1,6 +1,7 @@
 // Builds the definition of a service's app, without the fields whose change must not replace its tasks.
 import { posix } from "node:path";
 import { IMAGE_HEALTHCHECK_LABEL } from "../../../../contract/image-labels.ts";
+import { isOnAgent, isOnCeph } from "../../../../contract/named-volumes.ts";
 import { EVERY_AGENT_LABEL } from "../../../services/public.ts";
 import type { AppVolume } from "../../../shared/definitions/types.ts";
 import type { Warn } from "../../containers/request/decode.ts";
@@ -8,6 +9,7 @@ import { validateFieldParameters } from "../../containers/request/host-config.ts
 import type { Engine } from "../../engine.ts";
 import type { Caller } from "../../http/caller.ts";
 import { authorizeSocket, socketTestOf } from "../../socket/mounts.ts";
+import { driverField, driverOf } from "../../volumes/model.ts";
 import { configStore, secretPathOf, secretStore } from "../file-stores.ts";
 import { findByReference } from "../find.ts";
 import {
@@ -55,7 +57,7 @@ export async function appConfigOf(context: AppContext, spec: ServiceSpec, image:
   if (sources.some(isApiSocket)) await authorizeSocket(caller);
   const parameters = parametersOf(task, mayGainPrivileges(context), isApiSocket);
   for (const parameter of parameters) validateFieldParameters(parameter.key, [parameter]);
-  const volumes = namedVolumesOf(container, (name) => engine.volumes.recorded(namespace, name), warn);
+  const volumes = await volumesOf(context, container);
   const labels = labelsOf(spec);
   warnOfSecondWriter(spec, volumes, labels, warn);
   return {
@@ -80,6 +82,16 @@ export async function appConfigOf(context: AppContext, spec: ServiceSpec, image:
     ...backoffOf(spec),
     labels,
   };
+}
+
+/** A mount gets the driver of its existing volume, because the app is replaced after a failure only if it names `rbd`. */
+async function volumesOf({ engine, caller, warn }: AppContext, container: ContainerSpec) {
+  const mounts = namedVolumesOf(container, (name) => engine.volumes.recorded(caller.namespace, name), warn);
+  if (mounts.length === 0) return mounts;
+  for (const { name } of mounts.filter(isOnCeph))
+    await engine.volumes.checkDriver(caller, { name, driver: "rbd" });
+  const drivers = new Map((await engine.volumes.list(caller)).map((each) => [each.name, driverOf(each)]));
+  return mounts.map((each) => (isOnAgent(each) ? { ...each, ...driverField(drivers.get(each.name)) } : each));
 }
 
 function mayGainPrivileges({ engine, caller }: AppContext): boolean {

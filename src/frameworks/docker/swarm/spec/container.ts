@@ -1,12 +1,13 @@
 // Converts a service's ContainerSpec to the Docker parameters, volumes and health check of its app.
 
 import { DOCKER_SOCKET_PARAMETER } from "../../../../contract/container-options/docker-parameters.ts";
+import { isOnCeph } from "../../../../contract/named-volumes.ts";
 import { partition } from "../../../../kernel/lists.ts";
 import type { NamedVolume } from "../../../shared/definitions/types.ts";
 import { omitUndefined } from "../../../shared/tasks/omit-undefined.ts";
 import { invalid, type Warn } from "../../containers/request/decode.ts";
 import type { SocketTest } from "../../socket/mounts.ts";
-import type { VolumeSpec } from "../../volumes/model.ts";
+import { driverField, type VolumeSpec } from "../../volumes/model.ts";
 import { parseVolumeOptions } from "../../volumes/request.ts";
 import type { ContainerSpec, Healthcheck, Mount, TaskTemplate } from "./types.ts";
 
@@ -106,19 +107,16 @@ export function namedVolumesOf(
       const {
         NoCopy: noCopy,
         Subpath: subpath,
-        DriverConfig: { Options: options = {} } = {},
+        DriverConfig: { Name: driver, Options: options = {} } = {},
       } = VolumeOptions ?? {};
-      const hasOptions = Object.keys(options).length > 0;
+      const hasOptions = Object.keys(options).length > 0 || isOnCeph({ driver });
       if (Source !== undefined) {
-        const given = parseVolumeOptions({ name: Source, options });
-        const { driverOptions } = hasOptions
-          ? given
-          : parseVolumeOptions(recorded(Source) ?? { name: Source, options });
         return {
           name: Source,
           containerPath,
           mode: ReadOnly ? "RO" : "RW",
-          ...omitUndefined({ noCopy, subpath, size: given.sizeMb, driverOptions }),
+          ...omitUndefined({ noCopy, subpath }),
+          ...storageOf({ name: Source, options, ...driverField(driver) }, recorded(Source)),
         };
       }
       if (hasOptions || subpath !== undefined)
@@ -129,6 +127,14 @@ export function namedVolumesOf(
       return [];
     },
   );
+}
+
+function storageOf(mount: Omit<VolumeSpec, "labels">, recorded: VolumeSpec | undefined) {
+  const given = parseVolumeOptions(mount);
+  const known = Object.keys(mount.options).length > 0 ? given : parseVolumeOptions(recorded ?? mount);
+  const driver = mount.driver ?? recorded?.driver;
+  const size = (driver === undefined ? given : known).sizeMb;
+  return omitUndefined({ size, driverOptions: known.driverOptions, driver });
 }
 
 /** Without a Test, the image's check applies. */

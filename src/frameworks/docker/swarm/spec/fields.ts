@@ -17,11 +17,11 @@ import {
   textMap,
   texts,
 } from "../../containers/request/decode.ts";
+import { VOLUME_DRIVER } from "../../volumes/request.ts";
 import { LOG_OPTIONS } from "./container.ts";
 
 const WINDOWS = "it applies only to Windows";
 const OWNER = "the file belongs to the container's user";
-const ONLY_LOCAL = 'the only volume driver is "local"';
 
 function between(min: number, max: number): JsonType {
   return {
@@ -109,7 +109,7 @@ const MOUNT: Fields = {
     NoCopy: honored(flag),
     Labels: honored(mapOf(plainText)),
     DriverConfig: section({
-      Name: refused(text, ONLY_LOCAL, "local"),
+      Name: VOLUME_DRIVER,
       Options: honored(mapOf(plainText)),
     }),
     Subpath: honored(text),

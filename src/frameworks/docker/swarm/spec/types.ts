@@ -92,7 +92,7 @@ export interface Mount {
     readonly NoCopy?: boolean;
     readonly Subpath?: string;
     readonly Labels?: Labels;
-    readonly DriverConfig?: { readonly Options?: Labels };
+    readonly DriverConfig?: { readonly Name?: string; readonly Options?: Labels };
   };
   readonly TmpfsOptions?: { readonly SizeBytes?: number; readonly Mode?: number };
 }

@@ -1,5 +1,3 @@
-// Rejects a definition whose canaries could not run. Its update would otherwise replace all instances without a pause.
-import { CANARIES_SINCE } from "../../../../kernel/declarations/entry.ts";
 import { err, type Result } from "../../../../kernel/result.ts";
 import { createRejection, type Rejection } from "../../../shared/definitions/rejection.ts";
 import {
@@ -11,20 +9,6 @@ import {
 } from "../../core/canary-policy.ts";
 import { changedKeys } from "../../definitions/edits/overlay-map.ts";
 import type { DesiredState, RunSpec } from "../../model.ts";
-import type { ApiContext } from "../context.ts";
-
-export const UNFINALIZED = createRejection(
-  409,
-  `Canaries need log format ${CANARIES_SINCE}; an admin must first run tepui upgrade finalize`,
-);
-
-export async function allowsCanaries({ secretStore }: ApiContext): Promise<boolean> {
-  return secretStore?.logFormat === undefined || ((await secretStore.logFormat()) ?? 0) >= CANARIES_SINCE;
-}
-
-export function requestsCanaries(desired: DesiredState, next: DesiredState): boolean {
-  return changedSpecs(desired, next).some((spec) => requestedCanariesOf(spec) > 0);
-}
 
 /** @param next the result of a change to `desired` */
 export function checkCanaries(
@@ -51,7 +35,7 @@ function errorOf(spec: RunSpec, old: RunSpec | undefined): string | undefined {
   return previous && `${id} cannot have canaries: its current version ${previous}`;
 }
 
-function changedSpecs({ specs: old }: DesiredState, { specs }: DesiredState): readonly RunSpec[] {
+export function changedSpecs({ specs: old }: DesiredState, { specs }: DesiredState): readonly RunSpec[] {
   return [...changedKeys(old, specs)].flatMap((id) =>
     old.get(id) === specs.get(id) ? [] : (specs.get(id) ?? []),
   );

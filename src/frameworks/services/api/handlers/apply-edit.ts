@@ -15,10 +15,11 @@ import type { ChangeOptions, ChangeResult, DeploymentConflict } from "../../inte
 import type { DesiredState, ServicesState } from "../../model.ts";
 import type { ApiContext } from "../context.ts";
 import { changeErrorReply } from "../deployment-replies.ts";
-import { allowsCanaries, checkCanaries, requestsCanaries, UNFINALIZED } from "../guards/canaries.ts";
+import { checkCanaries } from "../guards/canaries.ts";
 import { checkCounts } from "../guards/counts.ts";
 import { checkDefinitionSizes } from "../guards/definition-size.ts";
 import { withWarning } from "../guards/ignored-input.ts";
+import { checkLogFormat, fetchLogFormat } from "../guards/log-format.ts";
 import { checkNamespaceRules } from "../guards/namespaces.ts";
 import { changeIfReplaceable } from "../guards/replacements.ts";
 import { checkVolumesUnchanged } from "../guards/volumes.ts";
@@ -69,19 +70,23 @@ export async function applyEdit(
   );
 }
 
-/** Only a change that requests canaries asks the masters for the log format. */
+/** Only a change that uses a new feature asks the masters for the log format. */
 async function changeIfSupported(
   context: ApiContext,
   change: Edit["change"],
   options: ChangeOptions,
 ): Promise<Result<ChangeResult, Rejection | DeploymentConflict>> {
-  const withoutCanaries: Edit["change"] = (desired, version) => {
-    const next = change(desired, version);
-    return next.ok && requestsCanaries(desired, next.value) ? err(UNFINALIZED) : next;
-  };
-  const changed = await changeWithClaims(context, withoutCanaries, options);
-  if (changed.ok || changed.error !== UNFINALIZED || !(await allowsCanaries(context))) return changed;
-  return await changeWithClaims(context, change, options);
+  let rejection: Rejection | undefined;
+  const changeAt =
+    (format: number): Edit["change"] =>
+    (desired, version) => {
+      const next = change(desired, version);
+      rejection = next.ok ? checkLogFormat(desired, next.value, format) : undefined;
+      return rejection === undefined ? next : err(rejection);
+    };
+  const changed = await changeWithClaims(context, changeAt(0), options);
+  if (changed.ok || changed.error !== rejection) return changed;
+  return await changeWithClaims(context, changeAt(await fetchLogFormat(context)), options);
 }
 
 /** The core cannot wait for the masters, so a change that needs claims is abandoned, and repeated once it has them. */

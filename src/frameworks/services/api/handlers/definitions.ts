@@ -27,7 +27,7 @@ import type { RunSpec } from "../../model.ts";
 import { describeInstance } from "../../placement/demand.ts";
 import { requirementsOfSpec } from "../auth/launch-requirements.ts";
 import { type ApiContext, currentTimestamp } from "../context.ts";
-import { allowsCanaries, requestsCanaries, UNFINALIZED } from "../guards/canaries.ts";
+import { checkLogFormat, fetchLogFormat } from "../guards/log-format.ts";
 import { versionHistoryOf } from "../version-history.ts";
 import { applyEdit, checkChange, rejectionOfClaims } from "./apply-edit.ts";
 
@@ -122,8 +122,10 @@ async function dryRun(context: ApiContext, edit: Edit): Promise<Reply> {
   const next = checkChange(desired, edit.change(desired, currentTimestamp(context)), state, settings);
   // A misspelled field is often the cause of a validation error.
   if (!next.ok) return json({ ...next.error.body, warnings }, next.error.status);
-  if (requestsCanaries(desired, next.value) && !(await allowsCanaries(context)))
-    return errorReply(UNFINALIZED);
+  const unfinalized =
+    checkLogFormat(desired, next.value, 0) &&
+    checkLogFormat(desired, next.value, await fetchLogFormat(context));
+  if (unfinalized !== undefined) return errorReply(unfinalized);
   const [before, after] = [desired.specs.get(id), next.value.specs.get(id)];
   if (after === undefined) return notFound(`Service '${id}' does not exist`);
   const requirements = requirementsOfSpec(after);

@@ -13,6 +13,7 @@ import { instanceIdOf } from "../tasks/find-task.ts";
 import { isIdle, killTasks, putInstance, removeInstance, withKill, withoutMove } from "./instances.ts";
 import { isLeaving } from "./leaving-agents.ts";
 import { stableInstances } from "./min-healthy-time.ts";
+import { hasLostVolume } from "./writers.ts";
 
 export function expungeInstance(core: Core, instance: Instance): void {
   // The updates of a pod's other tasks may not have arrived yet.
@@ -73,7 +74,7 @@ export function targetFor(core: Core, instance: Instance): RunSpec | undefined {
 
 function isNeeded(core: Core, instance: Instance): boolean {
   const spec = targetFor(core, instance);
-  if (spec === undefined) return false;
+  if (spec === undefined || hasLostVolume(core, instance)) return false;
   const isPerAgent = isOnEveryAgent(spec);
   const wanted = isPerAgent ? 1 : instanceCountOf(spec);
   const others = instancesOf(core, instance.specId).filter(

@@ -6,7 +6,7 @@ import type { Instance } from "../../model.ts";
 import { type Core, specOf, steadySince } from "../core.ts";
 import { KILL_RETRY_MS } from "../limits.ts";
 import { checkNotice } from "../preemption/notice.ts";
-import { isPinned, unreachableTimeoutsOf } from "../run-spec.ts";
+import { hasLocalData, unreachableTimeoutsOf } from "../run-spec.ts";
 import { recordSkip } from "../state/skips.ts";
 import { expungeInstance } from "./expunged.ts";
 import { graceMsOf, hasVolumes, killTasks, putInstance } from "./instances.ts";
@@ -49,7 +49,7 @@ function applyUnreachableStrategy(core: Core, instance: Instance): number {
       ? { inactiveAfterMs: 0, expungeAfterMs: 0 }
       : unreachableTimeoutsOf(spec);
   if (strategy === undefined || hasVolumes(instance)) {
-    const reason = spec === undefined || isPinned(spec) ? "data-unreachable" : "replacement-disabled";
+    const reason = spec === undefined || hasLocalData(spec) ? "data-unreachable" : "replacement-disabled";
     if (instance.goal === "Running") recordSkip(core, instance.specId, reason, instance.place?.host);
     return NEVER;
   }

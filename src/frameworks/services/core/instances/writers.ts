@@ -4,7 +4,7 @@ import { sharesVolumes } from "../../../shared/definitions/one-writer.ts";
 import { writableStorageOf } from "../../definitions/mounted-volumes.ts";
 import type { Instance, RunSpec } from "../../model.ts";
 import { type Core, instancesOf, specOf } from "../core.ts";
-import { hasExclusiveStorage, isPinned, stopsFirst } from "../run-spec.ts";
+import { hasExclusiveStorage, hasLocalData, stopsFirst, volumeRequestsOf } from "../run-spec.ts";
 
 /**
  * Whether the instance may write to shared storage that its replacement needs for itself. The instance's own version
@@ -42,5 +42,23 @@ export function mustStopFirst(core: Core, spec: RunSpec): boolean {
 
 /** An `unreachableStrategy` can give up a writer only if the replacement can run on another agent. */
 export function countsAsWriter(spec: RunSpec, { condition }: Instance): boolean {
-  return condition !== "Scheduled" && (condition !== "UnreachableInactive" || isPinned(spec));
+  return condition !== "Scheduled" && (condition !== "UnreachableInactive" || hasLocalData(spec));
+}
+
+/** True if the instance has tasks on an agent that the masters can reach. */
+export function holdsVolumes({ condition }: Instance): boolean {
+  return condition !== "Scheduled" && condition !== "Unreachable" && condition !== "UnreachableInactive";
+}
+
+/** True if an instance on another agent has taken over a volume of this one, which must then not serve again. */
+export function hasLostVolume(core: Core, instance: Instance): boolean {
+  const namesOf = (each: Instance) => {
+    const spec = specOf(core, each);
+    return spec === undefined ? [] : volumeRequestsOf(spec).map(({ name }) => name);
+  };
+  const isElsewhere = (each: Instance) =>
+    holdsVolumes(each) && each.place?.agentId !== instance.place?.agentId;
+  return namesOf(instance).some((name) =>
+    instancesOf(core, instance.specId).some((each) => isElsewhere(each) && namesOf(each).includes(name)),
+  );
 }

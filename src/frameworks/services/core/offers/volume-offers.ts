@@ -4,8 +4,7 @@ import { type OpenOffer, offerForVolumes } from "../../../sdk/placement/offer.ts
 import type { Instance, RunSpec } from "../../model.ts";
 import { needsOfInstance } from "../../placement/demand.ts";
 import { type Core, instancesOf, specOf } from "../core.ts";
-import { isIdle } from "../instances/instances.ts";
-import { countsAsWriter, mustStopFirst } from "../instances/writers.ts";
+import { countsAsWriter, holdsVolumes, mustStopFirst } from "../instances/writers.ts";
 import { REFUSE_VOLUME_BUSY_SECONDS, REFUSE_VOLUME_SECONDS } from "../limits.ts";
 import { instanceCountOf, volumeRequestsOf } from "../run-spec.ts";
 import { instanceIdOf } from "../tasks/find-task.ts";
@@ -52,7 +51,7 @@ export class VolumeOffers {
   followLaunches(spec: RunSpec): void {
     if (volumeRequestsOf(spec).length === 0) return;
     for (const instance of instancesOf(this.#core, spec.definition.id)) {
-      const launched = isIdle(instance) ? undefined : specOf(this.#core, instance);
+      const launched = holdsVolumes(instance) ? specOf(this.#core, instance) : undefined;
       if (launched !== undefined) this.claim(launched, instance);
     }
   }
@@ -64,7 +63,7 @@ export class VolumeOffers {
   }
 
   isOnAgent(spec: RunSpec, agentId: string): boolean {
-    return this.#volumesOf(spec).some((volume) => volume.agentId === agentId);
+    return this.#volumesOf(spec).some((volume) => volume.agentId === agentId && !volume.isFree);
   }
 
   allows(spec: RunSpec, instance: Instance, open: OpenOffer): boolean {
@@ -90,6 +89,7 @@ export class VolumeOffers {
   #hasAllWriters(spec: RunSpec, { id }: Instance): boolean {
     const prefix = id.slice(0, id.lastIndexOf("."));
     const users = this.#volumesOf(spec)
+      .filter(({ isFree }) => !isFree)
       .flatMap((volume) => volume.users.flatMap(({ taskId }) => instanceIdOf(taskId) ?? []))
       .filter((user) => user.slice(0, user.lastIndexOf(".")) === prefix);
     return freeWritersOf(this.#core, spec, users) === 0;

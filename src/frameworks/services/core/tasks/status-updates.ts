@@ -25,6 +25,7 @@ import {
 } from "../instances/instances.ts";
 import { cancelDrain, recordDrain } from "../instances/leaving-agents.ts";
 import { applyRestartPolicy, isCrashedPod } from "../instances/outcomes.ts";
+import { hasLostVolume } from "../instances/writers.ts";
 import { hasEnded, runsAtMostOnce } from "../restart-policy.ts";
 import { recordSkip } from "../state/skips.ts";
 import { findTask, instanceIdOf } from "./find-task.ts";
@@ -194,11 +195,13 @@ function updateCondition(core: Core, instance: Instance, status: TaskStatus): vo
   else putInstance(core, next);
 }
 
-/** A pod's tasks return one by one. An instance of a version that an update has replaced is killed. */
+/** A pod's tasks return one by one. An instance is killed if its version was replaced or its volume taken over. */
 function staysInactive(core: Core, instance: Instance, condition: Condition): boolean {
   if (condition === "Unreachable") putInstance(core, instance);
   else if (targetFor(core, instance) === undefined)
     killInstance(core, { ...instance, condition }, "Decommissioned", { cause: "update" });
+  else if (hasLostVolume(core, instance))
+    killInstance(core, { ...instance, condition }, "Decommissioned", { cause: "superseded" });
   else return false;
   return true;
 }

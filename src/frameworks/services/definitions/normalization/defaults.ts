@@ -4,9 +4,11 @@ import { isDeepEqual } from "../../../../kernel/deep-equal.ts";
 import type { Network } from "../../../shared/definitions/types.ts";
 import {
   exclusiveStorageOf,
+  hasLocalVolume,
   hasWritableVolume,
   type LabeledDefinition,
   namedVolumesOf,
+  usesCeph,
 } from "../mounted-volumes.ts";
 import type { DefinitionSettings } from "../settings.ts";
 import type { App, UnreachableStrategy, UpgradeStrategy } from "../types.ts";
@@ -34,13 +36,15 @@ interface Strategies {
 
 /** @param isResident whether the definition has persistent volumes */
 export function defaultStrategiesOf(definition: LabeledDefinition, isResident = false): Strategies {
+  const hasOneWriter = exclusiveStorageOf(definition).length > 0;
+  // Only on Ceph can the next agent both reach the data and fence the former writer.
+  const waits = isResident || hasOneWriter || hasLocalVolume(definition);
+  const unreachableStrategy = waits ? "disabled" : defaultUnreachableStrategy;
   if (isResident || hasWritableVolume(definition))
-    return { upgradeStrategy: residentUpgradeStrategy, unreachableStrategy: "disabled" };
-  if (exclusiveStorageOf(definition).length > 0)
-    return { upgradeStrategy: oneWriterUpgradeStrategy, unreachableStrategy: "disabled" };
+    return { upgradeStrategy: residentUpgradeStrategy, unreachableStrategy };
   return {
-    upgradeStrategy: defaultUpgradeStrategy,
-    unreachableStrategy: namedVolumesOf(definition).length > 0 ? "disabled" : defaultUnreachableStrategy,
+    upgradeStrategy: hasOneWriter ? oneWriterUpgradeStrategy : defaultUpgradeStrategy,
+    unreachableStrategy,
   };
 }
 
@@ -64,15 +68,20 @@ export function withDefaultNetworkName(
 
 /**
  * An update must not inherit the default strategies if it adds the first writable named volume, or changes whether shared
- * storage has one writer.
+ * storage has one writer, or whether all data is on Ceph.
  */
 export function withoutOutdatedDefaults(current: App, changes: Partial<App>): App {
+  const defaults = defaultStrategiesOf(current);
+  const changed = withWriterLabel({ ...current, ...changes }, current);
+  const isAffected = namedVolumesOf(current).length > 0 && [current, changed].some(usesCeph);
+  if (isAffected && !isDeepEqual(defaults, defaultStrategiesOf(changed)))
+    return withoutStrategies(current, defaults);
   if (hasWritableVolume(current)) return current;
   const hadOneWriter = exclusiveStorageOf(current).length > 0;
   const bare = withoutStrategies(
     current,
     hadOneWriter
-      ? defaultStrategiesOf(current)
+      ? defaults
       : { upgradeStrategy: defaultUpgradeStrategy, unreachableStrategy: defaultUnreachableStrategy },
   );
   const next = withWriterLabel({ ...bare, ...changes }, current);

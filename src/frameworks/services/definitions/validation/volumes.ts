@@ -13,6 +13,9 @@ import { each, isValidRegex, type Violations, when, within } from "../../../shar
 import type { DefinitionSettings } from "../settings.ts";
 import { hasDuplicates, requireFeature } from "./common.ts";
 
+const RBD_PLUGIN =
+  "Docker's volume plugins are not supported, and no existing image can be mounted. For a new volume on Ceph, replace external with name and driver: rbd";
+
 export function* validateVolumes(
   volumes: readonly AppVolume[],
   secrets: Secrets,
@@ -25,6 +28,7 @@ export function* validateVolumes(
       yield* validatePersistentVolume(volume);
     } else if ("external" in volume) {
       const isNamed = driverOf(volume) === "local";
+      yield* when(driverOf(volume) === "rbd", "/external", RBD_PLUGIN);
       if (!isNamed) yield* requireFeature("external_volumes", "", settings);
       if (isNamed || settings.features.has("external_volumes")) {
         yield* within("/external", validateExternalVolume(volume.external));

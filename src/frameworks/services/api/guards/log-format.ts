@@ -1,0 +1,32 @@
+// Rejects a definition with a feature that the release of the cluster's active log format would ignore.
+import { CANARIES_SINCE, CEPH_FEATURE_SINCE } from "../../../../kernel/declarations/entry.ts";
+import { createRejection, type Rejection } from "../../../shared/definitions/rejection.ts";
+import { requestedCanariesOf } from "../../core/canary-policy.ts";
+import { usesCeph } from "../../definitions/mounted-volumes.ts";
+import type { DesiredState, RunSpec } from "../../model.ts";
+import type { ApiContext } from "../context.ts";
+import { changedSpecs } from "./canaries.ts";
+
+const FEATURES = [
+  { name: "Canaries", since: CANARIES_SINCE, isUsed: (spec: RunSpec) => requestedCanariesOf(spec) > 0 },
+  { name: "Ceph volumes", since: CEPH_FEATURE_SINCE, isUsed: (spec: RunSpec) => usesCeph(spec.definition) },
+];
+
+export async function fetchLogFormat({ secretStore }: ApiContext): Promise<number> {
+  return secretStore?.logFormat === undefined ? Infinity : ((await secretStore.logFormat()) ?? 0);
+}
+
+export function checkLogFormat(
+  desired: DesiredState,
+  next: DesiredState,
+  format: number,
+): Rejection | undefined {
+  const specs = changedSpecs(desired, next);
+  const feature = FEATURES.find(({ since, isUsed }) => since > format && specs.some(isUsed));
+  if (feature === undefined) return undefined;
+  const { name, since } = feature;
+  return createRejection(
+    409,
+    `${name} need log format ${since}; an admin must first run tepui upgrade finalize`,
+  );
+}
