@@ -1,8 +1,25 @@
 // The holds during one pass: whom each of them binds, whose turn it is to get one, and the events that change them.
 //
+// A *hold* keeps resources for a blocked demand, its *holder*, as other tasks free them. It starts and kills nothing.
+// A demand's turn (../turn.ts) uses this file in three steps:
+//
+//   1. `accessOf` says which held resources the demand must leave alone in its search for room.
+//   2. If the demand gets a grant, `onStarted` releases its hold.
+//   3. If it is blocked, `renew` plans where and when it can start (plan.ts), and records that plan as its hold.
+//
+// Two relations decide who goes first:
+//
+//   - A demand's *seniors* are the holds that bind it. They limit the resources that it may use or plan with. The demand
+//     *passes* some older holds, for example with a higher priority or a guarantee, and those are not its seniors.
+//   - Its *rivals* are the demands whose turn comes first. They limit the agents on which it may get a hold.
+//
 // A role has one hold for each set of agents. Holds are served oldest first, and a role's next hold is the youngest, so
 // roles take turns, and no two holds wait for each other. In a contested queue, all runs share one hold for each set of
 // agents, which belongs to the first of them in the queue's order. A hold for each team would keep more resources idle.
+// Such runs are *ranked* (../shares/queue-order.ts).
+//
+// In the example of ../pass.ts, the hold of "train" starts at 100 s, and is a senior of "long" and "short". `accessOf`
+// withholds it from "long". It withholds nothing from "short", whose time limit ends in time, and sets `until` to 100 s.
 
 import type { ConstraintCache } from "../../../allocator/index.ts";
 import type { AgentId, Millis } from "../../../kernel/ids.ts";
@@ -65,9 +82,15 @@ export function staleHolds(
   );
 }
 
+/**
+ * A working copy of the state's holds, which is valid for one pass or one report. It never changes the cluster state.
+ * Only the constructor, `onStarted` and `renew` change the copy, and later calls see their changes.
+ */
 export class Holds {
+  /** The changes so far, in order. They take effect only if the caller commits them. */
   readonly events: QueueEvent[] = [];
   readonly order: QueueOrder;
+  /** The cost of the searches so far, which counts against PASS_WORK_MAX. */
   work = 0;
   readonly #shares: Shares;
   readonly #context: Pick<Context, "now" | "wall">;
@@ -81,9 +104,13 @@ export class Holds {
   readonly #withheld = new Map<string, Withheld>();
   readonly #usable = new Map<Waiting, readonly AgentId[]>();
   readonly #claimants = new Map<Waiting, Claimant>();
+  /** The candidates for `rivalsOf`, until a hold changes or a demand is served. */
   #rivals: readonly Waiting[] | undefined;
 
-  /** @param waiting all waiting demands */
+  /**
+   * Releases the stale holds.
+   * @param waiting all waiting demands, even those that get no turn, because the hold of a missing one is stale
+   */
   constructor(
     shares: Shares,
     context: Pick<Context, "wall"> & OrderContext,
@@ -101,6 +128,7 @@ export class Holds {
     this.order = new QueueOrder(shares, context, waiting, (each) => this.of(each)?.id);
   }
 
+  /** Returns the demand's own hold. */
   of({ key }: Waiting): QueueHold | undefined {
     return this.#byKey.get(key);
   }
@@ -110,14 +138,20 @@ export class Holds {
     return this.#withheldBy([...this.#byKey.values()]);
   }
 
+  /** For a search that ignores the holds. */
   get none(): Withheld {
     return this.#withheldBy([]);
   }
 
+  /** Ids rise with time, so no current hold has a higher one. Meaningful only if there is a hold. */
   get youngestId(): number {
     return maxOf([...this.#byKey.values()].map(({ id }) => id));
   }
 
+  /**
+   * Withholds the demand's seniors, except those that it may delay (exceptions.ts) and those that start after its time limit
+   * ends. Call it again after `onStarted` or `renew`.
+   */
   accessOf(waiting: Waiting): Access {
     const seniors = this.seniorsOf(waiting).filter(
       (hold) => !delaysTolerably(this.order, waiting, hold, this.#context.now),
@@ -131,7 +165,10 @@ export class Holds {
     };
   }
 
-  /** Returns the holds that the demand does not pass. */
+  /**
+   * Returns the holds that bind the demand, whether or not it could be their backfill. Its own hold is never among them,
+   * and a younger one only if both are ranked.
+   */
   seniorsOf(waiting: Waiting): readonly QueueHold[] {
     const ownId = this.of(waiting)?.id ?? Number.POSITIVE_INFINITY;
     return [...this.#byKey.values()].filter((hold) => {
@@ -152,11 +189,15 @@ export class Holds {
     return this.#usableBy(waiting).every((agentId) => taken.has(agentId));
   }
 
+  /** Whether `onStarted` was called for the demand. */
   isServed(waiting: Waiting): boolean {
     return this.#served.has(waiting);
   }
 
-  /** The demand's turn is over. */
+  /**
+   * Ends the demand's turn and releases its hold. Later plans count the granted resources as occupied.
+   * @param started the demand's new grants
+   */
   onStarted(waiting: Waiting, started: readonly Preemption[]): void {
     for (const preemption of started) this.#occupancy.add(preemption);
     this.#served.add(waiting);
@@ -166,7 +207,11 @@ export class Holds {
     if (hold !== undefined) this.#release(hold);
   }
 
-  /** Places, moves or releases the hold of a demand that is blocked. */
+  /**
+   * Places, moves or releases the hold of a demand that is blocked. A hold that moves keeps its id, and thus its age, and an
+   * unchanged hold causes no event. Does nothing before the log format has the queue.
+   * @param cursor is advanced, so that the next pass continues the search of a large cluster
+   */
   renew(waiting: Waiting, cursor: PlanCursor): void {
     const { key, framework, demand, standing } = waiting;
     if (this.#shares.ledger.state.format < QUEUE_SINCE || demand.wait === undefined) return;
@@ -196,7 +241,11 @@ export class Holds {
     this.#changed();
   }
 
-  /** @returns "undecided" while the demand's constraints are still being evaluated */
+  /**
+   * Finds where and when the demand can start after its seniors, and places no hold.
+   * @param excluded the agents that the plan must not use
+   * @returns null if it finds no plan, or "undecided" while the demand's constraints are still being evaluated
+   */
   plan(waiting: Waiting, cursor: PlanCursor, excluded: ReadonlySet<AgentId>): HoldPlan | null | "undecided" {
     const { framework, demand } = waiting;
     const { state } = this.#shares.ledger;
@@ -261,6 +310,7 @@ export class Holds {
     if ([...this.#byKey.values()].some(isBetween)) this.#release(own);
   }
 
+  /** Returns the agents that the demand avoids, and those that a rival can use and does not avoid. */
   #excludedFor(waiting: Waiting): ReadonlySet<AgentId> {
     const excluded = new Set(waiting.avoided.map(({ agentId }) => agentId));
     for (const rival of this.rivalsOf(waiting)) {
@@ -272,6 +322,7 @@ export class Holds {
     return excluded;
   }
 
+  /** Returns the agents on which a task of the demand could run if they were empty. */
   #usableBy(waiting: Waiting): readonly AgentId[] {
     const known = this.#usable.get(waiting);
     if (known !== undefined) return known;
@@ -284,6 +335,7 @@ export class Holds {
     return usable;
   }
 
+  /** Whether the limits on the number of holds allow one for this demand. */
   #hasRoomFor(waiting: Waiting): boolean {
     if (this.of(waiting) === undefined && this.#byKey.size >= HOLDS_MAX) return false;
     const top = topOf(waiting.demand.role);
@@ -294,6 +346,10 @@ export class Holds {
     return this.order.ranks(waiting) && this.order.ranks(other);
   }
 
+  /**
+   * Whether the demand may ignore the hold. Unless the hold is idle, the order decides within a role. Across roles, a guarantee,
+   * essential work and the queue's order pass a hold without a guarantee, and a role below its fair share passes a distant one.
+   */
   #passes(waiting: Waiting, hold: QueueHold): boolean {
     const { demand, standing } = waiting;
     if (passesIdleHold(this.#shares.ledger.state, waiting, hold)) return true;
@@ -327,6 +383,7 @@ export class Holds {
     return claimant;
   }
 
+  /** Returns the same object for the same holds until something changes, so callers may compare by identity. */
   #withheldBy(holds: readonly QueueHold[]): Withheld {
     const ids = holds.map(({ id }) => id).join();
     const withheld = this.#withheld.get(ids) ?? new Withheld(this.#occupancy, holds);
