@@ -20,6 +20,7 @@ import {
   ensureTraefik,
 } from "../test/support/programs.ts";
 import { SEED } from "../test/support/seeded.ts";
+import { ensureCeph } from "../test/system/volumes/ceph/programs.ts";
 import { runVitest } from "./vitest.ts";
 
 const RESUME = "--resume";
@@ -78,6 +79,7 @@ async function installAll(): Promise<void> {
   // apt and micromamba each allow one installation at a time.
   await Promise.all([ensurePrograms(PROGRAMS), installFromConda()]);
   await ensureDocker();
+  await ensureCeph();
 }
 
 interface Suite {

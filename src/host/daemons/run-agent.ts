@@ -35,6 +35,7 @@ import { UsageHistory } from "../../agents/usage/usage-history.ts";
 import { createHostVolumes } from "../../agents/volumes/host-volumes.ts";
 import { openRsyncTransfers } from "../../agents/volumes/moves/rsync-transfers.ts";
 import { Quotas } from "../../agents/volumes/quotas.ts";
+import { openBlockStorage } from "../../agents/volumes/rbd/host/host-storage.ts";
 import type { LogRotation } from "../../contract/container-options/log-options.ts";
 import { knownMasters } from "../../contract/known-masters.ts";
 import { createDiskGauge } from "../../contract/metrics/disk-pressure.ts";
@@ -200,6 +201,7 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
   const transfers = await openRsyncTransfers(workDirectory, () => tls?.files.current() ?? null);
   const agent = buildAgent(config, {
     transfers,
+    blockStorage: await openBlockStorage(),
     images: clusterImages.images,
     logs,
     machine,
@@ -303,6 +305,7 @@ interface AgentParts
     | "runtime"
     | "images"
     | "transfers"
+    | "blockStorage"
     | "networks"
     | "network"
     | "issueToken"

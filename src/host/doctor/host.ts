@@ -15,7 +15,7 @@ import { checkMasters } from "./masters.ts";
 import { checkNetworkState } from "./network-state.ts";
 import { checkPorts } from "./ports.ts";
 import { checkCni, checkContainerd } from "./runtime.ts";
-import { checkRestic, checkRsync } from "./volume-programs.ts";
+import { checkCephClient, checkRestic, checkRsync } from "./volume-programs.ts";
 import { checkWorkDirectory } from "./work-directory.ts";
 
 export async function checkHost(daemons: readonly Daemon[], nowMs: number): Promise<readonly Finding[]> {
@@ -55,6 +55,7 @@ function checkAgent(daemon: Daemon): readonly Promise<readonly Finding[]>[] {
         checkHardLinks(),
         checkWorkDirectory(daemon.dataDirectory),
         checkRestic(),
+        checkCephClient(),
         checkNetworkState(daemon),
       ];
 }

@@ -1,8 +1,9 @@
-// Checks the programs with which an agent moves and backs up volumes.
+// Checks the programs with which an agent attaches, moves and backs up volumes.
 import { isVersionAtLeast, RESTIC_VERSION_MIN, versionOf } from "../../agents/backups/restic-version.ts";
 import { findInstalled } from "../../agents/runtimes/programs.ts";
+import { hasKernelClient, missingCephPackages } from "../../agents/volumes/rbd/host/host-storage.ts";
 import { errorMessage } from "../../kernel/errors.ts";
-import { type Check, type Finding, finding } from "./finding.ts";
+import { type Check, type Finding, finding, type Remedy } from "./finding.ts";
 import { installCommand } from "./programs.ts";
 
 interface Program {
@@ -47,6 +48,23 @@ export function checkRestic(): Promise<readonly Finding[]> {
       findings.push(finding("backups", "skipped", message, { commands: [await installCommand(["attr"])] }));
     }
     return findings;
+  });
+}
+
+/** Most clusters have no Ceph, so only the check of the cluster reports an agent without Ceph's programs. */
+export async function checkCephClient(): Promise<readonly Finding[]> {
+  if ((await findInstalled("rbd")) === undefined) return [];
+  const warn = (problem: string, remedy: Remedy) => [
+    finding("volumes", "warning", `${problem}, so this agent cannot use Ceph volumes`, remedy),
+  ];
+  const missing = await missingCephPackages();
+  if (missing.length > 0)
+    return warn(`programs of ${missing.join(" and ")} are missing`, {
+      commands: [await installCommand(missing)],
+    });
+  if (await hasKernelClient()) return [];
+  return warn("the kernel has no module rbd", {
+    fix: "Install the kernel's extra modules, and restart the agent.",
   });
 }
 

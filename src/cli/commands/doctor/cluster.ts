@@ -25,6 +25,7 @@ import { fetchAnyStatus, fetchMemberStatus, UnverifiedError } from "../../client
 import type { AgentRow } from "../cluster/agent-calls.ts";
 import { delayedRemovalsNotice } from "../cluster/delayed-removals.ts";
 import { type ClusterVersions, fetchVersions } from "../upgrade/versions.ts";
+import { checkCeph } from "./ceph.ts";
 import { checkNamespaceLimits } from "./namespaces.ts";
 import { checkProduction } from "./production.ts";
 import { collectProduction } from "./production-report.ts";
@@ -108,6 +109,7 @@ export async function checkCluster(
       ? []
       : await adviseOnLimits(leaderApi, agents.probed, reports, production !== undefined)),
     ...(leaderApi === undefined ? [] : checkTokenPrincipals(await read(leaderApi, "/tepui/v1/tokens"))),
+    ...(leaderApi === undefined ? [] : await checkCeph((path) => read(leaderApi, path))),
     ...checkProcesses(reports, Date.now(), versions.ok ? versions.value.processes : []),
     ...checkFinalization(versions),
     ...own,

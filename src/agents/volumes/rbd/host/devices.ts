@@ -1,0 +1,74 @@
+// Attaches images with the kernel's client. The kernel is the only record of them: see its Documentation/ABI/testing/sysfs-bus-rbd.
+import { readdir, readFile, readlink } from "node:fs/promises";
+import { basename } from "node:path";
+import type { CephAccess } from "../../../../kernel/volumes/rbd.ts";
+import { orElse } from "../../contents/handles.ts";
+import type { BlockImage, BlockStorage } from "../block-storage.ts";
+import type { Commands } from "./commands.ts";
+import { specOf } from "./images.ts";
+import { CEPH_RESPONSE_SECONDS_MAX } from "./limits.ts";
+
+export const RBD_DEVICES = "/sys/bus/rbd/devices";
+const SECTORS_PER_MB = 2048;
+
+interface Device {
+  readonly path: string;
+  /** `major:minor` */
+  readonly number: string;
+  readonly address: string;
+  readonly sizeMb: number;
+}
+
+export function deviceSteps(commands: Commands) {
+  return {
+    async attach(access, image) {
+      await commands.run(["rbd", "device", "map", `--options=${mapOptions(access)}`, "--", specOf(image)], {
+        access,
+      });
+      return (await onlyDeviceOf(image)).address;
+    },
+    // Unless it is forced, the kernel refuses while any mount namespace has the file system.
+    async detach(image, isForced) {
+      for (const { path } of await devicesOf(image))
+        await commands.run(["rbd", "device", "unmap", `--options=noudev${isForced ? ",force" : ""}`, path]);
+    },
+  } satisfies Partial<BlockStorage>;
+}
+
+/**
+ * `noshare` gives the image a client of its own, so that a fence affects no other image. Requests have no timeout, so a
+ * task continues after an outage. Only Linux 5.11 and newer have `ms_mode`, without which the kernel uses protocol 1.
+ */
+function mapOptions({ monitors }: CephAccess): string {
+  const needsProtocol2 = monitors.some((monitor) => /^v2:|:3300$/.test(monitor));
+  return `noshare,noudev,mount_timeout=${CEPH_RESPONSE_SECONDS_MAX}${needsProtocol2 ? ",ms_mode=prefer-crc" : ""}`;
+}
+
+/** An attempt that has timed out can still add a device. Its client is not recorded, so nothing may write to it. */
+export async function onlyDeviceOf(image: BlockImage): Promise<Device> {
+  const [device, ...others] = await devicesOf(image);
+  if (device !== undefined && others.length === 0) return device;
+  throw new Error(
+    `the image ${specOf(image)} is ${device === undefined ? "not attached" : "attached more than once"}`,
+  );
+}
+
+export async function devicesOf(image: BlockImage): Promise<readonly Device[]> {
+  const ids = await readdir(RBD_DEVICES).catch(orElse([], "ENOENT"));
+  const devices = ids.map((id) => readDevice(id, image).catch(orElse(null, "ENOENT", "ENODEV")));
+  return (await Promise.all(devices)).filter((device) => device !== null);
+}
+
+/** The kernel has these attributes in memory. */
+async function readDevice(id: string, image: BlockImage): Promise<Device | null> {
+  const read = async (name: string) => (await readFile(`${RBD_DEVICES}/${id}/${name}`, "utf8")).trim();
+  if ((await read("name")) !== image.name || (await read("pool")) !== image.pool) return null;
+  if ((await read("current_snap")) !== "-") return null;
+  const number = `${await read("major")}:${await read("minor")}`;
+  return {
+    path: `/dev/${basename(await readlink(`/sys/dev/block/${number}`))}`,
+    number,
+    address: await read("client_addr"),
+    sizeMb: Number(await readFile(`/sys/dev/block/${number}/size`, "utf8")) / SECTORS_PER_MB,
+  };
+}

@@ -1,0 +1,81 @@
+// The ext4 file systems of attached images. Only child processes touch them, because any call can wait for Ceph.
+import { mkdir, readFile, realpath } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import { UNMOUNT_TIMEOUT_MS } from "../../../runtimes/limits.ts";
+import { type MountEntry, mountEntries } from "../../../runtimes/mount-points.ts";
+import { orElse } from "../../contents/handles.ts";
+import type { BlockStorage } from "../block-storage.ts";
+import type { Commands } from "./commands.ts";
+import { devicesOf, onlyDeviceOf } from "./devices.ts";
+import { FILE_SYSTEM_COMMAND_MS_MAX } from "./limits.ts";
+
+/** A small volume may grow, so it gets the layout of a large one. No blocks are reserved for root. */
+const MKFS = ["mkfs.ext4", "-q", "-F", "-T", "default", "-m", "0", "-E", "nodiscard"];
+/** The next holder may have an older kernel and an older resize2fs, so this machine's defaults do not apply. */
+const FEATURES =
+  "none,has_journal,ext_attr,resize_inode,dir_index,filetype,extent,64bit,flex_bg,sparse_super,large_file,huge_file,dir_nlink,extra_isize,metadata_csum";
+
+export function fileSystemSteps(commands: Commands) {
+  const run = (argv: readonly string[]) => commands.run(argv, { timeoutMs: FILE_SYSTEM_COMMAND_MS_MAX });
+  return {
+    async inspect(image, dir) {
+      const [devices, mount] = await Promise.all([devicesOf(image), mountAt(dir)]);
+      if (mount !== undefined)
+        return {
+          address: devices.find(({ number }) => number === mount.device)?.address ?? null,
+          isMounted: true,
+        };
+      const [device, ...others] = devices;
+      return device === undefined
+        ? null
+        : { address: others.length === 0 ? device.address : null, isMounted: false };
+    },
+    async format(image) {
+      await run([...MKFS, "-O", FEATURES, (await onlyDeviceOf(image)).path]);
+    },
+    async mount(image, dir) {
+      const { path, number } = await onlyDeviceOf(image);
+      if ((await mountAt(dir))?.device === number) return;
+      await mkdir(dir, { recursive: true });
+      await run(["mount", "-t", "ext4", "-o", "errors=remount-ro", path, dir]);
+    },
+    async growFileSystem(image, _dir, sizeMb) {
+      const device = await onlyDeviceOf(image);
+      if (device.sizeMb < sizeMb) throw new Error("the kernel has not yet seen the image's new size");
+      await run(["resize2fs", device.path]);
+    },
+    async usage(_image, dir) {
+      const text = await commands.run(["stat", "--file-system", "--format=%b %f %S", dir]);
+      const [blocks = 0, free = 0, blockBytes = 0] = text.split(" ").map(Number);
+      return (blocks - free) * blockBytes;
+    },
+    unmount: (_image, dir, isForced) => (isForced ? abandon(commands, dir) : unmount(run, dir)),
+  } satisfies Partial<BlockStorage>;
+}
+
+/**
+ * A mount namespace that was created meanwhile has a copy of the mount, and then umount(2) writes nothing. The removal of the
+ * mount point ends those copies: see mount_namespaces(7).
+ */
+async function unmount(run: (argv: readonly string[]) => Promise<string>, dir: string): Promise<void> {
+  if ((await mountAt(dir)) !== undefined) {
+    await run(["sync", "--file-system", dir]);
+    await run(["umount", dir]);
+  }
+  await run(["rm", "--dir", "--force", dir]);
+}
+
+/** If only the release of the file system hangs, the mount is detached already. Otherwise the removal fails. */
+async function abandon(commands: Commands, dir: string): Promise<void> {
+  const mount = await mountAt(dir);
+  if (mount !== undefined)
+    await commands
+      .run(["umount", "--lazy", "--no-canonicalize", mount.point], { timeoutMs: UNMOUNT_TIMEOUT_MS })
+      .catch(() => undefined);
+  await commands.run(["rm", "--dir", "--force", dir]);
+}
+
+async function mountAt(dir: string): Promise<MountEntry | undefined> {
+  const path = join(await realpath(dirname(dir)).catch(orElse(dirname(dir), "ENOENT")), basename(dir));
+  return mountEntries(await readFile("/proc/self/mountinfo", "utf8")).findLast(({ point }) => point === path);
+}

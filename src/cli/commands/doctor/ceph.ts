@@ -1,0 +1,43 @@
+// Reports whether the agents can use the Ceph pool.
+import type { CephInfo } from "../../../contract/named-volumes.ts";
+import { type Finding, finding, listNames, orOk } from "../../../host/doctor/finding.ts";
+import { groupBy } from "../../../kernel/lists.ts";
+import type { Result } from "../../../kernel/result.ts";
+
+const FIX =
+  "Check Ceph's health and the user's capabilities. Each agent needs the package ceph-common and the kernel module rbd when it starts.";
+
+/** Reports nothing for a cluster without Ceph, or to a user who may not read its settings. */
+export async function checkCeph(
+  read: (path: string) => Promise<Result<string, string>>,
+): Promise<readonly Finding[]> {
+  const settings = await read("/tepui/v1/ceph");
+  const { config, pendingDeletions = [] } = (
+    settings.ok ? JSON.parse(settings.value) : {}
+  ) as Partial<CephInfo>;
+  if (config == null) return [];
+  const checked = await read("/tepui/v1/ceph?check=true");
+  const deletions = [...groupBy(pendingDeletions, ({ problem }) => problem)].flatMap(([problem, group]) =>
+    problem === undefined
+      ? []
+      : finding(
+          "volumes",
+          "warning",
+          `cannot delete the Ceph images ${listNames(group.map(({ image }) => image))}: ${problem}`,
+        ),
+  );
+  if (checked.ok) return [...checkAgents(config.pool, JSON.parse(checked.value)), ...deletions];
+  return [finding("volumes", "skipped", `cannot check the Ceph pool: ${checked.error}`), ...deletions];
+}
+
+function checkAgents(pool: string, { agents = [] }: CephInfo): readonly Finding[] {
+  const failed = agents.filter(({ error }) => error !== null);
+  const usable = agents.length - failed.length;
+  const findings = [...groupBy(failed, ({ error }) => error)].map(([error, group]) => {
+    const message = `${listNames(group.map(({ hostname }) => hostname))} cannot use the Ceph pool ${pool}: ${error}`;
+    return finding("volumes", usable === 0 ? "failure" : "warning", message, { fix: FIX });
+  });
+  if (findings.length === 0 && usable < 2)
+    return [finding("volumes", "warning", "no second agent could take over a Ceph volume", { fix: FIX })];
+  return orOk(findings, "volumes", `${usable} agents can use the Ceph pool ${pool}`);
+}

@@ -1,0 +1,126 @@
+// A program that checks the real `BlockStorage` against a Ceph. It runs on a simulated machine, and with the kernel's client in
+// the VM. Its arguments are the names of checks, and CEPH_ACCESS has a `CephAccess`.
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync } from "node:fs";
+import { open, readFile, statfs, writeFile } from "node:fs/promises";
+import { Commands } from "../../../../src/agents/volumes/rbd/host/commands.ts";
+import { openBlockStorage } from "../../../../src/agents/volumes/rbd/host/host-storage.ts";
+import { assertDefined } from "../../../../src/kernel/assert.ts";
+import type { CephAccess } from "../../../../src/kernel/volumes/rbd.ts";
+
+const MB = 2 ** 20;
+const access: CephAccess = JSON.parse(process.env.CEPH_ACCESS ?? "");
+const storage = assertDefined(await openBlockStorage(), "the block storage");
+
+async function mount(name: string, { isNew = true, port = 6789 } = {}) {
+  const [image, dir] = [{ pool: "volumes", name }, `/run/volumes/rbd/${name}`];
+  if (isNew) await storage.create(access, image, 32);
+  const address = await storage.attach({ ...access, monitors: [`${access.monitors[0]}:${port}`] }, image);
+  assert.deepEqual(await storage.inspect(image, dir), { address, isMounted: false });
+  if (isNew) await storage.format(image);
+  await storage.mount(image, dir);
+  assert.deepEqual(await storage.inspect(image, dir), { address, isMounted: true });
+  async function release(isForced = false): Promise<void> {
+    await storage.unmount(image, dir, isForced);
+    await storage.detach(image, isForced);
+    assert.equal(await storage.inspect(image, dir), null);
+    assert.equal(existsSync(dir), false);
+  }
+  return { image, dir, file: `${dir}/file`, address, release };
+}
+
+async function images(): Promise<void> {
+  const image = { pool: "volumes", name: "plain" };
+  const key = "tepui.client.10.0.0.1:0/7";
+  assert.match(await storage.clusterId(access), /^[\da-f-]{36}$/);
+  assert.equal(await storage.describe(access, image), null);
+  for (const sizeMb of [16, 64]) await storage.create(access, image, sizeMb);
+  await storage.setMetadata(access, image, key, "-1");
+  assert.deepEqual(await storage.describe(access, image), { sizeMb: 16, metadata: { [key]: "-1" } });
+  for (const sizeMb of [32, 16]) {
+    await storage.grow(access, image, sizeMb);
+    await storage.setMetadata(access, image, key, null);
+  }
+  assert.deepEqual(await storage.describe(access, image), { sizeMb: 32, metadata: {} });
+  assert.equal(await storage.isEmpty(access, image), true);
+  await storage.remove(access, image);
+  await storage.remove(access, image);
+  assert.equal(await storage.describe(access, image), null);
+}
+
+async function errors(): Promise<void> {
+  await assert.rejects(
+    storage.describe(access, { pool: "missing", name: "a" }),
+    /error opening pool 'missing'/,
+  );
+  await assert.rejects(
+    storage.remove(access, { pool: "missing", name: "a" }),
+    /error opening pool 'missing'/,
+  );
+  await assert.rejects(storage.clusterId({ ...access, user: "other" }), /permission denied/);
+  await assert.rejects(storage.clusterId({ ...access, key: "sesame" }), /^(?!.*sesame)/);
+  for (const address of [`${access.monitors[0]}`, `${access.monitors[0]}:0/0`])
+    await assert.rejects(storage.fence(access, address), /not the address of one Ceph client/);
+}
+
+async function fencing(): Promise<void> {
+  for (const port of [6789, 3300]) {
+    const [old, bystander] = [
+      await mount(`fenced-${port}`, { port }),
+      await mount(`other-${port}`, { port }),
+    ];
+    await writeFile(old.file, "before", { flush: true });
+    const handle = await open(old.file, "r+");
+    await storage.fence(access, old.address);
+    // This new client also makes the OSD get the map with the fence.
+    assert.equal(await storage.isEmpty(access, old.image), false);
+    await assert.rejects(handle.write("fenced").then(() => handle.sync()));
+    await writeFile(bystander.file, "unaffected", { flush: true });
+    assert.equal(await storage.isFenced(access, old.address), true);
+    assert.equal(await storage.isFenced(access, bystander.address), false);
+    await old.release(true);
+    const next = await mount(old.image.name, { isNew: false, port });
+    assert.notEqual(next.address, old.address);
+    assert.equal(await readFile(next.file, "utf8"), "before");
+    await handle.close();
+    await Promise.all([next.release(), bystander.release()]);
+  }
+  const [, expiry = ""] = (await new Commands().run(["ceph", "osd", "blocklist", "ls"], { access })).split(
+    /\s/,
+  );
+  assert.ok(Number.parseInt(expiry, 10) > new Date().getFullYear() + 20, `the fence ends at ${expiry}`);
+}
+
+async function release(): Promise<void> {
+  const first = await mount("released");
+  const copy = spawn("unshare", ["--mount", "sh", "-c", "echo; exec cat"]);
+  await once(copy.stdout, "data");
+  await writeFile(first.file, Buffer.alloc(MB, 1));
+  await assert.rejects(storage.detach(first.image, false), /busy/);
+  await first.release();
+  await first.release();
+  const second = await mount("released", { isNew: false });
+  assert.ok((await readFile(second.file)).equals(Buffer.alloc(MB, 1)));
+  assert.equal(Math.round((await storage.usage(second.image, second.dir)) / MB), 1);
+  await storage.growFileSystem(second.image, second.dir, 32);
+  await second.release();
+  await storage.remove(access, second.image);
+  copy.stdin.end();
+}
+
+/** Only the kernel's client notices a new size. */
+async function growth(): Promise<void> {
+  const volume = await mount("grown");
+  await writeFile(volume.file, "kept");
+  await storage.grow(access, volume.image, 300);
+  await storage.growFileSystem(volume.image, volume.dir, 300);
+  const { bavail, bsize } = await statfs(volume.dir);
+  assert.ok(bavail * bsize > 250 * MB);
+  assert.equal(await readFile(volume.file, "utf8"), "kept");
+  await volume.release();
+}
+
+const CHECKS = { images, errors, fencing, release, growth };
+for (const name of process.argv.slice(2)) await CHECKS[name as keyof typeof CHECKS]();
