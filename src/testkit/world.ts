@@ -31,6 +31,7 @@ import { TaskProbes } from "./task-probes.ts";
 import type { StartingTask } from "./types.ts";
 import { agentStubs } from "./virtual/agent-stubs.ts";
 import { EventLoop, type Incarnation, type LoopWatcher } from "./virtual/event-loop.ts";
+import { SimCeph } from "./virtual/sim-ceph.ts";
 import type { Range } from "./virtual/sim-disk.ts";
 import { SimNetwork } from "./virtual/sim-network.ts";
 import type { CommandBehavior } from "./virtual/sim-runtime.ts";
@@ -71,6 +72,7 @@ export class ClusterWorld {
   readonly trace: Trace;
   readonly network: SimNetwork;
   readonly transfers: SimTransfers;
+  readonly ceph: SimCeph;
   readonly masters: readonly MasterMachine[];
   readonly agents: readonly AgentMachine[];
   readonly processes = new Map<string, UserProcess>();
@@ -108,6 +110,7 @@ export class ClusterWorld {
     const random = seededRandom(`${seed} network`);
     this.network = new SimNetwork({ loop, trace, random, options: NETWORK });
     this.transfers = new SimTransfers(loop, seededRandom(`${seed} transfers`));
+    this.ceph = new SimCeph(loop, seededRandom(`${seed} Ceph`));
     this.probes = new TaskProbes(loop, this.network);
     this.operator = new Operator({
       masters: membersOf({ masters }).map(({ apiAddress }) => apiAddress),
@@ -290,6 +293,7 @@ export class ClusterWorld {
       gpus,
       ...(clusterNetwork && { clusterNetwork }),
       transfers: this.transfers,
+      ceph: this.ceph,
       port: CLOSED_PORT,
       observer: {
         started: (container) => {

@@ -12,6 +12,7 @@ import type { Clock, Random } from "../../kernel/ports.ts";
 import { seededRandom } from "../../kernel/random.ts";
 import { FORMAT_VERSION } from "../../state/format.ts";
 import type { Incarnation } from "../virtual/event-loop.ts";
+import type { SimCeph } from "../virtual/sim-ceph.ts";
 import { steadyMs } from "../virtual/sim-clock.ts";
 import type { DiskImage } from "../virtual/sim-disk.ts";
 import { type GpuProblem, SimGpus } from "../virtual/sim-gpus.ts";
@@ -53,6 +54,8 @@ export interface AgentMachineOptions
   readonly revocablePercent?: RevocablePercent | undefined;
   /** If omitted, the agent moves no volumes. */
   readonly transfers?: SimTransfers;
+  /** If omitted, the agent takes no Ceph volumes. */
+  readonly ceph?: SimCeph | undefined;
 }
 
 export class AgentMachine extends Machine {
@@ -127,6 +130,7 @@ export class AgentMachine extends Machine {
   override losePower(): void {
     super.losePower();
     this.runtime.loseAll();
+    this.#deps.ceph?.losePower(this.name);
     this.#bootId = `${Number(this.#bootId) + 1}`;
   }
 
@@ -149,6 +153,7 @@ export class AgentMachine extends Machine {
       },
       volumes: this.volumes.mount(life),
       transfers: this.#deps.transfers?.mount(life, this.volumes),
+      blockStorage: this.#deps.ceph?.storageOf(this.name, life),
       gpus: this.#gpus,
       oversubscription: { percent: this.#deps.revocablePercent, openMeter: simMeters(this.runtime, clock) },
       fetcher,
