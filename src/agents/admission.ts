@@ -27,12 +27,15 @@ import { toIncomingVolume } from "./sandboxes/destinations.ts";
 import { MEBIBYTE } from "./sandboxes/disk-consumers.ts";
 import type { DiskRoom } from "./sandboxes/disk-room.ts";
 import type { Core } from "./supervisor/core.ts";
+import { runCephTask } from "./volumes/rbd/images.ts";
 import { findNamedVolume } from "./volumes/volumes.ts";
 
-type Options = Pick<AgentOptions, "clock" | "runtime" | "volumes" | "boundPorts">;
+type Options = Pick<AgentOptions, "clock" | "runtime" | "volumes" | "boundPorts" | "blockStorage">;
+
+type Findings = Pick<AgentVerdict, "usedBytes" | "fsid">;
 
 interface Job {
-  readonly result: Promise<Result<number, string>>;
+  readonly result: Promise<Result<Findings, string>>;
   /** The namespace that the job counts against. */
   readonly owner: string;
   isSlow: boolean;
@@ -60,7 +63,8 @@ export class AgentAdmission {
     return { kind: "admission-result", id: query.id, ...verdict, reason };
   }
 
-  async #check({ ports, bytes, images, measured, incoming }: AdmissionQuery): Promise<AgentVerdict> {
+  async #check({ ports, bytes, images, measured, incoming, ceph }: AdmissionQuery): Promise<AgentVerdict> {
+    if (ceph !== undefined) return await this.#askCeph(ceph);
     if (measured.length > 0) return await this.#measure(measured);
     const bound = ports.length === 0 ? [] : ((await this.#options.boundPorts?.()) ?? []);
     const taken = ports.find((port) => bound.includes(port));
@@ -72,12 +76,25 @@ export class AgentAdmission {
     if (space.status === "refused" || first === undefined) return space;
     const pulled = await this.#await(JSON.stringify(images), first.namespace, async () => {
       for (const image of images) await this.#pull(image);
-      return 0;
+      return {};
     });
     if (pulled === null)
       return { status: "pending", reason: `is pulling ${images.map(({ name }) => name).join(", ")}` };
     // The images may have taken the space.
     return pulled.ok ? await this.#checkSpace(bytes) : refused(`cannot get an image: ${pulled.error}`);
+  }
+
+  /** No namespace has the owner's name, so an outage of Ceph takes none of their slots. */
+  async #askCeph(task: NonNullable<AdmissionQuery["ceph"]>): Promise<AgentVerdict> {
+    const { blockStorage } = this.#options;
+    if (blockStorage === undefined) return refused("does not support Ceph volumes");
+    const result = await this.#await(JSON.stringify(task), `ceph ${task.do}`, async () => ({
+      fsid: await runCephTask(blockStorage, task.access, task),
+    }));
+    if (result === null) return { status: "pending", reason: "is waiting for Ceph" };
+    return result.ok
+      ? { status: "passed", reason: "", ...result.value }
+      : refused(`cannot use Ceph: ${result.error}`);
   }
 
   /** Passes if the measurement is slow, because the write checks the room again. */
@@ -139,22 +156,24 @@ export class AgentAdmission {
 
   /** A size that cannot be measured counts as 0, because the copy checks the space again. */
   async #measure(volumes: AdmissionQuery["measured"]): Promise<AgentVerdict> {
-    const paths = volumes.flatMap(({ owner, name }) => findNamedVolume(this.#core, owner, name)?.path ?? []);
+    const paths = volumes
+      .flatMap(({ owner, name }) => findNamedVolume(this.#core, owner, name) ?? [])
+      .flatMap(({ path, rbd }) => (rbd === undefined ? path : []));
     const used = await this.#await(JSON.stringify(paths), volumes[0]?.owner ?? "", async () => {
       let bytes = 0;
       for (const path of paths) bytes += (await this.#options.volumes.usage?.(path)) ?? 0;
-      return bytes;
+      return { usedBytes: bytes };
     });
     return used === null
       ? { status: "pending", reason: "is measuring the volume" }
-      : { status: "passed", reason: "", usedBytes: used.ok ? used.value : 0 };
+      : { status: "passed", reason: "", usedBytes: 0, ...(used.ok && used.value) };
   }
 
   /** Resolves to null while the work goes on. A failure is reported once, so that the next query tries again. */
-  async #await(key: string, owner: string, work: () => Promise<number>) {
+  async #await(key: string, owner: string, work: () => Promise<Findings>) {
     const job = this.#jobs.get(key) ?? this.#start(key, owner, work);
     if (job === undefined) return null;
-    const result = await new Promise<Result<number, string> | null>((resolve) => {
+    const result = await new Promise<Result<Findings, string> | null>((resolve) => {
       const timer = this.#options.clock.after(ADMISSION_WAIT_MS, () => resolve(null));
       void job.result.then(resolve).then(() => timer.cancel());
     });
@@ -163,7 +182,7 @@ export class AgentAdmission {
     return result;
   }
 
-  #start(key: string, owner: string, work: () => Promise<number>): Job | undefined {
+  #start(key: string, owner: string, work: () => Promise<Findings>): Job | undefined {
     const running = [...this.#jobs.values()].filter((job) => job.owner === owner && !job.isDone);
     if (running.length >= ADMISSION_JOBS_MAX) return undefined;
     const result = work().then(ok, (error: unknown) => err(errorMessage(error)));

@@ -67,6 +67,7 @@ import type { AgentState } from "./views/agent-state.ts";
 import { listImages, listInventory } from "./views/inventory.ts";
 import { performVolumeEffect } from "./volumes/effects.ts";
 import { Mover } from "./volumes/moves/mover.ts";
+import { Holders } from "./volumes/rbd/holders.ts";
 import { findNamedVolume, mountedSubpaths, resumeVolumes } from "./volumes/volumes.ts";
 
 export type { Agent } from "./agent-types.ts";
@@ -103,6 +104,7 @@ class AgentDriver implements Agent {
   readonly #checker: Checker;
   readonly #admission: AgentAdmission;
   readonly #mover: Mover | undefined;
+  readonly #holders: Holders | undefined;
   /** Background jobs in progress. */
   readonly #backgroundJobs = new Set<Promise<void>>();
   readonly #diskWatch: DiskWatch;
@@ -206,6 +208,16 @@ class AgentDriver implements Agent {
         },
         send: (frame) => this.#link.send(frame),
       });
+    this.#holders =
+      options.blockStorage &&
+      new Holders({
+        ...options,
+        core: this.#core,
+        storage: options.blockStorage,
+        send: (report) => this.#link.send({ kind: "rbd-report", report }),
+        change: (path, change) =>
+          this.#request((requestId) => ({ kind: "rbd-changed", requestId, path, change })),
+      });
     this.executors = {
       call: (call, stream) => this.#executorCall(call, stream),
       disconnected: (streamId) => this.#onExecutorDisconnected(streamId),
@@ -237,7 +249,12 @@ class AgentDriver implements Agent {
     this.#phase = "recovering";
     this.#checkpoints = await openCheckpoints(this.#options.disk, () => this.#waitForDiskSpace());
     loadRecords(this.#core, this.#checkpoints.recovered);
-    await this.#options.backups?.start({ core: this.#core, containers: this.containers, room: this.#room });
+    await this.#options.backups?.start({
+      core: this.#core,
+      containers: this.containers,
+      room: this.#room,
+      holders: this.#holders,
+    });
     await this.#options.runtime.start((exit) => this.#enqueueInput({ kind: "exited", exit }));
     if (this.#gpus !== undefined) await this.#gpus.start();
     await this.#checkCompatibility();
@@ -249,6 +266,7 @@ class AgentDriver implements Agent {
     resumeVolumes(this.#core);
     replaceAll(this.#inputs, [...found, ...this.#inputs]);
     await this.#pump();
+    this.#perform({ do: "start-holders" });
     this.#options.usageHistory?.start(this.#core);
     this.#diskWatch.start();
     this.#evictOnDiskPressure();
@@ -329,6 +347,7 @@ class AgentDriver implements Agent {
 
   volumeData(owner: string, name: string): string | undefined {
     const record = findNamedVolume(this.#core, owner, name);
+    if (record?.rbd !== undefined && record.phase !== "ready") return undefined;
     return record && `${this.#core.settings.absoluteVolume(record.path)}/data`;
   }
 
@@ -447,6 +466,7 @@ class AgentDriver implements Agent {
     const { onDnsConfig, images, usageHistory } = this.#options;
     onDnsConfig?.(frame.names ?? null);
     this.#mover?.onRegistered();
+    this.#holders?.onRegistered();
     this.#gpus?.onRegistered();
     this.#oversubscription?.connect(frame.takesOversubscription ? (report) => this.#link.send(report) : null);
     images?.connect(frame.agentId, (report) => {
@@ -492,6 +512,7 @@ class AgentDriver implements Agent {
       await this.#save(changes);
       this.#options.backups?.wake();
       for (const effect of effects) this.#perform(effect);
+      this.#holders?.wake();
       if (this.#gpus?.isOutdated && this.#core.shutdown === null) this.#link.registerAgain();
       this.#launches.cancelTerminating();
       await this.#purgeSecrets();
@@ -559,6 +580,7 @@ class AgentDriver implements Agent {
     this.#checker.stop();
     this.#gpus?.stop();
     this.#mover?.advance([]);
+    this.#holders?.stop();
     this.#stopNamespaceWatch?.();
     this.#stopMemoryWatch?.();
     this.#stopOomWatch?.();
@@ -579,6 +601,7 @@ class AgentDriver implements Agent {
   async #exitIfDone(): Promise<void> {
     const shutdown = this.#core.shutdown;
     if (shutdown === null || this.#phase !== "running" || !isIdle(this.#core)) return;
+    if (this.#holders?.areSettled === false) return;
     // Let the container cleanup finish: no later agent process will do it.
     await this.#launchHealth.stop();
     await Promise.all(this.#backgroundJobs);
@@ -642,6 +665,9 @@ class AgentDriver implements Agent {
       case "advance-moves":
         if (this.#phase === "running") this.#mover?.advance(effect.moves);
         break;
+      case "start-holders":
+        if (this.#phase === "running") this.#holders?.start();
+        break;
       case "create-volume":
       case "remove-volume":
       case "attach-volumes":
@@ -666,6 +692,7 @@ class AgentDriver implements Agent {
       takesAdmission: true,
       takesUnixUsers: true,
       ...(this.#mover && { movesVolumes: true }),
+      ...(this.#holders && { takesRbd: true }),
       ...(networkDigest !== undefined && { networkDigest }),
     };
     this.#link.register(attempt, clusterNetwork === undefined ? frame : { ...frame, clusterNetwork });

@@ -95,6 +95,12 @@ const isVolume = (value: unknown): boolean =>
     (isObject(value.named) && isString(value.named.owner) && isString(value.named.name))) &&
   (value.source === null ||
     (isObject(value.source) && isString(value.source.type) && isString(value.source.root)));
+/** The image's name becomes a path. */
+const isAssignment: Check = (value) =>
+  isObject(value) &&
+  typeof value.image === "string" &&
+  /^\w[\w.-]*$/.test(value.image) &&
+  isNumber(value.epoch);
 const isOptionalString: Check = (value) => value === undefined || isString(value);
 const isOptionalBoolean: Check = (value) => value === undefined || typeof value === "boolean";
 const isDuration: Check = (value) => isObject(value) && typeof value.nanoseconds === "bigint";
@@ -161,6 +167,10 @@ const toAgentFields: Readonly<Record<string, Readonly<Record<string, Check>>>> =
     removed: isObjects,
     converted: isObjects,
     unconverted: isObjects,
+  },
+  "rbd-volumes": {
+    volumes: (value) => Array.isArray(value) && value.every(isAssignment),
+    access: (value) => isString(value) || isObject(value),
   },
   policy: { namespace: isString, policy: (value) => value === null || isPolicy(value) },
   revoked: { certificates: isStrings },

@@ -8,6 +8,7 @@ import type { DiskRoom } from "../sandboxes/disk-room.ts";
 import type { ContainerCall } from "../supervisor/container-call-types.ts";
 import type { Core } from "../supervisor/core.ts";
 import type { CallReply } from "../supervisor/effects.ts";
+import type { Holders } from "../volumes/rbd/holders.ts";
 import { BACKUP_POLL_MS, BACKUP_SETTLE_MS_MAX } from "./limits.ts";
 import type { Capture, Fingerprint, LockPorts } from "./ports.ts";
 import type { Restic } from "./restic.ts";
@@ -15,6 +16,7 @@ import type { Restic } from "./restic.ts";
 export interface AgentAccess {
   readonly core: Core;
   readonly room: DiskRoom;
+  readonly holders?: Holders | undefined;
   readonly containers: { call(call: ContainerCall): Promise<CallReply> };
 }
 
@@ -36,6 +38,8 @@ export type Backup = Extract<BackupJob, { do: "backup" }> & JobContext;
 export interface BackupHost extends LockPorts {
   /** Undoes what a crash left. */
   recover(): Promise<void>;
+  /** Rejects if the directory's file system stops responding, or when the signal is aborted. */
+  watch?(dir: string, signal: AbortSignal): Promise<never>;
   /** Saves the volume's data at one instant. */
   capture(backup: Backup): Promise<Capture>;
   /** Fills a new volume, or with `scratchBytes`, a temporary directory of that size beside it. */
@@ -47,8 +51,9 @@ export async function waitUntil(
   { clock, signal }: Pick<JobContext, "clock" | "signal">,
   holds: () => boolean | Promise<boolean>,
   message: string,
+  timeoutMs = BACKUP_SETTLE_MS_MAX,
 ): Promise<void> {
-  const deadlineMs = clock.monotonicMs() + BACKUP_SETTLE_MS_MAX;
+  const deadlineMs = clock.monotonicMs() + timeoutMs;
   while (!(await holds())) {
     signal.throwIfAborted();
     if (clock.monotonicMs() > deadlineMs) throw new Error(message);

@@ -1,12 +1,17 @@
 // The backup jobs' access to a real machine.
 import { mkdir, readdir, rm, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { basename, join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { errorMessage } from "../../kernel/errors.ts";
 import type { Clock, Logger } from "../../kernel/ports.ts";
+import { SHARE_RECHECK_MS } from "../shares/limits.ts";
+import { untilResponds } from "../shares/probes.ts";
+import { untilAborted } from "../until-aborted.ts";
 import { NAMED_VOLUMES_ROLE } from "../volumes/volumes.ts";
 import { captureVolume, JOURNAL_SUFFIX } from "./capture.ts";
-import type { BackupHost } from "./context.ts";
+import type { BackupHost, JobContext } from "./context.ts";
 import { thawJournal } from "./freezer.ts";
+import { BACKUP_CEPH_WAIT_MS_MAX } from "./limits.ts";
 import type { LockJournal } from "./ports.ts";
 import { ResticProcesses } from "./restic-process.ts";
 import { restoreToScratch, restoreVolume, SCRATCH_PREFIX } from "./restore.ts";
@@ -33,14 +38,33 @@ export function createBackupHost(workDirectory: string, clock: Clock, logger: Lo
       }
       await program.removeTemporaryFiles().catch(warn);
     },
-    capture: (backup) => captureVolume({ ...backup, directory }),
-    restore({ core, path, restic }, backupId, scratchBytes) {
-      const volumeDir = core.settings.absoluteVolume(path);
-      return scratchBytes === undefined
-        ? restoreVolume(restic, volumeDir, backupId)
-        : restoreToScratch(restic, volumeDir, backupId, scratchBytes);
+    watch: watchResponses,
+    capture: (backup) => responsiveDir(backup).then(() => captureVolume({ ...backup, directory })),
+    async restore(context, backupId, scratchBytes) {
+      const { restic, path } = context;
+      if (scratchBytes === undefined)
+        return await restoreVolume(restic, await responsiveDir(context), backupId);
+      // An agent with only Ceph volumes lacks this directory.
+      await mkdir(volumes, { recursive: true });
+      return await restoreToScratch(restic, join(volumes, basename(path)), backupId, scratchBytes);
     },
   };
+}
+
+/** Waits until the volume's directory can be used without blocking a thread. */
+async function responsiveDir({ core, path, signal }: JobContext): Promise<string> {
+  const dir = core.settings.absoluteVolume(path);
+  await untilAborted(untilResponds(dir, signal), signal);
+  return dir;
+}
+
+async function watchResponses(dir: string, signal: AbortSignal): Promise<never> {
+  for (;;) {
+    await sleep(SHARE_RECHECK_MS, undefined, { signal });
+    await untilAborted(untilResponds(dir, signal), AbortSignal.timeout(BACKUP_CEPH_WAIT_MS_MAX)).catch(() => {
+      throw new Error("the volume's file system does not respond");
+    });
+  }
 }
 
 /** An entry that a power loss drops leaves its lock to expire. */

@@ -41,3 +41,5 @@ export const VERIFICATION_RESERVE_FRACTION = 0.05;
 export const VERIFICATION_RESERVE_BYTES_MAX = 2 * 1024 ** 3;
 /** restic's cache of a repository is removed when it was not used for this long. */
 export const RESTIC_CACHE_UNUSED_MS = 30 * 86_400_000;
+/** How long a job waits for a Ceph volume to be mounted, or to respond. */
+export const BACKUP_CEPH_WAIT_MS_MAX = 90_000;

@@ -1,7 +1,7 @@
 // Fills a new volume from a backup, or scratch space for a verification.
 
 import { execFile } from "node:child_process";
-import { mkdir, rename, rm, statfs } from "node:fs/promises";
+import { mkdir, rename, statfs } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { promisify } from "node:util";
 import { inodePressureOf } from "../../contract/metrics/disk-pressure.ts";
@@ -63,7 +63,8 @@ export async function restoreToScratch(
 }
 
 async function withDirectory<Result>(path: string, work: (path: string) => Promise<Result>): Promise<Result> {
-  const remove = () => rm(path, { recursive: true, force: true });
+  // On a Ceph volume that hangs, Node's own removal would block all of its threads.
+  const remove = () => promisify(execFile)("rm", ["-rf", "--", path]);
   await remove();
   await mkdir(path, { mode: 0o700 });
   return await work(path).finally(remove);

@@ -9,6 +9,7 @@ import type { Destination } from "../sandboxes/disk-room.ts";
 import { findVolumes, NAMED_VOLUMES_ROLE } from "../volumes/volumes.ts";
 import { isCausedByDamage } from "./check.ts";
 import { type Backup, type BackupHost, type JobContext, waitUntil } from "./context.ts";
+import { whileMounted } from "./mounted.ts";
 import { bytesOf, differencesFrom, findRecord, recordBackup } from "./record.ts";
 import { runCommand } from "./users.ts";
 
@@ -23,9 +24,10 @@ export async function runOnVolume(
 ): Promise<BackupJobResult> {
   const { core, watchers } = shared;
   const find = () => findVolumes(core, [{ role: NAMED_VOLUMES_ROLE, id: job.persistenceId }])?.[0];
+  const holder = () => shared.holders?.find(find()?.path ?? "");
   await waitUntil(
     shared,
-    () => find()?.phase === "ready",
+    () => find()?.phase === "ready" || holder() !== undefined,
     "the agent could not create the volume's directory",
   );
   const context = { ...shared, path: assertDefined(find(), "volume").path };
@@ -36,7 +38,13 @@ export async function runOnVolume(
   try {
     if (job.do === "command")
       return await runUserCommand(context, job.command, job.isConfined).then(() => ({}));
-    return await (job.do === "backup" ? backUp(host, { ...context, ...job }) : restore(host, context, job));
+    const work = () =>
+      job.do === "backup" ? backUp(host, { ...context, ...job }) : restore(host, context, job);
+    // A verification writes to the agent's own disk.
+    const used = job.do === "verify" ? undefined : holder();
+    return await (used === undefined
+      ? work()
+      : whileMounted({ ...context, host, holder: used, ended }, work));
   } finally {
     watchers.delete(watch);
   }

@@ -19,6 +19,7 @@ import type {
 } from "../../contract/types.ts";
 import type { NamespacePolicy } from "../../contract/workload-policy/violation.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
+import type { RbdAssignment } from "../../kernel/volumes/rbd.ts";
 import type { TaskChecks } from "../checks/health.ts";
 
 export { isTerminal } from "../../kernel/task-states.ts";
@@ -224,7 +225,7 @@ export interface VolumeIdentity {
 export interface VolumeRecord {
   /** Absolute, or relative to the work directory. */
   readonly path: string;
-  /** The volume is a MOUNT disk: removing it empties the directory but keeps it. */
+  /** The volume is a file system of its own. Removing a MOUNT disk empties the directory but keeps it. */
   readonly mounted: boolean;
   identity: VolumeIdentity;
   /**
@@ -242,6 +243,15 @@ export interface VolumeRecord {
   move?: NonNullable<AgentVolume["move"]>;
   /** The size to which the volume is held. Absent if it has none of its own, or was created by an older release. */
   limitMb?: number;
+  /** Set for a Ceph volume, whose path is a mount point. */
+  readonly rbd?: RbdRecord;
+}
+
+export interface RbdRecord {
+  /** As in the master's latest list. */
+  assignment: RbdAssignment;
+  /** The client through which the image was mounted. A stale one only awaits its release. */
+  mount?: { readonly address: string; isStale: boolean };
 }
 
 /** The agent registration under which the cluster knows the volumes. */

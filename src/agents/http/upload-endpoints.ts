@@ -17,6 +17,7 @@ import { FileTree } from "../files/file-tree.ts";
 import { ARCHIVE_ENTRIES_MAX } from "../files/limits.ts";
 import { withUpload } from "../files/upload.ts";
 import type { Upload } from "../files/upload-room.ts";
+import { assertResponds } from "../shares/probes.ts";
 import { exists } from "../volumes/contents/handles.ts";
 import { applyUpload, betweenUploads, copyState, type UploadVolume } from "../volumes/uploads/apply.ts";
 import { diskBytesOf, withFrames } from "../volumes/uploads/frames.ts";
@@ -109,6 +110,7 @@ async function withVolume<T>(
   const directory = authorizeVolume(exchange);
   const path = query.get("path") ?? "";
   if (!isUploadPath(path)) throw new FileError(400, "Expecting a valid 'path' in the query");
+  await assertResponds(directory).catch(({ message }: Error) => Promise.reject(new FileError(409, message)));
   if (!(await exists(directory))) throw new FileError(410, "the volume has no data on this agent");
   const skipped = (query.get("skipped") ?? "").split("\0").filter(isUploadPath);
   const scope = { path, skipped, limit: Number(query.get("limit")) || UPLOAD_LISTED_CHANGES_MAX };

@@ -21,6 +21,8 @@ export interface MountEntry {
   readonly type: string;
   /** Identifies the file system, which may have several mounts. */
   readonly device: string;
+  /** For example, the path of a block device. */
+  readonly source: string;
   readonly isReadOnly: boolean;
 }
 
@@ -39,6 +41,7 @@ export function mountEntries(mountinfo: string): readonly MountEntry[] {
         point: point.replace(/\\([0-7]{3})/g, (_match, octal: string) => byteOf(octal)),
         type: rest[rest.indexOf("-") + 1] ?? "",
         device,
+        source: rest[rest.indexOf("-") + 2] ?? "",
         isReadOnly: options.split(",").includes("ro"),
       };
     });

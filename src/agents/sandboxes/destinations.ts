@@ -34,7 +34,7 @@ export function toLayer(core: Core, { id, role }: Layer): Destination {
     : toContainer(core, container);
 }
 
-/** A MOUNT disk is its own limit. */
+/** A MOUNT disk or a Ceph volume is its own limit. */
 export function toVolume(core: Core, volume: VolumeRecord): Destination {
   const namespace = volume.mounted ? "" : namespaceOfVolume(core, volume);
   return { namespace, key: keyOfVolume(volume), sizeMb: volume.limitMb ?? 0 };

@@ -71,7 +71,7 @@ export function listConsumers(
     ...layers
       .filter(({ id, role }) => !inUse.has(id) && namespaceNameOf(role) === namespace)
       .map((each) => ofLayer(ports, each)),
-    // A MOUNT disk is its own limit.
+    // A MOUNT disk or a Ceph volume is its own limit.
     ...[...core.volumes.values()]
       .filter(
         (each) => each.phase === "ready" && !each.mounted && namespaceOfVolume(core, each) === namespace,

@@ -144,6 +144,7 @@ async function measure(core: Core, container: ContainerRecord, options: Eviction
   let inVolumes = -persistentMb(core, container) * MEBIBYTE;
   const ofTasks = tasksIn(core, container.containerId).flatMap((task) => task.volumes ?? []);
   for (const path of new Set([...(container.volumes ?? []), ...ofTasks])) {
+    if (core.volumes.get(path)?.rbd !== undefined) continue;
     const namedMb = core.volumes.get(path)?.named?.limitMb ?? 0;
     inVolumes += ((await volumes.usage?.(path)) ?? 0) - namedMb * MEBIBYTE;
   }

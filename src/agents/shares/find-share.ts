@@ -4,6 +4,7 @@ import { readFile, readlink } from "node:fs/promises";
 import { join } from "node:path";
 import { isWithinAny } from "../../contract/workload-policy/host-paths.ts";
 import { type MountEntry, mountEntries } from "../runtimes/mount-points.ts";
+import { isRbdMountPoint } from "../volumes/rbd/paths.ts";
 import { SHARE_LIST_AGE_MS_MAX } from "./limits.ts";
 
 /** The kernel's limit: path_resolution(7). */
@@ -19,8 +20,12 @@ export interface PathOnShare {
 }
 
 /** Nothing runs without the root file system, whatever its type is. */
-export function isShare({ type, point }: MountEntry): boolean {
-  return point !== "/" && SHARE_TYPES.test(type);
+export function isShare(entry: MountEntry): boolean {
+  return entry.point !== "/" && (SHARE_TYPES.test(entry.type) || isCephVolume(entry));
+}
+
+export function isCephVolume({ source, point }: MountEntry): boolean {
+  return /^\/dev\/(?:rbd|loop)\d/.test(source) && isRbdMountPoint(point);
 }
 
 let cached: { readonly at: number; readonly shares: Promise<readonly MountEntry[]> } | undefined;

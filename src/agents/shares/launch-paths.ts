@@ -1,8 +1,9 @@
-// Lists the paths of the host that the agent or runc touches in a launch, other than those in the work directory.
+// Lists the paths of the host that the agent or runc touches in a launch, other than those on the work directory's disk.
 import { posix } from "node:path";
 import { isArchivePath } from "../../contract/container-options/image-reference.ts";
 import type { Mount } from "../../contract/container-options/types.ts";
 import type { ContainerSpec } from "../runtime.ts";
+import { isRbdMountPoint } from "../volumes/rbd/paths.ts";
 
 export function launchPaths(spec: ContainerSpec): readonly string[] {
   const { image, inside, mounts = [], volumes = [], linux } = spec;
@@ -11,7 +12,9 @@ export function launchPaths(spec: ContainerSpec): readonly string[] {
   return [
     ...(image !== undefined && isArchivePath(image) ? [image] : []),
     ...mounts.flatMap(sourcesOf),
-    ...volumes.filter(({ named }) => named === undefined).map(({ source }) => source),
+    ...volumes
+      .filter(({ named, source }) => named === undefined || isRbdMountPoint(posix.dirname(source)))
+      .map(({ source }) => source),
     ...(linux?.devices ?? []).map(({ source }) => source),
     ...(image === undefined ? commandPaths(spec) : pathsBehindMounts(spec)),
   ];

@@ -4,7 +4,7 @@ import { spawn } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { RuntimeFailure } from "../runtime.ts";
 import type { MountEntry } from "../runtimes/mount-points.ts";
-import { findShare, listShares, type PathOnShare } from "./find-share.ts";
+import { findShare, isCephVolume, listShares, type PathOnShare } from "./find-share.ts";
 import { SHARE_PROBES_MAX, SHARE_RECHECK_MS, SHARE_RESPONSE_MS } from "./limits.ts";
 
 interface Probe extends PathOnShare {
@@ -40,10 +40,19 @@ export function probe(wanted: PathOnShare): Probe {
   return others.find(({ path }) => path === wanted.path) ?? others[SHARE_PROBES_MAX - 1] ?? start(wanted);
 }
 
-/** statfs(2) asks the server even if the path is cached, and it triggers an automount. */
-function start({ share, path }: PathOnShare): Probe {
+/**
+ * statfs(2) asks the server even if the path is cached, and it triggers an automount. A file system on a block device
+ * responds to it from memory, so there only a direct read reaches the server.
+ */
+function commandOf({ share, path }: PathOnShare): readonly [string, readonly string[]] {
+  if (isCephVolume(share)) return ["dd", [`if=${share.source}`, "iflag=direct", "bs=4096", "count=1"]];
   const paths = path.startsWith(`${share.point}/`) ? [share.point, path] : [path];
-  const child = spawn("stat", ["-f", "--", ...paths], { cwd: "/", stdio: "ignore" });
+  return ["stat", ["-f", "--", ...paths]];
+}
+
+function start({ share, path }: PathOnShare): Probe {
+  const [program, args] = commandOf({ share, path });
+  const child = spawn(program, args, { cwd: "/", stdio: "ignore" });
   const response = new Promise<boolean>((resolve) => {
     const finish = (hasResponded: boolean) => {
       clearInterval(timer);

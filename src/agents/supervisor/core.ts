@@ -9,6 +9,7 @@ import { assertDefined } from "../../kernel/assert.ts";
 import { asId, type ContainerId } from "../../kernel/ids.ts";
 import type { Logger, Random } from "../../kernel/ports.ts";
 import { randomUuid } from "../../kernel/random.ts";
+import type { CephAccess } from "../../kernel/volumes/rbd.ts";
 import { type Change, packRecord } from "../checkpoints/checkpoints.ts";
 import {
   AGENT_KEY,
@@ -132,6 +133,8 @@ export interface Core {
   registration: string | null;
   /** The reservations and volumes as the master has listed them, by the key of their record. */
   readonly converted: Map<string, Resource>;
+  /** From the master, or why it has none. Absent until this process has its assignments. Not checkpointed. */
+  cephAccess?: CephAccess | string;
   /** Paths of the volumes that are being created or removed. */
   readonly volumesBusy: Set<string>;
   /** The volumes that had no room left at their last measurement. Not checkpointed. */

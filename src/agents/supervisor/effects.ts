@@ -28,6 +28,17 @@ export type MasterFrame = Exclude<
   { readonly kind: "ping" | "redirect" | "revoked" | "inventory-request" | "register-request" }
 >;
 
+/** What has happened to a Ceph volume on this machine. */
+export type MountChange =
+  | { readonly address: string; readonly epoch: number }
+  /** The mount is fenced or gone. */
+  | "lost"
+  /** The agent drains or shuts down, and no task needs the mount. */
+  | "idle"
+  | "released"
+  /** A step has failed. That changes no record, but a shutdown stops waiting for the release. */
+  | "failed";
+
 export type Input =
   | { readonly kind: "frame"; readonly frame: MasterFrame }
   /** A new connection to a master was opened. No more frames arrive from earlier connections. */
@@ -80,6 +91,12 @@ export type Input =
   | { readonly kind: "volume-created"; readonly path: string; readonly limitMb?: number }
   | { readonly kind: "volume-removed"; readonly path: string }
   | { readonly kind: "volume-failed"; readonly path: string; readonly message: string }
+  | {
+      readonly kind: "rbd-changed";
+      readonly requestId: number;
+      readonly path: string;
+      readonly change: MountChange;
+    }
   /** `error` is null if the task's volumes are now attached to the executor. */
   | { readonly kind: "volumes-attached"; readonly taskKey: string; readonly error: string | null }
   | {
@@ -119,6 +136,8 @@ export type Effect =
     }
   | { readonly do: "remove-sandbox"; readonly path: string }
   | { readonly do: "create-volume"; readonly location: VolumeLocation; readonly limitMb?: number }
+  /** There may be new records of Ceph volumes. */
+  | { readonly do: "start-holders" }
   /** Lists all moves that the agent takes part in. */
   | { readonly do: "advance-moves"; readonly moves: readonly LocalMove[] }
   | { readonly do: "remove-volume"; readonly location: VolumeLocation }

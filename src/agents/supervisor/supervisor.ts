@@ -18,6 +18,7 @@ import { networkJoined } from "../networks/recovery.ts";
 import { evictRevocable } from "../oversubscription/eviction.ts";
 import { replacePolicies, setPolicy } from "../policy/policies.ts";
 import { checkMoves } from "../volumes/moves/local-moves.ts";
+import { applyAssignments, onMountChanged } from "../volumes/rbd/assignments.ts";
 import { infoWithFormerIds, reportRetained } from "../volumes/retained.ts";
 import {
   applyVolumeChanges,
@@ -158,6 +159,10 @@ function dispatch(core: Core, input: Input): void {
     case "volumes-attached":
       handleVolumeResult(core, input);
       return;
+    case "rbd-changed":
+      onMountChanged(core, input);
+      emitEffect(core, { do: "reply", requestId: input.requestId, reply: { status: 202, text: "" } });
+      return;
     case "checked":
       onCheckCompleted(core, input.id, input.checkKind, input.outcome);
       return;
@@ -256,6 +261,9 @@ function handleFrame(core: Core, frame: MasterFrame): void {
     case "volume-changes":
       applyVolumeChanges(core, frame);
       checkMoves(core);
+      return;
+    case "rbd-volumes":
+      applyAssignments(core, frame);
       return;
     case "policy":
       setPolicy(core, frame.namespace, frame.policy, frame.since);

@@ -37,8 +37,10 @@ function* networkItems(table: NetworkTable | undefined): Generator<InventoryItem
 function* storageItems(core: Core): Generator<InventoryItem> {
   for (const resource of core.converted.values()) yield { type: "resource", resource };
   for (const record of core.volumes.values()) {
-    const { phase, identity, named } = record;
-    if (phase !== "removing" && !isIncoming(record))
+    const { phase, identity, named, rbd } = record;
+    if (rbd !== undefined) {
+      if (phase !== "kept") yield { type: "rbd-volume", ...rbd.assignment };
+    } else if (phase !== "removing" && !isIncoming(record))
       yield { type: "volume", ...identity, ...(named && { named }) };
   }
 }

@@ -10,6 +10,7 @@ import { diskUsage } from "../runtimes/disk-usage.ts";
 import { isMountPoint } from "../runtimes/mount-points.ts";
 import { emptyDir } from "./empty-dir.ts";
 import type { Quotas } from "./quotas.ts";
+import { RBD_DIRECTORY } from "./rbd/paths.ts";
 
 const DIR_MODE = 0o755;
 /** `volumes/roles/<role>/<id>` */
@@ -25,6 +26,7 @@ export function createHostVolumes(workDir: string, quotas?: Quotas, isEnforcing 
     create: ({ path, mounted }, limitMb) => {
       const dir = absolute(path);
       const work = async () => {
+        assertLocal(path);
         if (mounted) return await assertMounted(dir);
         await createVolume(dir, isEnforcing ? quotas : undefined);
         // A limit from the time when the agent enforced sizes must not outlast a resize.
@@ -34,10 +36,17 @@ export function createHostVolumes(workDir: string, quotas?: Quotas, isEnforcing 
     },
     remove: ({ path, mounted }) => {
       const dir = absolute(path);
-      const work = () => (mounted ? emptyDisk(dir) : removeVolume(dir));
+      const work = async () => {
+        assertLocal(path);
+        await (mounted ? emptyDisk(dir) : removeVolume(dir));
+      };
       return withErrorContext(`cannot remove the persistent volume at ${dir}`, work);
     },
   };
+}
+
+function assertLocal(path: string): void {
+  if (dirname(path) === RBD_DIRECTORY) throw new Error("it is the mount point of a Ceph volume");
 }
 
 async function withErrorContext(context: string, work: () => Promise<void>): Promise<void> {

@@ -4,6 +4,7 @@ import { FORMER_IDS_ATTRIBUTE, formatFormerIds } from "../../kernel/agents/forme
 import type { RetainedVolume } from "../../kernel/volumes/retained.ts";
 import { RETAINED_VOLUMES_PER_FRAME_MAX } from "../limits.ts";
 import { type Core, emitEffect } from "../supervisor/core.ts";
+import { localVolumes } from "./volumes.ts";
 
 function formerIdsOf({ settings, agentId }: Core): readonly string[] {
   return (settings.knownIds ?? []).filter((id) => id !== agentId);
@@ -21,7 +22,7 @@ export function infoWithFormerIds(core: Core): AgentInfo {
 }
 
 export function reportRetained(core: Core): void {
-  const all = [...core.volumes.values()].flatMap(({ phase, named, identity }): readonly RetainedVolume[] => {
+  const all = localVolumes(core).flatMap(({ phase, named, identity }): readonly RetainedVolume[] => {
     // Masters up to format 13 forgot an agent after two weeks. It then returns with its id, and does not notice.
     if (phase === "removing" || named === undefined) return [];
     const { owner, name, initialized } = named;

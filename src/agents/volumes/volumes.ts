@@ -37,7 +37,12 @@ export function applyVolumeList(core: Core, list: AgentVolumes): void {
   }
   replaceConverted(core, converted);
   for (const record of core.volumes.values()) if (record.knownBy === registration) reactivate(core, record);
-  converge(core, list, [...core.volumes.values()], () => true);
+  converge(core, list, localVolumes(core), () => true);
+}
+
+/** Ceph volumes have a list of their own, and nothing here may create, retain or remove them. */
+export function localVolumes(core: Core): readonly VolumeRecord[] {
+  return [...core.volumes.values()].filter(({ rbd }) => rbd === undefined);
 }
 
 /** Has the effect of the whole list, but affects only the volumes that the frame names. */
@@ -45,7 +50,7 @@ export function applyVolumeChanges(core: Core, changes: AgentVolumeChanges): voi
   changeConverted(core, changes.converted, changes.unconverted);
   const mentioned = [...changes.volumes, ...changes.removed];
   const [ids, keys] = [new Set(mentioned.map(({ id }) => id)), new Set(mentioned.map(keyOf))];
-  const records = [...core.volumes.values()].filter(
+  const records = localVolumes(core).filter(
     ({ identity, next }) => ids.has(identity.id) || (next !== null && ids.has(next.id)),
   );
   converge(core, changes, records, (record) => keys.has(keyOf(expectedAt(record))));
@@ -190,7 +195,7 @@ function identityOf({ role, id, since }: AgentVolume): VolumeIdentity {
 
 /** Retains all volumes when the cluster no longer knows them, because no request to delete their data was made. */
 export function retainAllVolumes(core: Core): void {
-  for (const record of core.volumes.values()) {
+  for (const record of localVolumes(core)) {
     if (core.registration !== null && (record.phase === "making" || record.phase === "ready")) {
       record.knownBy = core.registration;
     }
@@ -269,13 +274,17 @@ function isNewerThanCluster(expected: VolumeIdentity, { role, id }: VolumeIdenti
 
 /** Resumes the operations that were in progress when the previous agent process exited. */
 export function resumeVolumes(core: Core): void {
-  for (const record of core.volumes.values()) advanceVolume(core, record);
+  for (const record of core.volumes.values()) {
+    // No task starts with a Ceph volume until its holder has found it still mounted.
+    if (record.rbd !== undefined && record.phase === "ready") record.phase = "making";
+    advanceVolume(core, record);
+  }
 }
 
 /** Starts the volume's pending operation, unless one is in progress or the volume is in use. */
 export function advanceVolume(core: Core, record: VolumeRecord): void {
   const { path, mounted, phase, limitMb } = record;
-  if (core.volumesBusy.has(path)) return;
+  if (core.volumesBusy.has(path) || record.rbd !== undefined) return;
   switch (phase) {
     case "making":
       core.volumesBusy.add(path);
@@ -374,7 +383,7 @@ export function launchWithVolumes(core: Core, id: ContainerId, user: string | nu
   launchWaiting(core);
 }
 
-function launchWaiting(core: Core): void {
+export function launchWaiting(core: Core): void {
   for (const id of [...core.awaitingVolumes.keys()]) {
     if (areVolumesReady(core, neededBy(core, id))) launchNow(core, id);
   }
@@ -424,7 +433,7 @@ export function mountedSubpaths(core: Core, data: string): readonly string[] {
 }
 
 /** Returns the volumes that the container and its live tasks need. */
-function neededBy(core: Core, id: ContainerId): readonly string[] {
+export function neededBy(core: Core, id: ContainerId): readonly string[] {
   const own = core.containers.get(id)?.volumes ?? [];
   const tasks = tasksIn(core, id).filter(({ state, attaching }) => !isTerminal(state) && attaching !== true);
   return [...own, ...tasks.flatMap(({ volumes = [] }) => volumes)];

@@ -3,9 +3,9 @@
 
 import { groupBy } from "../../../kernel/lists.ts";
 import type { MovePhase } from "../../../kernel/volumes/moves.ts";
-import { isTerminal, type VolumeRecord } from "../../checkpoints/records.ts";
-import { type Core, emitEffect, saveTask, tasksIn } from "../../supervisor/core.ts";
-import { killTask, terminateContainer } from "../../supervisor/termination.ts";
+import type { VolumeRecord } from "../../checkpoints/records.ts";
+import { type Core, emitEffect } from "../../supervisor/core.ts";
+import { stopUsers } from "../stop-users.ts";
 import { isFrozen, isVolumeInUse } from "../volumes.ts";
 import { MOVE_CHECK_MS } from "./limits.ts";
 import type { LocalMove } from "./types.ts";
@@ -17,7 +17,8 @@ export function checkMoves(core: Core): void {
   const records = [...core.volumes.values()].filter(
     ({ move, phase }) => move !== undefined && (phase === "making" || phase === "ready"),
   );
-  for (const record of records.filter(isFrozen)) stopUsers(core, record);
+  for (const { path, move } of records.filter(isFrozen))
+    stopUsers(core, [...core.containers.values()], { path, name: move?.name ?? "" });
   const moves = [...groupBy(records, ({ move }) => move?.id).values()].flatMap((each) => toMove(core, each));
   emitEffect(core, { do: "advance-moves", moves });
   if (moves.length > 0) core.deadlines.set("moves:", core.now.monotonicMs + MOVE_CHECK_MS);
@@ -37,23 +38,4 @@ function toMove(core: Core, records: readonly VolumeRecord[]): readonly LocalMov
     (record) => record.phase === "ready" && !(isFrozen(record) && isVolumeInUse(core, record.path)),
   );
   return [{ id: label.id, side: label.side, phase, volumes, isReady }];
-}
-
-/** An executor that has the volume in its own container is shut down after its tasks. */
-function stopUsers(core: Core, { path, move }: VolumeRecord): void {
-  for (const container of [...core.containers.values()]) {
-    if (container.phase === "ended") continue;
-    const isOwn = container.volumes?.includes(path) === true;
-    const live = tasksIn(core, container.containerId).filter(({ state }) => !isTerminal(state));
-    // A task that its framework is already killing ends for that reason.
-    const isEnding = container.ending !== null;
-    for (const task of live) {
-      if (isEnding || task.movedVolume !== undefined || !(isOwn || task.volumes?.includes(path))) continue;
-      task.movedVolume = move?.name ?? "";
-      saveTask(core, task);
-      killTask(core, task.frameworkId, task.taskId, null);
-    }
-    if (isOwn && live.length === 0 && !isEnding)
-      terminateContainer(core, container, "executor-shutdown", container.graceMs);
-  }
 }

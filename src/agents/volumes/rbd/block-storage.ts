@@ -1,12 +1,8 @@
 // The port through which an agent uses Ceph's block devices. Its steps make no decisions: takeover.ts orders them.
 
-/** The agent keeps the key only in memory. */
-export interface CephAccess {
-  readonly monitors: readonly string[];
-  /** Without the prefix `client.`. */
-  readonly user: string;
-  readonly key: string;
-}
+import type { CephAccess } from "../../../kernel/volumes/rbd.ts";
+
+export type { CephAccess };
 
 export interface BlockImage {
   readonly pool: string;

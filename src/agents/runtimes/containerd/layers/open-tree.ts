@@ -9,7 +9,7 @@ import type { FileSettings } from "../../../files/container-files.ts";
 import { FileError } from "../../../files/file-error.ts";
 import { FileTree, hostPath, O_PATH, type TreeMount } from "../../../files/file-tree.ts";
 import { PATH_IS_GONE, withResolvedPath } from "../../../sandboxes/untrusted-path.ts";
-import { isShare, listShares } from "../../../shares/find-share.ts";
+import { isCephVolume, isShare, listShares } from "../../../shares/find-share.ts";
 import { assertResponds } from "../../../shares/probes.ts";
 import { orElse } from "../../../volumes/contents/handles.ts";
 import { type MountEntry, mountEntries } from "../../mount-points.ts";
@@ -45,7 +45,7 @@ export async function openRunningTree(
     // Keeps the volumes mounted if the container exits meanwhile.
     await handles.open(`/proc/${pid}/ns/mnt`, "r");
     const root = await handles.open(`/proc/${pid}/root`);
-    const mounts = parseMountInfo(
+    const mounts = await parseMountInfo(
       await readFile(`/proc/${pid}/mountinfo`, "utf8"),
       settings?.storagePaths !== undefined,
       pid,
@@ -62,12 +62,18 @@ export async function openRunningTree(
 const ON_NETWORK = "is on a network file system: copy its files with a command in the container";
 const NOT_MOUNTED = "is shared storage, which is mounted only while the container runs";
 
-function parseMountInfo(mountInfo: string, hasStorage: boolean, pid: number): ReadonlyMap<string, TreeMount> {
+async function parseMountInfo(
+  mountInfo: string,
+  hasStorage: boolean,
+  pid: number,
+): Promise<ReadonlyMap<string, TreeMount>> {
+  // Only its mount point on the host identifies a Ceph volume.
+  const devices = new Set((await listShares()).filter(isCephVolume).map(({ device }) => device));
   return new Map(
     mountEntries(mountInfo).map((entry): [string, TreeMount] => {
       const { point, type, isReadOnly } = entry;
       if (hasStorage && isNetworkType(type)) return [point, { isReadOnly, refusal: ON_NETWORK }];
-      if (!isShare(entry)) return [point, { isReadOnly }];
+      if (!isShare(entry) && !devices.has(entry.device)) return [point, { isReadOnly }];
       // An upload enters the mount once for each file.
       let checked: Promise<void> | undefined;
       return [point, { isReadOnly, checkResponse: () => (checked ??= checkMountedShare(entry, pid)) }];

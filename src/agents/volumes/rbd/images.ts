@@ -1,0 +1,59 @@
+// The marks in an image's metadata, and the work on images that needs no attachment. No fence stops a change of the
+// metadata, and it may take effect long after its step, so each change must be harmless at any later time.
+
+import type { CephAccess, CephTask, RbdImage } from "../../../kernel/volumes/rbd.ts";
+import type { BlockImage, BlockStorage, ImageDescription } from "./block-storage.ts";
+
+/** Followed by an address. It is set before the client writes, and removed once the client is fenced or detached. */
+export const CLIENT_KEY_PREFIX = "tepui.client.";
+/** An agent found the image empty. The value is the client that began to format it. */
+export const FORMATTING_KEY = "tepui.formatting";
+/** Followed by the client that is about to mount the image first, and never removed. The value names the volume. */
+export const MOUNTED_KEY_PREFIX = "tepui.mounted.";
+/** Followed by a client that had ended before it set that key. If the key still arrives, it does not count. */
+export const ABANDONED_KEY_PREFIX = "tepui.abandoned.";
+
+export function blockImageOf({ pool, image }: RbdImage): BlockImage {
+  return { pool, name: image };
+}
+
+export function clientsOf({ metadata }: ImageDescription, prefix = CLIENT_KEY_PREFIX): readonly string[] {
+  return Object.keys(metadata).flatMap((key) => (key.startsWith(prefix) ? key.slice(prefix.length) : []));
+}
+
+export function wasMounted(image: ImageDescription): boolean {
+  return clientsOf(image, MOUNTED_KEY_PREFIX).some(
+    (each) => !(ABANDONED_KEY_PREFIX + each in image.metadata),
+  );
+}
+
+/** Null if the image does not exist. That another Ceph cluster lacks it proves nothing. */
+export async function findImage(
+  storage: BlockStorage,
+  access: CephAccess,
+  image: RbdImage,
+): Promise<ImageDescription | null> {
+  const fsid = await storage.clusterId(access);
+  if (fsid !== image.fsid)
+    throw new Error(`the image is in the Ceph cluster ${image.fsid}, but the monitors belong to ${fsid}`);
+  return await storage.describe(access, blockImageOf(image));
+}
+
+/** @returns the `fsid` */
+export async function runCephTask(
+  storage: BlockStorage,
+  access: CephAccess,
+  task: CephTask,
+): Promise<string> {
+  if (task.do === "check") {
+    const fsid = await storage.clusterId(access);
+    // No such image exists, but only a user who can read the pool is told so.
+    await storage.describe(access, { pool: task.pool, name: "tepui-check" });
+    return fsid;
+  }
+  const found = await findImage(storage, access, task);
+  for (const address of found === null ? [] : clientsOf(found)) await storage.fence(access, address);
+  // An interrupted removal leaves data of an image that can no longer be opened.
+  await storage.remove(access, blockImageOf(task));
+  return task.fsid;
+}
