@@ -60,7 +60,7 @@ export function isPlainList(json: unknown): json is readonly unknown[] {
 /** Allows leading comments. */
 const STARTS_AS_JSON = /^(?:\s|\/\/.*|\/\*[\s\S]*?\*\/)*[[{]/;
 
-function referencedPath({ file }: Setting, text: string): string | null {
+export function referencedPath({ file }: Setting, text: string): string | null {
   const isPath = file === "json" ? !STARTS_AS_JSON.test(text) : /^\s*(file:\/\/|\.{0,2}\/)/i.test(text);
   return isPath ? toFilePath(text.trim()) : null;
 }

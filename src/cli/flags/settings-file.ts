@@ -1,13 +1,18 @@
 // Reads the `--config` file: lenient JSON with the settings' long names as keys. Errors include the line number.
 
+import { existsSync } from "node:fs";
+import { dirname, resolve } from "node:path";
 import { InvalidArgumentError } from "commander";
 import { fieldLineNumbers, parseLenientJson } from "../../host/config/lenient-json.ts";
 import { readText, toFilePath } from "../../host/config/text-files.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import { closestMatch } from "../../kernel/suggest.ts";
 import { describeInvisible, indexOfInvisible } from "../../kernel/text/invisible.ts";
-import { isPlainList, resolveFileValue } from "./file-values.ts";
+import { isPlainList, referencedPath, resolveFileValue } from "./file-values.ts";
 import { longName, parseBoolean, type Setting, toOption } from "./setting-values.ts";
+
+/** The exceptions are a path in a container, a path in a URL, and a file that is overwritten. */
+const LOCAL_PATH_FLAG = /--(?!workdir |health-path |svg )[\w-]+ <(file|paths?|dir|directory)[>|]/;
 
 /**
  * Returns the file's values, keyed by the options' attribute names.
@@ -31,7 +36,7 @@ export async function readSettingsFile(
       const setting = findSetting(name, settings);
       const key = toOption(setting).attributeName();
       if (values.has(key)) throw new Error(`"${longName(setting)}" is set more than once`);
-      if (value !== null) values.set(key, await readValue(setting, value));
+      if (value !== null) values.set(key, await readValue(setting, value, dirname(file)));
     } catch (error) {
       const line = lines.get(name);
       throw new Error(`${line === undefined ? file : `${file}:${line}`}: ${errorMessage(error)}`);
@@ -58,12 +63,14 @@ function findSetting(name: string, settings: readonly Setting[]): Setting {
   throw new Error(`unknown setting "${name}"; ${hint}valid settings: ${known.join(", ")}`);
 }
 
-async function readValue(setting: Setting, value: unknown): Promise<unknown> {
+async function readValue(setting: Setting, value: unknown, directory: string): Promise<unknown> {
   const option = toOption(setting);
   try {
     if (option.isBoolean()) return parseBoolean(String(value));
     const { parseArg } = option;
-    const texts = toFlagValues(setting, value, Array.isArray(option.defaultValue));
+    const texts = toFlagValues(setting, value, Array.isArray(option.defaultValue)).map((text) =>
+      locate(setting, text, directory),
+    );
     const read = texts.reduce<unknown>(
       (previous, text) => (parseArg === undefined ? text : parseArg(text, previous)),
       option.defaultValue,
@@ -72,6 +79,15 @@ async function readValue(setting: Setting, value: unknown): Promise<unknown> {
   } catch (error) {
     throw new Error(`"${longName(setting)}": ${errorMessage(error)}`);
   }
+}
+
+/** Earlier releases looked for a relative path only in the working directory, so that takes precedence. */
+function locate(setting: Setting, text: string, directory: string): string {
+  const isPath =
+    setting.file === undefined ? LOCAL_PATH_FLAG.test(setting.flags) : referencedPath(setting, text) !== null;
+  if (!isPath || text === "" || existsSync(text)) return text;
+  const beside = resolve(directory, text);
+  return existsSync(beside) ? beside : text;
 }
 
 /** Converts a JSON value to one string for each equivalent flag. */

@@ -307,3 +307,15 @@ test("an https:// address works with the cluster's CA, and never falls back to c
   expect(await parseSettings("--master", "https://m")).toMatchObject({ master: ["m:5050"] });
   expect(process.env.TEPUI_MASTER).toBe("m:5050");
 });
+
+test("a relative path is found beside the settings file, unless the working directory has it", async () => {
+  await writeTempFile("amounts", "cpus:2");
+  const file = await config({ resources: "./amounts", "work-dir": "amounts", member: "amounts" });
+  expect(await parseSettings("--config", file)).toMatchObject({
+    resources: "cpus:2",
+    workDir: join(dir, "amounts"),
+    member: ["amounts"],
+  });
+  for (const workDir of [".", "absent"])
+    expect(await parseSettings("--config", await config({ workDir }))).toMatchObject({ workDir });
+});
