@@ -56,6 +56,7 @@ export interface RunSummary extends TaskExit {
   readonly hold?: { readonly by?: string };
   readonly after?: readonly string[];
   readonly gang?: boolean;
+  readonly revocable?: boolean;
   readonly failedIndices?: string;
   readonly failures?: readonly TaskView[];
   readonly preemptions?: number;
@@ -65,6 +66,7 @@ export interface RunSummary extends TaskExit {
 
 interface FinishedRunView extends RunSummary {
   readonly finishedAt: string;
+  readonly stopped?: boolean;
   readonly tasks: readonly string[];
 }
 
@@ -136,6 +138,7 @@ export async function requireRunFeature(client: ServicesClient, id: string, feat
 export interface ListedRun extends RunSummary {
   readonly status: RunView["status"];
   readonly finishedAt?: string;
+  readonly stopped?: boolean;
 }
 
 /** The active and the finished runs, newest first. */

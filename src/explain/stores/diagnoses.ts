@@ -2,6 +2,7 @@
 
 import type { Run } from "../../frameworks/jobs/core/model.ts";
 import { exitOfRun } from "../../frameworks/jobs/core/summary.ts";
+import { hasDisabledDependency } from "../../frameworks/jobs/definitions/dependencies.ts";
 import { volumeRequestsOfJob } from "../../frameworks/jobs/definitions/volumes.ts";
 import { volumeRequestsOf } from "../../frameworks/services/core/run-spec.ts";
 import type { Instance } from "../../frameworks/services/model.ts";
@@ -185,6 +186,8 @@ export function jobDiagnosis(
 
 function dependencyCauses(state: ClusterState, id: string, inflate: Inflate): readonly Cause[] {
   const { dependencies = [] } = readRecord(state, "jobs", `job/${id}`, inflate) ?? {};
+  if (hasDisabledDependency(dependencies))
+    return [{ kind: "predecessor", message: "a dependency is disabled, so the job runs only on request" }];
   const met = readRecord(state, "jobs", `progress/${id}`, inflate)?.met ?? [];
   const unmet = dependencies.map((each) => each.id).filter((each) => !met.includes(each));
   return unmet.length === 0 ? [] : [{ kind: "predecessor", message: unmetDependencies(id, unmet) }];

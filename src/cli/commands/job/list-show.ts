@@ -3,6 +3,7 @@
 import type { Command } from "commander";
 import { formatTimeLimit } from "../../../access/time-limits.ts";
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
+import { hasDisabledDependency } from "../../../frameworks/jobs/definitions/dependencies.ts";
 import { configLines } from "../../../host/definitions/config-summary.ts";
 import { isRunId, jobName } from "../../../kernel/built-in/task-ids.ts";
 import {
@@ -105,6 +106,7 @@ function jobsTable(jobs: readonly JobView[]): readonly Line[] {
 }
 
 function formatNextRun({ dependencies = [], schedules }: JobView): string {
+  if (hasDisabledDependency(dependencies)) return "disabled";
   if (dependencies.length > 0) return `after ${dependencies.map(({ id }) => jobName(id)).join(", ")}`;
   const [next] = schedules.flatMap(({ nextRunAt }) => nextRunAt ?? []).sort();
   return formatTimestamp(next);
@@ -179,7 +181,8 @@ export function detailsTable(runs: readonly RunDetail[]): readonly Line[] {
   return table(["RUN", "NAME", "OWNER", "STATE", "PRIORITY", "CREATED (UTC)", ...exits.headers, ""], rows);
 }
 
-function stateOf({ status, hold, counts }: ListedRun): string {
+function stateOf({ status, hold, counts, stopped }: ListedRun): string {
+  if (stopped === true) return "stopped";
   return hold !== undefined && counts?.running === 0 ? "held" : STATE_NAMES[status];
 }
 
@@ -291,12 +294,17 @@ function runRow(run: ListedRun): readonly string[] {
   ];
 }
 
-function formatNotes({ message, preemptions = 0, drains = 0 }: RunSummary): string {
+function formatNotes({ message, preemptions = 0, drains = 0, revocable }: RunSummary): string {
   const preempted =
     preemptions === 0 ? [] : [`${preemptions} ${preemptions === 1 ? "preemption" : "preemptions"}`];
   const drained =
     drains === 0 ? [] : [`${drains} ${drains === 1 ? "attempt" : "attempts"} requeued by a drain`];
-  return [...(message === undefined ? [] : [message]), ...preempted, ...drained].join("; ");
+  return [
+    ...(message === undefined ? [] : [message]),
+    ...preempted,
+    ...drained,
+    ...(revocable === true ? ["revocable"] : []),
+  ].join("; ");
 }
 
 export function formatRunState(run: RunView): string {

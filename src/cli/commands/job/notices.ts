@@ -1,5 +1,7 @@
 // Tells the user about the effects of a job's definition that are easy to miss.
+
 import { unmetDependencies } from "../../../explain/workloads/job.ts";
+import { hasDisabledDependency } from "../../../frameworks/jobs/definitions/dependencies.ts";
 import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import type { JobView } from "../../client/jobs.ts";
 import { queryRuns } from "../../client/runs.ts";
@@ -26,6 +28,7 @@ export function reportEarlierSuccesses(
   { id, dependencies = [] }: Pick<JobView, "id" | "dependencies">,
   existing: readonly JobView[],
 ): void {
+  if (hasDisabledDependency(dependencies)) return;
   const find = (jobId: string) => existing.find((job) => job.id === jobId);
   const before = find(id)?.dependencies?.map((each) => each.id) ?? [];
   const added = dependencies.map((each) => each.id).filter((each) => !before.includes(each));

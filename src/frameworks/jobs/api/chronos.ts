@@ -50,6 +50,7 @@ async function define(jobs: RunningJobs, request: ApiRequest, kind: "schedule" |
   if (defined.ok) return NO_CONTENT;
   const { error } = defined;
   if (error.kind === "invalid") return textResponse(400, error.error);
+  if (error.kind === "conflict") return textResponse(409, error.reason);
   if (error.kind === "unknown-dependencies")
     return textResponse(400, `job not found: ${error.ids.join(", ")}`);
   return textResponse(400, "parents would create a dependency cycle");

@@ -123,6 +123,7 @@ function renderFinishedRun(runState: RunState, hasTasks: boolean): object {
     id,
     createdAt: formatTime(createdAt),
     finishedAt: timeOrNull(end?.at),
+    ...(end?.outcome === "stopped" && { stopped: true }),
     tasks: hasTasks ? tasksOf(runState).map((task) => taskIdOf(runState.run, task)) : [],
     ...renderSummary(runState),
     ...interruptionsOf(runState),
@@ -155,6 +156,7 @@ function renderSummary({ run, tasks }: RunState): object {
     ...(run.createdBy !== undefined && { owner: run.createdBy }),
     ...(run.end === undefined && run.hold && { hold: run.hold }),
     ...(run.end === undefined && run.after && { after: run.after }),
+    ...(run.work.revocable === true && { revocable: true }),
     ...(run.work.gang === true && { gang: true }),
     ...(counts.failed === 0
       ? {}

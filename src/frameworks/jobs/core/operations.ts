@@ -5,12 +5,13 @@ import { err, ok, type Result } from "../../../kernel/result.ts";
 import { validateLabels } from "../../shared/definitions/labels.ts";
 import { PLACEMENT_CONSTRAINTS_MAX } from "../../shared/definitions/limits.ts";
 import { atMost } from "../../shared/definitions/violations.ts";
+import { hasDisabledDependency } from "../definitions/dependencies.ts";
 import { definitionOfRun, type Submission } from "../definitions/run-requests.ts";
 import type { JobDefinition, RunParameters, Schedule } from "../definitions/types.ts";
 import { JOB_CHARACTERS_MAX, JOB_SCHEDULES_MAX, RUN_PARAMETERS_CHARACTERS_MAX } from "./limits.ts";
 import type { Job, JobsState, JobsView, Run } from "./model.ts";
 import type { JobRejection } from "./ports.ts";
-import { REVOCABLE_JOBS_SINCE } from "./records.ts";
+import { DISABLED_DEPENDENCIES_SINCE, REVOCABLE_JOBS_SINCE } from "./records.ts";
 import { activeRuns, createRun, deleteRun, recordResult, startDependents, stopRun } from "./runs.ts";
 import { setScheduleAlarm } from "./schedules.ts";
 import { NO_PROGRESS, type Step, saveProgress } from "./step.ts";
@@ -33,6 +34,7 @@ export function defineJob(
     (definition.run.ulimits && checkFinalized(ports, "ulimits outside docker.parameters")) ??
     (definition.run.unreachableStrategy && checkFinalized(ports, "jobs with an unreachableStrategy")) ??
     checkRevocable(step, definition) ??
+    checkDisabled(step, definition) ??
     validateDefinition(state, definition);
   if (rejection !== null) return err(rejection);
   writes.push({ kind: "job", id, value: definition });
@@ -49,6 +51,12 @@ export function defineJob(
   });
   for (const schedule of definition.schedules) setScheduleAlarm(step, next, schedule);
   return ok(next);
+}
+
+function checkDisabled({ ports }: Step, { dependencies }: JobDefinition): JobRejection | null {
+  return hasDisabledDependency(dependencies)
+    ? checkFinalized(ports, "disabled dependent jobs", DISABLED_DEPENDENCIES_SINCE)
+    : null;
 }
 
 function checkRevocable({ ports }: Step, { run }: JobDefinition): JobRejection | null {
@@ -201,8 +209,7 @@ export function stopJobRun(step: Step, jobId: string, runId: string): Result<Run
   const runState = state.runs.get(runId);
   if (runState?.run.jobId !== jobId)
     return err({ kind: state.jobs.has(jobId) ? "run-not-found" : "job-not-found" });
-  const { createdBy = user } = runState.run;
-  const message = `stopped by ${user === undefined || user === createdBy ? "a user" : user}`;
+  const message = `stopped by ${user ?? "a user"}`;
   stopRun(step, runState, { outcome: "stopped", message }, killReason("user", user));
   return ok(runState.run);
 }

@@ -54,7 +54,7 @@ const job = record<StoredJob>(
   {
     id: string,
     labels: stringMap,
-    dependencies: list(record({ id: string }, {})),
+    dependencies: list(record({ id: string }, { enabled: boolean })),
     schedules: list(schedule),
     run: work,
   },
@@ -147,6 +147,9 @@ export const SUBMISSIONS_SINCE = 13;
 
 /** The first log format in which a job may be revocable. Earlier releases would run it on regular resources. */
 export const REVOCABLE_JOBS_SINCE = 14;
+
+/** The first log format in which a dependency may be disabled. Earlier releases would start the job. */
+export const DISABLED_DEPENDENCIES_SINCE = 14;
 
 export const JOBS_RECORDS: RecordTypes<{
   framework: string;

@@ -6,6 +6,7 @@ import type { KillReason } from "../../../kernel/declarations/kill-cause.ts";
 import { skipAt } from "../../../kernel/declarations/skips.ts";
 import { below } from "../../../kernel/random.ts";
 import { toSteady, withSkew } from "../../runtime/steady-time.ts";
+import { hasDisabledDependency } from "../definitions/dependencies.ts";
 import { withDefaultTimeLimit } from "../definitions/namespaces.ts";
 import type { RunParameters } from "../definitions/types.ts";
 import { surplusRuns } from "./history.ts";
@@ -271,7 +272,7 @@ export function recordResult(step: Step, job: Job, { outcome }: RunResult): void
 export function startDependents(step: Step, jobId: string, runId?: string): void {
   for (const id of step.state.dependents.get(jobId) ?? []) {
     const job = step.state.jobs.get(id);
-    if (job === undefined) continue;
+    if (job === undefined || hasDisabledDependency(job.definition.dependencies)) continue;
     const met = new Set([...job.progress.met, jobId]);
     const isComplete = job.definition.dependencies.every((dependency) => met.has(dependency.id));
     const runs = new Map(job.progress.metRuns?.filter(([parent]) => met.has(parent) && parent !== jobId));

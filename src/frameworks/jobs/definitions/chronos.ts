@@ -9,6 +9,7 @@ import { NO_PROGRESS } from "../core/step.ts";
 import { hasOffset, periodMs } from "../schedule/interval.ts";
 import { type ChronosContainer, type ChronosJob, chronosJob } from "./chronos-schema.ts";
 import { NO_DEADLINE_SECONDS } from "./deadlines.ts";
+import { hasDisabledDependency } from "./dependencies.ts";
 import { toErrorMessage, unknownFieldErrors } from "./parse.ts";
 import { DEFAULT_RESTART } from "./schema.ts";
 import type { JobDefinition, JobNetwork, RunSpec, Schedule } from "./types.ts";
@@ -46,9 +47,8 @@ export function parseChronosJob(
   return errors.length === 0 ? ok(definition) : err(formatErrors(errors));
 }
 
-function findConflict({ container, disabled, parents, schedule }: ChronosJob): string | undefined {
+function findConflict({ container, parents, schedule }: ChronosJob): string | undefined {
   if (parents.length > 0 && (schedule ?? "") !== "") return "a job cannot have both schedule and parents";
-  if (parents.length > 0 && disabled) return "disabled is only for jobs with a schedule";
   if (container?.type === "MESOS" && container.parameters.length > 0)
     return "container/parameters needs the container type DOCKER";
   if (container?.network === "USER" && networksOf(container).length === 0)
@@ -107,7 +107,7 @@ function definitionOf(job: ChronosJob): JobDefinition {
       ...(owner === "" ? {} : { owner }),
       ...(ownerName === "" ? {} : { ownerName }),
     },
-    dependencies: parents.map((id) => ({ id })),
+    dependencies: parents.map((id) => ({ id, ...(job.disabled && { enabled: false }) })),
     schedules: parents.length === 0 ? [scheduleOf(job)] : [],
     run: runSpecOf(withFetchedCommand(job)),
   };
@@ -117,15 +117,23 @@ function definitionOf(job: ChronosJob): JobDefinition {
 function scheduleOf({ schedule, scheduleTimeZone, epsilon, disabled, concurrent }: ChronosJob): Schedule {
   const [times, start = "", ...period] = (schedule ?? "R1//PT24H").split("/");
   const local = scheduleTimeZone === "" ? start : start.replace(/(T.*?)(Z|[+-][\d:]+)$/, "$1");
+  const time = local.replace(/^\d{4}-\d\d-\d\d$/, "$&T00:00:00");
+  const offset = fixedOffsetOf(scheduleTimeZone);
   return {
     id: SCHEDULE_ID,
-    interval: [times, local.replace(/^\d{4}-\d\d-\d\d$/, "$&T00:00:00"), ...period].join("/"),
-    timezone: scheduleTimeZone || "UTC",
+    interval: [times, time && `${time}${offset ?? ""}`, ...period].join("/"),
+    timezone: offset === undefined ? scheduleTimeZone || "UTC" : "UTC",
     ...(isDeadline(epsilon) && { startingDeadlineSeconds: secondsOf(epsilon) }),
     concurrencyPolicy: concurrent ? "ALLOW" : "FORBID",
     enabled: !disabled,
     missedRuns: "LATEST",
   };
+}
+
+/** Java's custom time zones, such as `GMT+2` and `GMT-03:30`, are offsets from UTC. */
+function fixedOffsetOf(zone: string): string | undefined {
+  const [, sign, hours, minutes = "00"] = /^GMT([+-])([01]?\d|2[0-3])(?::?([0-5]\d))?$/.exec(zone) ?? [];
+  return hours === undefined ? undefined : `${sign}${hours.padStart(2, "0")}:${minutes}`;
 }
 
 function isDeadline(epsilon: string | null): epsilon is string {
@@ -226,7 +234,7 @@ export function renderChronosJob({ definition, progress }: Job): object {
     retries: restart.policy === "NEVER" ? 0 : (restart.retries ?? RETRIES_UNLIMITED),
     highPriority: run.priority > 0,
     ...(run.timeLimitSeconds === undefined ? {} : { maxCompletionTime: run.timeLimitSeconds }),
-    disabled: schedule?.enabled === false,
+    disabled: schedule?.enabled === false || hasDisabledDependency(dependencies),
     concurrent: schedule?.concurrencyPolicy === "ALLOW",
     successCount: progress.successCount,
     errorCount: progress.failureCount,

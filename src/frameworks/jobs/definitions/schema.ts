@@ -221,7 +221,10 @@ export const jobSchema = object<JobDefinition>({
   id: required(id),
   description: optional(text()),
   labels: withDefault(labels, {}),
-  dependencies: withDefault(list(object<JobDependency>({ id: required(id) }), { unique: true }), []),
+  dependencies: withDefault(
+    list(object<JobDependency>({ id: required(id), enabled: optional(bool) }), { unique: true }),
+    [],
+  ),
   schedules: withDefault(list(schedule), []),
   run: required(runSpec),
 });

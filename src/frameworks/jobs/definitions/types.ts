@@ -16,6 +16,8 @@ export interface JobDefinition {
 
 export interface JobDependency {
   readonly id: string;
+  /** While a dependency is disabled, the job runs only on request. True by default. */
+  readonly enabled?: boolean;
 }
 
 export interface Schedule {

@@ -125,6 +125,16 @@ it("starts, returns and stops runs", async () => {
   expect((await call("GET", `${path}?embed=nothing`)).status).toBe(400);
 });
 
+it.each([
+  ["GMT+2", "10:00"],
+  ["GMT-03:30", "15:30"],
+  ["GMT+0545", "06:15"],
+])("reads Chronos' time zone %s as Java does", async (scheduleTimeZone, utc) => {
+  const job = { name: "noon", command: "true", schedule: "R/2030-01-01T12:00:00Z/P1D", scheduleTimeZone };
+  await call("POST", "/v1/scheduler/iso8601", job);
+  expect((await call("GET", "/v1/jobs/noon")).body.schedules[0].nextRunAt).toContain(`2030-01-01T${utc}`);
+});
+
 it("creates and returns Chronos jobs", async () => {
   const scheduled = {
     name: "SAMPLE_JOB1",

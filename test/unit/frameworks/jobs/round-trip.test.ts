@@ -28,11 +28,11 @@ const chronosJobs = merged(
   fc.oneof(
     fc.record({
       schedule: oneOf("R/2027-01-01T10:00:00Z/P1D", "R3/2027-01-01T10:00:00+02:00/PT1H", "R/2027-01-01/P1M"),
-      scheduleTimeZone: oneOf("", "Europe/Berlin"),
+      scheduleTimeZone: oneOf("", "Europe/Berlin", "GMT+2"),
       disabled: oneOf<unknown>(true, "false"),
       concurrent: fc.boolean(),
     }),
-    fc.record({ parents: oneOf(["P_1"], ["p", "q"]) }),
+    fc.record({ parents: oneOf(["P_1"], ["p", "q"]), disabled: fc.boolean() }),
   ),
   optionalFields({
     shell: oneOf<unknown>("true", false),

@@ -170,6 +170,13 @@ test("revocable jobs and submissions are refused before log format 14", async ()
   );
 });
 
+test("a disabled dependency is refused before log format 14", async () => {
+  world.extraPorts = { logFormat: () => 13 };
+  restart();
+  const definition = { ...job("child"), dependencies: [{ id: "parent", enabled: false }] };
+  await expect(as("kim", () => jobs().define(definition, "create"))).rejects.toThrow("need log format 14");
+});
+
 test("finished submissions are bounded for each owner, and expire", async () => {
   const [kims, held] = [await submit("kims"), await submit("held", { held: true })];
   await world.advance(20);
