@@ -6,7 +6,7 @@ import { errorLines } from "../host/format/multi-error.ts";
 import { packageVersion } from "../host/version.ts";
 import { commandPath, examplesFor, formatExamples } from "./commands/examples.ts";
 import { COMMAND_GROUPS, COMMANDS, type CommandEntry } from "./commands/registry.ts";
-import { DAEMON_GROUPS, removalHint, resolveCommand, withSynonyms } from "./commands/synonyms.ts";
+import { DAEMON_GROUPS, groupHint, removalHint, resolveCommand, withSynonyms } from "./commands/synonyms.ts";
 import { redact } from "./output/redact.ts";
 import { print, printNotice } from "./output/terminal.ts";
 
@@ -64,8 +64,9 @@ export async function loadProgram(args: readonly string[]) {
   const resolved = at < 0 ? args : [...args.slice(0, at), ...resolveCommand(args.slice(at))];
   const program = await createProgram(COMMANDS.filter(({ name }) => name === resolved[at]));
   const command = program.commands.find((each) => each.name() === resolved[at]);
-  const hint = command && removalHint(command.name(), resolved[at + 1]);
-  if (hint !== undefined) command?.error(`error: ${hint}`);
+  const hint =
+    command === undefined ? groupHint(resolved[at]) : removalHint(command.name(), resolved[at + 1]);
+  if (hint !== undefined) (command ?? program).error(`error: ${hint}`);
   return { program, resolved };
 }
 

@@ -408,6 +408,7 @@ async function timeline(
     to: at.kind === "wall" ? at.ms : Infinity,
     before: Math.min(parseCount(query.before, Infinity), at.kind === "index" ? at.index : Infinity),
     search: query.search ?? "",
+    isWholeWords: query.words === "true",
     isProblemsOnly: query.problems === "true",
     isChangesOnly: query.changes === "true",
     limit: parseCount(query.limit, ROWS_PER_RESPONSE_DEFAULT),

@@ -181,8 +181,9 @@ export function refusalText(refusal: Refusal): string {
       return `unable to launch tasks: ${refusal.reason}`;
     case "disconnected":
     case "deactivated":
-    case "draining":
       return refusal.kind;
+    case "draining":
+      return refusal.isDrained ? "drained" : "draining";
   }
 }
 

@@ -27,7 +27,8 @@ export type AgentRefusal =
 
 /** Why an agent takes no new tasks. Only the master knows: a framework gets no offer from it. */
 export type Closure =
-  | { readonly kind: "disconnected" | "deactivated" | "draining" | "not-whitelisted" }
+  | { readonly kind: "disconnected" | "deactivated" | "not-whitelisted" }
+  | { readonly kind: "draining"; readonly isDrained?: true }
   | { readonly kind: "cannot-launch"; readonly reason: string };
 
 export type RoomRefusal =

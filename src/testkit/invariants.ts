@@ -75,7 +75,7 @@ export class Invariants {
   #explain(path: string): readonly string[] {
     const { healthy, running, instances, state } = this.#views.service(path);
     const counts = `${path} has ${healthy} healthy and ${running} running of ${instances} instances`;
-    // The scheduler may not have noticed the failure yet.
-    return state === "running" ? [counts] : [counts, ...this.#views.diagnose(path)];
+    // The scheduler may not have noticed the failure yet, so the first line of its diagnosis can have another count.
+    return state === "running" ? [counts] : [counts, ...this.#views.diagnose(path).slice(1)];
   }
 }

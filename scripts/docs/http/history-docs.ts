@@ -113,6 +113,7 @@ const VIEW_DOCS: Readonly<Record<string, OperationDoc>> = {
     query: {
       ...AT,
       search: [STRING, "The name of a service, job, namespace, agent, user or task."],
+      words: [BOOLEAN, "Matches `search` only against whole words."],
       problems: [BOOLEAN, "Selects only warnings and failures."],
       changes: [BOOLEAN, "Selects only the changes of services, jobs, containers and Kubernetes clusters."],
       from: [STRING, "The first log index or time."],

@@ -87,10 +87,12 @@ async function inBatches(
 export async function waitForRuns(
   client: ServicesClient,
   ids: readonly string[],
+  onPoll: (runs: readonly RunDetail[]) => void = () => undefined,
 ): Promise<Omit<Runs, "user">> {
   let result: Omit<Runs, "user"> = { runs: [], errors: [] };
   for (let active = ids; active.length > 0; ) {
     const { runs, errors } = await fetchRuns(client, active);
+    onPoll(runs);
     result = {
       runs: [...result.runs, ...runs.filter((run) => !isActive(run))],
       errors: [...result.errors, ...errors],

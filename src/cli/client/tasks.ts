@@ -29,6 +29,7 @@ export interface ClusterTask extends TaskExit {
   readonly ports: readonly string[];
   /** Absent if the task has none. */
   readonly gpus?: number;
+  readonly isRevocable?: true;
   /** The sandbox path for the agent's `/files` endpoints. */
   readonly sandbox: string;
   /** The container's ID, preceded by its ancestors, outermost first. Empty until the container exists. */
@@ -181,6 +182,7 @@ function toClusterTask(
     since: last === undefined ? null : `${new Date(last.timestamp * 1_000).toISOString().slice(0, 19)}Z`,
     ports: portsOf(task),
     ...(task.resources.gpus ? { gpus: Number(task.resources.gpus) } : {}),
+    ...(Object.keys(task.resources).some((name) => name.endsWith("_revocable")) && { isRevocable: true }),
     sandbox: `/frameworks/${framework.id}/executors/${executor}/runs/${run.join("/containers/")}`,
     containers,
     hasTerminal: task.container?.tty_info !== undefined,

@@ -54,6 +54,14 @@ export async function checkMove(
   }
 }
 
+export function isAtTarget(
+  { volumes: [first], agentId }: VolumeMovePlan,
+  { volumes }: VolumeListing,
+): boolean {
+  const volume = volumes.find(({ name, owner }) => name === first?.name && owner === first.owner);
+  return volume?.agentId === agentId && volume.move === undefined;
+}
+
 export function namesOf({ volumes }: VolumeMovePlan): string {
   return volumes.map(({ name }) => name).join(", ");
 }

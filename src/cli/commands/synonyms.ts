@@ -23,7 +23,8 @@ const COMMAND_SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   quota: ["quotas"],
   weights: ["weight"],
   store: ["stores"],
-  namespace: ["namespaces"],
+  namespace: ["namespaces", "ns"],
+  agents: ["node", "nodes"],
   tokens: ["token"],
   certificates: ["certificate"],
   bundle: ["bundles"],
@@ -87,4 +88,12 @@ export function removalHint(group: string, word = ""): string | undefined {
   const commands = REMOVE.includes(word) ? INSTEAD_OF_REMOVE[group] : undefined;
   const lines = commands?.map((name) => `tepui ${group} ${name}`);
   return lines && `unknown command '${word}'; did you mean ${lines.join(" or ")}?`;
+}
+
+/** The error for a subcommand that is typed without its group, as in Docker's CLI. */
+export function groupHint(word = ""): string | undefined {
+  const [name] = [LIST, SHOW, REMOVE].find((each) => each.includes(word)) ?? [];
+  if (name === undefined) return undefined;
+  const forTasks = { ls: "ps", rm: "stop" }[name] ?? "why";
+  return `unknown command '${word}'; did you mean tepui service ${name}, tepui job ${name} or tepui volume ${name}? For tasks, use tepui ${forTasks}`;
 }

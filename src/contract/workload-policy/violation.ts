@@ -34,14 +34,19 @@ export function allDenials(...results: readonly (Denial | null | readonly Denial
   return results.flatMap((result) => result ?? []);
 }
 
-/** The message names all denials, and one command that allows them. */
+/**
+ * The message names the denials, and one command that allows them. A task without an image gets the host's network and
+ * root by default. Its user has probably forgotten the image, so the message leaves those out, and never advises root.
+ */
 export function violation(namespace: string, first: Denial, others: readonly Denial[] = []): PolicyViolation {
-  const denials = [first, ...others];
-  const remedies = [...new Set(quoted(denials).flatMap(({ remedy }) => remedy ?? []))];
+  const lacksImage = first.rule === "plain-processes";
+  const denials = [first, ...others.filter(({ rule }) => !(lacksImage && rule === "root"))];
+  const named = denials.filter(({ rule }) => !(lacksImage && rule === "host-network"));
+  const remedies = [...new Set(quoted(named).flatMap(({ remedy }) => remedy ?? []))];
   const ask = grantRequest(namespace, denials);
   const only = first.remedy === undefined ? `Ask ${ask}` : `${first.remedy}, or ask ${ask}`;
-  const hints = quoted(denials).length === 1 ? [only] : [...remedies, `To allow all of them, ask ${ask}`];
-  return { rule: first.rule, message: [describeDenials(namespace, denials), ...hints].join(". "), denials };
+  const hints = quoted(named).length === 1 ? [only] : [...remedies, `To allow all of them, ask ${ask}`];
+  return { rule: first.rule, message: [describeDenials(namespace, named), ...hints].join(". "), denials };
 }
 
 export function violationOf(namespace: string, denials: readonly Denial[]): PolicyViolation | null {

@@ -10,6 +10,7 @@ import { isBuiltInPrincipal } from "../../state/built-in/principal.ts";
 import type { Event, EventOf, RoleQuota } from "../../state/events.ts";
 import { auditSubjects } from "../../state/evolve/audit-log.ts";
 import { CONDITION_PREDICATES } from "../../state/health/conditions.ts";
+import { imagesOf } from "../../state/images/catalog.ts";
 import type { ClusterState, MachineId } from "../../state/model.ts";
 import type { MarkContent, Subject } from "./model.ts";
 import { skipContent } from "./skip-marks.ts";
@@ -25,7 +26,7 @@ export function clusterMark(event: Event, state: ClusterState): MarkContent | nu
     agentContent(event, state) ??
     frameworkContent(event, state) ??
     policyContent(event, state) ??
-    storageContent(event) ??
+    storageContent(event, state) ??
     skippedContent(event) ??
     otherAction(event, state);
   if (content === null) return null;
@@ -203,18 +204,23 @@ function maintenanceContent(action: string, machines: readonly MachineId[]): Con
   return { subject: named("maintenance", "", "Maintenance"), action, detail: hosts.join(", ") };
 }
 
-function storageContent(event: Event): Content | null {
+function storageContent(event: Event, state: ClusterState): Content | null {
   switch (event.kind) {
     case "ImageAdded": {
       const { id, tags, origin } = event.image;
-      return imageContent(event, tags[0]?.name ?? id, origin === undefined ? "added" : "pulled");
+      return imageContent(event, tags[0]?.name ?? id, origin === undefined ? "added" : "pulled", event.image);
     }
     case "ImageTagged":
       return imageContent(event, event.tag, "tagged");
     case "ImageUntagged":
       return imageContent(event, event.tag, "untagged");
     case "ImageRemoved":
-      return imageContent(event, event.id, "removed");
+      return imageContent(
+        event,
+        event.id,
+        "removed",
+        imagesOf(state, event.owner).find(({ id }) => id === event.id),
+      );
     case "VolumeRestored":
       return volumeContent(event.name, "restored from a backup");
     case "VolumeBackupFinished":
@@ -253,11 +259,12 @@ function imageContent(
   { owner, user }: { readonly owner: string; readonly user?: string },
   reference: string,
   action: string,
+  image?: { readonly upload?: unknown },
 ): Content {
   const name = reference.startsWith("sha256:") ? shortId(reference) : familiarName(reference);
   const names = namespacesOfOwner(owner);
   return {
-    subject: named("image", reference, `Image ${name}`),
+    subject: named("image", reference, `${image?.upload === undefined ? "Image" : "Upload"} ${name}`),
     action,
     names,
     ...(user === undefined ? {} : { by: user }),

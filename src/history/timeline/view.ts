@@ -23,6 +23,7 @@ export interface TimelineQuery {
   /** The last log index, for paging. */
   readonly before: number;
   readonly search: string;
+  readonly isWholeWords?: boolean;
   readonly isProblemsOnly: boolean;
   readonly isChangesOnly: boolean;
   readonly limit: number;
@@ -135,9 +136,9 @@ function lineKey(mark: Mark): string {
 /** Selects the marks that the user may view, and removes from them what the user may not. */
 export function markSelector(
   filter: ReadFilter | null,
-  { search = "", isProblemsOnly, isChangesOnly }: Partial<TimelineQuery> = {},
+  { search = "", isWholeWords, isProblemsOnly, isChangesOnly }: Partial<TimelineQuery> = {},
 ): (marks: readonly Mark[]) => readonly Mark[] {
-  const matches = nameMatcher(search);
+  const matches = nameMatcher(search, isWholeWords);
   const isProblem = ({ severity, outage }: Mark): boolean =>
     severity === "critical" || severity === "warning" || outage !== undefined;
   return (marks) =>

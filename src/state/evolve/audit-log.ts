@@ -26,7 +26,16 @@ export function recordOperatorAction(state: ClusterState, event: Event, by: stri
     });
   const about = auditSubjects(event)?.slice(0, ACTION_SUBJECTS_MAX);
   const actor = "user" in event && event.user !== undefined ? { by: event.user, via: by } : { by };
-  if (about !== undefined) append(state, { at: state.wall, ...actor, kind, about });
+  if (about !== undefined)
+    append(state, { at: state.wall, ...actor, kind, about, ...actionOf(state, event) });
+}
+
+/** Earlier formats record the removal of a quota like any other change of it. */
+const QUOTA_REMOVALS_SINCE = 14;
+
+function actionOf({ format }: ClusterState, event: Event): Pick<OperatorAction, "action"> {
+  const isRemoval = event.kind === "QuotasUpdated" && event.quotas.every(({ quota }) => quota === null);
+  return isRemoval && format >= QUOTA_REMOVALS_SINCE ? { action: "removed the quota of" } : {};
 }
 
 function append(state: ClusterState, action: OperatorAction): void {

@@ -99,6 +99,7 @@ export function closureOf(
   state: ClusterState,
   { id, spec, connection, deactivation }: Agent,
 ): Closure | null {
+  if (deactivation?.drain?.state === "drained") return { kind: "draining", isDrained: true };
   if (deactivation !== undefined) return { kind: deactivation.drain === null ? "deactivated" : "draining" };
   if (state.policy.whitelist?.has(spec.hostname) === false) return { kind: "not-whitelisted" };
   if (connection.kind !== "connected") return { kind: "disconnected" };

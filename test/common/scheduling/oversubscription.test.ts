@@ -71,6 +71,8 @@ test.real(
     await running(4);
     await kim.shows("why array", "other revocable tasks use them on 1 agent");
     await kim.shows("queue", "1 (revocable)");
+    await kim.shows("ps", "running (revocable)");
+    await kim.shows("job show array", / running .* revocable$/m);
     await kim.shows("usage", /REVOCABLE CPU HOURS.*\nlab +0 +0 +0 +0\.\d+/);
     if (!IS_IN_PROCESS)
       await cluster.admin.shows("top --once", /^\/web +1 +\S+ \/ 8\.\d+ \(\d+%\) +\S+ \/ 4\d\d/m);

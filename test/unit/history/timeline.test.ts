@@ -7,6 +7,7 @@ import type { Timeline } from "../../../src/history/index.ts";
 import { COMPARED_ROWS_MAX } from "../../../src/history/limits.ts";
 import type { Comparison } from "../../../src/history/timeline/compare.ts";
 import { skipAt, withSkip } from "../../../src/kernel/declarations/skips.ts";
+import { newImage } from "../state/support/images.ts";
 import { demand, PreemptingCluster } from "../state/support/preempting-cluster.ts";
 import { crash, deploy, follow, member, write } from "./recorded-work.ts";
 
@@ -287,4 +288,13 @@ test("compares two points in time, and redacts definitions for viewers", async (
   expect(await seenBy("viewer")).toContain("(redacted)");
   expect(await seenBy("viewer")).not.toMatch(/hunter|bank/);
   expect(await get("compare", {})).toContain('"from" must be');
+});
+
+test("an upload is not called an image", async () => {
+  const cluster = new PreemptingCluster();
+  const upload = { ...newImage(1, []), upload: {} };
+  cluster.do({ kind: "add-images", owner: "", images: [upload] });
+  cluster.do({ kind: "remove-images", owner: "", ids: [upload.id] });
+  const { lines } = await follow(cluster);
+  expect((await lines()).join()).toMatch(/^Upload \w+ removed,Upload \w+ added/);
 });

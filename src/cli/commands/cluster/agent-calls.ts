@@ -44,7 +44,12 @@ export async function updateAgent(
   flags: OperatorFlags,
   idempotent: boolean,
 ): Promise<string> {
-  const id = resolveAgentId(agentName, await withUnreachable(await fetchAgentsState(flags), flags));
+  const state = await withUnreachable(await fetchAgentsState(flags), flags);
+  const id = resolveAgentId(
+    agentName,
+    state,
+    ({ deactivated }) => type === "REACTIVATE_AGENT" && deactivated,
+  );
   const call = { type, [type.toLowerCase()]: { agent_id: { value: id }, ...fields } };
   try {
     await operatorUpdate(call, clusterTarget(flags), { idempotent, checkWith: LIST_COMMAND });
@@ -55,11 +60,20 @@ export async function updateAgent(
   return id;
 }
 
-/** A name that matches no agent is treated as an ID. @throws Error if the name is ambiguous */
-export function resolveAgentId(agentName: string, { slaves }: AgentsState): string {
+/**
+ * A name that matches no agent is treated as an ID.
+ * @param isPreferred chooses among the agents that share the name
+ * @throws Error if the name is ambiguous
+ */
+export function resolveAgentId(
+  agentName: string,
+  { slaves }: AgentsState,
+  isPreferred = (_: AgentRow) => false,
+): string {
   const namesOf = ({ id, hostname: host, port }: AgentRow) => [id, host, formatAddress({ host, port })];
   const exact = slaves.filter((agent) => namesOf(agent).includes(agentName));
-  const matches = exact.length > 0 ? exact : slaves.filter(({ id }) => id.endsWith(`-${agentName}`));
+  const named = exact.length > 0 ? exact : slaves.filter(({ id }) => id.endsWith(`-${agentName}`));
+  const matches = named.some(isPreferred) ? named.filter(isPreferred) : named;
   if (matches.length < 2) return matches[0]?.id ?? agentName;
   throw new Error(
     `"${agentName}" matches ${matches.length} agents; use an ID (${matches.map(({ id }) => id).join(", ")})`,

@@ -4,7 +4,7 @@ import { credentialsFor, queryAgent } from "../../client/agents.ts";
 import { AccessDeniedError, expectOk, RejectedError, request } from "../../client/http.ts";
 import type { OperatorFlags } from "../../flags/client-settings.ts";
 import { table } from "../../output/table.ts";
-import { print, printJson } from "../../output/terminal.ts";
+import { print, printJson, printNotice } from "../../output/terminal.ts";
 
 const MEMBER_HINT =
   "tepui agents list shows the number and type of GPUs, and tepui why NAME shows the withdrawn GPUs that a workload waits for";
@@ -28,6 +28,8 @@ export async function changeGpu(
   gpu: string,
   flags: GpuFlags,
 ): Promise<void> {
+  // The right to change a GPU does not include the right to list them.
+  const before = action === "return" ? await fetchListing(agent).catch(() => undefined) : undefined;
   const query = new URLSearchParams({ gpu, reason: flags.reason ?? "" });
   const listing = await queryAgent(agent, `${GPU_PATHS[action]}?${query}`, {}).catch(
     async (error: unknown) => {
@@ -36,7 +38,13 @@ export async function changeGpu(
       throw error;
     },
   );
+  if (before !== undefined && withdrawals(before) === withdrawals(listing as GpuListing))
+    printNotice(`nothing changed: no operator had withdrawn GPU ${gpu}`);
   printListing(listing as GpuListing, flags);
+}
+
+function withdrawals({ gpus }: GpuListing): string {
+  return JSON.stringify(gpus.map(({ withdrawn }) => withdrawn));
 }
 
 async function fetchListing(agent: string): Promise<GpuListing> {

@@ -88,7 +88,7 @@ function findLayer(layers: readonly LayerRow[], name: string): LayerRow {
   const exact = layers.filter((layer) => namesOf(layer).includes(name));
   const [layer, ...others] =
     exact.length > 0 ? exact : layers.filter(({ id }) => name !== "" && id.startsWith(name));
-  if (layer === undefined) throw new Error(`no layer matches "${name}"; see tepui layer ls`);
+  if (layer === undefined) throw new Error(`layer "${name}" not found; see tepui layer ls`);
   if (others.length === 0) return layer;
   const candidates = [layer, ...others].map(({ agent, id }) => `${agent}/${id}`);
   throw new Error(`"${name}" matches several layers; use one of ${candidates.join(", ")}`);

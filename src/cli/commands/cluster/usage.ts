@@ -103,6 +103,7 @@ function standingLines({ by, standings = [] }: AccountingReport): readonly Line[
     "",
     `Standing in the queue, where the lowest recent usage ${isByUser ? "in a namespace" : "per weight"} goes first:`,
     ...table(["POSITION", "NAMESPACE", isByUser ? "USER" : "WEIGHT", "RECENT USAGE"], cells),
+    ...(isByUser ? ["A user without recent usage is not listed, and goes before these."] : []),
     "Recent usage is in hours of the whole cluster, and halves every week.",
   ];
 }

@@ -8,6 +8,7 @@ import {
   checkMove,
   describeMove,
   followMove,
+  isAtTarget,
   MOVE_PATH,
   namesOf,
   requestMove,
@@ -155,7 +156,8 @@ async function resize(name: string, size: string, flags: VolumeFlags): Promise<v
 }
 
 async function move(name: string, flags: MoveFlags): Promise<void> {
-  const volume = { name: normalize(name), ...ownerQuery(flags, await fetchListing(flags)) };
+  const listing = await fetchListing(flags);
+  const volume = { name: normalize(name), ...ownerQuery(flags, listing) };
   if (flags.cancel === true) {
     await sendToLeader(clusterTarget(flags), "DELETE", `${MOVE_PATH}?${new URLSearchParams(volume)}`);
     if (flags.json === true) printJson({ canceled: volume.name });
@@ -166,6 +168,7 @@ async function move(name: string, flags: MoveFlags): Promise<void> {
   const plan = await requestMove(volume, { agent, dryRun: false }, flags);
   if (flags.wait) await followMove(plan, flags);
   if (flags.json === true) printJson(plan);
+  else if (isAtTarget(plan, listing)) print(`Volume ${volume.name} is already on ${plan.hostname}.`);
   else print(`${flags.wait ? "Moved" : "Moving"} ${namesOf(plan)} to ${plan.hostname}.`);
 }
 

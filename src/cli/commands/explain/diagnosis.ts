@@ -31,7 +31,14 @@ export async function fetchCausesLine(
   isWanted: (cause: DiagnosisReport["causes"][number]) => boolean = () => true,
 ): Promise<string | undefined> {
   const diagnosis = (await fetchDiagnoses(masters, { search: name })).find((each) => each.kind === kind);
-  return diagnosis?.causes.filter(isPrimary).filter(isWanted).map(causeLine).join("; ") || undefined;
+  return diagnosis?.causes.filter(isPrimary).filter(isWanted).map(progressLine).join("; ") || undefined;
+}
+
+/** A health check is expected to fail during its grace period. */
+function progressLine(cause: DiagnosisReport["causes"][number]): string {
+  return cause.kind === "health-check" && cause.message === null
+    ? `starting: ${cause.text}`
+    : causeLine(cause);
 }
 
 export async function linesWithStderr(

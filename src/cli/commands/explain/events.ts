@@ -79,7 +79,7 @@ export function eventsCommand(): Command {
 
 function filterOf(search: string | undefined, { namespace, changes, problems }: EventsFlags): Query {
   return {
-    ...(search && { search }),
+    ...(search && { search, words: "true" }),
     ...(namespace && { namespace }),
     ...(changes && { changes: "true" }),
     ...(problems && { problems: "true" }),

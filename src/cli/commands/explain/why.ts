@@ -31,6 +31,7 @@ import { delayedRemovalsNotice } from "../cluster/delayed-removals.ts";
 import { linesWithStderr } from "./diagnosis.ts";
 import { fetchLastChange } from "./last-change.ts";
 import { expectedStartLines } from "./queue.ts";
+import { hangHints, stackHint } from "./why-hints.ts";
 
 const LEADER_TIMEOUT_MS = 10_000;
 const QUEUE_ROWS_MAX = 5;
@@ -89,6 +90,7 @@ async function explain(name: string, flags: WhyFlags, history: HistoryClient): P
       if (diagnoses.length === 0) diagnoses = await source.diagnoses(`${subject}/`);
       // The user may see a service without seeing its scheduler.
       if (diagnoses.length > 0) return [];
+      error.message += await stackHint(history, subject);
       throw withLastChange(error, await fetchLastChange(history, flags.master, subject));
     },
   );
@@ -140,6 +142,8 @@ async function explain(name: string, flags: WhyFlags, history: HistoryClient): P
     );
   for (const line of expectedStartLines(queue)) print(`  ${line}`);
   print(changeLines);
+  if ((flags.at ?? flags.log) === undefined)
+    for (const hint of diagnoses.flatMap(hangHints)) printNotice(hint);
   // The allocator's report helps only when the diagnosis finds nothing but a missing offer.
   const showsOffers =
     flags.needs !== undefined || diagnoses.some(({ causes }) => causes[0]?.kind === "waiting-for-offer");

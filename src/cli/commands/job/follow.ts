@@ -76,11 +76,11 @@ export async function followRun(
 }
 
 /** Prints why none of the run's tasks is running after a short delay, and again whenever the reason changes. */
-async function reportWaitingReason(
+export async function reportWaitingReason(
   subject: string,
   masters: readonly string[],
   latest: () => RunView,
-  printed: string | undefined,
+  printed?: string,
 ): Promise<void> {
   for (let lastPrinted = printed; ; ) {
     await sleep(REASON_POLL_MS, undefined, { ref: false });

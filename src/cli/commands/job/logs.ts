@@ -3,6 +3,7 @@
 import { type Command, InvalidArgumentError } from "commander";
 import { parseTaskId } from "../../../frameworks/jobs/core/step.ts";
 import { jobName } from "../../../kernel/built-in/task-ids.ts";
+import { groupBy } from "../../../kernel/lists.ts";
 import {
   JOBS_FRAMEWORK,
   type JobView,
@@ -177,4 +178,10 @@ export function tasksOfRun(
     .filter(({ name }) => name.runId === selected)
     .sort(({ name: a }, { name: b }) => a.index - b.index || a.attempt - b.attempt)
     .map(({ task }) => task);
+}
+
+/** Sorts tasks by their run, index and attempt. */
+export function inRunOrder(job: string, tasks: readonly ClusterTask[]): readonly ClusterTask[] {
+  const runs = groupBy(tasks, ({ id }) => parseTaskId(id)?.runId ?? "");
+  return [...runs.keys()].sort().flatMap((run) => tasksOfRun(job, run, runs.get(run) ?? []));
 }

@@ -1,4 +1,5 @@
 // The flags that describe the tasks of a job or of a submission.
+
 import type { RunSpec } from "../../../frameworks/jobs/definitions/types.ts";
 import { qualifyPath } from "../../../host/definitions/namespace-scope.ts";
 import type { ServiceFlags } from "../../flags/client-settings.ts";
@@ -16,6 +17,7 @@ import {
   toWorkloadFields,
   type WorkloadFlags,
 } from "../../flags/workload-flags.ts";
+import { printNotice } from "../../output/terminal.ts";
 import { type NamespacedRunFlags, secretSetting } from "../task/run-namespace.ts";
 import { type GangFlags, gangSettings, toGangFields, validateGangFlags } from "./gang.ts";
 
@@ -91,7 +93,7 @@ export const runSpecSettings: readonly Setting[] = [
   {
     flags: "--upload <directory>",
     description:
-      "copy a local directory of up to 1 GiB into each task's working directory, except what its .tepuiignore lists",
+      "copy a local directory of up to 1 GiB into each task's sandbox, except what its .tepuiignore lists; the task starts there unless -w is set",
   },
   {
     flags: "-u, --user <user>",
@@ -128,6 +130,10 @@ export function validateRunSpecFlags(flags: RunSpecFlags): string | null {
 /** Uploads the directory of `--upload`, and returns the flags for `toRunSpec`. */
 export async function withUpload<Flags extends RunSpecFlags>(jobId: string, flags: Flags): Promise<Flags> {
   if (flags.upload === undefined) return flags;
+  if (flags.workdir !== undefined)
+    printNotice(
+      `the task starts in ${flags.workdir} because of --workdir, but the uploaded files are in $MESOS_SANDBOX; omit --workdir to start there`,
+    );
   // The tar library would slow down the start of every job command.
   const { uploadDirectory } = await import("./upload.ts");
   return { ...flags, uploadUri: await uploadDirectory(flags.upload, jobId, flags.master) };

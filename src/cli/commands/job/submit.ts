@@ -6,14 +6,14 @@ import { parseJob } from "../../../frameworks/jobs/definitions/parse.ts";
 import { flagOfField } from "../../../host/definitions/field-flags.ts";
 import { qualifyJob } from "../../../host/definitions/namespace-scope.ts";
 import { jobName } from "../../../kernel/built-in/task-ids.ts";
-import { submitRun, throwErrors, waitForRuns } from "../../client/runs.ts";
+import { isActive, type RunDetail, submitRun, throwErrors, waitForRuns } from "../../client/runs.ts";
 import { createServicesClient } from "../../client/services.ts";
 import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
 import { withPositionalName } from "../../flags/namespace-scope.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { warnOfNeverFitting } from "../explain/never-fits.ts";
-import { followRun } from "./follow.ts";
+import { followRun, reportWaitingReason } from "./follow.ts";
 import { detailsTable } from "./list-show.ts";
 import { warnOfPriority } from "./notices.ts";
 import {
@@ -98,11 +98,28 @@ async function submit(args: readonly string[], flags: SubmitFlags, command: Comm
 async function wait(names: readonly string[], flags: ServiceFlags): Promise<void> {
   const client = await createServicesClient(flags);
   const ids = await resolveIds(names, async (name) => [await fetchLatestRun(client, name)]);
-  const { runs, errors } = await waitForRuns(client, ids);
+  const { runs, errors } = await waitForRuns(client, ids, waitReporter(flags.master));
   if (flags.json === true) printJson(runs);
   else if (runs.length > 0) print(detailsTable(runs));
   throwErrors({ errors });
   const failed = runs.filter(({ outcome }) => outcome !== "succeeded").length;
   if (failed > 0)
     throw new Error(`${runs.length === 1 ? "the run" : `${failed} of ${runs.length} runs`} did not succeed`);
+}
+
+/** Reports every held run. Other reasons cost the leader a query, so they are reported for one run at a time. */
+function waitReporter(masters: readonly string[]): (runs: readonly RunDetail[]) => void {
+  const latest = new Map<string, RunDetail>();
+  let explained = "";
+  return (runs) => {
+    for (const run of runs) {
+      if (run.hold !== undefined && latest.get(run.id)?.hold === undefined)
+        printNotice(`run ${run.id} is held; release it with tepui job release ${run.id}`);
+      latest.set(run.id, run);
+    }
+    const first = runs.find(isActive);
+    if (first === undefined || first.hold !== undefined || first.id === explained) return;
+    explained = first.id;
+    void reportWaitingReason(first.id, masters, () => latest.get(first.id) ?? first);
+  };
 }

@@ -32,7 +32,7 @@ import { printNamespace, printNamespaces } from "./output.ts";
 import { parseRuleFlag, policyChanges, RULE_LIST } from "./policy-flags.ts";
 import { policyWarnings } from "./policy-warnings.ts";
 import { removeNamespace } from "./remove.ts";
-import { bindingChange, bindingNotes, exposureWarnings } from "./unix-users.ts";
+import { bindingChange, bindingNotes, exposureWarnings, uncheckedNameNotes } from "./unix-users.ts";
 
 const PATH = "/tepui/v1/namespaces";
 const NAME_HELP = "name of the namespace";
@@ -331,7 +331,8 @@ async function bindUser(
   flags: OperatorFlags,
 ): Promise<void> {
   const before = await fetchNamespace(name, flags);
-  await sendChanges(flags, "PUT", pathOf(name), { unixUser: bindingChange(before, member, user) });
+  const unixUser = bindingChange(before, member, user);
+  await sendChanges(flags, "PUT", pathOf(name), { unixUser });
   const after = await fetchNamespace(name, flags);
   const outcome = user === undefined ? "has no Unix user" : `runs tasks as ${user}`;
   report(
@@ -341,7 +342,12 @@ async function bindUser(
   );
   const tasks = await fetchTasks({ ...clusterTarget(flags), namespace: after.name });
   const definitions = await policyWarnings(after.name, flags, user?.trim());
-  for (const note of [...bindingNotes(before, after, tasks), ...definitions]) print(note, process.stderr);
+  for (const note of [
+    ...uncheckedNameNotes(before, unixUser),
+    ...bindingNotes(before, after, tasks),
+    ...definitions,
+  ])
+    print(note, process.stderr);
   await warnAboutExposure(after.name, flags);
 }
 

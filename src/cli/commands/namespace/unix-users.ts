@@ -42,6 +42,24 @@ function principalsOf(members: NamespaceInfo["members"]): readonly string[] {
   ];
 }
 
+/** The masters know neither the agents' users nor the members of groups, so they accept a mistyped name. */
+export function uncheckedNameNotes(
+  { name, members, policy }: NamespaceInfo,
+  { principal, user }: BindingChange,
+): readonly string[] {
+  if (user === null) return [];
+  return [
+    ...(principalsOf(members).includes(principal)
+      ? []
+      : [
+          `Warning: namespace ${name} lists no member ${principal}. The binding applies only to a group's member or a future token of exactly that name.`,
+        ]),
+    ...(usersOf(policy).includes(user)
+      ? []
+      : [`Tasks fail on an agent that has no user ${user}. Check the name there with: id ${user}`]),
+  ];
+}
+
 export function bindingNotes(
   before: NamespaceInfo,
   { name, members, policy }: NamespaceInfo,

@@ -104,8 +104,18 @@ export async function applyServices(
         ? ids
         : canaries.length > 0
           ? await pausedLines(client, preview, canaries)
-          : resultLines(preview, deployments.length > 0),
+          : resultLines(preview, deployments.length > 0, await failingServices(preview, flags)),
   };
+}
+
+/** Without a health check, the deployment of a new service completes even if its instances exit at once. */
+async function failingServices({ changes }: Preview, { master }: ApplyFlags): Promise<readonly string[]> {
+  const [first, second] = changes.filter(({ kind }) => kind === "new");
+  if (first === undefined) return [];
+  const diagnoses = await fetchDiagnoses(master, second === undefined ? { search: first.id } : {});
+  return diagnoses.flatMap(({ name, causes }) =>
+    causes.some(({ kind }) => kind === "crash-loop") ? name : [],
+  );
 }
 
 /** Returns the services that the items define and do not change. */
@@ -132,10 +142,18 @@ function reportDropped({ changes }: Preview): void {
   }
 }
 
-function resultLines({ changes }: Preview, isDeployed: boolean): readonly string[] {
+function resultLines(
+  { changes }: Preview,
+  isDeployed: boolean,
+  failing: readonly string[] = [],
+): readonly string[] {
   if (changes.length === 0) return [isDeployed ? "restarted with the current image" : "no changes"];
   const labels = { new: "is running", changed: "is updated", deleted: "is deleted" };
-  return changes.map(({ id, kind }) => `${id} ${labels[kind]}`);
+  return changes.map(({ id, kind }) =>
+    kind === "new" && failing.includes(id)
+      ? `${id} is deployed, but its command has exited; see tepui why ${id}`
+      : `${id} ${labels[kind]}`,
+  );
 }
 
 /** The services in the later steps of a paused deployment have not changed yet. */

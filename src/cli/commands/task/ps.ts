@@ -64,7 +64,7 @@ export function tasksTable(tasks: readonly ClusterTask[]): readonly Line[] {
     displayName(task, task.framework.name),
     task.framework.name,
     formatAgentAddress(task),
-    task.state.replace(/^TASK_/, "").toLowerCase(),
+    `${task.state.replace(/^TASK_/, "").toLowerCase()}${task.isRevocable ? " (revocable)" : ""}`,
     task.since ?? "",
     ...(hasGpus ? [String(task.gpus ?? "")] : []),
     task.ports.join(", "),

@@ -1,7 +1,7 @@
 // `tepui run`: runs one task, streams its output, and exits with its exit code.
 
 import { randomUUID } from "node:crypto";
-import { Command } from "commander";
+import { Command, Option } from "commander";
 import type { TerminalWindow } from "../../../frameworks/sdk/agent/process-io.ts";
 import {
   Framework,
@@ -146,6 +146,10 @@ export function runCommand(): Command {
       "a shell command line (one argument) or a program and its arguments (several); defaults to the image's command",
     );
   return withNamespace(withSettings(command, settings))
+    .addOption(new Option("--revocable").hideHelp())
+    .on("option:revocable", () =>
+      command.error("error: only jobs can be revocable; use tepui job submit --revocable -f"),
+    )
     .hook("preAction", validateHealthFlags)
     .action(
       async (args: readonly string[], flags: RunFlags) =>

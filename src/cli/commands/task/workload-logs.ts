@@ -1,7 +1,7 @@
 // `tepui logs NAME` for a service or a job with several tasks.
 import { JOBS_FRAMEWORK } from "../../client/jobs.ts";
 import { type ClusterTask, matchTasks, servicePathOf } from "../../client/tasks.ts";
-import { tasksOfRun } from "../job/logs.ts";
+import { inRunOrder, tasksOfRun } from "../job/logs.ts";
 import { type CopyFlags, copyLogs } from "../service/logs.ts";
 
 /** Other frameworks may give unrelated tasks the same name. */
@@ -26,7 +26,7 @@ export async function copyWorkloadLogs(
     for (const { id, isOver } of matchTasks(query, own)) if (!isOver) selected.add(id);
     const tasks = own.filter(({ id }) => selected.has(id));
     isActive = tasks.some(({ isOver }) => !isOver);
-    return tasks.toReversed();
+    return tasks[0]?.framework.name === JOBS_FRAMEWORK ? inRunOrder(workload, tasks) : tasks.toReversed();
   };
   const follow = () => flags.follow === true && isActive;
   await copyLogs(select, `task "${query}" not found; see tepui ps -a`, { ...flags, follow });

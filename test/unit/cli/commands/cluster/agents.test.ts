@@ -73,3 +73,9 @@ it("durations are parsed as seconds and converted to protobuf Durations", () => 
   ]);
   for (const bad of ["", "-1", "1min", "0.0001", "1e12"]) expect(() => parseSeconds(bad)).toThrow("seconds");
 });
+
+it("a hostname of several agents selects the only one that suits the command", () => {
+  const slaves = [agent, { ...draining, id: "c-S1" }];
+  expect(resolveAgentId("h", { slaves }, ({ deactivated }) => deactivated)).toBe("c-S1");
+  expect(() => resolveAgentId("h", { slaves }, () => true)).toThrow("matches 2 agents");
+});

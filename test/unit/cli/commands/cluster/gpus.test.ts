@@ -4,7 +4,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { changeGpu, type GpuFlags, listGpus } from "../../../../../src/cli/commands/cluster/gpus.ts";
-import { print } from "../../../../../src/cli/output/terminal.ts";
+import { print, printNotice } from "../../../../../src/cli/output/terminal.ts";
 
 vi.mock("../../../../../src/cli/output/terminal.ts", { spy: true });
 
@@ -42,4 +42,15 @@ test.each([
 ])("a listing explains what the agent has not found (case %#)", async (gpus, text) => {
   await listGpus(await startAgent(200, { GET: JSON.stringify({ gpus, notices: [] }) }), FLAGS);
   expect(String(vi.mocked(print).mock.lastCall)).toMatch(text);
+});
+
+test.each([
+  [null, 1],
+  ["ECC errors", 0],
+])("a return says so only if it changes nothing (withdrawn: %s)", async (reason, notices) => {
+  const listing = (withdrawn: string | null) =>
+    JSON.stringify({ gpus: [{ id: "a", withdrawn }], notices: [] });
+  vi.mocked(printNotice).mockClear();
+  await changeGpu(await startAgent(200, { GET: listing(reason), POST: listing(null) }), "return", "a", FLAGS);
+  expect(printNotice).toHaveBeenCalledTimes(notices);
 });
