@@ -43,7 +43,13 @@ import type {
   TaskStateName,
   TaskStatus,
 } from "./model.ts";
-import type { MoveCommand, ReclaimVolumes, VolumeCommand, VolumeSpec } from "./named-volumes/types.ts";
+import type {
+  MoveCommand,
+  RbdCommand,
+  ReclaimVolumes,
+  VolumeCommand,
+  VolumeSpec,
+} from "./named-volumes/types.ts";
 import type { NamespaceCommand } from "./namespaces/types.ts";
 import type { NetworkCommand, NetworkRequest } from "./network/commands.ts";
 import type { AgentNetworkReport, NetworkRanges } from "./network/model.ts";
@@ -270,6 +276,7 @@ type CommandBody =
   /** Unbinds the agent id from its certificate, so that the next agent to register with the id takes it over. */
   | VolumeCommand
   | MoveCommand
+  | RbdCommand
   | ReclaimVolumes
   | ImageCommand
   | RefuseImage

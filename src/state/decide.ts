@@ -66,6 +66,7 @@ import { OFFERS_BYTES_MAX, OFFERS_PER_CYCLE_MAX } from "./limits.ts";
 import type { ClusterState, Offer } from "./model.ts";
 import { decideCreateVolume, decideRemoveVolume, decideResizeVolume } from "./named-volumes/decide.ts";
 import { decideMove } from "./named-volumes/moves/decide.ts";
+import { decideRbd } from "./named-volumes/rbd/decide.ts";
 import { decideReclaim } from "./named-volumes/reclaim.ts";
 import { decideNamespace } from "./namespaces/decide.ts";
 import { decideNetwork } from "./network/decide.ts";
@@ -247,6 +248,10 @@ function dispatch(state: ClusterState, command: Command, context: Context): Deci
     case "cancel-move":
     case "report-move":
       return decideMove(state, command, context);
+    case "configure-ceph":
+    case "report-rbd":
+    case "report-rbd-deletion":
+      return decideRbd(state, command);
     case "reclaim-volumes":
       return decideReclaim(state, command, context);
     case "record-digest":

@@ -16,6 +16,7 @@ import type {
 } from "../kernel/ids.ts";
 import type { EncryptionConfig } from "../kernel/network/encryption-stages.ts";
 import type { CopyVolumesFrame } from "../kernel/volumes/moves.ts";
+import type { RbdAssignment } from "../kernel/volumes/rbd.ts";
 import type { TextAttribute } from "../placement/attributes.ts";
 import type {
   AgentSpec,
@@ -28,6 +29,7 @@ import type {
   TaskStatus,
   Unavailability,
 } from "./model.ts";
+import type { CephConfig } from "./named-volumes/types.ts";
 import type { NetworkRanges } from "./network/model.ts";
 import type { RecentChange } from "./stores.ts";
 
@@ -188,6 +190,14 @@ export type AgentMessage =
       /** The reservations and volumes as resources, if there are any. */
       readonly converted?: Resources;
     }
+  /** All Ceph volumes that are assigned to the agent. An agent without any gets no configuration. */
+  | {
+      readonly kind: "rbd-volumes";
+      readonly volumes: readonly RbdAssignment[];
+      readonly config: CephConfig | null;
+    }
+  /** An image of the agent awaits deletion. The leader may have any agent delete it. */
+  | { readonly kind: "rbd-discarded" }
   /** Kill all tasks and accept no new ones. A null `config` ends the drain. */
   | { readonly kind: "drain"; readonly config: DrainConfig | null };
 

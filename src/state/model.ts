@@ -37,7 +37,7 @@ import type { Ledger } from "./accounting/model.ts";
 import type { BackupRepository } from "./backups/types.ts";
 import type { RecordedCondition } from "./health/types.ts";
 import type { ImageCatalog, RefusedImage } from "./images/types.ts";
-import type { NamedVolume } from "./named-volumes/types.ts";
+import type { CephState, NamedVolume } from "./named-volumes/types.ts";
 import type { DeletedNamespace, Held } from "./namespaces/model.ts";
 import type { NetworkState, TaskNetwork } from "./network/model.ts";
 import type { Policy } from "./policy.ts";
@@ -118,6 +118,8 @@ export interface ClusterState {
   namedVolumes: Map<string, NamedVolume>;
   /** Where volumes are backed up. Omitted if there is none. Since format 11. */
   backupRepository?: BackupRepository;
+  /** Omitted if Ceph was never configured. Since format 14. */
+  ceph?: CephState;
   /** Cluster images by owner. Since format 10. */
   images: Map<string, ImageCatalog>;
   /** The lasting problems of masters and agents, by `conditionKey`. Since format 10. */
@@ -533,6 +535,8 @@ export interface Agent {
    * lost.
    */
   volumesAt?: number;
+  /** The ids of the named volumes with a Ceph image that is assigned to the agent. Omitted if it never had one. */
+  rbdVolumes?: readonly string[];
   /** Set by a restore, until the log has all that the agent has. Since format 11. */
   inventory?: InventoryStatus;
   /** Oldest first, and possibly expired. Since format 13. */

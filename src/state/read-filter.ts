@@ -133,9 +133,9 @@ export class ReadFilter {
       ),
     );
     const operatorActions = state.orders.filter((action) => this.at(action.at).canViewOperatorAction(action));
-    const { backupRepository: _, ...withoutRepository } = state;
+    const { backupRepository: _, ceph: _ceph, ...withoutStorage } = state;
     const visible = {
-      ...(this.#isMember ? withoutRepository : state),
+      ...(this.#isMember ? withoutStorage : state),
       orders: operatorActions,
       images: new Map([...state.images].filter(([owner]) => this.#canViewImages(state, owner))),
       stores: { ...state.stores, all, recent: new Map() },

@@ -24,6 +24,7 @@ import { parseCidr } from "../../kernel/cidr.ts";
 import { asId, type ExecutorId, type FrameworkId, type RoleName } from "../../kernel/ids.ts";
 import type { StoredImage } from "../../kernel/images/stored-image.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
+import type { RbdAssignment } from "../../kernel/volumes/rbd.ts";
 import type { TaskStatus } from "../../state/model.ts";
 import { NAMED_VOLUMES_ROLE } from "../../state/named-volumes/model.ts";
 import { SUBNET_PREFIX } from "../../state/network/limits.ts";
@@ -50,6 +51,7 @@ export class InventoryCollector {
   readonly #addresses = new Map<string, string>();
   readonly #namespaces: Inventory["namespaces"][number][] = [];
   readonly #volumes: Omit<ReportedVolume, "sizeMb">[] = [];
+  readonly #rbdVolumes: RbdAssignment[] = [];
   /** The megabytes of named volumes, by persistence id. */
   readonly #sizes = new Map<string, number>();
   readonly #frameworks: Inventory["frameworks"][number][] = [];
@@ -95,6 +97,9 @@ export class InventoryCollector {
       case "volume":
         this.#volumes.push(toVolume(item));
         return;
+      case "rbd-volume":
+        if (item.isRestoreTarget !== true) this.#rbdVolumes.push(toRbdVolume(item));
+        return;
       case "framework": {
         const info = normalize(messageTypes.FrameworkInfo, item.info);
         check(info.id !== undefined && validateFrameworkInfo(info) === null, "framework");
@@ -128,6 +133,7 @@ export class InventoryCollector {
       namespaces: this.#namespaces,
       reserved: this.#reserved,
       volumes: this.#volumes.map((volume) => ({ ...volume, sizeMb: sizeOf(volume.id) })),
+      rbdVolumes: this.#rbdVolumes,
       frameworks: this.#frameworks,
       executors: this.#executors,
       launches: [...this.#launches.values()].sort((a, b) => isLive(a) - isLive(b)),
@@ -197,6 +203,16 @@ function toVolume({ role, id, since, named }: Extract<InventoryItem, { type: "vo
   check(role === NAMED_VOLUMES_ROLE && validateVolumeName(name) === null, "volume name");
   const limit = typeof limitMb === "number" && { limitMb };
   return { ...volume, named: { owner, name, initialized: initialized === true, ...limit } };
+}
+
+function toRbdVolume(item: RbdAssignment): RbdAssignment {
+  const { owner, name, fsid, pool, image, sizeMb, epoch, holder = null } = item;
+  check(
+    isStrings([owner, name, fsid, pool, image, holder ?? ""]) && validateVolumeName(name) === null,
+    "volume name",
+  );
+  check(/^tepui-[\w.-]+$/.test(image) && [sizeMb, epoch].every(Number.isSafeInteger), "Ceph volume");
+  return { owner, name, fsid, pool, image, sizeMb, epoch, holder, initialized: item.initialized === true };
 }
 
 function toExecutor(item: InventoryExecutor): ReportedExecutor {

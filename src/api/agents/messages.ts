@@ -18,6 +18,7 @@ import { isUsageReport } from "../../contract/usage/frames.ts";
 import { GATES } from "../../kernel/agents/oversubscription.ts";
 import { isMessageObject } from "../../kernel/is-object.ts";
 import { MOVE_FAILURE_CHARACTERS_MAX } from "../../kernel/volumes/moves.ts";
+import { RBD_PROBLEM_CHARACTERS_MAX } from "../../kernel/volumes/rbd.ts";
 import type { AgentMessage } from "../../state/effects.ts";
 import type { DrainConfig } from "../../state/model.ts";
 import { resourcesToWire } from "../convert/resources.ts";
@@ -25,6 +26,12 @@ import { bytesOf } from "../convert/uuids.ts";
 import { isNetworkStatus, normalizeStatus } from "../network/agent-links.ts";
 
 export type RunMessage = Extract<AgentMessage, { readonly kind: "run" }>;
+
+/** The messages whose frames need nothing from the session. */
+export type PlainMessage = Exclude<
+  AgentMessage,
+  { readonly kind: "network-config" | "rbd-volumes" | "rbd-discarded" }
+>;
 
 type RunGroupMessage = Extract<AgentMessage, { readonly kind: "run-group" }>;
 
@@ -69,7 +76,7 @@ function decodeReportsFrame(frame: Uint8Array): AgentReport | null {
 }
 
 /** Converts a message from the cluster to its agent protocol form. */
-export function toAgentMessage(message: Exclude<AgentMessage, { readonly kind: "network-config" }>): ToAgent {
+export function toAgentMessage(message: PlainMessage): ToAgent {
   if (message.kind === "volumes") return volumesMessage(message);
   if (message.kind === "copy-volumes" || message.kind === "extend") return message;
   if (message.kind === "drain") return { kind: "drain", order: toDrainRequest(message.config) };
@@ -187,6 +194,8 @@ function isFromAgent(
       return isUsageReport(value);
     case "move-report":
       return isNonEmptyString(value.moveId) && isMessageObject(value.report) && isMoveReport(value.report);
+    case "rbd-report":
+      return isMessageObject(value.report) && isRbdReport(value.report);
     case "retained":
       return Array.isArray(value.volumes) && value.volumes.every(isRetainedVolume);
     case "inventory":
@@ -211,6 +220,15 @@ function isRetainedVolume(value: unknown): boolean {
   const { owner, name, persistenceId, since, initialized } = value;
   const areTexts = [owner, name, persistenceId].every((each) => typeof each === "string");
   return areTexts && Number.isSafeInteger(since) && typeof initialized === "boolean";
+}
+
+function isRbdReport({ step, image, epoch, address, formerAddress, problem }: PlainObject): boolean {
+  const isText = (value: unknown) => isNonEmptyString(value) && value.length <= RBD_PROBLEM_CHARACTERS_MAX;
+  if (!isText(image)) return false;
+  if (step === "released") return isText(address);
+  if (!Number.isSafeInteger(epoch)) return false;
+  if (step === "problem") return problem === null || isText(problem);
+  return step === "claim" && isText(address) && (formerAddress === null || isText(formerAddress));
 }
 
 function isMoveReport({ step, ticket, isFinal, frozenMs, progress, reason }: PlainObject): boolean {

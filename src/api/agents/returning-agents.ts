@@ -8,6 +8,8 @@ const NEEDS_AGENTS: ReadonlySet<PathName | undefined> = new Set<PathName>([
   "POST /tepui/v1/admission",
   "POST /tepui/v1/images/tickets",
   "POST /tepui/v1/volumes",
+  "POST /tepui/v1/rbd-volumes",
+  "PUT /tepui/v1/ceph",
   "POST /tepui/v1/volumes/move",
   "PUT /tepui/v1/task-networks",
   "PUT /tepui/v1/task-time-limits",

@@ -38,6 +38,8 @@ import { needsInventory } from "../../state/restore/model.ts";
 import { MoveGate } from "../admission/moves.ts";
 import type { BackupAgents } from "../backups/agents.ts";
 import type { BaseContext } from "../base-context.ts";
+import { openCephAccess } from "../ceph/access.ts";
+import { RbdDeletions } from "../ceph/deletions.ts";
 import { registerCommand, reportCommand } from "../convert/agents.ts";
 import type { AgentHealth } from "../health/monitor.ts";
 import { imageRefusalsIn, withArchitectures } from "../images/architectures.ts";
@@ -61,7 +63,13 @@ import type { UsageAgents } from "../usage/agents.ts";
 import { InventoryCollector } from "./inventory.ts";
 import { LaunchBatcher } from "./launch-batcher.ts";
 import { LivenessProbe } from "./liveness-probe.ts";
-import { type AgentReport, decodeAgentFrame, toAgentMessage, toDrainRequest } from "./messages.ts";
+import {
+  type AgentReport,
+  decodeAgentFrame,
+  type PlainMessage,
+  toAgentMessage,
+  toDrainRequest,
+} from "./messages.ts";
 import { Pinger, type PingerPorts } from "./pinger.ts";
 import { PolicyList } from "./policy-list.ts";
 import { ReconnectDelays } from "./reconnect-delays.ts";
@@ -122,6 +130,7 @@ export class AgentSessions {
   private readonly usage: UsageAgents | undefined;
   private readonly backups: BackupAgents | undefined;
   private readonly moveGate: MoveGate;
+  private readonly rbdDeletions: RbdDeletions;
   private readonly pingerPorts: PingerPorts<Session>;
   private readonly packr = new Packr({ useRecords: false });
   private readonly pingFrame = Uint8Array.from(this.packr.pack({ kind: "ping" } satisfies ToAgent));
@@ -151,6 +160,7 @@ export class AgentSessions {
     this.context = context;
     this.moveGate = new MoveGate(context);
     this.secrets = context.secrets ?? null;
+    this.rbdDeletions = new RbdDeletions(context, this.secrets);
     this.pingerPorts = {
       clock: context.clock,
       countAgents: () => context.master.state().agents.size,
@@ -213,8 +223,17 @@ export class AgentSessions {
   }
 
   deliverToAgent(agentId: AgentId, message: AgentMessage): void {
+    if (message.kind === "rbd-discarded") {
+      this.rbdDeletions.schedule();
+      return;
+    }
     const session = this.byAgent.get(agentId);
     if (session === undefined) return;
+    if (message.kind === "rbd-volumes") {
+      const { kind, volumes, config } = message;
+      this.sendTo(session, { kind, volumes, access: openCephAccess(config, this.secrets) });
+      return;
+    }
     if (message.kind === "volumes") {
       session.launches?.flush();
       session.volumes?.send(message);
@@ -261,7 +280,7 @@ export class AgentSessions {
       : link;
   }
 
-  private frameOf(message: Exclude<AgentMessage, { readonly kind: "network-config" }>): ToAgent {
+  private frameOf(message: PlainMessage): ToAgent {
     const frame = toAgentMessage(message);
     if (!("framework" in message) || (frame.kind !== "run" && frame.kind !== "run-group")) return frame;
     const { frameworkId, framework } = message;
@@ -304,10 +323,12 @@ export class AgentSessions {
 
   /** Redirects all agents to the new leader after this master loses leadership. */
   redirectAll(leader: MemberId | null): void {
+    this.rbdDeletions.stop();
     for (const session of [...this.byConnection.values()]) this.redirectTo(session, leader);
   }
 
   closeAll(): void {
+    this.rbdDeletions.stop();
     for (const session of [...this.byConnection.values()]) this.drop(session);
   }
 
@@ -626,6 +647,7 @@ export class AgentSessions {
       ...(session.takesPolicies && this.policies.fieldsFor(namespaces, session.policiesDigest)),
     });
     this.sendRevoked(session, [...this.context.master.state().revokedCertificates.keys()]);
+    this.rbdDeletions.schedule();
     this.backups?.connect(agentId, session, (frame) => this.sendTo(session, frame));
     this.context.admission?.connect(
       agentId,

@@ -1,5 +1,6 @@
 // Converts the named volumes of a task's containers to the input of `decide`.
 import {
+  RBD_SIZE_MB_DEFAULT,
   VOLUME_SIZE_MB_DEFAULT,
   VOLUMES_PER_TASK_MAX,
   volumeRequests,
@@ -28,10 +29,15 @@ export function taskVolumes(
     if (container === undefined) continue;
     const requests = volumeRequests(container);
     if (!requests.ok) return { error: requests.error };
-    for (const { name, sizeMb } of requests.value) {
+    for (const { name, driver, sizeMb = driver && RBD_SIZE_MB_DEFAULT } of requests.value) {
       const size =
         sizeMb === undefined ? { sizeMb: VOLUME_SIZE_MB_DEFAULT } : ({ sizeMb, isLimited: true } as const);
-      volumes.push({ name, ...size, ...(container === linked ? { isLinked: true } : {}) });
+      volumes.push({
+        name,
+        ...size,
+        ...(driver && { driver }),
+        ...(container === linked ? { isLinked: true } : {}),
+      });
     }
   }
   if (volumes.length > VOLUMES_PER_TASK_MAX)

@@ -23,6 +23,7 @@ import {
   restoreVolume,
   verifyVolumeBackup,
 } from "../backups/volume-endpoints.ts";
+import { getCeph, removeCeph, setCeph } from "../ceph/endpoints.ts";
 import { type ApiContext, redirectTo, replyIfConfirmed, unconfirmedReply } from "../context.ts";
 import { diskPressureReply } from "../health/master-disks.ts";
 import { empty, legacyJson, longLegacyJson, type Reply, redirect, text } from "../http/reply.ts";
@@ -98,7 +99,7 @@ import { statusReply } from "./tepui/status.ts";
 import { createTicket, createToken, listTokens, login, logout, revokeToken } from "./tepui/tokens.ts";
 import { finalizeUpgrade, getUpgrade } from "./tepui/upgrade.ts";
 import { cancelMove, moveVolume } from "./tepui/volume-moves.ts";
-import { createVolume, listVolumes, removeVolume, resizeVolume } from "./tepui/volumes.ts";
+import { createRbdVolume, createVolume, listVolumes, removeVolume, resizeVolume } from "./tepui/volumes.ts";
 import { waitReply, whyReply } from "./tepui/why.ts";
 import { uiReply } from "./ui/files.ts";
 
@@ -194,6 +195,10 @@ export const PATH_HANDLERS: Readonly<Record<Exclude<PathName, CallPath>, Endpoin
   "POST /tepui/v1/volumes/move": moveVolume,
   "DELETE /tepui/v1/volumes/move": cancelMove,
   "DELETE /tepui/v1/volumes": removeVolume,
+  "POST /tepui/v1/rbd-volumes": createRbdVolume,
+  "GET /tepui/v1/ceph": getCeph,
+  "PUT /tepui/v1/ceph": setCeph,
+  "DELETE /tepui/v1/ceph": removeCeph,
   "GET /tepui/v1/backup-repository": getBackupRepository,
   "PUT /tepui/v1/backup-repository": setBackupRepository,
   "DELETE /tepui/v1/backup-repository": removeBackupRepository,

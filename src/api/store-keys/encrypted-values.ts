@@ -1,5 +1,5 @@
-// Finds everything in the state that a store key protects: secret store entries, the backup repository, and the inline
-// secrets of tasks and executors. Completed tasks are omitted, because their secrets are never decrypted again.
+// Finds everything in the state that a store key protects: secret store entries, the backup repository, the Ceph key, and the
+// inline secrets of tasks and executors. Completed tasks are omitted, because their secrets are never decrypted again.
 
 import { taskInfoOf } from "../../contract/codec/encoded.ts";
 import { mapSecrets } from "../../contract/redact-secrets.ts";
@@ -8,6 +8,7 @@ import type { ClusterState, Task } from "../../state/model.ts";
 import { encryptionNameOf } from "../../state/secrets/store.ts";
 import type { LaunchId, Reencryption } from "../../state/secrets/types.ts";
 import { REPOSITORY_SECRET_LOCATION } from "../backups/secrets.ts";
+import { CEPH_SECRET_LOCATION } from "../ceph/access.ts";
 import { keyIdOf, type SecretBox, secretLocation } from "../store/secrets.ts";
 import { ciphertextOf, MARKER_TEXT, openValue, sealValue } from "../task-secrets/sealed-values.ts";
 
@@ -23,8 +24,10 @@ export function* encryptedValues({
   stores,
   frameworks,
   backupRepository,
+  ceph,
 }: ClusterState): Generator<EncryptedValue> {
-  if (backupRepository !== undefined) yield repositoryValue(backupRepository.sealed);
+  if (backupRepository !== undefined) yield settingValue(backupRepository.sealed, REPOSITORY_SECRET_LOCATION);
+  if (ceph?.config) yield settingValue(ceph.config.sealed, CEPH_SECRET_LOCATION);
   for (const [storeId, store] of stores.all)
     for (const { key, value, version, secret } of store.entries.values()) {
       if (secret !== true) continue;
@@ -46,8 +49,7 @@ export function* encryptedValues({
   }
 }
 
-function repositoryValue(sealedBefore: string): EncryptedValue {
-  const place = REPOSITORY_SECRET_LOCATION;
+function settingValue(sealedBefore: string, place: string): EncryptedValue {
   const reencrypt = (box: SecretBox) => {
     const plaintext = box.open(sealedBefore, place);
     return plaintext === null ? null : { sealedBefore, sealed: box.seal(plaintext, place) };

@@ -240,6 +240,10 @@ export const MASTER_PATHS = {
   "POST /tepui/v1/volumes/move": { servedBy: "leader", needs: [] },
   "DELETE /tepui/v1/volumes/move": { servedBy: "leader", needs: [] },
   "DELETE /tepui/v1/volumes": { servedBy: "leader", needs: [] },
+  "POST /tepui/v1/rbd-volumes": { servedBy: "leader", needs: [] },
+  "GET /tepui/v1/ceph": { servedBy: "leader", needs: ["get_endpoints"] },
+  "PUT /tepui/v1/ceph": { servedBy: "leader", needs: ["change_members"] },
+  "DELETE /tepui/v1/ceph": { servedBy: "leader", needs: ["change_members"] },
   /** Backups of named volumes. The handlers authorize each like its volume. */
   "GET /tepui/v1/backup-repository": { servedBy: "leader", needs: ["get_endpoints"] },
   "PUT /tepui/v1/backup-repository": { servedBy: "leader", needs: ["change_members"] },

@@ -22,6 +22,8 @@ const ACTION_TEXTS: Readonly<Record<string, string>> = {
   VolumeCreated: "created volume",
   VolumeMoveStarted: "started moving volume",
   VolumeRemoved: "removed volume",
+  RbdAssigned: "moved volume",
+  CephConfigured: "changed the configuration of Ceph",
   BackupRepositoryChanged: "changed the backup repository",
   BackupPruneRequested: "pruned the backup repository",
   VolumeBackupConfigured: "configured the backups of volume",

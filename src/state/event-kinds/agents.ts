@@ -34,6 +34,7 @@ import { executorExited, executorsOn } from "../evolve/executors.ts";
 import { RESUMPTION_SINCE } from "../format.ts";
 import { agentOf, findExecutor, findTask, frameworkOf } from "../lookups.ts";
 import type { AgentSpec, ClusterState, Drain, DrainConfig } from "../model.ts";
+import { lostHolderEffects, rbdEffects } from "../named-volumes/rbd/lists.ts";
 import { firstPairs, pairsOf } from "../pairs.ts";
 import { groupsOn } from "../task-groups.ts";
 import type { EventKinds } from "./event-kind.ts";
@@ -77,7 +78,11 @@ export const AGENT_EVENTS = {
       preserveAgent(cow, agentId);
       preserveExecutors(cow, agentId);
     },
-    effects: (event, state) => [registeredMessage(event, state), ...volumesEffects(state, event.agentId)],
+    effects: (event, state) => [
+      registeredMessage(event, state),
+      ...volumesEffects(state, event.agentId),
+      ...rbdEffects(state, event.agentId),
+    ],
     text: (e) => e.agentId,
   },
   AgentDisconnected: {
@@ -168,7 +173,12 @@ export const AGENT_EVENTS = {
 function registeredEffects(event: EventOf<"AgentRegistered">, state: ClusterState): readonly Effect[] {
   const { agentId } = event;
   const added: Effect = { to: "operators", event: { kind: "agent-added", agentId } };
-  return [registeredMessage(event, state), added, ...corrections(state, agentId, event.corrections)];
+  return [
+    registeredMessage(event, state),
+    added,
+    ...rbdEffects(state, agentId),
+    ...corrections(state, agentId, event.corrections),
+  ];
 }
 
 /** Includes the drain on every registration, because the agent may have missed it. */
@@ -195,7 +205,11 @@ function reregisteredEffects(event: AgentReregistered, state: ClusterState): rea
   if (event.wasUnreachable) effects.push({ to: "operators", event: { kind: "agent-added", agentId } });
   // The agent retains the unlisted volumes that are newer than the backup.
   const volumes = volumesEffects(state, agentId, agentOf(state, agentId).inventory?.volumesAt);
-  pushAll(effects, [...volumes, ...corrections(state, agentId, event.corrections)]);
+  pushAll(effects, [
+    ...volumes,
+    ...rbdEffects(state, agentId),
+    ...corrections(state, agentId, event.corrections),
+  ]);
   for (const [frameworkId, taskId] of pairsOf(agentOf(state, agentId).tasks))
     pushAll(effects, extensionEffects(state, findTask(state, frameworkId, taskId)));
   return effects;
@@ -248,7 +262,7 @@ function unreachableEffects(
   state: ClusterState,
 ): readonly Effect[] {
   const removed: Effect = { to: "operators", event: { kind: "agent-removed", agentId } };
-  return [...agentFailureEffects(agentId, state), removed];
+  return [...agentFailureEffects(agentId, state), removed, ...lostHolderEffects(state, agentId)];
 }
 
 /** As recorded from Mesos, operators get no AGENT_REMOVED event for an agent that is marked gone. */

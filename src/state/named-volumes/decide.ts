@@ -3,6 +3,7 @@
 import { add } from "../../allocator/index.ts";
 import { workloadsOf } from "../../kernel/built-in/frameworks.ts";
 import { namespacesOfOwner, prefixOf } from "../../kernel/namespaced-names.ts";
+import { CEPH_NOT_CONFIGURED } from "../../kernel/volumes/rbd.ts";
 import type { Context } from "../commands.ts";
 import { accepted, type Decision, dropped, rejected } from "../decide/decision.ts";
 import { mastersTooOld } from "../decide/format.ts";
@@ -34,6 +35,7 @@ import {
 import { endEvents } from "./moves/decide.ts";
 import { isMoving } from "./moves/model.ts";
 import { checkNamespaceVolumes, namespaceOfVolume } from "./namespaces.ts";
+import { checkRbdCount, checkRbdSupport, discardEvents, newRbdPlace, notOnCephText } from "./rbd/decide.ts";
 import type { RemoveVolume, VolumeCommand } from "./types.ts";
 
 type CreateVolume = Extract<VolumeCommand, { kind: "create-volume" }>;
@@ -48,9 +50,12 @@ export function decideCreateVolume(state: ClusterState, command: CreateVolume, {
   if (state.format < NAMED_VOLUMES_SINCE) return mastersTooOld();
   const existing = findNamedVolume(state, command);
   if (existing !== undefined) {
+    if (command.driver === "rbd" && existing.rbd === undefined) return conflict(notOnCephText(existing));
     return existing.sizeMb === sizeMb && (agentId ?? existing.agentId) === existing.agentId
       ? dropped()
-      : conflict(`Volume "${name}" already exists on agent ${existing.hostname}, with ${existing.sizeMb} MB`);
+      : conflict(
+          `Volume "${name}" already exists on ${existing.rbd ? "Ceph" : `agent ${existing.hostname}`}, with ${existing.sizeMb} MB`,
+        );
   }
   if (isRestoring(state)) return conflict(`${AWAITS_AGENTS}: try again shortly`);
   const [namespace] = namespacesOfOwner(owner);
@@ -60,6 +65,7 @@ export function decideCreateVolume(state: ClusterState, command: CreateVolume, {
     );
   const excess = namespace === undefined ? null : checkNamespaceVolumes(state, namespace, [sizeMb]);
   if (excess !== null) return conflict(excess);
+  if (command.driver === "rbd") return createOnCeph(state, command);
   const agent = selectAgent(state, command);
   if (typeof agent === "string") return conflict(agent);
   const error = checkAgentSupport(agent) ?? checkVolumeCount(state, agent, owner, 1);
@@ -77,6 +83,24 @@ export function decideCreateVolume(state: ClusterState, command: CreateVolume, {
   return accepted([...decision.events, { kind: "VolumeCreated", owner, name, ...place }]);
 }
 
+/** The volume is free, so its first agent matters only until a task mounts it. */
+function createOnCeph(state: ClusterState, { owner, name, sizeMb, agentId }: CreateVolume): Decision {
+  if (state.ceph?.config == null) return conflict(CEPH_NOT_CONFIGURED);
+  const [agent] = [...state.agents.values()]
+    .filter(({ connection }) => connection.kind === "connected")
+    .filter(({ id, spec, deactivation }) =>
+      agentId === null ? spec.takesRbd && !deactivation : id === agentId,
+    )
+    .sort((a, b) => (a.rbdVolumes?.length ?? 0) - (b.rbdVolumes?.length ?? 0));
+  if (agent === undefined)
+    return conflict(
+      agentId === null ? "No active agent can attach Ceph volumes" : `Agent ${agentId} is not connected`,
+    );
+  const error = checkRbdSupport(state, agent) ?? checkRbdCount(state, 1);
+  if (error !== null) return conflict(error);
+  return accepted([{ kind: "VolumeCreated", owner, name, ...newRbdPlace(state, agent, sizeMb, 0) }]);
+}
+
 /** Tasks keep running. A size below the volume's contents deletes nothing, but the contents can then only shrink. */
 export function decideResizeVolume(state: ClusterState, command: ResizeVolume, { now }: Context): Decision {
   const { owner, name, sizeMb } = command;
@@ -90,18 +114,27 @@ export function decideResizeVolume(state: ClusterState, command: ResizeVolume, {
   const resized: Event = { kind: "VolumeResized", owner, name, sizeMb };
   const addedMb = sizeMb - volume.sizeMb;
   if (addedMb === 0) return volume.isLimited ? dropped() : accepted([resized]);
-  const agent = agentOf(state, volume.agentId);
+  if (addedMb < 0 && volume.rbd !== undefined)
+    return conflict(`The Ceph volume "${name}" has ${volume.sizeMb} MB, and cannot shrink`);
   const [before, after] = [persistentDisk(volume), persistentDisk({ ...volume, sizeMb })];
   if (addedMb < 0) {
     const disk = { consumed: before, converted: add(after, unreservedDisk(-addedMb)) };
     return accepted([
-      { kind: "AgentResourcesConverted", agentId: agent.id, operation: "SHRINK_VOLUME", ...disk, by: null },
+      {
+        kind: "AgentResourcesConverted",
+        agentId: volume.agentId,
+        operation: "SHRINK_VOLUME",
+        ...disk,
+        by: null,
+      },
       resized,
     ]);
   }
   const namespace = namespaceOfVolume(state, volume);
   const excess = namespace === undefined ? null : checkNamespaceVolumes(state, namespace, [sizeMb], volume);
   if (excess !== null) return conflict(excess);
+  if (volume.rbd !== undefined) return accepted([resized]);
+  const agent = agentOf(state, volume.agentId);
   const freeMb = freeDiskMb(state, agent);
   if (freeMb < addedMb)
     return conflict(
@@ -126,7 +159,7 @@ export function decideRemoveVolume(state: ClusterState, { owner, name, createdAt
   if (createdAt !== undefined && createdAt !== volume.createdAt)
     return rejected("volume-unknown", `Volume "${name}" was removed, and a new volume has its name`);
   if (isBeingRestored(volume)) return conflict(beingRestoredText(volume));
-  const isLost = persistentVolumeOf(state, volume) === undefined;
+  const isLost = volume.rbd === undefined && persistentVolumeOf(state, volume) === undefined;
   const users = isLost ? [] : liveUsers(state, volume).map(({ taskId }) => taskId);
   if (users.length > 0) {
     const more = users.length > USERS_NAMED_MAX ? ", ..." : "";
@@ -136,6 +169,7 @@ export function decideRemoveVolume(state: ClusterState, { owner, name, createdAt
     ...(isMoving(volume) ? endEvents(state, volume, "The volume was removed") : []),
     ...destroyEvents(state, volume),
     { kind: "VolumeRemoved", owner, name },
+    ...discardEvents(volume, volume),
   ]);
 }
 

@@ -37,10 +37,16 @@ export function newPlace(state: ClusterState, agent: Agent, spec: VolumeSpec, ea
   return spec.isLimited && state.format >= VOLUME_LIMITS_SINCE ? { ...place, isLimited: true } : place;
 }
 
+export function checkVolumeTotal({ namedVolumes }: ClusterState, added: number): string | null {
+  return namedVolumes.size + added > NAMED_VOLUMES_MAX
+    ? `The cluster has reached the limit of ${NAMED_VOLUMES_MAX} named volumes (NAMED_VOLUMES_MAX): delete unused volumes`
+    : null;
+}
+
 /** @param added the number of new volumes */
 export function checkVolumeLimits(state: ClusterState, total: Resources, added: number): string | null {
-  if (state.namedVolumes.size + added > NAMED_VOLUMES_MAX)
-    return `The cluster has reached the limit of ${NAMED_VOLUMES_MAX} named volumes (NAMED_VOLUMES_MAX): delete unused volumes`;
+  const excess = checkVolumeTotal(state, added);
+  if (excess !== null) return excess;
   return total.length + added > AGENT_RESOURCES_MAX
     ? `The agent would have more than ${AGENT_RESOURCES_MAX} different resources (AGENT_RESOURCES_MAX)`
     : null;

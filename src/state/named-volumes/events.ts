@@ -1,7 +1,7 @@
 // The events of named volumes.
 
 import type { WallMillis } from "../../kernel/ids.ts";
-import { preserveAgent, volumesEffects } from "../event-kinds/agents.ts";
+import { preserveAgent } from "../event-kinds/agents.ts";
 import type { EventKinds } from "../event-kinds/event-kind.ts";
 import { noEffects } from "../event-kinds/receivers.ts";
 import type { EventOf } from "../events.ts";
@@ -10,7 +10,15 @@ import { agentOf } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
 import { creationTime } from "../restore/model.ts";
 import { persistentDisk, unreservedDisk } from "./disk.ts";
-import { agentEffects, isInitialized, label, preserveVolume, putVolume, volumeOf } from "./labels.ts";
+import {
+  agentEffects,
+  deleteVolume,
+  isInitialized,
+  label,
+  preserveVolume,
+  putVolume,
+  volumeOf,
+} from "./labels.ts";
 import {
   liveUsers,
   NAMED_VOLUMES_SINCE,
@@ -20,7 +28,8 @@ import {
   VOLUME_LIMITS_SINCE,
 } from "./model.ts";
 import { MOVE_EVENTS } from "./moves/events.ts";
-import type { NamedVolume } from "./types.ts";
+import { RBD_EVENTS } from "./rbd/events.ts";
+import type { NamedVolume, RbdState } from "./types.ts";
 
 export const VOLUME_EVENTS = {
   VolumeCreated: {
@@ -30,8 +39,8 @@ export const VOLUME_EVENTS = {
       cow.namedVolumes();
       preserveAgent(cow, agentId);
     },
-    effects: ({ agentId }, state) => volumesEffects(state, agentId),
-    text: (e) => `${label(e)} on ${e.agentId}, ${e.sizeMb} MB`,
+    effects: agentEffects,
+    text: (e) => `${label(e)} on ${e.agentId}, ${e.sizeMb} MB${e.rbd ? " on Ceph" : ""}`,
     subjects: (e) => [label(e)],
   },
   VolumeMounted: {
@@ -77,18 +86,19 @@ export const VOLUME_EVENTS = {
   },
   VolumeRemoved: {
     since: NAMED_VOLUMES_SINCE,
-    evolve: (state, event) => void state.namedVolumes.delete(namedVolumeId(event)),
-    preserve: (cow) => cow.namedVolumes(),
+    evolve: (state, event) => deleteVolume(state, namedVolumeId(event)),
+    preserve: preserveVolume,
     effects: noEffects,
     text: label,
     subjects: (e) => [label(e)],
   },
   ...MOVE_EVENTS,
+  ...RBD_EVENTS,
 } satisfies Partial<EventKinds>;
 
 function volumeCreated(state: ClusterState, event: EventOf<"VolumeCreated">, wall: WallMillis): void {
   const createdAt = creationTime(state, state.agents.get(event.agentId), wall);
-  const { owner, name, agentId, hostname, persistenceId, sizeMb, isLimited } = event;
+  const { owner, name, agentId, hostname, persistenceId, sizeMb, isLimited, rbd } = event;
   const id = namedVolumeId(event);
   const volume = {
     id,
@@ -101,8 +111,9 @@ function volumeCreated(state: ClusterState, event: EventOf<"VolumeCreated">, wal
     createdAt,
     users: [],
     ...(isLimited && { isLimited }),
+    ...(rbd && { rbd }),
   };
-  putVolume(state, volume, false);
+  putVolume(state, volume, rbd?.initialized === true);
 }
 
 /** One event does it all: an agent that got a list without the volume's own `since` would replace it with an empty one. */
@@ -141,12 +152,17 @@ function volumeMounted(state: ClusterState, event: EventOf<"VolumeMounted">): vo
   const volume = volumeOf(state, event);
   const added = new Set(event.users.map(({ frameworkId, taskId }) => `${frameworkId} ${taskId}`));
   const others = liveUsers(state, volume).filter((user) => !added.has(`${user.frameworkId} ${user.taskId}`));
-  state.namedVolumes.set(volume.id, { ...volume, users: [...others, ...event.users] });
+  const unpinned = volume.rbd && { rbd: withoutPin(volume.rbd) };
+  state.namedVolumes.set(volume.id, { ...volume, ...unpinned, users: [...others, ...event.users] });
+}
+
+function withoutPin({ isPinned: _, ...rbd }: RbdState): RbdState {
+  return rbd;
 }
 
 function volumeAdopted(state: ClusterState, { owner, name, from = "" }: EventOf<"VolumeAdopted">): void {
   const before = volumeOf(state, { owner: from, name });
   const volume = { ...before, id: namedVolumeId({ owner, name }), owner };
-  state.namedVolumes.delete(before.id);
+  deleteVolume(state, before.id);
   putVolume(state, volume, isInitialized(state, volume));
 }

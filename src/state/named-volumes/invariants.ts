@@ -12,9 +12,11 @@ import {
   namedVolumeId,
   persistentVolumeOf,
 } from "./model.ts";
+import { allImages, imagesOn } from "./rbd/model.ts";
 
 export function checkNamedVolumes(state: ClusterState): void {
   assert(state.namedVolumes.size <= NAMED_VOLUMES_MAX, "more named volumes than allowed");
+  checkImages(state);
   for (const [id, volume] of state.namedVolumes) {
     assert(id === volume.id && id === namedVolumeId(volume), "a named volume has the wrong key", { id });
     assert(!(volume.move && volume.restore?.phase === "running"), "a volume moves during its restore", {
@@ -39,5 +41,18 @@ export function checkNamedVolumes(state: ClusterState): void {
         role === NAMED_VOLUMES_ROLE && volume?.agentId === agent.id && volume.persistenceId === id;
       assert(isMatch, "an agent has a named volume that the cluster does not list", { id });
     }
+  }
+}
+
+function checkImages(state: ClusterState): void {
+  const names = [
+    ...allImages(state).map(({ place }) => place.persistenceId),
+    ...(state.ceph?.discarded ?? []).map(({ image }) => image),
+  ];
+  assert(new Set(names).size === names.length, "an image has two volumes, or is both used and discarded");
+  for (const { id, rbdVolumes } of state.agents.values()) {
+    if (rbdVolumes === undefined) continue;
+    const assigned = new Set(imagesOn(state, id).map(({ volume }) => volume.id));
+    assert(assigned.size === rbdVolumes.length, "an agent lists a Ceph volume that it does not have", { id });
   }
 }

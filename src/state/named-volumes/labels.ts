@@ -7,11 +7,14 @@ import { agentOf } from "../lookups.ts";
 import type { AgentVolume, ClusterState } from "../model.ts";
 import { findNamedVolume, persistentVolumeOf } from "./model.ts";
 import { isMoving, sidesOf } from "./moves/model.ts";
+import { indexImages, rbdEffects } from "./rbd/lists.ts";
+import { imagesOfVolume } from "./rbd/model.ts";
 import type { NamedVolume, VolumeName, VolumePlace } from "./types.ts";
 
 /** Stores the volume, and labels its copies on the agents that still have them. */
 export function putVolume(state: ClusterState, volume: NamedVolume, initialized: boolean): void {
-  state.namedVolumes.set(volume.id, volume);
+  indexImages(state, volume.id, volume);
+  state.namedVolumes.set(volume.id, volume.rbd ? { ...volume, rbd: { ...volume.rbd, initialized } } : volume);
   const { owner, name } = volume;
   const limit = volume.isLimited && { limitMb: volume.sizeMb };
   const named = { owner, name, initialized, ...limit };
@@ -34,6 +37,11 @@ export function putVolume(state: ClusterState, volume: NamedVolume, initialized:
     });
 }
 
+export function deleteVolume(state: ClusterState, id: string): void {
+  indexImages(state, id);
+  state.namedVolumes.delete(id);
+}
+
 function setLabels(
   state: ClusterState,
   place: VolumePlace,
@@ -49,22 +57,26 @@ function setLabels(
 }
 
 export function isInitialized(state: ClusterState, place: VolumePlace): boolean {
-  return persistentVolumeOf(state, place)?.named?.initialized === true;
+  return place.rbd?.initialized ?? persistentVolumeOf(state, place)?.named?.initialized === true;
 }
 
 /** @param added a copy that the event adds */
 export function preserveVolume(cow: CopyOnWrite, name: VolumeName, added?: VolumePlace): void {
   cow.namedVolumes();
   const volume = findNamedVolume(cow.state, name);
-  for (const place of [volume, volume?.move?.other, added]) if (place) preserveAgent(cow, place.agentId);
+  for (const place of [volume, volume?.move?.other, added, ...imagesOfVolume(volume)])
+    if (place) preserveAgent(cow, place.agentId);
 }
 
 /** Sends their lists to the agents that have a copy of the volume. */
 export function agentEffects(name: VolumeName, state: ClusterState): readonly Effect[] {
   const volume = volumeOf(state, name);
-  return [volume, volume.move?.other].flatMap((place) =>
-    place !== undefined && state.agents.has(place.agentId) ? volumesEffects(state, place.agentId) : [],
+  const local = [volume, volume.move?.other].flatMap((place) =>
+    place !== undefined && !place.rbd && state.agents.has(place.agentId)
+      ? volumesEffects(state, place.agentId)
+      : [],
   );
+  return [...local, ...imagesOfVolume(volume).flatMap(({ agentId }) => rbdEffects(state, agentId))];
 }
 
 export function volumeOf(state: ClusterState, { owner, name }: VolumeName): NamedVolume {

@@ -1,5 +1,5 @@
 // Named volumes in an ACCEPT: checks that a task's volumes are on its agent, and creates the missing ones from the offer
-// in the same log entry as the launch.
+// in the same log entry as the launch. That entry also assigns free Ceph volumes to the agent.
 
 import { add, without } from "../../allocator/index.ts";
 import type { TaskId } from "../../kernel/ids.ts";
@@ -17,8 +17,10 @@ import {
   unreservedDisk,
   unreservedDiskMb,
 } from "./disk.ts";
-import { findNamedVolume, NAMED_VOLUMES_SINCE, namedVolumeId, volumeStatus } from "./model.ts";
+import { findNamedVolume, isFree, NAMED_VOLUMES_SINCE, namedVolumeId, volumeStatus } from "./model.ts";
 import { checkNamespaceVolumes, findNamespaceVolume, resolveVolume } from "./namespaces.ts";
+import { assignEvents, checkRbdCount, checkRbdSupport, newRbdPlace, notOnCephText } from "./rbd/decide.ts";
+import { rbdVolumesOn } from "./rbd/model.ts";
 import type { NamedVolume, VolumeName, VolumeSpec } from "./types.ts";
 
 export interface VolumeTask {
@@ -48,20 +50,33 @@ export function launchWithVolumes(
   if (typeof uses === "string") return uses;
   const isNew = ({ id }: VolumeUse) => !launch.newVolumes.has(id);
   const missing = uses.filter((use) => use.existing === undefined && isNew(use));
-  const unavailable = checkPlacement(launch, uses) ?? checkCreation(launch, missing);
+  const isRbd = (use: VolumeUse) =>
+    missing.includes(use)
+      ? use.driver === "rbd"
+      : use.existing?.rbd !== undefined || launch.rbdVolumes.includes(use.id);
+  const mistaken = uses.find((use) => use.driver === "rbd" && !isRbd(use));
+  if (mistaken !== undefined) return notOnCephText(mistaken);
+  const local = missing.filter((use) => !isRbd(use));
+  const onCeph = uses.filter((use) => isRbd(use) && !launch.rbdVolumes.includes(use.id));
+  const unavailable =
+    checkPlacement(launch, uses) ??
+    checkQuota(launch, missing) ??
+    checkDisk(launch, local) ??
+    checkCeph(launch, onCeph);
   if (unavailable !== null) return { unavailable };
   const { remaining } = launch;
-  launch.remaining = missing.reduce((rest, { sizeMb }) => without(rest, unreservedDisk(sizeMb)), remaining);
+  launch.remaining = local.reduce((rest, { sizeMb }) => without(rest, unreservedDisk(sizeMb)), remaining);
   const launched = decideLaunch();
   if (typeof launched === "string") {
     launch.remaining = remaining;
-    return missing.length === 0
+    return local.length === 0
       ? launched
-      : `${launched} (new volumes take ${totalMb(missing)} MB of the offered disk)`;
+      : `${launched} (new volumes take ${totalMb(local)} MB of the offered disk)`;
   }
   const adopted = uses.filter(isNew).flatMap((use) => adoptVolume(launch, use));
-  const created = missing.flatMap((use) => createVolume(launch, use));
-  return [...adopted, ...created, launched, ...uses.map((use) => mounted(use, launched))];
+  const created = local.flatMap((use) => createVolume(launch, use));
+  const assigned = onCeph.flatMap((use) => assignVolume(launch, use));
+  return [...adopted, ...created, ...assigned, launched, ...uses.map((use) => mounted(use, launched))];
 }
 
 /** A volume that the launch mounts, under its full name. */
@@ -92,7 +107,16 @@ function resolveUses(
         volume.owner === principal ? findNamedVolume(state, volume) : findNamespaceVolume(state, volume.name);
       const taskIds = new Set([...(uses.get(id)?.taskIds ?? []), taskId]);
       const isOfExecutor = isLinked !== true || uses.get(id)?.isOfExecutor === true;
-      uses.set(id, { ...volume, ...size, id, existing, namespace, taskIds, isOfExecutor });
+      const earlier = uses.get(id);
+      uses.set(id, {
+        ...volume,
+        ...(earlier?.driver ? earlier : size),
+        id,
+        existing,
+        namespace,
+        taskIds,
+        isOfExecutor,
+      });
     }
   }
   return [...uses.values()];
@@ -112,7 +136,7 @@ function checkPlacement(launch: LaunchContext, uses: readonly VolumeUse[]): stri
     if (volume === undefined) continue;
     const status = volumeStatus(state, volume);
     if (status.status !== "available") return status.reason;
-    if (volume.agentId !== agentId)
+    if (volume.agentId !== agentId && !isFree(state, volume))
       return `Volume "${name}" is on agent ${volume.hostname} (${volume.agentId}): launch the task on that agent`;
   }
   const agent = agentOf(state, agentId);
@@ -120,18 +144,49 @@ function checkPlacement(launch: LaunchContext, uses: readonly VolumeUse[]): stri
   return checkAgentSupport(agent) ?? (isInNamespace ? checkNamespaceSupport(agent) : null);
 }
 
-function checkCreation(launch: LaunchContext, missing: readonly VolumeUse[]): string | null {
+function checkQuota({ state, newVolumes }: LaunchContext, missing: readonly VolumeUse[]): string | null {
+  const namespace = missing[0]?.namespace;
+  if (namespace === undefined) return null;
+  const earlierMb = [...newVolumes.values()].filter((sizeMb) => sizeMb > 0);
+  return checkNamespaceVolumes(state, namespace, [...earlierMb, ...missing.map(({ sizeMb }) => sizeMb)]);
+}
+
+function checkCeph({ state, agentId, newVolumes }: LaunchContext, uses: readonly VolumeUse[]): string | null {
+  if (uses.length === 0) return null;
+  const added = uses.filter(({ existing }) => existing === undefined).length;
+  return (
+    checkRbdSupport(state, agentOf(state, agentId)) ??
+    (added === 0 ? null : checkRbdCount(state, newVolumes.size + added))
+  );
+}
+
+/** Creates the Ceph volume if it is new. */
+function assignVolume(
+  launch: LaunchContext,
+  { id, owner, name, sizeMb, existing }: VolumeUse,
+): readonly Event[] {
+  const { state, agentId, newVolumes } = launch;
+  launch.rbdVolumes = [...launch.rbdVolumes, id];
+  if (existing !== undefined) return assignEvents(state, { ...existing, owner }, agentId);
+  const place = newRbdPlace(state, agentOf(state, agentId), sizeMb, newVolumes.size);
+  newVolumes.set(id, sizeMb);
+  return [{ kind: "VolumeCreated", owner, name, ...place }];
+}
+
+function checkDisk(launch: LaunchContext, missing: readonly VolumeUse[]): string | null {
   const [first] = missing;
   if (first === undefined) return null;
-  const sizesMb = [
-    ...[...launch.newVolumes.values()].filter((sizeMb) => sizeMb > 0),
-    ...missing.map(({ sizeMb }) => sizeMb),
-  ];
-  const excess =
-    first.namespace === undefined ? null : checkNamespaceVolumes(launch.state, first.namespace, sizesMb);
-  if (excess !== null) return excess;
+  const earlier = [...launch.newVolumes].filter(
+    ([id, sizeMb]) => sizeMb > 0 && !launch.rbdVolumes.includes(id),
+  );
   const agent = agentOf(launch.state, launch.agentId);
-  const crowded = checkAgentShare(launch.state, agent, first.owner, sizesMb.length, launch.total);
+  const crowded = checkAgentShare(
+    launch.state,
+    agent,
+    first.owner,
+    earlier.length + missing.length,
+    launch.total,
+  );
   if (crowded !== null) return crowded;
   const offeredMb = unreservedDiskMb(launch.remaining);
   return offeredMb < totalMb(missing)
@@ -178,8 +233,12 @@ export function initializedVolumes(
   taskState: TaskStateName,
 ): readonly Event[] {
   if (taskState !== "TASK_RUNNING" && taskState !== "TASK_FINISHED") return [];
-  return (agentOf(state, task.agentId).volumes ?? []).flatMap(({ named }) => {
-    if (named === undefined || named.initialized) return [];
+  const { volumes, rbdVolumes } = agentOf(state, task.agentId);
+  if (volumes === undefined && rbdVolumes === undefined) return [];
+  return [
+    ...(volumes ?? []).flatMap(({ named }) => (named?.initialized === false ? named : [])),
+    ...rbdVolumesOn(state, task.agentId).filter(({ rbd }) => !rbd?.initialized),
+  ].flatMap((named) => {
     const { users = [] } = findNamedVolume(state, named) ?? {};
     const isUser = users.some(
       ({ frameworkId, taskId }) => taskId === task.id && frameworkId === task.frameworkId,

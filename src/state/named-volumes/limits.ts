@@ -20,3 +20,6 @@ export const VOLUME_PLACEMENT_WORK_MAX = 1_000_000;
 export const PLACEMENT_PORTS_MAX = 1_000;
 /** The agents whose reasons the refusal of an admission check lists. */
 export const REFUSALS_LISTED_MAX = 3;
+
+/** Ceph volumes of the cluster, with the images that await deletion. One agent may get all of them in one frame. */
+export const RBD_VOLUMES_MAX = 10_000;

@@ -3,9 +3,11 @@
 
 import { isTerminal } from "../../kernel/task-states.ts";
 import { backupTimeText } from "../../kernel/volumes/backup-texts.ts";
+import { CEPH_NOT_CONFIGURED } from "../../kernel/volumes/rbd.ts";
 import { findExecutor, findTask } from "../lookups.ts";
 import type { Agent, AgentVolume, ClusterState } from "../model.ts";
 import { unfilteredState } from "../visibility/unfiltered.ts";
+import { isReachable } from "./rbd/model.ts";
 import type { NamedVolume, VolumeName, VolumePlace, VolumeUser } from "./types.ts";
 
 export const NAMED_VOLUMES_SINCE = 8;
@@ -46,9 +48,20 @@ export function liveUsers(state: ClusterState, { users, agentId }: NamedVolume):
   });
 }
 
+/** Whether this is a Ceph volume that a launch on any agent may take over. */
+export function isFree(visible: ClusterState, volume: NamedVolume): boolean {
+  if (volume.rbd === undefined) return false;
+  // The read filter removes a volume's users.
+  const state = unfilteredState(visible);
+  const agent = state.agents.get(volume.agentId);
+  if (!isReachable(agent)) return true;
+  if (volume.rbd.isPinned && agent.deactivation === undefined) return false;
+  return liveUsers(state, state.namedVolumes.get(volume.id) ?? volume).length === 0;
+}
+
 /** The volume's data directory, relative to its agent's work directory. */
-export function dataPathOf({ persistenceId }: VolumePlace): string {
-  return `volumes/roles/${NAMED_VOLUMES_ROLE}/${persistenceId}/data`;
+export function dataPathOf({ persistenceId, rbd }: VolumePlace): string {
+  return `volumes/${rbd ? "rbd" : `roles/${NAMED_VOLUMES_ROLE}`}/${persistenceId}/data`;
 }
 
 export type VolumeStatus =
@@ -112,6 +125,7 @@ export function volumeStatus(state: ClusterState, volume: NamedVolume, wallMs?: 
     const cause = `Volume "${name}" has no data, because its restore failed: ${volume.restore?.error}`;
     return { status: "lost", cause: "restore", reason: `${cause}. Restore it again. ${startOver()}` };
   }
+  if (volume.rbd !== undefined) return rbdStatus(state, volume);
   const agent = state.agents.get(agentId);
   if (agent === undefined || persistentVolumeOf(state, volume) === undefined) {
     const data = `Its data may still be in ${dataPathOf(volume)} in that agent's work directory`;
@@ -159,6 +173,24 @@ export function volumeStatus(state: ClusterState, volume: NamedVolume, wallMs?: 
       };
 }
 
+/** A Ceph volume is never lost with its agent. */
+function rbdStatus(state: ClusterState, volume: NamedVolume): VolumeStatus {
+  const unavailable = (reason: string) => ({ status: "unavailable", cause: "agent", reason }) as const;
+  if (unfilteredState(state).ceph?.config == null) return unavailable(CEPH_NOT_CONFIGURED);
+  const agent = state.agents.get(volume.agentId);
+  if (agent === undefined || isFree(state, volume)) return { status: "available" };
+  const where = `The Ceph volume "${volume.name}" is in use on agent ${agent.spec.hostname} (${agent.id})`;
+  if (agent.connection.kind !== "connected")
+    return unavailable(
+      `${where}, which is disconnected. Another agent can take it over once that one is marked unreachable`,
+    );
+  return agent.deactivation === undefined
+    ? { status: "available" }
+    : unavailable(
+        `${where}, which is deactivated or drained. Another agent can take it over once its tasks have stopped`,
+      );
+}
+
 /** Why each volume that is not available cannot be mounted, with the remedies. */
 export function unavailableReasons(
   state: ClusterState,
@@ -169,4 +201,14 @@ export function unavailableReasons(
     const status = volumeStatus(state, volume, wallMs);
     return status.status === "available" ? [] : status.reason;
   });
+}
+
+/** The agents that cannot mount named volumes, and if Ceph is configured, those that cannot attach its images. */
+export function volumeSupport({ agents, ceph }: ClusterState) {
+  const lacking = (feature: "takesNamedVolumes" | "takesRbd") =>
+    [...agents.values()].flatMap(({ id, spec }) => (spec[feature] ? [] : id));
+  return {
+    unsupportedAgents: lacking("takesNamedVolumes"),
+    ...(ceph?.config && { rbd: { unsupportedAgents: lacking("takesRbd") } }),
+  };
 }

@@ -71,7 +71,9 @@ export function checkNamespaceVolumes(
   replaced?: NamedVolume,
 ): string | null {
   const all = [...sizesMb, ...sizesOf(state, namespace, replaced)];
-  if (all.length > NAMESPACE_VOLUMES_MAX)
+  const discarded =
+    state.ceph?.discarded.filter((each) => namespaceOfVolume(state, each) === namespace) ?? [];
+  if (all.length + discarded.length > NAMESPACE_VOLUMES_MAX)
     return `Namespace '${namespace}' has reached the limit of ${NAMESPACE_VOLUMES_MAX} named volumes (NAMESPACE_VOLUMES_MAX): delete unused volumes`;
   const role = asId<RoleName>(namespace);
   const limit = limitsOf(state, role).get("disk") ?? Infinity;

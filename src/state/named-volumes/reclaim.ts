@@ -22,7 +22,7 @@ export function decideReclaim(state: ClusterState, command: ReclaimVolumes, cont
     const volume = findNamedVolume(state, copy);
     // A restore or a move gives the volume another persistence id, and then this copy is outdated.
     const isCurrent = volume?.persistenceId === copy.persistenceId && !isBeingRestored(volume);
-    return isCurrent && volume.move === undefined ? [{ copy, volume }] : [];
+    return isCurrent && volume.move === undefined && volume.rbd === undefined ? [{ copy, volume }] : [];
   });
   const formerIds = [
     ...parseFormerIds(agent.spec.attributes[FORMER_IDS_ATTRIBUTE]).map((id) => asId<AgentId>(id)),

@@ -48,6 +48,8 @@ export interface RbdState extends Omit<RbdImage, "image"> {
   readonly initialized: boolean;
   /** The one client that may write. A new assignment keeps it, until it is released or fenced. */
   readonly holder: { readonly agentId: AgentId; readonly address: string } | null;
+  /** A user has moved the volume to this agent, and its tasks have yet to follow. */
+  readonly isPinned?: true;
   /** Why the assigned agent cannot mount the image. */
   readonly problem?: string;
 }
@@ -63,7 +65,7 @@ export interface CephConfig extends Omit<RbdImage, "image"> {
 export interface DiscardedImage extends RbdImage, VolumeName {
   readonly sizeMb: number;
   readonly holder: string | null;
-  /** Why the latest attempt failed. */
+  /** Why an attempt failed. Only one image at a time has it, so that an outage of Ceph is recorded once. */
   readonly problem?: string;
 }
 
@@ -91,6 +93,7 @@ export type RbdEvent =
       readonly agentId: AgentId;
       readonly from: AgentId;
       readonly epoch: number;
+      readonly isPinned?: true;
     } & ImageOfVolume)
   | ({ readonly kind: "RbdHolderChanged"; readonly holder: RbdState["holder"] } & ImageOfVolume)
   | ({ readonly kind: "RbdProblemChanged"; readonly problem: string | null } & ImageOfVolume)
@@ -224,6 +227,7 @@ export interface ReclaimVolumes {
 
 export type VolumeEvent =
   | MoveEvent
+  | RbdEvent
   /** Follows the AgentResourcesConverted that creates the persistent volume. */
   | ({ readonly kind: "VolumeCreated" } & VolumeName & VolumePlace)
   /** Follows the launch of the tasks. */

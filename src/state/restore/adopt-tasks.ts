@@ -7,6 +7,7 @@ import type { Event, ExecutorRef, TaskRef } from "../events.ts";
 import { FRAMEWORKS_MAX, TASKS_AT_ONCE_MAX, TASKS_PER_FRAMEWORK_MAX } from "../limits.ts";
 import { after, findExecutor, findTask, frameworkOf } from "../lookups.ts";
 import type { Task, TaskStateName, TaskStatus } from "../model.ts";
+import { rbdVolumesOn } from "../named-volumes/rbd/model.ts";
 import { pairsOf } from "../pairs.ts";
 import { adoptedTerms } from "../scheduling/demand/terms.ts";
 import { isTerminal, masterStatus, orLost, sentState, statusOfTask } from "../statuses.ts";
@@ -188,11 +189,12 @@ function launchEvents(adoption: Adoption, tasks: readonly ReportedTask[]): reado
 
 /** A volume with users cannot be removed. */
 function mountEvents(
-  { agent }: Adoption,
+  { state, agent }: Adoption,
   { frameworkId, taskId, volumeIds }: ReportedTask,
 ): readonly Event[] {
   const users: readonly TaskRef[] = [{ frameworkId, taskId }];
-  return (agent.volumes ?? []).flatMap(({ id, named }): Event[] =>
+  const onCeph = rbdVolumesOn(state, agent.id).map((named) => ({ id: named.persistenceId, named }));
+  return [...(agent.volumes ?? []), ...onCeph].flatMap(({ id, named }): Event[] =>
     named !== undefined && volumeIds.includes(id)
       ? [{ kind: "VolumeMounted", owner: named.owner, name: named.name, users }]
       : [],

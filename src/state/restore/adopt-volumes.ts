@@ -3,14 +3,21 @@ import { add, availableOn, contains, type Resources, without } from "../../alloc
 import { type Meta, parseMeta, serializeMeta } from "../../placement/resources/metadata.ts";
 import { agentTotal } from "../agent-resources.ts";
 import type { Event } from "../events.ts";
+import type { ClusterState } from "../model.ts";
 import {
   checkVolumeLimits,
   persistentDisk,
   unreservedDisk,
   unreservedDiskMb,
 } from "../named-volumes/disk.ts";
-import { findNamedVolume, persistentVolumeOf, VOLUME_LIMITS_SINCE } from "../named-volumes/model.ts";
-import type { NamedVolume } from "../named-volumes/types.ts";
+import { isInitialized } from "../named-volumes/labels.ts";
+import {
+  findNamedVolume,
+  isPlaceholder,
+  persistentVolumeOf,
+  VOLUME_LIMITS_SINCE,
+} from "../named-volumes/model.ts";
+import type { NamedVolume, VolumeName } from "../named-volumes/types.ts";
 import { volumeKey, volumesIn } from "../volumes.ts";
 import type { Adoption } from "./adoption.ts";
 import type { ReportedVolume } from "./inventory.ts";
@@ -54,10 +61,6 @@ function* sourcesOf(meta: Meta): Generator<Meta> {
   }
 }
 
-/**
- * If the name is taken, the volume that was created later keeps it, and the other gets a suffix. Neither is deleted.
- * Once offers have resumed, a name stays with its volume: tasks may use it, and no agent may redirect them.
- */
 export function adoptNamedVolume(adoption: Adoption, volume: ReportedVolume): readonly Event[] {
   const { state, agent } = adoption;
   const { named, id: persistenceId } = volume;
@@ -69,23 +72,38 @@ export function adoptNamedVolume(adoption: Adoption, volume: ReportedVolume): re
   if (persistentVolumeOf(state, place) !== undefined) return [];
   if (sizeMb === 0 || checkVolumeLimits(state, agentTotal(agent), 1) !== null) return [];
   const { owner } = named;
-  const other = findNamedVolume(state, named);
-  const getsName =
-    other === undefined ||
-    (isRestoring(state) && (persistentVolumeOf(state, other)?.since ?? 0) < volume.since);
-  const name = getsName ? named.name : `${named.name}-restored-${volume.since}`;
-  const displaced = getsName && other !== undefined ? moveAside(adoption, other) : [];
-  if (displaced === null || (!getsName && findNamedVolume(state, { owner, name }) !== undefined)) return [];
   const disk = { consumed: unreservedDisk(sizeMb), converted: persistentDisk(place) };
   // A reservation that had to shrink is no limit, because tasks would be killed for data that was within the size.
   const isLimited = named.limitMb === sizeMb && state.format >= VOLUME_LIMITS_SINCE;
+  return adoptUnderName(adoption, { ...named, since: volume.since }, (name) => [
+    { kind: "AgentResourcesConverted", agentId: agent.id, operation: "CREATE", ...disk, by: null },
+    { kind: "VolumeCreated", owner, name, ...place, ...(isLimited && { isLimited }) },
+    ...(named.initialized ? [{ kind: "VolumeInitialized", owner, name } as const] : []),
+  ]);
+}
+
+/**
+ * If the name is taken, the volume that was created later keeps it, and the other gets a suffix. Neither is deleted.
+ * Once offers have resumed, a name stays with its volume: tasks may use it, and no agent may redirect them.
+ */
+export function adoptUnderName(
+  adoption: Adoption,
+  wanted: VolumeName & { readonly since: number; readonly replaces?: boolean },
+  create: (name: string) => readonly Event[],
+): readonly Event[] {
+  const { state } = adoption;
+  const { owner, since, replaces = false } = wanted;
+  const other = findNamedVolume(state, wanted);
+  const getsName =
+    other === undefined || replaces || (isRestoring(state) && (sinceOf(state, other) ?? 0) < since);
+  const name = getsName ? wanted.name : `${wanted.name}-restored-${since}`;
+  const displaced = getsName && other !== undefined ? moveAside(adoption, other) : [];
+  if (displaced === null || (!getsName && findNamedVolume(state, { owner, name }) !== undefined)) return [];
   // The volume may have been moved or restored since the backup, and its backups must go on.
   const policy = getsName ? other?.backups?.policy : undefined;
   return [
     ...displaced,
-    { kind: "AgentResourcesConverted", agentId: agent.id, operation: "CREATE", ...disk, by: null },
-    { kind: "VolumeCreated", owner, name, ...place, ...(isLimited && { isLimited }) },
-    ...(named.initialized ? [{ kind: "VolumeInitialized", owner, name } as const] : []),
+    ...create(name),
     ...(policy === undefined ? [] : [{ kind: "VolumeBackupConfigured", owner, name, policy } as const]),
   ];
 }
@@ -114,13 +132,18 @@ export function adoptVolumeSize({ state, agent }: Adoption, { named, id }: Repor
   ];
 }
 
+/** An event count at which the volume existed. Undefined if it has no data. */
+function sinceOf(state: ClusterState, volume: NamedVolume): number | undefined {
+  return isPlaceholder(volume) ? undefined : (volume.rbd?.epoch ?? persistentVolumeOf(state, volume)?.since);
+}
+
 /** Frees the volume's name. Returns null if its new name is taken too. */
 function moveAside({ state }: Adoption, volume: NamedVolume): readonly Event[] | null {
-  const { owner, agentId, hostname, persistenceId, sizeMb, isLimited } = volume;
+  const { owner, agentId, hostname, persistenceId, sizeMb, isLimited, rbd } = volume;
   const removed: Event = { kind: "VolumeRemoved", owner, name: volume.name };
-  const persistent = persistentVolumeOf(state, volume);
-  if (persistent === undefined) return [removed];
-  const name = `${volume.name}-restored-${persistent.since}`;
+  const since = sinceOf(state, volume);
+  if (since === undefined) return [removed];
+  const name = `${volume.name}-restored-${since}`;
   if (findNamedVolume(state, { owner, name }) !== undefined) return null;
   return [
     removed,
@@ -133,7 +156,8 @@ function moveAside({ state }: Adoption, volume: NamedVolume): readonly Event[] |
       persistenceId,
       sizeMb,
       ...(isLimited && { isLimited }),
+      ...(rbd && { rbd }),
     },
-    ...(persistent.named?.initialized === true ? [{ kind: "VolumeInitialized", owner, name } as const] : []),
+    ...(isInitialized(state, volume) ? [{ kind: "VolumeInitialized", owner, name } as const] : []),
   ];
 }

@@ -12,6 +12,7 @@ import { NAMESPACES_MAX } from "../namespaces/limits.ts";
 import { isTerminal } from "../statuses.ts";
 import { volumeKey } from "../volumes.ts";
 import { adoptSubnet } from "./adopt-network.ts";
+import { adoptRbdVolume, lacksImage } from "./adopt-rbd.ts";
 import { adoptExecutor, adoptFramework, adoptLaunch, endedEvents, updateKnownTask } from "./adopt-tasks.ts";
 import { adoptNamedVolume, adoptReserved, adoptVolumeSize, isLaterVolume } from "./adopt-volumes.ts";
 import type { Adoption } from "./adoption.ts";
@@ -44,6 +45,7 @@ const STEPS: readonly Step[] = [
   each(({ reserved }) => reserved, adoptReserved),
   each(({ volumes }) => volumes, adoptNamedVolume),
   each(({ volumes }) => volumes, adoptVolumeSize),
+  each(({ rbdVolumes = [] }) => rbdVolumes, adoptRbdVolume),
   each(({ frameworks }) => frameworks, adoptFramework),
   each(({ executors }) => executors, adoptExecutor),
   each(({ launches }) => launches, adoptLaunch),
@@ -150,6 +152,8 @@ function* findUnadopted(adoption: Adoption): Generator<string> {
   for (const volume of inventory.volumes)
     if (isLaterVolume(adoption, volume) && !known.has(volumeKey(volume)))
       yield `volume ${volume.named?.name ?? volume.id}`;
+  for (const volume of inventory.rbdVolumes ?? [])
+    if (lacksImage(state, volume)) yield `volume ${volume.name}`;
   for (const { digest } of inventory.images) if (!hasImage(state, digest)) yield `image ${digest}`;
   const { subnet, ignored = 0 } = inventory;
   if (ignored > 0) yield `${ignored} objects that it could not report`;

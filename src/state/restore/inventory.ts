@@ -5,6 +5,7 @@ import type { Resources } from "../../allocator/index.ts";
 import type { EncodedMessage, StoredTaskInfo } from "../../kernel/encoded-message.ts";
 import type { ExecutorId, FrameworkId, RoleName, TaskId } from "../../kernel/ids.ts";
 import type { StoredImage } from "../../kernel/images/stored-image.ts";
+import type { RbdAssignment } from "../../kernel/volumes/rbd.ts";
 import type { StartedExecutor, TaskRef } from "../events.ts";
 import type { AgentVolume, FrameworkSpec, TaskStateName, TaskStatus } from "../model.ts";
 import type { NetworkRequest } from "../network/commands.ts";
@@ -23,6 +24,8 @@ export interface Inventory {
   /** Reserved resources and persistent volumes, apart from named volumes. */
   readonly reserved: Resources;
   readonly volumes: readonly ReportedVolume[];
+  /** Without the targets of restores. */
+  readonly rbdVolumes?: readonly RbdAssignment[];
   readonly frameworks: readonly { readonly id: FrameworkId; readonly spec: FrameworkSpec }[];
   readonly executors: readonly ReportedExecutor[];
   /** The tasks of a group are together. Terminated tasks come first, because others may now have their resources. */

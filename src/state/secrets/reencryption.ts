@@ -19,7 +19,9 @@ import {
 export function decideReencryptSecret(state: ClusterState, { secret }: ReencryptSecret): Decision {
   if ("sealed" in secret)
     return accepted(
-      state.backupRepository?.sealed === secret.sealedBefore ? [{ kind: "SecretReencrypted", secret }] : [],
+      [state.backupRepository?.sealed, state.ceph?.config?.sealed].includes(secret.sealedBefore)
+        ? [{ kind: "SecretReencrypted", secret }]
+        : [],
     );
   const exists =
     "storeId" in secret
@@ -34,6 +36,8 @@ export const REENCRYPTION_EVENTS = {
     evolve: (state, { secret }) => {
       if ("storeId" in secret) reencryptEntry(state, secret);
       else if ("frameworkId" in secret) reencryptLaunch(state, secret);
+      else if (state.ceph?.config?.sealed === secret.sealedBefore)
+        state.ceph = { ...state.ceph, config: { ...state.ceph.config, sealed: secret.sealed } };
       else if (state.backupRepository !== undefined)
         state.backupRepository = { ...state.backupRepository, sealed: secret.sealed };
     },
@@ -48,7 +52,7 @@ export const REENCRYPTION_EVENTS = {
     },
     effects: noEffects,
     text: ({ secret }) => {
-      if ("sealed" in secret) return "the backup repository";
+      if ("sealed" in secret) return "the backup repository or Ceph";
       return "storeId" in secret
         ? `${secret.storeId}: ${secret.key}`
         : `${"taskId" in secret ? secret.taskId : secret.executorId} of ${secret.frameworkId}`;

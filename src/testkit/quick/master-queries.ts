@@ -12,6 +12,7 @@ import { asId, type Millis } from "../../kernel/ids.ts";
 import { selectReplacementAgent } from "../../state/admission/replacement.ts";
 import { frameworkOf, isConnected } from "../../state/lookups.ts";
 import type { ClusterState } from "../../state/model.ts";
+import { volumeSupport } from "../../state/named-volumes/model.ts";
 import { namespaceOfVolume } from "../../state/named-volumes/namespaces.ts";
 import { unusedOn } from "../../state/scheduling/grants/offers.ts";
 
@@ -27,9 +28,7 @@ export function listVolumes(state: ClusterState, owner: string): VolumeListing {
       const namespace = namespaceOfVolume(state, volume);
       return namespace !== undefined || volume.owner === owner ? volumeInfo(state, volume, namespace) : [];
     }),
-    unsupportedAgents: [...state.agents.values()].flatMap(({ id, spec }) =>
-      spec.takesNamedVolumes ? [] : id,
-    ),
+    ...volumeSupport(state),
   };
 }
 

@@ -106,7 +106,13 @@ class Host {
         this.id = effect.message.agentId;
         this.rig.master.send({ kind: "registered", agentId: this.id, silenceMsMax: 1e9 });
       }
-      if (effect.to !== "agent" || effect.agentId !== this.id || effect.message.kind === "network-config")
+      if (
+        effect.to !== "agent" ||
+        effect.agentId !== this.id ||
+        effect.message.kind === "network-config" ||
+        effect.message.kind === "rbd-volumes" ||
+        effect.message.kind === "rbd-discarded"
+      )
         continue;
       this.sent.push(effect.message.kind);
       this.rig.master.send(toAgentMessage(effect.message));

@@ -6,6 +6,7 @@ import { namespaceNameOf } from "../../../access/namespaces.ts";
 import type { Principal, RequiredPermission } from "../../../contract/auth/permissions.ts";
 import {
   parseVolumeSize,
+  RBD_SIZE_MB_DEFAULT,
   VOLUME_SIZE_MB_DEFAULT,
   VOLUMES_PER_TASK_MAX,
   type VolumeInfo,
@@ -22,12 +23,15 @@ import { scarceRoomOn, type VolumeRoom } from "../../../state/named-volumes/agen
 import {
   dataPathOf,
   findNamedVolume,
+  isFree,
   liveUsers,
   NAMED_VOLUMES_ROLE,
   volumeStatus,
+  volumeSupport,
 } from "../../../state/named-volumes/model.ts";
 import { isMoving, type MovingVolume, sidesOf } from "../../../state/named-volumes/moves/model.ts";
 import { findNamespaceVolume, namespaceOfVolume } from "../../../state/named-volumes/namespaces.ts";
+import { mountObstacle } from "../../../state/named-volumes/rbd/model.ts";
 import type { NamedVolume, VolumeCommand, VolumeName } from "../../../state/named-volumes/types.ts";
 import type { MoveProgressReports } from "../../agents/move-progress.ts";
 import { confirmReply, type GatedContext, replyToOutcome } from "../../context.ts";
@@ -63,9 +67,7 @@ export function listVolumes(context: GatedContext, request: PathRequest): Promis
         ? volumeInfo(state, volume, namespace, context.moveProgress)
         : [];
     }),
-    unsupportedAgents: [...state.agents.values()].flatMap(({ id, spec }) =>
-      spec.takesNamedVolumes ? [] : id,
-    ),
+    ...volumeSupport(state),
     ...crowdedAgents(context, principal),
     servicesOwners: builtInPrincipals(state),
     ...(query.get("shared") === "true" && {
@@ -125,21 +127,44 @@ function crowdedAgents(
   return crowded.length === 0 ? {} : { crowdedAgents: crowded };
 }
 
-export async function createVolume(context: GatedContext, request: PathRequest): Promise<Reply> {
-  const { name, size, agent } = parseJsonFields(request.body);
+export function createVolume(context: GatedContext, request: PathRequest): Promise<Reply> {
+  return create(context, request, undefined);
+}
+
+/** It has its own route, because an older master would ignore a field and create a local volume. */
+export function createRbdVolume(context: GatedContext, request: PathRequest): Promise<Reply> {
+  return create(context, request, "rbd");
+}
+
+async function create(
+  context: GatedContext,
+  request: PathRequest,
+  driver: "rbd" | undefined,
+): Promise<Reply> {
+  const { name, size, agent, driver: field } = parseJsonFields(request.body);
+  if (field === "rbd" && driver === undefined)
+    return badRequest("Create a Ceph volume with POST /tepui/v1/rbd-volumes");
   if (!isString(name)) return badRequest('"name" must be a string');
   const volume = parseName(context.master.state(), name, request);
   if ("status" in volume) return volume;
   const state = context.master.state();
   const denial = authorize(context, request.principal, volume, "create");
   if (denial !== null) return denial;
-  const given = size ?? findNamedVolume(state, volume)?.sizeMb ?? VOLUME_SIZE_MB_DEFAULT;
+  const given =
+    size ?? findNamedVolume(state, volume)?.sizeMb ?? (driver ? RBD_SIZE_MB_DEFAULT : VOLUME_SIZE_MB_DEFAULT);
   const sizeMb = parseSize(given);
   if (typeof sizeMb !== "number") return sizeMb;
   const agentId = agent === undefined ? null : findAgent(state, agent);
   if (agentId !== null && typeof agentId !== "string") return agentId;
   const limit = size == null ? {} : ({ isLimited: true } as const);
-  return await submit(context, request, { kind: "create-volume", ...volume, sizeMb, ...limit, agentId });
+  return await submit(context, request, {
+    kind: "create-volume",
+    ...volume,
+    sizeMb,
+    ...limit,
+    ...(driver && { driver }),
+    agentId,
+  });
 }
 
 export async function resizeVolume(context: GatedContext, request: PathRequest): Promise<Reply> {
@@ -264,8 +289,20 @@ export function volumeInfo(
     createdAt,
     ...volumeStatus(state, volume),
     users,
+    ...rbdInfo(state, volume),
     ...(isMoving(volume) && { move: moveInfo(volume, reports) }),
     ...(volume.moveFailure !== undefined && { moveFailure: volume.moveFailure }),
+  };
+}
+
+function rbdInfo(state: ClusterState, volume: NamedVolume): Partial<VolumeInfo> {
+  if (volume.rbd === undefined) return {};
+  const waitsFor = mountObstacle(state, volume);
+  return {
+    driver: "rbd",
+    image: `${volume.rbd.pool}/${volume.persistenceId}`,
+    ...(isFree(state, volume) && { isFree: true, users: [] }),
+    ...(waitsFor && { waitsFor }),
   };
 }
 

@@ -84,6 +84,7 @@ export function decideAccept(state: ClusterState, command: Accept, { now, wall }
     assigned: [],
     held: NOTHING_HELD,
     newVolumes: new Map(),
+    rbdVolumes: [],
     now,
     wall,
   };

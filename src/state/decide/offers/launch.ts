@@ -62,6 +62,8 @@ export interface LaunchContext extends LimitContext {
   readonly executors: Map<ExecutorId, StartedExecutor>;
   /** The megabytes of the volumes that these tasks have created, and 0 for those that they have adopted, by id. */
   readonly newVolumes: Map<string, number>;
+  /** The ids of the Ceph volumes that these tasks mount. */
+  rbdVolumes: readonly string[];
   readonly now: Millis;
   readonly wall: WallMillis;
 }

@@ -150,7 +150,13 @@ export class ScriptedAgent {
   }
 
   receive(message: AgentMessage): void {
-    if (this.status !== "up" || message.kind === "network-config") return;
+    if (
+      this.status !== "up" ||
+      message.kind === "network-config" ||
+      message.kind === "rbd-volumes" ||
+      message.kind === "rbd-discarded"
+    )
+      return;
     const frame = toAgentMessage(message);
     if (frame.kind === "run") this.#launch(frame.task, frame.task.executor);
     else if (frame.kind === "run-group") for (const info of frame.tasks) this.#launch(info, frame.executor);

@@ -1,0 +1,16 @@
+// Limits of the leader's work with Ceph.
+
+/** The monitors in the configuration of Ceph. */
+export const CEPH_MONITORS_MAX = 16;
+/** The agents that try a new configuration of Ceph. One of them must succeed. */
+export const CEPH_AGENTS_TRIED_MAX = 3;
+/** The agents that one request checks. */
+export const CEPH_AGENTS_CHECKED_MAX = 100;
+/** A check asks no longer than this, so that it ends within its client's timeout. */
+export const CEPH_CHECK_MS_MAX = 5_000;
+/** How long one agent may take to delete an image before the leader tries another. */
+export const CEPH_DELETION_MS_MAX = 120_000;
+/** The pause between queries about work that goes on. */
+export const CEPH_POLL_MS = 200;
+/** The time that the holder of a removed volume has to unmount it, and the pause after a failed deletion. */
+export const CEPH_DELETION_DELAY_MS = 2_000;

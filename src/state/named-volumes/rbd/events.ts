@@ -1,0 +1,115 @@
+// The events of Ceph volumes.
+import { assertDefined } from "../../../kernel/assert.ts";
+import { preserveAgent } from "../../event-kinds/agents.ts";
+import { type EventKinds, preserveNothing } from "../../event-kinds/event-kind.ts";
+import { noEffects } from "../../event-kinds/receivers.ts";
+import type { EventOf } from "../../events.ts";
+import { agentOf } from "../../lookups.ts";
+import type { ClusterState } from "../../model.ts";
+import { agentEffects, label, preserveVolume, volumeOf } from "../labels.ts";
+import type { DiscardedImage, ImageOfVolume, NamedVolume } from "../types.ts";
+import { indexImages, rbdEffects } from "./lists.ts";
+import { imagesOfVolume, RBD_SINCE, type RbdPlace } from "./model.ts";
+
+export const RBD_EVENTS = {
+  CephConfigured: {
+    since: RBD_SINCE,
+    evolve: (state, { config }) => {
+      const discarded = (state.ceph?.discarded ?? []).filter(
+        ({ fsid, pool }) => fsid === config?.fsid && pool === config.pool,
+      );
+      state.ceph = { config, discarded };
+    },
+    preserve: preserveNothing,
+    effects: (_, state) =>
+      [...state.agents.values()].flatMap(({ id, rbdVolumes }) => (rbdVolumes ? rbdEffects(state, id) : [])),
+    text: ({ config }) => (config === null ? "removed" : `pool ${config.pool} of ${config.fsid}`),
+    subjects: () => [],
+  },
+  RbdAssigned: {
+    since: RBD_SINCE,
+    evolve: assigned,
+    preserve: (cow, event) => {
+      preserveVolume(cow, event);
+      preserveAgent(cow, event.agentId);
+    },
+    effects: ({ from, agentId }, state) =>
+      [...new Set([from, agentId])].flatMap((id) => rbdEffects(state, id)),
+    text: (e) => `${label(e)} from ${e.from} to ${e.agentId}, epoch ${e.epoch}`,
+    subjects: (e) => [label(e)],
+  },
+  RbdHolderChanged: {
+    since: RBD_SINCE,
+    evolve: (state, event) =>
+      changeImage(state, event, ({ rbd }) => ({ rbd: { ...rbd, holder: event.holder } })),
+    preserve: preserveVolume,
+    effects: agentEffects,
+    text: (e) =>
+      `${label(e)}: ${e.holder === null ? "released" : `${e.holder.address} on ${e.holder.agentId}`}`,
+  },
+  RbdProblemChanged: {
+    since: RBD_SINCE,
+    evolve: (state, { problem, ...image }) =>
+      changeImage(state, image, ({ rbd: { problem: _, ...rbd } }) => ({
+        rbd: problem === null ? rbd : { ...rbd, problem },
+      })),
+    preserve: preserveVolume,
+    effects: noEffects,
+    text: (e) => `${label(e)}: ${e.problem ?? "resolved"}`,
+  },
+  RbdImageDiscarded: {
+    since: RBD_SINCE,
+    evolve: (state, { owner, name, fsid, pool, image, sizeMb, holder }) =>
+      changeDiscarded(state, (all) => [...all, { owner, name, fsid, pool, image, sizeMb, holder }]),
+    preserve: preserveNothing,
+    effects: ({ agentId }, state) => [
+      ...rbdEffects(state, agentId),
+      { to: "agent", agentId, message: { kind: "rbd-discarded" } },
+    ],
+    text: (e) => `${e.pool}/${e.image} of ${label(e)}`,
+  },
+  RbdDeletionEnded: {
+    since: RBD_SINCE,
+    evolve: (state, { image, problem }) =>
+      changeDiscarded(state, (all) =>
+        problem === null
+          ? all.filter((each) => each.image !== image)
+          : all.map((each) => (each.image === image ? { ...each, problem } : each)),
+      ),
+    preserve: preserveNothing,
+    effects: noEffects,
+    text: (e) => `${e.image}: ${e.problem ?? "deleted"}`,
+  },
+} satisfies Partial<EventKinds>;
+
+function assigned(state: ClusterState, event: EventOf<"RbdAssigned">): void {
+  const { agentId, epoch, isPinned } = event;
+  changeImage(state, event, ({ rbd: { problem: _, isPinned: _wasPinned, ...rbd } }) => ({
+    agentId,
+    hostname: agentOf(state, agentId).spec.hostname,
+    rbd: { ...rbd, epoch, ...(isPinned && { isPinned }) },
+  }));
+}
+
+function changeImage(
+  state: ClusterState,
+  subject: ImageOfVolume,
+  change: (place: RbdPlace) => Partial<RbdPlace>,
+): void {
+  const volume = volumeOf(state, subject);
+  const found = imagesOfVolume(volume).find(({ persistenceId }) => persistenceId === subject.image);
+  const place = assertDefined(found, "image of a volume", { image: subject.image });
+  const next: NamedVolume =
+    place === volume || volume.restore === undefined
+      ? { ...volume, ...change(place) }
+      : { ...volume, restore: { ...volume.restore, place: { ...place, ...change(place) } } };
+  indexImages(state, volume.id, next);
+  state.namedVolumes.set(volume.id, next);
+}
+
+function changeDiscarded(
+  state: ClusterState,
+  change: (all: readonly DiscardedImage[]) => readonly DiscardedImage[],
+): void {
+  state.ceph = { config: state.ceph?.config ?? null, discarded: change(state.ceph?.discarded ?? []) };
+}

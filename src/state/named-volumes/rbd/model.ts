@@ -1,0 +1,72 @@
+// Volumes on Ceph. The log assigns each image to one agent, and records the one Ceph client that may write to it.
+import type { AgentId } from "../../../kernel/ids.ts";
+import type { Agent, ClusterState } from "../../model.ts";
+import type { NamedVolume, RbdState, VolumePlace } from "../types.ts";
+
+export const RBD_SINCE = 14;
+
+export type RbdPlace = VolumePlace & { readonly rbd: RbdState };
+
+export function isRbd<Place extends VolumePlace>(place: Place): place is Place & RbdPlace {
+  return place.rbd !== undefined;
+}
+
+/** The volume's own image, and the one that a running restore fills. */
+export function imagesOfVolume(volume: NamedVolume | undefined): readonly RbdPlace[] {
+  const places = [volume, volume?.restore?.phase === "running" ? volume.restore.place : undefined];
+  return places.flatMap((place) => (place && isRbd(place) && place.persistenceId !== "" ? place : []));
+}
+
+export interface VolumeImage {
+  readonly volume: NamedVolume;
+  readonly place: RbdPlace;
+}
+
+/** Reads all volumes of the cluster. */
+export function allImages({ namedVolumes }: ClusterState): readonly VolumeImage[] {
+  return [...namedVolumes.values()].flatMap(withImages);
+}
+
+export function imagesOn({ agents, namedVolumes }: ClusterState, agentId: AgentId): readonly VolumeImage[] {
+  return (agents.get(agentId)?.rbdVolumes ?? [])
+    .flatMap((id) => namedVolumes.get(id) ?? [])
+    .flatMap(withImages)
+    .filter(({ place }) => place.agentId === agentId);
+}
+
+function withImages(volume: NamedVolume): readonly VolumeImage[] {
+  return imagesOfVolume(volume).map((place) => ({ volume, place }));
+}
+
+/** Without the targets of restores. */
+export function rbdVolumesOn(state: ClusterState, agentId: AgentId): readonly NamedVolume[] {
+  return imagesOn(state, agentId).flatMap(({ volume, place }) => (place === volume ? volume : []));
+}
+
+/** False if the agent was removed, even if it has registered again since. */
+export function isAssigned(state: ClusterState, { agentId, persistenceId }: VolumePlace): boolean {
+  return imagesOn(state, agentId).some(({ place }) => place.persistenceId === persistenceId);
+}
+
+/** A disconnected agent counts, so that neither its restart nor a failover leads to a fence. */
+export function isReachable(agent: Agent | undefined): agent is Agent {
+  return agent !== undefined && agent.connection.kind !== "unreachable";
+}
+
+/** The former agent, while it can still write its cached data and release the image. */
+export function releasingAgent({ agents }: ClusterState, { agentId, rbd }: VolumePlace): Agent | undefined {
+  const former = rbd?.holder == null ? undefined : agents.get(rbd.holder.agentId);
+  return isReachable(former) && former.id !== agentId ? former : undefined;
+}
+
+/** Why the tasks that were launched with a Ceph volume cannot start yet. */
+export function mountObstacle(state: ClusterState, volume: NamedVolume): string | undefined {
+  const { name, hostname, agentId, rbd } = volume;
+  if (!isReachable(state.agents.get(agentId))) return undefined;
+  if (rbd?.problem !== undefined)
+    return `Agent ${hostname} cannot mount the Ceph volume "${name}": ${rbd.problem}`;
+  const former = releasingAgent(state, volume);
+  return (
+    former && `Agent ${hostname} waits for agent ${former.spec.hostname} to release the Ceph volume "${name}"`
+  );
+}
