@@ -45,6 +45,11 @@ export const WORLDS = {
     const { BackupsWorld } = await import("./backups/world.ts");
     return new BackupsWorld(backupsSwarm(seed, ticks ?? BACKUPS_TICKS), print);
   },
+  async ceph(seed, ticks, print) {
+    const { CEPH_TICKS, cephSwarm } = await import("./ceph/options.ts");
+    const { CephWorld } = await import("./ceph/world.ts");
+    return new CephWorld(cephSwarm(seed, ticks ?? CEPH_TICKS), print);
+  },
   async years(seed, ticks, print) {
     const { YEARS_TICKS, YearsWorld } = await import("./years/world.ts");
     return new YearsWorld({ seed, ticks: ticks ?? YEARS_TICKS }, print);

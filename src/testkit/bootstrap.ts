@@ -3,7 +3,7 @@ import { errorMessage } from "../kernel/errors.ts";
 import { expandAgentSpecs } from "./agent-specs.ts";
 import { withServices } from "./built-ins/requests.ts";
 import type { Fork } from "./fork/fork.ts";
-import { configureRoles, roleCommands } from "./roles.ts";
+import { configureRoles, roleCommands, submit } from "./roles.ts";
 import type { SimulationOptions, StartingTask } from "./types.ts";
 import type { ClusterWorld, WorldOptions } from "./world.ts";
 
@@ -53,6 +53,7 @@ export async function bootstrap(
   // The waiting work of a fork would otherwise go to the agents that happen to register first.
   if (services) world.builtIns.start();
   if (!hasFailed()) await configureRoles(world, commands);
+  if (!hasFailed() && options.ceph === true) await configureCeph(world);
   if (hasFailed() || world.builtIns.machines.length === 0) return;
   const configuring = configureServices(world, options);
   let isSettled = false;
@@ -61,6 +62,22 @@ export async function bootstrap(
   });
   await runUntil(() => isSettled);
   if (isSettled) await configuring;
+}
+
+async function configureCeph(world: ClusterWorld): Promise<void> {
+  if (world.state().ceph?.config) return;
+  const config = {
+    monitors: ["ceph.invalid"],
+    pool: "tepui",
+    user: "tepui",
+    fsid: world.ceph.fsid,
+    sealed: "key",
+  };
+  const outcome = await submit(world, { kind: "configure-ceph", config });
+  if (outcome.kind !== "done")
+    throw new Error(
+      `the option "ceph" was rejected: ${outcome.kind === "rejected" ? outcome.rejection.message : outcome.kind}`,
+    );
 }
 
 async function configureServices(

@@ -30,6 +30,7 @@ const KNOWN = {
     namespaces: true,
     networks: true,
     secrets: true,
+    ceph: true,
     seed: true,
     seeds: true,
     tasks: true,

@@ -36,7 +36,7 @@ export async function configureRoles(world: ClusterWorld, commands: readonly Com
   }
 }
 
-async function submit(world: ClusterWorld, command: Command): Promise<Outcome> {
+export async function submit(world: ClusterWorld, command: Command): Promise<Outcome> {
   const master = world.leader()?.master;
   if (master == null) throw new Error("the simulated cluster has no leader");
   let outcome: Outcome | undefined;

@@ -43,6 +43,8 @@ export interface SimulationOptions {
   readonly networks?: readonly string[];
   /** The values of secrets by name, such as `{ "shop/db-password": "test" }`. Default: none. */
   readonly secrets?: Readonly<Record<string, string>>;
+  /** Whether the cluster is configured for volumes with `driver: rbd`. Default: false, or as recorded in a fork. */
+  readonly ceph?: boolean;
   /** Runs the test with each seed from 1 to this number, and stops at the first failure. Default: one run, with `seed`. */
   readonly seeds?: number;
   /** The same seed reproduces the same run. Default: a random seed, which is reported on failure. */

@@ -8,7 +8,12 @@ import { getInventory } from "../../api/endpoints/tepui/inventory.ts";
 import { createNamespace, getNamespaces } from "../../api/endpoints/tepui/namespaces/handlers.ts";
 import { createNetwork, listNetworks } from "../../api/endpoints/tepui/networks.ts";
 import { cancelMove, moveVolume } from "../../api/endpoints/tepui/volume-moves.ts";
-import { createVolume, listVolumes, removeVolume } from "../../api/endpoints/tepui/volumes.ts";
+import {
+  createRbdVolume,
+  createVolume,
+  listVolumes,
+  removeVolume,
+} from "../../api/endpoints/tepui/volumes.ts";
 import { legacyJson, type Reply } from "../../api/http/reply.ts";
 import { AgentLinks } from "../../api/network/agent-links.ts";
 import { extendTasks } from "../../api/scheduler/extend-tasks.ts";
@@ -28,6 +33,7 @@ export const ENDPOINTS: Readonly<Record<string, Handler>> = {
   "PUT /tepui/v1/task-time-limits": extendTasks,
   "GET /tepui/v1/volumes": listVolumes,
   "POST /tepui/v1/volumes": createVolume,
+  "POST /tepui/v1/rbd-volumes": createRbdVolume,
   "POST /tepui/v1/volumes/move": moveVolume,
   "DELETE /tepui/v1/volumes/move": cancelMove,
   "DELETE /tepui/v1/volumes": removeVolume,
