@@ -19,7 +19,7 @@ export interface DockerCluster extends DockerSite {
   readonly client: DockerClient;
 }
 
-async function configure({ workstation }: Site, production: string, masters = 3): Promise<void> {
+export async function configure({ workstation }: Site, production: string, masters = 3): Promise<void> {
   async function change(file: string, settings: object): Promise<void> {
     const before = JSON.parse(await workstation.read(file));
     await workstation.write(file, JSON.stringify({ ...before, ...settings }));

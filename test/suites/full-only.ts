@@ -28,7 +28,7 @@ export const FULL_ONLY: readonly string[] = [
   "test/unit/state/decide/entry-limits.test.ts",
   "test/unit/state/{no-starvation,preemption/failures,wall-clock}.property.test.ts",
 
-  "test/docker/{build-proxy,buildkit,differential,project,restore,shared-namespace,simulation-parity,socket,up-older-runs}.test.ts",
+  "test/docker/{build-proxy,buildkit,ceph,differential,project,restore,shared-namespace,simulation-parity,socket,up-older-runs}.test.ts",
   "test/kubernetes/{add-ons,backed-up-claims,differences,failures,gpus,moved-claims,network-policy,node,nodes}.test.ts",
   "test/kubernetes/{pending,restore,shop,store-and-access,trials,up-restart,workloads}.test.ts",
   "test/system/{cloud,java,limits,load}/**",

@@ -93,13 +93,14 @@ export async function followMove(plan: VolumeMovePlan, flags: Flags, deadlineMs 
 }
 
 /** Empty if the volume is not moving. */
-export function describeMove({ move, users, reason, cause }: VolumeInfo): string {
+export function describeMove({ move, users, reason, cause, driver }: VolumeInfo): string {
   if (move === undefined) return "";
   const { phase, hostname, progress: { pass = 1, bytes = 0, waitsFor } = {} } = move;
   if (phase === "switched") return `switching to ${hostname}`;
   if (waitsFor !== undefined) return `checking ${hostname}. ${waitsFor}`;
   if (phase === "stopping" && users.length > 0)
     return `stopping ${users.map(({ taskId }) => taskId).join(", ")}`;
+  if (driver !== undefined) return `switching to ${hostname}`;
   const detail =
     reason === undefined || (cause ?? volumeCauseInMessage(reason)) === "moving" ? "" : `. ${reason}`;
   const what =

@@ -339,6 +339,14 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   "volume show": [["Show a volume", "tepui volume show shop/pgdata"]],
   "volume create": [
     ["Reserve 20 GB on an agent for /shop", "tepui volume create shop/pgdata --size 20G --agent a2"],
+    ["Create a volume on Ceph", "tepui volume create shop/pgdata --driver rbd --size 20G"],
+  ],
+  "volume ceph": [
+    [
+      "Use a Ceph pool",
+      "tepui volume ceph mon1,mon2,mon3 --pool tepui --ceph-user tepui --key-file tepui.keyring",
+    ],
+    ["Show the pool", "tepui volume ceph"],
   ],
   "volume resize": [["Make room in a full volume", "tepui volume resize shop/pgdata 40G"]],
   "volume move": [["Move a volume and its tasks to another agent", "tepui volume move shop/pgdata --to a3"]],

@@ -21,6 +21,11 @@ export const containerSettings: readonly Setting[] = [
       "mount a named volume as NAME:/container/path, or an agent path as /host/path:/container/path; append :ro for read-only; repeatable",
     parse: addVolume,
   },
+  {
+    flags: "--volume-driver <driver>",
+    description: "rbd keeps the named volumes on Ceph",
+    parse: parseVolumeDriver,
+  },
   configFileSetting,
   {
     flags: "-e, --env <variable>",
@@ -73,6 +78,7 @@ export const containerSettings: readonly Setting[] = [
 export interface ContainerFlags extends GpuFlags {
   readonly image?: string;
   readonly volume?: readonly string[];
+  readonly volumeDriver?: "local" | "rbd";
   readonly configFile?: readonly ConfigFile[];
   readonly env?: readonly string[];
   readonly hostname?: string;
@@ -95,6 +101,8 @@ export interface ContainerFlags extends GpuFlags {
 export function validateContainerFlags(flags: ContainerFlags): string | null {
   if (flags.gpuType !== undefined && !flags.gpus) return "--gpu-type requires --gpus";
   if (flags.image === undefined && flags.pull === true) return "--pull requires --image";
+  if (flags.volumeDriver === "rbd" && toNamedVolumes(flags).length === 0)
+    return "--volume-driver requires -v NAME:PATH";
   const [first] = toDockerParameters(flags);
   if (flags.image !== undefined || (first === undefined && flags.privileged !== true)) return null;
   return `--${first?.key ?? "privileged"} requires --image`;
@@ -145,8 +153,20 @@ function toContainerInfo(flags: ContainerFlags, hasInput: boolean): Partial<Cont
   return { ...named, docker: { image, ...pull, ...(privileged ? { privileged } : {}), parameters } };
 }
 
-export function toNamedVolumes({ volume = [] }: ContainerFlags): readonly VolumeRequest[] {
-  return volume.flatMap((value) => parameterVolume({ key: "volume", value }) ?? []);
+export function toNamedVolumes({
+  volume = [],
+  volumeDriver: driver,
+}: ContainerFlags): readonly VolumeRequest[] {
+  const requests = volume.flatMap((value) => parameterVolume({ key: "volume", value }) ?? []);
+  return driver === "rbd" ? requests.map((each) => ({ ...each, driver })) : requests;
+}
+
+export function parseVolumeDriver(text: string): "local" | "rbd" {
+  const driver = text.trim().toLowerCase();
+  if (driver === "local" || driver === "rbd") return driver;
+  throw new InvalidArgumentError(
+    "It must be local or rbd. CSI, Cinder and Docker's volume plugins are not supported.",
+  );
 }
 
 /** As in Docker, a source that does not start with a slash is the name of a volume. */

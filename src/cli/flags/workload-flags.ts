@@ -47,11 +47,12 @@ export function toMounts(flags: ContainerFlags): readonly (AppHostVolume | Named
     }),
   );
   const named = toNamedVolumes(flags).map(
-    ({ containerPath, name, readOnly, noCopy }): NamedVolume => ({
+    ({ containerPath, name, readOnly, noCopy, driver }): NamedVolume => ({
       containerPath,
       name,
       mode: readOnly === true ? "RO" : "RW",
       ...(noCopy === true ? { noCopy } : {}),
+      ...(driver && { driver }),
     }),
   );
   return [...hostPaths, ...named];

@@ -13,18 +13,21 @@ export function DrainedVolumes({ id, host }: { readonly id: string; readonly hos
   });
   if (error !== null) return <p className="error">Cannot list the agent's volumes: {errorMessage(error)}</p>;
   if (data === undefined) return <p className="muted">Looking for volumes on the agent…</p>;
-  const volumes = data.volumes.filter(({ agentId }) => agentId === id);
+  const volumes = data.volumes.filter(({ agentId, isFree }) => agentId === id && !isFree);
   if (volumes.length === 0) return null;
   return (
     <>
       <p className="notice">
-        These volumes stay on the agent, and their tasks cannot run until it is reactivated. To move them, run{" "}
-        <code>tepui agents drain {host}</code> instead.
+        {volumes.every(({ driver }) => driver)
+          ? "The tasks of these volumes stop, even if no other agent has room."
+          : "These volumes stay on the agent, and their tasks cannot run until it is reactivated."}{" "}
+        To move them, run <code>tepui agents drain {host}</code> instead.
       </p>
       <ul>
-        {volumes.map(({ name, owner, users }) => (
+        {volumes.map(({ name, owner, users, driver }) => (
           <li key={`${name} ${owner}`}>
             {name}
+            {driver && " (on Ceph, so another agent can take it over)"}
             {users.length > 0 && `: stops ${users.map(({ taskId }) => taskId).join(", ")}`}
           </li>
         ))}

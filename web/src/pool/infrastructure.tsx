@@ -26,6 +26,8 @@ interface Volume {
   readonly sizeMb: number;
   readonly users: readonly { readonly task: TaskRef; readonly workload: ObjectRef }[];
   readonly createdAt: number;
+  /** Older masters omit it. */
+  readonly driver?: string;
   readonly movingTo: string | null;
   readonly backedUpAt: number | null;
 }
@@ -35,9 +37,10 @@ const VOLUME_COLUMNS: readonly Column<Volume>[] = [
     field: "name",
     title: "Volume",
     width: 1.8,
-    render: ({ name, reason, movingTo }) => (
+    render: ({ name, reason, movingTo, driver }) => (
       <>
         <span title={name}>{name}</span>
+        {driver === "rbd" && <span className="cell-note">On Ceph</span>}
         {reason !== null && <span className="cell-note">{reason}</span>}
         {reason === null && movingTo !== null && <span className="cell-note">Moving to {movingTo}</span>}
       </>

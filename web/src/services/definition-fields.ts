@@ -5,6 +5,7 @@ import { formatMemory } from "../format.ts";
 interface Volume {
   readonly containerPath?: string;
   readonly name?: string;
+  readonly driver?: string;
   readonly hostPath?: string;
   readonly host?: string;
   readonly secret?: string;
@@ -152,6 +153,7 @@ function describeVolume(definition: Fields, volume: Volume): string {
   if (secret !== undefined) return `secret ${sourceOf(definition, secret)}`;
   if (persistent !== undefined) return `persistent volume of ${formatMemory(persistent.size)}`;
   if (hostPath !== undefined) return `host path ${hostPath}`;
+  if (volume.driver === "rbd") return `Ceph volume ${name}`;
   return containerPath === undefined ? "ephemeral volume" : `volume ${external?.name ?? name}`;
 }
 

@@ -62,7 +62,10 @@ export async function planData(
     if (error instanceof RejectedError) return [];
     throw error;
   });
-  for (const volume of volumes.filter(({ agentId, status }) => agentId === agent.id && status !== "lost")) {
+  const held = volumes.filter(
+    ({ agentId, status, isFree }) => agentId === agent.id && status !== "lost" && !isFree,
+  );
+  for (const volume of held) {
     const { name, owner } = volume;
     if (moves.some((move) => move.volumes.some((each) => each.name === name && each.owner === owner)))
       continue;
@@ -157,8 +160,13 @@ async function countRunning({ name, owner }: VolumeKey, flags: OperatorFlags): P
   return running;
 }
 
-function namedVolume({ name, users }: VolumeInfo, reason: string): Staying {
+function namedVolume({ name, users, driver }: VolumeInfo, reason: string): Staying {
   const tasks = users.map(({ taskId }) => taskId).join(", ");
+  if (driver !== undefined)
+    return {
+      text: `The drain stops ${tasks || "no task"}, and then any agent with room can take over Ceph volume ${name}.${reason}`,
+      isUsed: tasks !== "",
+    };
   const stopped = tasks === "" ? "" : `, so the drain stops ${tasks} until the agent is reactivated`;
   return { text: `Volume ${name} stays on the agent${stopped}.${reason}`, isUsed: tasks !== "" };
 }

@@ -13,6 +13,7 @@ export interface VolumeFlags extends OperatorFlags, NamespaceFlags {
   readonly owner?: string;
   readonly size?: string;
   readonly agent?: string;
+  readonly driver?: "local" | "rbd";
 }
 
 /** Without services, the masters default to the client's own principal. */

@@ -1,9 +1,10 @@
 // `tepui volume`: lists, creates, resizes and removes named volumes.
 
 import { Command } from "commander";
-import type { SharedStorageInfo, VolumeInfo } from "../../../contract/named-volumes.ts";
+import { isOnCeph, type SharedStorageInfo, type VolumeInfo } from "../../../contract/named-volumes.ts";
 import { qualifyScopedName } from "../../../host/definitions/namespace-scope.ts";
 import { clusterTarget, sendToLeader } from "../../client/masters.ts";
+import { requireDriver } from "../../client/volume-drivers.ts";
 import {
   checkMove,
   describeMove,
@@ -14,6 +15,7 @@ import {
   requestMove,
 } from "../../client/volume-moves.ts";
 import { operatorSettings } from "../../flags/client-settings.ts";
+import { parseVolumeDriver } from "../../flags/container-flags.ts";
 import { isInScope, withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
@@ -21,6 +23,7 @@ import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { addShow } from "../show.ts";
 import { addBackupCommands } from "../volume-backups/commands.ts";
 import { addRepositoryCommand } from "../volume-backups/repository.ts";
+import { addCephCommand } from "./volume-ceph.ts";
 import {
   fetchListing,
   NAME_HELP,
@@ -54,9 +57,14 @@ export function volumeCommand(): Command {
     showCommand(command).option("--owner <principal>", "the owner, if several have a volume of this name"),
     command
       .command("create")
-      .description("create a volume ahead of its first use, to choose its size or agent")
+      .description("create a volume ahead of its first use, to choose its size, agent or driver")
       .argument("<name>", NAME_HELP)
-      .option("--size <size>", `${SIZE_HELP} (default: no limit, and 128 MB reserved)`)
+      .option("--size <size>", `${SIZE_HELP} (default: no limit, and 128 MB reserved; 1G on Ceph)`)
+      .option(
+        "--driver <driver>",
+        "local, or rbd to keep the volume on Ceph (default: local)",
+        parseVolumeDriver,
+      )
       .option("--agent <agent>", "ID or hostname (default: the agent with the most free disk space)")
       .option("--owner <principal>", OWNER_HELP)
       .action(create),
@@ -87,6 +95,7 @@ export function volumeCommand(): Command {
     ...addBackupCommands(command),
   ];
   addRepositoryCommand(command);
+  addCephCommand(command);
   for (const subcommand of subcommands)
     withNamespace(withSettings(subcommand, operatorSettings), qualifyScopedName);
   return command;
@@ -118,7 +127,20 @@ function showCommand(group: Command): Command {
 function localFields(volume: VolumeInfo): object {
   const { status, reason, sizeMb, isLimited, hostname, path, createdAt, moveFailure } = volume;
   const size = isLimited ? `${sizeMb} MB` : `no limit, ${sizeMb} MB reserved`;
-  return { status, reason, size, agent: hostname, path, createdAt, move: describeMove(volume), moveFailure };
+  const { driver, image, waitsFor } = volume;
+  return {
+    status,
+    reason,
+    waitsFor,
+    driver,
+    image,
+    size,
+    agent: hostname,
+    path,
+    createdAt,
+    move: describeMove(volume),
+    moveFailure,
+  };
 }
 
 async function list(flags: VolumeFlags & { readonly shared?: true }): Promise<void> {
@@ -133,11 +155,22 @@ async function list(flags: VolumeFlags & { readonly shared?: true }): Promise<vo
   for (const volume of volumes) {
     const notice = volume.move === undefined ? volume.reason : `${volume.name}: ${describeMove(volume)}`;
     if (notice !== undefined) printNotice(notice);
+    else if (volume.waitsFor !== undefined) printNotice(`${volume.name}: ${volume.waitsFor}`);
   }
 }
 
-function toRow({ name, owner, sizeMb, hostname, status, users }: VolumeInfo): readonly string[] {
-  return [name, owner, `${sizeMb}`, hostname, status, users.map(({ taskId }) => taskId).join(", ")];
+function toRow({
+  name,
+  owner,
+  sizeMb,
+  hostname,
+  status,
+  users,
+  driver,
+  isFree,
+}: VolumeInfo): readonly string[] {
+  const agent = driver === undefined ? hostname : `${isFree ? "any" : hostname} (${driver})`;
+  return [name, owner, `${sizeMb}`, agent, status, users.map(({ taskId }) => taskId).join(", ")];
 }
 
 function toSharedRow({ name, owner, device, users }: SharedStorageInfo): readonly string[] {
@@ -145,8 +178,10 @@ function toSharedRow({ name, owner, device, users }: SharedStorageInfo): readonl
 }
 
 async function create(name: string, flags: VolumeFlags): Promise<void> {
-  const query = new URLSearchParams(ownerQuery(flags, await fetchListing(flags)));
-  const body = { name: normalize(name), size: flags.size, agent: flags.agent };
+  const listing = await fetchListing(flags);
+  requireDriver(normalize(name), flags.driver, listing);
+  const query = new URLSearchParams(ownerQuery(flags, listing));
+  const body = { name: normalize(name), size: flags.size, agent: flags.agent, driver: flags.driver };
   printVolume(await sendToLeader(clusterTarget(flags), "POST", `${PATH}?${query}`, body), flags);
 }
 
@@ -164,7 +199,10 @@ async function move(name: string, flags: MoveFlags): Promise<void> {
     else print(`Volume ${volume.name} is not moving.`);
     return;
   }
-  const agent = flags.wait ? (await checkMove(volume, flags.to, flags)).agentId : flags.to;
+  // A Ceph volume moves at once, so the masters require that its target has passed the check.
+  const checksFirst =
+    flags.wait || listing.volumes.some((each) => each.name === volume.name && isOnCeph(each));
+  const agent = checksFirst ? (await checkMove(volume, flags.to, flags)).agentId : flags.to;
   const plan = await requestMove(volume, { agent, dryRun: false }, flags);
   if (flags.wait) await followMove(plan, flags);
   if (flags.json === true) printJson(plan);
@@ -175,7 +213,8 @@ async function move(name: string, flags: MoveFlags): Promise<void> {
 function printVolume(json: string, flags: VolumeFlags): void {
   const volume = JSON.parse(json) as VolumeInfo;
   if (flags.json === true) printJson(volume);
-  else print(`Volume ${volume.name} has ${volume.sizeMb} MB on ${volume.hostname}.`);
+  else
+    print(`Volume ${volume.name} has ${volume.sizeMb} MB on ${isOnCeph(volume) ? "Ceph" : volume.hostname}.`);
 }
 
 async function remove(names: readonly string[], flags: VolumeFlags): Promise<void> {

@@ -13,6 +13,7 @@ import { withPositionalName } from "../../flags/namespace-scope.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { warnOfNeverFitting } from "../explain/never-fits.ts";
+import { requireNewFields } from "../service/new-fields.ts";
 import { followRun, reportWaitingReason } from "./follow.ts";
 import { detailsTable } from "./list-show.ts";
 import { warnOfPriority } from "./notices.ts";
@@ -85,6 +86,7 @@ async function submit(args: readonly string[], flags: SubmitFlags, command: Comm
     return [latest];
   });
   const run = toRunSpec(args, await withUpload(name, flags));
+  await requireNewFields(client, [run]);
   const submitted = await submitRun(client, { name, run, after, held: flags.hold === true });
   warnOfPriority(flags.priority);
   const parsed = parseJob({ id: name, run: { ...run, role: submitted.role } });

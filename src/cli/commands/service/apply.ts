@@ -25,7 +25,13 @@ import { type FollowFlags, followDeployment, followSettings } from "./follow-dep
 import { healthNotices } from "./health-notices.ts";
 import { requireNewFields } from "./new-fields.ts";
 import { confirmWriters, reportStorageWriters, type WriterFlags, yesSetting } from "./second-writer.ts";
-import { covers, namedVolumeNotices, reportRetainedVolumes, requireVolumeRetention } from "./volumes.ts";
+import {
+  checkServiceDrivers,
+  covers,
+  namedVolumeNotices,
+  reportRetainedVolumes,
+  requireVolumeRetention,
+} from "./volumes.ts";
 
 export interface ApplyFlags extends FollowFlags, WriterFlags {
   readonly dryRun?: boolean;
@@ -63,6 +69,7 @@ export async function applyServices(
 ): Promise<CommandResult> {
   const client = await createServicesClient(flags);
   const { current, resolved, preview, changed } = await planServices(client, items);
+  for (const spec of changed) await checkServiceDrivers(spec, flags);
   const warnings = await warnOfNeverFitting(
     flags.master,
     changed

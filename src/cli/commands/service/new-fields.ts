@@ -12,8 +12,9 @@ export async function requireNewFields(
   definitions: readonly unknown[],
 ): Promise<void> {
   const features = definitions.flatMap(featuresIn);
-  if (features.includes("canaries") && (await fetchCanaries(client)) === undefined)
-    throw olderReleaseError("canaries");
+  // One release added both.
+  const newest = features.find((each) => each === "canaries" || each === "Ceph volumes");
+  if (newest !== undefined && (await fetchCanaries(client)) === undefined) throw olderReleaseError(newest);
   const [feature] = features;
   // The release that added these fields also added this route.
   if (feature === undefined || (await undefinedIfNotFound(client.get("/v2/rebalance"))) !== undefined) return;
@@ -34,6 +35,7 @@ function featuresIn(definition: unknown): readonly string[] {
     ...(isObject(autoscaling) ? ["autoscaling"] : []),
     ...(isObject(driverOptions) ? ["shared storage"] : []),
     ...(isObject(definition.labels) && CANARY_LABEL in definition.labels ? ["canaries"] : []),
+    ...(definition.driver === "rbd" ? ["Ceph volumes"] : []),
     ...(subpath ? ["subpaths"] : []),
     ...[apps, pods, groups, run, container, containers, volumes].flat().flatMap(featuresIn),
   ];

@@ -1,6 +1,7 @@
 // `tepui service update`: changes the named fields of an app and leaves all others as they are.
 
 import { type Command, InvalidArgumentError } from "commander";
+import { isOnAgent } from "../../../contract/named-volumes.ts";
 import { CANARY_LABEL } from "../../../frameworks/services/core/canary-policy.ts";
 import { exclusiveStorageOf } from "../../../frameworks/services/definitions/mounted-volumes.ts";
 import {
@@ -12,7 +13,7 @@ import { withWriterLabel } from "../../../frameworks/services/definitions/normal
 import type { App, AppDefinition } from "../../../frameworks/services/definitions/types.ts";
 import type { RunSpec } from "../../../frameworks/services/model.ts";
 import { absolutePath } from "../../../frameworks/shared/definitions/paths.ts";
-import type { ConfigFile, DockerParameter } from "../../../frameworks/shared/definitions/types.ts";
+import type { AppVolume, ConfigFile, DockerParameter } from "../../../frameworks/shared/definitions/types.ts";
 import { omitUndefined } from "../../../frameworks/shared/tasks/omit-undefined.ts";
 import { flagOfField } from "../../../host/definitions/field-flags.ts";
 import { fetchCurrentDefinitions } from "../../../host/definitions/preview.ts";
@@ -23,7 +24,7 @@ import { createServicesClient } from "../../client/services.ts";
 import { type AutoscalingFlags, autoscalingSettings, toAutoscaling } from "../../flags/autoscaling-flags.ts";
 import { jsonSetting, serviceSettings } from "../../flags/client-settings.ts";
 import { configFileSetting } from "../../flags/config-files.ts";
-import { addVolume } from "../../flags/container-flags.ts";
+import { addVolume, parseVolumeDriver } from "../../flags/container-flags.ts";
 import { type GpuFlags, gpuSettings, toGpuConstraints } from "../../flags/gpu-flags.ts";
 import { parseSeconds } from "../../flags/health-flags.ts";
 import { minHealthySetting, prioritySetting } from "../../flags/priority-flags.ts";
@@ -36,6 +37,7 @@ import { type FollowFlags, finishDeployment, followSettings } from "./follow-dep
 import { requireNewFields } from "./new-fields.ts";
 import { serviceNotFound } from "./not-found.ts";
 import { confirmWriters, type WriterFlags, yesSetting } from "./second-writer.ts";
+import { checkServiceDrivers } from "./volumes.ts";
 
 const CANARIES_MAX = 1_000_000;
 
@@ -55,6 +57,7 @@ interface UpdateFlags extends FollowFlags, AutoscalingFlags, WriterFlags, GpuFla
   readonly labelRm?: readonly string[];
   readonly configFile?: readonly ConfigFile[];
   readonly volume?: readonly string[];
+  readonly volumeDriver?: "local" | "rbd";
   readonly volumeRm?: readonly string[];
   readonly configFileRm?: readonly string[];
 }
@@ -103,6 +106,11 @@ export function addUpdate(parent: Command): void {
       "--volume-rm <path>",
       "unmount the volume at this container path and keep its data; can be repeated",
       addName,
+    )
+    .option(
+      "--volume-driver <driver>",
+      "local or rbd, for the named volumes of -v, or else for all",
+      parseVolumeDriver,
     )
     .option("--label <name=value>", "set a label; can be repeated", addPair)
     .option("--label-rm <name>", "remove a label; can be repeated", addName);
@@ -166,6 +174,7 @@ async function update(
   // An older scheduler has other defaults for shared storage.
   const body = { ...(exclusiveStorageOf(labeled).length > 0 && defaultStrategiesOf(labeled)), ...labeled };
   await requireNewFields(client, [body]);
+  await checkServiceDrivers(updatedSpec(spec.definition, body), flags);
   await confirmWriters(spec, updatedSpec(spec.definition, body), flags);
   const path = `/v2/apps${id}?partialUpdate=false&force=${flags.force === true}${flags.pull === true ? "&pull=true" : ""}`;
   const deployed = await client.send<DeploymentResult>("PUT", path, withMinHealthy(body, flags.minHealthy));
@@ -206,15 +215,18 @@ function withGpuType({ id, constraints = [], gpus = 0 }: AppDefinition, flags: G
   return [...constraints.filter(([field]) => field !== GPU_TYPE_ATTRIBUTE), ...toGpuConstraints(flags)];
 }
 
-/** Undefined if no volume is mounted or unmounted. */
+/** Undefined if no volume is mounted, unmounted or changed. */
 function withVolumes(
   id: string,
   current: App["container"],
-  { volume = [], volumeRm = [] }: UpdateFlags,
+  { volume = [], volumeRm = [], volumeDriver }: UpdateFlags,
 ): App["container"] {
-  if (volume.length + volumeRm.length === 0) return undefined;
+  if (volume.length + volumeRm.length === 0 && volumeDriver === undefined) return undefined;
   const { docker, ...container } = current ?? { type: "MESOS" };
-  const added = toMounts({ volume });
+  const kept = (current?.volumes ?? []).filter(({ containerPath }) => !volumeRm.includes(containerPath));
+  const mounts = toMounts({ volume });
+  const added =
+    volumeDriver === undefined ? mounts : withDriver(id, volume.length > 0 ? mounts : kept, volumeDriver);
   const paths = [...volumeRm, ...added.map(({ containerPath }) => containerPath)];
   // `service run` passes host paths as Docker parameters.
   const targetOf = ({ key, value }: DockerParameter) => (key === "volume" ? (value.split(":")[1] ?? "") : "");
@@ -223,6 +235,12 @@ function withVolumes(
   const removed = volumeRm.filter((path) => !targets.includes(path));
   const volumes = editByPath(current?.volumes, added, removed, `${id} has no volume at`);
   return { ...container, ...omitUndefined({ volumes, docker: docker && { ...docker, parameters } }) };
+}
+
+function withDriver(id: string, mounts: readonly AppVolume[], driver: "local" | "rbd"): readonly AppVolume[] {
+  const isNamed = (mount: AppVolume) => "name" in mount && isOnAgent(mount);
+  if (!mounts.some(isNamed)) throw new RejectedError(`${id} has no named volume for --volume-driver`);
+  return mounts.map((each) => (isNamed(each) ? { ...each, driver } : each));
 }
 
 function withImage({ id, container }: AppDefinition, image: string): NonNullable<App["container"]> {

@@ -1,12 +1,17 @@
 // `tepui service volumes`, and the reports on retained volumes that other commands print when they delete a service.
 import type { Command } from "commander";
 import type { VolumeView } from "../../../frameworks/services/api/handlers/volumes.ts";
-import { isResident, volumeRequestsOf } from "../../../frameworks/services/core/run-spec.ts";
-import type { DesiredState } from "../../../frameworks/services/model.ts";
+import {
+  isResident,
+  unreachableTimeoutsOf,
+  volumeRequestsOf,
+} from "../../../frameworks/services/core/run-spec.ts";
+import type { DesiredState, RunSpec } from "../../../frameworks/services/model.ts";
 import { absolutePath, isWithin } from "../../../frameworks/shared/definitions/paths.ts";
 import { fetchCurrentDefinitions } from "../../../host/definitions/preview.ts";
 import { RejectedError } from "../../client/http.ts";
 import { createServicesClient, type ServicesClient } from "../../client/services.ts";
+import { checkVolumeDrivers } from "../../client/volume-drivers.ts";
 import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
@@ -99,4 +104,10 @@ export async function reportRetainedVolumes(client: ServicesClient, ids: readonl
       `a new service with the same name will reuse this data; to delete it, run: tepui service volumes --rm ${id}`,
     );
   }
+}
+
+/** @throws RejectedError if the service could not mount a volume with the driver that it names */
+export function checkServiceDrivers(spec: RunSpec, { master }: ServiceFlags): Promise<void> {
+  const waits = unreachableTimeoutsOf(spec) === undefined;
+  return checkVolumeDrivers(master, volumeRequestsOf(spec), waits ? spec.definition.id : undefined);
 }

@@ -4,9 +4,18 @@ import { BACKUP_PATHS, type VolumeBackupStatus } from "../../../contract/backups
 import { qualifyScopedName } from "../../../host/definitions/namespace-scope.ts";
 import { CONSISTENCIES, type Consistency, type Retention } from "../../../kernel/volumes/backup-policy.ts";
 import { sendChange } from "../../client/volume-backups.ts";
+import { requireDriver } from "../../client/volume-drivers.ts";
+import { parseVolumeDriver } from "../../flags/container-flags.ts";
 import { parseWallTime } from "../../flags/log-position.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
-import { NAME_HELP, normalize, OWNER_HELP, type VolumeFlags, volumeQuery } from "../cluster/volume-names.ts";
+import {
+  fetchListing,
+  NAME_HELP,
+  normalize,
+  OWNER_HELP,
+  type VolumeFlags,
+  volumeQuery,
+} from "../cluster/volume-names.ts";
 import { runBackups } from "./list.ts";
 import { parseDuration, parseInterval, parseRetention } from "./policy.ts";
 import { printBackupAge, warnOfOldTask } from "./restore-notices.ts";
@@ -119,6 +128,7 @@ function addRestore(parent: Command): Command {
       "--agent <agent>",
       "ID or hostname (default: the volume's agent, or another that can run its tasks)",
     )
+    .option("--driver <driver>", "rbd restores onto Ceph (default: the volume's driver)", parseVolumeDriver)
     .option("--replace", "delete the volume's present data once the restore has succeeded")
     .option("--skip-check", "with --agent: restore although the data or its tasks may not fit there")
     .option("--cancel", "cancel the running restore")
@@ -175,13 +185,22 @@ async function dismiss(name: string, flags: BackupFlags): Promise<void> {
 }
 
 async function restoreVolume(name: string, flags: RestoreFlags): Promise<void> {
-  const { at, id, agent, replace, skipCheck, cancel, detach, json } = flags;
+  const { at, id, agent, driver, replace, skipCheck, cancel, detach, json } = flags;
+  if (driver !== undefined) requireDriver(normalize(name), driver, await fetchListing(flags));
   const query = await volumeQuery(name, flags);
   const from = flags.from && normalize(qualifyScopedName(flags.from, flags));
   const path = `${BACKUP_PATHS.restores}?${query}`;
   const started = await (cancel
     ? sendChange<VolumeBackupStatus>(flags, "DELETE", path)
-    : sendChange<VolumeBackupStatus>(flags, "POST", path, { at, id, from, agent, replace, skipCheck }));
+    : sendChange<VolumeBackupStatus>(flags, "POST", path, {
+        at,
+        id,
+        from,
+        agent,
+        driver,
+        replace,
+        skipCheck,
+      }));
   const { chosenBackup, restore } = started;
   const { backupId, hostname } = restore ?? {};
   if (json !== true)
@@ -205,6 +224,10 @@ async function restoreVolume(name: string, flags: RestoreFlags): Promise<void> {
   const { phase, error } = status.restore ?? {};
   if (phase === "failed" && !cancel) throw new Error(`the restore failed, and changed no data: ${error}`);
   printRestored({ ...status, ...(chosenBackup && { chosenBackup }) }, json === true);
+  if (driver === "rbd" && json !== true)
+    printNotice(
+      "To have a service replaced if its agent fails, add driver: rbd to its mount, or run: tepui service update NAME --volume-driver rbd",
+    );
 }
 
 function printRestored(status: VolumeBackupStatus, json: boolean): void {

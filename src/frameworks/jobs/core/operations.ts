@@ -15,7 +15,13 @@ import { DISABLED_DEPENDENCIES_SINCE, REVOCABLE_JOBS_SINCE } from "./records.ts"
 import { activeRuns, createRun, deleteRun, recordResult, startDependents, stopRun } from "./runs.ts";
 import { setScheduleAlarm } from "./schedules.ts";
 import { NO_PROGRESS, type Step, saveProgress } from "./step.ts";
-import { checkFinalized, purgeSubmissions, submissionsNamed, submit } from "./submissions/submit.ts";
+import {
+  checkCeph,
+  checkFinalized,
+  purgeSubmissions,
+  submissionsNamed,
+  submit,
+} from "./submissions/submit.ts";
 
 export function defineJob(
   step: Step,
@@ -34,6 +40,7 @@ export function defineJob(
     (definition.run.ulimits && checkFinalized(ports, "ulimits outside docker.parameters")) ??
     (definition.run.unreachableStrategy && checkFinalized(ports, "jobs with an unreachableStrategy")) ??
     checkRevocable(step, definition) ??
+    checkCeph(step, definition.run) ??
     checkDisabled(step, definition) ??
     validateDefinition(state, definition);
   if (rejection !== null) return err(rejection);

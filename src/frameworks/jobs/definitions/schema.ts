@@ -27,7 +27,7 @@ import {
   readMode,
   secrets,
 } from "../../shared/definitions/fields.ts";
-import { volumeOptions } from "../../shared/definitions/named-volumes.ts";
+import { volumeOptions, withDriverChecks } from "../../shared/definitions/named-volumes.ts";
 import { RUN_TASKS_MAX } from "../core/limits.ts";
 import { parseCron } from "../schedule/cron.ts";
 import type {
@@ -184,7 +184,7 @@ export const runSpec = object<RunSpec>({
   docker: optional(docker),
   ucr: optional(ucr),
   networks: withDefault(list(network), []),
-  volumes: withDefault(list(volume), []),
+  volumes: withDefault(list(withDriverChecks(volume)), []),
   configs: omitIfEmpty(configFiles),
   placement: withDefault(object<RunSpec["placement"]>({ constraints: withDefault(list(constraint), []) }), {
     constraints: [],

@@ -170,6 +170,8 @@ export interface JobVolume {
   readonly subpath?: string;
   /** Mounts shared storage, such as an NFS export, instead of a directory on one agent. */
   readonly driverOptions?: StorageOptions;
+  /** `rbd` keeps the volume on Ceph, so that its tasks can run on any agent. */
+  readonly driver?: "local" | "rbd";
 }
 
 export interface JobConstraint {

@@ -23,7 +23,7 @@ const classesPolicy = denyOnCreation(
     },
     {
       expression: "!has(object.parameters) && !has(object.mountOptions)",
-      message: `${PROVISIONER} has no parameters and no mountOptions`,
+      message: `${PROVISIONER} has no parameters and no mountOptions; claims cannot use Ceph volumes`,
     },
   ],
 );

@@ -9,7 +9,19 @@ import {
   validateVolumeName,
   validateVolumeOptions,
 } from "../../../contract/named-volumes.ts";
-import { bool, integer, object, oneOf, optional, required, text, withDefault } from "./combinators.ts";
+import { isObject } from "../../../kernel/is-object.ts";
+import {
+  bool,
+  fail,
+  integer,
+  object,
+  oneOf,
+  optional,
+  required,
+  type Schema,
+  text,
+  withDefault,
+} from "./combinators.ts";
 import { megabytes, nonEmptyText, readMode } from "./fields.ts";
 import type { AppVolume, Container, NamedVolume, PathId } from "./types.ts";
 import { type Violations, when } from "./violations.ts";
@@ -30,12 +42,37 @@ export const volumeOptions = {
   driver: optional(oneOf("local", "rbd")),
 };
 
-export const namedVolumeSchema = object<NamedVolume>({
-  containerPath: required(nonEmptyText),
-  name: required(text()),
-  mode: withDefault(readMode, "RW"),
-  ...volumeOptions,
-});
+/** An ignored field would give the user an empty volume in place of the image that it names. */
+export function withDriverChecks<Volume>(schema: Schema<Volume>): Schema<Volume> {
+  return {
+    read(json, path, issues) {
+      const error = isObject(json) && !issues.isStored ? driverError(json) : null;
+      return error === null ? schema.read(json, path, issues) : fail(issues, path, error);
+    },
+  };
+}
+
+function driverError(fields: Readonly<Record<string, unknown>>): string | null {
+  const driver = typeof fields.driver === "string" ? fields.driver.toLowerCase() : "local";
+  if (driver === "local") return null;
+  if (driver !== "rbd")
+    return "the driver must be local or rbd: CSI, Cinder and Docker's volume plugins are not supported";
+  const option = ["pool", "image", "options", "driverOptions", "driver_opts"].find(
+    (each) => fields[each] != null,
+  );
+  return option === undefined
+    ? null
+    : `the driver rbd takes no ${option}: the cluster chooses the pool and the image`;
+}
+
+export const namedVolumeSchema = withDriverChecks(
+  object<NamedVolume>({
+    containerPath: required(nonEmptyText),
+    name: required(text()),
+    mode: withDefault(readMode, "RW"),
+    ...volumeOptions,
+  }),
+);
 
 /** Returns the request with the name as it is written, or none if the volume is of another kind. */
 export function toVolumeRequest(volume: AppVolume): readonly VolumeRequest[] {

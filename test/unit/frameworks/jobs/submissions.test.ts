@@ -7,10 +7,11 @@ import {
 } from "../../../../src/frameworks/jobs/core/limits.ts";
 import type { Run } from "../../../../src/frameworks/jobs/core/model.ts";
 import type { JobRejection } from "../../../../src/frameworks/jobs/core/ports.ts";
-import { parseStoreEntry } from "../../../../src/frameworks/jobs/core/store-entries.ts";
+import { declarationOf, parseStoreEntry } from "../../../../src/frameworks/jobs/core/store-entries.ts";
 import type { RunUpdate, Submission } from "../../../../src/frameworks/jobs/definitions/run-requests.ts";
 import type { RunSpec } from "../../../../src/frameworks/jobs/definitions/types.ts";
 import { assertDefined } from "../../../../src/kernel/assert.ts";
+import { CEPH_FEATURE } from "../../../../src/kernel/declarations/entry.ts";
 import type { Result } from "../../../../src/kernel/result.ts";
 import { JobRequestReader } from "../../../../src/whatif/recording/job-requests.ts";
 import { JobsWorld, job, schedule } from "./world.ts";
@@ -208,4 +209,16 @@ test("whatif recovers a submission and its updates from the records", async () =
   expect(read()).toMatchObject([{ kind: "start", owner: "kim", run: { isSubmission: true, hold: {} } }]);
   await update(run, { held: false, priority: 2 });
   expect(read()).toMatchObject([{ kind: "update", update: { held: false, priority: 2 } }]);
+});
+
+test("a Ceph volume is refused before log format 14, and keeps older processes from the lease", async () => {
+  world.extraPorts = { logFormat: () => 13 };
+  restart();
+  const definition = job("dump", { run: { volumes: [{ name: "a", containerPath: "a", driver: "rbd" }] } });
+  const message = "Ceph volumes need log format 14";
+  await expect(as("kim", () => jobs().define(definition, "create"))).rejects.toThrow(message);
+  await expect(as("kim", () => jobs().submit({ definition, after: [], held: false }))).rejects.toThrow(
+    message,
+  );
+  expect(declarationOf({ kind: "job", id: "dump", value: definition }).needs).toEqual([CEPH_FEATURE]);
 });

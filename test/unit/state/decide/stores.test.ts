@@ -1,5 +1,9 @@
 import { expect, test } from "vitest";
-import { CANARIES_FEATURE, SUBMISSIONS_FEATURE } from "../../../../src/kernel/declarations/entry.ts";
+import {
+  CANARIES_FEATURE,
+  CEPH_FEATURE,
+  SUBMISSIONS_FEATURE,
+} from "../../../../src/kernel/declarations/entry.ts";
 import type { ChangeStore } from "../../../../src/state/commands.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
 import { STORE_OWNER_CHARACTERS_MAX, STORE_RESERVE_CHARACTERS_MAX } from "../../../../src/state/limits.ts";
@@ -203,6 +207,8 @@ test("a services process of log format 12 gets no lease while a submission exist
   expect([acquire(true), acquire(false)]).toEqual(["rejected", "accepted"]);
   const acquireAs13 = () => cluster.try({ ...lease, lacksCanaries: true }).decision.kind;
   expect(acquireAs13()).toBe("accepted");
+  need("c", CEPH_FEATURE);
+  expect([acquireAs13(), acquire(false)]).toEqual(["rejected", "accepted"]);
   need("c", CANARIES_FEATURE);
   expect([acquireAs13(), acquire(false)]).toEqual(["rejected", "accepted"]);
 });

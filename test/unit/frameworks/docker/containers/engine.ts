@@ -23,10 +23,11 @@ interface Options {
   readonly policy?: Partial<WorkloadPolicy>;
   /** The client's. */
   readonly address?: string;
+  readonly hasCeph?: boolean;
   readonly named?: readonly Pick<VolumeInfo, "name" | "namespace" | "users">[];
 }
 
-export function testEngine({ policy, address = "192.0.2.99", named = [] }: Options = {}) {
+export function testEngine({ policy, address = "192.0.2.99", named = [], hasCeph }: Options = {}) {
   const containers: Container[] = [];
   const removed: string[] = [];
   let counter = 0;
@@ -66,6 +67,7 @@ export function testEngine({ policy, address = "192.0.2.99", named = [] }: Optio
     list: async () => ({
       volumes: named.map((each) => ({ createdAt: 0, ...each }) as VolumeInfo),
       unsupportedAgents: [],
+      ...(hasCeph && { rbd: { unsupportedAgents: [] } }),
     }),
     remove: async (name) => void removed.push(name),
   });

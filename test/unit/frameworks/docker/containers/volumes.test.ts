@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { DEFAULT_WORKLOAD_POLICY } from "../../../../../src/access/workload-policy.ts";
+import { namedVolume } from "../../../../../src/contract/named-volumes.ts";
 import { testEngine } from "./engine.ts";
 
 const named = [
@@ -79,4 +80,26 @@ test.each([
     status: 400,
     message: expect.stringContaining(message),
   });
+});
+
+test("a container mounts a Ceph volume by its name, and no request for one yields a local volume", async () => {
+  const named = [{ name: "shop/old", namespace: "shop", users: [] }];
+  const { create, callVolumes, containers } = testEngine({ hasCeph: true, named });
+  const createVolume = (body: object, call = callVolumes) =>
+    call("POST", "/volumes/create", { body: { Name: "data", Driver: "rbd", ...body } });
+  await expect(createVolume({}, testEngine().callVolumes)).rejects.toThrow("tepui volume ceph");
+  await expect(createVolume({ DriverOpts: { pool: "other" } })).rejects.toThrow("chooses the pool");
+  await expect(createVolume({ Driver: "rexray/rbd" })).rejects.toThrow("no volume plugins");
+  await createVolume({ Name: "unplaced", Driver: "local" });
+  await expect(createVolume({ Name: "unplaced" })).rejects.toThrow('exists with the driver "local"');
+  const Mounts = [
+    { Type: "volume", Source: "old", Target: "/a", VolumeOptions: { DriverConfig: { Name: "rbd" } } },
+  ];
+  await expect(create({ HostConfig: { Mounts } })).rejects.toThrow("restore shop/old --driver rbd");
+  expect(containers).toEqual([]);
+  expect(await createVolume({ DriverOpts: { size: "2G" } })).toMatchObject({ Driver: "rbd" });
+  const { task } = await create({ HostConfig: { Binds: ["data:/data"] } });
+  expect(task.container?.volumes).toContainEqual(
+    namedVolume({ name: "shop/data", containerPath: "/data", driver: "rbd", sizeMb: 2_048 }),
+  );
 });

@@ -90,8 +90,14 @@ it("overwrites neither an existing service nor a concurrent change, even with fo
   expect((await call("/web")).definition.cmd).toBe(responses[0].status === 200 ? "first" : "second");
 });
 
-it("canaries are refused until the upgrade is finalized", async () => {
-  const body = { id: "/web", cmd: "serve", labels: { TEPUI_CANARY: "1" } };
+it.each([
+  ["canaries", { labels: { TEPUI_CANARY: "1" } }],
+  [
+    "Ceph volumes",
+    { container: { type: "MESOS", volumes: [{ name: "a", containerPath: "a", driver: "rbd" }] } },
+  ],
+])("%s are refused until the upgrade is finalized", async (_, fields) => {
+  const body = { id: "/web", cmd: "serve", ...fields };
   const [before, after] = [await startApi(CANARIES_SINCE - 1), await startApi()];
   for (const query of ["?dryRun=true", ""]) {
     expect(await before(query, body)).toMatchObject({

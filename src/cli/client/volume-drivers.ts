@@ -1,0 +1,43 @@
+// Checks the drivers of a workload's volumes before it is submitted, because its tasks would only wait.
+import {
+  driverProblem,
+  isOnCeph,
+  type VolumeListing,
+  type VolumeRequest,
+} from "../../contract/named-volumes.ts";
+import { printNotice } from "../output/terminal.ts";
+import { RejectedError } from "./http.ts";
+import { electionTarget, queryLeader } from "./masters.ts";
+
+/**
+ * @param requests of a service or a job, with their full names
+ * @param waitingService a service that is not replaced while its agent is unreachable
+ * @throws RejectedError
+ */
+export async function checkVolumeDrivers(
+  masters: readonly string[],
+  requests: readonly VolumeRequest[],
+  waitingService?: string,
+): Promise<void> {
+  if (requests.length === 0) return;
+  // A client may reach only the services.
+  const listing = await queryLeader("/tepui/v1/volumes", electionTarget(masters)).catch(() => undefined);
+  if (listing === undefined) return;
+  const { volumes = [], servicesOwners = [], rbd } = listing as Partial<VolumeListing>;
+  const mountable = volumes.filter(({ namespace, owner }) => namespace ?? servicesOwners.includes(owner));
+  for (const request of requests) {
+    const volume = mountable.find(({ name }) => name === request.name);
+    const problem = driverProblem(request, volume, rbd);
+    if (problem !== null) throw new RejectedError(problem);
+    if (waitingService !== undefined && isOnCeph(volume ?? {}) && !isOnCeph(request))
+      printNotice(
+        `Warning: volume ${request.name} is on Ceph, but ${waitingService} is not replaced if its agent fails. Add driver: rbd to the mount, or pass --volume-driver rbd`,
+      );
+  }
+}
+
+/** Older masters would ignore the driver, and create a local volume. @throws RejectedError */
+export function requireDriver(name: string, driver: string | undefined, { rbd }: VolumeListing): void {
+  const problem = driver === "rbd" ? driverProblem({ name, driver }, undefined, rbd) : null;
+  if (problem !== null) throw new RejectedError(problem);
+}
