@@ -159,6 +159,7 @@ function dispatch(state: ClusterState, command: Command, context: Context): Deci
     case "record-backups-size":
     case "back-up-volume":
     case "finish-volume-backup":
+    case "assign-volume-for-backup":
     case "restore-volume":
     case "finish-volume-restore":
       return decideVolumeBackup(state, command, context);

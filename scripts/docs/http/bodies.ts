@@ -198,6 +198,7 @@ export interface Bodies {
     agent?: string;
     replace?: boolean;
     skipCheck?: boolean;
+    driver?: "local" | "rbd";
   };
   CertificateList: { certificates: ((KnownCertificate | RevokedCertificate) & { agentId: string | null })[] };
   RevocationRequest: { certificate: string };

@@ -14,5 +14,5 @@ export function incomingVolume(
   const [namespace] = namespacesOfOwner(owner);
   const limitMb = sizes.reduce((sum, { sizeMb, isLimited }) => sum + (isLimited === true ? sizeMb : 0), 0);
   if (namespace === undefined) return undefined;
-  return { namespace, limitMb, ...(replaced && { replacedId: replaced.persistenceId }) };
+  return { namespace, limitMb, ...(replaced && !replaced.rbd && { replacedId: replaced.persistenceId }) };
 }

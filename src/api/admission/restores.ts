@@ -27,9 +27,10 @@ export class RestoreAdmission {
 
   /**
    * Returns the command for an agent that has passed, or why none has. A pull in progress goes on during the restore.
-   * @param bytes the size of the backup's data, which older backups lack
+   * @param dataBytes the size of the backup's data, which older backups lack
    */
-  async admit(command: RestoreVolume, bytes: number | undefined): Promise<RestoreVolume | string> {
+  async admit(command: RestoreVolume, dataBytes: number | undefined): Promise<RestoreVolume | string> {
+    const bytes = command.driver === "rbd" ? 0 : dataBytes;
     if (command.skipsCheck === true) return command;
     // `decide` responds to a repeated or invalid request.
     if (checkRestore(this.#context.master.state(), command) !== null) return command;

@@ -46,9 +46,10 @@ export function statusReply(
             error: restore.error ?? null,
             keptAs: restore.keptAs ?? null,
             differences: restore.differences ?? null,
-            ...(replacesAbsentCopy(state, volume) && {
-              absentCopy: { hostname, path: dataPathOf(volume), isFenced: hasFences(state) },
-            }),
+            ...(volume.rbd === undefined &&
+              replacesAbsentCopy(state, volume) && {
+                absentCopy: { hostname, path: dataPathOf(volume), isFenced: hasFences(state) },
+              }),
           },
   };
   return legacyJson(JSON.stringify(status), null);

@@ -32,7 +32,7 @@ function identityTags(state: ClusterState, volume: VolumeName): readonly string[
 
 export function tagsOf(state: ClusterState, volume: NamedVolume): readonly string[] {
   const size = [`size=${volume.sizeMb}`, `limited=${volume.isLimited === true}`];
-  return [VOLUME_TAG, ...identityTags(state, volume), ...size];
+  return [VOLUME_TAG, ...identityTags(state, volume), ...size, ...(volume.rbd ? ["driver=rbd"] : [])];
 }
 
 export function seriesOf(state: ClusterState, volume: VolumeName): string {
@@ -55,6 +55,7 @@ export function backupOf(state: ClusterState, snapshot: ResticSnapshot): VolumeB
     owner,
     sizeMb: /^[1-9]\d{0,9}$/.test(value("size")) ? Number(value("size")) : VOLUME_SIZE_MB_DEFAULT,
     isLimited: value("limited") === "true",
+    ...(value("driver") === "rbd" && { driver: "rbd" }),
     consistency: value("consistency"),
     ...(bytes !== undefined && { bytes }),
     ...(pausedMs !== undefined && { pausedMs }),

@@ -18,6 +18,7 @@ import { authorize, canViewVolume, findAgent, parseName } from "../endpoints/tep
 import { badRequest, forbidden, legacyJson, type Reply, text } from "../http/reply.ts";
 import { type Listing, listingOf, type Selection, selectBackup } from "./choice.ts";
 import { parsePolicyChanges } from "./input.ts";
+import { restoreTarget } from "./restore-target.ts";
 import { openAccess } from "./secrets.ts";
 import { statusReply } from "./status.ts";
 import { submit } from "./submit.ts";
@@ -121,11 +122,15 @@ export async function restoreVolume(context: ApiContext, request: PathRequest): 
   if (agentId !== null && typeof agentId !== "string") return agentId;
   const skipsCheck = fields.skipCheck === true;
   if (skipsCheck && agentId === null) return badRequest('"skipCheck" needs an "agent"');
+  const { driver } = fields;
+  if (driver !== undefined && driver !== "local" && driver !== "rbd")
+    return badRequest('"driver" must be "local" or "rbd"');
   const backup = await chooseBackup(context, request, volume, fields);
   if (!backup.ok) return backup.error;
-  const { id: backupId, at, sizeMb, isLimited } = backup.value;
+  const { id: backupId, at } = backup.value;
+  const target = restoreTarget(context.master.state(), volume, backup.value, driver);
   const agentIds = context.volumeBackups.agents.capable().filter((id) => id === (agentId ?? id));
-  const restore = { backupId, sizeMb, isLimited, replaces: fields.replace === true, agentIds, skipsCheck };
+  const restore = { backupId, ...target, replaces: fields.replace === true, agentIds, skipsCheck };
   const wanted = { kind: "restore-volume", ...volume, ...restore, isAgentNamed: agentId !== null } as const;
   const command = await context.restoreAdmission.admit(wanted, backup.value.bytes);
   if (hasLostNamespace(context, request, volume))
@@ -196,7 +201,7 @@ async function chooseBackup(
   context: ApiContext,
   request: PathRequest,
   volume: VolumeName,
-  { from = volume.name, at, id, replace, agent }: Readonly<Record<string, unknown>>,
+  { from = volume.name, at, id, replace, agent, driver }: Readonly<Record<string, unknown>>,
 ): Promise<Result<VolumeBackupInfo, Reply>> {
   if (
     !isString(from) ||
@@ -218,6 +223,7 @@ async function chooseBackup(
     `tepui volume restore ${volume.name}`,
     ...(source.name === volume.name ? [] : [`--from ${source.name}`]),
     ...(isString(agent) ? [`--agent ${agent}`] : []),
+    ...(isString(driver) ? [`--driver ${driver}`] : []),
     replace === true ? "--replace --id" : "--id",
   ].join(" ");
   const chosen = await findBackup(

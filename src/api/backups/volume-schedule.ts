@@ -3,12 +3,12 @@
 import type { BackupJobResult } from "../../contract/backups/frames.ts";
 import type { BackupActivity } from "../../contract/backups/views.ts";
 import { backupObstacle, checkBackupLimit } from "../../state/backups/decide.ts";
-import { backupDueAt, isUnused } from "../../state/backups/model.ts";
+import { backupDueAt, isOnItsAgent, isUnused } from "../../state/backups/model.ts";
+import { needsAnotherAgent } from "../../state/backups/rbd.ts";
 import { BACKUP_CHECKS_SINCE } from "../../state/backups/types.ts";
 import { wouldRecordSkip } from "../../state/health/skips.ts";
 import type { RecordSkip } from "../../state/health/types.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { persistentVolumeOf } from "../../state/named-volumes/model.ts";
 import type { NamedVolume, VolumePlace } from "../../state/named-volumes/types.ts";
 import {
   AGENT_BACKUPS_RUNNING_MAX,
@@ -110,6 +110,7 @@ export class VolumeSchedule {
     if (backups === undefined) return null;
     const obstacle = backupObstacle(state, volume);
     if (obstacle !== null && backups.request === undefined) return obstacle;
+    if (obstacle === null && needsAnotherAgent(state, volume)) return this.#assignElsewhere(volume);
     const absence = lossOf(state, volume) === null ? this.#absence(volume) : null;
     const refusal = obstacle ?? checkBackupLimit(state, volume);
     const wait = absence ?? (refusal === null ? this.#whyNoRoom(state, volume) : null);
@@ -126,6 +127,7 @@ export class VolumeSchedule {
   #verify(state: ClusterState, volume: NamedVolume): string | null {
     const { verification, agentId, hostname } = volume;
     if (verification === undefined) return null;
+    if (needsAnotherAgent(state, volume)) return this.#assignElsewhere(volume);
     const loss = lossOf(state, volume);
     const wait = loss === null ? (this.#absence(volume) ?? this.#whyNoRoom(state, volume)) : null;
     if (wait !== null) return wait;
@@ -133,6 +135,12 @@ export class VolumeSchedule {
       loss ?? (this.#options.agents.checksBackups(agentId) ? null : `upgrade agent ${hostname} first`);
     this.#runner.start(keyOf("verification", volume), verificationWork(state, volume, verification), refusal);
     return null;
+  }
+
+  #assignElsewhere({ owner, name }: NamedVolume): string {
+    const { master, agents } = this.#options;
+    void master.submit({ kind: "assign-volume-for-backup", owner, name, agentIds: agents.capable() });
+    return "it needs an active agent that can attach Ceph volumes";
   }
 
   #absence({ agentId, hostname }: VolumePlace): string | null {
@@ -169,6 +177,6 @@ function isOverdue({ backups }: NamedVolume, lateMs: number): boolean {
 /** A disconnected agent is expected back. */
 function lossOf(state: ClusterState, place: VolumePlace): string | null {
   const isUnreachable = state.agents.get(place.agentId)?.connection.kind === "unreachable";
-  const isLost = isUnreachable || persistentVolumeOf(state, place) === undefined;
+  const isLost = isUnreachable || !isOnItsAgent(state, place);
   return isLost ? `agent ${place.hostname} is unreachable or gone` : null;
 }

@@ -116,7 +116,7 @@ export function restoreWork(
   const { id, owner, name } = volume;
   const { persistenceId, agentId } = place;
   const isRecorded = state.format >= BACKUP_CHECKS_SINCE;
-  const incoming = incomingVolume(owner, [place], replaces ? volume : undefined);
+  const incoming = place.rbd ? undefined : incomingVolume(owner, [place], replaces ? volume : undefined);
   return {
     id: `restore ${persistenceId}`,
     agentId,

@@ -45,6 +45,8 @@ export interface VolumeBackupInfo {
   /** The size that the volume had reserved. */
   readonly sizeMb: number;
   readonly isLimited: boolean;
+  /** Set if the volume was on Ceph. */
+  readonly driver?: "rbd";
   /** `snapshot`, `pause`, `none`, or `idle` if no task used the volume. */
   readonly consistency: string;
   /** The sum of the sizes of its files. Backups from before log format 12 have neither this nor `pausedMs`. */

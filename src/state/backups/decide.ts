@@ -5,16 +5,12 @@ import type { Context } from "../commands.ts";
 import { accepted, type Decision, dropped, rejected } from "../decide/decision.ts";
 import type { Event } from "../events.ts";
 import type { ClusterState } from "../model.ts";
-import {
-  findNamedVolume,
-  isBeingRestored,
-  persistentVolumeOf,
-  volumeStatus,
-} from "../named-volumes/model.ts";
+import { findNamedVolume, isBeingRestored, liveUsers, volumeStatus } from "../named-volumes/model.ts";
 import { namespaceOfVolume } from "../named-volumes/namespaces.ts";
 import type { NamedVolume } from "../named-volumes/types.ts";
 import { DELETED_BACKUPS_MAX } from "./limits.ts";
-import { backupLimitText, isUnused, NO_REPOSITORY } from "./model.ts";
+import { backupLimitText, isOnItsAgent, isUnused, NO_REPOSITORY } from "./model.ts";
+import { decideAssignForBackup, needsAnotherAgent } from "./rbd.ts";
 import { decideFinishRestore, decideRestore } from "./restore.ts";
 import { BACKUP_CHECKS_SINCE, type VolumeBackupCommand } from "./types.ts";
 
@@ -45,6 +41,8 @@ export function decideVolumeBackup(
       return decideDelete(state, command);
     case "record-backups-size":
       return decideSize(state, command);
+    case "assign-volume-for-backup":
+      return decideAssignForBackup(state, command);
     case "restore-volume":
       return decideRestore(state, command, now);
   }
@@ -106,10 +104,14 @@ function decideBackUp(state: ClusterState, command: CommandOf<"back-up-volume">)
 /** Returns why the volume cannot be backed up now, or null. A drained agent can still read its volumes. */
 export function backupObstacle(state: ClusterState, volume: NamedVolume): string | null {
   const isConnected = state.agents.get(volume.agentId)?.connection.kind === "connected";
-  if (isConnected && persistentVolumeOf(state, volume) !== undefined && !isBeingRestored(volume))
+  const isReadable = (isConnected && isOnItsAgent(state, volume)) || needsAnotherAgent(state, volume);
+  if (isReadable && !isBeingRestored(volume))
     return isUnused(state, volume) ? `Volume "${volume.name}" has no data: no task has used it yet` : null;
   const status = volumeStatus(state, volume);
-  return status.status === "available" ? null : status.reason;
+  if (status.status !== "available") return status.reason;
+  return volume.rbd === undefined || liveUsers(state, volume).length === 0
+    ? null
+    : `Volume "${volume.name}" may still be in use on agent ${volume.hostname}, which is unreachable`;
 }
 
 export function checkBackupLimit(state: ClusterState, volume: NamedVolume): string | null {

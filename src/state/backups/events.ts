@@ -16,7 +16,8 @@ import {
   volumeOf,
 } from "../named-volumes/labels.ts";
 import { findNamedVolume, namedVolumeId } from "../named-volumes/model.ts";
-import type { NamedVolume, VolumeName } from "../named-volumes/types.ts";
+import { indexImages, rbdEffects } from "../named-volumes/rbd/lists.ts";
+import type { NamedVolume, VolumeName, VolumeRestore } from "../named-volumes/types.ts";
 import { changeNamespace } from "../namespaces/evolve.ts";
 import { BACKUP_CHECK_EVENTS } from "./check-events.ts";
 import { forgetBackups, putRecord, repositoryOf } from "./records.ts";
@@ -116,11 +117,10 @@ export const VOLUME_BACKUP_EVENTS = {
     ...OF_VOLUME,
     evolve: (state, event) => {
       const { backupId, place, replaces } = event;
-      putRecord(state, {
-        ...volumeOf(state, event),
-        restore: { phase: "running", backupId, place, replaces },
-      });
+      putRestore(state, volumeOf(state, event), { phase: "running", backupId, place, replaces });
     },
+    preserve: (cow, event) => preserveVolume(cow, event, event.place),
+    effects: ({ place }, state) => (place.rbd === undefined ? [] : rbdEffects(state, place.agentId)),
     text: (e) => `${label(e)} from ${e.backupId} on ${e.place.agentId}`,
     subjects,
   },
@@ -128,8 +128,9 @@ export const VOLUME_BACKUP_EVENTS = {
     ...OF_VOLUME,
     evolve: (state, event) => {
       const volume = volumeOf(state, event);
-      putRecord(state, { ...volume, restore: { ...restoreOf(volume), phase: "failed", error: event.error } });
+      putRestore(state, volume, { ...restoreOf(volume), phase: "failed", error: event.error });
     },
+    preserve: preserveVolume,
     text: (e) => `${label(e)}: ${e.error}`,
   },
   VolumeRestored: {
@@ -143,6 +144,11 @@ export const VOLUME_BACKUP_EVENTS = {
     text: (e) => `${label(e)}${e.keptAs === null ? "" : `; its former data is ${e.keptAs}`}`,
   },
 } satisfies Partial<EventKinds>;
+
+function putRestore(state: ClusterState, volume: NamedVolume, restore: VolumeRestore): void {
+  indexImages(state, volume.id, { ...volume, restore });
+  putRecord(state, { ...volume, restore });
+}
 
 function deletions(deletedIds: readonly string[]) {
   return deletedIds.length === 0 ? {} : { deletedIds };
@@ -201,7 +207,8 @@ function volumeRestored(state: ClusterState, event: EventOf<"VolumeRestored">): 
     ...(keptAs !== null && { keptAs }),
     ...(differences !== undefined && { differences }),
   } as const;
-  putVolume(state, { ...withoutDrop(before, restore.backupId), ...restore.place, users: [], restore }, true);
+  const { rbd: _rbd, ...rest } = withoutDrop(before, restore.backupId);
+  putVolume(state, { ...rest, ...restore.place, users: [], restore }, true);
 }
 
 /** Restoring the backup from before a drop in size answers that problem. */

@@ -2,8 +2,9 @@
 import { limitMessage } from "../../access/maxima.ts";
 import type { Namespace } from "../../access/namespaces.ts";
 import type { ClusterState } from "../model.ts";
-import { persistentVolumeOf } from "../named-volumes/model.ts";
-import type { NamedVolume } from "../named-volumes/types.ts";
+import { isPlaceholder, persistentVolumeOf } from "../named-volumes/model.ts";
+import { isAssigned } from "../named-volumes/rbd/model.ts";
+import type { NamedVolume, VolumePlace } from "../named-volumes/types.ts";
 import {
   BACKUP_CHECK_PARTS,
   BACKUP_EARLY_PRUNE_MS,
@@ -19,7 +20,13 @@ export const NO_REPOSITORY =
 
 /** Until a task has run with a volume, it has nothing to back up. */
 export function isUnused(state: ClusterState, volume: NamedVolume): boolean {
-  return persistentVolumeOf(state, volume)?.named?.initialized === false;
+  if (isPlaceholder(volume)) return false;
+  return (volume.rbd ?? persistentVolumeOf(state, volume)?.named)?.initialized === false;
+}
+
+/** False if the agent was removed, even if it has registered again since. */
+export function isOnItsAgent(state: ClusterState, place: VolumePlace): boolean {
+  return place.rbd === undefined ? persistentVolumeOf(state, place) !== undefined : isAssigned(state, place);
 }
 
 /** The wall-clock time from which the next backup is due; infinite if none will be. */

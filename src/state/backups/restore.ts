@@ -3,6 +3,7 @@
 
 import type { AgentId, Millis, WallMillis } from "../../kernel/ids.ts";
 import { namespacesOfOwner, prefixOf } from "../../kernel/namespaced-names.ts";
+import { CEPH_NOT_CONFIGURED } from "../../kernel/volumes/rbd.ts";
 import { Fit } from "../admission/fit.ts";
 import { listRefusals, type Refusals, refusalMessage } from "../admission/refusals.ts";
 import { tasksOfUsers } from "../admission/tasks.ts";
@@ -25,17 +26,21 @@ import {
   beingRestoredText,
   findNamedVolume,
   isBeingRestored,
+  isFree,
+  isPlaceholder,
   liveUsers,
   persistentVolumeOf,
 } from "../named-volumes/model.ts";
 import { checkNamespaceVolumes, namespaceOfVolume } from "../named-volumes/namespaces.ts";
-import type { NamedVolume, VolumePlace } from "../named-volumes/types.ts";
+import { checkRbdCount, checkRbdSupport, discardEvents, newRbdPlace } from "../named-volumes/rbd/decide.ts";
+import type { NamedVolume, VolumeName, VolumePlace } from "../named-volumes/types.ts";
 import { fenceTasks } from "../network/fences.ts";
 import { pairsOf } from "../pairs.ts";
 import { AWAITS_AGENTS, isRestoring } from "../restore/model.ts";
 import { isTerminal, orLost, sentState, statusOfTask, taskRef } from "../statuses.ts";
 import { toWallTime } from "../wall-time.ts";
 import { KEPT_VOLUME_NAME_CHARACTERS_MAX } from "./limits.ts";
+import { isOnItsAgent } from "./model.ts";
 import type { VolumeBackupCommand } from "./types.ts";
 
 export type RestoreVolume = Extract<VolumeBackupCommand, { kind: "restore-volume" }>;
@@ -50,10 +55,11 @@ export function decideRestore(state: ClusterState, command: RestoreVolume, now: 
   const chosen = checkRestore(state, command) ?? selectRestoreAgent(state, toWallTime(state, now), command);
   if (typeof chosen === "string") return rejected("operation-conflict", chosen);
   const [agent, { sizeMb, isLimited }] = [chosen.target, restoredSize(command, volume)];
-  const place = newPlace(state, agent, { name, sizeMb, ...(isLimited && { isLimited }) }, 0);
-  const disk = { source: unreservedDisk(sizeMb), resources: persistentDisk(place) };
-  const operation = { kind: "convert", type: "CREATE", operationId: null, invalid: null, ...disk } as const;
-  const decision = convertOnAgent(state, agent, operation, now);
+  const place =
+    command.driver === "rbd"
+      ? newRbdPlace(state, agent, sizeMb, 0)
+      : newPlace(state, agent, { name, sizeMb, ...(isLimited && { isLimited }) }, 0);
+  const decision = place.rbd === undefined ? reserveDisk(state, agent, place, now) : accepted([]);
   if (decision.kind === "rejected") return decision;
   // A record without data holds the name, so that no launch creates an empty volume, even if the restore fails.
   const placeholder: Event = { kind: "VolumeCreated", owner, name, ...place, persistenceId: "" };
@@ -64,10 +70,18 @@ export function decideRestore(state: ClusterState, command: RestoreVolume, now: 
   ]);
 }
 
+function reserveDisk(state: ClusterState, agent: Agent, place: VolumePlace, now: Millis): Decision {
+  const disk = { source: unreservedDisk(place.sizeMb), resources: persistentDisk(place) };
+  const operation = { kind: "convert", type: "CREATE", operationId: null, invalid: null, ...disk } as const;
+  return convertOnAgent(state, agent, operation, now);
+}
+
 /** Returns why the volume cannot be restored on any agent, or null. */
 export function checkRestore(state: ClusterState, command: RestoreVolume): string | null {
   const volume = findNamedVolume(state, command);
+  if (command.driver === "rbd" && state.ceph?.config == null) return CEPH_NOT_CONFIGURED;
   return (
+    (command.driver === "rbd" ? checkRbdCount(state, 1) : null) ??
     (volume === undefined ? null : checkExisting(state, volume, command.replaces)) ??
     checkRoom(state, command, sizeMbOf(command, volume), volume)
   );
@@ -89,18 +103,20 @@ function checkExisting(state: ClusterState, volume: NamedVolume, replaces: boole
     return `Volume "${name}" is moving. Wait, or run \`tepui volume move ${name} --cancel\``;
   if (!isReachable(state, volume)) return null;
   if (!replaces)
-    return `Volume "${name}" has data on agent ${hostname}. Add --replace to delete that data once the restore has succeeded, or restore into a new volume with --from`;
+    return `Volume "${name}" has data on ${volume.rbd ? "Ceph" : `agent ${hostname}`}. Add --replace to delete that data once the restore has succeeded, or restore into a new volume with --from`;
   return checkUnused(state, volume);
 }
 
 function checkUnused(state: ClusterState, volume: NamedVolume): string | null {
   const [user] = liveUsers(state, volume);
-  return user === undefined
+  return user === undefined || isFree(state, volume)
     ? null
     : `Volume "${volume.name}" is in use by ${user.taskId} on agent ${volume.hostname}: stop its tasks first, for example with tepui service scale NAME 0`;
 }
 
+/** An image needs no particular agent. */
 function isReachable(state: ClusterState, place: VolumePlace): boolean {
+  if (place.rbd !== undefined) return !isPlaceholder(place);
   const isConnected = state.agents.get(place.agentId)?.connection.kind === "connected";
   return isConnected && persistentVolumeOf(state, place) !== undefined;
 }
@@ -141,7 +157,8 @@ export function selectRestoreAgent(
     state,
     (volume && (isAgentNamed ? liveUsers(state, volume) : volume.users)) ?? [],
   );
-  const fit = new Fit(state, wall, { tasks: command.skipsCheck === true ? [] : tasks, volumesMb: sizeMb });
+  const volumesMb = command.driver === "rbd" ? 0 : sizeMb;
+  const fit = new Fit(state, wall, { tasks: command.skipsCheck === true ? [] : tasks, volumesMb });
   const agents = agentIds
     .flatMap((id) => (refusals.has(id) ? [] : (state.agents.get(id) ?? [])))
     .filter(({ connection, deactivation }) => connection.kind === "connected" && deactivation === undefined)
@@ -150,6 +167,8 @@ export function selectRestoreAgent(
     .map(({ agent }) => agent);
   const ranked = fit.rank(agents, ({ id }) => ({ isPreferred: id === volume?.agentId }));
   const target = fit.findTarget(ranked, (agent) => {
+    if (command.driver === "rbd")
+      return checkRbdSupport(state, agent) ?? refusalMessage(agent, fit.checkRoom(agent));
     const freeMb = freeDiskMb(state, agent);
     return freeMb < sizeMb
       ? `Volume "${name}" needs ${sizeMb} MB of disk, but agent ${agent.spec.hostname} has ${freeMb} MB free`
@@ -168,7 +187,7 @@ export function selectRestoreAgent(
 
 /** A namespace that has used up its share of the agent must still recover its volumes there. */
 function replacesOn(state: ClusterState, agent: Agent, volume: NamedVolume | undefined): boolean {
-  return volume?.agentId === agent.id && isReachable(state, volume);
+  return volume?.agentId === agent.id && volume.rbd === undefined && isReachable(state, volume);
 }
 
 export function decideFinishRestore(state: ClusterState, command: FinishRestore, wall: WallMillis): Decision {
@@ -179,16 +198,18 @@ export function decideFinishRestore(state: ClusterState, command: FinishRestore,
   if (restore.place.persistenceId !== command.persistenceId) return dropped();
   const error =
     command.error ??
-    (persistentVolumeOf(state, restore.place) === undefined ? "its agent left the cluster" : null) ??
+    (isOnItsAgent(state, restore.place) ? null : "its agent left the cluster") ??
     (isReachable(state, volume) ? checkUnused(state, volume) : null);
   // After a restore of the masters, the log may not know how this restore ended. Either copy may have newer data.
-  const { since = Number.POSITIVE_INFINITY } = persistentVolumeOf(state, restore.place) ?? {};
-  const isInDoubt = since < (state.restore?.revision ?? 0);
+  const since = restore.place.rbd?.epoch ?? persistentVolumeOf(state, restore.place)?.since;
+  const isInDoubt = since !== undefined && since < (state.restore?.revision ?? 0);
   if (error !== null) {
-    const disposal = isInDoubt
-      ? keepTarget(state, volume, restore.place)
-      : destroyEvents(state, restore.place);
-    return accepted([...disposal, { kind: "VolumeRestoreFailed", owner, name, error }]);
+    const failed = { kind: "VolumeRestoreFailed", owner, name, error } as const;
+    return accepted(
+      isInDoubt
+        ? keepTarget(state, volume, restore.place, failed)
+        : withDeletion(state, restore.place, failed),
+    );
   }
   const { differences } = command;
   const restored = {
@@ -198,19 +219,31 @@ export function decideFinishRestore(state: ClusterState, command: FinishRestore,
     ...(differences !== undefined && { differences }),
   } as const;
   const mayDelete = restore.replaces && !isInDoubt && differences === undefined && isReachable(state, volume);
-  if (mayDelete || persistentVolumeOf(state, volume) === undefined)
-    return accepted([...destroyEvents(state, volume), { ...restored, keptAs: null }]);
+  const hasData = isReachable(state, volume) || persistentVolumeOf(state, volume) !== undefined;
+  const ended = isOnItsAgent(state, volume) ? endUsers(state, volume, wall) : [];
+  if (mayDelete || !hasData)
+    return accepted([...ended, ...withDeletion(state, volume, { ...restored, keptAs: null })]);
   // The absent agent's data is newer than the backup, and the agent may return.
-  const keptAs = freeName(state, volume, "replaced");
-  return accepted([...endUsers(state, volume, wall), { ...restored, keptAs }]);
+  return accepted([...ended, { ...restored, keptAs: freeName(state, volume, "replaced") }]);
 }
 
-function keepTarget(state: ClusterState, volume: NamedVolume, place: VolumePlace): readonly Event[] {
+/** @param event after it, the volume no longer has the place */
+function withDeletion(state: ClusterState, place: VolumePlace, event: Event & VolumeName): readonly Event[] {
+  return [...destroyEvents(state, place), event, ...discardEvents(event, place)];
+}
+
+function keepTarget(
+  state: ClusterState,
+  volume: NamedVolume,
+  place: VolumePlace,
+  failed: Event,
+): readonly Event[] {
   const kept = { owner: volume.owner, name: freeName(state, volume, "restored") };
-  return [
-    { kind: "VolumeCreated", ...kept, ...place },
-    { kind: "VolumeInitialized", ...kept },
-  ];
+  const created: Event = { kind: "VolumeCreated", ...kept, ...place };
+  // An image belongs to one volume at a time. Its own marks say whether it has a file system.
+  return place.rbd === undefined
+    ? [created, { kind: "VolumeInitialized", ...kept }, failed]
+    : [failed, created];
 }
 
 function freeName(state: ClusterState, { owner, name }: NamedVolume, word: string): string {

@@ -142,6 +142,8 @@ export type VolumeBackupCommand =
       /** The volume's size when the backup was made. */
       readonly sizeMb: number;
       readonly isLimited: boolean;
+      /** Without it, the data goes to the agent's disk. */
+      readonly driver?: "rbd";
       readonly replaces: boolean;
       /** The agents that may get the volume. */
       readonly agentIds: readonly AgentId[];
@@ -149,6 +151,7 @@ export type VolumeBackupCommand =
       /** The user has waived the admission check, for example for sparse files, which count with their full size. */
       readonly skipsCheck?: boolean;
     } & VolumeName)
+  | ({ readonly kind: "assign-volume-for-backup"; readonly agentIds: readonly AgentId[] } & VolumeName)
   | ({
       readonly kind: "finish-volume-restore";
       readonly persistenceId: string;

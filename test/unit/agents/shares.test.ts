@@ -10,11 +10,19 @@ import { assertHostPaths } from "../../../src/agents/policy/host-checks.ts";
 import { Handles, openRunningTree } from "../../../src/agents/runtimes/containerd/layers/open-tree.ts";
 import { findShare } from "../../../src/agents/shares/find-share.ts";
 import { HostShares } from "../../../src/agents/shares/host-shares.ts";
+import { launchPaths } from "../../../src/agents/shares/launch-paths.ts";
 import { shareProblem } from "../../../src/agents/shares/probes.ts";
 
 const root = realpathSync(mkdtempSync(join(tmpdir(), "tepui-shares-")));
-const MOUNTS = { a: "nfs4", b: "fuse.sshfs", home: "autofs", "home/kim": "nfs", local: "ext4" };
-for (const name of Object.keys(MOUNTS)) mkdirSync(join(root, name));
+const MOUNTS = {
+  a: "nfs4",
+  b: "fuse.sshfs",
+  home: "autofs",
+  "home/kim": "nfs",
+  local: "ext4",
+  "rbd/image": "ext4",
+};
+for (const name of Object.keys(MOUNTS)) mkdirSync(join(root, name), { recursive: true });
 symlinkSync("../home", join(root, "local/homes"));
 symlinkSync("loop", join(root, "loop"));
 symlinkSync("local", join(root, "alias"));
@@ -24,7 +32,10 @@ vi.mock("node:fs/promises", async (original) => ({
   ...(await original<object>()),
   readFile: async () =>
     Object.entries(MOUNTS)
-      .map(([name, type], id) => `${id} 1 0:${id} / ${root}/${name} rw shared:1 - ${type} server rw\n`)
+      .map(
+        ([name, type], id) =>
+          `${id} 1 0:${id} / ${root}/${name} rw shared:1 - ${type} ${type === "ext4" ? `/dev/rbd${id}` : "server"} rw\n`,
+      )
       .join(""),
 }));
 vi.mock("../../../src/agents/runtimes/proc.ts", async (original) => ({
@@ -40,11 +51,11 @@ vi.mock("../../../src/agents/shares/limits.ts", async (original) => ({
 const never = () => new AbortController().signal;
 
 /** Probes hang until the test ends. */
-function hang(): void {
-  writeFileSync(join(root, "stat"), '#!/bin/sh\nwhile [ -e "$0" ]; do sleep 0.05; done', { mode: 0o755 });
+function hang(program = "stat"): void {
+  writeFileSync(join(root, program), '#!/bin/sh\nwhile [ -e "$0" ]; do sleep 0.05; done', { mode: 0o755 });
   vi.stubEnv("PATH", `${root}:${process.env.PATH}`);
   onTestFinished(async () => {
-    rmSync(join(root, "stat"));
+    rmSync(join(root, program));
     await vi.waitUntil(() => shareProblem() === undefined, 10_000);
   });
 }
@@ -60,6 +71,18 @@ test.for([
   ["loop", undefined],
 ])("the path %s enters the share %s", async ([path, type]) => {
   expect((await findShare(`${root}/${path}`))?.share.type).toBe(type);
+});
+
+test("a launch with a Ceph volume depends on a read of its device, and one with a local volume does not", async () => {
+  hang("dd");
+  const pathsOf = (dir: string) =>
+    launchPaths({
+      argv: [],
+      environment: {},
+      volumes: [{ source: `${root}/${dir}/data`, named: {} }],
+    } as never);
+  await expect(new HostShares().assertResponsive(pathsOf("rbd/image"))).rejects.toThrow("does not respond");
+  expect(pathsOf("local")).toEqual([]);
 });
 
 test("one share gets a quarter of the threads, and all shares get half", async () => {

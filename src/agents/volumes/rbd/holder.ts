@@ -17,6 +17,7 @@ import type { BlockImage, BlockStorage } from "./block-storage.ts";
 import { blockImageOf, CLIENT_KEY_PREFIX } from "./images.ts";
 import {
   RBD_CHECK_MS,
+  RBD_CHECK_MS_PER_VOLUME,
   RBD_CLAIM_REPEAT_MS,
   RBD_FULL_FRACTION,
   RBD_RELEASE_MS_MAX,
@@ -33,6 +34,11 @@ export interface HolderOptions {
   send(report: RbdReport): void;
   /** Resolves when the supervisor has checkpointed the change. */
   change(path: string, change: MountChange): Promise<unknown>;
+}
+
+function checkIntervalMs({ volumes }: Core): number {
+  const mounts = [...volumes.values()].filter(({ rbd }) => rbd?.mount !== undefined);
+  return Math.max(RBD_CHECK_MS, mounts.length * RBD_CHECK_MS_PER_VOLUME);
 }
 
 export class Holder {
@@ -160,7 +166,7 @@ export class Holder {
     const isIdle = () =>
       (core.shutdown !== null || (core.drain !== null && this.jobs.size === 0)) &&
       !isNeeded(core, record.path);
-    await this.#until(() => record.phase !== "ready" || mustGrow() || isIdle(), RBD_CHECK_MS);
+    await this.#until(() => record.phase !== "ready" || mustGrow() || isIdle(), checkIntervalMs(core));
     if (this.#isStopped || record.phase !== "ready") return;
     if (isIdle()) return await this.#change("idle");
     if (!(await this.#isMounted(address)) || (await this.#isFenced(address)))
@@ -175,10 +181,10 @@ export class Holder {
     core.fullVolumes[bytes >= sizeMb * MEBIBYTE * RBD_FULL_FRACTION ? "add" : "delete"](record);
   }
 
-  /** An outage is not a fence. */
-  async #isFenced(address: string): Promise<boolean> {
+  /** Null if Ceph does not respond. */
+  async #isFenced(address: string): Promise<boolean | null> {
     const access = this.#access;
-    return access !== undefined && (await this.#options.storage.isFenced(access, address).catch(() => false));
+    return access !== undefined && (await this.#options.storage.isFenced(access, address).catch(() => null));
   }
 
   async #release(): Promise<void> {
@@ -188,8 +194,8 @@ export class Holder {
       () => mountUsers(core, path).length === 0 && ![...this.jobs].some((job) => job.isStarted),
     );
     const found = await storage.inspect(this.#image, this.#dir);
-    if (this.#isStopped) return;
     if (found !== null) await this.#detach(found.address);
+    if (this.#isStopped) return;
     // A client that has vanished keeps its key in the metadata, so the next holder still fences it.
     const address = found?.address ?? rbd.mount?.address;
     if (address !== undefined) send({ step: "released", image: this.#image.name, address });
@@ -198,23 +204,21 @@ export class Holder {
     await this.#change("released");
   }
 
-  /** Only a fenced or dead client is forced out, because a lazy unmount does not stop its writes. */
+  /** While Ceph is down, the client keeps its cached data. */
   async #detach(address: string | null): Promise<void> {
     const { storage, clock } = this.#options;
     const access = this.#access;
     this.#releasingSinceMs ??= clock.monotonicMs();
     const isOverdue = clock.monotonicMs() - this.#releasingSinceMs >= RBD_RELEASE_MS_MAX;
-    if (isOverdue && access !== undefined && address !== null) await storage.fence(access, address);
-    const isForced = address === null || (await this.#isFenced(address));
-    if (this.#isStopped) throw new Error("the agent stopped");
+    const isFenced = address !== null && (await this.#isFenced(address));
+    const isForced = address === null || isFenced === true || (isOverdue && isFenced !== null);
+    if (this.#isStopped) return;
     await storage.unmount(this.#image, this.#dir, isForced);
     await storage.detach(this.#image, isForced);
+    // A client that was forced out may have writes in flight. While its key stays, the next holder fences it.
+    if (access === undefined || address === null || (isForced && !isFenced)) return;
     this.#detached = address;
-    // If the key stays, the next holder fences the address needlessly.
-    if (access !== undefined && address !== null)
-      await storage
-        .setMetadata(access, this.#image, CLIENT_KEY_PREFIX + address, null)
-        .catch(() => undefined);
+    await storage.setMetadata(access, this.#image, CLIENT_KEY_PREFIX + address, null).catch(() => undefined);
   }
 
   get #access(): CephAccess | undefined {

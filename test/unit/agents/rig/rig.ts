@@ -61,6 +61,7 @@ export class Rig {
   readonly sandboxes: string[] = [];
   sandboxBytes = 0;
   transfers: VolumeTransfers | undefined;
+  blockStorage: ((isAlive: () => boolean) => AgentOptions["blockStorage"]) | undefined;
   gpus: GpuHost | undefined;
   oversubscription: AgentOptions["oversubscription"];
   readonly removedSandboxes: string[] = [];
@@ -102,6 +103,7 @@ export class Rig {
       sandboxes: this.#sandboxes(),
       volumes: this.volumes.mount(isAlive),
       transfers: this.transfers,
+      blockStorage: this.blockStorage?.(isAlive),
       gpus: this.gpus,
       oversubscription: this.oversubscription,
       fetcher: { fetch: (request, signal) => this.fetch(request, signal) },

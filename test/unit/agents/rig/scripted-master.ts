@@ -43,6 +43,7 @@ export class ScriptedMaster {
   /** If set, connection attempts fail. */
   down = false;
   onStatus: (frame: StatusFrame) => void = () => undefined;
+  onFrame: (frame: FromAgent) => void = () => undefined;
   #send: ((frame: ToAgent) => void) | null = null;
   #break: ((reason: string) => void) | null = null;
 
@@ -117,6 +118,7 @@ export class ScriptedMaster {
     if (frame.kind === "register") this.onRegister(frame, reply);
     if (frame.kind === "resume") this.onResume(reply);
     if (frame.kind === "unregister") this.breakConnection();
+    this.onFrame(frame);
     if (frame.kind !== "status") return;
     this.onStatus(frame);
     if (this.acknowledges) this.acknowledge(frame.status, frame.frameworkId);

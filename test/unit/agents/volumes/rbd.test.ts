@@ -1,0 +1,259 @@
+// An agent takes a Ceph volume over, keeps it across restarts, and gives it up, without a second writer or lost data.
+import { describe, expect, test } from "vitest";
+import {
+  RBD_CHECK_MS,
+  RBD_RELEASE_MS_MAX,
+  RBD_RETRY_MS_MAX,
+} from "../../../../src/agents/volumes/rbd/limits.ts";
+import type { CephTask, RbdAssignment } from "../../../../src/kernel/volumes/rbd.ts";
+import { ACCESS, IMAGE, RbdRig } from "../rig/rbd.ts";
+import { FRAMEWORK, runCommand } from "../rig/rig.ts";
+
+const [FORMER, OTHER] = ["192.0.2.2:0/7", "192.0.2.3:0/8"];
+const USED = { "tepui.formatting": FORMER, [`tepui.mounted.${FORMER}`]: "volume db" };
+const SETTLE_MS = RBD_RETRY_MS_MAX + 8_000;
+
+/** @param metadata of an image that has a file system */
+async function start(assignment: Partial<RbdAssignment> = {}, metadata?: Record<string, string>) {
+  const rig = new RbdRig(assignment);
+  if (metadata)
+    rig.ceph.images.set(IMAGE, { sizeMb: 64, metadata: { ...metadata }, contents: "file system" });
+  return Object.assign(rig, { agent: await rig.startAgent() });
+}
+
+async function running() {
+  const rig = await start();
+  await rig.launch("t1");
+  expect(rig.stateOf("t1")).toBe("TASK_RUNNING");
+  rig.steps.length = 0;
+  return Object.assign(rig, { first: rig.client?.address ?? "" });
+}
+
+async function idle() {
+  const rig = await running();
+  rig.master.send({ kind: "kill", frameworkId: FRAMEWORK, taskId: "t1" });
+  await rig.clock.advance(5_000);
+  return rig;
+}
+
+const MAIN_STEPS = ["create", "fence", "attach", "claim", "format", "mount", "unmount", "detach", "remove"];
+const order = ({ steps }: RbdRig) => steps.filter((each) => MAIN_STEPS.includes(each)).join(" ");
+const metadataOf = ({ ceph }: RbdRig) => ceph.images.get(IMAGE)?.metadata ?? {};
+
+describe("a takeover", () => {
+  test("begins only for a task, and mounts after the fence and the claim", async () => {
+    const rig = await start({ holder: FORMER, initialized: true }, USED);
+    await rig.clock.advance(5_000);
+    expect(order(rig)).toBe("");
+    rig.acceptsClaims = false;
+    await rig.launch("t1");
+    expect([order(rig), rig.stateOf("t1")]).toEqual(["fence attach", undefined]);
+    expect(metadataOf(rig)).toHaveProperty([`tepui.client.${rig.client?.address}`]);
+    rig.acceptsClaims = true;
+    await rig.clock.advance(3_000);
+    expect([order(rig), rig.stateOf("t1")]).toEqual(["fence attach claim mount", "TASK_RUNNING"]);
+  });
+
+  test("waits with a reason while it cannot fence, and delays no other task", async () => {
+    const rig = await start({ holder: FORMER }, USED);
+    rig.failing.add("fence");
+    await rig.launch("t1", 60_000);
+    await rig.run(runCommand("other", "run"));
+    expect([order(rig), rig.stateOf("t1"), rig.stateOf("other")]).toEqual(["", undefined, "TASK_RUNNING"]);
+    expect(rig.problem).toBe(`cannot fence the former holder ${FORMER}: fence failed`);
+    rig.failing.clear();
+    await rig.clock.advance(SETTLE_MS);
+    expect([rig.stateOf("t1"), rig.problem]).toEqual(["TASK_RUNNING", null]);
+  });
+
+  test("gives a reachable holder a bounded time to release the volume", async () => {
+    const rig = await start({ holder: FORMER, awaitsRelease: true }, USED);
+    await rig.launch("t1", RBD_RELEASE_MS_MAX - 1_000);
+    expect(order(rig)).toBe("");
+    await rig.clock.advance(5_000);
+    expect(order(rig)).toBe("fence attach claim mount");
+  });
+
+  test("fences a holder that the log does not know, and then uses a new client", async () => {
+    const rig = await start({}, { ...USED, [`tepui.client.${OTHER}`]: "9" });
+    await rig.launch("t1");
+    expect(order(rig)).toBe("attach claim fence unmount detach attach claim mount");
+    expect([...rig.ceph.blocklist]).toEqual([OTHER]);
+  });
+
+  test.each(["before", "after"])("does not fence a later holder that appears %s its claim", async (when) => {
+    const rig = await start({}, USED);
+    rig.acceptsClaims = when === "after";
+    rig.afterStep = (name) => {
+      if (name === (when === "after" ? "claim" : "attach")) metadataOf(rig)[`tepui.client.${OTHER}`] = "6";
+    };
+    await rig.launch("t1");
+    rig.assign(null);
+    await rig.clock.advance(5_000);
+    expect([[...rig.ceph.blocklist], rig.client, rig.stateOf("t1")]).toEqual([[], undefined, "TASK_KILLED"]);
+  });
+
+  test.each(Array.from({ length: 16 }, (_, index) => index + 2))(
+    "survives a crash after step %i",
+    async (count) => {
+      const rig = await start();
+      rig.afterStep = () => rig.steps.length === count && rig.kill();
+      await rig.launch("t1");
+      expect(rig.steps).toHaveLength(count);
+      await rig.startAgent();
+      await rig.clock.advance(8_000);
+      expect(rig.stateOf("t1")).toBe("TASK_RUNNING");
+      expect(rig.client).toMatchObject({ address: rig.assignment.holder, isMounted: true });
+      expect(order(rig)).not.toMatch(/ mount .*format/);
+    },
+  );
+});
+
+describe("formatting", () => {
+  test.each([
+    ["that only Ceph knows to be used", {}, USED],
+    ["that has data but no marks", {}, {}],
+    ["that only the log knows to be used", { initialized: true }, { "tepui.formatting": FORMER }],
+  ])("spares an image %s", async (_, assignment, metadata) => {
+    const rig = await start(assignment, metadata);
+    await rig.launch("t1");
+    expect(order(rig)).toBe("attach claim mount");
+  });
+
+  test("is repeated despite the late mark of a fenced client", async () => {
+    const rig = await start({ holder: FORMER }, { "tepui.formatting": FORMER });
+    rig.failing.add("endFormat");
+    await rig.launch("t1");
+    metadataOf(rig)[`tepui.mounted.${FORMER}`] = "volume db";
+    rig.failing.clear();
+    await rig.clock.advance(SETTLE_MS);
+    expect(rig.stateOf("t1")).toBe("TASK_RUNNING");
+  });
+
+  test.each([
+    [{ initialized: true }, "the image rbd/tepui-1 is missing in Ceph"],
+    [{ fsid: "another" }, "the image is in the Ceph cluster another"],
+  ])("does not replace a missing image: %j", async (assignment, problem) => {
+    const rig = await start(assignment);
+    await rig.launch("t1");
+    expect([order(rig), rig.problem]).toEqual(["", expect.stringContaining(problem)]);
+  });
+});
+
+describe("a holder", () => {
+  test("keeps its mount through a restart, an outage and the list of local volumes", async () => {
+    const rig = await running();
+    rig.ceph.cutOff.add("here");
+    const agent = await rig.startAgent();
+    rig.master.send({ kind: "volumes", registration: "new", asOf: 99, volumes: [] });
+    await rig.launch("t2", 120_000);
+    expect([order(rig), rig.stateOf("t1"), rig.stateOf("t2")]).toEqual(["", "TASK_RUNNING", "TASK_RUNNING"]);
+    expect(agent.status().volumes).toMatchObject([{ phase: "ready" }]);
+  });
+
+  test("claims the volume again after a reboot, and offers no data until then", async () => {
+    const rig = await idle();
+    rig.ceph.losePower("here");
+    const agent = await rig.startAgent();
+    expect(agent.volumeData("", "db")).toBeUndefined();
+    await rig.launch("t2");
+    expect([...rig.ceph.blocklist]).toEqual([rig.first]);
+    expect([order(rig), rig.stateOf("t2")]).toEqual([expect.stringMatching(/claim mount$/), "TASK_RUNNING"]);
+  });
+
+  test("finds out by itself that it is fenced", async () => {
+    const rig = await running();
+    rig.ceph.blocklist.add(rig.first);
+    await rig.clock.advance(RBD_CHECK_MS + 3_000);
+    expect(rig.master.statuses("t1").at(-1)?.reason).toBe("REASON_CONTAINER_PREEMPTED");
+    await rig.launch("t2");
+    expect([order(rig), rig.stateOf("t2")]).toEqual(["unmount detach attach claim mount", "TASK_RUNNING"]);
+  });
+
+  test("uses neither its client nor its tasks in a new epoch", async () => {
+    const rig = await running();
+    rig.assign({ epoch: 9 });
+    await rig.launch("t2");
+    expect(order(rig)).toBe("unmount detach attach claim mount");
+    expect([rig.stateOf("t1"), rig.stateOf("t2")]).toEqual(["TASK_KILLED", "TASK_RUNNING"]);
+  });
+
+  test("releases an unlisted volume only once it is detached, and leaves nothing to fence", async () => {
+    const rig = await idle();
+    rig.failing.add("detach");
+    rig.assign(null);
+    await rig.clock.advance(5_000);
+    expect(rig.assignment.holder).toBe(rig.first);
+    rig.failing.clear();
+    await rig.clock.advance(SETTLE_MS);
+    expect([rig.assignment.holder, rig.agent.status().volumes]).toEqual([null, []]);
+    expect(Object.keys(metadataOf(rig))).toEqual(["tepui.formatting", `tepui.mounted.${rig.first}`]);
+  });
+
+  test("leaves a client that it had to force out for the next holder to fence", async () => {
+    const rig = await idle();
+    rig.failing.add("unmount");
+    rig.assign(null);
+    await rig.clock.advance(RBD_RELEASE_MS_MAX + 2_000);
+    rig.failing.clear();
+    await rig.clock.advance(SETTLE_MS);
+    expect(rig.client).toBeUndefined();
+    expect(metadataOf(rig)).toHaveProperty([`tepui.client.${rig.first}`]);
+  });
+
+  test("releases its volume in a drain", async () => {
+    const rig = await running();
+    rig.master.send({ kind: "drain", order: { markGone: false } });
+    await rig.clock.advance(8_000);
+    expect([order(rig), rig.assignment.holder]).toEqual(["unmount detach", null]);
+  });
+
+  test.each([true, false])(
+    "shuts down after one attempt to release (Ceph responds: %s)",
+    async (responds) => {
+      const rig = await running();
+      if (!responds) rig.ceph.cutOff.add("here");
+      void rig.agent.shutdown();
+      await rig.clock.advance(40_000);
+      expect([rig.exits.length, order(rig)]).toEqual([1, responds ? "unmount detach" : ""]);
+    },
+  );
+
+  test("grows a mounted volume, also if a restart interrupts that", async () => {
+    const rig = await running();
+    rig.afterStep = (name) => name === "grow" && rig.kill();
+    rig.assign({ sizeMb: 128 });
+    await rig.clock.advance(3_000);
+    expect([rig.ceph.images.get(IMAGE)?.sizeMb, rig.steps.at(-1)]).toEqual([128, "grow"]);
+    rig.afterStep = () => undefined;
+    await rig.startAgent();
+    await rig.clock.advance(3_000);
+    expect([rig.steps.at(-1), order(rig)]).toEqual(["growFileSystem", ""]);
+  });
+});
+
+test("a request for a Ceph volume gets neither a local one nor the target of a restore", async () => {
+  const rig = await start({ isRestoreTarget: true });
+  const named = { owner: "", name: "db", initialized: false };
+  const volumes = [{ role: "-volumes", id: "db-1", since: 1, source: null, named }];
+  rig.master.send({ kind: "volumes", registration: "r", asOf: 1, volumes });
+  await rig.launch("t1");
+  expect(rig.stateOf("t1")).toBe("TASK_DROPPED");
+});
+
+test("a deletion fences the image's clients, and is refused in another Ceph cluster", async () => {
+  const rig = await running();
+  const ask = async (fsid: string) => {
+    const task: CephTask = { do: "delete", fsid, pool: "rbd", image: IMAGE, holder: null };
+    const ceph = { ...task, access: ACCESS };
+    rig.master.send({ kind: "admission-query", id: 1, ports: [], bytes: 0, images: [], measured: [], ceph });
+    await rig.clock.advance(2_000);
+    return [
+      rig.master.frames.findLast((frame) => frame.kind === "admission-result")?.status,
+      rig.ceph.images.size,
+    ];
+  };
+  expect(await ask("another")).toEqual(["refused", 1]);
+  expect(await ask(rig.ceph.fsid)).toEqual(["passed", 0]);
+  expect(await ask(rig.ceph.fsid)).toEqual(["passed", 0]);
+});
