@@ -34,7 +34,7 @@ export function lostHolderEffects(state: ClusterState, agentId: AgentId): readon
   return [...new Set(held.map(({ place }) => place.agentId))].flatMap((id) => rbdEffects(state, id));
 }
 
-function assignmentOf(state: ClusterState, { volume, place }: VolumeImage): RbdAssignment {
+export function assignmentOf(state: ClusterState, { volume, place }: VolumeImage): RbdAssignment {
   const { fsid, pool, epoch, initialized, holder } = place.rbd;
   return {
     owner: volume.owner,
