@@ -21,14 +21,15 @@ export function isRbdVolume(record: VolumeRecord | undefined): record is RbdVolu
   return record?.rbd !== undefined;
 }
 
-export function applyAssignments(core: Core, { volumes, access }: RbdVolumesFrame): void {
+export function applyAssignments(core: Core, { volumes, access, isMove }: RbdVolumesFrame): void {
   // The last volume's release still needs the key.
   if (typeof access !== "string" || typeof core.cephAccess !== "object") core.cephAccess = access;
   const listed = new Set(volumes.map(({ image }) => image));
   for (const record of core.volumes.values()) {
     if (!isRbdVolume(record) || listed.has(record.identity.id) || record.phase === "kept") continue;
     record.phase = "kept";
-    giveUpMount(core, record);
+    // In a move, the tasks get their grace period. The holder ends it at a fence, for which it needs the key.
+    giveUpMount(core, record, typeof core.cephAccess !== "object");
   }
   for (const assignment of volumes) assign(core, assignment);
   emitEffect(core, { do: "start-holders" });
@@ -56,14 +57,17 @@ function newRecord(assignment: RbdAssignment): RbdVolume {
   return { path: rbdPath(id), mounted: true, identity, phase: "making", next: null, rbd: { assignment } };
 }
 
-/** The tasks get no grace period, in which they would serve stale data. Those that wait can use the next mount. */
-function giveUpMount(core: Core, record: RbdVolume): void {
+/**
+ * Stops the mount's tasks. Those that still wait for an assigned volume can use its next mount.
+ * @param isUrgent they get no grace period, in which they might serve stale data
+ */
+function giveUpMount(core: Core, record: RbdVolume, isUrgent = true): void {
   const { path, rbd } = record;
   if (record.phase === "ready") record.phase = "making";
   if (rbd.mount !== undefined) rbd.mount.isStale = true;
   saveVolume(core, record);
   const containers = record.phase === "kept" ? [...core.containers.values()] : mountUsers(core, path);
-  stopUsers(core, containers, { path, name: rbd.assignment.name, isUrgent: true });
+  stopUsers(core, containers, { path, name: rbd.assignment.name, isUrgent });
 }
 
 export function onMountChanged(core: Core, { path, change }: Extract<Input, { kind: "rbd-changed" }>): void {

@@ -187,12 +187,20 @@ export class Holder {
     return access !== undefined && (await this.#options.storage.isFenced(access, address).catch(() => null));
   }
 
-  async #release(): Promise<void> {
-    const { core, storage, send } = this.#options;
+  async #untilUnused(): Promise<void> {
     const { path, rbd } = this.#record;
-    await this.#until(
-      () => mountUsers(core, path).length === 0 && ![...this.jobs].some((job) => job.isStarted),
-    );
+    const isUnused = () =>
+      mountUsers(this.#options.core, path).length === 0 && ![...this.jobs].some((job) => job.isStarted);
+    while (!this.#isStopped && !isUnused()) {
+      if (rbd.mount === undefined || (await this.#isFenced(rbd.mount.address))) await this.#change("lost");
+      await this.#until(isUnused, RBD_CHECK_MS_PER_VOLUME);
+    }
+  }
+
+  async #release(): Promise<void> {
+    const { storage, send } = this.#options;
+    const { rbd } = this.#record;
+    await this.#untilUnused();
     const found = await storage.inspect(this.#image, this.#dir);
     if (found !== null) await this.#detach(found.address);
     if (this.#isStopped) return;

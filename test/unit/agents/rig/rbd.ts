@@ -1,5 +1,6 @@
 // An agent with a simulated Ceph, and a master that keeps the assignment of one volume.
 import { namedVolume } from "../../../../src/contract/named-volumes.ts";
+import type { TaskInfo } from "../../../../src/contract/types.ts";
 import { seededRandom } from "../../../../src/kernel/random.ts";
 import type { RbdAssignment, RbdReport } from "../../../../src/kernel/volumes/rbd.ts";
 import { SimCeph } from "../../../../src/testkit/virtual/sim-ceph.ts";
@@ -64,9 +65,9 @@ export class RbdRig extends Rig {
     this.master.send({ kind: "rbd-volumes", ...list });
   }
 
-  async launch(taskId: string, waitMs = 8_000): Promise<void> {
+  async launch(taskId: string, waitMs = 8_000, task: Partial<TaskInfo> = {}): Promise<void> {
     const volumes = [namedVolume({ name: "db", containerPath: "data", driver: "rbd" })];
-    await this.run(runCommand(taskId, "run", { container: { type: "MESOS", volumes } }));
+    await this.run(runCommand(taskId, "run", { container: { type: "MESOS", volumes }, ...task }));
     await this.clock.advance(waitMs);
   }
 

@@ -37,6 +37,17 @@ beforeEach(async () => {
 
 afterEach(() => rm(join(work, ".."), { recursive: true, force: true }));
 
+test.each([true, false])(
+  "the path of a Ceph volume is neither created nor removed (mounted: %s)",
+  async (mounted) => {
+    const [volumes, location] = [createHostVolumes(work), { path: "volumes/rbd/image", mounted }];
+    await expect(volumes.create(location)).rejects.toThrow("Ceph volume");
+    await mkdir(join(work, location.path, "data"), { recursive: true });
+    await expect(volumes.remove(location)).rejects.toThrow("Ceph volume");
+    expect(await readdir(join(work, location.path))).toEqual(["data"]);
+  },
+);
+
 describe("a volume", () => {
   test("is created with its parents, and keeps its contents when created again", async () => {
     const volumes = createHostVolumes(work);

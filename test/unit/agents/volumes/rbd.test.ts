@@ -7,7 +7,7 @@ import {
 } from "../../../../src/agents/volumes/rbd/limits.ts";
 import type { CephTask, RbdAssignment } from "../../../../src/kernel/volumes/rbd.ts";
 import { ACCESS, IMAGE, RbdRig } from "../rig/rbd.ts";
-import { FRAMEWORK, runCommand } from "../rig/rig.ts";
+import { FRAMEWORK, runCommand, seconds } from "../rig/rig.ts";
 
 const [FORMER, OTHER] = ["192.0.2.2:0/7", "192.0.2.3:0/8"];
 const USED = { "tepui.formatting": FORMER, [`tepui.mounted.${FORMER}`]: "volume db" };
@@ -199,6 +199,20 @@ describe("a holder", () => {
     await rig.clock.advance(SETTLE_MS);
     expect(rig.client).toBeUndefined();
     expect(metadataOf(rig)).toHaveProperty([`tepui.client.${rig.first}`]);
+  });
+
+  test("gives the task of a moved volume its grace period, but only until a fence", async () => {
+    const rig = await start();
+    await rig.launch("t1", 8_000, {
+      command: { value: "stubborn" },
+      kill_policy: { grace_period: seconds(600) },
+    });
+    rig.assign(null);
+    await rig.clock.advance(20_000);
+    expect([rig.stateOf("t1"), rig.client?.isMounted]).toEqual(["TASK_RUNNING", true]);
+    rig.ceph.blocklist.add(rig.client?.address ?? "");
+    await rig.clock.advance(8_000);
+    expect([rig.stateOf("t1"), rig.client]).toEqual(["TASK_KILLED", undefined]);
   });
 
   test("releases its volume in a drain", async () => {
