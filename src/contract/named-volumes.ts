@@ -3,6 +3,7 @@
 import { qualifiedName } from "../kernel/namespaced-names.ts";
 import { err, ok, type Result } from "../kernel/result.ts";
 import { parseMegabytes } from "../kernel/text/sizes.ts";
+import { notOnCephText } from "../kernel/volumes/rbd.ts";
 import { normalizeTarget } from "./container-options/paths.ts";
 import { parseStorage, type StorageOptions, splitPassword } from "./container-options/storage.ts";
 import type { ContainerInfo, Offer, Parameter, Resource, TaskInfo, Volume } from "./types.ts";
@@ -11,6 +12,8 @@ import type { ContainerInfo, Offer, Parameter, Resource, TaskInfo, Volume } from
 export const VOLUME_SIZE_MB_DEFAULT = 128;
 /** The size of a new Ceph volume unless its request has one. */
 export const RBD_SIZE_MB_DEFAULT = 1_024;
+/** A smaller file system would get no journal. */
+const RBD_SIZE_MB_MIN = 16;
 export const VOLUMES_PER_TASK_MAX = 64;
 const VOLUME_SIZE_MB_MAX = 2 ** 30;
 const VOLUME_NAME_CHARACTERS_MAX = 200;
@@ -219,6 +222,8 @@ export function validateVolumeOptions({
 }: Omit<VolumeRequest, "containerPath">): string | null {
   if (subpath !== undefined && (subpath.startsWith("/") || normalizeTarget(`x/${subpath}`) === null))
     return `Invalid subpath ${JSON.stringify(subpath)} of volume "${name}": expected a relative path without ".."`;
+  if (driver === "rbd" && sizeMb !== undefined && sizeMb < RBD_SIZE_MB_MIN)
+    return `Invalid size of volume "${name}": a Ceph volume needs at least ${RBD_SIZE_MB_MIN} MB`;
   if (driverOptions === undefined) return null;
   if (driver === "rbd")
     return `Invalid options of volume "${name}": the driver rbd takes no type, device or o`;
@@ -353,9 +358,7 @@ export function driverProblem(
   if (!isOnCeph(request)) return null;
   if (rbd === undefined)
     return `Volume "${name}" needs Ceph, which is not configured. An admin must run: tepui volume ceph`;
-  return existing === undefined || isOnCeph(existing)
-    ? null
-    : `Volume "${name}" is a local volume. To bring it to Ceph, stop its tasks, back it up, and run: tepui volume restore ${name} --driver rbd --replace`;
+  return existing === undefined || isOnCeph(existing) ? null : notOnCephText(request);
 }
 
 const NO_ROOM_FOR_VOLUMES = "at its limit of volumes, or at the namespace's share of it";

@@ -22,7 +22,7 @@ export type AgentRefusal =
   /** The allocator does not offer the agent to the framework: it lacks GPU_RESOURCES or REGION_AWARE. */
   | { readonly kind: "capability"; readonly capability: "GPU_RESOURCES" | "REGION_AWARE" }
   /** The framework keeps the task away for now. */
-  | { readonly kind: "excluded"; readonly by: "framework" | "kubernetes" | "volume-limit" }
+  | { readonly kind: "excluded"; readonly by: "framework" | "kubernetes" | "volume-limit" | "no-ceph" }
   | Closure;
 
 /** Why an agent takes no new tasks. Only the master knows: a framework gets no offer from it. */

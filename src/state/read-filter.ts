@@ -148,6 +148,7 @@ export class ReadFilter {
         id,
         {
           ...agent,
+          ...(agent.rbdVolumes && { rbdVolumes: [] }),
           tasks: new Map([...agent.tasks].filter(isReadable)),
           executors: new Map([...agent.executors].filter(isReadable)),
         },

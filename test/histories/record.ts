@@ -47,6 +47,7 @@ import {
 import { reportGate } from "../unit/state/support/oversubscription.ts";
 import { failLaunch, holdOnce, preemptOnce } from "../unit/state/support/preemption.ts";
 import { populate, runStep } from "../unit/state/support/random-commands.ts";
+import { useRbdVolumes } from "../unit/state/support/rbd.ts";
 import { reencryptSecrets } from "../unit/state/support/reencryption.ts";
 import { restartOnce } from "../unit/state/support/restarts.ts";
 import { restoreOnce } from "../unit/state/support/restore.ts";
@@ -152,6 +153,8 @@ function simulate(seed: string): History {
       cluster.do({ kind: "record-digest", index, digest: digestOf(snapshot) });
     }
   }
+  cluster.do({ kind: "set-policy", policy: { ...cluster.state.policy, whitelist: null } });
+  useRbdVolumes(cluster);
   restoreOnce(cluster);
   return { entries: cluster.log, snapshotAfter, snapshot: snapshot ?? new Uint8Array(0) };
 }

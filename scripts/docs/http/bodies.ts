@@ -13,7 +13,12 @@ import type {
 import type { ReencryptionResult, StoreKeysView } from "../../../src/contract/calls/store-keys.ts";
 import type { UpgradeView } from "../../../src/contract/calls/upgrade.ts";
 import type { NetworkMembership } from "../../../src/contract/cluster-network.ts";
-import type { VolumeInfo, VolumeListing, VolumeMovePlan } from "../../../src/contract/named-volumes.ts";
+import type {
+  CephInfo,
+  VolumeInfo,
+  VolumeListing,
+  VolumeMovePlan,
+} from "../../../src/contract/named-volumes.ts";
 import type {
   NamespaceChanges,
   NamespaceInfo,
@@ -173,6 +178,8 @@ export interface Bodies {
   NamedVolumeMoveRequest: { agent?: string; dryRun?: boolean };
   NamedVolumeSize: { size: number | string };
   NamedVolumeRequest: { name: string; size?: number | string; agent?: string };
+  Ceph: CephInfo;
+  CephRequest: { monitors: string[]; pool: string; user: string; key: string };
   BackupRepository: BackupRepositoryInfo;
   BackupRepositoryRequest: {
     location: string;

@@ -393,6 +393,21 @@ export const VOLUME_DOCS: RouteDocs = {
     required: ["name"],
     responses: { 404: ["No such volume.", TEXT], 409: ["A task uses the volume.", TEXT] },
   }),
+  "POST /tepui/v1/rbd-volumes": ok("Create a named volume on Ceph", typed("NamedVolume"), {
+    query: { owner: VOLUME_OWNER },
+    body: typed("NamedVolumeRequest"),
+    responses: { 409: ["The volume exists with another size or driver, or Ceph is not configured.", TEXT] },
+  }),
+  "GET /tepui/v1/ceph": ok("Get the configuration of Ceph, without its key", typed("Ceph"), {
+    query: { check: [STRING, "`true` also has up to 100 connected agents check the pool."] },
+  }),
+  "PUT /tepui/v1/ceph": ok("Set the pool for Ceph volumes, and its key", typed("Ceph"), {
+    body: typed("CephRequest"),
+    responses: { 409: ["No agent can use the pool, or volumes are in another pool.", TEXT] },
+  }),
+  "DELETE /tepui/v1/ceph": ok("Stop using Ceph", typed("Ceph"), {
+    responses: { 409: ["Ceph volumes exist.", TEXT] },
+  }),
   "GET /tepui/v1/backup-repository": ok(
     "Get the repository for the backups of volumes",
     typed("BackupRepository"),

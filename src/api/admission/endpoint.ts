@@ -16,6 +16,7 @@ import type { PlannedTask } from "../../state/admission/tasks.ts";
 import type { ClusterState, Framework } from "../../state/model.ts";
 import { authorizeOwnFramework } from "../auth/own-framework.ts";
 import { confirmReply, type GatedContext } from "../context.ts";
+import { taskVolumes } from "../convert/named-volumes.ts";
 import { resourcesFromWire } from "../convert/resources.ts";
 import { isString, parseJsonFields } from "../endpoints/json-body.ts";
 import type { PathRequest } from "../endpoints/request.ts";
@@ -91,6 +92,10 @@ export function parseAdmissionQuery(
     role: asId<RoleName>(role),
     infos,
     tasks,
+    mounts: infos.map(({ task_id, container, executor }) => ({
+      taskId: asId<TaskId>(task_id.value),
+      ...taskVolumes([container, executor?.container]),
+    })),
     replaced: [...new Set(replaces)].flatMap((id) => framework.tasks.get(asId<TaskId>(id)) ?? []),
     agentId: agentId === undefined ? null : asId<AgentId>(agentId),
     excludedAgentIds: new Set(excludedAgentIds),

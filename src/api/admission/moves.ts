@@ -25,17 +25,18 @@ export async function chooseMoveTarget(
   if (typeof plan === "string") return { status: "refused", reason: plan };
   const source = master.state().agents.get(volume.agentId);
   if (admission === undefined || source === undefined) return { status: "passed", reason: "", chosen: plan };
-  const measured = plan.volumes.map(({ owner, name }): VolumeName => ({ owner, name }));
-  const size = await admission.ask(source, { measured });
+  const localOf = ({ volumes }: MovePlan) => volumes.filter(({ rbd }) => rbd === undefined);
+  const measured = localOf(plan).map(({ owner, name }): VolumeName => ({ owner, name }));
+  const size = measured.length === 0 ? undefined : await admission.ask(source, { measured });
   const choice = await admission.choose((state, refusals) => {
     const current = findNamedVolume(state, volume);
     if (current === undefined) return `Volume "${volume.name}" does not exist`;
     const next = planMove(state, clock.wallMs(), current, agentId, refusals);
     if (typeof next === "string") return next;
-    const [bytes, incoming] = [size.usedBytes ?? 0, incomingVolume(volume.owner, next.volumes)];
+    const [bytes, incoming] = [size?.usedBytes ?? 0, size && incomingVolume(volume.owner, localOf(next))];
     return { ...next, bytes, incoming: incoming && { ...incoming, bytes } };
   });
-  return choice.status !== "refused" && size.status === "pending"
+  return choice.status !== "refused" && size?.status === "pending"
     ? { ...choice, status: "pending", reason: size.reason, isMeasuring: true }
     : choice;
 }

@@ -230,8 +230,8 @@ export class AgentSessions {
     const session = this.byAgent.get(agentId);
     if (session === undefined) return;
     if (message.kind === "rbd-volumes") {
-      const { kind, volumes, config } = message;
-      this.sendTo(session, { kind, volumes, access: openCephAccess(config, this.secrets) });
+      const { config, ...list } = message;
+      this.sendTo(session, { ...list, access: openCephAccess(config, this.secrets) });
       return;
     }
     if (message.kind === "volumes") {

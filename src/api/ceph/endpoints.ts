@@ -1,8 +1,12 @@
 // /tepui/v1/ceph: the pool that holds Ceph volumes. No response has the key.
+
+import type { AgentVerdict } from "../../contract/admission/frames.ts";
 import type { CephInfo } from "../../contract/named-volumes.ts";
 import type { CephAccess } from "../../kernel/volumes/rbd.ts";
 import { NOT_FINALIZED } from "../../state/decide/format.ts";
+import { isConnected } from "../../state/lookups.ts";
 import type { Agent, ClusterState } from "../../state/model.ts";
+import { cannotAttachText } from "../../state/named-volumes/rbd/decide.ts";
 import { allImages, RBD_SINCE } from "../../state/named-volumes/rbd/model.ts";
 import type { CephConfig } from "../../state/named-volumes/types.ts";
 import type { BaseContext } from "../base-context.ts";
@@ -25,7 +29,8 @@ export async function getCeph(context: Context, { principal, query, target }: Pa
     return await confirmReply(context, infoReply(state), target);
   const access = openCephAccess(config, context.secrets);
   if (typeof access === "string") return text(409, access);
-  const checks = cephAgents(state)
+  const checks = [...state.agents.values()]
+    .filter(isConnected)
     .slice(0, CEPH_AGENTS_CHECKED_MAX)
     .map(async (agent) => {
       const { status, reason, fsid } = await check(context, agent, access, config.pool);
@@ -63,8 +68,14 @@ export function removeCeph(context: Context, request: PathRequest): Promise<Repl
   return configure(context, request, null);
 }
 
-function check(context: Context, agent: Agent, access: CephAccess, pool: string) {
-  return runCephTask(context, agent, { do: "check", pool, access }, CEPH_CHECK_MS_MAX);
+async function check(
+  context: Context,
+  agent: Agent,
+  access: CephAccess,
+  pool: string,
+): Promise<AgentVerdict> {
+  if (!agent.spec.takesRbd) return { status: "refused", reason: cannotAttachText(agent) };
+  return await runCephTask(context, agent, { do: "check", pool, access }, CEPH_CHECK_MS_MAX);
 }
 
 async function configure(

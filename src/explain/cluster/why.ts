@@ -55,6 +55,7 @@ import { unfilteredState } from "../../state/visibility/unfiltered.ts";
 import { explanationInWallTime, toWallTime } from "../../state/wall-time.ts";
 import { statusText } from "../causes/failure.ts";
 import { recordedText } from "../causes/texts.ts";
+import { problemsOfVolumes } from "../stores/volume-causes.ts";
 
 export interface WhyReport {
   /** The wall-clock time of the explained state. */
@@ -133,7 +134,7 @@ export interface TaskView {
   readonly peakMemoryBytes?: number;
   /** It was killed while its agent was being drained or shut down. */
   readonly wasDrained?: true;
-  /** While its agent is absent: the state of each of its named volumes, with the remedies. */
+  /** While its agent is absent or cannot mount them: the state of each of its named volumes, with the remedies. */
   readonly volumeProblems?: readonly string[];
 }
 
@@ -369,14 +370,20 @@ function tasksOf(framework: Framework): readonly Task[] {
 }
 
 function volumeProblemsOf(state: ClusterState, framework: Framework, task: Task, now: Millis) {
-  if (state.agents.get(task.agentId)?.connection.kind === "connected") return {};
+  const agent = state.agents.get(task.agentId);
+  const isConnected = agent?.connection.kind === "connected";
+  if (isConnected && (agent.rbdVolumes === undefined || !task.holdsResources)) return {};
   // The read filter removes the users of the volumes that it leaves.
   const volumes = [...unfilteredState(state).namedVolumes.values()].filter(
     ({ id, users }) =>
       state.namedVolumes.has(id) &&
       users.some(({ frameworkId, taskId }) => frameworkId === framework.id && taskId === task.id),
   );
-  const volumeProblems = unavailableReasons(state, volumes, toWallTime(state, now));
+  const volumeProblems = (isConnected ? problemsOfVolumes : unavailableReasons)(
+    state,
+    volumes,
+    toWallTime(state, now),
+  );
   return volumeProblems.length === 0 ? {} : { volumeProblems };
 }
 

@@ -1,5 +1,6 @@
 // Explains the tasks of the built-in frameworks with the cluster's state.
 
+import { driverProblem } from "../../contract/named-volumes.ts";
 import { needsOf, withVolumes } from "../../frameworks/sdk/placement/needs.ts";
 import { asId } from "../../kernel/ids.ts";
 import { groupBy } from "../../kernel/lists.ts";
@@ -12,7 +13,7 @@ import { agentOf } from "../../state/lookups.ts";
 import { findMaintenance } from "../../state/machines.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { scarceRoomOn } from "../../state/named-volumes/agent-share.ts";
-import { volumeStatus } from "../../state/named-volumes/model.ts";
+import { driverFields, volumeStatus } from "../../state/named-volumes/model.ts";
 import { topLevelRole } from "../../state/namespaces/held.ts";
 import {
   absenceOf,
@@ -70,8 +71,8 @@ export function createDiagnosisEnvironment(state: ClusterState, frameworkName: s
     },
     placement(task) {
       if (isDisconnected) return [{ kind: "scheduler-disconnected" }];
-      const { work, volumes } = workOf(state, task);
-      if (work === undefined) return [volumeReason(volumes)];
+      const { work, volumes, problem } = workOf(state, task);
+      if (work === undefined) return [volumeReason(volumes, problem)];
       const { name = "", id, reservationOwner } = task.demand;
       const stated = demands
         .get(name)
@@ -97,8 +98,8 @@ export function permanentReasonOf(
   task: WaitingTask,
   explainer = new Explainer(state),
 ): WaitReason | undefined {
-  const { work, volumes } = workOf(state, task);
-  const reason = work === undefined ? volumeReason(volumes) : explainer.permanentReason(work);
+  const { work, volumes, problem } = workOf(state, task);
+  const reason = work === undefined ? volumeReason(volumes, problem) : explainer.permanentReason(work);
   return reason?.isPermanent ? reason : undefined;
 }
 
@@ -109,21 +110,34 @@ export function closedReasonOf(state: ClusterState, task: WaitingTask): WaitReas
   return areAllClosed(reasons) ? reasons[0] : undefined;
 }
 
-/** Also returns the task's volumes that exist. `work` is undefined if no agent can mount them. */
+/** Also returns the task's volumes that restrict it. `work` is undefined if no agent can mount them. */
 export function workOf(state: ClusterState, task: WaitingTask) {
   const { demand } = task;
   const names = [...new Set(demand.namedVolumes?.map(({ name }) => name))];
-  const volumes = names
+  const whole = unfilteredState(state);
+  const existing = names
     .flatMap((name) => findMountedVolume(state, name) ?? [])
-    .map((volume) => ({ ...volume, ...volumeStatus(state, volume) }));
-  const one = withVolumes({ ...demand, count: 1 }, demand.role ?? "*", { volumes, unsupportedAgents: [] });
+    .map((volume) => ({ ...volume, ...volumeStatus(state, volume), ...driverFields(state, volume) }));
+  const rbd = whole.ceph?.config ? { unsupportedAgents: [] } : undefined;
+  const listing = { volumes: existing, unsupportedAgents: [], ...(rbd && { rbd }) };
+  const one = withVolumes({ ...demand, count: 1 }, demand.role ?? "*", listing);
+  const mounts = (demand.namedVolumes ?? []).map((request) => ({
+    request,
+    volume: existing.find(({ name }) => name === request.name),
+  }));
+  const [problem] = mounts.flatMap(({ request, volume }) => driverProblem(request, volume, rbd) ?? []);
+  const added = new Set(
+    mounts.flatMap(({ request, volume }) => (volume || request.driver ? [] : request.name)),
+  );
+  const needsCeph = mounts.some(({ request, volume }) => (volume ?? request).driver === "rbd");
   const needs = one && needsOf(one);
   const work: Work | undefined = needs && {
     needs,
     gang: needs.gang && { size: demand.count ?? 1, task: needsOf(demand), isOnOneAgent: names.length > 0 },
-    check: checkOf(unfilteredState(state), task, needs, names.length - volumes.length),
+    check: checkOf(whole, task, needs, added.size, needsCeph),
   };
-  return { work, volumes };
+  const volumes = existing.filter(({ isFree, status }) => !isFree || status !== "available");
+  return { work, volumes, problem };
 }
 
 /** Only a constraint on the region opens other regions to a service or a job. */
@@ -145,6 +159,7 @@ function checkOf(
   task: WaitingTask,
   needs: Needs,
   newVolumes: number,
+  needsCeph: boolean,
 ): NonNullable<Work["check"]> {
   const { agents } = state.allocator;
   const namesRegion = needs.constraints?.flat().some(({ selector }) => selector.kind === "region");
@@ -154,6 +169,7 @@ function checkOf(
     const { remote, gpu, total = [] } = agents.get(site.agentId) ?? {};
     if (remote && !namesRegion) return OTHER_REGION;
     if (gpu && skipsGpus) return { kind: "gpu-reserve" };
+    if (needsCeph && !agentOf(state, site.agentId).spec.takesRbd) return { kind: "excluded", by: "no-ceph" };
     const scarce = newVolumes === 0 ? [] : scarceRoomOn(state, agentOf(state, site.agentId), newVolumes);
     const isCrowded = scarce.some(({ namespace = own }) => namespace === own);
     return task.check?.(site, total) ?? (isCrowded ? { kind: "excluded", by: "volume-limit" } : null);

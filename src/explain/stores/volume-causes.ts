@@ -5,6 +5,7 @@ import { builtInPrincipalOf } from "../../state/built-in/principal.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { findNamedVolume, unavailableReasons } from "../../state/named-volumes/model.ts";
 import { findNamespaceVolume } from "../../state/named-volumes/namespaces.ts";
+import { mountObstacle } from "../../state/named-volumes/rbd/model.ts";
 import type { NamedVolume } from "../../state/named-volumes/types.ts";
 import type { Diagnosis } from "../causes/model.ts";
 
@@ -15,16 +16,26 @@ export function findMountedVolume(state: ClusterState, name: string): NamedVolum
     : findNamedVolume(state, { owner: builtInPrincipalOf(state) ?? "", name });
 }
 
-/** Only of the volumes whose agent is absent. A drain or a move is no problem for a task that still runs. */
+/** Only of the volumes whose agent is absent or cannot mount them yet. A drain or a move is no problem for a task that still runs. */
 export function absentVolumeReasons(
   state: ClusterState,
   names: readonly string[],
   wallMs: number | undefined,
 ): readonly string[] {
-  const volumes = [...new Set(names)]
-    .flatMap((name) => findMountedVolume(state, name) ?? [])
-    .filter(({ agentId }) => state.agents.get(agentId)?.connection.kind !== "connected");
-  return unavailableReasons(state, volumes, wallMs);
+  const volumes = [...new Set(names)].flatMap((name) => findMountedVolume(state, name) ?? []);
+  return problemsOfVolumes(state, volumes, wallMs);
+}
+
+export function problemsOfVolumes(
+  state: ClusterState,
+  volumes: readonly NamedVolume[],
+  wallMs: number | undefined,
+): readonly string[] {
+  const absent = volumes.filter(({ agentId }) => state.agents.get(agentId)?.connection.kind !== "connected");
+  return [
+    ...unavailableReasons(state, absent, wallMs),
+    ...volumes.flatMap((each) => mountObstacle(state, each) ?? []),
+  ];
 }
 
 export function withVolumeCauses(

@@ -4,10 +4,16 @@ import type { Place } from "../../frameworks/shared/placement/place.ts";
 import { type WaitReason, waitReason } from "../../placement/reason.ts";
 import type { Cause } from "../causes/model.ts";
 
-/** @param volumes those of the task that exist; at least one */
+/**
+ * @param volumes those that restrict the task; at least one, unless there is a problem
+ * @param problem why a requested driver cannot be used
+ */
 export function volumeReason(
-  volumes: readonly Pick<VolumeInfo, "name" | "agentId" | "hostname" | "reason">[],
+  volumes: readonly Pick<VolumeInfo, "name" | "agentId" | "hostname" | "reason" | "driver">[],
+  problem?: string,
 ): WaitReason {
+  if (problem !== undefined)
+    return waitReason({ kind: "named-volume", reason: problem }, { cause: problem, remedy: null }, true);
   const locations = volumes.map(({ name, hostname }) => `${name} is on ${hostname}`).join(", ");
   const isSplit = new Set(volumes.map(({ agentId }) => agentId)).size > 1;
   const reason = isSplit
@@ -15,7 +21,11 @@ export function volumeReason(
     : (volumes.find((each) => each.reason !== undefined)?.reason ??
       `${locations}, so the task can run only there`);
   const remedy = isSplit ? "bring them together with tepui volume move" : null;
-  return waitReason({ kind: "named-volume", reason }, { cause: reason, remedy }, isSplit);
+  return waitReason(
+    { kind: "named-volume", reason },
+    { cause: reason, remedy },
+    isSplit && volumes.every(({ driver }) => driver === undefined),
+  );
 }
 
 /** Why a task that writes to shared storage is not replaced while its agent is absent. */

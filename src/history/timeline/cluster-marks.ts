@@ -235,7 +235,24 @@ function storageContent(event: Event, state: ClusterState): Content | null {
     case "VolumeRestoreFailed":
       return { ...volumeContent(event.name, "not restored"), detail: event.error };
     case "VolumeCreated":
-      return { ...volumeContent(event.name, "created"), detail: `${event.sizeMb} MB on ${event.hostname}` };
+      return {
+        ...volumeContent(event.name, "created"),
+        detail: `${event.sizeMb} MB on ${event.rbd ? "Ceph" : event.hostname}`,
+      };
+    case "RbdAssigned":
+      return {
+        ...volumeContent(event.name, "reassigned"),
+        detail: `from agent ${event.from} to ${event.agentId}`,
+      };
+    case "RbdProblemChanged":
+      return event.problem === null
+        ? null
+        : {
+            ...volumeContent(event.name, "not mounted"),
+            kind: "failure",
+            severity: "warning",
+            detail: event.problem,
+          };
     case "VolumeRemoved":
       return volumeContent(event.name, "removed");
     default:

@@ -25,6 +25,7 @@ import {
   persistentVolumeOf,
   successorOf,
 } from "../../state/named-volumes/model.ts";
+import { mountObstacle } from "../../state/named-volumes/rbd/model.ts";
 import { NETWORK_TURNED_OFF } from "../../state/network/model.ts";
 import { AWAITS_AGENTS, isRestoring, RESTORED_IMAGES_OWNER } from "../../state/restore/model.ts";
 import {
@@ -65,6 +66,7 @@ const KINDS = {
   "disk-full": ["agents", "agents have a full disk"],
   "cannot-launch": ["agents", "agents cannot launch tasks"],
   "volume-lost": ["volumes", "volumes are lost"],
+  "ceph-failing": ["volumes", "operations on Ceph fail"],
   "backup-damaged": ["volumes", "repositories are damaged"],
   "volume-backup-stale": ["volumes", "volumes have no recent backup"],
   "network-broken": ["agents", "agents have left the cluster network"],
@@ -150,6 +152,7 @@ export function problemsView(
     ...gpuProblems(state),
     ...volumeProblems(state),
     ...drainedVolumeProblems(state),
+    ...cephProblems(state),
     ...backupProblems(state, wallMs),
     ...restoreProblems(state),
     ...networkProblems(state),
@@ -329,6 +332,7 @@ function volumeProblems(state: ClusterState): readonly Problem[] {
     }),
   );
   return [...state.namedVolumes.values()].flatMap((volume): readonly Problem[] => {
+    if (volume.rbd !== undefined && !isPlaceholder(volume)) return [];
     const isRemoved = persistentVolumeOf(state, volume) === undefined;
     if ((!isRemoved && !replaced.has(volume.agentId)) || isBeingRestored(volume)) return [];
     const cause = isRemoved ? "was removed from the cluster" : "has lost its work directory";
@@ -341,13 +345,27 @@ function volumeProblems(state: ClusterState): readonly Problem[] {
 
 /** DRAIN_AGENT moves no volumes. The problem needs no waiting task, because a scheduled job has none yet. */
 function drainedVolumeProblems({ namedVolumes, agents }: ClusterState): readonly Problem[] {
-  return [...namedVolumes.values()].flatMap(({ name, agentId, hostname, move }): readonly Problem[] => {
-    if (agents.get(agentId)?.deactivation?.drain == null || move !== undefined) return [];
+  return [...namedVolumes.values()].flatMap(({ name, agentId, hostname, move, rbd }): readonly Problem[] => {
+    if (agents.get(agentId)?.deactivation?.drain == null || move !== undefined || rbd !== undefined)
+      return [];
     const text =
       `Volume ${name} is on the drained agent ${hostname}, so its workloads wait. ` +
       `Run \`tepui volume move ${name}\`, or reactivate the agent.`;
     return [{ kind: "volume-drained", severity: "warning", text, view: "volumes" }];
   });
+}
+
+function cephProblems(state: ClusterState): readonly Problem[] {
+  const common = { kind: "ceph-failing", view: "volumes" } as const;
+  const mounts = [...state.namedVolumes.values()].flatMap((volume): readonly Problem[] => {
+    const obstacle = volume.rbd?.problem && mountObstacle(state, volume);
+    return obstacle ? [{ ...common, severity: "critical", text: `${obstacle}.` }] : [];
+  });
+  const { discarded = [] } = state.ceph ?? {};
+  const failed = discarded.find(({ problem }) => problem !== undefined);
+  if (failed === undefined) return mounts;
+  const text = `The images of removed volumes (${discarded.length}) are still in Ceph. ${failed.problem}.`;
+  return [...mounts, { ...common, severity: "warning", text }];
 }
 
 function restoreProblems(state: ClusterState): readonly Problem[] {

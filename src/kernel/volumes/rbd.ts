@@ -1,7 +1,11 @@
 // Named volumes on Ceph, as masters and agents describe them to each other. The frames require `takesRbd`.
 
 export const CEPH_NOT_CONFIGURED =
-  "The cluster is not configured for Ceph volumes: an admin must run `tepui volume ceph set`";
+  "The cluster is not configured for Ceph volumes: an admin must run `tepui volume ceph`";
+
+export function notOnCephText({ name }: { readonly name: string }): string {
+  return `Volume "${name}" is a local volume. To bring it to Ceph, stop its tasks, back it up, and run: tepui volume restore ${name} --driver rbd --replace`;
+}
 
 export const RBD_PROBLEM_CHARACTERS_MAX = 600;
 

@@ -1,14 +1,20 @@
 // Selects the agent on which a framework's tasks could start after it has stopped the tasks that they replace.
 import type { AgentId, Millis } from "../../kernel/ids.ts";
+import { notOnCephText } from "../../kernel/volumes/rbd.ts";
+import { frameworkOf } from "../lookups.ts";
 import { findMaintenance } from "../machines.ts";
 import type { Agent, ClusterState, Task } from "../model.ts";
+import type { VolumeTask } from "../named-volumes/launch.ts";
+import { resolveUses } from "../named-volumes/launch.ts";
 import { findNamedVolume } from "../named-volumes/model.ts";
+import { checkRbdSupport } from "../named-volumes/rbd/decide.ts";
 import { Fit } from "./fit.ts";
 import { listRefusals, quotaMessage, quotaRemedy, type Refusals, refusalMessage } from "./refusals.ts";
 import type { Launch } from "./tasks.ts";
 
 export interface Replacement extends Launch {
   readonly replaced: readonly Task[];
+  readonly mounts?: readonly VolumeTask[];
   /** Null allows any agent. */
   readonly agentId: AgentId | null;
   readonly excludedAgentIds: ReadonlySet<string>;
@@ -30,19 +36,35 @@ export function selectReplacementAgent(
   if (overQuota !== null) return `${quotaMessage(overQuota)}; ${quotaRemedy(overQuota)}`;
   const error = findMovingVolume(state, replaced);
   if (error !== null) return error;
+  const uses = volumeUsesOf(state, replacement);
+  const mistaken = uses.find(({ driver, existing }) => driver === "rbd" && existing && !existing.rbd);
+  if (mistaken !== undefined) return notOnCephText(mistaken);
+  const needsCeph = uses.some(({ driver, existing }) => driver ?? existing?.rbd);
   const own = new Set(replaced.map((task) => task.agentId));
   const agents = (agentId === null ? [...state.agents.keys()] : [agentId]).flatMap((id) =>
     refusals.has(id) || excludedAgentIds.has(id) ? [] : (state.agents.get(id) ?? []),
   );
   const target = fit.findTarget(
     fit.rank(agents, ({ id }) => ({ isPreferred: own.has(id) })),
-    (agent) => refusalMessage(agent, fit.checkRoom(agent)),
+    (agent) =>
+      (needsCeph ? checkRbdSupport(state, agent) : null) ?? refusalMessage(agent, fit.checkRoom(agent)),
   );
   if (typeof target === "object") return { target, tasks, replaced };
   // A move is not growth. It could otherwise wait for ever, because its framework states no demand before the stop.
-  const reclaimable = isLeaving(state, replaced) ? fit.findReclaimable(agents) : undefined;
+  const reclaimable = isLeaving(state, replaced)
+    ? fit.findReclaimable(agents.filter(({ spec }) => !needsCeph || spec.takesRbd))
+    : undefined;
   if (reclaimable !== undefined) return { target: reclaimable, tasks, replaced };
   return listRefusals(refusals, target) ?? "The cluster has no agent for the tasks";
+}
+
+function volumeUsesOf(state: ClusterState, { tasks: [first], mounts = [] }: Replacement) {
+  if (first === undefined || !state.frameworks.has(first.frameworkId)) return [];
+  const uses = resolveUses(
+    { state, framework: frameworkOf(state, first.frameworkId), role: first.role },
+    mounts,
+  );
+  return typeof uses === "string" ? [] : uses;
 }
 
 function isLeaving(state: ClusterState, replaced: readonly Task[]): boolean {

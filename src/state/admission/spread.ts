@@ -2,6 +2,7 @@
 import { locationOf } from "../../placement/feasible.ts";
 import type { Agent, ClusterState } from "../model.ts";
 import { findNamedVolume } from "../named-volumes/model.ts";
+import { rbdVolumesOn } from "../named-volumes/rbd/model.ts";
 import { textPropertiesOf } from "../placement/sites.ts";
 import { declaredBy } from "./label.ts";
 import { type PlannedTask, tasksOfUsers } from "./tasks.ts";
@@ -50,9 +51,10 @@ export class VolumeSpread {
     return (this.#spreadBy && locationOf(textPropertiesOf(this.#state, agent), this.#spreadBy)) ?? undefined;
   }
 
-  #countPeers({ volumes = [] }: Agent): number {
+  #countPeers({ id, volumes = [] }: Agent): number {
     if (this.#groups.length === 0) return 0;
-    return volumes.filter(({ named }) => {
+    const onCeph = rbdVolumesOn(this.#state, id).map((named) => ({ named }));
+    return [...volumes, ...onCeph].filter(({ named }) => {
       const users = (named && findNamedVolume(this.#state, named)?.users) ?? [];
       return groupsOf(tasksOfUsers(this.#state, users)).some((group) => this.#groups.includes(group));
     }).length;

@@ -3,7 +3,7 @@
 import { add } from "../../allocator/index.ts";
 import { workloadsOf } from "../../kernel/built-in/frameworks.ts";
 import { namespacesOfOwner, prefixOf } from "../../kernel/namespaced-names.ts";
-import { CEPH_NOT_CONFIGURED } from "../../kernel/volumes/rbd.ts";
+import { CEPH_NOT_CONFIGURED, notOnCephText } from "../../kernel/volumes/rbd.ts";
 import type { Context } from "../commands.ts";
 import { accepted, type Decision, dropped, rejected } from "../decide/decision.ts";
 import { mastersTooOld } from "../decide/format.ts";
@@ -35,7 +35,7 @@ import {
 import { endEvents } from "./moves/decide.ts";
 import { isMoving } from "./moves/model.ts";
 import { checkNamespaceVolumes, namespaceOfVolume } from "./namespaces.ts";
-import { checkRbdCount, checkRbdSupport, discardEvents, newRbdPlace, notOnCephText } from "./rbd/decide.ts";
+import { checkRbdCount, checkRbdSupport, discardEvents, newRbdPlace } from "./rbd/decide.ts";
 import type { RemoveVolume, VolumeCommand } from "./types.ts";
 
 type CreateVolume = Extract<VolumeCommand, { kind: "create-volume" }>;

@@ -29,7 +29,7 @@ import {
 } from "./model.ts";
 import { MOVE_EVENTS } from "./moves/events.ts";
 import { RBD_EVENTS } from "./rbd/events.ts";
-import type { NamedVolume, RbdState } from "./types.ts";
+import type { NamedVolume } from "./types.ts";
 
 export const VOLUME_EVENTS = {
   VolumeCreated: {
@@ -149,15 +149,16 @@ function volumeResized(state: ClusterState, event: EventOf<"VolumeResized">): vo
 }
 
 function volumeMounted(state: ClusterState, event: EventOf<"VolumeMounted">): void {
-  const volume = volumeOf(state, event);
+  const volume = withoutMove(volumeOf(state, event));
   const added = new Set(event.users.map(({ frameworkId, taskId }) => `${frameworkId} ${taskId}`));
   const others = liveUsers(state, volume).filter((user) => !added.has(`${user.frameworkId} ${user.taskId}`));
-  const unpinned = volume.rbd && { rbd: withoutPin(volume.rbd) };
-  state.namedVolumes.set(volume.id, { ...volume, ...unpinned, users: [...others, ...event.users] });
+  state.namedVolumes.set(volume.id, { ...volume, users: [...others, ...event.users] });
 }
 
-function withoutPin({ isPinned: _, ...rbd }: RbdState): RbdState {
-  return rbd;
+function withoutMove(volume: NamedVolume): NamedVolume {
+  if (volume.rbd === undefined) return volume;
+  const { movedFrom: _, ...rbd } = volume.rbd;
+  return { ...volume, rbd };
 }
 
 function volumeAdopted(state: ClusterState, { owner, name, from = "" }: EventOf<"VolumeAdopted">): void {

@@ -3,6 +3,7 @@
 
 import { add, without } from "../../allocator/index.ts";
 import type { TaskId } from "../../kernel/ids.ts";
+import { notOnCephText } from "../../kernel/volumes/rbd.ts";
 import type { LaunchContext } from "../decide/offers/launch.ts";
 import type { Event, TaskGroupLaunched, TaskLaunched } from "../events.ts";
 import { agentOf } from "../lookups.ts";
@@ -19,7 +20,7 @@ import {
 } from "./disk.ts";
 import { findNamedVolume, isFree, NAMED_VOLUMES_SINCE, namedVolumeId, volumeStatus } from "./model.ts";
 import { checkNamespaceVolumes, findNamespaceVolume, resolveVolume } from "./namespaces.ts";
-import { assignEvents, checkRbdCount, checkRbdSupport, newRbdPlace, notOnCephText } from "./rbd/decide.ts";
+import { assignEvents, checkRbdCount, checkRbdSupport, newRbdPlace } from "./rbd/decide.ts";
 import { rbdVolumesOn } from "./rbd/model.ts";
 import type { NamedVolume, VolumeName, VolumeSpec } from "./types.ts";
 
@@ -91,8 +92,8 @@ interface VolumeUse extends VolumeName, VolumeSpec {
   readonly isOfExecutor: boolean;
 }
 
-function resolveUses(
-  { state, framework, role }: LaunchContext,
+export function resolveUses(
+  { state, framework, role }: Pick<LaunchContext, "state" | "framework" | "role">,
   tasks: readonly VolumeTask[],
 ): readonly VolumeUse[] | string {
   const principal = framework.spec.principal ?? "";

@@ -37,8 +37,9 @@ export function persistentVolumeOf(state: ClusterState, volume: VolumePlace): Ag
 }
 
 /** Includes unreachable tasks, which may still be running. */
-export function liveUsers(state: ClusterState, { users, agentId }: NamedVolume): readonly VolumeUser[] {
-  return users.filter(({ frameworkId, taskId, executorId }) => {
+export function liveUsers(state: ClusterState, volume: NamedVolume): readonly VolumeUser[] {
+  const agentId = volume.rbd?.movedFrom ?? volume.agentId;
+  return volume.users.filter(({ frameworkId, taskId, executorId }) => {
     const framework = state.frameworks.get(frameworkId);
     if (framework === undefined) return false;
     const task = findTask(state, frameworkId, taskId);
@@ -49,14 +50,30 @@ export function liveUsers(state: ClusterState, { users, agentId }: NamedVolume):
 }
 
 /** Whether this is a Ceph volume that a launch on any agent may take over. */
-export function isFree(visible: ClusterState, volume: NamedVolume): boolean {
-  if (volume.rbd === undefined) return false;
+export function isFree(state: ClusterState, volume: NamedVolume): boolean {
+  if (volume.rbd === undefined || hasReachableUsers(state, volume)) return false;
+  const agent = state.agents.get(volume.agentId);
+  return volume.rbd.movedFrom === undefined || !isReachable(agent) || agent.deactivation !== undefined;
+}
+
+/** What placement needs to know about a Ceph volume. */
+export function driverFields(
+  state: ClusterState,
+  volume: NamedVolume,
+): { readonly driver?: "rbd"; readonly isFree?: true } {
+  return volume.rbd === undefined ? {} : { driver: "rbd", ...(isFree(state, volume) && { isFree: true }) };
+}
+
+/** Whether a Ceph volume was moved, and its tasks are still stopping on the former agent. */
+export function isLeaving(state: ClusterState, volume: NamedVolume): boolean {
+  return volume.rbd?.movedFrom !== undefined && hasReachableUsers(state, volume);
+}
+
+function hasReachableUsers(visible: ClusterState, volume: NamedVolume): boolean {
   // The read filter removes a volume's users.
   const state = unfilteredState(visible);
-  const agent = state.agents.get(volume.agentId);
-  if (!isReachable(agent)) return true;
-  if (volume.rbd.isPinned && agent.deactivation === undefined) return false;
-  return liveUsers(state, state.namedVolumes.get(volume.id) ?? volume).length === 0;
+  const agent = state.agents.get(volume.rbd?.movedFrom ?? volume.agentId);
+  return isReachable(agent) && liveUsers(state, state.namedVolumes.get(volume.id) ?? volume).length > 0;
 }
 
 /** The volume's data directory, relative to its agent's work directory. */
@@ -158,11 +175,7 @@ export function volumeStatus(state: ClusterState, volume: NamedVolume, wallMs?: 
   const { move } = volume;
   if (move !== undefined && (move.phase !== "copying" || agent.deactivation !== undefined)) {
     const target = move.phase === "switched" ? hostname : move.other.hostname;
-    return {
-      status: "unavailable",
-      cause: "moving",
-      reason: `Volume "${name}" is moving to agent ${target}. Its tasks start there afterwards`,
-    };
+    return movingStatus(name, target);
   }
   return agent.deactivation === undefined
     ? { status: "available" }
@@ -173,10 +186,16 @@ export function volumeStatus(state: ClusterState, volume: NamedVolume, wallMs?: 
       };
 }
 
+function movingStatus(name: string, target: string): VolumeStatus {
+  const reason = `Volume "${name}" is moving to agent ${target}. Its tasks start there afterwards`;
+  return { status: "unavailable", cause: "moving", reason };
+}
+
 /** A Ceph volume is never lost with its agent. */
 function rbdStatus(state: ClusterState, volume: NamedVolume): VolumeStatus {
   const unavailable = (reason: string) => ({ status: "unavailable", cause: "agent", reason }) as const;
   if (unfilteredState(state).ceph?.config == null) return unavailable(CEPH_NOT_CONFIGURED);
+  if (isLeaving(state, volume)) return movingStatus(volume.name, volume.hostname);
   const agent = state.agents.get(volume.agentId);
   if (agent === undefined || isFree(state, volume)) return { status: "available" };
   const where = `The Ceph volume "${volume.name}" is in use on agent ${agent.spec.hostname} (${agent.id})`;

@@ -48,8 +48,8 @@ export interface RbdState extends Omit<RbdImage, "image"> {
   readonly initialized: boolean;
   /** The one client that may write. A new assignment keeps it, until it is released or fenced. */
   readonly holder: { readonly agentId: AgentId; readonly address: string } | null;
-  /** A user has moved the volume to this agent, and its tasks have yet to follow. */
-  readonly isPinned?: true;
+  /** The volume was moved while tasks used it on this agent. Set until the next launch, which must follow it. */
+  readonly movedFrom?: AgentId;
   /** Why the assigned agent cannot mount the image. */
   readonly problem?: string;
 }
@@ -87,13 +87,13 @@ export interface ImageOfVolume extends VolumeName {
 
 export type RbdEvent =
   | { readonly kind: "CephConfigured"; readonly config: CephConfig | null }
-  /** The tasks on the former agent, `from`, no longer count as users. */
+  /** The former agent, `from`, stops the tasks that still use the image. After a move, launches wait for that. */
   | ({
       readonly kind: "RbdAssigned";
       readonly agentId: AgentId;
       readonly from: AgentId;
       readonly epoch: number;
-      readonly isPinned?: true;
+      readonly isMove?: true;
     } & ImageOfVolume)
   | ({ readonly kind: "RbdHolderChanged"; readonly holder: RbdState["holder"] } & ImageOfVolume)
   | ({ readonly kind: "RbdProblemChanged"; readonly problem: string | null } & ImageOfVolume)

@@ -15,7 +15,7 @@ const ALWAYS: ReadonlySet<Event["kind"]> = new Set<Event["kind"]>([
   ...(["MaintenanceScheduled", "MaintenanceStarted", "MaintenanceStopped"] as const),
   ...(["NetworkRangesSet", "AgentNetworkChanged", "NetworkCreated"] as const),
   ...(["ImageAdded", "ImageTagged", "ImageUntagged", "ImageRemoved", "ImageRefused"] as const),
-  ...(["VolumeResized", "VolumeRemoved", "VolumeMoved"] as const),
+  ...(["VolumeResized", "VolumeRemoved", "VolumeMoved", "CephConfigured"] as const),
 ]);
 
 /** @param batch the events of its log entry */
@@ -27,6 +27,8 @@ export function isReplayed(event: Event, batch: readonly Event[], { kinds }: Bui
     case "DemandStated":
     case "ExecutorExited":
       return !kinds.has(event.frameworkId);
+    case "RbdAssigned":
+      return event.isMove === true;
     case "VolumeCreated":
       // The replayed launch of a service or a job creates its volume again, perhaps on another agent.
       return !batch.some(

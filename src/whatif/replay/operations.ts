@@ -22,6 +22,7 @@ export function replayOperation(replay: Replay, fleet: Fleet, event: Event): voi
     case "NamespaceCreated":
     case "NamespacePolicyChanged":
     case "NamespaceDeleted":
+    case "CephConfigured":
     case "ImageAdded":
     case "ImageTagged":
     case "ImageUntagged":
@@ -31,6 +32,7 @@ export function replayOperation(replay: Replay, fleet: Fleet, event: Event): voi
     case "NetworkCreated":
       if (!cluster.state.network.networks.has(event.name)) cluster.apply([event]);
       return;
+    case "RbdAssigned":
     case "VolumeMoved":
       noteRefusal(replay, fleet.moveVolume(event, agentOrAny(cluster.state, event.agentId)));
       return;
@@ -54,7 +56,14 @@ function commandOf(state: ClusterState, event: Event): Command | null {
       return { kind: "stop-maintenance", machines: event.machines };
     case "VolumeCreated": {
       const { owner, name, sizeMb, agentId } = event;
-      return { kind: "create-volume", owner, name, sizeMb, agentId: agentOrAny(state, agentId) };
+      return {
+        kind: "create-volume",
+        owner,
+        name,
+        sizeMb,
+        ...(event.rbd && { driver: "rbd" }),
+        agentId: agentOrAny(state, agentId),
+      };
     }
     case "OversubscriptionChanged":
       return { ...event, kind: "report-oversubscription" };

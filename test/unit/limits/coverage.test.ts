@@ -107,6 +107,7 @@ const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
   NETWORK_NAMES_PER_TASK_MAX: "state/decide/network.test.ts",
   OPERATIONS_PER_FRAMEWORK_MAX: "state/decide/operation-feedback.test.ts",
   PROTOBUF_DEPTH_MAX: "contract/codec/codec.test.ts",
+  RBD_VOLUMES_MAX: "state/named-volumes/rbd.test.ts",
   REGEXES_CHARACTERS_MAX: "api/scheduler/offer-policy.test.ts",
   STORE_OWNER_CHARACTERS_MAX: "state/decide/stores.test.ts",
   STORE_RESERVE_CHARACTERS_MAX: "state/decide/stores.test.ts",

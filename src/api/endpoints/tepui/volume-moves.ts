@@ -69,6 +69,9 @@ async function planOf(
   const choice = await chooseMoveTarget(context, volume, agentId);
   if (choice.status === "refused") return text(409, choice.reason);
   const { status, reason, isMeasuring, chosen } = choice;
+  // Nothing is copied, so no later check precedes the stop of the tasks.
+  if (status === "pending" && !isDryRun && chosen.volumes.every(({ rbd }) => rbd !== undefined))
+    return text(409, `${reason}. Try again shortly`);
   const pending = { step: isMeasuring ? "size" : "target", reason } as const;
   const target = { agentId: chosen.target.id, hostname: chosen.target.spec.hostname };
   const plan = { volumes: namesOf(chosen.volumes), ...target, ...(status === "pending" && { pending }) };

@@ -12,6 +12,7 @@ import {
   type VolumeInfo,
   type VolumeListing,
   validateVolumeName,
+  validateVolumeOptions,
   volumePath,
 } from "../../../contract/named-volumes.ts";
 import { workloadsOf } from "../../../kernel/built-in/frameworks.ts";
@@ -22,8 +23,10 @@ import type { ClusterState } from "../../../state/model.ts";
 import { scarceRoomOn, type VolumeRoom } from "../../../state/named-volumes/agent-share.ts";
 import {
   dataPathOf,
+  driverFields,
   findNamedVolume,
   isFree,
+  isLeaving,
   liveUsers,
   NAMED_VOLUMES_ROLE,
   volumeStatus,
@@ -154,6 +157,8 @@ async function create(
     size ?? findNamedVolume(state, volume)?.sizeMb ?? (driver ? RBD_SIZE_MB_DEFAULT : VOLUME_SIZE_MB_DEFAULT);
   const sizeMb = parseSize(given);
   if (typeof sizeMb !== "number") return sizeMb;
+  const invalid = driver && validateVolumeOptions({ name, sizeMb, driver });
+  if (invalid) return badRequest(invalid);
   const agentId = agent === undefined ? null : findAgent(state, agent);
   if (agentId !== null && typeof agentId !== "string") return agentId;
   const limit = size == null ? {} : ({ isLimited: true } as const);
@@ -299,9 +304,12 @@ function rbdInfo(state: ClusterState, volume: NamedVolume): Partial<VolumeInfo> 
   if (volume.rbd === undefined) return {};
   const waitsFor = mountObstacle(state, volume);
   return {
-    driver: "rbd",
+    ...driverFields(state, volume),
     image: `${volume.rbd.pool}/${volume.persistenceId}`,
-    ...(isFree(state, volume) && { isFree: true, users: [] }),
+    ...(isFree(state, volume) && { users: [] }),
+    ...(isLeaving(state, volume) && {
+      move: { phase: "stopping", agentId: volume.agentId, hostname: volume.hostname },
+    }),
     ...(waitsFor && { waitsFor }),
   };
 }

@@ -5,6 +5,7 @@ import { prefixOf } from "../../../kernel/namespaced-names.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import { liveUsers, volumeStatus } from "../../../state/named-volumes/model.ts";
 import { isMoving, sidesOf } from "../../../state/named-volumes/moves/model.ts";
+import { mountObstacle } from "../../../state/named-volumes/rbd/model.ts";
 import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
 import { namespaceOf, taskLink, workloadOfTask } from "./workloads.ts";
 
@@ -27,11 +28,12 @@ export function volumeRows(state: ClusterState, inflate: Inflate) {
       agentId,
       agent: hostname,
       sizeMb,
+      driver: volume.rbd === undefined ? "local" : "rbd",
       createdAt,
       users,
       namespace: namespaceOf(state, prefixOf(name)),
       state: status.status,
-      reason: status.status === "available" ? null : status.reason,
+      reason: status.status === "available" ? (mountObstacle(state, volume) ?? null) : status.reason,
       tasks: users.length,
       movingTo: isMoving(volume) ? sidesOf(volume).target.hostname : null,
       backedUpAt: volume.backups?.newest?.at ?? null,

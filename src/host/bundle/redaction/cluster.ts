@@ -58,7 +58,7 @@ const NETWORK = `network networks allocation range virtualRange subnet lastSubne
   countsByGroup localNetworks encryption stage aliases links services ports protocol declared backends`;
 const VOLUMES = `volume volumes namedVolumes named source persistenceId users place other move moveId copyId side tag repository
   backupRepository backups backupId backupIds deletedIds keep consistency newest drop keptAs verification result pruning check
-  damage`;
+  damage ceph discarded rbd rbdVolumes fsid pool movedFrom`;
 
 export const clusterRule: Rule = allow(
   [GENERAL, RESOURCES, FRAMEWORKS, AGENTS, TASKS, QUEUE, ACCESS, NETWORK, VOLUMES].join(" "),
@@ -83,7 +83,7 @@ export const clusterRule: Rule = allow(
     skips,
     value: unlessText(allow("kind ranges items")),
     predicate: allow("kind value regex"),
-    config: dictionary(hidden),
+    config: allow("fsid pool"),
     max: dictionary(hidden),
     timeLimits: dictionary(hidden),
     failure: dictionary(hidden),

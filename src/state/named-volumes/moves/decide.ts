@@ -1,6 +1,7 @@
 // Starts and cancels the move of named volumes, and advances it on the agents' reports.
 import { sum } from "../../../allocator/index.ts";
 import { formatAddress } from "../../../kernel/address.ts";
+import type { AgentId } from "../../../kernel/ids.ts";
 import type { MoveReport } from "../../../kernel/volumes/moves.ts";
 import type { Context } from "../../commands.ts";
 import { accepted, type Decision, dropped, rejected, responded } from "../../decide/decision.ts";
@@ -12,8 +13,10 @@ import { agentOf, isConnected } from "../../lookups.ts";
 import type { ClusterState } from "../../model.ts";
 import { destroyEvents, newPlace, persistentDisk, unreservedDisk } from "../disk.ts";
 import { MOVE_TARGET_WAIT_MS } from "../limits.ts";
-import { findNamedVolume, liveUsers, persistentVolumeOf } from "../model.ts";
-import type { MoveCommand, VolumeName } from "../types.ts";
+import { findNamedVolume, isFree, isLeaving, liveUsers, persistentVolumeOf } from "../model.ts";
+import { assignEvents } from "../rbd/decide.ts";
+import { isRbd } from "../rbd/model.ts";
+import type { MoveCommand, NamedVolume, VolumeName } from "../types.ts";
 import {
   checkMoveSupport,
   isDestination,
@@ -23,7 +26,7 @@ import {
   VOLUME_MOVES_SINCE,
   volumesOfMove,
 } from "./model.ts";
-import { planMove, sizeMbOf } from "./plan.ts";
+import { planMove, sizeMbOf, withCompanions } from "./plan.ts";
 
 type CommandOf<Kind> = Extract<MoveCommand, { kind: Kind }>;
 
@@ -44,7 +47,9 @@ function decideStart(
   if (isDestination(state, volume, command.agentId)) return dropped();
   const plan = planMove(state, wall, volume, command.agentId);
   if (typeof plan === "string") return rejected("operation-conflict", plan);
-  const { volumes, target } = plan;
+  const { target } = plan;
+  const volumes = plan.volumes.filter(({ rbd }) => rbd === undefined);
+  if (volumes.length === 0) return accepted(reassignments(state, plan.volumes, target.id));
   const moveId = `${state.eventCount}`;
   const started = volumes.map(({ owner, ...spec }, index) => {
     const to = newPlace(state, target, spec, index);
@@ -59,19 +64,33 @@ function decideStart(
   return decision.kind === "rejected" ? decision : accepted([...decision.events, ...started]);
 }
 
+/** Ceph volumes need no copy. They move at once, or else when the local volumes of their tasks switch. */
+function reassignments(
+  state: ClusterState,
+  volumes: readonly NamedVolume[],
+  agentId: AgentId,
+): readonly Event[] {
+  return volumes.filter(isRbd).flatMap((volume) => {
+    const events = assignEvents(state, volume, agentId);
+    const isInUse = !isFree(state, volume) && liveUsers(state, volume).length > 0;
+    return isInUse ? events.map((event) => ({ ...event, isMove: true })) : events;
+  });
+}
+
 function decideCancel(state: ClusterState, name: VolumeName): Decision {
   const volume = findNamedVolume(state, name);
   if (volume === undefined) return rejected("volume-unknown", `Volume "${name.name}" does not exist`);
+  if (isLeaving(state, volume)) return alreadySwitched(volume);
   if (!isMoving(volume)) return dropped();
   const { id, phase, other } = volume.move;
-  if (phase === "switched")
-    return rejected(
-      "operation-conflict",
-      `Volume "${volume.name}" has already switched to ${volume.hostname}`,
-    );
+  if (phase === "switched") return alreadySwitched(volume);
   const lists = [volume, other].map(({ agentId }) => volumesOfMove(state, agentId, id));
   const volumes = lists.find(({ length }) => length > 0) ?? [volume];
   return accepted(volumes.flatMap((each) => endEvents(state, each, "The move was canceled")));
+}
+
+function alreadySwitched({ name, hostname }: NamedVolume): Decision {
+  return rejected("operation-conflict", `Volume "${name}" has already switched to ${hostname}`);
 }
 
 /** Deletes the copy that is not the volume. */
@@ -108,7 +127,7 @@ function decideReport(state: ClusterState, { agentId, moveId, report }: CommandO
   if (step === "verified" && phase === "stopping")
     return volumes.some((volume) => liveUsers(state, volume).length > 0)
       ? dropped()
-      : each((v) => [switched(v)]);
+      : accepted([...volumes.map(switched), ...reassignments(state, withCompanions(state, first), agentId)]);
   if (report.step !== "offered" || agentId !== source.agentId) return dropped();
   const { ip, hostname, port } = agentOf(state, agentId).spec;
   const order = { moveId, ticket: report.ticket, isFinal: report.isFinal };

@@ -2,7 +2,7 @@
 import type { AgentId } from "../../../kernel/ids.ts";
 import type { MoveLabel } from "../../../kernel/volumes/moves.ts";
 import type { Agent, ClusterState } from "../../model.ts";
-import { findNamedVolume, persistentVolumeOf } from "../model.ts";
+import { findNamedVolume, isLeaving, persistentVolumeOf } from "../model.ts";
 import type { NamedVolume, VolumeMove, VolumePlace } from "../types.ts";
 
 export const VOLUME_MOVES_SINCE = 11;
@@ -20,6 +20,8 @@ export function sidesOf(volume: MovingVolume): Record<MoveLabel["side"], VolumeP
 
 /** Whether the volume is on the agent or on its way there. @param agentId null stands for any other agent */
 export function isDestination(state: ClusterState, volume: NamedVolume, agentId: AgentId | null): boolean {
+  if (volume.rbd !== undefined)
+    return agentId === null ? isLeaving(state, volume) : agentId === volume.agentId;
   const destination = isMoving(volume) ? sidesOf(volume).target : volume;
   const matches = agentId === null ? isMoving(volume) : agentId === destination.agentId;
   return matches && persistentVolumeOf(state, destination) !== undefined;

@@ -13,7 +13,16 @@ import { AWAITS_AGENTS, isRestoring } from "../../restore/model.ts";
 import { checkVolumeCount } from "../agent-share.ts";
 import { freeDiskMb } from "../disk.ts";
 import { OWNER_MOVES_PER_AGENT_MAX } from "../limits.ts";
-import { beingRestoredText, findNamedVolume, isBeingRestored, liveUsers, volumeStatus } from "../model.ts";
+import {
+  beingRestoredText,
+  findNamedVolume,
+  isBeingRestored,
+  isLeaving,
+  liveUsers,
+  volumeStatus,
+} from "../model.ts";
+import { checkRbdSupport } from "../rbd/decide.ts";
+import { isRbd, rbdVolumesOn } from "../rbd/model.ts";
 import type { NamedVolume, VolumeUser } from "../types.ts";
 import { checkMoveSupport } from "./model.ts";
 
@@ -43,12 +52,15 @@ export function planMove(
   if (status.status === "lost" || (status.status !== "available" && source?.connection.kind !== "connected"))
     return status.reason;
   const volumes = withCompanions(state, volume);
+  if (source?.connection.kind !== "connected" && !volumes.every(isRbd))
+    return `Volume "${volume.name}" is used together with a local volume on agent ${volume.hostname}, which is not connected`;
   const restored = volumes.find(isBeingRestored);
   if (restored !== undefined) return beingRestoredText(restored);
   const busy = volumes.find(({ move }) => move !== undefined);
   if (busy !== undefined)
     return `Volume "${busy.name}" is already moving. Wait for that, or run \`tepui volume move ${busy.name} --cancel\``;
-  const error = checkAgent(agentOf(state, volume.agentId), volume.owner);
+  if (isLeaving(state, volume)) return `Volume "${volume.name}" is already moving. Wait for that`;
+  const error = volumes.every(isRbd) ? null : checkAgent(agentOf(state, volume.agentId), volume.owner);
   if (error !== null) return error;
   const tasks = liveTasksOf(state, volumes);
   const fit = new Fit(state, wall, { tasks, replaced: tasks, volumesMb: sizeMbOf(volumes) });
@@ -73,23 +85,24 @@ export function needsDrain(
   return source !== undefined && new VolumeSpread(state, tasks).isSkewedBy(source, target);
 }
 
-/** A task runs only where all its volumes are, so those that it mounted last stay together. */
+/** A task runs only where all its volumes are, so those that it mounted last stay together. Local ones come first. */
 export function withCompanions(state: ClusterState, volume: NamedVolume): readonly NamedVolume[] {
   const keysOf = ({ frameworkId, taskId }: VolumeUser) => `${frameworkId} ${taskId}`;
-  const neighbors = (state.agents.get(volume.agentId)?.volumes ?? []).flatMap(
-    ({ named }) => (named && findNamedVolume(state, named)) ?? [],
-  );
+  const neighbors = (state.agents.get(volume.agentId)?.volumes ?? [])
+    .flatMap(({ named }) => (named && findNamedVolume(state, named)) ?? [])
+    .concat(rbdVolumesOn(state, volume.agentId));
   const group = new Map([[volume.id, volume]]);
   for (const member of group.values()) {
     const users = new Set(member.users.map(keysOf));
     for (const other of neighbors)
       if (other.users.some((user) => users.has(keysOf(user)))) group.set(other.id, other);
   }
-  return [...group.values()];
+  return [...group.values()].sort((a, b) => Number(isRbd(a)) - Number(isRbd(b)));
 }
 
+/** On the agent's disk. */
 export function sizeMbOf(volumes: readonly NamedVolume[]): number {
-  return volumes.reduce((all, { sizeMb }) => all + sizeMb, 0);
+  return volumes.reduce((all, { sizeMb, rbd }) => all + (rbd ? 0 : sizeMb), 0);
 }
 
 function checkAgent(agent: Agent, owner: string): string | null {
@@ -108,10 +121,13 @@ function checkTarget(
   const { hostname } = agent.spec;
   const inactive = refusalMessage(agent, closureOf(state, agent));
   if (inactive !== null) return inactive;
+  const local = volumes.filter(({ rbd }) => rbd === undefined);
+  const unsupported = local.length < volumes.length ? checkRbdSupport(state, agent) : null;
+  if (unsupported !== null || local.length === 0) return unsupported;
   const [neededMb, freeMb] = [sizeMbOf(volumes), freeDiskMb(state, agent)];
   if (freeMb < neededMb)
     return `The move needs ${neededMb} MB of disk, but agent ${hostname} has ${freeMb} MB free`;
-  return checkAgent(agent, owner) ?? checkVolumeCount(state, agent, owner, volumes.length);
+  return checkAgent(agent, owner) ?? checkVolumeCount(state, agent, owner, local.length);
 }
 
 /** Tasks that have ended may start again, so their constraints count too, unless no agent suits all tasks. */

@@ -69,21 +69,19 @@ function reportEvents(state: ClusterState, agentId: AgentId, report: RbdReport):
   return [{ kind: "RbdHolderChanged", ...subject, holder: { agentId, address: report.address } }];
 }
 
-export function checkRbdSupport({ ceph }: ClusterState, { id, spec }: Agent): string | null {
+export function checkRbdSupport({ ceph }: ClusterState, agent: Agent): string | null {
   if (ceph?.config == null) return CEPH_NOT_CONFIGURED;
-  return spec.takesRbd
-    ? null
-    : `Agent ${spec.hostname} (${id}) cannot attach Ceph volumes: run \`tepui doctor\` there`;
+  return agent.spec.takesRbd ? null : cannotAttachText(agent);
+}
+
+export function cannotAttachText({ id, spec }: Agent): string {
+  return `Agent ${spec.hostname} (${id}) cannot attach Ceph volumes: run \`tepui doctor\` there`;
 }
 
 export function checkRbdCount(state: ClusterState, added: number): string | null {
   return allImages(state).length + (state.ceph?.discarded.length ?? 0) + added > RBD_VOLUMES_MAX
     ? `The cluster has reached the limit of ${RBD_VOLUMES_MAX} Ceph volumes (RBD_VOLUMES_MAX): delete unused volumes`
     : checkVolumeTotal(state, added);
-}
-
-export function notOnCephText({ name }: Pick<VolumeName, "name">): string {
-  return `Volume "${name}" is on an agent's disk, not on Ceph. To convert it, back it up and run \`tepui volume restore ${name} --driver rbd\``;
 }
 
 /**

@@ -83,11 +83,11 @@ export const RBD_EVENTS = {
 } satisfies Partial<EventKinds>;
 
 function assigned(state: ClusterState, event: EventOf<"RbdAssigned">): void {
-  const { agentId, epoch, isPinned } = event;
-  changeImage(state, event, ({ rbd: { problem: _, isPinned: _wasPinned, ...rbd } }) => ({
+  const { agentId, from, epoch, isMove } = event;
+  changeImage(state, event, ({ rbd: { problem: _, movedFrom: _from, ...rbd } }) => ({
     agentId,
     hostname: agentOf(state, agentId).spec.hostname,
-    rbd: { ...rbd, epoch, ...(isPinned && { isPinned }) },
+    rbd: { ...rbd, epoch, ...(isMove && { movedFrom: from }) },
   }));
 }
 

@@ -64,7 +64,7 @@ function isRelevant(state: ClusterState, event: Event): boolean {
     case "AgentCorrected":
       return event.lostExecutors.length > 0;
     default:
-      return event.kind === "VolumeMoveStarted" || event.kind === "VolumeRestoreStarted";
+      return startsTransit(event);
   }
 }
 
@@ -108,7 +108,7 @@ class Changes {
         ? findTask(this.#state, event.frameworkId, event.taskId)
         : undefined;
     if (event.kind === "TaskLaunched" || event.kind === "TaskGroupLaunched") this.#onLaunch(event);
-    else if (event.kind === "VolumeMoveStarted" || event.kind === "VolumeRestoreStarted")
+    else if ("name" in event && "owner" in event && startsTransit(event))
       this.#onTransit(namedVolumeId(event));
     else if (event.kind === "ExecutorExited") this.#onExecutorEnd(event.agentId, event);
     else if ("lostExecutors" in event)
@@ -291,4 +291,10 @@ function* tasksOfExecutor(
     const task = findTask(state, frameworkId, id);
     if (task?.executorId === executorId && task.holdsResources) yield task;
   }
+}
+
+function startsTransit(event: Event): boolean {
+  return event.kind === "RbdAssigned"
+    ? event.isMove === true
+    : event.kind === "VolumeMoveStarted" || event.kind === "VolumeRestoreStarted";
 }

@@ -3,6 +3,7 @@ import { restartGroupOf } from "../../../kernel/declarations/restart-group.ts";
 import type { AgentId } from "../../../kernel/ids.ts";
 import type { Event } from "../../events.ts";
 import type { ClusterState, Task } from "../../model.ts";
+import { isLeaving } from "../../named-volumes/model.ts";
 import { groupKey, type Restart, type RestartGroup, type RestartHold } from "./model.ts";
 
 /** The tasks of a task group share a hold. A task id cannot have a slash. */
@@ -39,12 +40,13 @@ export function runningTasksOf(state: ClusterState, hold: RestartHold): readonly
 
 /** Returns where the replacement will run. During a move or a restore, which may fail, that is `home` or `other`. */
 export function agentsOf(
-  { namedVolumes }: ClusterState,
+  state: ClusterState,
   { agentId, volumeId }: RestartHold,
 ): { readonly home: AgentId; readonly other: AgentId | undefined } {
-  const volume = volumeId === null ? undefined : namedVolumes.get(volumeId);
+  const volume = volumeId === null ? undefined : state.namedVolumes.get(volumeId);
   const other = volume?.restore?.phase === "running" ? volume.restore.place : volume?.move?.other;
-  return { home: volume?.agentId ?? agentId, other: other?.agentId };
+  const former = volume && isLeaving(state, volume) ? volume.rbd?.movedFrom : undefined;
+  return { home: volume?.agentId ?? agentId, other: other?.agentId ?? former };
 }
 
 /** Statements are immutable. */

@@ -22,7 +22,7 @@ const REDACTED: Readonly<Record<keyof StoredTypes, string>> = {
   cluster: `hash streamId replacedStreamId changeId message error pruneError failure moveFailure differences problem
     encryptionProblem location sealed sealedBefore command data publicKey unadopted action detail cluster.digest digests.digest
     image.config image.labels images.config images.labels condition.reason conditions.reason deleted
-    secret.key secret.value secret.before secret.after`,
+    secret.key secret.value secret.before secret.after config.monitors config.user`,
   marathon: `${DEFINITIONS} message lastFailureCause detail status held.*.reason credential.principal credential.secret
     options.* mountFlags nodeStageSecret.* nodePublishSecret.* volumeContext.* ipAddress.groups`,
   jobs: `${DEFINITIONS} message description detail`,
