@@ -1,12 +1,6 @@
 // The client of the masters' named volumes. It does not need a subscribed framework.
 
-import {
-  driverProblem,
-  type VolumeInfo,
-  type VolumeListing,
-  type VolumeMovePlan,
-} from "../../contract/named-volumes.ts";
-import { FrameworkError } from "./errors.ts";
+import type { VolumeInfo, VolumeListing, VolumeMovePlan } from "../../contract/named-volumes.ts";
 import type { Identity } from "./identity.ts";
 import type { Platform } from "./platform.ts";
 import { neverRetry } from "./transport/deletion.ts";
@@ -52,10 +46,10 @@ export class Volumes {
     name: string,
     options: { readonly size?: number | string; readonly agent?: string; readonly driver?: "rbd" } = {},
   ): Promise<VolumeInfo> {
-    // Older masters would create a local volume.
-    const problem = options.driver && driverProblem({ name, ...options }, undefined, (await this.list()).rbd);
-    if (problem) throw new FrameworkError("refused", problem, 409);
-    return JSON.parse(await this.#request("POST", {}, JSON.stringify({ name, ...options }))) as VolumeInfo;
+    const resource = options.driver === "rbd" ? "rbd-volumes" : "volumes";
+    return JSON.parse(
+      await this.#request("POST", {}, JSON.stringify({ name, ...options }), resource),
+    ) as VolumeInfo;
   }
 
   /** Changes the size, also while tasks use the volume, and deletes no data. @param size in MB, or with a unit */

@@ -6,8 +6,9 @@ import { findMaintenance } from "../machines.ts";
 import type { Agent, ClusterState, Task } from "../model.ts";
 import type { VolumeTask } from "../named-volumes/launch.ts";
 import { resolveUses } from "../named-volumes/launch.ts";
-import { findNamedVolume } from "../named-volumes/model.ts";
+import { findNamedVolume, isFree, liveUsers } from "../named-volumes/model.ts";
 import { checkRbdSupport } from "../named-volumes/rbd/decide.ts";
+import type { NamedVolume, VolumeUser } from "../named-volumes/types.ts";
 import { Fit } from "./fit.ts";
 import { listRefusals, quotaMessage, quotaRemedy, type Refusals, refusalMessage } from "./refusals.ts";
 import type { Launch } from "./tasks.ts";
@@ -30,7 +31,7 @@ export function selectReplacementAgent(
   replacement: Replacement,
   refusals: Refusals,
 ): (Launch & { readonly target: Agent }) | string {
-  const { tasks, replaced, agentId, excludedAgentIds } = replacement;
+  const { tasks, replaced, excludedAgentIds } = replacement;
   const fit = new Fit(state, wall, replacement);
   const overQuota = fit.checkQuota();
   if (overQuota !== null) return `${quotaMessage(overQuota)}; ${quotaRemedy(overQuota)}`;
@@ -40,6 +41,8 @@ export function selectReplacementAgent(
   const mistaken = uses.find(({ driver, existing }) => driver === "rbd" && existing && !existing.rbd);
   if (mistaken !== undefined) return notOnCephText(mistaken);
   const needsCeph = uses.some(({ driver, existing }) => driver ?? existing?.rbd);
+  const shared = uses.find(({ existing }) => existing?.rbd && hasOtherUsers(state, existing, replaced));
+  const agentId = replacement.agentId ?? shared?.existing?.agentId ?? null;
   const own = new Set(replaced.map((task) => task.agentId));
   const agents = (agentId === null ? [...state.agents.keys()] : [agentId]).flatMap((id) =>
     refusals.has(id) || excludedAgentIds.has(id) ? [] : (state.agents.get(id) ?? []),
@@ -65,6 +68,13 @@ function volumeUsesOf(state: ClusterState, { tasks: [first], mounts = [] }: Repl
     mounts,
   );
   return typeof uses === "string" ? [] : uses;
+}
+
+/** Such tasks keep a Ceph volume on its agent after the replaced ones have stopped. */
+function hasOtherUsers(state: ClusterState, volume: NamedVolume, replaced: readonly Task[]): boolean {
+  const isReplaced = (user: VolumeUser) =>
+    replaced.some(({ id, frameworkId }) => user.taskId === id && user.frameworkId === frameworkId);
+  return !isFree(state, volume) && !liveUsers(state, volume).every(isReplaced);
 }
 
 function isLeaving(state: ClusterState, replaced: readonly Task[]): boolean {

@@ -10,7 +10,9 @@ import { until } from "../cluster/until.ts";
 import type { User } from "../cluster/user.ts";
 import { runningTasks, sleeper } from "./running.ts";
 
-const { inProcessOnly: test } = clusterTests({ agents: [{}, {}] });
+const { inProcessOnly: test } = clusterTests({ agents: [{}, {}] }, (cluster) =>
+  cluster.createNamespace("shop"),
+);
 
 const KEY = "AQBvaBFZAAAAABAA9VHgwCg3rWn8fMaX8KL01A==";
 const CONFIGURE = "volume ceph 127.0.0.1:3300 --pool rbd --ceph-user client.tepui --key-file -";
@@ -24,12 +26,13 @@ const POD = {
   ],
 };
 
-async function withCeph(cluster: Cluster): Promise<User> {
-  await cluster.admin.run(
-    CONFIGURE,
-    `[client.admin]\r\n\tkey = other\r\n[client.tepui]\r\n\tkey = ${KEY}\r\n`,
-  );
-  await cluster.createNamespace("shop");
+/** Removes what the previous test has left. */
+async function freshMember(cluster: Cluster): Promise<User> {
+  const { admin, agents } = cluster;
+  await admin.attempt("service rm shop --force");
+  await admin.attempt("volume rm shop/data");
+  expect(await admin.run("volume ls")).not.toContain("shop/data");
+  for (const { hostname } of agents) await admin.attempt(`agents reactivate ${hostname}`);
   return await cluster.member("kim", "shop");
 }
 
@@ -46,87 +49,6 @@ async function taskIds({ admin }: Cluster, wanted = "TASK_RUNNING"): Promise<str
   return tasks.flatMap(({ id, state }: Record<string, string>) => (state === wanted ? id : []));
 }
 
-for (const [kind, definition] of Object.entries({
-  "an app": database(),
-  "a pod": POD,
-  "an app that keeps unreachable instances": database({
-    unreachableStrategy: { inactiveAfterSeconds: 1, expungeAfterSeconds: 3_600 },
-  }),
-}))
-  test(`${kind} is replaced within 15 s, and keeps the replacement when the old task returns`, async (cluster) => {
-    await (await withCeph(cluster)).run("service apply -", definition);
-    const former = await holder(cluster);
-    await former.stop("SIGKILL");
-    await until(async () => expect(await taskIds(cluster, "TASK_UNREACHABLE")).toHaveLength(1));
-    await sleep(14_000);
-    const replacement = await taskIds(cluster);
-    expect(replacement).toHaveLength(1);
-    former.start();
-    await cluster.ready();
-    await sleep(60_000);
-    expect(await taskIds(cluster)).toEqual(replacement);
-    expect(await holder(cluster)).not.toBe(former);
-  });
-
-test("tasks join a volume that is in use, and a free volume follows its next task", async (cluster) => {
-  const kim = await withCeph(cluster);
-  await kim.run("service apply -", database());
-  const first = await holder(cluster);
-  await kim.run("job run dump -v data:data --volume-driver rbd -- true");
-  expect(await kim.run("volume ls")).toContain(`${first.hostname} (rbd)`);
-  await kim.run("job run large -d --cpus 4 -v data:data -- true");
-  await kim.shows("why large", first.hostname);
-  await cluster.admin.run(`agents deactivate ${first.hostname}`);
-  await kim.run("service rm db");
-  await kim.run("job wait large");
-  expect(await holder(cluster)).not.toBe(first);
-  await kim.run("run -v data:data -v other:other --volume-driver rbd -- true");
-  await kim.shows("volume ls", /shop\/other .* any \(rbd\)/);
-});
-
-test("a drain and a move take all tasks of a volume along, and stop nothing without room", async (cluster) => {
-  const kim = await withCeph(cluster);
-  await kim.run("service apply -", database());
-  await kim.run("service run reader -v data:data --volume-driver rbd -- sleep 9000");
-  const { hostname } = await holder(cluster);
-  const hosts = async () =>
-    [...(await runningTasks(kim, "db")), ...(await runningTasks(kim, "reader"))].map(({ host }) => host);
-  expect((await cluster.admin.succeeds(`agents drain ${hostname} --wait 60`)).output).not.toContain(
-    "copying",
-  );
-  const { hostname: next } = await holder(cluster);
-  expect(await hosts()).toEqual([next, next]);
-  const before = await taskIds(cluster);
-  expect(await cluster.admin.fails(`agents drain ${next}`)).toContain("nothing was stopped");
-  expect(await taskIds(cluster)).toEqual(before);
-  await cluster.admin.run(`agents reactivate ${hostname}`);
-  await kim.run(`volume move data --to ${hostname}`);
-  await until(async () => expect(await hosts()).toEqual([hostname, hostname]));
-});
-
-test("an update takes the volume to an agent that suits the new version", async (cluster) => {
-  const kim = await withCeph(cluster);
-  await kim.run("service apply -", database());
-  const former = await holder(cluster);
-  await kim.run("service apply -", database({ constraints: [["hostname", "UNLIKE", former.hostname]] }));
-  expect(await holder(cluster)).not.toBe(former);
-});
-
-test("a service waits for its agent unless all its mounts name the driver", async (cluster) => {
-  const kim = await withCeph(cluster);
-  const strategy = async () => JSON.parse(await kim.get("/v2/apps/shop/db")).app.unreachableStrategy;
-  expect(await kim.run("volume create data --driver RBD --size 2G")).toContain("2048 MB on Ceph");
-  const { stderr } = await kim.succeeds("service run db -v data:data -- sleep 9000");
-  expect(stderr).toContain("/shop/db is not replaced if its agent fails");
-  await kim.run("service update db --volume-driver rbd");
-  expect(await strategy()).toMatchObject({ inactiveAfterSeconds: 0 });
-  await kim.run("service update db -v cache:cache");
-  expect(await strategy()).toBe("disabled");
-  await kim.run("volume resize data 3G");
-  expect(await kim.run("volume show data")).toMatch(/rbd.*3072 MB/s);
-  expect(await kim.fails("volume resize data 1G")).toMatch(/shrink|grow/);
-});
-
 test("what cannot work is refused by name, and stops nothing", async (cluster) => {
   const { admin } = cluster;
   expect(await admin.fails("volume create shop/data --driver rbd")).toContain("tepui volume ceph");
@@ -137,7 +59,8 @@ test("what cannot work is refused by name, and stops nothing", async (cluster) =
   await admin.run("job run early -d -v early:data --volume-driver rbd -- true");
   await admin.shows("why early", "tepui volume ceph");
   expect(await admin.fails(CONFIGURE, `[client.admin]\nkey = ${KEY}`)).toContain("no key of client.tepui");
-  const kim = await withCeph(cluster);
+  await admin.run(CONFIGURE, `[client.admin]\r\n\tkey = other\r\n[client.tepui]\r\n\tkey = ${KEY}\r\n`);
+  const kim = await freshMember(cluster);
   await admin.run("job wait early");
   await kim.fails(CONFIGURE, KEY);
   expect(await admin.run("volume ceph")).toContain("user tepui: 1 volume");
@@ -157,7 +80,96 @@ test("what cannot work is refused by name, and stops nothing", async (cluster) =
   expect(await kim.fails("service update db --volume-driver rbd")).toContain(
     "restore shop/data --driver rbd",
   );
-  expect((await kim.request("PUT", "/v2/apps/shop/db", database())).text).toContain("--driver rbd");
+  expect((await kim.request("PUT", "/v2/apps/shop/db?partialUpdate=false", database())).text).toContain(
+    "--driver rbd",
+  );
   await sleep(30_000);
   expect(await taskIds(cluster)).toEqual(before);
+});
+
+for (const [kind, definition] of Object.entries({
+  "an app": database(),
+  "a pod": POD,
+  "an app that keeps unreachable instances": database({
+    unreachableStrategy: { inactiveAfterSeconds: 1, expungeAfterSeconds: 3_600 },
+  }),
+}))
+  test(`${kind} is replaced within 15 s, and keeps the replacement when the old task returns`, async (cluster) => {
+    await (await freshMember(cluster)).run("service apply -", definition);
+    const former = await holder(cluster);
+    await former.stop("SIGKILL");
+    await until(async () => expect(await taskIds(cluster, "TASK_UNREACHABLE")).toHaveLength(1));
+    await sleep(14_000);
+    const replacement = await taskIds(cluster);
+    expect(replacement).toHaveLength(1);
+    former.start();
+    await cluster.ready();
+    await sleep(60_000);
+    expect(await taskIds(cluster)).toEqual(replacement);
+    expect(await holder(cluster)).not.toBe(former);
+  });
+
+test("tasks join a volume that is in use, and a free volume follows its next task", async (cluster) => {
+  const kim = await freshMember(cluster);
+  await kim.run("service apply -", database());
+  const first = await holder(cluster);
+  await kim.run("job run dump -v data:data --volume-driver rbd -- true");
+  expect(await kim.run("volume ls")).toContain(`${first.hostname} (rbd)`);
+  await kim.run("job run large -d --cpus 4 -v data:data -- true");
+  await kim.shows("why large", first.hostname);
+  await cluster.admin.run(`agents deactivate ${first.hostname}`);
+  await kim.run("service rm db");
+  await kim.run("job wait large");
+  expect(await holder(cluster)).not.toBe(first);
+  await kim.run("run -v data:data -v other:other --volume-driver rbd -- true");
+  await kim.shows("volume ls", /shop\/other .* any \(rbd\)/);
+});
+
+test("a drain and a move take all tasks of a volume along, and stop nothing without room", async (cluster) => {
+  const kim = await freshMember(cluster);
+  await kim.run("service apply -", database());
+  await kim.run("service run reader -v data:data --volume-driver rbd -- sleep 9000");
+  const { hostname } = await holder(cluster);
+  const hosts = async () =>
+    [...(await runningTasks(kim, "db")), ...(await runningTasks(kim, "reader"))].map(({ host }) => host);
+  expect((await cluster.admin.succeeds(`agents drain ${hostname} --wait 60`)).output).not.toContain(
+    "copying",
+  );
+  const { hostname: next } = await holder(cluster);
+  expect(await hosts()).toEqual([next, next]);
+  const before = await taskIds(cluster);
+  expect(await cluster.admin.fails(`agents drain ${next}`)).toContain("nothing was stopped");
+  expect(await taskIds(cluster)).toEqual(before);
+  await cluster.admin.run(`agents reactivate ${hostname}`);
+  await kim.run(`volume move data --to ${hostname}`);
+  await until(async () => expect(await hosts()).toEqual([hostname, hostname]));
+});
+
+test("an update takes the volume to an agent that suits the new version, unless another task uses it", async (cluster) => {
+  const kim = await freshMember(cluster);
+  await kim.run("service apply -", database());
+  const former = await holder(cluster);
+  const elsewhere = database({ constraints: [["hostname", "UNLIKE", former.hostname]] });
+  await kim.run("service run reader -v data:data -- sleep 9000");
+  const before = await taskIds(cluster);
+  expect(await kim.fails("service apply -d -", elsewhere)).toContain(former.hostname);
+  expect(await taskIds(cluster)).toEqual(before);
+  await kim.run("service rm reader");
+  await kim.run("service apply -", elsewhere);
+  expect(await holder(cluster)).not.toBe(former);
+});
+
+test("a service waits for its agent unless all its mounts name the driver", async (cluster) => {
+  const kim = await freshMember(cluster);
+  const strategy = async () => JSON.parse(await kim.get("/v2/apps/shop/db")).app.unreachableStrategy;
+  expect(await kim.run("volume create data --driver RBD --size 2G")).toContain("2048 MB on Ceph");
+  const { stderr } = await kim.succeeds("service run db -v data:data -- sleep 9000");
+  expect(stderr).toContain("/shop/db is not replaced if its agent fails");
+  await kim.run("service update db --volume-driver rbd");
+  expect(await strategy()).toMatchObject({ inactiveAfterSeconds: 0 });
+  await kim.run("service update db -v cache:cache");
+  expect(await strategy()).toBe("disabled");
+  await kim.run("volume resize data 3G");
+  expect(await kim.run("volume show data")).toMatch(/rbd.*3072 MB/s);
+  expect(await kim.fails("volume resize data 1G")).toMatch(/shrink|grow/);
 });

@@ -181,8 +181,9 @@ async function create(name: string, flags: VolumeFlags): Promise<void> {
   const listing = await fetchListing(flags);
   requireDriver(normalize(name), flags.driver, listing);
   const query = new URLSearchParams(ownerQuery(flags, listing));
+  const path = isOnCeph(flags) ? "/tepui/v1/rbd-volumes" : PATH;
   const body = { name: normalize(name), size: flags.size, agent: flags.agent, driver: flags.driver };
-  printVolume(await sendToLeader(clusterTarget(flags), "POST", `${PATH}?${query}`, body), flags);
+  printVolume(await sendToLeader(clusterTarget(flags), "POST", `${path}?${query}`, body), flags);
 }
 
 async function resize(name: string, size: string, flags: VolumeFlags): Promise<void> {

@@ -1,6 +1,7 @@
 // An instance that stops before its replacement starts keeps running until the masters' admission check has passed for
 // the replacement. Verdicts are not persisted, so the next leader asks again.
 
+import { isOnCeph } from "../../../../contract/named-volumes.ts";
 import { groupBy, partition } from "../../../../kernel/lists.ts";
 import type { AdmissionVerdict } from "../../../sdk/pure.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
@@ -71,7 +72,9 @@ function mayReturn(core: Core, spec: RunSpec, instance: Instance): boolean {
 
 function keepsAgent(core: Core, spec: RunSpec, instance: Instance): boolean {
   const names = volumeRequestsOf(specOf(core, instance) ?? spec).map(({ name }) => name);
-  return isResident(spec) || volumeRequestsOf(spec).some(({ name }) => names.includes(name));
+  return (
+    isResident(spec) || volumeRequestsOf(spec).some((each) => !isOnCeph(each) && names.includes(each.name))
+  );
 }
 
 /** Requests the checks that are due, and returns the instances that must keep running for now. */
