@@ -5,7 +5,8 @@ import type { Agent, ClusterState } from "../../state/model.ts";
 import type { BaseContext } from "../base-context.ts";
 import { CEPH_POLL_MS } from "./limits.ts";
 
-export const NO_CEPH_AGENT = "No connected agent can attach Ceph volumes: run `tepui doctor` on an agent";
+export const NO_CEPH_AGENT =
+  "No connected agent can attach Ceph volumes: install ceph-common on an agent, restart it, and run `tepui doctor` there";
 
 export function cephAgents({ agents }: ClusterState): readonly Agent[] {
   return [...agents.values()].filter(

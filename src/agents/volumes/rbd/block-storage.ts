@@ -44,6 +44,8 @@ export interface BlockStorage {
   setMetadata(access: CephAccess, image: BlockImage, key: string, value: string | null): Promise<void>;
   /** Blocklists one client for decades. It cannot change what a client that attaches afterwards has read or written. */
   fence(access: CephAccess, address: string): Promise<void>;
+  /** Rejects if the user may not fence, and fences no client. A storage without permissions omits it. */
+  checkFencing?(access: CephAccess): Promise<void>;
   /** The agent asks this periodically for each mounted image. */
   isFenced(access: CephAccess, address: string): Promise<boolean>;
 

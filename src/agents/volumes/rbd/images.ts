@@ -49,6 +49,7 @@ export async function runCephTask(
     const fsid = await storage.clusterId(access);
     // No such image exists, but only a user who can read the pool is told so.
     await storage.describe(access, { pool: task.pool, name: "tepui-check" });
+    await storage.checkFencing?.(access);
     return fsid;
   }
   const found = await findImage(storage, access, task);

@@ -1,6 +1,6 @@
 // Reports whether the agents can use the Ceph pool.
 import type { CephInfo } from "../../../contract/named-volumes.ts";
-import { type Finding, finding, listNames, orOk } from "../../../host/doctor/finding.ts";
+import { type Finding, finding, listNames } from "../../../host/doctor/finding.ts";
 import { groupBy } from "../../../kernel/lists.ts";
 import type { Result } from "../../../kernel/result.ts";
 
@@ -26,18 +26,20 @@ export async function checkCeph(
           `cannot delete the Ceph images ${listNames(group.map(({ image }) => image))}: ${problem}`,
         ),
   );
-  if (checked.ok) return [...checkAgents(config.pool, JSON.parse(checked.value)), ...deletions];
+  if (checked.ok) return [checkAgents(config.pool, JSON.parse(checked.value)), ...deletions];
   return [finding("volumes", "skipped", `cannot check the Ceph pool: ${checked.error}`), ...deletions];
 }
 
-function checkAgents(pool: string, { agents = [] }: CephInfo): readonly Finding[] {
+function checkAgents(pool: string, { agents = [] }: CephInfo): Finding {
   const failed = agents.filter(({ error }) => error !== null);
   const usable = agents.length - failed.length;
-  const findings = [...groupBy(failed, ({ error }) => error)].map(([error, group]) => {
-    const message = `${listNames(group.map(({ hostname }) => hostname))} cannot use the Ceph pool ${pool}: ${error}`;
+  if (failed.length > 0) {
+    const message = `${listNames(failed.map(({ hostname }) => hostname))} cannot use the Ceph pool ${pool}. ${failed[0]?.error}`;
     return finding("volumes", usable === 0 ? "failure" : "warning", message, { fix: FIX });
-  });
-  if (findings.length === 0 && usable < 2)
-    return [finding("volumes", "warning", "no second agent could take over a Ceph volume", { fix: FIX })];
-  return orOk(findings, "volumes", `${usable} agents can use the Ceph pool ${pool}`);
+  }
+  return usable < 2
+    ? finding("volumes", "warning", "no second agent could take over a Ceph volume", {
+        commands: ["tepui agents invite"],
+      })
+    : finding("volumes", "ok", `${usable} agents can use the Ceph pool ${pool}`);
 }

@@ -75,7 +75,7 @@ export function checkRbdSupport({ ceph }: ClusterState, agent: Agent): string | 
 }
 
 export function cannotAttachText({ id, spec }: Agent): string {
-  return `Agent ${spec.hostname} (${id}) cannot attach Ceph volumes: run \`tepui doctor\` there`;
+  return `Agent ${spec.hostname} (${id}) cannot attach Ceph volumes: install ceph-common there, restart the agent, and run \`tepui doctor\``;
 }
 
 export function checkRbdCount(state: ClusterState, added: number): string | null {

@@ -7,6 +7,8 @@ import { CEPH_COMMAND_MS_MAX, FENCE_SECONDS, IMAGE_SCAN_MS_MAX } from "./limits.
 
 /** Without a nonce, or with the nonce 0, Ceph would blocklist every client of the machine. */
 const CLIENT_ADDRESS = /^(?:[\d.]+|\[[\da-f:.]+\]):\d+\/[1-9]\d*$/;
+/** Clients have the port 0. */
+const UNUSED_ADDRESS = "127.0.0.1:1/1";
 /** The exit code is the same for a missing pool. */
 const NO_IMAGE = /rbd: (?:error opening image \S+|delete error): \(2\)/;
 /** With `exclusive-lock`, clients would blocklist each other by their own decision, and only for an hour. */
@@ -58,6 +60,15 @@ export function imageSteps(commands: Commands) {
       if (!CLIENT_ADDRESS.test(address))
         throw new Error(`"${address}" is not the address of one Ceph client`);
       await ceph(access, ["osd", "blocklist", "add", address, String(FENCE_SECONDS)]);
+    },
+    // A user cannot read its own capabilities. This entry expires after a second.
+    async checkFencing(access) {
+      await ceph(access, ["osd", "blocklist", "add", UNUSED_ADDRESS, "1"]).catch((cause: unknown) => {
+        throw new Error(
+          `the user cannot fence clients, which needs mon 'profile rbd': ${errorMessage(cause)}`,
+          { cause },
+        );
+      });
     },
     async isFenced(access, address) {
       return (await ceph(access, ["osd", "blocklist", "ls"])).split(/\s+/).includes(address);
