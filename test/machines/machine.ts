@@ -4,7 +4,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, openSync, readFileSync } from "node:fs";
-import { mkdir, readFile, writeFile } from "node:fs/promises";
+import { mkdir, readdir, readFile, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { CommandResult } from "../support/tepui.ts";
 
@@ -57,6 +57,7 @@ export class Machine {
   readonly address: string;
   readonly home: string;
   readonly #options: MachineOptions;
+  readonly #daemons = new Set<ChildProcess>();
   #unshare: ChildProcess;
   #init: number;
 
@@ -129,6 +130,7 @@ export class Machine {
     const [program = "", ...args] = [...this.inside(options), ...command];
     const nsenter = spawn(program, args, { stdio: ["ignore", log, log], detached: true });
     closeSync(log);
+    this.#daemons.add(nsenter.on("exit", () => this.#daemons.delete(nsenter)));
     const exited = once(nsenter, "exit");
     return {
       log: () => readFileSync(file, "utf8"),
@@ -140,6 +142,25 @@ export class Machine {
         await exited;
       },
     };
+  }
+
+  /** Stops every process on the machine except its init during `work`. */
+  async whileFrozen<Value>(work: () => Promise<Value>): Promise<Value> {
+    const frozen = new Set<number>();
+    const freeze = async (pid: number): Promise<void> => {
+      frozen.add(pid);
+      signalIfAlive(pid, "SIGSTOP");
+      for (const child of await childrenOf(pid)) await freeze(child);
+    };
+    try {
+      for (const { pid } of this.#daemons) if (pid !== undefined) await freeze(pid);
+      // The first child is the `cat` that ends the machine when the test exits.
+      for (const orphan of (await childrenOf(this.#init)).slice(1)) await freeze(orphan);
+      return await work();
+    } finally {
+      // Children go first, because nsenter stops again if it finds its child stopped.
+      for (const pid of [...frozen].reverse()) signalIfAlive(pid, "SIGCONT");
+    }
   }
 
   /** Kills every process on the machine at once. */
@@ -180,4 +201,18 @@ async function startInit({ directory, hostname, network }: MachineOptions) {
 function childOf({ pid, exitCode, signalCode }: ChildProcess): number | undefined {
   if (exitCode !== null || signalCode !== null) return undefined;
   return Number.parseInt(readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8"), 10) || undefined;
+}
+
+async function childrenOf(pid: number): Promise<readonly number[]> {
+  const threads = await readdir(`/proc/${pid}/task`).catch(() => []);
+  const lists = threads.map((id) => readFile(`/proc/${pid}/task/${id}/children`, "utf8").catch(() => ""));
+  return (await Promise.all(lists)).join(" ").split(" ").filter(Boolean).map(Number);
+}
+
+function signalIfAlive(pid: number, signal: NodeJS.Signals): void {
+  try {
+    process.kill(pid, signal);
+  } catch {
+    // The process has exited.
+  }
 }

@@ -23,6 +23,7 @@ const SHARDS: Readonly<Record<string, readonly string[]>> = {
   "kubernetes-workloads": ["test/kubernetes/**"],
   "continuity-events": ["test/system/continuity/all-events.test.ts"],
   continuity: ["test/system/continuity/**"],
+  ceph: ["test/system/volumes/ceph/**"],
   data: ["test/system/{backups,volumes}/**"],
   replication: ["test/system/{upgrades,replication}/**"],
   access: ["test/system/{security,namespaces,network}/**"],

@@ -51,6 +51,7 @@ async function images(): Promise<void> {
 }
 
 async function errors(): Promise<void> {
+  await storage.checkFencing?.(access);
   await assert.rejects(
     storage.describe(access, { pool: "missing", name: "a" }),
     /error opening pool 'missing'/,
@@ -87,9 +88,8 @@ async function fencing(): Promise<void> {
     await handle.close();
     await Promise.all([next.release(), bystander.release()]);
   }
-  const [, expiry = ""] = (await new Commands().run(["ceph", "osd", "blocklist", "ls"], { access })).split(
-    /\s/,
-  );
+  const blocklist = await new Commands().run(["ceph", "osd", "blocklist", "ls"], { access });
+  const [, expiry = ""] = /:0\/\d+ (.*)/.exec(blocklist) ?? [];
   assert.ok(Number.parseInt(expiry, 10) > new Date().getFullYear() + 20, `the fence ends at ${expiry}`);
 }
 
