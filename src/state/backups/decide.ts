@@ -5,7 +5,13 @@ import type { Context } from "../commands.ts";
 import { accepted, type Decision, dropped, rejected } from "../decide/decision.ts";
 import type { Event } from "../events.ts";
 import type { ClusterState } from "../model.ts";
-import { findNamedVolume, isBeingRestored, liveUsers, volumeStatus } from "../named-volumes/model.ts";
+import {
+  findNamedVolume,
+  isBeingRestored,
+  isLeaving,
+  liveUsers,
+  volumeStatus,
+} from "../named-volumes/model.ts";
 import { namespaceOfVolume } from "../named-volumes/namespaces.ts";
 import type { NamedVolume } from "../named-volumes/types.ts";
 import { DELETED_BACKUPS_MAX } from "./limits.ts";
@@ -103,6 +109,8 @@ function decideBackUp(state: ClusterState, command: CommandOf<"back-up-volume">)
 
 /** Returns why the volume cannot be backed up now, or null. A drained agent can still read its volumes. */
 export function backupObstacle(state: ClusterState, volume: NamedVolume): string | null {
+  // The backup's takeover would fence the tasks within their grace period.
+  if (isLeaving(state, volume)) return `Volume "${volume.name}" is moving, and its tasks are still stopping`;
   const isConnected = state.agents.get(volume.agentId)?.connection.kind === "connected";
   const isReadable = (isConnected && isOnItsAgent(state, volume)) || needsAnotherAgent(state, volume);
   if (isReadable && !isBeingRestored(volume))

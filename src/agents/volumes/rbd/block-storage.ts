@@ -2,8 +2,6 @@
 
 import type { CephAccess } from "../../../kernel/volumes/rbd.ts";
 
-export type { CephAccess };
-
 export interface BlockImage {
   readonly pool: string;
   /** Unique among all pools, and a valid file name. */

@@ -112,6 +112,13 @@ test.each([false, true])(
   },
 );
 
+test("no backup takes a moved volume over while its task is still stopping", () => {
+  const { cluster, b, launch, volume } = setUp();
+  launch();
+  cluster.do({ kind: "move-volume", ...DATA, agentId: b });
+  expect(backupObstacle(cluster.state, volume())).toContain("still stopping");
+});
+
 test.each([
   ["data", {}, undefined, ["rbd", 100]],
   ["data", { driver: "rbd" }, "local", [undefined, 100]],
