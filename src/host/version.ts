@@ -20,8 +20,16 @@ export function packageVersion(): string {
  * upgrade replaces the files.
  */
 export function buildVersion(): string {
-  const commit = existsSync(COMMIT_FILE) ? readFileSync(COMMIT_FILE, "utf8") : checkoutCommit();
+  const commit = existsSync(COMMIT_FILE) ? readFileSync(COMMIT_FILE, "utf8") : cachedCheckoutCommit();
   return commit === "" ? packageVersion() : `${packageVersion()}+${commit.slice(0, COMMIT_DIGITS)}`;
+}
+
+let knownCheckoutCommit: string | undefined;
+
+/** Starting git blocks a large process for tens of milliseconds. */
+function cachedCheckoutCommit(): string {
+  knownCheckoutCommit ??= checkoutCommit();
+  return knownCheckoutCommit;
 }
 
 function checkoutCommit(): string {
