@@ -19,7 +19,8 @@ function slots(kind: string): readonly string[] {
 }
 
 async function hasIdleCpu(): Promise<boolean> {
-  const idleMs = () => cpus().reduce((sum, { times }) => sum + times.idle, 0);
+  // In CI, the static checks run at the lowest priority, and give way to a test.
+  const idleMs = () => cpus().reduce((sum, { times }) => sum + times.idle + times.nice, 0);
   const before = idleMs();
   await sleep(IDLE_WINDOW_MS);
   return idleMs() - before >= IDLE_CORES_MIN * IDLE_WINDOW_MS;
