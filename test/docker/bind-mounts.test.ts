@@ -1,10 +1,12 @@
 // A self-hosted application with bind mounts and file secrets, and bind mounts of `docker run`. A namespace's developer runs
 // them from a workstation, through the proxy of `tepui docker context`. A real dockerd must give the same results.
+// CI leaves some cases to test/unit/frameworks/docker/uploads.
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { assertDefined } from "../../src/kernel/assert.ts";
 import type { Site } from "../machines/site.ts";
 import { eventually } from "../support/cluster.ts";
+import { IS_THOROUGH } from "../support/thorough.ts";
 import { NGINX, POSTGRES, pushImages, type Recipe, webApp } from "../system/application/images.ts";
 import type { DockerClient } from "./client.ts";
 import { type DockerCluster, startDockerCluster } from "./cluster.ts";
@@ -167,7 +169,10 @@ test("docker run shares a source between users, follows no link in it, and sees 
   );
 });
 
-test(".dockerignore does not apply to a mount, and tepui docker mounts shows what .tepuiignore omits", async () => {
+test(".dockerignore does not apply to a mount, and tepui docker mounts shows what .tepuiignore omits", async ({
+  skip,
+}) => {
+  skip(!IS_THOROUGH);
   const list = (
     name: string,
   ) => `mkdir -p ~/${name}/tests; cd ~/${name}; touch .env tests/a; echo '*' > .dockerignore
@@ -181,7 +186,8 @@ test(".dockerignore does not apply to a mount, and tepui docker mounts shows wha
   );
 });
 
-test("two CI runners with one token and one path each run their own checkout", async () => {
+test("two CI runners with one token and one path each run their own checkout", async ({ skip }) => {
+  skip(!IS_THOROUGH);
   const token = await cluster.member("ci", "shop", "developer");
   const [first, second] = [await cluster.connect("ci1", token), await cluster.connect("ci2", token)];
   const directory = join(cluster.workstation.home, "builds");
@@ -192,7 +198,8 @@ test("two CI runners with one token and one path each run their own checkout", a
   }
 });
 
-test("a stack's bind mounts are uploaded before its tasks start, and follow edits", async () => {
+test("a stack's bind mounts are uploaded before its tasks start, and follow edits", async ({ skip }) => {
+  skip(!IS_THOROUGH);
   const service = `{ image: busybox, init: true, ports: ["8080:80"], volumes: ["./www:/www:ro", "./start:/start:ro"], command: "sh /start" }`;
   await run(`mkdir -p ~/site/www; cd ~/site; echo first > www/index.html; echo 'exec httpd -f -p 80 -h /www' > start
     echo 'services: { web: ${service} }' > compose.yaml
@@ -200,7 +207,10 @@ test("a stack's bind mounts are uploaded before its tasks start, and follow edit
     echo second > www/index.html; soon second get /; docker stack rm site`);
 });
 
-test("a database that both sides have changed is never merged, and every member finds it", async () => {
+test("a database that both sides have changed is never merged, and every member finds it", async ({
+  skip,
+}) => {
+  skip(!IS_THOROUGH);
   const command = `sh -ec 'chown -R postgres $$PGDATA; echo "$$SQL" | /usr/bin/setpriv --reuid 999 --regid 999 --clear-groups postgres --single postgres'`;
   const db = {
     image: "postgres:17-init",
@@ -248,7 +258,8 @@ test("a database that both sides have changed is never merged, and every member 
   expect(await rows(local)).toBe("first,later,local 300");
 });
 
-test("Compose reports a missing file, and mounts it once it exists", async () => {
+test("Compose reports a missing file, and mounts it once it exists", async ({ skip }) => {
+  skip(!IS_THOROUGH);
   const service = `{ image: busybox, command: "cat /etc/group", volumes: ["./group.conf:/etc/group"] }`;
   const up = (before: string) =>
     run(`mkdir -p ~/fresh; cd ~/fresh; ${before}; COMPOSE_PROGRESS=plain docker compose up 2>&1 || true`);

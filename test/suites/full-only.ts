@@ -15,7 +15,7 @@ export const FULL_ONLY: readonly string[] = [
   "simulations/worlds/years/three-years.test.ts",
   "test/common/parity/**",
   "test/common/scheduling/{maintenance,oversubscription}.test.ts",
-  "test/common/services/{canaries,moves-at-quota}.test.ts",
+  "test/common/services/moves-at-quota.test.ts",
   "test/e2e/{drain,guessed-commands,log-sources,uploads,why}.test.ts",
   "test/unit/agents/checkpoints/checkpoints.test.ts",
   "test/unit/agents/runtimes/containerd/repository.test.ts",

@@ -1,4 +1,4 @@
-// The slowest tests run a part of their inputs in `npm test`. `npm run test:full` runs all inputs.
+// The slowest tests run a part of their inputs or cases in CI. `npm run test:full` runs all of them.
 
 export const IS_THOROUGH = process.env.TEPUI_THOROUGH === "1";
 

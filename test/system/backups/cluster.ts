@@ -20,8 +20,8 @@ async function prepare(site: Site): Promise<void> {
 }
 
 /** The store keeps its objects in `s3` in the workstation's home directory. */
-export async function startBackupCluster() {
-  const cluster = await startSetupCluster({ prepare });
+export async function startBackupCluster(masters = 3) {
+  const cluster = await startSetupCluster({ prepare, masters });
   const { workstation, admin } = cluster;
   const address = `${workstation.address}:9000`;
   await workstation.run("mkdir s3; tepui namespace create shop; tepui namespace create bank", { env: admin });

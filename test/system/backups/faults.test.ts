@@ -1,11 +1,13 @@
 // After each fault of the repository, the disk or a user, Postgres returns whole from its newest listed backup. It takes
-// writes throughout, on a secured cluster with a real S3 server.
+// writes throughout, on a secured cluster with a real S3 server. CI leaves pauses and damage to agents.test.ts,
+// restic.test.ts and the simulation.
 
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import type { VolumeBackupInfo } from "../../../src/contract/backups/views.ts";
 import { assertDefined } from "../../../src/kernel/assert.ts";
 import type { Environment, Machine } from "../../machines/machine.ts";
 import type { SetupCluster } from "../../machines/setup-cluster.ts";
+import { IS_THOROUGH } from "../../support/thorough.ts";
 import { BTRFS_IMAGE, SECRET_KEY, startBackupCluster } from "./cluster.ts";
 import { createQuickRepository } from "./quick-repository.ts";
 
@@ -79,7 +81,7 @@ async function startUpload(): Promise<() => Promise<void>> {
 vi.setConfig({ testTimeout: 300_000, hookTimeout: 300_000 });
 
 beforeAll(async () => {
-  ({ cluster, shop, location } = await startBackupCluster());
+  ({ cluster, shop, location } = await startBackupCluster(IS_THOROUGH ? 3 : 1));
   host = assertDefined(cluster.servers[0], "host-1");
   await createQuickRepository(`${cluster.workstation.home}/s3/backups/production`, S3.RESTIC_PASSWORD);
   await setRepository();
@@ -93,7 +95,9 @@ beforeAll(async () => {
   await run("tepui volume backup pgdata --keep last=2");
   await vi.waitFor(async () => {
     expect(await count()).toBeGreaterThan(0);
-    expect(JSON.parse(await restic("snapshots --json --tag tepui-master"))).toHaveLength(3);
+    expect(JSON.parse(await restic("snapshots --json --tag tepui-master"))).toHaveLength(
+      cluster.masters.length,
+    );
   }, POLL);
 });
 
@@ -125,7 +129,8 @@ test("a prune leaves the lock of a running upload, and a file that gives EIO mea
   expect(await restic("dump latest --tag upload stdin")).toBe("done\n");
 });
 
-test("a slow command, a stalled store and a pause that is too long affect one volume", async () => {
+test("a slow command, a stalled store and a pause that is too long affect one volume", async ({ skip }) => {
+  skip(!IS_THOROUGH);
   const bank = await cluster.member("lee", "bank", "developer");
   await run(
     `tepui volume create ledger --agent host-1
@@ -178,7 +183,10 @@ chmod +x /usr/local/bin/restic`);
   await expectWholeFrom(paused);
 });
 
-test("16 damaged bytes are found, their backups are not listed, and a new repository gets backups at once", async () => {
+test("16 damaged bytes are found, their backups are not listed, and a new repository gets backups at once", async ({
+  skip,
+}) => {
+  skip(!IS_THOROUGH);
   const good = await backUp();
   expect(await run("tepui volume backups pgdata --verify")).toContain(`Verified backup ${good}`);
   await run("touch before");

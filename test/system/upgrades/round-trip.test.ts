@@ -12,6 +12,7 @@ import type { Daemon, Environment, Machine } from "../../machines/machine.ts";
 import { type SetupCluster, startSetupCluster } from "../../machines/setup-cluster.ts";
 import { eventually, TEPUI_COMMAND } from "../../support/cluster.ts";
 import { installVersion, ROLLBACK_RELEASES } from "../../support/old-version.ts";
+import { IS_THOROUGH } from "../../support/thorough.ts";
 import { POSTGRES, pushImages, type Recipe } from "../application/images.ts";
 import { restart } from "../continuity/events/event.ts";
 
@@ -175,7 +176,10 @@ describe.each(ROLLBACK_RELEASES)("from $commit", (previous) => {
     );
   });
 
-  test("a machine is cut off until its instance is replaced, and its return loses no request", async () => {
+  test("a machine is cut off until its instance is replaced, and its return loses no request", async ({
+    skip,
+  }) => {
+    skip(!IS_THOROUGH);
     expect((await tasksOf(/web/)).join()).toContain("@host-3");
     await cluster.network.setLink("host-3", false);
     await until(
