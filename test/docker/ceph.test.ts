@@ -66,6 +66,7 @@ test("a Compose project keeps its data and its files through a resize and a drai
   expect(await run("docker volume ls -q --filter driver=rbd")).toBe("app_data\n");
   const fill = "head -c 40000000 /dev/zero > /data/large; rm /data/large";
   await expect(inContainer(`touch /own; ${fill}`)).rejects.toThrow();
+  await run("docker run --name stopped -v app_data:/data busybox true");
   const before = await holderOf("app_data");
   await run("tepui volume resize app_data 96M");
   await expect.poll(() => ceph.run(`rbd info ${before.image}`), POLL).toContain("96 MiB");
@@ -78,6 +79,7 @@ test("a Compose project keeps its data and its files through a resize and a drai
   expect([after.image, after.agentId === before.agentId]).toEqual([before.image, false]);
   // The stand-in for the kernel's client sees the new size only when it attaches the image.
   await expect.poll(() => inContainer(`${fill}; cat /own /data/log`), POLL).toBe("start\nstart\n");
+  await expect(run("docker cp stopped:/data .")).rejects.toThrow("start the container first");
 });
 
 test("a job reads a backup that was restored onto Ceph, and removing that volume deletes its image", async () => {

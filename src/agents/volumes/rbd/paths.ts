@@ -11,3 +11,7 @@ export function rbdPath(image: string): string {
 export function isRbdMountPoint(path: string): boolean {
   return /\/rbd\/[^/]+$/.test(path);
 }
+
+export function isInRbdVolume(path: string): boolean {
+  return /\/rbd\/[^/]+\/data(?:\/|$)/.test(path);
+}

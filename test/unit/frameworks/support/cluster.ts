@@ -20,6 +20,7 @@ import { agentTotal } from "../../../../src/state/agent-resources.ts";
 import type { Command } from "../../../../src/state/commands.ts";
 import type { Effect, FrameworkEvent } from "../../../../src/state/effects.ts";
 import type { ClusterState, FrameworkSpec } from "../../../../src/state/model.ts";
+import { volumeSupport } from "../../../../src/state/named-volumes/model.ts";
 import { QuickCluster } from "../../../../src/testkit/quick/cluster.ts";
 import { acknowledgementOf, commandOf, inputsOf } from "../../../../src/testkit/quick/protocol.ts";
 import { advanceUntil } from "../../raft/support/virtual-clock.ts";
@@ -300,7 +301,7 @@ export class TestCluster {
     return {
       volumes: {
         volumes: listed.map((each) => volumeInfo(this.state, each, undefined)),
-        unsupportedAgents: [],
+        ...volumeSupport(this.state),
       },
     };
   }

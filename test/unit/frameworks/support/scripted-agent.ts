@@ -96,6 +96,7 @@ export class ScriptedAgent {
         drains: true,
         takesGroups: true,
         takesNamedVolumes: true,
+        takesRbd: true,
         takesScopes: true,
         movesVolumes: true,
         ...(address !== undefined && {

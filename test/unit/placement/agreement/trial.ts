@@ -84,6 +84,10 @@ export class Trial {
     if (cluster.hasNamespace) this.#execute(createNamespace("team", { policy: POLICY }));
     this.#execute({ kind: "set-policy", policy: policyOf({ preemption: true }) });
     this.#execute({ kind: "create-network", name: "backend", owner: "" });
+    this.#execute({
+      kind: "configure-ceph",
+      config: { monitors: ["mon"], user: "u", pool: "p", fsid: "f", sealed: "" },
+    });
     if (mode === "grants") addRival(master);
     for (const agent of cluster.agents) this.#addAgent(agent);
     this.#scheduleMaintenance();
@@ -154,6 +158,7 @@ export class Trial {
       info: infoOf(spec),
       clusterNetwork,
       takesVolumeOptions,
+      takesRbd: takesVolumeOptions,
       takesVolumes: true,
       takesRunOptions: true,
       takesPolicies: true,

@@ -12,6 +12,7 @@ import { PATH_IS_GONE, withResolvedPath } from "../../../sandboxes/untrusted-pat
 import { isCephVolume, isShare, listShares } from "../../../shares/find-share.ts";
 import { assertResponds } from "../../../shares/probes.ts";
 import { orElse } from "../../../volumes/contents/handles.ts";
+import { isInRbdVolume } from "../../../volumes/rbd/paths.ts";
 import { type MountEntry, mountEntries } from "../../mount-points.ts";
 import { belongsToContainer } from "../../proc.ts";
 import type { Mount } from "../client/methods.ts";
@@ -60,6 +61,7 @@ export async function openRunningTree(
 
 /** A server that is down would block the agent's threads. */
 const ON_NETWORK = "is on a network file system: copy its files with a command in the container";
+const NOT_ATTACHED = "is a Ceph volume that this agent has not mounted: start the container first";
 const NOT_MOUNTED = "is shared storage, which is mounted only while the container runs";
 
 async function parseMountInfo(
@@ -99,12 +101,17 @@ export async function openLayerTree(
 ): Promise<FileTree> {
   const mounts = new Map<string, TreeMount>();
   const tree = new FileTree(await openSnapshot(handles, snapshot), mounts);
+  const detached: string[] = [];
   for (const mount of view.mounts) {
     const source = await openSource(handles, mount);
     const isFile = source !== null && !(await source.stat()).isDirectory();
     await createPath(tree, mount.target, isFile);
-    mounts.set(await tree.realPath(mount.target), { source, isReadOnly: mount.isReadOnly });
+    const point = await tree.realPath(mount.target);
+    mounts.set(point, { source, isReadOnly: mount.isReadOnly });
+    if (source === null && mount.identity !== undefined && isInRbdVolume(mount.source)) detached.push(point);
   }
+  // A refusal would have kept the paths of nested mounts from being resolved.
+  for (const point of detached) mounts.set(point, { isReadOnly: true, refusal: NOT_ATTACHED });
   for (const path of view.settings.storagePaths ?? []) {
     await createPath(tree, path, false);
     mounts.set(await tree.realPath(path).catch(() => path), { isReadOnly: true, refusal: NOT_MOUNTED });

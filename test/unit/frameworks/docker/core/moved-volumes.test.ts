@@ -74,3 +74,44 @@ test("a container waits for the files on an unreachable agent, and starts withou
   await world.advance(3_000);
   expect([world.runsOf("db"), world.copiedLayers, world.violations]).toEqual([["a1", "a2"], [], []]);
 });
+
+test.each([
+  ["stays while its agent is active", true, "a1", []],
+  ["follows it with its files if its agent is not", false, "a2", ["a1 a2"]],
+])("a container whose free Ceph volume was used elsewhere %s", async (_, isActive, agent, copies) => {
+  const world = new DockerWorld({ agents: 2 });
+  const { cluster } = world;
+  async function runAndStop(name: string): Promise<void> {
+    void world.run(name, { volumes: ["data"] });
+    await world.advance(3_000);
+    void world.stop(name);
+    await world.advance(3_000);
+  }
+  await world.advance(100);
+  cluster.submit({
+    kind: "configure-ceph",
+    config: { monitors: ["mon"], user: "u", pool: "p", fsid: "f", sealed: "" },
+  });
+  cluster.submit({
+    kind: "create-volume",
+    owner: "",
+    name: "data",
+    sizeMb: 64,
+    driver: "rbd",
+    agentId: null,
+  });
+  cluster.submit({ kind: "deactivate-agent", agentId: asId("a2") });
+  await runAndStop("db");
+  cluster.submit({ kind: "reactivate-agent", agentId: asId("a2") });
+  cluster.submit({ kind: "deactivate-agent", agentId: asId("a1") });
+  await runAndStop("dump");
+  if (isActive) cluster.submit({ kind: "reactivate-agent", agentId: asId("a1") });
+  void world.start("db");
+  await world.advance(3_000);
+  expect([world.runsOf("dump"), world.runsOf("db"), world.copiedLayers, world.violations]).toEqual([
+    ["a2"],
+    ["a1", agent],
+    copies,
+    [],
+  ]);
+});
