@@ -450,7 +450,7 @@ export class VolumePlacement {
     if (location !== undefined && !location.isFree && location.agentId !== agentId)
       return `Volume "${request.name}" is on agent ${location.hostname}`;
     return isOnCeph(location ?? request) && this.#rbd?.unsupportedAgents.includes(agentId)
-      ? "The agent cannot attach Ceph volumes; see tepui doctor"
+      ? "The agent cannot attach Ceph volumes, which needs ceph-common and the kernel module rbd"
       : null;
   }
 

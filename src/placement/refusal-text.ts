@@ -56,7 +56,10 @@ const EXCLUSIONS = {
     text: "cordoned, tainted or full in kube-scheduler's view, or used by another cluster (an agent can be a node of only one cluster)",
     remedy: "see the pod's event FailedScheduling",
   },
-  "no-ceph": { text: "unable to attach Ceph volumes", remedy: "run tepui doctor there" },
+  "no-ceph": {
+    text: "unable to attach Ceph volumes",
+    remedy: "install ceph-common there, and restart the agent",
+  },
   "volume-limit": {
     text: "at its limit of volumes, or at the namespace's share of it",
     remedy: "remove volumes there",
