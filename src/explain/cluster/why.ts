@@ -35,6 +35,7 @@ import type {
   Task,
 } from "../../state/model.ts";
 import { unavailableReasons } from "../../state/named-volumes/model.ts";
+import { mountObstacle } from "../../state/named-volumes/rbd/model.ts";
 import { allocateOptions } from "../../state/requirements.ts";
 import { isRestoring } from "../../state/restore/model.ts";
 import { reportDemand } from "../../state/scheduling/reports/demand-report.ts";
@@ -55,7 +56,6 @@ import { unfilteredState } from "../../state/visibility/unfiltered.ts";
 import { explanationInWallTime, toWallTime } from "../../state/wall-time.ts";
 import { statusText } from "../causes/failure.ts";
 import { recordedText } from "../causes/texts.ts";
-import { problemsOfVolumes } from "../stores/volume-causes.ts";
 
 export interface WhyReport {
   /** The wall-clock time of the explained state. */
@@ -379,11 +379,9 @@ function volumeProblemsOf(state: ClusterState, framework: Framework, task: Task,
       state.namedVolumes.has(id) &&
       users.some(({ frameworkId, taskId }) => frameworkId === framework.id && taskId === task.id),
   );
-  const volumeProblems = (isConnected ? problemsOfVolumes : unavailableReasons)(
-    state,
-    volumes,
-    toWallTime(state, now),
-  );
+  const volumeProblems = isConnected
+    ? volumes.flatMap((each) => mountObstacle(state, each) ?? [])
+    : unavailableReasons(state, volumes, toWallTime(state, now));
   return volumeProblems.length === 0 ? {} : { volumeProblems };
 }
 

@@ -23,14 +23,6 @@ export function absentVolumeReasons(
   wallMs: number | undefined,
 ): readonly string[] {
   const volumes = [...new Set(names)].flatMap((name) => findMountedVolume(state, name) ?? []);
-  return problemsOfVolumes(state, volumes, wallMs);
-}
-
-export function problemsOfVolumes(
-  state: ClusterState,
-  volumes: readonly NamedVolume[],
-  wallMs: number | undefined,
-): readonly string[] {
   const absent = volumes.filter(({ agentId }) => state.agents.get(agentId)?.connection.kind !== "connected");
   return [
     ...unavailableReasons(state, absent, wallMs),

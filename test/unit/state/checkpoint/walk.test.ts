@@ -11,6 +11,7 @@ import { preserveTouched } from "../../../../src/state/checkpoint/touched.ts";
 import { type SnapshotWalk, startSnapshotWalk } from "../../../../src/state/checkpoint/walk.ts";
 import type { Event } from "../../../../src/state/events.ts";
 import { evolve } from "../../../../src/state/evolve.ts";
+import { FORMAT_VERSION } from "../../../../src/state/format.ts";
 import { UNREACHABLE_TASKS_MAX } from "../../../../src/state/limits.ts";
 import type { ClusterState } from "../../../../src/state/model.ts";
 import {
@@ -24,6 +25,7 @@ import { fc } from "../../../support/seeded.ts";
 import { someOf } from "../../../support/thorough.ts";
 import { Cluster, customExecutor, encodedStatusOf, settings, taskSpec } from "../support/cluster.ts";
 import { clusterAfter, type Step, steps } from "../support/random-commands.ts";
+import { useRbdVolumes } from "../support/rbd.ts";
 import { restoreOnce } from "../support/restore.ts";
 import { StarvationCheckingCluster } from "../support/starvation-cluster.ts";
 
@@ -93,6 +95,19 @@ describe("a walk", () => {
       }),
       { numRuns: 3 },
     );
+  });
+
+  it("is unaffected by the events of Ceph volumes", () => {
+    const cluster = new Cluster();
+    cluster.do({ kind: "raise-format", format: FORMAT_VERSION });
+    useRbdVolumes(cluster);
+    const state = createClusterState();
+    for (const timedEvent of timedEvents(cluster)) {
+      const expected = walkUninterrupted(state, 1);
+      const walk = startSnapshotWalk(state, 1);
+      applyDuringWalk(walk, state, timedEvent);
+      expect(Buffer.concat(remainingChunks(walk)).equals(expected), timedEvent.event.kind).toBe(true);
+    }
   });
 
   it("is unaffected by any event applied right after the head was read", () => {

@@ -2,6 +2,7 @@
 import { inspect } from "node:util";
 import { expect, test } from "vitest";
 import { createMembershipLookup } from "../../../../src/access/memberships.ts";
+import { InventoryCollector } from "../../../../src/api/agents/inventory.ts";
 import { volumeInfo } from "../../../../src/api/endpoints/tepui/volumes.ts";
 import { why } from "../../../../src/explain/cluster/why.ts";
 import { problemsView } from "../../../../src/history/views/problems.ts";
@@ -349,4 +350,18 @@ test("restored masters do not bring back a volume whose removal they have record
   stop();
   cluster.do({ kind: "remove-volume", ...DATA });
   expect(listOf(a, report(backUp(cluster)(), "a", a, volumes)).volumes).toEqual([]);
+});
+
+test("a task that restored masters adopt keeps its volume from being taken over", () => {
+  const { cluster, frameworkId, a, run, volume } = setUp();
+  const restore = backUp(cluster);
+  const collector = new InventoryCollector();
+  for (const each of listOf(a, run()).volumes) collector.add({ type: "rbd-volume", ...each }, 1);
+  const { id: taskId, role, resources, wire, state } = cluster.task(frameworkId, "db");
+  const task = { frameworkId, taskId, role, resources, wire, state, executorId: null, status: null };
+  const launches = [[{ ...task, isUnhealthy: false, volumeIds: [volume().persistenceId] }]];
+  const restored = restore();
+  restored.do({ ...cephRegistration("a", a), tasks: [task], inventory: { ...collector.finish(), launches } });
+  const adopted = volumeOf(restored.state, DATA);
+  expect([adopted.rbd, isFree(restored.state, adopted)]).toEqual([volume().rbd, false]);
 });
