@@ -3,6 +3,7 @@
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
+import { readFileSync } from "node:fs";
 import { readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { hasCode } from "../../kernel/errors.ts";
@@ -12,8 +13,7 @@ import { cgroupsOf, textOf } from "../runtimes/cgroups/statistics.ts";
 import { TASK_CGROUP_DEPTH_MAX } from "./limits.ts";
 
 /** Reads a line from the agent, which it does not get if the agent dies. */
-const WATCHDOG = `trap '' HUP INT TERM
-read -r _ || for file; do case $file in */freezer.state) echo THAWED;; *) echo 0;; esac > "$file"; done`;
+const WATCHDOG = readFileSync(new URL("./thaw-watchdog.sh", import.meta.url), "utf8");
 
 const isV1 = (file: string) => file.endsWith("/freezer.state");
 const thawedValue = (file: string) => (isV1(file) ? "THAWED" : "0");

@@ -1,5 +1,6 @@
 // Reads a local file with the permissions of the task's user, so that an agent running as root does not expose other
 // users' files.
+import { readFileSync } from "node:fs";
 import { type FileHandle, open, stat } from "node:fs/promises";
 import { addAbortSignal } from "node:stream";
 import { O_PATH } from "../files/file-tree.ts";
@@ -67,12 +68,7 @@ async function openRegularFile(path: string, flags: number | string): Promise<Fi
  * Prints the file $1 if, once it is open, it lies in one of the other arguments. Root cannot open it instead, because NFS
  * may deny that. The kernel's path counts only for a mount of this mount namespace. The slash keeps a final newline.
  */
-const READ_WITHIN = `exec <"$1"; shift
-mount=$(sed -n 's/^mnt_id:[[:space:]]*//p' /proc/self/fdinfo/0)
-path=$(readlink -n /proc/self/fd/0; echo /)
-[ -f /proc/self/fd/0 ] && grep -q "^$mount " /proc/self/mountinfo &&
-  for dir; do case $path in "$dir"/*) exec cat;; esac; done
-echo "it has a symlink out of the allowed directories (rule host-mounts)" >&2; exit 1`;
+const READ_WITHIN = readFileSync(new URL("./read-within.sh", import.meta.url), "utf8");
 
 async function* readAs(
   { uid, gid, groups }: Account,

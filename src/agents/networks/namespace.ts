@@ -1,4 +1,5 @@
 // Persistent network namespaces: a bind mount on a file keeps the namespace alive without a process.
+import { readFileSync } from "node:fs";
 import { realpath, writeFile } from "node:fs/promises";
 import { isMountPoint } from "../runtimes/mount-points.ts";
 import { runOrThrow } from "./programs.ts";
@@ -7,10 +8,7 @@ import { runOrThrow } from "./programs.ts";
  * As with dockerd, every user may listen on any port and send pings. A kernel may lack these sysctls, and an agent in a
  * container may be unable to write them.
  */
-const PREPARE = `echo 0 >/proc/sys/net/ipv4/ip_unprivileged_port_start
-echo 0 2147483647 >/proc/sys/net/ipv4/ping_group_range
-ip link set lo up && echo up
-exit 0`;
+const PREPARE = readFileSync(new URL("./prepare-namespace.sh", import.meta.url), "utf8");
 
 /**
  * @param path absolute path of the file to create

@@ -1,4 +1,5 @@
 // The files that make a builder run one build. They need only a shell, tar and buildah.
+import { readFileSync } from "node:fs";
 import type { BuildOptions } from "./options.ts";
 
 /** A volume, because overlayfs cannot keep layers on the container's own overlayfs. */
@@ -20,19 +21,8 @@ runroot = "${BUILD_DIRECTORY}/storage/run"
  * Linux before 5.11 cannot mount overlayfs in a user namespace. buildah would then choose fuse-overlayfs, which cannot
  * work here, so the script removes that program and selects the driver vfs, which copies files.
  */
-const PREPARATION = `exec 2>&1
-set -e
-cd ${BUILD_DIRECTORY}
-mkdir tmp
-export BUILDAH_ISOLATION=chroot CONTAINERS_STORAGE_CONF=$PWD/storage.conf TMPDIR=$PWD/tmp
-rm -f /usr/bin/fuse-overlayfs
-buildah from scratch > /dev/null 2>&1 || export STORAGE_DRIVER=vfs
-for base in bases/*; do
-  [ -d $base ] || continue
-  tar -c -f base.tar -C $base .
-  buildah pull --quiet docker-archive:base.tar > /dev/null
-  rm -r base.tar $base
-done`;
+const PREPARATION = `BUILD_DIRECTORY=${BUILD_DIRECTORY}
+${readFileSync(new URL("./prepare.sh", import.meta.url), "utf8")}`;
 
 /** @returns the files by their paths in BUILD_DIRECTORY */
 export function builderFiles(
