@@ -12,6 +12,7 @@ import type { PathId } from "../../../shared/definitions/types.ts";
 import type { LocalVolume } from "../../../shared/placement/place.ts";
 import { placeOf } from "../../../shared/placement/place-of.ts";
 import { ownerOf, roleOf } from "../../../shared/placement/reservations.ts";
+import { usesCeph } from "../../definitions/mounted-volumes.ts";
 import type { Instance, InstanceTask, RunSpec } from "../../model.ts";
 import { portsOfApp, portsOfContainer, type SpecPort } from "../../placement/spec-ports.ts";
 import { toVariableName } from "../../placement/task-info/environment.ts";
@@ -24,6 +25,7 @@ import {
   putInstance,
   removeInstance,
   requeueOrRemove,
+  retireInstance,
 } from "../instances/instances.ts";
 import { instanceCountOf, isOnEveryAgent, versionOf, withInstanceCount } from "../run-spec.ts";
 import { instanceIdOf } from "../tasks/find-task.ts";
@@ -47,6 +49,7 @@ export function adopt(core: Core, { tasks, agents, live }: Survivors): void {
     const launches = groupBy(ofSpec, (task) => `${partsOf(task).instanceId} ${partsOf(task).number}`);
     const adopted = [...launches.values()].flatMap((launch) => adoptInstance(core, spec, launch) ?? []);
     if (adopted.length === 0) continue;
+    if (usesCeph(spec.definition)) stopFormerHolders(core, specId, live);
     // A definition that a user has just submitted says how many instances there should be.
     if (!ofSpec.some(({ isClaimed }) => isClaimed)) raiseInstanceCount(core, spec, live);
     dropSurplus(core, specId, live);
@@ -148,6 +151,20 @@ function wantedInstances(core: Core, specId: PathId): readonly Instance[] {
   return instancesOf(core, specId).filter(
     ({ goal, condition }) => goal === "Running" && condition !== "UnreachableInactive",
   );
+}
+
+/**
+ * The latest launch has taken the Ceph volumes from the instances on other agents. If those counted as a scale-up, the
+ * service would get a second writer on the new agent.
+ */
+function stopFormerHolders(core: Core, specId: PathId, live: ReadonlySet<string>): void {
+  const launchedAt = ({ tasks }: Instance) => Object.values(tasks)[0]?.stagedAt ?? 0;
+  const [latest, ...earlier] = wantedInstances(core, specId)
+    .filter((each) => isAlive(each, live))
+    .sort((a, b) => launchedAt(b) - launchedAt(a));
+  for (const instance of earlier)
+    if (instance.place?.agentId !== latest?.place?.agentId)
+      retireInstance(core, instance, { cause: "superseded" });
 }
 
 /** The service was scaled up after the backup. */
