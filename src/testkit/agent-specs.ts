@@ -13,6 +13,8 @@ export interface Hardware
     "info" | "gpus" | "gpuProblem" | "architecture" | "emulates" | "clusterNetwork" | "revocablePercent"
   > {
   readonly slowness: number;
+  /** The agent cannot attach Ceph volumes. */
+  readonly lacksCeph?: boolean;
   /** The hostname. Default: `a` and the agent's number. */
   readonly name?: string;
   /** Replaces `info` in a cluster with services, whose agents also offer the ports that `tepui setup` adds. */

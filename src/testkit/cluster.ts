@@ -2,7 +2,7 @@
 
 import type { MasterResponseGetState } from "../contract/types.ts";
 import { describeEvent } from "../debugger/index.ts";
-import { applyFile } from "./built-ins/apply.ts";
+import { applyFile, suggestCeph } from "./built-ins/apply.ts";
 import { endCanaries, startJob } from "./built-ins/requests.ts";
 import type {
   ApplyOptions,
@@ -96,7 +96,7 @@ export class SimulatedCluster implements Cluster {
 
   async apply(file: string | URL | object, options: ApplyOptions = {}): Promise<ApplyResult> {
     checkOptions("cluster.apply()", options);
-    return await applyFile(this.#world, file, options);
+    return await applyFile(this.#world, file, options).catch(suggestCeph);
   }
 
   async promote(name: string): Promise<void> {

@@ -273,6 +273,7 @@ export class ClusterWorld {
       emulates,
       gpuProblem,
       revocablePercent,
+      lacksCeph,
     }: Hardware,
   ): AgentMachineOptions {
     const { probes, trace } = this;
@@ -293,7 +294,7 @@ export class ClusterWorld {
       gpus,
       ...(clusterNetwork && { clusterNetwork }),
       transfers: this.transfers,
-      ceph: this.ceph,
+      ceph: lacksCeph ? undefined : this.ceph,
       port: CLOSED_PORT,
       observer: {
         started: (container) => {

@@ -38,6 +38,7 @@ const REGISTRATION = {
   drains: true,
   takesGroups: true,
   takesNamedVolumes: true,
+  takesRbd: true,
   movesVolumes: true,
   takesScopes: true,
 } as const;

@@ -4,6 +4,7 @@ import { hasCustomExecutor } from "../../frameworks/services/placement/resources
 import { type Application, applyApplication, readApplications } from "../../host/definitions/application.ts";
 import { formatIgnored } from "../../host/definitions/preview.ts";
 import { jobName } from "../../kernel/built-in/task-ids.ts";
+import { errorMessage } from "../../kernel/errors.ts";
 import { durationToMs } from "../durations.ts";
 import { suggest } from "../options.ts";
 import { outsideSimulation } from "../process/user-process.ts";
@@ -35,6 +36,13 @@ export async function applyFile(
   if ("services" in loaded) return await applyStack(world, loaded, namespace ?? "", waitMs);
   if (stack !== undefined) world.notes.warn([`the stack name ${stack} applies only to Compose files`]);
   return await applyApplications(world, loaded, force, waitMs);
+}
+
+/** Rethrows the error. A test cannot run the command that the masters suggest. */
+export function suggestCeph(cause: unknown): never {
+  const message = errorMessage(cause);
+  if (!message.includes("tepui volume ceph")) throw cause;
+  throw new Error(`${message}\nIn a simulation, pass the option "ceph: true".`, { cause });
 }
 
 async function applyApplications(

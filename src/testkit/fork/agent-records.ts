@@ -19,6 +19,7 @@ import type { Input, MasterFrame } from "../../agents/supervisor/effects.ts";
 import { newTask } from "../../agents/supervisor/new-records.ts";
 import { agentStatus } from "../../agents/supervisor/statuses.ts";
 import { handle } from "../../agents/supervisor/supervisor.ts";
+import { rbdPath } from "../../agents/volumes/rbd/paths.ts";
 import { frameworkInfo, toAgentMessage } from "../../api/agents/messages.ts";
 import { withScope } from "../../api/network/task-scope.ts";
 import { DIGEST_STATUS_LABEL, HEALTHCHECK_STATUS_LABEL } from "../../contract/image-labels.ts";
@@ -28,6 +29,8 @@ import { silentLogger } from "../../kernel/ports.ts";
 import { seededRandom } from "../../kernel/random.ts";
 import { findExecutor, frameworkOf, taskOf } from "../../state/lookups.ts";
 import type { Agent, ClusterState, Task } from "../../state/model.ts";
+import { assignmentOf } from "../../state/named-volumes/rbd/lists.ts";
+import { imagesOn } from "../../state/named-volumes/rbd/model.ts";
 import { pairsOf } from "../../state/pairs.ts";
 import { isTerminal } from "../../state/statuses.ts";
 import type { AgentContents } from "../machines/agent-machine.ts";
@@ -35,6 +38,7 @@ import { bareTask, commandTask, readStatus, startedAt, withPlaceholders } from "
 
 type AgentRecords = Omit<AgentContents, "disk"> & {
   readonly changes: readonly Change[];
+  readonly cephMounts: readonly { readonly image: string; readonly address: string }[];
   /** The ids of the tasks that run without their recorded definition. */
   readonly refused: readonly string[];
 };
@@ -52,6 +56,8 @@ const IMAGE_CHECK = {
 export function agentRecords(state: ClusterState, agent: Agent, settings: SupervisorSettings): AgentRecords {
   const core = createCore(settings, seededRandom(agent.id), silentLogger);
   register(core, state, agent);
+  const volumes = [...core.volumes.keys()];
+  const cephMounts = mountImages(core, state, agent);
   const tasks = [...pairsOf(agent.tasks)].map(([frameworkId, id]) => taskOf(state, frameworkId, id));
   // The TASK_LOST of an unreachable task comes from the masters.
   const isLive = (task: Task) =>
@@ -69,7 +75,7 @@ export function agentRecords(state: ClusterState, agent: Agent, settings: Superv
   const networks = [...core.containers.values()].flatMap(({ phase, spec: { id, network } }) =>
     phase === "running" && network !== undefined && network.owner === undefined ? [{ id, network }] : [],
   );
-  return { changes: takeChanges(core), volumes: [...core.volumes.keys()], containers, networks, refused };
+  return { changes: takeChanges(core), volumes, cephMounts, containers, networks, refused };
 }
 
 /** The monotonic clock stands still, so that no timer fires. */
@@ -90,6 +96,26 @@ function register(core: Core, state: ClusterState, agent: Agent): void {
   for (const effect of takeEffects(core))
     if (effect.do === "create-volume")
       input(core, state.wall, { ...effect, kind: "volume-created", path: effect.location.path });
+}
+
+/** An image whose holder is on another agent has yet to be taken over. */
+function mountImages(core: Core, state: ClusterState, { id }: Agent): AgentRecords["cephMounts"] {
+  const images = imagesOn(state, id);
+  receive(core, state, {
+    kind: "rbd-volumes",
+    volumes: images.map((each) => assignmentOf(state, each)),
+    access: "",
+  });
+  return images.flatMap(({ place: { persistenceId: image, rbd } }) => {
+    if (rbd.holder?.agentId !== id) return [];
+    const { address } = rbd.holder;
+    input(core, state.wall, {
+      kind: "rbd-changed",
+      path: rbdPath(image),
+      change: { address, epoch: rbd.epoch },
+    });
+    return [{ image, address }];
+  });
 }
 
 /** @param group one task, or the tasks of one task group @returns the ids of those that the agent refuses */

@@ -12,12 +12,14 @@ import type { AgentMachine } from "../machines/agent-machine.ts";
 import type { Machine, MasterListeners } from "../machines/machine.ts";
 import { membersOf } from "../machines/master-machine.ts";
 import type { EventLoop } from "../virtual/event-loop.ts";
+import type { SimCeph } from "../virtual/sim-ceph.ts";
 import type { DiskImage } from "../virtual/sim-disk.ts";
 import type { SimNetwork } from "../virtual/sim-network.ts";
 import { masterDisk } from "./disks.ts";
 import { hasServices, type OutsideFramework, outsideFrameworks } from "./outside-frameworks.ts";
 import { type RecordedAgent, recordedAgents } from "./recorded-agents.ts";
 import { RecordedBehavior } from "./recorded-behavior.ts";
+import { restoreCeph } from "./recorded-ceph.ts";
 import { type RecordedMasters, recordedMasters } from "./recorded-masters.ts";
 import { type Position, type Recording, readRecording } from "./recording.ts";
 import { ReplayScheduler } from "./replay-scheduler.ts";
@@ -42,6 +44,7 @@ export interface Fork {
 interface ForkedWorld {
   readonly loop: EventLoop;
   readonly network: SimNetwork;
+  readonly ceph: SimCeph;
   readonly masters: readonly Machine[];
   readonly masterAddresses: readonly string[];
   /** In the order of `Fork.agents`. */
@@ -79,6 +82,7 @@ export async function loadFork(
  */
 export function startFork(fork: Fork, world: ForkedWorld, platform: Partial<Platform>): () => ForkReport {
   startMasters(fork, world);
+  restoreCeph(world.ceph, fork.recording.state, fork.agents);
   for (const [i, { name, contents, startsAfterMs, hasLostPower }] of fork.agents.entries()) {
     const machine = world.agents[i] as AgentMachine;
     machine.restore(contents);

@@ -21,7 +21,7 @@ import { type TaskLife, taskKey } from "./task-lives.ts";
 
 export interface RecordedAgent extends Hardware {
   readonly name: string;
-  readonly contents: AgentContents & { readonly refused: readonly string[] };
+  readonly contents: AgentContents & Omit<ReturnType<typeof agentRecords>, "changes">;
   /** From the moment of the fork. Undefined if the agent is down until the end of the log. */
   readonly startsAfterMs: number | undefined;
   /** Its containers are gone. */
@@ -104,6 +104,7 @@ function hardwareOf(state: ClusterState, agent: Agent): Hardware {
     gpus,
     emulates,
     gpuProblem,
+    lacksCeph: state.ceph?.config != null && spec.takesRbd !== true,
     revocablePercent: revocablePercentOf(agent),
     ...(clusterNetwork && { clusterNetwork }),
   };

@@ -6,7 +6,8 @@ import type { Effect } from "../../state/effects.ts";
 import { findTask, taskOf } from "../../state/lookups.ts";
 import type { Agent, AgentSpec, Task } from "../../state/model.ts";
 import { findNamedVolume } from "../../state/named-volumes/model.ts";
-import type { VolumeName } from "../../state/named-volumes/types.ts";
+import { rbdVolumesOn } from "../../state/named-volumes/rbd/model.ts";
+import type { MoveCommand, NamedVolume, VolumeName } from "../../state/named-volumes/types.ts";
 import type { AgentNetworkReport, NetworkAgent } from "../../state/network/model.ts";
 import { pairsOf } from "../../state/pairs.ts";
 import { isTerminal } from "../../state/statuses.ts";
@@ -52,9 +53,23 @@ export class Fleet {
 
   /** Copying takes no time. @param agentId null lets the master choose */
   moveVolume({ owner, name }: VolumeName, agentId: AgentId | null): Decision {
-    const decision = this.#cluster.submit({ kind: "move-volume", owner, name, agentId });
+    const decision = this.#submitMove({ owner, name }, { kind: "move-volume", owner, name, agentId });
     this.#advanceMove({ owner, name });
     return decision;
+  }
+
+  /** Stops the tasks of the Ceph volumes that the command assigns to another agent. */
+  #submitMove(name: VolumeName, command: MoveCommand): Decision {
+    const source = findNamedVolume(this.#cluster.state, name)?.agentId;
+    const before = source === undefined ? [] : rbdVolumesOn(this.#cluster.state, source);
+    const decision = this.#cluster.submit(command);
+    for (const volume of before)
+      if (findNamedVolume(this.#cluster.state, volume)?.agentId !== source) this.#stopUsers(volume);
+    return decision;
+  }
+
+  #stopUsers({ agentId, users }: NamedVolume): void {
+    this.agents.get(agentId)?.kill(({ id }) => users.some(({ taskId }) => taskId === id), MOVED);
   }
 
   #advanceMove(name: VolumeName): void {
@@ -63,10 +78,8 @@ export class Fleet {
     const { id: moveId, phase, other } = volume.move;
     const agentId = phase === "switched" ? volume.agentId : other.agentId;
     for (const step of ["copied", "verified", "confirmed"] as const)
-      this.#cluster.submit({ kind: "report-move", agentId, moveId, report: { step } });
-    this.agents
-      .get(volume.agentId)
-      ?.kill(({ id }) => volume.users.some(({ taskId }) => taskId === id), MOVED);
+      this.#submitMove(name, { kind: "report-move", agentId, moveId, report: { step } });
+    this.#stopUsers(volume);
     this.#cluster.clock.after(MOVE_POLL_MS, () => this.#advanceMove(name));
   }
 

@@ -80,7 +80,12 @@ export class ServedCluster {
   async start(): Promise<void> {
     const { builtIns } = this.#world;
     if (this.#options.services) await builtIns.listen(HOST);
-    await bootstrap(this.#world, this.#options, () => this.#isClosed || this.#listenError !== undefined);
+    const ceph = this.#options.services === true && this.#options.fork === undefined;
+    await bootstrap(
+      this.#world,
+      { ...this.#options, ceph },
+      () => this.#isClosed || this.#listenError !== undefined,
+    );
     if (this.#listenError !== undefined) throw this.#listenError;
     this.#running = this.#advance();
   }

@@ -40,7 +40,6 @@ export class SimCeph {
   intercept = async <Value>(_step: CephStep, apply: () => Value): Promise<Value> => apply();
   readonly #loop: EventLoop;
   readonly #random: Random;
-  #nonce = 0;
 
   constructor(loop: EventLoop, random: Random) {
     this.#loop = loop;
@@ -133,7 +132,7 @@ export class SimCeph {
     this.#image(image);
     if (this.clientOf(machine, image) !== undefined)
       throw new Error(`the image ${image} is already attached`);
-    const address = `192.0.2.1:0/${++this.#nonce}`;
+    const address = `192.0.2.1:0/${this.#random.uint32()}`;
     this.clients.add({ machine, image, address, isMounted: false });
     return address;
   }

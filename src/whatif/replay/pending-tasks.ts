@@ -1,4 +1,5 @@
 // The queue of an outside framework: which tasks wait, which of them fit its offers, and the demand that they state.
+
 import { type Resources, sum, without } from "../../allocator/index.ts";
 import { asWallMillis, type RoleName } from "../../kernel/ids.ts";
 import { groupBy } from "../../kernel/lists.ts";
@@ -7,6 +8,7 @@ import { checkAgent } from "../../placement/feasible.ts";
 import { fitsInto, select } from "../../placement/room.ts";
 import { agentOf } from "../../state/lookups.ts";
 import type { ClusterState, Offer } from "../../state/model.ts";
+import { isFree } from "../../state/named-volumes/model.ts";
 import { siteOf } from "../../state/placement/sites.ts";
 import { demandKey, isSameWork } from "../../state/scheduling/demand/demands.ts";
 import { DEMANDS_MAX } from "../../state/scheduling/limits.ts";
@@ -118,11 +120,13 @@ export class PendingTasks {
     }
   }
 
-  #followVolumes({ namedVolumes }: ClusterState): void {
+  #followVolumes(state: ClusterState): void {
+    const { namedVolumes } = state;
     for (const pending of namedVolumes.size === 0 ? [] : this.all()) {
-      const agentId = namedVolumes.get(pending.task.volumeId ?? "")?.agentId;
-      if (agentId !== undefined && agentId !== pending.demand.agentId)
-        pending.demand = { ...pending.demand, agentId };
+      const volume = namedVolumes.get(pending.task.volumeId ?? "");
+      if (volume === undefined) continue;
+      const { agentId: _, ...anywhere } = pending.demand;
+      pending.demand = isFree(state, volume) ? anywhere : { ...anywhere, agentId: volume.agentId };
     }
   }
 

@@ -288,6 +288,27 @@ describe("with other agents", () => {
     expect(rowOf(other, "/a/db")).toMatchObject({ started: 0, waiting: 1 });
   });
 
+  test("a service follows the move of its Ceph volume, and runs without the volume's agent", async () => {
+    const lab = newLab([4, 4]);
+    const log = lab.record();
+    const config = { monitors: ["ceph.invalid"], pool: "p", user: "u", fsid: "f", sealed: "" };
+    const name = { owner: "", name: "a/data" };
+    lab.cluster.submit({ kind: "configure-ceph", config });
+    lab.cluster.submit({ kind: "create-volume", ...name, sizeMb: 100, driver: "rbd", agentId: asId("a0") });
+    await lab.service("/a/db", {
+      container: { type: "MESOS", volumes: [{ containerPath: "data", name: "data", driver: "rbd" }] },
+    });
+    lab.fleet.moveVolume(name, null);
+    await lab.run(30);
+    const later = lab.record();
+    await endAfter(lab, 30);
+    expect(rowOf((await ask(log)).baseline, "/a/db")).toMatchObject({ started: 2, waiting: 0 });
+    const { other } = await ask(later, {
+      without: [...lab.cluster.state.namedVolumes.values()].map(({ agentId }) => agentId),
+    });
+    expect(rowOf(other, "/a/db")).toMatchObject({ started: 1, waiting: 0 });
+  });
+
   test("schedules and dependencies create the runs that the log has skipped, with estimated durations", async () => {
     const lab = newLab([1]);
     const log = lab.record();
