@@ -67,6 +67,10 @@ export const BUGS = {
   66: "a request is refused because of the past",
   67: "a problem outlasts its cause",
   68: "tepui why or tepui events states what is not true",
+  69: "a Ceph volume has two writers, or one that the log has not recorded",
+  70: "a Ceph volume loses acknowledged writes",
+  71: "the healthy holder of a Ceph volume is fenced",
+  72: "a service with a Ceph volume never returns",
 } as const;
 
 export type BugNumber = keyof typeof BUGS;

@@ -1,5 +1,6 @@
 // All mutants, sorted by bug number, and the bug variants that this design rules out.
 import { BACKUP_MUTANTS } from "./catalogue/backups.ts";
+import { CEPH_MUTANTS } from "./catalogue/ceph.ts";
 import { DISK_MUTANTS } from "./catalogue/disk.ts";
 import { ELECTION_MUTANTS } from "./catalogue/elections.ts";
 import { ETCD_MUTANTS } from "./catalogue/etcd.ts";
@@ -29,6 +30,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...MIXED_MUTANTS,
   ...ETCD_MUTANTS,
   ...BACKUP_MUTANTS,
+  ...CEPH_MUTANTS,
   ...YEARS_MUTANTS,
 ].sort((a, b) => bugOf(a) - bugOf(b));
 

@@ -1,5 +1,6 @@
 // One run of the Ceph world. Each round disturbs the service, which must serve again once the faults have ended.
-import { seededRandom } from "../../../src/kernel/random.ts";
+import type { Random } from "../../../src/kernel/ports.ts";
+import { chance, seededRandom } from "../../../src/kernel/random.ts";
 import { allImages } from "../../../src/state/named-volumes/rbd/model.ts";
 import { isRestoring } from "../../../src/state/restore/model.ts";
 import { Drain } from "../../../src/testkit/faults/drain.ts";
@@ -25,6 +26,7 @@ export class Scenario {
   readonly #cluster: Cluster;
   readonly #world: ClusterWorld;
   readonly #owner: Owner;
+  readonly #random: Random;
 
   constructor(options: CephOptions, cluster: Cluster, world: ClusterWorld) {
     this.#options = options;
@@ -32,6 +34,7 @@ export class Scenario {
     this.#world = world;
     this.checker = new CephChecker(world);
     this.faults = new CephFaults(world, this.checker, seededRandom(`${options.seed} faults`));
+    this.#random = seededRandom(`${options.seed} backups`);
     this.#owner = new Owner(cluster, world, options.volumes);
   }
 
@@ -81,6 +84,10 @@ export class Scenario {
     await this.#owner.removeAll();
     await this.faults.backUp();
     await this.#owner.deploy();
+    if (chance(this.#random, 0.3)) return;
+    // This backup calls the volumes new, and knows no holder.
+    await this.#world.operator.until(() => this.#world.state().namedVolumes.size > 0, STABLE_MS);
+    await this.faults.backUp();
   }
 
   async #awaitTakeover(holder: string): Promise<void> {
