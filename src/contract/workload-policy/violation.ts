@@ -34,16 +34,18 @@ export function allDenials(...results: readonly (Denial | null | readonly Denial
   return results.flatMap((result) => result ?? []);
 }
 
-/**
- * The message names the denials, and one command that allows them. A task without an image gets the host's network and
- * root by default. Its user has probably forgotten the image, so the message leaves those out, and never advises root.
- */
+/** A task without an image gets root and the host network by default. Its user has probably only forgotten the image. */
+export function withoutImplied(denials: readonly Denial[], rule: "root" | "host-network"): readonly Denial[] {
+  return denials[0]?.rule === "plain-processes" ? denials.filter((each) => each.rule !== rule) : denials;
+}
+
+/** The message names the denials, and one command that allows them. */
 export function violation(namespace: string, first: Denial, others: readonly Denial[] = []): PolicyViolation {
-  const lacksImage = first.rule === "plain-processes";
-  const denials = [first, ...others.filter(({ rule }) => !(lacksImage && rule === "root"))];
-  const named = denials.filter(({ rule }) => !(lacksImage && rule === "host-network"));
+  const denials = [first, ...others];
+  const advised = withoutImplied(denials, "root");
+  const named = withoutImplied(advised, "host-network");
   const remedies = [...new Set(quoted(named).flatMap(({ remedy }) => remedy ?? []))];
-  const ask = grantRequest(namespace, denials);
+  const ask = grantRequest(namespace, advised);
   const only = first.remedy === undefined ? `Ask ${ask}` : `${first.remedy}, or ask ${ask}`;
   const hints = quoted(named).length === 1 ? [only] : [...remedies, `To allow all of them, ask ${ask}`];
   return { rule: first.rule, message: [describeDenials(namespace, named), ...hints].join(". "), denials };

@@ -77,7 +77,7 @@ test("Postgres under writes loses no committed row in a drain of its machine, an
   await expect.poll(() => copiesOf("pgdata"), POLL).toEqual([target]);
   expect(target).not.toBe(source);
 
-  expect((await shop.shell(MOVE.replace("host-1", source))).stderr).toContain("is draining");
+  expect((await shop.shell(MOVE.replace("host-1", source))).stderr).toContain("is drained");
   await asAdmin(`tepui agents reactivate ${source}`);
   const bank = { env: await cluster.member("max", "bank", "developer") };
   expect((await cluster.workstation.shell(`tepui volume move shop/pgdata --to ${source}`, bank)).code).toBe(

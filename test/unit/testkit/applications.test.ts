@@ -157,6 +157,15 @@ test("the health check `exit 1` fails, and a crashing version leaves the old one
   });
 });
 
+test("a failed condition counts the instances once", async () => {
+  const message = await run({}, async (cluster) => {
+    await cluster.apply({ ...WEB, cpus: 1_000 }, { wait: false });
+    await cluster.run("3s");
+    cluster.always(() => cluster.service("web").running > 0);
+  }).then(String, String);
+  expect(message).toMatch(/0 running of 1 instances\n +insufficient resources/);
+});
+
 test("jobs run on their schedule, and wait in the queue at their namespace's limit", async () => {
   const namespaces = { shop: { limits: { cpus: 1 } } };
   await run(

@@ -8,6 +8,7 @@ import {
   grantRequest,
   mergeViolations,
   type PolicyViolation,
+  withoutImplied,
 } from "../../../contract/workload-policy/violation.ts";
 import { groupBy } from "../../../kernel/lists.ts";
 import { type Namespaces, namespaceOf } from "../definitions/namespaces.ts";
@@ -85,7 +86,7 @@ export function checkDefinitionPolicy<Definition extends TaskDefinition>(
 export function commonGrants(violations: readonly (FieldViolation | undefined)[]): readonly string[] {
   const denied = violations.flatMap((each) => (each?.denials.length ? each : []));
   return [...groupBy(denied, ({ namespace }) => namespace)].flatMap(([namespace, each]) => {
-    const denials = each.flatMap((violation) => violation.denials);
+    const denials = each.flatMap((violation) => withoutImplied(violation.denials, "root"));
     return each.length > 1
       ? `To allow all ${each.length} definitions, ask ${grantRequest(namespace, denials)}`
       : [];

@@ -76,6 +76,6 @@ it("durations are parsed as seconds and converted to protobuf Durations", () => 
 
 it("a hostname of several agents selects the only one that suits the command", () => {
   const slaves = [agent, { ...draining, id: "c-S1" }];
-  expect(resolveAgentId("h", { slaves }, ({ deactivated }) => deactivated)).toBe("c-S1");
-  expect(() => resolveAgentId("h", { slaves }, () => true)).toThrow("matches 2 agents");
+  expect(resolveAgentId("h", { slaves, frameworks: [] }, ({ deactivated }) => deactivated)).toBe("c-S1");
+  expect(() => resolveAgentId("h", { slaves, frameworks: [] }, () => true)).toThrow("matches 2 agents");
 });
