@@ -16,7 +16,12 @@ import type { PathRequest } from "../endpoints/request.ts";
 import { badRequest, forbidden, legacyJson, type Reply, text } from "../http/reply.ts";
 import { CEPH_SECRET_LOCATION, openCephAccess, parseCephAccess } from "./access.ts";
 import { cephAgents, NO_CEPH_AGENT, runCephTask } from "./agent-tasks.ts";
-import { CEPH_AGENTS_CHECKED_MAX, CEPH_AGENTS_TRIED_MAX, CEPH_CHECK_MS_MAX } from "./limits.ts";
+import {
+  CEPH_AGENTS_CHECKED_MAX,
+  CEPH_AGENTS_TRIED_MAX,
+  CEPH_CHECK_MS_MAX,
+  CEPH_TRIAL_MS_MAX,
+} from "./limits.ts";
 
 type Context = BaseContext & Pick<ApiContext, "secrets">;
 
@@ -55,7 +60,9 @@ export async function setCeph(context: Context, request: PathRequest): Promise<R
   const { pool, monitors, user, key } = parsed.value;
   const agents = cephAgents(master.state()).slice(0, CEPH_AGENTS_TRIED_MAX);
   const verdicts = await Promise.all(
-    agents.map((agent) => check(context, agent, { monitors, user, key }, pool)),
+    agents.map((agent) =>
+      runCephTask(context, agent, { do: "check", pool, access: { monitors, user, key } }, CEPH_TRIAL_MS_MAX),
+    ),
   );
   const fsid = verdicts.find(({ status }) => status === "passed")?.fsid;
   if (fsid === undefined)

@@ -8,6 +8,8 @@ export const CEPH_AGENTS_TRIED_MAX = 3;
 export const CEPH_AGENTS_CHECKED_MAX = 100;
 /** A check asks no longer than this, so that it ends within its client's timeout. */
 export const CEPH_CHECK_MS_MAX = 8_000;
+/** The check of a new configuration waits for the agent's own timeout, whose message names the cause. */
+export const CEPH_TRIAL_MS_MAX = 25_000;
 /** How long one agent may take to delete an image before the leader tries another. */
 export const CEPH_DELETION_MS_MAX = 120_000;
 /** The pause between queries about work that goes on. */
