@@ -37,7 +37,8 @@ export function fileSystemSteps(commands: Commands) {
       const { path, number } = await onlyDeviceOf(image);
       if ((await mountAt(dir))?.device === number) return;
       await mkdir(dir, { recursive: true });
-      await run(["mount", "-t", "ext4", "-o", "errors=remount-ro", path, dir]);
+      // With _netdev, systemd unmounts it before it stops the network.
+      await run(["mount", "-t", "ext4", "-o", "_netdev,errors=remount-ro", path, dir]);
     },
     async growFileSystem(image, _dir, sizeMb) {
       const device = await onlyDeviceOf(image);
