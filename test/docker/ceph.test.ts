@@ -54,9 +54,9 @@ beforeAll(async () => {
     monitors: [address],
     key,
   } = ceph.access;
-  await createQuickRepository(`${site.directory}/repository`, "secret");
+  await createQuickRepository(`${site.directory}/repository`, "a-long-password");
   await asAdmin(`echo ${key} | tepui volume ceph '[v2:${address}:3300/0,v1:${address}:6789/0]' --pool volumes --ceph-user tepui --key-file -
-    echo secret | tepui volume repository ${site.directory}/repository --repository-password-file -`);
+    echo a-long-password | tepui volume repository ${site.directory}/repository --repository-password-file -`);
 });
 
 afterAll(() => cluster?.destroy());
