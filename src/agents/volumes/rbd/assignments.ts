@@ -21,7 +21,7 @@ export function isRbdVolume(record: VolumeRecord | undefined): record is RbdVolu
   return record?.rbd !== undefined;
 }
 
-export function applyAssignments(core: Core, { volumes, access, isMove }: RbdVolumesFrame): void {
+export function applyAssignments(core: Core, { volumes, access }: RbdVolumesFrame): void {
   // The last volume's release still needs the key.
   if (typeof access !== "string" || typeof core.cephAccess !== "object") core.cephAccess = access;
   const listed = new Set(volumes.map(({ image }) => image));
