@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import { volumeRequests } from "../../../../../src/contract/named-volumes.ts";
 import { upgradeStrategyOf } from "../../../../../src/frameworks/services/core/run-spec.ts";
+import { CEPH } from "../../../state/support/rbd.ts";
 import { Requests } from "../definitions/samples.ts";
 import { deployed, instancesOf, SECOND, sendStatus, taskIdsOf } from "./scenario.ts";
 import { World } from "./world.ts";
@@ -172,3 +173,25 @@ test("an instance that waits for another writer to exit is no demand", async () 
   expect(instancesOf(world)).toMatchObject([{ condition: "Killing" }, { condition: "Scheduled" }]);
   expect(world.services.demand()).toEqual([]);
 });
+
+test.each([
+  ["expunged", { labels: { TEPUI_SHARED_VOLUMES: "true" } }],
+  ["inactive", { unreachableStrategy: { inactiveAfterSeconds: 1, expungeAfterSeconds: 3_600 } }],
+])(
+  "an %s instance that has lost its Ceph volume gives way to a replacement that is not ready",
+  async (_, fields) => {
+    const world = new World();
+    const onCeph = { ...volume("pgdata"), driver: "rbd" };
+    world.cluster.submit({ kind: "configure-ceph", config: CEPH });
+    await deployed(db(fields, [onCeph]), world);
+    const [[old], [agent = ""]] = [taskIdsOf(world, DB), agentsOf(world)];
+    world.behave = () => ["TASK_STARTING"];
+    world.cluster.disconnectAgent(agent);
+    await world.clock.advance(10 * SECOND);
+    const replacement = taskIdsOf(world, DB).filter((id) => id !== old);
+    expect(replacement).toHaveLength(1);
+    world.cluster.reconnectAgent(agent);
+    await world.clock.advance(20 * SECOND);
+    expect(taskIdsOf(world, DB)).toEqual(replacement);
+  },
+);
