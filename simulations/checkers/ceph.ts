@@ -105,6 +105,8 @@ export class CephChecker {
           .map(({ source, named }) => named === undefined || this.#write(machine, named.name, source))
           .every(Boolean),
       );
+    const tasks = this.serving.map(({ taskId }) => taskId);
+    if (tasks.length > 1) this.#fail("ceph-one-writer", "two tasks write to one volume", { tasks });
     loop.schedule(WRITE_INTERVAL_US, LIFE, () => this.#writeForever());
   }
 

@@ -17,49 +17,49 @@ const FENCE_OTHERS = "for (const each of unfenced) await fence(takeover, each);"
 export const CEPH_MUTANTS: readonly Mutant[] = [
   mutant(
     "69a",
-    1,
+    62,
     "The former holder is not fenced.",
     takeover("storage.fence(access, address)", "Promise.resolve()"),
   ),
   mutant(
     "69b",
-    1,
+    62,
     "An agent mounts without waiting for its compare-and-set.",
     takeover(CLAIM, "takeover.claim(address)"),
   ),
   mutant(
     "69c",
-    1,
+    284,
     "Only the holder in the log is fenced, even if the log was restored.",
     takeover(FENCE_OTHERS, "unfenced.length = 0;"),
   ),
   mutant(
     "69d",
-    1,
+    35,
     "A fence that fails is ignored.",
     takeover("throw new Error(`cannot fence", "new Error(`cannot fence"),
   ),
   mutant(
     "69e",
-    1,
+    60,
     "After a restore, the task of a former holder counts as a scale-up.",
     editor("frameworks/services/core/adoption/adopt")("usesCeph(spec.definition)", "false"),
   ),
   mutant(
     "70a",
-    1,
+    284,
     "The log alone decides whether an image is formatted.",
     takeover("!wasMounted(found)", "true"),
   ),
   mutant(
     "70b",
-    1,
+    284,
     "A client mounts although it attached before a fence.",
     takeover("unfenced.length > 0 || "),
   ),
   mutant(
     "70c",
-    1,
+    62,
     "An agent deletes an image that is no longer assigned to it.",
     holder(
       "this.#detached = address;",
@@ -68,7 +68,7 @@ export const CEPH_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "71a",
-    1,
+    49,
     "An agent fences the image's clients before its compare-and-set.",
     takeover(
       "if (found === null || ",
@@ -77,14 +77,14 @@ export const CEPH_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "71b",
-    1,
+    62,
     "The next agent does not wait for a healthy holder's release.",
     holder("if (assignment.awaitsRelease && ", "if (false && "),
   ),
-  mutant("72a", 1, "An interrupted format is not repeated.", takeover("formatter !== undefined || ")),
+  mutant("72a", 120, "An interrupted format is not repeated.", takeover("formatter !== undefined || ")),
   mutant(
     "72b",
-    1,
+    49,
     "A holder does not notice that it is fenced.",
     holder("this.#options.storage.isFenced(access, address)", "Promise.resolve(false)"),
   ),

@@ -1,11 +1,15 @@
 // `npm run sim -- --world ceph --seed 0 --runs 336` puts each fault at each step.
 import { expect, test } from "vitest";
+import { CEPH_MUTANTS } from "../../mutants/catalogue/ceph.ts";
 import { CEPH_TICKS, cephSwarm } from "./options.ts";
 import { CephWorld } from "./world.ts";
 
 const run = (seed: number) => new CephWorld(cephSwarm(`${seed}`, CEPH_TICKS)).run();
 
-test.each([1, 14, 27])("a Ceph volume has one writer and keeps its writes: seed %i", async (seed) => {
+/** Together they find every mutant. */
+const SEEDS = [...new Set(CEPH_MUTANTS.map(({ seed }) => seed))];
+
+test.each(SEEDS)("a Ceph volume has one writer and keeps its writes: seed %i", async (seed) => {
   const { failure, counts } = await run(seed);
   expect(failure).toBeNull();
   expect(counts.fenced).toBeGreaterThan(0);

@@ -18,6 +18,7 @@ const checkUndisturbed: Check = createCheck("ceph-undisturbed");
 const TAKEOVER_MS_MAX = 15_000;
 const RECOVERY_MS_MAX = 180_000;
 const STABLE_MS = 5_000;
+const RELAPSES_MAX = 20;
 
 export class Scenario {
   readonly checker: CephChecker;
@@ -105,7 +106,10 @@ export class Scenario {
   async #settle(): Promise<void> {
     const { operator } = this.#world;
     const hasFaults = () => this.faults.active > 0;
+    let relapses = 0;
     do {
+      if (++relapses > RELAPSES_MAX)
+        throw new CheckFailure("ceph-service-returns", "the service keeps failing", {});
       await operator.until(() => !hasFaults());
       await this.#within(RECOVERY_MS_MAX, () => this.#whyNotReady(), hasFaults);
       if (!hasFaults() && (await this.#owner.isForgotten())) await this.#owner.deploy();

@@ -111,6 +111,7 @@ function mountImages(core: Core, state: ClusterState, { id }: Agent): AgentRecor
     const { address } = rbd.holder;
     input(core, state.wall, {
       kind: "rbd-changed",
+      requestId: 0,
       path: rbdPath(image),
       change: { address, epoch: rbd.epoch },
     });

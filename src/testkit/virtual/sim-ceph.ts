@@ -7,7 +7,7 @@ import type { EventLoop, Incarnation } from "./event-loop.ts";
 const STEP_US = { low: 5_000, high: 200_000 } as const;
 const TIMEOUT_US = 10_000_000;
 
-export interface SimImage {
+interface SimImage {
   sizeMb: number;
   readonly metadata: Record<string, string>;
   contents: "nothing" | "half a file system" | "file system";

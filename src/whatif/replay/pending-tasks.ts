@@ -125,8 +125,8 @@ export class PendingTasks {
     for (const pending of namedVolumes.size === 0 ? [] : this.all()) {
       const volume = namedVolumes.get(pending.task.volumeId ?? "");
       if (volume === undefined) continue;
-      const { agentId: _, ...anywhere } = pending.demand;
-      pending.demand = isFree(state, volume) ? anywhere : { ...anywhere, agentId: volume.agentId };
+      const agentId = isFree(state, volume) ? null : volume.agentId;
+      if (agentId !== pending.demand.agentId) pending.demand = { ...pending.demand, agentId };
     }
   }
 
