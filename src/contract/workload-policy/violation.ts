@@ -34,14 +34,21 @@ export function allDenials(...results: readonly (Denial | null | readonly Denial
   return results.flatMap((result) => result ?? []);
 }
 
-/** The message names all denials, and one command that allows them. */
+/** A task without an image gets root and the host network by default. Its user has probably only forgotten the image. */
+export function withoutImplied(denials: readonly Denial[], rule: "root" | "host-network"): readonly Denial[] {
+  return denials[0]?.rule === "plain-processes" ? denials.filter((each) => each.rule !== rule) : denials;
+}
+
+/** The message names the denials, and one command that allows them. */
 export function violation(namespace: string, first: Denial, others: readonly Denial[] = []): PolicyViolation {
   const denials = [first, ...others];
-  const remedies = [...new Set(quoted(denials).flatMap(({ remedy }) => remedy ?? []))];
-  const ask = grantRequest(namespace, denials);
+  const advised = withoutImplied(denials, "root");
+  const named = withoutImplied(advised, "host-network");
+  const remedies = [...new Set(quoted(named).flatMap(({ remedy }) => remedy ?? []))];
+  const ask = grantRequest(namespace, advised);
   const only = first.remedy === undefined ? `Ask ${ask}` : `${first.remedy}, or ask ${ask}`;
-  const hints = quoted(denials).length === 1 ? [only] : [...remedies, `To allow all of them, ask ${ask}`];
-  return { rule: first.rule, message: [describeDenials(namespace, denials), ...hints].join(". "), denials };
+  const hints = quoted(named).length === 1 ? [only] : [...remedies, `To allow all of them, ask ${ask}`];
+  return { rule: first.rule, message: [describeDenials(namespace, named), ...hints].join(". "), denials };
 }
 
 export function violationOf(namespace: string, denials: readonly Denial[]): PolicyViolation | null {

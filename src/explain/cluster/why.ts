@@ -35,6 +35,7 @@ import type {
   Task,
 } from "../../state/model.ts";
 import { unavailableReasons } from "../../state/named-volumes/model.ts";
+import { mountObstacle } from "../../state/named-volumes/rbd/model.ts";
 import { allocateOptions } from "../../state/requirements.ts";
 import { isRestoring } from "../../state/restore/model.ts";
 import { reportDemand } from "../../state/scheduling/reports/demand-report.ts";
@@ -133,7 +134,7 @@ export interface TaskView {
   readonly peakMemoryBytes?: number;
   /** It was killed while its agent was being drained or shut down. */
   readonly wasDrained?: true;
-  /** While its agent is absent: the state of each of its named volumes, with the remedies. */
+  /** While its agent is absent or cannot mount them: the state of each of its named volumes, with the remedies. */
   readonly volumeProblems?: readonly string[];
 }
 
@@ -369,14 +370,18 @@ function tasksOf(framework: Framework): readonly Task[] {
 }
 
 function volumeProblemsOf(state: ClusterState, framework: Framework, task: Task, now: Millis) {
-  if (state.agents.get(task.agentId)?.connection.kind === "connected") return {};
+  const agent = state.agents.get(task.agentId);
+  const isConnected = agent?.connection.kind === "connected";
+  if (isConnected && (agent.rbdVolumes === undefined || !task.holdsResources)) return {};
   // The read filter removes the users of the volumes that it leaves.
   const volumes = [...unfilteredState(state).namedVolumes.values()].filter(
     ({ id, users }) =>
       state.namedVolumes.has(id) &&
       users.some(({ frameworkId, taskId }) => frameworkId === framework.id && taskId === task.id),
   );
-  const volumeProblems = unavailableReasons(state, volumes, toWallTime(state, now));
+  const volumeProblems = isConnected
+    ? volumes.flatMap((each) => mountObstacle(state, each) ?? [])
+    : unavailableReasons(state, volumes, toWallTime(state, now));
   return volumeProblems.length === 0 ? {} : { volumeProblems };
 }
 

@@ -3,9 +3,11 @@
 
 import { isTerminal } from "../../kernel/task-states.ts";
 import { backupTimeText } from "../../kernel/volumes/backup-texts.ts";
+import { CEPH_NOT_CONFIGURED } from "../../kernel/volumes/rbd.ts";
 import { findExecutor, findTask } from "../lookups.ts";
 import type { Agent, AgentVolume, ClusterState } from "../model.ts";
 import { unfilteredState } from "../visibility/unfiltered.ts";
+import { isReachable } from "./rbd/model.ts";
 import type { NamedVolume, VolumeName, VolumePlace, VolumeUser } from "./types.ts";
 
 export const NAMED_VOLUMES_SINCE = 8;
@@ -35,8 +37,9 @@ export function persistentVolumeOf(state: ClusterState, volume: VolumePlace): Ag
 }
 
 /** Includes unreachable tasks, which may still be running. */
-export function liveUsers(state: ClusterState, { users, agentId }: NamedVolume): readonly VolumeUser[] {
-  return users.filter(({ frameworkId, taskId, executorId }) => {
+export function liveUsers(state: ClusterState, volume: NamedVolume): readonly VolumeUser[] {
+  const agentId = volume.rbd?.movedFrom ?? volume.agentId;
+  return volume.users.filter(({ frameworkId, taskId, executorId }) => {
     const framework = state.frameworks.get(frameworkId);
     if (framework === undefined) return false;
     const task = findTask(state, frameworkId, taskId);
@@ -46,9 +49,36 @@ export function liveUsers(state: ClusterState, { users, agentId }: NamedVolume):
   });
 }
 
+/** Whether this is a Ceph volume that a launch on any agent may take over. */
+export function isFree(state: ClusterState, volume: NamedVolume): boolean {
+  if (volume.rbd === undefined || hasReachableUsers(state, volume)) return false;
+  const agent = state.agents.get(volume.agentId);
+  return volume.rbd.movedFrom === undefined || !isReachable(agent) || agent.deactivation !== undefined;
+}
+
+/** What placement needs to know about a Ceph volume. */
+export function driverFields(
+  state: ClusterState,
+  volume: NamedVolume,
+): { readonly driver?: "rbd"; readonly isFree?: true } {
+  return volume.rbd === undefined ? {} : { driver: "rbd", ...(isFree(state, volume) && { isFree: true }) };
+}
+
+/** Whether a Ceph volume was moved, and its tasks are still stopping on the former agent. */
+export function isLeaving(state: ClusterState, volume: NamedVolume): boolean {
+  return volume.rbd?.movedFrom !== undefined && hasReachableUsers(state, volume);
+}
+
+function hasReachableUsers(visible: ClusterState, volume: NamedVolume): boolean {
+  // The read filter removes a volume's users.
+  const state = unfilteredState(visible);
+  const agent = state.agents.get(volume.rbd?.movedFrom ?? volume.agentId);
+  return isReachable(agent) && liveUsers(state, state.namedVolumes.get(volume.id) ?? volume).length > 0;
+}
+
 /** The volume's data directory, relative to its agent's work directory. */
-export function dataPathOf({ persistenceId }: VolumePlace): string {
-  return `volumes/roles/${NAMED_VOLUMES_ROLE}/${persistenceId}/data`;
+export function dataPathOf({ persistenceId, rbd }: VolumePlace): string {
+  return `volumes/${rbd ? "rbd" : `roles/${NAMED_VOLUMES_ROLE}`}/${persistenceId}/data`;
 }
 
 export type VolumeStatus =
@@ -112,6 +142,7 @@ export function volumeStatus(state: ClusterState, volume: NamedVolume, wallMs?: 
     const cause = `Volume "${name}" has no data, because its restore failed: ${volume.restore?.error}`;
     return { status: "lost", cause: "restore", reason: `${cause}. Restore it again. ${startOver()}` };
   }
+  if (volume.rbd !== undefined) return rbdStatus(state, volume);
   const agent = state.agents.get(agentId);
   if (agent === undefined || persistentVolumeOf(state, volume) === undefined) {
     const data = `Its data may still be in ${dataPathOf(volume)} in that agent's work directory`;
@@ -144,11 +175,7 @@ export function volumeStatus(state: ClusterState, volume: NamedVolume, wallMs?: 
   const { move } = volume;
   if (move !== undefined && (move.phase !== "copying" || agent.deactivation !== undefined)) {
     const target = move.phase === "switched" ? hostname : move.other.hostname;
-    return {
-      status: "unavailable",
-      cause: "moving",
-      reason: `Volume "${name}" is moving to agent ${target}. Its tasks start there afterwards`,
-    };
+    return movingStatus(name, target);
   }
   return agent.deactivation === undefined
     ? { status: "available" }
@@ -157,6 +184,30 @@ export function volumeStatus(state: ClusterState, volume: NamedVolume, wallMs?: 
         cause: "agent",
         reason: `${where}, which is deactivated or drained. Reactivate the agent, or run \`tepui volume move ${name}\``,
       };
+}
+
+function movingStatus(name: string, target: string): VolumeStatus {
+  const reason = `Volume "${name}" is moving to agent ${target}. Its tasks start there afterwards`;
+  return { status: "unavailable", cause: "moving", reason };
+}
+
+/** A Ceph volume is never lost with its agent. */
+function rbdStatus(state: ClusterState, volume: NamedVolume): VolumeStatus {
+  const unavailable = (reason: string) => ({ status: "unavailable", cause: "agent", reason }) as const;
+  if (unfilteredState(state).ceph?.config == null) return unavailable(CEPH_NOT_CONFIGURED);
+  if (isLeaving(state, volume)) return movingStatus(volume.name, volume.hostname);
+  const agent = state.agents.get(volume.agentId);
+  if (agent === undefined || isFree(state, volume)) return { status: "available" };
+  const where = `The Ceph volume "${volume.name}" is in use on agent ${agent.spec.hostname} (${agent.id})`;
+  if (agent.connection.kind !== "connected")
+    return unavailable(
+      `${where}, which is disconnected. Another agent can take it over once that one is marked unreachable`,
+    );
+  return agent.deactivation === undefined
+    ? { status: "available" }
+    : unavailable(
+        `${where}, which is deactivated or drained. Another agent can take it over once its tasks have stopped`,
+      );
 }
 
 /** Why each volume that is not available cannot be mounted, with the remedies. */
@@ -169,4 +220,14 @@ export function unavailableReasons(
     const status = volumeStatus(state, volume, wallMs);
     return status.status === "available" ? [] : status.reason;
   });
+}
+
+/** The agents that cannot mount named volumes, and if Ceph is configured, those that cannot attach its images. */
+export function volumeSupport({ agents, ceph }: ClusterState) {
+  const lacking = (feature: "takesNamedVolumes" | "takesRbd") =>
+    [...agents.values()].flatMap(({ id, spec }) => (spec[feature] ? [] : id));
+  return {
+    unsupportedAgents: lacking("takesNamedVolumes"),
+    ...(ceph?.config && { rbd: { unsupportedAgents: lacking("takesRbd") } }),
+  };
 }

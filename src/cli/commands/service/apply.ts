@@ -25,7 +25,13 @@ import { type FollowFlags, followDeployment, followSettings } from "./follow-dep
 import { healthNotices } from "./health-notices.ts";
 import { requireNewFields } from "./new-fields.ts";
 import { confirmWriters, reportStorageWriters, type WriterFlags, yesSetting } from "./second-writer.ts";
-import { covers, namedVolumeNotices, reportRetainedVolumes, requireVolumeRetention } from "./volumes.ts";
+import {
+  checkServiceDrivers,
+  covers,
+  namedVolumeNotices,
+  reportRetainedVolumes,
+  requireVolumeRetention,
+} from "./volumes.ts";
 
 export interface ApplyFlags extends FollowFlags, WriterFlags {
   readonly dryRun?: boolean;
@@ -63,6 +69,7 @@ export async function applyServices(
 ): Promise<CommandResult> {
   const client = await createServicesClient(flags);
   const { current, resolved, preview, changed } = await planServices(client, items);
+  for (const spec of changed) await checkServiceDrivers(spec, flags);
   const warnings = await warnOfNeverFitting(
     flags.master,
     changed
@@ -104,8 +111,18 @@ export async function applyServices(
         ? ids
         : canaries.length > 0
           ? await pausedLines(client, preview, canaries)
-          : resultLines(preview, deployments.length > 0),
+          : resultLines(preview, deployments.length > 0, await failingServices(preview, flags)),
   };
+}
+
+/** Without a health check, the deployment of a new service completes even if its instances exit at once. */
+async function failingServices({ changes }: Preview, { master }: ApplyFlags): Promise<readonly string[]> {
+  const [first, second] = changes.filter(({ kind }) => kind === "new");
+  if (first === undefined) return [];
+  const diagnoses = await fetchDiagnoses(master, second === undefined ? { search: first.id } : {});
+  return diagnoses.flatMap(({ name, causes }) =>
+    causes.some(({ kind }) => kind === "crash-loop") ? name : [],
+  );
 }
 
 /** Returns the services that the items define and do not change. */
@@ -132,10 +149,18 @@ function reportDropped({ changes }: Preview): void {
   }
 }
 
-function resultLines({ changes }: Preview, isDeployed: boolean): readonly string[] {
+function resultLines(
+  { changes }: Preview,
+  isDeployed: boolean,
+  failing: readonly string[] = [],
+): readonly string[] {
   if (changes.length === 0) return [isDeployed ? "restarted with the current image" : "no changes"];
   const labels = { new: "is running", changed: "is updated", deleted: "is deleted" };
-  return changes.map(({ id, kind }) => `${id} ${labels[kind]}`);
+  return changes.map(({ id, kind }) =>
+    kind === "new" && failing.includes(id)
+      ? `${id} is deployed, but its command has exited; see tepui why ${id}`
+      : `${id} ${labels[kind]}`,
+  );
 }
 
 /** The services in the later steps of a paused deployment have not changed yet. */

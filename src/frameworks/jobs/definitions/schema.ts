@@ -27,7 +27,7 @@ import {
   readMode,
   secrets,
 } from "../../shared/definitions/fields.ts";
-import { volumeOptions } from "../../shared/definitions/named-volumes.ts";
+import { volumeOptions, withDriverChecks } from "../../shared/definitions/named-volumes.ts";
 import { RUN_TASKS_MAX } from "../core/limits.ts";
 import { parseCron } from "../schedule/cron.ts";
 import type {
@@ -184,7 +184,7 @@ export const runSpec = object<RunSpec>({
   docker: optional(docker),
   ucr: optional(ucr),
   networks: withDefault(list(network), []),
-  volumes: withDefault(list(volume), []),
+  volumes: withDefault(list(withDriverChecks(volume)), []),
   configs: omitIfEmpty(configFiles),
   placement: withDefault(object<RunSpec["placement"]>({ constraints: withDefault(list(constraint), []) }), {
     constraints: [],
@@ -221,7 +221,10 @@ export const jobSchema = object<JobDefinition>({
   id: required(id),
   description: optional(text()),
   labels: withDefault(labels, {}),
-  dependencies: withDefault(list(object<JobDependency>({ id: required(id) }), { unique: true }), []),
+  dependencies: withDefault(
+    list(object<JobDependency>({ id: required(id), enabled: optional(bool) }), { unique: true }),
+    [],
+  ),
   schedules: withDefault(list(schedule), []),
   run: required(runSpec),
 });

@@ -16,6 +16,8 @@ export interface JobDefinition {
 
 export interface JobDependency {
   readonly id: string;
+  /** While a dependency is disabled, the job runs only on request. True by default. */
+  readonly enabled?: boolean;
 }
 
 export interface Schedule {
@@ -168,6 +170,8 @@ export interface JobVolume {
   readonly subpath?: string;
   /** Mounts shared storage, such as an NFS export, instead of a directory on one agent. */
   readonly driverOptions?: StorageOptions;
+  /** `rbd` keeps the volume on Ceph, so that its tasks can run on any agent. */
+  readonly driver?: "local" | "rbd";
 }
 
 export interface JobConstraint {

@@ -3,12 +3,25 @@
 import type { StorageOptions } from "../../../contract/container-options/storage.ts";
 import {
   isOnAgent,
+  isOnCeph,
   parameterVolume,
   type VolumeRequest,
   validateVolumeName,
   validateVolumeOptions,
 } from "../../../contract/named-volumes.ts";
-import { bool, integer, object, optional, required, text, withDefault } from "./combinators.ts";
+import { isObject } from "../../../kernel/is-object.ts";
+import {
+  bool,
+  fail,
+  integer,
+  object,
+  oneOf,
+  optional,
+  required,
+  type Schema,
+  text,
+  withDefault,
+} from "./combinators.ts";
 import { megabytes, nonEmptyText, readMode } from "./fields.ts";
 import type { AppVolume, Container, NamedVolume, PathId } from "./types.ts";
 import { type Violations, when } from "./violations.ts";
@@ -26,24 +39,51 @@ export const volumeOptions = {
       o: optional(text()),
     }),
   ),
+  driver: optional(oneOf("local", "rbd")),
 };
 
-export const namedVolumeSchema = object<NamedVolume>({
-  containerPath: required(nonEmptyText),
-  name: required(text()),
-  mode: withDefault(readMode, "RW"),
-  ...volumeOptions,
-});
+/** An ignored field would give the user an empty volume in place of the image that it names. */
+export function withDriverChecks<Volume>(schema: Schema<Volume>): Schema<Volume> {
+  return {
+    read(json, path, issues) {
+      const error = isObject(json) && !issues.isStored ? driverError(json) : null;
+      return error === null ? schema.read(json, path, issues) : fail(issues, path, error);
+    },
+  };
+}
+
+function driverError(fields: Readonly<Record<string, unknown>>): string | null {
+  const driver = typeof fields.driver === "string" ? fields.driver.toLowerCase() : "local";
+  if (driver === "local") return null;
+  if (driver !== "rbd")
+    return "the driver must be local or rbd: CSI, Cinder and Docker's volume plugins are not supported";
+  const option = ["pool", "image", "options", "driverOptions", "driver_opts"].find(
+    (each) => fields[each] != null,
+  );
+  return option === undefined
+    ? null
+    : `the driver rbd takes no ${option}: the cluster chooses the pool and the image`;
+}
+
+export const namedVolumeSchema = withDriverChecks(
+  object<NamedVolume>({
+    containerPath: required(nonEmptyText),
+    name: required(text()),
+    mode: withDefault(readMode, "RW"),
+    ...volumeOptions,
+  }),
+);
 
 /** Returns the request with the name as it is written, or none if the volume is of another kind. */
 export function toVolumeRequest(volume: AppVolume): readonly VolumeRequest[] {
   const { containerPath } = volume;
   const readOnly = "mode" in volume && volume.mode === "RO";
   if ("name" in volume) {
-    const { name, size, noCopy = false, subpath, driverOptions } = volume;
+    const { name, size, noCopy = false, subpath, driver, driverOptions } = volume;
     const options = {
       ...(size && { sizeMb: size }),
       ...(subpath && { subpath }),
+      ...(driver === "rbd" && { driver }),
       ...(driverOptions && { driverOptions }),
     };
     return [{ name, containerPath, readOnly, noCopy, ...options }];
@@ -113,7 +153,7 @@ export function* validateNamedVolumes(
     yield* when(
       isOnEveryAgent,
       "",
-      `volume ${name} lives on one agent, so the service cannot run on every agent`,
+      `volume ${name} lives on one agent${isOnCeph(request) ? " at a time" : ""}, so the service cannot run on every agent`,
     );
   }
 }

@@ -96,6 +96,7 @@ export class ScriptedAgent {
         drains: true,
         takesGroups: true,
         takesNamedVolumes: true,
+        takesRbd: true,
         takesScopes: true,
         movesVolumes: true,
         ...(address !== undefined && {
@@ -150,7 +151,13 @@ export class ScriptedAgent {
   }
 
   receive(message: AgentMessage): void {
-    if (this.status !== "up" || message.kind === "network-config") return;
+    if (
+      this.status !== "up" ||
+      message.kind === "network-config" ||
+      message.kind === "rbd-volumes" ||
+      message.kind === "rbd-discarded"
+    )
+      return;
     const frame = toAgentMessage(message);
     if (frame.kind === "run") this.#launch(frame.task, frame.task.executor);
     else if (frame.kind === "run-group") for (const info of frame.tasks) this.#launch(info, frame.executor);
