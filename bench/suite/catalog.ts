@@ -100,8 +100,8 @@ export const BENCHMARKS: readonly Benchmark[] = [
   {
     name: "waiting",
     about: "tepui queue with 100,000 waiting tasks",
-    seconds: 200,
-    tables: ["queue-listing"],
+    seconds: 300,
+    tables: ["queue-listing", "queue-turnover"],
   },
   {
     name: "snapshots",

@@ -26,7 +26,7 @@ const options = parseOptions("Measures how long `tepui queue` takes while many t
   tasks: [100_000, "waiting tasks"],
   runTasks: [5, "tasks of each small run"],
   agents: [50, "emulated agents"],
-  only: ["", "arrays, runs, or turnover, which runs only on request"],
+  only: ["", "arrays, runs or turnover"],
 });
 
 async function tepui(master: string, line: string): Promise<string> {
@@ -100,7 +100,7 @@ async function withQueue<Value>(runs: number, instances: number, measure: (site:
   }
 }
 
-const parts = [...selectParts(options.only || "arrays,runs", ["arrays", "runs", "turnover"])];
+const parts = [...selectParts(options.only, ["arrays", "runs", "turnover"])];
 const results = [];
 for (const part of parts.filter((each) => each !== "turnover")) {
   const instances = part === "arrays" ? ARRAY_TASKS : options.runTasks;
