@@ -61,15 +61,13 @@ beforeAll(async () => {
 
 afterAll(() => cluster?.destroy());
 
-test("a Compose project keeps its data and its files through a resize and a drain, which copies no volume", async () => {
+test("a Compose project keeps its data and its files through a drain, which copies no volume", async () => {
   await run(`${PROJECT}\ndocker compose -p app up -d`);
   expect(await run("docker volume ls -q --filter driver=rbd")).toBe("app_data\n");
-  const fill = "head -c 40000000 /dev/zero > /data/large; rm /data/large";
-  await expect(inContainer(`touch /own; ${fill}`)).rejects.toThrow();
+  await expect(inContainer("head -c 40000000 /dev/zero > /data/large")).rejects.toThrow("head:");
+  await inContainer("touch /own; rm /data/large");
   await run("docker run --name stopped -v app_data:/data busybox true");
   const before = await holderOf("app_data");
-  await run("tepui volume resize app_data 96M");
-  await expect.poll(() => ceph.run(`rbd info ${before.image}`), POLL).toContain("96 MiB");
   expect(
     await asAdmin(
       `tepui agents drain ${before.agentId} --wait 60; tepui agents reactivate ${before.agentId}`,
@@ -77,8 +75,7 @@ test("a Compose project keeps its data and its files through a resize and a drai
   ).not.toContain("copying");
   const after = await holderOf("app_data");
   expect([after.image, after.agentId === before.agentId]).toEqual([before.image, false]);
-  // The stand-in for the kernel's client sees the new size only when it attaches the image.
-  await expect.poll(() => inContainer(`${fill}; cat /own /data/log`), POLL).toBe("start\nstart\n");
+  await expect.poll(() => inContainer("cat /own /data/log"), POLL).toBe("start\nstart\n");
   await expect(run("docker cp stopped:/data .")).rejects.toThrow("start the container first");
 });
 
@@ -90,7 +87,7 @@ test("a job reads a backup that was restored onto Ceph, and removing that volume
   await expect.poll(async () => `volumes/${await ceph.run("rbd ls volumes")}`, POLL).toBe(`${image}\n`);
 });
 
-test("a restore brings a service's local volume to Ceph", async () => {
+test("a restore brings a service's local volume to Ceph, where its image can grow", async () => {
   await run(`tepui service run old --image busybox --stop-signal KILL -v old:/data -- sleep 3600
     tepui exec old -- sh -c 'echo kept > /data/file'
     tepui service scale old 0
@@ -98,7 +95,10 @@ test("a restore brings a service's local volume to Ceph", async () => {
     tepui volume restore old --driver rbd --replace
     tepui service update old --volume-driver rbd
     tepui service scale old 1`);
-  expect(await holderOf("old")).toMatchObject({ driver: "rbd" });
+  const { image } = await holderOf("old");
+  // The VM checks that the file system grows too, which needs the kernel's client and CAP_SYS_RESOURCE.
+  await run("tepui volume resize old 2G");
+  await expect.poll(() => ceph.run(`rbd info ${image}`), POLL).toContain("size 2 GiB");
   expect(await run("tepui exec old -- cat /data/file; tepui service rm old")).toContain("kept\n");
 });
 
