@@ -1,4 +1,5 @@
 // The checks of the VM test. Each depends on the ones before it in its part.
+import * as ceph from "./ceph.ts";
 import * as encryption from "./encryption.ts";
 import * as firstBoot from "./first-boot.ts";
 import type { Guest } from "./guest.ts";
@@ -108,8 +109,17 @@ const MEMORY: Checks = {
   "containers behave as processes do": memory.checkContainers,
 };
 
+const CEPH: Checks = {
+  "the VM boots": memory.checkBoot,
+  "Ceph starts": ceph.startCeph,
+  "a fence stops the writes of one kernel client, with both protocols": ceph.checkDriver("fencing"),
+  "a mounted volume grows, and a release writes its cached data": ceph.checkDriver("growth release"),
+  "the driver understands this release of Ceph's programs": ceph.checkDriver("images errors"),
+};
+
 export const PARTS = {
   memory: MEMORY,
+  ceph: CEPH,
   encryption: ENCRYPTION,
   services: SERVICES,
   resources: RESOURCES,

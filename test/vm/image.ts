@@ -33,7 +33,10 @@ const PACKAGES = [
     "nfs-kernel-server",
     "samba",
   ],
+  ...["ceph-common", "ceph-mon", "ceph-osd"],
 ];
+
+const UNUSED_UNITS = ["smbd", "nmbd", "ceph.target", "ceph-crash", "rbdmap", "lvm2-monitor", "smartmontools"];
 
 const FILES: Readonly<Record<string, string>> = {
   "etc/hostname": "debian\n",
@@ -93,7 +96,7 @@ async function build(dir: string): Promise<void> {
     "rpcbind",
     "rpcbind.socket",
   ]);
-  await run("chroot", [root, "systemctl", "mask", "smbd", "nmbd"]);
+  await run("chroot", [root, "systemctl", "mask", ...UNUSED_UNITS]);
   await copyFile(join(root, "vmlinuz"), image.kernel);
   await copyFile(join(root, "initrd.img"), image.initrd);
   await run("mkfs.ext4", ["-q", "-d", root, image.disk, "12G"]);

@@ -11,8 +11,8 @@ import { PARTS, type Part, runChecks } from "./checks.ts";
 import { writeDisks, writeKubernetesDisk } from "./disks.ts";
 import { Guest } from "./guest.ts";
 import { debianImage } from "./image.ts";
-import { writeMemoryDisk } from "./memory.ts";
 import { bootVm, type VmOptions } from "./qemu.ts";
+import { writeStandaloneDisk } from "./standalone-disk.ts";
 
 const LOGS = `tail -30 /var/log/cloud-init-output.log || true; journalctl --no-pager --lines=100 --unit='tepui-*'
 find /var/lib/tepui/agent -path '*/executors/*' -type f '(' -name stderr -o -name '*.log' ')' -exec tail -n 15 {} +`;
@@ -48,7 +48,12 @@ await ensurePrograms(["busybox", "mkfs.ext4", "mmdebstrap", "qemu-img", "qemu-sy
 const dir = await mkdtemp(join(tmpdir(), "tepui-vm-"));
 try {
   process.stdout.write(`Building the disks in ${dir}\n`);
-  const parts = ALL_PARTS.filter((part) => part !== "kubernetes" && part !== "memory" && only.includes(part));
+  const standalone: readonly Part[] = ALL_PARTS.filter(
+    (part) => (part === "memory" || part === "ceph") && only.includes(part),
+  );
+  const parts = ALL_PARTS.filter(
+    (part) => part !== "kubernetes" && !standalone.includes(part) && only.includes(part),
+  );
   const kubernetes = only.filter((part) => part === "kubernetes");
   const needsCluster = parts.length + kubernetes.length > 0;
   const [image, isos] = await Promise.all([debianImage(), needsCluster ? writeDisks(dir) : []]);
@@ -58,9 +63,12 @@ try {
     runInVm(parts, { image, dir: join(dir, "vm"), isos }),
     runInVm(kubernetes, { image, dir: join(dir, "kubernetes-vm"), isos: disks }),
   ]);
-  if (only.includes("memory")) {
-    const options = { image, dir: join(dir, "memory-vm"), isos: [await writeMemoryDisk(dir)] };
-    passed.push(await runInVm(["memory"], { ...options, kernelArguments: "cloud-init=disabled" }));
+  if (standalone.length > 0) {
+    const options = { image, dir: join(dir, "standalone-vm"), isos: [await writeStandaloneDisk(dir)] };
+    // Debian's Ceph uses instructions that QEMU's default CPU lacks.
+    passed.push(
+      await runInVm(standalone, { ...options, kernelArguments: "cloud-init=disabled", cpu: "Westmere" }),
+    );
   }
   process.exitCode = passed.every(Boolean) ? 0 : 1;
 } finally {

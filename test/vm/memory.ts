@@ -1,43 +1,16 @@
 // Checks the order and the causes of OOM kills, the system's reserve and `cpu.idle` on cgroup v2. It drives the agent's
 // runtimes directly, so it needs neither the package nor a cluster.
 import assert from "node:assert/strict";
-import { copyFile, cp } from "node:fs/promises";
-import { join, relative } from "node:path";
-import { fileURLToPath } from "node:url";
-import { build, type Plugin } from "rolldown";
-import { buildBusyboxArchive } from "../../src/host/containers/busybox-image.ts";
 import { waitFor } from "./cluster.ts";
 import type { Guest } from "./guest.ts";
-import { FILES_DIR, FILES_LABEL, writeIso } from "./image.ts";
+import { FILES_DIR } from "./image.ts";
 
 const UNIT = "systemd-run --quiet --collect -p Delegate=yes -p DelegateSubgroup=agent -p OOMPolicy=continue";
 const OTHER_AGENT_MB = 100;
-const ROOT = join(import.meta.dirname, "..", "..");
-
-/** A bundle loads much faster under emulation. Its modules find their scripts in a copy of the sources. */
-const SOURCE_URLS: Plugin = {
-  name: "source-urls",
-  transform: (code, id) =>
-    id.startsWith(join(ROOT, "src"))
-      ? code.replaceAll("import.meta.url", `"file://${FILES_DIR}/${relative(ROOT, id)}"`)
-      : null,
-};
-
-export async function writeMemoryDisk(dir: string): Promise<string> {
-  const [root, iso] = [join(dir, "memory"), join(dir, "memory.iso")];
-  const input = fileURLToPath(new URL("./memory-guest.ts", import.meta.url));
-  const output = { file: join(root, "main.mjs"), codeSplitting: false };
-  await build({ input, platform: "node", plugins: [SOURCE_URLS], output });
-  await cp(join(ROOT, "src"), join(root, "src"), { recursive: true });
-  await copyFile(process.execPath, join(root, "node"));
-  await buildBusyboxArchive(join(root, "busybox.tar"));
-  await writeIso(iso, FILES_LABEL, root);
-  return iso;
-}
 
 function runInUnit(guest: Guest, args: string): Promise<string> {
   const options = "--wait --pipe -p OOMScoreAdjust=-900 -p RuntimeMaxSec=300 -E TMPDIR=/var/tmp";
-  return guest.run(`${UNIT} ${options} ${FILES_DIR}/node ${FILES_DIR}/main.mjs ${args}`);
+  return guest.run(`${UNIT} ${options} ${FILES_DIR}/node ${FILES_DIR}/memory.mjs ${args}`);
 }
 
 export function checkBoot(guest: Guest): Promise<string> {

@@ -13,6 +13,8 @@ export interface VmOptions {
   /** Additional read-only disks. */
   readonly isos: readonly string[];
   readonly kernelArguments?: string;
+  /** The CPU model to emulate without KVM. */
+  readonly cpu?: string;
 }
 
 export interface Vm {
@@ -29,12 +31,18 @@ const HAS_KVM = existsSync("/dev/kvm") && /\b(vmx|svm)\b/.test(readFileSync("/pr
  */
 const EMULATED_CPU = ["-accel", "tcg,thread=single", "-smp", "1", "-icount", "shift=0"];
 
-export async function bootVm({ image, dir, isos, kernelArguments = "" }: VmOptions): Promise<Vm> {
+export async function bootVm({
+  image,
+  dir,
+  isos,
+  kernelArguments = "",
+  cpu = "qemu64",
+}: VmOptions): Promise<Vm> {
   const disk = join(dir, "disk.qcow2");
   const guestAgentSocket = join(dir, "guest-agent.sock");
   await promisify(execFile)("qemu-img", ["create", "-q", "-f", "qcow2", "-F", "raw", "-b", image.disk, disk]);
   const args = [
-    HAS_KVM ? ["-accel", "kvm", "-cpu", "host", "-smp", "2"] : EMULATED_CPU,
+    HAS_KVM ? ["-accel", "kvm", "-cpu", "host", "-smp", "2"] : [...EMULATED_CPU, "-cpu", cpu],
     ["-m", String(MEMORY_MB), "-nic", "none", "-display", "none"],
     ["-kernel", image.kernel, "-initrd", image.initrd],
     ["-append", `root=/dev/vda rw console=ttyS0 mitigations=off ${kernelArguments}`],

@@ -29,6 +29,8 @@ paxos propose interval = 0.1
 public addr = $2
 cluster addr = $2
 osd data = $1/osd
+# The default of Debian 13 is a relative path.
+osd class dir = /usr/lib/$(uname -m)-linux-gnu/rados-classes
 osd objectstore = memstore
 memstore device bytes = 2000000000
 osd op queue = wpq
