@@ -35,7 +35,6 @@ export class CephChecker {
   }
 
   beforeRestore(): void {
-    this.#readHolders();
     this.#beforeRestore = new Set(this.#recorded);
   }
 
@@ -49,7 +48,7 @@ export class CephChecker {
     const { ceph, trace } = this.#world;
     const before = ceph.clientOf(machine, subject);
     trace.line(machine, `Ceph ${name} ${subject}`);
-    this.#readHolders();
+    this.readHolders();
     const value = apply();
     const client = before ?? ceph.clientOf(machine, subject);
     if (name === "fence") this.#checkFence(machine, subject);
@@ -61,7 +60,8 @@ export class CephChecker {
     return value;
   }
 
-  #readHolders(): void {
+  /** Call it before a master dies. */
+  readHolders(): void {
     for (const { master } of this.#world.masters)
       for (const { place } of master === null ? [] : allImages(master.state()))
         if (place.rbd.holder !== null) this.#recorded.add(place.rbd.holder.address);

@@ -78,6 +78,7 @@ export class CephFaults {
       "late step": () => undefined,
     };
     trace.line("faults", `${fault} at ${name}`);
+    this.#checker.readHolders();
     injectors[fault]();
   }
 

@@ -47,8 +47,10 @@ export class Scenario {
     const { ceph, trace } = this.#world;
     trace.line("scenario", `round: ${causes.join(", ")}`);
     if (backsUp) await this.faults.backUp();
+    // No restore brings back a deleted image, and the task of a forgotten service would prevent the removal.
+    if (causes.includes("recreate")) this.faults.backup = null;
     const [before] = this.checker.serving;
-    const [holder, fenced] = [before?.machine ?? "", ceph.blocklist.size];
+    const [holder, clients] = [before?.machine ?? "", [...ceph.clients]];
     const isOnly = (kinds: readonly string[]) =>
       traps.length === 0 && causes.length === 1 && causes.every((each) => kinds.includes(each));
     const isOutdated = causes.includes("restore") && !backsUp;
@@ -57,7 +59,11 @@ export class Scenario {
     if (isOnly(LOSSES)) await this.#awaitTakeover(holder);
     await this.#settle();
     if (isOnly([...HARMLESS, "drain", "update"]))
-      checkUndisturbed(ceph.blocklist.size === fenced, "a healthy holder was fenced", () => ({ causes }));
+      checkUndisturbed(
+        !clients.some(({ address }) => ceph.blocklist.has(address)),
+        "a healthy holder was fenced",
+        () => ({ causes }),
+      );
     // The owner deploys again if the backup lacks the service.
     if (isOnly(HARMLESS) && !isOutdated)
       checkUndisturbed(before?.waitStatus === null, "the holder's task was stopped", () => ({ causes }));
@@ -79,8 +85,6 @@ export class Scenario {
 
   /** The new volumes have the names of the old ones, whose deletion is still going on. */
   async #recreate(): Promise<void> {
-    // No restore brings back a deleted image.
-    this.faults.backup = null;
     for (const image of this.#world.ceph.images.keys()) this.checker.removed.add(image);
     await this.#owner.removeAll();
     await this.faults.backUp();
