@@ -66,7 +66,7 @@ export const FULL_ONLY: readonly string[] = [
   "test/system/services/{clients,config-files,data,definitions,diagnosis,http-routing,placement,traffic}.test.ts",
   "test/system/upgrades/{gpus,log-format,passwords,secrets,workloads}.test.ts",
   "test/system/volumes/{admission,older-release}.test.ts",
-  "test/system/volumes/ceph/{driver,leader-change,outages,takeovers}.test.ts",
+  "test/system/volumes/ceph/{backups,driver,leader-change,outages,takeovers}.test.ts",
   "test/system/web-ui/{errands,namespaces,queue,recording,task-page}.test.ts",
   "test/system/workflows/{dns,preemption,snakemake}.test.ts",
 ];
