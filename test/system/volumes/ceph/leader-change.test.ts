@@ -21,6 +21,9 @@ const status = () => cluster.get<MasterStatus>("/tepui/v1/status");
 test("a takeover completes although the leader dies between the fence and the compare-and-set", async () => {
   const old = await db.writer();
   const next = db.otherThan(old);
+  // The power loss in takeovers.test.ts includes the pull of the image. Here the election takes that time.
+  await db.run(`tepui volume create pull --agent ${next.hostname}
+    tepui job run --name pull --image postgres:17 -v pull:/data -- true`);
   await next.run("touch /run/pause-rbd");
   await old.powerOff();
   // The quorum will need this master.
