@@ -32,7 +32,7 @@ import { findNamedVolume } from "./volumes/volumes.ts";
 
 type Options = Pick<AgentOptions, "clock" | "runtime" | "volumes" | "boundPorts" | "blockStorage">;
 
-type Findings = Pick<AgentVerdict, "usedBytes" | "fsid">;
+type Findings = Pick<AgentVerdict, "usedBytes" | "fsid" | "orphans">;
 
 interface Job {
   readonly result: Promise<Result<Findings, string>>;
@@ -88,9 +88,9 @@ export class AgentAdmission {
   async #askCeph(task: NonNullable<AdmissionQuery["ceph"]>): Promise<AgentVerdict> {
     const { blockStorage } = this.#options;
     if (blockStorage === undefined) return refused("does not support Ceph volumes");
-    const result = await this.#await(JSON.stringify(task), `ceph ${task.do}`, async () => ({
-      fsid: await runCephTask(blockStorage, task.access, task),
-    }));
+    const result = await this.#await(JSON.stringify(task), `ceph ${task.do}`, () =>
+      runCephTask(blockStorage, task.access, task),
+    );
     if (result === null) return { status: "pending", reason: "is waiting for Ceph" };
     return result.ok
       ? { status: "passed", reason: "", ...result.value }

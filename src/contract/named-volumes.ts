@@ -3,7 +3,7 @@
 import { qualifiedName } from "../kernel/namespaced-names.ts";
 import { err, ok, type Result } from "../kernel/result.ts";
 import { parseMegabytes } from "../kernel/text/sizes.ts";
-import { notOnCephText } from "../kernel/volumes/rbd.ts";
+import { notOnCephText, type OrphanImages } from "../kernel/volumes/rbd.ts";
 import { normalizeTarget } from "./container-options/paths.ts";
 import { parseStorage, type StorageOptions, splitPassword } from "./container-options/storage.ts";
 import type { ContainerInfo, Offer, Parameter, Resource, TaskInfo, Volume } from "./types.ts";
@@ -133,6 +133,8 @@ export interface CephInfo {
   readonly volumes: number;
   /** The images of removed volumes that no agent has deleted yet. */
   readonly pendingDeletions: readonly { readonly image: string; readonly problem?: string }[];
+  /** Only with `?orphans=true`: this cluster's images that no volume has, or why no agent could list them. */
+  readonly orphans?: OrphanImages | { readonly error: string };
   /** Only with `?check=true`: whether each connected agent can use the pool. */
   readonly agents?: readonly {
     readonly agentId: string;

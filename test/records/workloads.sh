@@ -16,11 +16,14 @@ api POST /v2/apps '{"id":"/infinite","cmd":"true","instances":0,"backoffFactor":
 api POST /v2/apps '{"id":"/large","cmd":"true","instances":0,"env":{"A":"'"$(printf %0110000d 0)"'"}}'
 api POST /v2/apps '{"id":"/image",'$SIZE',"cmd":"sleep 600","container":{"docker":{"image":"busybox"}},
   "configs":[{"containerPath":"/etc/motd","content":"hello"}],"autoscaling":{"maxInstances":2,"targetCpuPercent":80}}'
+api POST /v2/apps '{"id":"/ceph","cmd":"true","instances":0,
+  "container":{"type":"MESOS","volumes":[{"name":"ceph","containerPath":"data","driver":"rbd","size":"1G"}]}}'
 api POST /v2/pods '{"id":"/pod","volumes":[{"name":"tmp"}],"containers":[{"name":"a","resources":{'$SIZE'},
   "exec":{"command":{"shell":"sleep 600"}},"endpoints":[{"name":"http","hostPort":0}],"volumeMounts":[{"name":"tmp","mountPath":"tmp"}]}]}'
 
 api POST /v1/jobs '{"id":"first","run":{'$SIZE',"disk":0,"cmd":"true"}}'
 api POST /v1/jobs '{"id":"second","dependencies":[{"id":"first"}],"run":{'$SIZE',"disk":0,"cmd":"exit 1","restart":{"policy":"ON_FAILURE","retries":1}}}'
+api POST /v1/jobs '{"id":"ceph","run":{'$SIZE',"disk":0,"cmd":"true","volumes":[{"name":"ceph","containerPath":"data","driver":"rbd"}]}}'
 api POST /v1/jobs/first/schedules '{"id":"nightly","cron":"0 3 * * *"}'
 api POST /v1/jobs/first/runs
 api POST /v1/scheduler/iso8601 '{"name":"chronos","command":"true","schedule":"R1//PT1H",'$SIZE'}'

@@ -402,7 +402,10 @@ export const VOLUME_DOCS: RouteDocs = {
     responses: { 409: ["The volume exists with another size or driver, or Ceph is not configured.", TEXT] },
   }),
   "GET /tepui/v1/ceph": ok("Get the configuration of Ceph, without its key", typed("Ceph"), {
-    query: { check: [STRING, "`true` also has up to 100 connected agents check the pool."] },
+    query: {
+      check: [STRING, "`true` also has up to 100 connected agents check the pool."],
+      orphans: [STRING, "`true` also lists this cluster's images that no volume has."],
+    },
   }),
   "PUT /tepui/v1/ceph": ok("Set the pool for Ceph volumes, and its key", typed("Ceph"), {
     body: typed("CephRequest"),

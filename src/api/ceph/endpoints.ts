@@ -22,19 +22,30 @@ import {
   CEPH_CHECK_MS_MAX,
   CEPH_TRIAL_MS_MAX,
 } from "./limits.ts";
+import { findOrphans } from "./orphans.ts";
 
 type Context = BaseContext & Pick<ApiContext, "secrets">;
 
-export async function getCeph(context: Context, { principal, query, target }: PathRequest): Promise<Reply> {
+export async function getCeph(
+  context: ApiContext,
+  { principal, query, target }: PathRequest,
+): Promise<Reply> {
   if (principal?.role === "member")
     return forbidden("A member of a namespace may not view the configuration of Ceph");
   const state = context.master.state();
   const config = state.ceph?.config ?? null;
-  if (query.get("check") !== "true" || config === null)
-    return await confirmReply(context, infoReply(state), target);
-  const access = openCephAccess(config, context.secrets);
+  const access = config && query.get("check") === "true" && openCephAccess(config, context.secrets);
   if (typeof access === "string") return text(409, access);
-  const checks = [...state.agents.values()]
+  const [agents, orphans] = await Promise.all([
+    config && access && checkAgents(context, config, access),
+    config && query.get("orphans") === "true" && findOrphans(context, principal, config),
+  ]);
+  const reply = infoReply(state, { ...(agents && { agents }), ...(orphans && { orphans }) });
+  return await confirmReply(context, reply, target);
+}
+
+function checkAgents(context: Context, config: CephConfig, access: CephAccess): Promise<CephInfo["agents"]> {
+  const checks = [...context.master.state().agents.values()]
     .filter(isConnected)
     .slice(0, CEPH_AGENTS_CHECKED_MAX)
     .map(async (agent) => {
@@ -47,7 +58,7 @@ export async function getCeph(context: Context, { principal, query, target }: Pa
         error: status === "passed" ? mismatch : reason,
       };
     });
-  return infoReply(state, await Promise.all(checks));
+  return Promise.all(checks);
 }
 
 /** Saves nothing unless an agent can use the pool. */
@@ -94,13 +105,13 @@ async function configure(
   return await replyToOutcome(context, outcome, infoReply(context.master.state()), target);
 }
 
-function infoReply(state: ClusterState, agents?: CephInfo["agents"]): Reply {
+function infoReply(state: ClusterState, findings?: Pick<CephInfo, "agents" | "orphans">): Reply {
   const { config = null, discarded = [] } = state.ceph ?? {};
   const info: CephInfo = {
     config: config && { monitors: config.monitors, pool: config.pool, user: config.user, fsid: config.fsid },
     volumes: allImages(state).length,
     pendingDeletions: discarded.map(({ image, problem }) => ({ image, ...(problem && { problem }) })),
-    ...(agents && { agents }),
+    ...findings,
   };
   return legacyJson(JSON.stringify(info), null);
 }

@@ -2,7 +2,7 @@
 
 /** The monitors in the configuration of Ceph. */
 export const CEPH_MONITORS_MAX = 16;
-/** The agents that try a new configuration of Ceph. One of them must succeed. */
+/** The agents that try a new configuration of Ceph, or search for orphaned images. One of them must succeed. */
 export const CEPH_AGENTS_TRIED_MAX = 3;
 /** The agents that one request checks. */
 export const CEPH_AGENTS_CHECKED_MAX = 100;

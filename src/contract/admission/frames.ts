@@ -1,6 +1,7 @@
 // The frames in which the leader asks an agent whether tasks could start on it. An agent needs `takesAdmission`.
 
-import type { CephAccess, CephTask } from "../../kernel/volumes/rbd.ts";
+import { isObject } from "../../kernel/is-object.ts";
+import type { CephAccess, CephTask, OrphanImages } from "../../kernel/volumes/rbd.ts";
 import type { LaunchImages } from "../images/frames.ts";
 
 export const ADMISSION_REASON_CHARACTERS_MAX = 700;
@@ -56,6 +57,7 @@ export interface AgentVerdict {
   readonly freeBytes?: number;
   /** The result of a check of Ceph. */
   readonly fsid?: string;
+  readonly orphans?: OrphanImages;
 }
 
 export interface AdmissionResultFrame extends AgentVerdict {
@@ -64,12 +66,26 @@ export interface AdmissionResultFrame extends AgentVerdict {
 }
 
 export function isAdmissionResult(frame: Readonly<Record<string, unknown>>): boolean {
-  const { id, status, reason, usedBytes = 0, freeBytes = 0, fsid = "" } = frame;
+  const { id, status, reason, usedBytes = 0, freeBytes = 0, fsid = "", orphans } = frame;
   return (
     (status === "passed" || status === "pending" || status === "refused") &&
     typeof fsid === "string" &&
+    (orphans === undefined || isOrphanList(orphans)) &&
     typeof reason === "string" &&
     reason.length <= ADMISSION_REASON_CHARACTERS_MAX &&
     [id, usedBytes, freeBytes].every(Number.isFinite)
+  );
+}
+
+function isOrphanList(value: unknown): boolean {
+  const isImage = (each: unknown) =>
+    isObject(each) &&
+    Number.isFinite(each.sizeMb) &&
+    [each.image, each.volume ?? ""].every((text) => typeof text === "string");
+  return (
+    isObject(value) &&
+    Number.isFinite(value.count) &&
+    Array.isArray(value.images) &&
+    value.images.every(isImage)
   );
 }

@@ -246,8 +246,8 @@ export interface Networks {
 export interface Volumes {
   /** The namespace's volumes, including those of services and other frameworks. */
   list(caller: Pick<Caller, "namespace" | "rights">): Promise<readonly Volume[]>;
-  /** The volume as a Docker client created it. */
-  recorded(namespace: string, name: string): VolumeSpec | undefined;
+  /** Finds a volume as a Docker client created it, but without a driver that it no longer has. */
+  specsOf(namespace: string): Promise<(name: string) => VolumeSpec | undefined>;
   /** The ids of the containers that mount each volume, by its name. */
   usersOf(namespace: string): ReadonlyMap<string, readonly string[]>;
   /** Rejects with 409 if the cluster lacks the driver, or the volume has another one. */

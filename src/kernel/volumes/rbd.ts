@@ -4,7 +4,7 @@ export const CEPH_NOT_CONFIGURED =
   "The cluster is not configured for Ceph volumes: an admin must run `tepui volume ceph`";
 
 export function notOnCephText({ name }: { readonly name: string }): string {
-  return `Volume "${name}" is a local volume. To bring it to Ceph, stop its tasks, back it up, and run: tepui volume restore ${name} --driver rbd --replace`;
+  return `Volume "${name}" is a local volume. To use it as it is, remove the driver rbd from the mount, or create the Docker container again. To bring it to Ceph, stop its tasks, back it up, and run: tepui volume restore ${name} --driver rbd --replace`;
 }
 
 export const RBD_PROBLEM_CHARACTERS_MAX = 600;
@@ -63,7 +63,7 @@ export type RbdReport = { readonly image: string } & (
     }
   /** The client is unmounted and detached. */
   | { readonly step: "released"; readonly address: string }
-  /** Why the agent cannot mount the volume, or null. */
+  /** Why the agent cannot mount, resize or release the volume, or null. */
   | { readonly step: "problem"; readonly epoch: number; readonly problem: string | null }
 );
 
@@ -73,9 +73,30 @@ export interface RbdReportFrame {
   readonly report: RbdReport;
 }
 
+/** An image of this cluster that no volume has. */
+export interface OrphanImage {
+  readonly image: string;
+  readonly sizeMb: number;
+  /** The volume's name at the image's first mount. Absent if it was never mounted. */
+  readonly volume?: string;
+}
+
+export interface OrphanImages {
+  readonly count: number;
+  /** Only the first few. */
+  readonly images: readonly OrphanImage[];
+}
+
 /** Work that any agent can do for the leader. */
 export type CephTask =
   /** Checks that the user can read the pool, and finds the `fsid`. */
   | { readonly do: "check"; readonly pool: string }
+  /** Finds the images that have the prefix and are not known. */
+  | {
+      readonly do: "find-orphans";
+      readonly pool: string;
+      readonly prefix: string;
+      readonly known: readonly string[];
+    }
   /** Fences the image's clients and deletes it. A missing image is a success, unless the `fsid` differs. */
   | ({ readonly do: "delete"; readonly holder: string | null } & RbdImage);

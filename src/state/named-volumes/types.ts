@@ -50,7 +50,7 @@ export interface RbdState extends Omit<RbdImage, "image"> {
   readonly holder: { readonly agentId: AgentId; readonly address: string } | null;
   /** The volume was moved while tasks used it on this agent. Set until the next launch, which must follow it. */
   readonly movedFrom?: AgentId;
-  /** Why the assigned agent cannot mount the image. */
+  /** Why the assigned agent cannot mount, resize or release the image. */
   readonly problem?: string;
 }
 

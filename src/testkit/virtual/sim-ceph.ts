@@ -63,6 +63,7 @@ export class SimCeph {
     };
     return {
       clusterId: () => step("clusterId", "", () => this.fsid),
+      list: () => step("list", "", () => [...this.images.keys()]),
       describe: (_, { name }) => step("describe", name, () => structuredClone(this.images.get(name) ?? null)),
       isEmpty: (_, { name }) => step("isEmpty", name, () => this.#image(name).contents === "nothing"),
       create: (_, { name }, sizeMb) => step("create", name, () => this.#create(name, sizeMb)),

@@ -64,6 +64,7 @@ test("what cannot work is refused by name, and stops nothing", async (cluster) =
   await admin.run("job wait early");
   await kim.fails(CONFIGURE, KEY);
   expect(await admin.run("volume ceph")).toContain("user tepui: 1 volume");
+  expect(JSON.parse(await admin.run("volume ceph --json")).orphans).toEqual({ count: 0, images: [] });
   expect(await kim.fails("volume create data --driver cinder")).toContain("Cinder");
   const plugin = { name: "db", provider: "dvdi", options: { "dvdi/driver": "rbd" } };
   for (const [volume, cause] of [
@@ -172,4 +173,7 @@ test("a service waits for its agent unless all its mounts name the driver", asyn
   await kim.run("volume resize data 3G");
   expect(await kim.run("volume show data")).toMatch(/rbd.*3072 MB/s);
   expect(await kim.fails("volume resize data 1G")).toMatch(/shrink|grow/);
+  expect(await kim.fails("volume restore data --driver local")).toContain("Remove the driver");
+  await kim.run("service update db --volume-driver local");
+  expect(await kim.get("/v2/apps/shop/db")).not.toContain('"rbd"');
 });

@@ -20,14 +20,19 @@ export interface Attachment {
   readonly isMounted: boolean;
 }
 
+/** The step may still be running. */
+export class CephTimeoutError extends Error {}
+
 /**
  * Every step ends within a bounded time, blocks no thread of the agent, and rejects with a message for users that does not
- * contain the key. A step that rejects may still take effect. The agent runs one step at a time for each image.
- * `dir` is the absolute path of the image's mount point.
+ * contain the key. A step that rejects may still take effect. The agent runs one step at a time for each image,
+ * apart from heartbeats in its metadata. `dir` is the absolute path of the image's mount point.
  */
 export interface BlockStorage {
   /** The `fsid` of the Ceph cluster. */
   clusterId(access: CephAccess): Promise<string>;
+  /** The names of the pool's images. */
+  list(access: CephAccess, pool: string): Promise<readonly string[]>;
   /** Resolves to null only if Ceph responds that the pool has no such image. */
   describe(access: CephAccess, image: BlockImage): Promise<ImageDescription | null>;
   /** Whether nothing was ever written to the image. */

@@ -13,7 +13,7 @@ import { MEBIBYTE } from "../../sandboxes/disk-consumers.ts";
 import type { Core } from "../../supervisor/core.ts";
 import type { MountChange } from "../../supervisor/effects.ts";
 import { isNeeded, mountUsers, type RbdVolume } from "./assignments.ts";
-import type { BlockImage, BlockStorage } from "./block-storage.ts";
+import { type BlockImage, type BlockStorage, CephTimeoutError } from "./block-storage.ts";
 import { blockImageOf, CLIENT_KEY_PREFIX } from "./images.ts";
 import {
   RBD_CHECK_MS,
@@ -24,6 +24,7 @@ import {
   RBD_RETRY_MS_MAX,
   RBD_RETRY_MS_MIN,
 } from "./limits.ts";
+import { ReleaseWait, startHeartbeats } from "./release-heartbeat.ts";
 import { grow, takeOver } from "./takeover.ts";
 
 export interface HolderOptions {
@@ -55,7 +56,8 @@ export class Holder {
   #mayBeAttached = true;
   #detached: string | null = null;
   #releasingSinceMs: number | undefined;
-  #awaitedEpoch: number | undefined;
+  #stopHeartbeats: ((isReleased: boolean) => void) | undefined;
+  #releaseWait: ReleaseWait | undefined;
   #grownMb = 0;
   #retryMs = RBD_RETRY_MS_MIN;
 
@@ -79,6 +81,7 @@ export class Holder {
   /** The mount outlives the agent process. */
   stop(): void {
     this.#isStopped = true;
+    this.#stopHeartbeats?.(false);
     this.wake();
   }
 
@@ -115,14 +118,9 @@ export class Holder {
     const { assignment } = rbd;
     const { epoch } = assignment;
     const isCurrent = () => !this.#isStopped && rbd.assignment.epoch === epoch && this.#isWanted();
-    if (assignment.awaitsRelease && this.#awaitedEpoch !== epoch) {
-      const hasEnded = await this.#until(
-        () => !isCurrent() || !rbd.assignment.awaitsRelease,
-        RBD_RELEASE_MS_MAX,
-      );
-      if (!hasEnded) this.#awaitedEpoch = epoch;
-      return;
-    }
+    if (this.#releaseWait?.epoch !== epoch) this.#releaseWait = new ReleaseWait(this.#options.clock, epoch);
+    if (assignment.awaitsRelease && !this.#releaseWait.isOver)
+      return await this.#awaitRelease(this.#releaseWait, isCurrent);
     const claim = (address: string) => this.#claim(assignment, address, isCurrent);
     const takeover = { ...this.#context(), detached: this.#detached, isCurrent, claim };
     this.#mayBeAttached = true;
@@ -131,6 +129,14 @@ export class Holder {
     if (address === null) return;
     this.#setProblem(null);
     await this.#change({ address, epoch });
+  }
+
+  async #awaitRelease(wait: ReleaseWait, isCurrent: () => boolean): Promise<void> {
+    const hasEnded = () => !isCurrent() || !this.#record.rbd.assignment.awaitsRelease;
+    if (await this.#until(hasEnded, RBD_RELEASE_MS_MAX)) return;
+    const { storage, access, assignment } = this.#context();
+    await wait.check(assignment.holder, storage.describe(access, this.#image));
+    this.#setProblem(null);
   }
 
   async #claim(
@@ -173,7 +179,9 @@ export class Holder {
       return await this.#change("lost");
     const { sizeMb } = record.rbd.assignment;
     if (mustGrow()) {
-      await grow(this.#context());
+      await grow(this.#context()).catch((cause: unknown) => {
+        throw new Error(`cannot resize it to ${sizeMb} MB: ${errorMessage(cause)}`, { cause });
+      });
       this.#grownMb = sizeMb;
     }
     this.#setProblem(null);
@@ -209,6 +217,8 @@ export class Holder {
     if (address !== undefined) send({ step: "released", image: this.#image.name, address });
     this.#mayBeAttached = false;
     this.#releasingSinceMs = undefined;
+    this.#stopHeartbeats?.(true);
+    this.#stopHeartbeats = undefined;
     await this.#change("released");
   }
 
@@ -221,6 +231,10 @@ export class Holder {
     const isFenced = address !== null && (await this.#isFenced(address));
     const isForced = address === null || isFenced === true || (isOverdue && isFenced !== null);
     if (this.#isStopped) return;
+    if (!isForced)
+      this.#stopHeartbeats ??= startHeartbeats(clock, address, async (key, value) =>
+        storage.setMetadata(this.#context().access, this.#image, key, value),
+      );
     await storage.unmount(this.#image, this.#dir, isForced);
     await storage.detach(this.#image, isForced);
     // A client that was forced out may have writes in flight. While its key stays, the next holder fences it.
@@ -246,6 +260,8 @@ export class Holder {
 
   async #backOff(error: unknown): Promise<void> {
     if (this.#isStopped) return;
+    // Only a release that keeps being refused is forced. After a timeout, the kernel is still writing.
+    if (error instanceof CephTimeoutError) this.#releasingSinceMs = undefined;
     const problem = errorMessage(error).slice(0, RBD_PROBLEM_CHARACTERS_MAX);
     if (problem !== this.problem)
       this.#options.logger.warn("Ceph volume operation failed", { image: this.#image.name, problem });

@@ -1,8 +1,16 @@
 // The marks in an image's metadata, and the work on images that needs no attachment. No fence stops a change of the
 // metadata, and it may take effect long after its step, so each change must be harmless at any later time.
 
-import type { CephAccess, CephTask, RbdImage } from "../../../kernel/volumes/rbd.ts";
+import type { AgentVerdict } from "../../../contract/admission/frames.ts";
+import type {
+  CephAccess,
+  CephTask,
+  OrphanImage,
+  OrphanImages,
+  RbdImage,
+} from "../../../kernel/volumes/rbd.ts";
 import type { BlockImage, BlockStorage, ImageDescription } from "./block-storage.ts";
+import { RBD_ORPHANS_DESCRIBED_MAX } from "./limits.ts";
 
 /** Followed by an address. It is set before the client writes, and removed once the client is fenced or detached. */
 export const CLIENT_KEY_PREFIX = "tepui.client.";
@@ -39,22 +47,41 @@ export async function findImage(
   return await storage.describe(access, blockImageOf(image));
 }
 
-/** @returns the `fsid` */
 export async function runCephTask(
   storage: BlockStorage,
   access: CephAccess,
   task: CephTask,
-): Promise<string> {
+): Promise<Pick<AgentVerdict, "fsid" | "orphans">> {
+  if (task.do === "find-orphans") return { orphans: await findOrphans(storage, access, task) };
   if (task.do === "check") {
     const fsid = await storage.clusterId(access);
     // No such image exists, but only a user who can read the pool is told so.
     await storage.describe(access, { pool: task.pool, name: "tepui-check" });
     await storage.checkFencing?.(access);
-    return fsid;
+    return { fsid };
   }
   const found = await findImage(storage, access, task);
   for (const address of found === null ? [] : clientsOf(found)) await storage.fence(access, address);
   // An interrupted removal leaves data of an image that can no longer be opened.
   await storage.remove(access, blockImageOf(task));
-  return task.fsid;
+  return {};
+}
+
+async function findOrphans(
+  storage: BlockStorage,
+  access: CephAccess,
+  { pool, prefix, known }: Extract<CephTask, { do: "find-orphans" }>,
+): Promise<OrphanImages> {
+  const excluded = new Set(known);
+  const names = (await storage.list(access, pool)).filter(
+    (name) => name.startsWith(prefix) && !excluded.has(name),
+  );
+  const images: OrphanImage[] = [];
+  for (const name of names.slice(0, RBD_ORPHANS_DESCRIBED_MAX)) {
+    const found = await storage.describe(access, { pool, name });
+    if (found === null) continue;
+    const mark = Object.entries(found.metadata).find(([key]) => key.startsWith(MOUNTED_KEY_PREFIX))?.[1];
+    images.push({ image: name, sizeMb: found.sizeMb, ...(mark && { volume: mark.replace(/^volume /, "") }) });
+  }
+  return { count: names.length, images };
 }

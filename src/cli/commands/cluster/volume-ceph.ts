@@ -8,6 +8,7 @@ import { clusterTarget, queryLeader } from "../../client/masters.ts";
 import { sendChange } from "../../client/volume-backups.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
+import { describeOrphans, ORPHANS_ADVICE } from "../../output/ceph-orphans.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
 
 const PATH = "/tepui/v1/ceph";
@@ -41,19 +42,24 @@ export function addCephCommand(parent: Command): void {
 async function run(monitors: string | undefined, flags: CephFlags): Promise<void> {
   const info = (await send(monitors, flags)) as CephInfo;
   if (flags.json === true) return printJson(info);
-  const { config, volumes, pendingDeletions } = info;
+  const { config, volumes, pendingDeletions, orphans } = info;
   if (config === null) return print("Ceph is not configured.");
   print(
     `Ceph pool ${config.pool} at ${config.monitors.join(",")}, user ${config.user}: ${formatCount(volumes, "volume")}.`,
   );
   for (const { image, problem } of pendingDeletions)
     printNotice(`The image ${image} of a removed volume is not deleted yet${problem ? `: ${problem}` : "."}`);
+  if (orphans && "error" in orphans) printNotice(`Cannot search for orphaned images. ${orphans.error}`);
+  const warnings = describeOrphans(info).map((line) => `Warning: ${line}`);
+  if (warnings.length > 0) printNotice([...warnings, ORPHANS_ADVICE].join("\n"));
 }
 
 async function send(list: string | undefined, flags: CephFlags): Promise<unknown> {
   const { pool, cephUser, keyFile, remove } = flags;
   if ((list ?? pool ?? cephUser ?? keyFile) === undefined)
-    return await (remove ? sendChange(flags, "DELETE", PATH) : queryLeader(PATH, clusterTarget(flags)));
+    return await (remove
+      ? sendChange(flags, "DELETE", PATH)
+      : queryLeader(`${PATH}?orphans=true`, clusterTarget(flags)));
   if (remove) throw new Error("--remove takes no monitors");
   if (list === undefined || pool === undefined || cephUser === undefined || keyFile === undefined)
     throw new Error("to set the pool, pass the monitors, --pool, --ceph-user and --key-file together");

@@ -1,8 +1,9 @@
-// Reports whether the agents can use the Ceph pool.
+// Reports whether the agents can use the Ceph pool, and the images that no volume has.
 import type { CephInfo } from "../../../contract/named-volumes.ts";
 import { type Finding, finding, listNames } from "../../../host/doctor/finding.ts";
 import { groupBy } from "../../../kernel/lists.ts";
 import type { Result } from "../../../kernel/result.ts";
+import { describeOrphans, ORPHANS_ADVICE } from "../../output/ceph-orphans.ts";
 
 const FIX =
   "Check Ceph's health and the user's capabilities. Each agent needs the package ceph-common and the kernel module rbd when it starts.";
@@ -16,7 +17,7 @@ export async function checkCeph(
     settings.ok ? JSON.parse(settings.value) : {}
   ) as Partial<CephInfo>;
   if (config == null) return [];
-  const checked = await read("/tepui/v1/ceph?check=true");
+  const checked = await read("/tepui/v1/ceph?check=true&orphans=true");
   const deletions = [...groupBy(pendingDeletions, ({ problem }) => problem)].flatMap(([problem, group]) =>
     problem === undefined
       ? []
@@ -26,8 +27,16 @@ export async function checkCeph(
           `cannot delete the Ceph images ${listNames(group.map(({ image }) => image))}: ${problem}`,
         ),
   );
-  if (checked.ok) return [checkAgents(config.pool, JSON.parse(checked.value)), ...deletions];
-  return [finding("volumes", "skipped", `cannot check the Ceph pool: ${checked.error}`), ...deletions];
+  if (!checked.ok)
+    return [finding("volumes", "skipped", `cannot check the Ceph pool: ${checked.error}`), ...deletions];
+  const info: CephInfo = JSON.parse(checked.value);
+  return [checkAgents(config.pool, info), ...checkOrphans(info), ...deletions];
+}
+
+function checkOrphans(info: CephInfo): readonly Finding[] {
+  if (info.orphans && "error" in info.orphans)
+    return [finding("volumes", "skipped", `cannot search for orphaned Ceph images. ${info.orphans.error}`)];
+  return describeOrphans(info).map((line) => finding("volumes", "warning", line, { fix: ORPHANS_ADVICE }));
 }
 
 function checkAgents(pool: string, { agents = [] }: CephInfo): Finding {

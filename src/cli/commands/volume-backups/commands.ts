@@ -186,7 +186,7 @@ async function dismiss(name: string, flags: BackupFlags): Promise<void> {
 
 async function restoreVolume(name: string, flags: RestoreFlags): Promise<void> {
   const { at, id, agent, driver, replace, skipCheck, cancel, detach, json } = flags;
-  if (driver !== undefined) requireDriver(normalize(name), driver, await fetchListing(flags));
+  if (driver !== undefined) await checkDriver(normalize(name), flags);
   const query = await volumeQuery(name, flags);
   const from = flags.from && normalize(qualifyScopedName(flags.from, flags));
   const path = `${BACKUP_PATHS.restores}?${query}`;
@@ -227,6 +227,15 @@ async function restoreVolume(name: string, flags: RestoreFlags): Promise<void> {
   if (driver === "rbd" && json !== true)
     printNotice(
       "To have a service replaced if its agent fails, add driver: rbd to its mount, or run: tepui service update NAME --volume-driver rbd",
+    );
+}
+
+async function checkDriver(name: string, flags: RestoreFlags): Promise<void> {
+  const listing = await fetchListing(flags);
+  requireDriver(name, flags.driver, listing);
+  if (flags.driver === "local" && listing.volumes.some((each) => each.name === name && each.driver === "rbd"))
+    printNotice(
+      `Warning: once ${name} is local, a mount with the driver rbd cannot use it. Remove the driver from its services and jobs, and create its Docker containers again.`,
     );
 }
 

@@ -166,6 +166,7 @@ async function storageOf(
   const local = hasBinds ? await clientAgents() : [];
   const pins: (readonly string[])[] = local.length === 0 ? [] : [local.map(({ id }) => id)];
   const volumes: VolumeSpec[] = [];
+  const specOf = await engine.volumes.specsOf(caller.namespace);
   const requestedMounts = mountsOf(config, host, {
     isLocal: local.length > 0,
     isApiSocket,
@@ -179,7 +180,7 @@ async function storageOf(
       volumes.push(requested);
       return {
         name: requested.name,
-        ...parseVolumeOptions(engine.volumes.recorded(caller.namespace, requested.name) ?? requested),
+        ...parseVolumeOptions(specOf(requested.name) ?? requested),
       };
     },
   });

@@ -30,6 +30,17 @@ export class DockerVolumes implements Volumes {
     return this.#records.get(namespace, name);
   }
 
+  /** A restore may have brought a volume from Ceph to an agent, and a mount with its former driver would wait forever. */
+  async specsOf(namespace: string): Promise<(name: string) => VolumeSpec | undefined> {
+    const placed = this.#records.list(namespace).some(isOnCeph) ? await this.#namedVolumes(namespace) : [];
+    const local = new Set(placed.flatMap((each) => (isOnCeph(each) ? [] : each.name)));
+    return (name) => {
+      const record = this.recorded(namespace, name);
+      if (record === undefined || !local.has(clusterVolumeName(namespace, name))) return record;
+      return { name, labels: record.labels, options: record.options };
+    };
+  }
+
   async list({ namespace, rights }: Pick<Caller, "namespace" | "rights">): Promise<readonly Volume[]> {
     const volumes = new Map<string, Volume>();
     const named = await this.#namedVolumes(namespace);

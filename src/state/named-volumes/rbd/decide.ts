@@ -10,7 +10,7 @@ import { isRestoring } from "../../restore/model.ts";
 import { checkVolumeTotal } from "../disk.ts";
 import { RBD_VOLUMES_MAX } from "../limits.ts";
 import type { CephConfig, NamedVolume, RbdCommand, RbdEvent, VolumeName, VolumePlace } from "../types.ts";
-import { allImages, imagesOn, isAssigned, RBD_SINCE, type RbdPlace } from "./model.ts";
+import { allImages, imagePrefix, imagesOn, isAssigned, RBD_SINCE, type RbdPlace } from "./model.ts";
 
 export function decideRbd(state: ClusterState, command: RbdCommand): Decision {
   if (state.format < RBD_SINCE) return mastersTooOld();
@@ -95,7 +95,7 @@ export function newRbdPlace(
   earlier: number,
 ): RbdPlace {
   const { fsid, pool } = assertDefined(state.ceph?.config ?? undefined, "configuration of Ceph");
-  const persistenceId = `tepui-${state.clusterId}-${state.eventCount + earlier}`;
+  const persistenceId = `${imagePrefix(state)}${state.eventCount + earlier}`;
   const rbd = { fsid, pool, epoch: state.eventCount, initialized: false, holder: null };
   return { agentId: id, hostname: spec.hostname, persistenceId, sizeMb, isLimited: true, rbd };
 }

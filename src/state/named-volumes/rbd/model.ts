@@ -7,6 +7,11 @@ export const RBD_SINCE = 14;
 
 export type RbdPlace = VolumePlace & { readonly rbd: RbdState };
 
+/** Several clusters may share a pool. */
+export function imagePrefix({ clusterId }: ClusterState): string {
+  return `tepui-${clusterId}-`;
+}
+
 export function isRbd<Place extends VolumePlace>(place: Place): place is Place & RbdPlace {
   return place.rbd !== undefined;
 }
@@ -59,12 +64,12 @@ export function releasingAgent({ agents }: ClusterState, { agentId, rbd }: Volum
   return isReachable(former) && former.id !== agentId ? former : undefined;
 }
 
-/** Why the tasks that were launched with a Ceph volume cannot start yet. */
+/** Why the tasks that were launched with a Ceph volume cannot start yet, or why it cannot grow. */
 export function mountObstacle(state: ClusterState, volume: NamedVolume): string | undefined {
   const { name, hostname, agentId, rbd } = volume;
   if (!isReachable(state.agents.get(agentId))) return undefined;
   if (rbd?.problem !== undefined)
-    return `Agent ${hostname} cannot mount the Ceph volume "${name}": ${rbd.problem}`;
+    return `The Ceph volume "${name}" has a problem on agent ${hostname}: ${rbd.problem}`;
   const former = releasingAgent(state, volume);
   return (
     former && `Agent ${hostname} waits for agent ${former.spec.hostname} to release the Ceph volume "${name}"`

@@ -36,6 +36,23 @@ test("a backup under writes passes its verification, and its restore replaces th
   await expect.poll(images, POLL).not.toContain(former);
 });
 
+test("an orphaned image is reported, and the guide's steps give its data to a new volume", async () => {
+  const report = () => cluster.workstation.run("tepui volume ceph 2>&1", { env: cluster.admin });
+  const imageOf = async (name: string) => JSON.parse(await db.run(`tepui volume show ${name} --json`)).image;
+  const job = (name: string, script: string) =>
+    db.run(`tepui job submit -f --image postgres:17 -v ${name}:/data -- sh -c '${script}'`);
+  await db.run("tepui volume create lost --driver rbd --size 16M");
+  await job("lost", "echo precious > /data/file; sync -f /data");
+  const orphan = `${await imageOf("lost")}000`;
+  await db.ceph.run(`rbd cp ${await imageOf("lost")} ${orphan}`);
+  await expect.poll(report, POLL).toContain(`${orphan} (16 MB) has data of volume shop/lost`);
+  await db.run("tepui volume rm lost; tepui volume create lost --driver rbd --size 16M");
+  await db.ceph.run(`rbd rename ${orphan} ${await imageOf("lost")}`);
+  expect(await job("lost", "cat /data/file")).toContain("precious");
+  await expect.poll(report, POLL).not.toContain("orphaned");
+  await db.run("tepui volume rm lost");
+});
+
 test("a backup of the unused volume is restored onto an agent's disk, which leaves nothing on Ceph", async () => {
   const host = await db.writer();
   await db.run(

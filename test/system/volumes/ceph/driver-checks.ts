@@ -45,8 +45,10 @@ async function images(): Promise<void> {
   }
   assert.deepEqual(await storage.describe(access, image), { sizeMb: 32, metadata: {} });
   assert.equal(await storage.isEmpty(access, image), true);
+  assert.ok((await storage.list(access, image.pool)).includes(image.name));
   await storage.remove(access, image);
   await storage.remove(access, image);
+  assert.ok(!(await storage.list(access, image.pool)).includes(image.name));
   assert.equal(await storage.describe(access, image), null);
 }
 

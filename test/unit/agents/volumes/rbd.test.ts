@@ -1,7 +1,9 @@
 // An agent takes a Ceph volume over, keeps it across restarts, and gives it up, without a second writer or lost data.
 import { describe, expect, test } from "vitest";
+import { CephTimeoutError } from "../../../../src/agents/volumes/rbd/block-storage.ts";
 import {
   RBD_CHECK_MS,
+  RBD_FLUSH_MS_MAX,
   RBD_RELEASE_MS_MAX,
   RBD_RETRY_MS_MAX,
 } from "../../../../src/agents/volumes/rbd/limits.ts";
@@ -72,6 +74,35 @@ describe("a takeover", () => {
     expect(order(rig)).toBe("");
     await rig.clock.advance(5_000);
     expect(order(rig)).toBe("fence attach claim mount");
+  });
+
+  test.each([
+    ["stop", 120_000],
+    ["go on for too long", RBD_FLUSH_MS_MAX - 20_000],
+  ])("waits for a holder until its heartbeats %s", async (end, durationMs) => {
+    const rig = await start({ holder: FORMER, awaitsRelease: true }, USED);
+    const beatFor = async (ms: number) => {
+      for (let elapsedMs = 0; elapsedMs < ms; elapsedMs += 20_000) {
+        metadataOf(rig)[`tepui.releasing.${FORMER}`] = `${ms} ${elapsedMs}`;
+        await rig.clock.advance(20_000);
+      }
+    };
+    await rig.launch("t1");
+    await beatFor(durationMs);
+    expect(order(rig)).toBe("");
+    await (end === "stop" ? rig.clock.advance(60_000) : beatFor(60_000));
+    expect([order(rig), rig.stateOf("t1")]).toEqual(["fence attach claim mount", "TASK_RUNNING"]);
+  });
+
+  test("does not count an outage of Ceph against a reachable holder", async () => {
+    const rig = await start({ holder: FORMER, awaitsRelease: true }, USED);
+    rig.ceph.cutOff.add("here");
+    await rig.launch("t1", 100_000);
+    rig.ceph.cutOff.clear();
+    await rig.clock.advance(RBD_RELEASE_MS_MAX);
+    expect(order(rig)).toBe("");
+    await rig.clock.advance(2 * RBD_RELEASE_MS_MAX);
+    expect(rig.stateOf("t1")).toBe("TASK_RUNNING");
   });
 
   test("fences a holder that the log does not know, and then uses a new client", async () => {
@@ -201,6 +232,34 @@ describe("a holder", () => {
     expect(metadataOf(rig)).toHaveProperty([`tepui.client.${rig.first}`]);
   });
 
+  test("sends heartbeats during a slow release, and does not force it", async () => {
+    const rig = await idle();
+    const { intercept } = rig.ceph;
+    rig.ceph.intercept = (step, apply) =>
+      step.name === "unmount" ? Promise.reject(new CephTimeoutError("slow")) : intercept(step, apply);
+    const nextHeartbeat = async () => {
+      await rig.clock.advance(RBD_RELEASE_MS_MAX);
+      return metadataOf(rig)[`tepui.releasing.${rig.first}`];
+    };
+    rig.assign(null);
+    expect(await nextHeartbeat()).toBeDefined();
+    expect(await nextHeartbeat()).not.toBe(await nextHeartbeat());
+    rig.ceph.intercept = intercept;
+    expect(await nextHeartbeat()).toBeUndefined();
+    expect([rig.assignment.holder, metadataOf(rig)[`tepui.client.${rig.first}`]]).toEqual([null, undefined]);
+  });
+
+  test("reports a failed resize as such, and keeps its task", async () => {
+    const rig = await running();
+    rig.failing.add("grow");
+    rig.assign({ sizeMb: 128 });
+    await rig.clock.advance(3_000);
+    expect([rig.problem, rig.stateOf("t1")]).toEqual([
+      "cannot resize it to 128 MB: grow failed",
+      "TASK_RUNNING",
+    ]);
+  });
+
   test("gives the task of a moved volume its grace period, but only until a fence", async () => {
     const rig = await start();
     await rig.launch("t1", 8_000, {
@@ -270,4 +329,26 @@ test("a deletion fences the image's clients, and is refused in another Ceph clus
   expect(await ask("another")).toEqual(["refused", 1]);
   expect(await ask(rig.ceph.fsid)).toEqual(["passed", 0]);
   expect(await ask(rig.ceph.fsid)).toEqual(["passed", 0]);
+});
+
+test("a search finds only this cluster's unknown images, with their volumes' names", async () => {
+  const rig = await running();
+  for (const name of ["tepui-2", "tepui-3", "foreign"])
+    rig.ceph.images.set(name, { sizeMb: 16, metadata: {}, contents: "nothing" });
+  const ceph = {
+    do: "find-orphans",
+    pool: "rbd",
+    prefix: "tepui-",
+    known: ["tepui-2"],
+    access: ACCESS,
+  } as const;
+  rig.master.send({ kind: "admission-query", id: 1, ports: [], bytes: 0, images: [], measured: [], ceph });
+  await rig.clock.advance(2_000);
+  expect(rig.master.frames.findLast((frame) => frame.kind === "admission-result")?.orphans).toEqual({
+    count: 2,
+    images: [
+      { image: IMAGE, sizeMb: 64, volume: "db" },
+      { image: "tepui-3", sizeMb: 16 },
+    ],
+  });
 });

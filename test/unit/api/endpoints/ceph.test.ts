@@ -3,9 +3,11 @@ import { expect, test, vi } from "vitest";
 import { parseCephAccess } from "../../../../src/api/ceph/access.ts";
 import { CEPH_DELETION_DELAY_MS, CEPH_MONITORS_MAX } from "../../../../src/api/ceph/limits.ts";
 import { encryptedValues } from "../../../../src/api/store-keys/encrypted-values.ts";
+import { checkCeph } from "../../../../src/cli/commands/doctor/ceph.ts";
 import type { AgentVerdict } from "../../../../src/contract/admission/frames.ts";
 import { createSecretBox } from "../../../../src/host/auth/store-key.ts";
 import { assertDefined } from "../../../../src/kernel/assert.ts";
+import { ok } from "../../../../src/kernel/result.ts";
 import { sendRequest } from "../support/client.ts";
 import { AGENT_INFO, FakeAgent } from "../support/fake-agent.ts";
 import { startApi } from "../support/fixture.ts";
@@ -113,4 +115,26 @@ test("no image is deleted for a removal that may not be committed", async () => 
   clock.advance(CEPH_DELETION_DELAY_MS);
   const [, next] = await Promise.all([call("GET", "ceph?check=true"), agent.respond({ fsid: "one" })]);
   expect(next?.do).toBe("check");
+});
+
+test("doctor names an orphaned image's volume, but no image that a volume got during the search", async () => {
+  const { call, agent, list } = await start();
+  const findings = checkCeph(async (path) => ok((await call("GET", path.replace("/tepui/v1/", ""))).text));
+  await agent.respond({ fsid: "one" });
+  const { id, ceph } = await agent.fake.nextOf("admission-query");
+  const known = list.volumes.map(({ image }) => image);
+  expect(ceph).toMatchObject({ known, prefix: known[0]?.replace(/\d+$/, "") });
+  const created = JSON.parse((await call("POST", "rbd-volumes", { name: "new" })).text).image.split("/")[1];
+  const images = ["lost", created].map((image) => ({ image, sizeMb: 64, volume: "shop/db" }));
+  agent.fake.send({
+    kind: "admission-result",
+    id,
+    status: "passed",
+    reason: "",
+    orphans: { count: 5, images },
+  });
+  expect((await findings).slice(1)).toMatchObject([
+    { status: "warning", message: "orphaned image rbd/lost (64 MB) has data of volume shop/db" },
+    { message: "orphaned images that are not shown: 3" },
+  ]);
 });

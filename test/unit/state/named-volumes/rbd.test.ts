@@ -154,7 +154,7 @@ test("an agent's problem is shown until the volume is assigned elsewhere", () =>
     report: { step: "problem", image, epoch, problem: "no fence" },
   } as const;
   expect([1, 2].map(() => cluster.try(command).events.length)).toEqual([1, 0]);
-  expect(info().waitsFor).toBe('Agent a cannot mount the Ceph volume "data": no fence');
+  expect(info().waitsFor).toBe('The Ceph volume "data" has a problem on agent a: no fence');
   expect(problemsOf(cluster)).toContain("no fence");
   stop();
   launch("next", b);

@@ -2,6 +2,7 @@
 import { execFile } from "node:child_process";
 import type { CephAccess } from "../../../../kernel/volumes/rbd.ts";
 import { DEFAULT_PATH } from "../../../runtimes/programs.ts";
+import { CephTimeoutError } from "../block-storage.ts";
 import { CEPH_COMMAND_MS_MAX, CEPH_OUTPUT_BYTES_MAX, CEPH_RESPONSE_SECONDS_MAX } from "./limits.ts";
 
 interface CommandOptions {
@@ -17,7 +18,7 @@ export class Commands {
   run(argv: readonly string[], { access, timeoutMs = CEPH_COMMAND_MS_MAX }: CommandOptions = {}) {
     const [program = "", ...args] = argv;
     const line = argv.join(" ");
-    const timeout = new Error(`${program} timed out, because Ceph does not respond`);
+    const timeout = new CephTimeoutError(`${program} timed out, because Ceph does not respond`);
     if (this.#stuck.has(line)) return Promise.reject(timeout);
     return new Promise<string>((resolve, reject) => {
       const options = { cwd: "/", env: environment(access), maxBuffer: CEPH_OUTPUT_BYTES_MAX };

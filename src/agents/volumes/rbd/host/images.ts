@@ -26,6 +26,7 @@ export function imageSteps(commands: Commands) {
     );
   return {
     clusterId: async (access) => (await ceph(access, ["fsid"])).trim(),
+    list: async (access, pool) => JSON.parse(await rbd(access, ["ls", "--format=json", `--pool=${pool}`])),
     describe: (access, image) =>
       Promise.all([sizeOf(access, image), metadataOf(access, image)]).then(
         ([sizeMb, metadata]) => ({ sizeMb, metadata }),

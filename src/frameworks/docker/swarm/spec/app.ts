@@ -86,7 +86,7 @@ export async function appConfigOf(context: AppContext, spec: ServiceSpec, image:
 
 /** A mount gets the driver of its existing volume, because the app is replaced after a failure only if it names `rbd`. */
 async function volumesOf({ engine, caller, warn }: AppContext, container: ContainerSpec) {
-  const mounts = namedVolumesOf(container, (name) => engine.volumes.recorded(caller.namespace, name), warn);
+  const mounts = namedVolumesOf(container, await engine.volumes.specsOf(caller.namespace), warn);
   if (mounts.length === 0) return mounts;
   for (const { name } of mounts.filter(isOnCeph))
     await engine.volumes.checkDriver(caller, { name, driver: "rbd" });

@@ -103,3 +103,12 @@ test("a container mounts a Ceph volume by its name, and no request for one yield
     namedVolume({ name: "shop/data", containerPath: "/data", driver: "rbd", sizeMb: 2_048 }),
   );
 });
+
+test("a new container mounts a volume that a restore has brought from Ceph to an agent", async () => {
+  const named: { name: string; namespace: string; users: [] }[] = [];
+  const { create, callVolumes } = testEngine({ hasCeph: true, named });
+  await callVolumes("POST", "/volumes/create", { body: { Name: "data", Driver: "rbd" } });
+  named.push({ name: "shop/data", namespace: "shop", users: [] });
+  const { task } = await create({ HostConfig: { Binds: ["data:/data"] } });
+  expect(task.container?.volumes).toContainEqual(namedVolume({ name: "shop/data", containerPath: "/data" }));
+});
