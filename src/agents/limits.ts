@@ -96,6 +96,8 @@ export const CONNECT_BACKOFF_MS_MIN = 100;
 export const CONNECT_BACKOFF_MS_MAX = 2_000;
 /** Initial timeout for a frame on a new connection. It doubles for each master that exceeds it. */
 export const REGISTRATION_MS_MIN = 5_000;
+/** The initial timeout after a large cluster has lost its leader. A host that is down still fails at the TCP handshake. */
+export const CROWDED_REGISTRATION_MS = 20_000;
 /** The limit of that backoff. */
 export const REGISTRATION_MS_MAX = 60_000;
 /**

@@ -21,6 +21,7 @@ import {
   CONNECT_BACKOFF_MS_MAX,
   CONNECT_BACKOFF_MS_MIN,
   CONNECTION_BUFFERED_BYTES_MAX,
+  CROWDED_REGISTRATION_MS,
   EVENT_LOOP_LAG_MS,
   IMMEDIATE_REDIRECTS_MAX,
   REGISTRATION_MS_MAX,
@@ -111,7 +112,7 @@ export class MasterLink {
   #reconnectDelayMs = 0;
   /** Status updates from this event-loop tick, which are sent in one frame. */
   #statuses: StatusReport[] = [];
-  /** The registration timeouts of the masters that have timed out since the last registration, by address. */
+  /** The registration timeouts of the masters that may be slow or have timed out, by address. */
   readonly #registrationMs = new Map<string, number>();
   #silenceMsMax = REGISTRATION_MS_MIN;
   #lastFrameMs = 0;
@@ -354,6 +355,10 @@ export class MasterLink {
     this.#redirects = 0;
     this.#failures = 0;
     this.#registrationMs.clear();
+    // Many agents will be ahead of this one at the next leader. Giving up early would waste their handshakes and add new ones.
+    const successors =
+      reconnectDelayMs > 0 ? this.#options.masters.filter((each) => each !== this.#address) : [];
+    for (const address of successors) this.#registrationMs.set(address, CROWDED_REGISTRATION_MS);
     this.#silenceMsMax = silenceMsMax;
     this.#options.logger.info("registered", { master: this.#address });
     this.#watchSilence();

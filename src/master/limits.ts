@@ -53,6 +53,9 @@ export const AGENTS_AWAITED_MS = 27_000;
 export const AGENTS_ARRIVING_MS = 5_000;
 /** Both waits end within this share of `--agent-reconnect-timeout`. */
 export const AGENTS_LOST_TIMEOUT_SHARE_MAX = 0.9;
+/** In a cluster of this size, a new leader marks no agent unreachable while others return with gaps below the next value. */
+export const SLOW_RETURN_AGENTS_MIN = 200;
+export const SLOW_RETURN_GAP_MS = 15_000;
 /** Longer than leadership takes to go around all masters of the largest cluster. */
 export const TRANSFER_ROUND_MS = 1_800_000;
 /** The limit on committed entries in transit from the Raft thread to the main thread. */

@@ -11,6 +11,8 @@ import {
   AGENTS_AWAITED_MS,
   AGENTS_LOST_MS,
   AGENTS_LOST_TIMEOUT_SHARE_MAX,
+  SLOW_RETURN_AGENTS_MIN,
+  SLOW_RETURN_GAP_MS,
   TRANSFER_ROUND_MS,
 } from "../limits.ts";
 import type { MemberView, TransferOutcome } from "../members.ts";
@@ -29,6 +31,8 @@ interface TermMemory {
   pausedUntil: number;
   /** The most agents that were connected while the majority was awaited, and when the last of them arrived. */
   arrivals?: { readonly count: number; readonly at: Millis };
+  /** In a large cluster: the fewest absent agents since the election, and until when the next one is expected. */
+  returns?: { readonly since: Millis; absent: number; until: number };
 }
 
 /** One for all terms of a master. All times are on the cluster clock. */
@@ -55,6 +59,7 @@ export class AgentLossGuard {
     const term = this.#term;
     // A restored cluster launches nothing until the backup's agents have returned or timed out.
     if (isRestoring(state)) return;
+    if (state.agents.size >= SLOW_RETURN_AGENTS_MIN) this.#followReturns(state, now);
     const absent = lostMajority(state);
     if (absent === undefined) {
       term.hasHadAgents = true;
@@ -82,7 +87,8 @@ export class AgentLossGuard {
   settingsAt(now: Millis): Settings {
     const { settings } = this.#options;
     const limit = settings.agentRemovalLimit;
-    if (now >= this.#term.pausedUntil || limit?.scope !== "mass-loss") return settings;
+    const isPaused = now < this.#term.pausedUntil || this.#expectsReturns(now);
+    if (!isPaused || limit?.scope !== "mass-loss") return settings;
     return { ...settings, agentRemovalLimit: { ...limit, isPaused: true } };
   }
 
@@ -90,7 +96,21 @@ export class AgentLossGuard {
   #awaitsArrivals(now: Millis): boolean {
     const { arrivals } = this.#term;
     const isPaused = this.settingsAt(now).agentRemovalLimit?.isPaused === true;
-    return isPaused && arrivals !== undefined && now - arrivals.at < AGENTS_ARRIVING_MS;
+    const isRecent = arrivals !== undefined && now - arrivals.at < AGENTS_ARRIVING_MS;
+    return isPaused && (isRecent || this.#expectsReturns(now));
+  }
+
+  /** The TLS handshakes of all agents can outlast their deadline, and the last ones are then late through no fault of theirs. */
+  #followReturns({ absentAgents }: ClusterState, now: Millis): void {
+    this.#term.returns ??= { since: now, absent: absentAgents.size, until: 0 };
+    const { returns } = this.#term;
+    if (absentAgents.size >= returns.absent || now - returns.since >= REMOVAL_PAUSE_MS) return;
+    returns.absent = absentAgents.size;
+    returns.until = now + SLOW_RETURN_GAP_MS;
+  }
+
+  #expectsReturns(now: Millis): boolean {
+    return now < (this.#term.returns?.until ?? 0);
   }
 
   #extendPause({ lost, total }: LostMajority, now: Millis): void {

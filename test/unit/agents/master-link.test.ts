@@ -135,6 +135,20 @@ test("waits for the master's reconnect delay once, after a lost connection or a 
   expect(rig.master.dials.length).toBeGreaterThanOrEqual(4);
 });
 
+test("in a large cluster, waits 20 s for a busy successor, but only 5 s for the master that it lost", async () => {
+  const rig = new Rig({ masters });
+  rig.master.onRegister = (_frame, reply) =>
+    reply({ kind: "registered", agentId: "cluster-S0", silenceMsMax: 60_000, reconnectDelayMs: 800 });
+  await rig.startAgent();
+  rig.master.onRegister = () => undefined;
+  rig.master.breakConnection();
+  await rig.clock.advance(50_000);
+  const times = rig.master.dials.slice(1).map(({ atMs }) => atMs);
+  expect(times.slice(1).map((at, index) => Math.floor((at - (times[index] ?? 0)) / 1_000))).toEqual([
+    20, 20, 5,
+  ]);
+});
+
 test("retries with backoff when it is not admitted", async () => {
   const rig = new Rig({ masters: ["m1:5050"] });
   rig.master.onRegister = (_frame, reply) => reply({ kind: "redirect", leader: null, reason: "no domain" });

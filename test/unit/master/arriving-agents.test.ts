@@ -5,8 +5,8 @@ import { silentLogger } from "../../../src/kernel/ports.ts";
 import { AgentLossGuard, type AgentLossOptions } from "../../../src/master/leader/agent-loss.ts";
 import type { ClusterState } from "../../../src/state/model.ts";
 
-function stateWith(connected: number): ClusterState {
-  const all = Array.from({ length: 100 }, (_, at) => {
+function stateWith(connected: number, length = 100): ClusterState {
+  const all = Array.from({ length }, (_, at) => {
     const connection = { kind: at < connected ? "connected" : "disconnected", deadline: 30_000 };
     return [`a${at}`, { connection }] as const;
   });
@@ -33,4 +33,27 @@ test.each<[string, (second: number) => number, string, number[]]>([
   guard.startTerm(stateWith(100), asMillis(0));
   for (; second < 100; second++) guard.observe(stateWith(connectedAt(second)), asMillis(second * 1_000));
   expect(transfers).toEqual(expected);
+});
+
+test.each<[string, (second: number) => number, number]>([
+  [
+    "the majority is in time, and the others trickle in",
+    (second) => Math.min(25 * second, 650 + second, 730),
+    95,
+  ],
+  ["they arrive in waves", (second) => Math.min(100 * Math.floor(second / 10), 900), 105],
+  ["all but one are in time", (second) => Math.min(100 * second, 999), 30],
+  ["they never stop arriving", (second) => 600 + second, 314],
+])("of 1,000 agents, none is marked unreachable while others return: %s", (_, connectedAt, expected) => {
+  const guard = new AgentLossGuard({
+    settings: { agentReconnectMs: 30_000, agentRemovalLimit: { scope: "mass-loss" } },
+    members: () => expect.unreachable("leadership is transferred"),
+  } as unknown as AgentLossOptions);
+  guard.startTerm(stateWith(1_000, 1_000), asMillis(0));
+  const marksAgents = (second: number) => {
+    const now = asMillis(second * 1_000);
+    guard.observe(stateWith(connectedAt(second), 1_000), now);
+    return second >= 30 && guard.settingsAt(now).agentRemovalLimit?.isPaused !== true;
+  };
+  expect([...Array(400).keys()].find(marksAgents)).toBe(expected);
 });
