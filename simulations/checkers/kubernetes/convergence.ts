@@ -41,7 +41,7 @@ export function whyPodsWait(state: ClusterState, api: ApiServer): string | null 
       return (
         (hasNode || !isDaemon(pod)) &&
         allowsNode(pod, hostname, {}) &&
-        Math.round(cpus * 1_000) <= freeCpus(state, agent)
+        Math.round(cpus * 1_000) <= freeCpus(state, agent) - heldForOtherPods(state, agent, api, pod)
       );
     });
     if (fitting !== undefined) return `the pod ${pod.metadata.name} fits on ${fitting.spec.hostname}`;
@@ -75,4 +75,15 @@ function freeCpus(state: ClusterState, { id }: Agent): number {
   ]);
   const tasks = liveTasks(state).filter(({ agentId }) => agentId === id);
   return capacityOf(state, id) - totalCpus([...tasks, ...executors]);
+}
+
+/** The queue keeps these CPUs for a larger pod until a batch task ends. A hold without a waiting pod is no excuse. */
+function heldForOtherPods({ preemption }: ClusterState, { id }: Agent, api: ApiServer, pod: object): number {
+  const names = [...api.pods.values()]
+    .filter((each) => each !== pod && each.spec.nodeName === undefined && !hasEnded(each))
+    .map(({ metadata }) => `${metadata.namespace}/${metadata.name}`);
+  const parts = [...preemption.holds.values()].flatMap((hold) =>
+    names.includes(hold.name) ? hold.parts : [],
+  );
+  return totalCpus(parts.filter(({ agentId }) => agentId === id));
 }
