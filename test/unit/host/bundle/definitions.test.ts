@@ -65,8 +65,15 @@ const STORES: Readonly<Record<string, readonly [string, Encode]>> = {
   kubernetesPod: ["kubernetes-dev", encodeKubernetes],
 };
 
-/** The generated apps with these labels have a container network, which drops them. */
-const PORT_LABELS = { id: "/web", cmd: "serve", portDefinitions: [{ labels: {} }] };
+/** The generated apps with these labels may have a network that drops them. */
+const PORT_LABELS = [
+  { id: "/web", cmd: "serve", portDefinitions: [{ labels: {} }] },
+  {
+    id: "/web",
+    networks: [{ name: "cluster" }],
+    container: { docker: { image: "web" }, portMappings: [{ containerPort: 80, labels: {} }] },
+  },
+];
 
 const ATTEMPTS_PER_FORM = 4;
 
@@ -187,7 +194,7 @@ it.each([
   for (const field of fields) {
     const results = await runUntilLaunched(
       kind,
-      planted([...(kind === "app" ? [PORT_LABELS] : []), ...definitions], field, isValid),
+      planted([...(kind === "app" ? PORT_LABELS : []), ...definitions], field, isValid),
     );
     if (results.some(({ isLaunched }) => isLaunched)) launches++;
     // A field whose marker never reached the log is unproven, so it is listed too. Most of a pod stays in Kubernetes' objects.
