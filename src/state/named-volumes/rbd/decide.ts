@@ -18,8 +18,8 @@ export function decideRbd(state: ClusterState, command: RbdCommand): Decision {
   if (command.kind === "report-rbd") return accepted(reportEvents(state, command.agentId, command.report));
   const { image, problem } = command;
   const { discarded = [] } = state.ceph ?? {};
-  const isNews = problem === null || discarded.every((each) => each.problem === undefined);
-  return isNews && discarded.some((each) => each.image === image)
+  const isChange = problem === null || discarded.every((each) => each.problem === undefined);
+  return isChange && discarded.some((each) => each.image === image)
     ? accepted([{ kind: "RbdDeletionEnded", image, problem }])
     : dropped();
 }
