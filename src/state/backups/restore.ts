@@ -9,19 +9,11 @@ import { listRefusals, type Refusals, refusalMessage } from "../admission/refusa
 import { tasksOfUsers } from "../admission/tasks.ts";
 import { agentTotal } from "../agent-resources.ts";
 import { accepted, type Decision, dropped, rejected } from "../decide/decision.ts";
-import { convertOnAgent } from "../decide/resources/operator.ts";
 import type { Event } from "../events.ts";
 import { agentOf, findTask, frameworkOf, taskOf } from "../lookups.ts";
 import type { Agent, ClusterState, Task } from "../model.ts";
 import { checkAgentShare } from "../named-volumes/agent-share.ts";
-import {
-  checkVolumeLimits,
-  destroyEvents,
-  freeDiskMb,
-  newPlace,
-  persistentDisk,
-  unreservedDisk,
-} from "../named-volumes/disk.ts";
+import { checkVolumeLimits, destroyEvents, freeDiskMb, newPlace } from "../named-volumes/disk.ts";
 import {
   beingRestoredText,
   findNamedVolume,
@@ -33,6 +25,7 @@ import {
 } from "../named-volumes/model.ts";
 import { checkNamespaceVolumes, namespaceOfVolume } from "../named-volumes/namespaces.ts";
 import { checkRbdCount, checkRbdSupport, discardEvents, newRbdPlace } from "../named-volumes/rbd/decide.ts";
+import { reserveDisk } from "../named-volumes/reserve-disk.ts";
 import type { NamedVolume, VolumeName, VolumePlace } from "../named-volumes/types.ts";
 import { fenceTasks } from "../network/fences.ts";
 import { pairsOf } from "../pairs.ts";
@@ -68,12 +61,6 @@ export function decideRestore(state: ClusterState, command: RestoreVolume, now: 
     ...(volume === undefined ? [placeholder] : []),
     { kind: "VolumeRestoreStarted", owner, name, backupId, place, replaces },
   ]);
-}
-
-function reserveDisk(state: ClusterState, agent: Agent, place: VolumePlace, now: Millis): Decision {
-  const disk = { source: unreservedDisk(place.sizeMb), resources: persistentDisk(place) };
-  const operation = { kind: "convert", type: "CREATE", operationId: null, invalid: null, ...disk } as const;
-  return convertOnAgent(state, agent, operation, now);
 }
 
 /** Returns why the volume cannot be restored on any agent, or null. */

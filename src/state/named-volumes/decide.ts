@@ -36,6 +36,7 @@ import { endEvents } from "./moves/decide.ts";
 import { isMoving } from "./moves/model.ts";
 import { checkNamespaceVolumes, namespaceOfVolume } from "./namespaces.ts";
 import { checkRbdCount, checkRbdSupport, discardEvents, newRbdPlace } from "./rbd/decide.ts";
+import { reserveDisk } from "./reserve-disk.ts";
 import type { RemoveVolume, VolumeCommand } from "./types.ts";
 
 type CreateVolume = Extract<VolumeCommand, { kind: "create-volume" }>;
@@ -76,9 +77,7 @@ export function decideCreateVolume(state: ClusterState, command: CreateVolume, {
       `Volume "${name}" needs ${sizeMb} MB of disk, but agent ${agent.spec.hostname} has ${freeMb} MB free`,
     );
   const place = newPlace(state, agent, command, 0);
-  const disk = { source: unreservedDisk(sizeMb), resources: persistentDisk(place) };
-  const operation = { kind: "convert", type: "CREATE", operationId: null, invalid: null, ...disk } as const;
-  const decision = convertOnAgent(state, agent, operation, now);
+  const decision = reserveDisk(state, agent, place, now);
   if (decision.kind === "rejected") return decision;
   return accepted([...decision.events, { kind: "VolumeCreated", owner, name, ...place }]);
 }
