@@ -1,7 +1,7 @@
 // Prepares the data directory of `tepui up`, which an earlier run may have used.
 import { existsSync } from "node:fs";
-import { readdir, readFile, rm, writeFile } from "node:fs/promises";
-import { basename, join } from "node:path";
+import { readdir, writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { newStoreKey } from "../../../host/auth/store-key.ts";
 import { isPortFree } from "../../../host/daemons/local-cluster.ts";
@@ -14,15 +14,6 @@ const EXIT_TIMEOUT_MS = 30_000;
 const SERVICES_EXIT_TIMEOUT_MS = 15_000;
 const REGISTER_TIMEOUT_MS = 60_000;
 const POLL_MS = 50;
-
-/** Keeps a temporary directory in which an agent could not unmount a Ceph volume, whose data the removal would reach. */
-export async function removeDataDirectory(dataDirectory: string): Promise<void> {
-  const mounts = (await readFile("/proc/self/mountinfo", "utf8").catch(() => "")).split("\n");
-  const isMounted = mounts.some(
-    (line) => line.includes(`/${basename(dataDirectory)}/`) && line.includes("/volumes/rbd/"),
-  );
-  if (!isMounted) await rm(dataDirectory, { recursive: true, force: true });
-}
 
 export function storeKeyPath(dataDirectory: string): string {
   return join(dataDirectory, "store.key");

@@ -1,6 +1,6 @@
 // `tepui up`: starts a local cluster of real processes and runs the example job.
 
-import { mkdtemp } from "node:fs/promises";
+import { mkdtemp, rm } from "node:fs/promises";
 import { cpus, tmpdir, totalmem } from "node:os";
 import { join, resolve } from "node:path";
 import { Command } from "commander";
@@ -23,13 +23,7 @@ import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts
 import { print } from "../../output/terminal.ts";
 import { untilStopped } from "../../stop-signal.ts";
 import { preemptionSettings, waitingDrainsSetting } from "../daemons/offer-settings.ts";
-import {
-  openDataDirectory,
-  removeDataDirectory,
-  storeKeyPath,
-  waitForAgents,
-  waitForFormerServices,
-} from "./data-directory.ts";
+import { openDataDirectory, storeKeyPath, waitForAgents, waitForFormerServices } from "./data-directory.ts";
 import { runPiJob, waitForLeader } from "./pi-job.ts";
 import { BLOCKED_PORTS, webUiUrl } from "./web-ui-address.ts";
 
@@ -146,7 +140,8 @@ async function up(given: UpFlags, command: Command): Promise<void> {
   } finally {
     await runtime.close();
     const failed = process.exitCode === EXIT.failed;
-    if (flags.dataDir === undefined && isClean && !failed) await removeDataDirectory(dataDirectory);
+    if (flags.dataDir === undefined && isClean && !failed)
+      await rm(dataDirectory, { recursive: true, force: true });
   }
   process.exit();
 }

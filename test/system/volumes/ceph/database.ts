@@ -157,6 +157,6 @@ export class Database {
       );
     }
     // This image's initdb does not sync its files.
-    await (await this.writer()).run("sync --file-system /var/lib/tepui/*/volumes/rbd/*/");
+    await (await this.writer()).run("sync --file-system /run/tepui-ceph/*/volumes/rbd/*/");
   }
 }

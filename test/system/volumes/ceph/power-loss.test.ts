@@ -31,6 +31,18 @@ test("no file, log or command line of a server has the key", async () => {
   });
 });
 
+test("the deletion of the agent's work directory loses no row", async () => {
+  const host = await db.writer();
+  const former = await cluster.get<{ slaves: { id: string; hostname: string }[] }>("/slaves");
+  await cluster.stop(host, "agent");
+  await host.run("rm -r /var/lib/tepui/agent || true; test ! -e /var/lib/tepui/agent/checkpoints");
+  await cluster.start(host, "agent");
+  await expect
+    .poll(() => db.run("tepui volume show pgdata --json"), POLL)
+    .not.toContain(`"${former.slaves.find(({ hostname }) => hostname === host.hostname)?.id}"`);
+  await db.expectAllRowsOn(host);
+});
+
 test("only the removal of the volume deletes its image", async () => {
   const host = await db.writer();
   await db.run("tepui service rm db");
