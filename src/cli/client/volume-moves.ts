@@ -79,11 +79,13 @@ export async function followMove(plan: VolumeMovePlan, flags: Flags, deadlineMs 
       ({ name, owner }) => name === first?.name && owner === first.owner,
     );
     if (volume === undefined) throw new Error(`volume ${first?.name} was removed, or has a new owner`);
-    const { move, agentId, hostname, moveFailure = "it was moved back" } = volume;
-    if (move === undefined && agentId === plan.agentId) return;
-    if (move === undefined) throw new Error(`${namesOf(plan)} stays on ${hostname}. ${moveFailure}`);
-    const step = `${move.phase} ${move.progress?.pass ?? 1}`;
-    const text = describeMove(volume);
+    const { move, agentId, hostname, waitsFor, moveFailure = "it was moved back" } = volume;
+    if (move === undefined && agentId !== plan.agentId)
+      throw new Error(`${namesOf(plan)} stays on ${hostname}. ${moveFailure}`);
+    // A Ceph volume is assigned to the target before its former agent has written its cached data.
+    const text = move === undefined ? waitsFor : describeMove(volume);
+    if (text === undefined) return;
+    const step = `${move?.phase} ${move?.progress?.pass ?? 1}`;
     if (text === shown.text || (step === shown.step && performance.now() < shown.atMs + PROGRESS_MS))
       continue;
     shown = { step, text, atMs: performance.now() };

@@ -143,6 +143,7 @@ test("a drain and a move take all tasks of a volume along, and stop nothing with
   expect(await taskIds(cluster)).toEqual(before);
   await cluster.admin.run(`agents reactivate ${hostname}`);
   await kim.run(`volume move data --to ${hostname}`);
+  expect(await kim.run("volume show data")).not.toContain("to release");
   await until(async () => expect(await hosts()).toEqual([hostname, hostname]));
 });
 
