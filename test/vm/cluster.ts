@@ -11,7 +11,8 @@ export const ADMIN_DIR = `${FILES_DIR}/admin`;
 export const CURL = `curl --silent --show-error --max-time 100 --cacert ${ADMIN_DIR}/ca.pem`;
 export const TEPUI = `TEPUI_CA=${ADMIN_DIR}/ca.pem TEPUI_CERT=${ADMIN_DIR}/tls.pem TEPUI_KEY=${ADMIN_DIR}/tls.key TEPUI_MASTER=${VM_ADDRESS} tepui`;
 
-const TIMEOUT_MS = 20 * 60_000;
+/** On the host's clock. A VM on a busy host may get only a tenth of a core. */
+const TIMEOUT_MS = 60 * 60_000;
 const POLL_MS = 5_000;
 
 /** Polls seldom, because each probe takes CPU time from the VM. A probe that throws is retried. */
