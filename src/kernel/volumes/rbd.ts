@@ -40,6 +40,14 @@ export interface RbdAssignment extends RbdImage {
   readonly awaitsRelease?: true;
   /** The image receives a backup, and no task may mount it yet. */
   readonly isRestoreTarget?: true;
+  /** Restored masters may have forgotten a volume of this name. If the search finds its data, the image must not be created. */
+  readonly orphans?: OrphanSearch;
+}
+
+/** Selects the images that have the prefix and are not known. */
+export interface OrphanSearch {
+  readonly prefix: string;
+  readonly known: readonly string[];
 }
 
 /**
@@ -91,12 +99,6 @@ export interface OrphanImages {
 export type CephTask =
   /** Checks that the user can read the pool, and finds the `fsid`. */
   | { readonly do: "check"; readonly pool: string }
-  /** Finds the images that have the prefix and are not known. */
-  | {
-      readonly do: "find-orphans";
-      readonly pool: string;
-      readonly prefix: string;
-      readonly known: readonly string[];
-    }
+  | ({ readonly do: "find-orphans"; readonly pool: string } & OrphanSearch)
   /** Fences the image's clients and deletes it. A missing image is a success, unless the `fsid` differs. */
   | ({ readonly do: "delete"; readonly holder: string | null } & RbdImage);

@@ -50,7 +50,7 @@ export function decideRestore(state: ClusterState, command: RestoreVolume, now: 
   const [agent, { sizeMb, isLimited }] = [chosen.target, restoredSize(command, volume)];
   const place =
     command.driver === "rbd"
-      ? newRbdPlace(state, agent, sizeMb, 0)
+      ? newRbdPlace(state, agent, { owner, name, sizeMb }, 0)
       : newPlace(state, agent, { name, sizeMb, ...(isLimited && { isLimited }) }, 0);
   const decision = place.rbd === undefined ? reserveDisk(state, agent, place, now) : accepted([]);
   if (decision.kind === "rejected") return decision;

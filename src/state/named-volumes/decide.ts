@@ -97,7 +97,9 @@ function createOnCeph(state: ClusterState, { owner, name, sizeMb, agentId }: Cre
     );
   const error = checkRbdSupport(state, agent) ?? checkRbdCount(state, 1);
   if (error !== null) return conflict(error);
-  return accepted([{ kind: "VolumeCreated", owner, name, ...newRbdPlace(state, agent, sizeMb, 0) }]);
+  return accepted([
+    { kind: "VolumeCreated", owner, name, ...newRbdPlace(state, agent, { owner, name, sizeMb }, 0) },
+  ]);
 }
 
 /** Tasks keep running. A size below the volume's contents deletes nothing, but the contents can then only shrink. */

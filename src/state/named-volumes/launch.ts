@@ -169,7 +169,7 @@ function assignVolume(
   const { state, agentId, newVolumes } = launch;
   launch.rbdVolumes = [...launch.rbdVolumes, id];
   if (existing !== undefined) return assignEvents(state, { ...existing, owner }, agentId);
-  const place = newRbdPlace(state, agentOf(state, agentId), sizeMb, newVolumes.size);
+  const place = newRbdPlace(state, agentOf(state, agentId), { owner, name, sizeMb }, newVolumes.size);
   newVolumes.set(id, sizeMb);
   return [{ kind: "VolumeCreated", owner, name, ...place }];
 }

@@ -7,6 +7,7 @@ import type {
   CephTask,
   OrphanImage,
   OrphanImages,
+  OrphanSearch,
   RbdImage,
 } from "../../../kernel/volumes/rbd.ts";
 import type { BlockImage, BlockStorage, ImageDescription } from "./block-storage.ts";
@@ -67,10 +68,10 @@ export async function runCephTask(
   return {};
 }
 
-async function findOrphans(
+export async function findOrphans(
   storage: BlockStorage,
   access: CephAccess,
-  { pool, prefix, known }: Extract<CephTask, { do: "find-orphans" }>,
+  { pool, prefix, known }: OrphanSearch & { readonly pool: string },
 ): Promise<OrphanImages> {
   const excluded = new Set(known);
   const names = (await storage.list(access, pool)).filter(

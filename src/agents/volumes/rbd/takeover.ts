@@ -11,6 +11,7 @@ import {
   clientsOf,
   FORMATTING_KEY,
   findImage,
+  findOrphans,
   MOUNTED_KEY_PREFIX,
   wasMounted,
 } from "./images.ts";
@@ -69,7 +70,8 @@ export async function grow({
   await storage.growFileSystem(blockImageOf(assignment), dir, assignment.sizeMb);
 }
 
-async function findOrCreate({ storage, access, assignment, isCurrent }: Takeover): Promise<ImageDescription> {
+async function findOrCreate(takeover: Takeover): Promise<ImageDescription> {
+  const { storage, access, assignment, isCurrent } = takeover;
   const { pool, image, name, sizeMb, initialized } = assignment;
   const found = await findImage(storage, access, assignment);
   if (found !== null) return found;
@@ -77,8 +79,21 @@ async function findOrCreate({ storage, access, assignment, isCurrent }: Takeover
     throw new Error(
       `the image ${pool}/${image} is missing in Ceph. Bring it back, or run \`tepui volume restore ${name} --replace\``,
     );
+  await assertNoOrphan(takeover);
   if (isCurrent()) await storage.create(access, blockImageOf(assignment), sizeMb);
   return { sizeMb, metadata: {} };
+}
+
+/** A database that starts empty accepts writes, which nobody can later merge with its real data. */
+async function assertNoOrphan({ storage, access, assignment }: Takeover): Promise<void> {
+  const { pool, image, orphans } = assignment;
+  if (orphans === undefined) return;
+  const { images } = await findOrphans(storage, access, { pool, ...orphans });
+  const orphan = images.find(({ volume }) => volume !== undefined);
+  if (orphan !== undefined)
+    throw new Error(
+      `the masters were restored, and an orphaned image of ${orphan.sizeMb} MB has data of a volume with this name. To use that data, an admin must run \`rbd rename ${pool}/${orphan.image} ${pool}/${image}\`. To start empty, see "Orphaned images" in the guide "Volumes on Ceph"`,
+    );
 }
 
 async function fence({ storage, access, assignment }: Takeover, address: string): Promise<void> {

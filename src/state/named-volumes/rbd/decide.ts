@@ -10,7 +10,7 @@ import { isRestoring } from "../../restore/model.ts";
 import { checkVolumeTotal } from "../disk.ts";
 import { RBD_VOLUMES_MAX } from "../limits.ts";
 import type { CephConfig, NamedVolume, RbdCommand, RbdEvent, VolumeName, VolumePlace } from "../types.ts";
-import { allImages, imagePrefix, imagesOn, isAssigned, RBD_SINCE, type RbdPlace } from "./model.ts";
+import { allImages, imagesOn, isAssigned, RBD_SINCE, type RbdPlace, volumeImagePrefix } from "./model.ts";
 
 export function decideRbd(state: ClusterState, command: RbdCommand): Decision {
   if (state.format < RBD_SINCE) return mastersTooOld();
@@ -91,11 +91,11 @@ export function checkRbdCount(state: ClusterState, added: number): string | null
 export function newRbdPlace(
   state: ClusterState,
   { id, spec }: Agent,
-  sizeMb: number,
+  { sizeMb, ...volume }: VolumeName & { readonly sizeMb: number },
   earlier: number,
 ): RbdPlace {
   const { fsid, pool } = assertDefined(state.ceph?.config ?? undefined, "configuration of Ceph");
-  const persistenceId = `${imagePrefix(state)}${state.eventCount + earlier}`;
+  const persistenceId = `${volumeImagePrefix(state, volume)}${state.eventCount + earlier}`;
   const rbd = { fsid, pool, epoch: state.eventCount, initialized: false, holder: null };
   return { agentId: id, hostname: spec.hostname, persistenceId, sizeMb, isLimited: true, rbd };
 }

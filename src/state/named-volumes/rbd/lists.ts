@@ -1,11 +1,18 @@
 // Each agent's list of Ceph volumes: the index that it is built from, and the message that delivers it.
 import type { AgentId } from "../../../kernel/ids.ts";
-import type { RbdAssignment } from "../../../kernel/volumes/rbd.ts";
+import type { OrphanSearch, RbdAssignment } from "../../../kernel/volumes/rbd.ts";
 import type { Effect } from "../../effects.ts";
 import { NO_EFFECTS, toAgent } from "../../event-kinds/receivers.ts";
 import type { ClusterState } from "../../model.ts";
 import type { NamedVolume } from "../types.ts";
-import { allImages, imagesOfVolume, imagesOn, releasingAgent, type VolumeImage } from "./model.ts";
+import {
+  allImages,
+  imagesOfVolume,
+  imagesOn,
+  releasingAgent,
+  type VolumeImage,
+  volumeImagePrefix,
+} from "./model.ts";
 
 /** Updates `Agent.rbdVolumes`. Call it before the record is replaced by `next`, or is deleted. */
 export function indexImages(state: ClusterState, id: string, next?: NamedVolume): void {
@@ -36,6 +43,7 @@ export function lostHolderEffects(state: ClusterState, agentId: AgentId): readon
 
 export function assignmentOf(state: ClusterState, { volume, place }: VolumeImage): RbdAssignment {
   const { fsid, pool, epoch, initialized, holder } = place.rbd;
+  const mayHaveOrphans = state.restore !== undefined && !initialized && place === volume;
   return {
     owner: volume.owner,
     name: volume.name,
@@ -48,5 +56,17 @@ export function assignmentOf(state: ClusterState, { volume, place }: VolumeImage
     holder: holder?.address ?? null,
     ...(releasingAgent(state, place) && { awaitsRelease: true }),
     ...(place !== volume && { isRestoreTarget: true }),
+    ...(mayHaveOrphans && { orphans: orphanSearch(state, volume) }),
   };
+}
+
+/** An image that was adopted after the volume's creation still counts as an orphan: it has the data that the tasks expect. */
+function orphanSearch(state: ClusterState, volume: NamedVolume): OrphanSearch {
+  const prefix = volumeImagePrefix(state, volume);
+  const known = (state.ceph?.discarded ?? []).flatMap(({ image }) => (image.startsWith(prefix) ? image : []));
+  for (const { id, persistenceId } of state.namedVolumes.values()) {
+    if (persistenceId.startsWith(prefix)) known.push(persistenceId);
+    if (id === volume.id) break;
+  }
+  return { prefix, known };
 }

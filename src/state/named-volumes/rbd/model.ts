@@ -1,7 +1,10 @@
 // Volumes on Ceph. The log assigns each image to one agent, and records the one Ceph client that may write to it.
+
+import { sha256 } from "@noble/hashes/sha2.js";
+import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
 import type { AgentId } from "../../../kernel/ids.ts";
 import type { Agent, ClusterState } from "../../model.ts";
-import type { NamedVolume, RbdState, VolumePlace } from "../types.ts";
+import type { NamedVolume, RbdState, VolumeName, VolumePlace } from "../types.ts";
 
 export const RBD_SINCE = 14;
 
@@ -10,6 +13,12 @@ export type RbdPlace = VolumePlace & { readonly rbd: RbdState };
 /** Several clusters may share a pool. */
 export function imagePrefix({ clusterId }: ClusterState): string {
   return `tepui-${clusterId}-`;
+}
+
+/** Starts the names of all images that were created for a volume's name, so that one listing of the pool finds them. */
+export function volumeImagePrefix(state: ClusterState, { owner, name }: VolumeName): string {
+  const digest = bytesToHex(sha256(utf8ToBytes(JSON.stringify([owner, name]))));
+  return `${imagePrefix(state)}${digest.slice(0, 20)}-`;
 }
 
 export function isRbd<Place extends VolumePlace>(place: Place): place is Place & RbdPlace {

@@ -123,7 +123,7 @@ test("doctor names an orphaned image's volume, but no image that a volume got du
   await agent.respond({ fsid: "one" });
   const { id, ceph } = await agent.fake.nextOf("admission-query");
   const known = list.volumes.map(({ image }) => image);
-  expect(ceph).toMatchObject({ known, prefix: known[0]?.replace(/\d+$/, "") });
+  expect(ceph).toMatchObject({ known, prefix: known[0]?.replace(/\w+-\d+$/, "") });
   const created = JSON.parse((await call("POST", "rbd-volumes", { name: "new" })).text).image.split("/")[1];
   const images = ["lost", created].map((image) => ({ image, sizeMb: 64, volume: "shop/db" }));
   agent.fake.send({
