@@ -58,7 +58,7 @@ export interface VolumeInfo {
   readonly waitsFor?: string;
   readonly agentId: string;
   readonly hostname: string;
-  /** The data directory, relative to the agent's work directory. */
+  /** The data directory, relative to the agent's work directory, or for a Ceph volume to its directory in /run/tepui-ceph. */
   readonly path: string;
   /** Milliseconds since the epoch. */
   readonly createdAt: number;

@@ -136,7 +136,7 @@ function localFields(volume: VolumeInfo): object {
     image,
     size,
     agent: hostname,
-    path,
+    path: driver === undefined ? path : undefined,
     createdAt,
     move: describeMove(volume),
     moveFailure,
