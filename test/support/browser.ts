@@ -9,7 +9,8 @@ export function launchBrowser(executablePath = CHROMIUM): Promise<Browser> {
   const disabled = ["gpu", "quic", "background-networking", "component-update", "sync"];
   return chromium.launch({
     executablePath,
-    args: ["--no-first-run", ...disabled.map((name) => `--disable-${name}`)],
+    // Test clusters have their own CA. With only `ignoreHTTPSErrors`, each new connection fails once and restarts a request.
+    args: ["--no-first-run", "--ignore-certificate-errors", ...disabled.map((name) => `--disable-${name}`)],
   });
 }
 

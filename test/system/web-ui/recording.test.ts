@@ -124,6 +124,17 @@ describe("tepui debug --ui", () => {
     expect(await accessibilityViolations(page)).toEqual([]);
   });
 
+  test("a page whose files failed to load can be reloaded", async () => {
+    const other = await browser.newPage();
+    await other.goto(link.href);
+    await other.getByRole("main").getByText("Overview").first().waitFor();
+    await other.route("**/assets/routes-*.js", (route) => route.abort(), { times: 1 });
+    await other.goto(`${link.origin}/ui/timeline`);
+    await other.getByRole("button", { name: "Reload" }).click();
+    await other.getByRole("main").getByText("shop/web").first().waitFor();
+    await other.close();
+  });
+
   test.each(
     Object.entries({
       why: "vault",

@@ -21,6 +21,10 @@ export class ErrorBoundary extends Component<{ readonly children: ReactNode }, E
         Failed to render this page ({message}).{" "}
         <button type="button" onClick={() => this.setState({ message: null })}>
           Retry
+        </button>{" "}
+        {/* The browser remembers a module that failed to load, and an upgraded master no longer has the old ones. */}
+        <button type="button" onClick={() => location.reload()}>
+          Reload
         </button>
       </p>
     );
