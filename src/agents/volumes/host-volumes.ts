@@ -1,9 +1,9 @@
 // Persistent volumes as host directories.
 
-import { createHash } from "node:crypto";
 import { lstat, mkdir, readdir, rmdir, stat, unlink } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { measureDisk } from "../../contract/metrics/disk-space.ts";
+import { pathDigest } from "../../files/path-digest.ts";
 import { syncDir } from "../../files/replace.ts";
 import { errorMessage, hasCode } from "../../kernel/errors.ts";
 import type { Volumes } from "../ports.ts";
@@ -19,7 +19,8 @@ const VOLUME_PATH_DEPTH = 4;
 
 /** @param workDir the agent's work directory */
 export function createHostVolumes(workDir: string, quotas?: Quotas, isEnforcing = false): Volumes {
-  const cephRoot = cephRootOf(workDir);
+  // Operators reset an agent with `rm -r` of its work directory, which would delete the data of a volume mounted there.
+  const cephRoot = `/run/tepui-ceph/${pathDigest(workDir)}`;
   const absolute = (path: string) => resolve(dirname(path) === RBD_DIRECTORY ? cephRoot : workDir, path);
   return {
     absolute,
@@ -45,11 +46,6 @@ export function createHostVolumes(workDir: string, quotas?: Quotas, isEnforcing 
       return withErrorContext(`cannot remove the persistent volume at ${dir}`, work);
     },
   };
-}
-
-/** Operators reset an agent with `rm -r` of its work directory, which would delete the data of a volume mounted there. */
-function cephRootOf(workDir: string): string {
-  return `/run/tepui-ceph/${createHash("sha256").update(resolve(workDir)).digest("hex").slice(0, 12)}`;
 }
 
 function assertLocal(path: string): void {

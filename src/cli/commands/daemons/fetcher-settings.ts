@@ -1,7 +1,7 @@
 // Settings of the agent's fetcher cache. The flags have the same names as in Mesos.
-import { createHash } from "node:crypto";
 import { join, resolve } from "node:path";
 import { InvalidArgumentError } from "commander";
+import { pathDigest } from "../../../files/path-digest.ts";
 import { parseBytes } from "../../../host/containers/docker-options.ts";
 import type { Setting } from "../../flags/settings.ts";
 
@@ -32,9 +32,10 @@ export interface FetcherCache {
 
 /** Agents on one host may share `--fetcher-cache-dir`, so each gets its own subdirectory. */
 export function toFetcherCache({ workDir, fetcherCacheSize, fetcherCacheDir }: FetcherFlags): FetcherCache {
-  const agentHash = createHash("sha256").update(resolve(workDir)).digest("hex").slice(0, 12);
   const dir =
-    fetcherCacheDir === undefined ? join(workDir, "fetched") : join(fetcherCacheDir, `tepui-${agentHash}`);
+    fetcherCacheDir === undefined
+      ? join(workDir, "fetched")
+      : join(fetcherCacheDir, `tepui-${pathDigest(workDir)}`);
   return { dir: resolve(dir), bytesMax: parseBytes(fetcherCacheSize) ?? 0 };
 }
 
