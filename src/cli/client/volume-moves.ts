@@ -75,15 +75,17 @@ export async function followMove(plan: VolumeMovePlan, flags: Flags, deadlineMs 
   const [first] = plan.volumes;
   let shown = { step: "", text: "", atMs: 0 };
   for (; performance.now() < deadlineMs; await sleep(POLL_MS)) {
-    const volume = (await listVolumes(flags)).find(
-      ({ name, owner }) => name === first?.name && owner === first.owner,
+    const listed = await listVolumes(flags);
+    const volumes = plan.volumes.map((each) =>
+      listed.find(({ name, owner }) => name === each.name && owner === each.owner),
     );
+    const [volume] = volumes;
     if (volume === undefined) throw new Error(`volume ${first?.name} was removed, or has a new owner`);
-    const { move, agentId, hostname, waitsFor, moveFailure = "it was moved back" } = volume;
+    const { move, agentId, hostname, moveFailure = "it was moved back" } = volume;
     if (move === undefined && agentId !== plan.agentId)
       throw new Error(`${namesOf(plan)} stays on ${hostname}. ${moveFailure}`);
     // A Ceph volume is assigned to the target before its former agent has written its cached data.
-    const text = move === undefined ? waitsFor : describeMove(volume);
+    const text = move === undefined ? volumes.find((each) => each?.waitsFor)?.waitsFor : describeMove(volume);
     if (text === undefined) return;
     const step = `${move?.phase} ${move?.progress?.pass ?? 1}`;
     if (text === shown.text || (step === shown.step && performance.now() < shown.atMs + PROGRESS_MS))

@@ -147,6 +147,18 @@ test("a drain and a move take all tasks of a volume along, and stop nothing with
   await until(async () => expect(await hosts()).toEqual([hostname, hostname]));
 });
 
+test("a move ends only when the former agent has released all of its volumes", async (cluster) => {
+  const kim = await freshMember(cluster);
+  const mounts = ["data", "wal", "index", "spool"].map((name) => `-v ${name}:${name}`).join(" ");
+  await kim.run(`service run db ${mounts} --volume-driver rbd -- sleep 9000`);
+  // The order of the releases is random.
+  for (let moves = 0; moves < 6; moves++) {
+    await kim.run("volume move data");
+    expect(await kim.run("volume ls --json")).not.toContain("to release");
+    await until(async () => expect(await taskIds(cluster)).toHaveLength(1));
+  }
+});
+
 test("an update takes the volume to an agent that suits the new version, unless another task uses it", async (cluster) => {
   const kim = await freshMember(cluster);
   await kim.run("service apply -", database());
