@@ -1,6 +1,6 @@
 // A real Postgres on a Ceph volume loses its machine. Other tests run beside this one, so it does not limit the time.
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { SetupCluster } from "../../../machines/setup-cluster.ts";
+import { type SetupCluster, workDirectory } from "../../../machines/setup-cluster.ts";
 import { Database, POLL, startClusterForCeph } from "./database.ts";
 
 let cluster: SetupCluster;
@@ -31,11 +31,22 @@ test("no file, log or command line of a server has the key", async () => {
   });
 });
 
-test("the deletion of the agent's work directory would not reach the volume's files", async () => {
+test("the deletion of the agent's work directory loses no row, and Postgres starts again", async () => {
   const host = await db.writer();
-  const find = async (dir: string) => (await host.shell(`find ${dir} -name pg_control`)).stdout;
-  expect(await find("/run/tepui-ceph")).toContain("pg_control");
-  expect(await find("/var/lib/tepui/agent")).toBe("");
+  const agentId = async () => JSON.parse(await db.run("tepui volume show pgdata --json")).agentId;
+  const startTime = () => db.sql(host, "select pg_postmaster_start_time()");
+  const [former, started] = [await agentId(), await startTime()];
+  // With two of three agents lost, the masters would delay the second removal.
+  await cluster.workstation.run(`tepui agents mark-gone ${db.otherThan(host).hostname}`, {
+    env: cluster.admin,
+  });
+  await cluster.stop(host, "agent");
+  // `rm` fails at mount points, after it has emptied them.
+  await host.shell(`rm -r ${workDirectory(cluster, host)}`);
+  await cluster.start(host, "agent");
+  await expect.poll(agentId, POLL).not.toBe(former);
+  await expect.poll(startTime, POLL).not.toBe(started);
+  await db.expectAllRowsOn(host);
 });
 
 test("only the removal of the volume deletes its image", async () => {
