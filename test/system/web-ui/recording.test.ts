@@ -128,8 +128,10 @@ describe("tepui debug --ui", () => {
     const other = await browser.newPage();
     await other.goto(link.href);
     await other.getByRole("main").getByText("Overview").first().waitFor();
-    await other.route("**/assets/routes-*.js", (route) => route.abort(), { times: 1 });
+    await other.route("**/assets/routes-*.js", (route) => route.abort());
     await other.goto(`${link.origin}/ui/timeline`);
+    await other.getByText("Failed to render this page").waitFor();
+    await other.unrouteAll();
     await other.getByRole("button", { name: "Reload" }).click();
     await other.getByRole("main").getByText("shop/web").first().waitFor();
     await other.close();
