@@ -81,7 +81,11 @@ beforeAll(async () => {
   host = assertDefined(cluster.servers[0], "the first server");
   await run("tepui namespace create shop");
   kim = await cluster.member("kim", "shop", "developer");
+  // A partition would depose the host's services process, which ends its event streams whenever it learns of that.
+  await cluster.stop(host, "services");
   await run("tepui service run --name web --image nginx", kim);
+  await cluster.start(host, "services");
+  await eventually("the standby", async () => (await statusOf(kim, "5059/v2/apps")) === 200);
 });
 
 afterAll(() => cluster?.destroy());
