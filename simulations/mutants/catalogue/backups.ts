@@ -68,7 +68,7 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
     "error !== undefined && !hasPassed",
     "false",
   ]),
-  mutant("63f", 19, "A snapshot that restic has skipped counts as absent.", "agents/backups/restic", [
+  mutant("63f", 20, "A snapshot that restic has skipped counts as absent.", "agents/backups/restic", [
     "this.#checkComplete(findings, options);",
     "",
   ]),

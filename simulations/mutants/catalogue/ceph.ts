@@ -53,7 +53,7 @@ export const CEPH_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "70b",
-    284,
+    334,
     "A client mounts although it attached before a fence.",
     takeover("unfenced.length > 0 || "),
   ),

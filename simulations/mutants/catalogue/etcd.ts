@@ -11,7 +11,7 @@ export const ETCD_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "50b",
-    1,
+    2,
     "A deletion is not stored, so the object returns after a failover.",
     edit("etcd/database", "this.#apply(name, undefined, true);", "this.#apply(name, undefined, false);"),
   ),

@@ -110,7 +110,7 @@ export const ROLLOUT_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "58c",
-    165,
+    1783,
     "The check before a stop never counts on preemption, so a service without a surge stays on its agent.",
     edit("state/admission/replacement", "= isLeaving(state, replaced)", "= false"),
   ),
