@@ -5,6 +5,7 @@ import { once } from "node:events";
 import { chmod, mkdir, readdir, readFile, stat, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import type { ContainerSpec, RuntimeFailureCode, TerminalSize } from "../../../src/agents/runtime.ts";
 import { MAX_ARGUMENT_BYTES } from "../../../src/agents/runtimes/limits.ts";
@@ -412,6 +413,26 @@ export function describeRuntime(config: ConformanceCase): void {
       await watched.runtime.signal(spec.id, "SIGKILL");
       await watched.runtime.signal(newContainerId(), "SIGTERM");
       expect(watched.exits.filter((exit) => exit.id === spec.id)).toHaveLength(1);
+    });
+
+    test("signaling a container while its exit is processed is not an error", async () => {
+      for (let round = 0; round < 5; round++) {
+        const spec = await shell("exec sleep 1000");
+        await watched.runtime.launch(spec);
+        let isRemoved = false;
+        const removeAfterExit = async () => {
+          await watched.exitOf(spec.id);
+          await watched.runtime.remove(spec.id);
+          isRemoved = true;
+        };
+        const killUntilRemoved = async () => {
+          while (!isRemoved) {
+            await watched.runtime.signal(spec.id, "SIGKILL");
+            await nextTurn();
+          }
+        };
+        await Promise.all([removeAfterExit(), ...Array.from({ length: 8 }, killUntilRemoved)]);
+      }
     });
 
     test("kills background processes when the command exits", async () => {

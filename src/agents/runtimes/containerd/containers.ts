@@ -15,7 +15,7 @@ import { SETTLE_POLL_MS, SETTLE_ROUNDS } from "../limits.ts";
 import { pause } from "../pause.ts";
 import { sendSignal } from "../proc.ts";
 import { removeTerminalFiles } from "../terminals.ts";
-import { ignoreNotFound, isNotFound, isStatus } from "./client/connection.ts";
+import { ignoreNotFound, ignoreTaskGone, isNotFound, isStatus } from "./client/connection.ts";
 import {
   closeInput,
   createContainer,
@@ -172,7 +172,7 @@ async function limitLayer({ quotas }: Session, spec: ContainerSpec, mounts: read
 }
 
 export async function closeInputOf({ connection }: Session, containerId: ContainerId): Promise<void> {
-  await ignoreNotFound(connection.call(closeInput, { containerId, execId: "", stdin: true }));
+  await ignoreTaskGone(connection.call(closeInput, { containerId, execId: "", stdin: true }));
 }
 
 export async function resizeTerminalOf(
@@ -181,7 +181,7 @@ export async function resizeTerminalOf(
   { rows, columns }: TerminalSize,
 ): Promise<void> {
   const request = { containerId, execId: "", width: columns, height: rows };
-  await ignoreNotFound(session.connection.call(resizeTerminal, request));
+  await ignoreTaskGone(session.connection.call(resizeTerminal, request));
 }
 
 export async function prepareRoot(
@@ -280,7 +280,7 @@ export async function stopContainer(session: Session, id: ContainerId, clock: Cl
   const members = await cgroupPids(cgroupDirsOf(session, id));
   if (members.length === 0) {
     const request = { containerId: id, signal: stop.signal, all: false };
-    return await ignoreNotFound(session.connection.call(killTask, request));
+    return await ignoreTaskGone(session.connection.call(killTask, request));
   }
   const isStopping = sendStopSignal(record.pid, members, stop);
   if (stop.unhandledGraceMs === undefined) return;
@@ -303,7 +303,7 @@ export async function signalContainer(
   const members = await cgroupPids(await ownCgroups(session, id));
   if (members.length > 0) return sendSignal(members, signal);
   const request = { containerId: id, signal: SIGNAL_NUMBERS[signal], all: true };
-  await ignoreNotFound(session.connection.call(killTask, request));
+  await ignoreTaskGone(session.connection.call(killTask, request));
 }
 
 /** Empty for an ID that this runtime did not launch: a cgroup with that name belongs to a process task or a pod. */

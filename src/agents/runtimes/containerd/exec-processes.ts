@@ -20,7 +20,7 @@ import { EXEC_FLUSH_BYTES_MAX } from "../limits.ts";
 import { createPipes, type NamedPipes, readPipe, removePipes, writePipe } from "../pipes.ts";
 import { RetainedStreams } from "../retained-streams.ts";
 import { waitStatusOfCode } from "../wait-status.ts";
-import { ignoreNotFound } from "./client/connection.ts";
+import { ignoreTaskGone } from "./client/connection.ts";
 import {
   closeInput,
   deleteProcess,
@@ -193,11 +193,11 @@ export class ExecProcesses {
   async #kill(containerId: ContainerId, execId: string, signal: "SIGTERM" | "SIGKILL"): Promise<void> {
     const { connection } = this.#options.session;
     const request = { containerId, execId, signal: SIGNAL_NUMBERS[signal] };
-    await ignoreNotFound(connection.call(killProcess, request));
+    await ignoreTaskGone(connection.call(killProcess, request));
   }
 
   async #delete(containerId: ContainerId, execId: string): Promise<void> {
-    await ignoreNotFound(this.#options.session.connection.call(deleteProcess, { containerId, execId }));
+    await ignoreTaskGone(this.#options.session.connection.call(deleteProcess, { containerId, execId }));
   }
 
   async #createPipes(id: ContainerId, hasTerminal: boolean): Promise<NamedPipes> {
@@ -235,7 +235,7 @@ export class ExecProcesses {
       stderr: pipes.stderr === "" ? null : flushedOnExit(readPipe(pipes.stderr), exited),
       resize: async ({ rows, columns }) => {
         const request = { containerId, execId, width: columns, height: rows };
-        await ignoreNotFound(connection.call(resizeTerminal, request));
+        await ignoreTaskGone(connection.call(resizeTerminal, request));
       },
     };
   }

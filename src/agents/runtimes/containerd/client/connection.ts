@@ -134,6 +134,18 @@ export async function ignoreNotFound(call: Promise<unknown>): Promise<void> {
   }
 }
 
+/**
+ * Treats a call to a task that is gone as success. While containerd deletes a task, it reports the closed connection to the
+ * shim instead of NOT_FOUND. It also kills the task of a shim that has died.
+ */
+export async function ignoreTaskGone(call: Promise<unknown>): Promise<void> {
+  try {
+    await ignoreNotFound(call);
+  } catch (error) {
+    if (!(isServiceError(error) && error.details.includes("ttrpc: closed"))) throw error;
+  }
+}
+
 /** Treats ALREADY_EXISTS as success. */
 export async function ignoreAlreadyExists(call: Promise<unknown>): Promise<void> {
   try {
