@@ -153,7 +153,12 @@ export class Machine {
       for (const child of await childrenOf(pid)) await freeze(child);
     };
     try {
-      for (const { pid } of this.#daemons) if (pid !== undefined) await freeze(pid);
+      for (const { pid } of this.#daemons) {
+        if (pid === undefined) continue;
+        // nsenter stops itself with its child. After a signal from here it could stop twice, and never reap the child.
+        frozen.add(pid);
+        for (const child of await childrenOf(pid)) await freeze(child);
+      }
       // The first child is the `cat` that ends the machine when the test exits.
       for (const orphan of (await childrenOf(this.#init)).slice(1)) await freeze(orphan);
       return await work();
