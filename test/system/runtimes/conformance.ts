@@ -421,9 +421,12 @@ export function describeRuntime(config: ConformanceCase): void {
         await watched.runtime.launch(spec);
         let isRemoved = false;
         const removeAfterExit = async () => {
-          await watched.exitOf(spec.id);
-          await watched.runtime.remove(spec.id);
-          isRemoved = true;
+          try {
+            await watched.exitOf(spec.id);
+            await watched.runtime.remove(spec.id);
+          } finally {
+            isRemoved = true;
+          }
         };
         const killUntilRemoved = async () => {
           while (!isRemoved) {
