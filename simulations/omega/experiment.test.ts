@@ -1,5 +1,6 @@
 // A small version of the Omega experiment: a slow service scheduler starves the batch scheduler with Mesos' offers, but
 // not with optimistic offers.
+// Guards: nothing.
 import { describe, expect, it } from "vitest";
 import { type Outcome, runOmega } from "./experiment.ts";
 

@@ -1,6 +1,7 @@
 // A self-hosted application with bind mounts and file secrets, and bind mounts of `docker run`. A namespace's developer runs
 // them from a workstation, through the proxy of `tepui docker context`. A real dockerd must give the same results.
 // CI leaves some cases to test/unit/frameworks/docker/uploads.
+// Guards: data and access.
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { assertDefined } from "../../src/kernel/assert.ts";

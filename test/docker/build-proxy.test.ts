@@ -1,4 +1,5 @@
 // BuildKit downloads a file from a server that only the company's proxy reaches, and that has a private CA.
+// Guards: nothing.
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { createCa, issueCertificate } from "../../src/http/ca.ts";

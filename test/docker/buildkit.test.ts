@@ -1,4 +1,5 @@
 // Builds with real BuildKit and buildx, with default settings, as a developer of a namespace on a secured cluster.
+// Guards: nothing beyond test/docker/shared-namespace.test.ts.
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { assertDefined } from "../../src/kernel/assert.ts";
 import { eventually } from "../support/cluster.ts";

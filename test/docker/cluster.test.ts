@@ -1,4 +1,5 @@
 // What the Engine API does only on a cluster, and dockerd therefore cannot be compared with.
+// Guards: access.
 import { afterAll, beforeAll, describe } from "vitest";
 import { accessCases } from "./access-cases.ts";
 import { buildCases } from "./build-cases.ts";

@@ -1,4 +1,5 @@
 // Runs every case in ./cases against a real dockerd, and against a secured cluster as a namespace's developer.
+// Guards: nothing.
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";

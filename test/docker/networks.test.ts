@@ -1,4 +1,5 @@
 // Static addresses, 127.0.0.11 and the default sysctls across namespaces, frameworks and agent restarts.
+// Guards: access.
 
 import { beforeAll, expect, test } from "vitest";
 import { workDirectory } from "../machines/setup-cluster.ts";

@@ -1,5 +1,6 @@
 // An ordinary Compose project on a secured cluster, as a namespace's developer: first by `docker compose up`, under
 // failures of Tepui's processes, and then by `docker stack deploy`, which loses a machine.
+// Guards: nothing beyond test/docker/storage.test.ts.
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { assertDefined } from "../../src/kernel/assert.ts";

@@ -1,4 +1,5 @@
 // Services, jobs and containers that were changed or created between a backup and its restore.
+// Guards: data.
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Orphan } from "../../src/explain/workloads/orphans.ts";

@@ -1,5 +1,6 @@
 // What a developer's Compose project and builds get on a secured cluster: low ports, one refusal for all missing rules,
 // and steps that concurrent builds cannot see.
+// Guards: access.
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { eventually } from "../support/cluster.ts";
 import { pushBuildKitImage, useBuildx } from "./buildkit.ts";

@@ -1,4 +1,5 @@
 // A simulation gives a stack the same definitions as `docker stack deploy` gives it on a real, secured cluster.
+// Guards: nothing.
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { writeBundle } from "../../src/host/bundle/write-bundle.ts";

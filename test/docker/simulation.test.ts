@@ -1,4 +1,5 @@
 // Compose files in simulations, loaded by the real docker CLI. No daemon runs.
+// Guards: nothing.
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";

@@ -1,5 +1,6 @@
 // Shared storage and subpaths on a secured cluster, for containers, stacks, services and jobs. A directory with the same path
 // on each machine stands in for a server.
+// Guards: data.
 
 import { beforeAll, expect, test } from "vitest";
 import { shareCluster } from "../shared/cluster.ts";

@@ -1,5 +1,6 @@
 // A developer's service, job and container on a secured cluster. Earlier releases read their records, and an
 // unreadable record costs them no task and no volume, and stops nothing else.
+// Guards: data.
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { parseStore } from "../../src/frameworks/docker/core/store-entries.ts";

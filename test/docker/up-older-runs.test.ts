@@ -1,4 +1,5 @@
 // A data directory that earlier releases have used several times, each time with a new agent id.
+// Guards: nothing beyond test/docker/up-restart.test.ts.
 
 import { expect, test } from "vitest";
 import { installVersion } from "../support/old-version.ts";

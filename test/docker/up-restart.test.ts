@@ -1,4 +1,5 @@
 // `tepui up --docker --data-dir` comes back whole, however it was stopped and whichever release ran it.
+// Guards: data.
 
 import { expect, test } from "vitest";
 import { installVersion } from "../support/old-version.ts";

@@ -1,4 +1,5 @@
 // `tepui up --docker` on one machine without a route out, from the start to Ctrl-C.
+// Guards: nothing.
 import { expect, onTestFinished, test } from "vitest";
 import { assertDefined } from "../../src/kernel/assert.ts";
 import { createSite } from "../machines/site.ts";

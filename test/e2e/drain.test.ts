@@ -1,4 +1,5 @@
 // Drains agents that run batch tasks.
+// Guards: nothing.
 
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";

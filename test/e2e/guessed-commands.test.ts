@@ -1,4 +1,5 @@
 // The commands that a new user tries without reading the help.
+// Guards: nothing.
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

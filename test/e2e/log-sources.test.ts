@@ -1,4 +1,5 @@
 // Every tool that reads a log, on every kind of source, on broken sources, and at times that the log does not cover.
+// Guards: nothing.
 import { cp, mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

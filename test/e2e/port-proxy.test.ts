@@ -1,4 +1,5 @@
 // Docker's published ports outlive the services process. An echo server on the loopback interface stands for a container.
+// Guards: access.
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { readdir, readFile, stat } from "node:fs/promises";

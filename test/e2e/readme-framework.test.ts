@@ -1,4 +1,5 @@
 // Runs the guide's framework on a real cluster. It must replace terminated tasks, including after a leader failover.
+// Guards: nothing.
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { keepRunning } from "../../src/frameworks/examples/keep-running.ts";

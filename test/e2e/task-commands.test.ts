@@ -1,4 +1,5 @@
 // Tests `tepui ps`, `logs` and `top` against a running task.
+// Guards: nothing.
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";

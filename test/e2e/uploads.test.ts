@@ -1,4 +1,5 @@
 // A directory goes in with a submission, and `tepui cp` brings the results back, on agents without a container runtime.
+// Guards: data.
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";

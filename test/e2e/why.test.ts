@@ -1,5 +1,6 @@
 // Tests `tepui why` on a real cluster. It must explain why a framework gets no offers, both live and at an earlier log
 // position.
+// Guards: nothing.
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Framework, type Offer, runTasks, taskInfo } from "../../src/frameworks/sdk/index.ts";
 import { eventually, getJson, startTestCluster, type TestCluster } from "../support/cluster.ts";

@@ -1,4 +1,5 @@
 // Services of the type LoadBalancer, and the add-ons with their real programs. The tests run in order, on one cluster.
+// Guards: nothing.
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import type { Environment } from "../machines/machine.ts";

@@ -1,4 +1,5 @@
 // A claim is backed up while only its pod is frozen, and a new pod gets the restored files.
+// Guards: data.
 
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";

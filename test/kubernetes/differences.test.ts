@@ -1,5 +1,6 @@
 // The guide's differences from other clusters, and what a pod learns of its removal. The tests run in order, on one cluster
 // whose only node is on the agent without the control plane.
+// Guards: nothing beyond test/kubernetes/network-policy.test.ts.
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import type { Pod } from "../../src/frameworks/kubernetes/client/types.ts";
 import { assertDefined } from "../../src/kernel/assert.ts";

@@ -1,5 +1,6 @@
 // Kills each part of a Kubernetes cluster with three control plane replicas, then preempts, drains and upgrades it. The
 // tests run in order, with one cluster and one kubeconfig.
+// Guards: nothing.
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";

@@ -1,5 +1,6 @@
 // On a secured cluster, a member uses GPUs in every framework without any setting, and waits at the namespace's share.
 // The GPUs are stand-ins: a CDI spec whose devices are /dev/zero. It appears after the agent has started.
+// Guards: nothing.
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { createClient, type DockerClient, installDockerCli } from "../docker/client.ts";

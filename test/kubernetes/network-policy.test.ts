@@ -1,5 +1,6 @@
 // NetworkPolicies, the Service `kube-dns` and the API server's endpoints, on hosts whose firewall drops what the manual does not
 // list. host-3 runs the agent of an older release. The tests share the cluster and run in order.
+// Guards: access.
 
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";

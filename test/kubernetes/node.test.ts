@@ -1,5 +1,6 @@
 // The check of programs' versions, and pods that use more memory than they may. The tests run in order, with one cluster
 // that has one agent.
+// Guards: nothing.
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";

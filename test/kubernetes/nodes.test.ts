@@ -1,4 +1,5 @@
 // Nodes exist only while they are needed. These tests check that users of kubectl are not misled by that.
+// Guards: nothing.
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { CREATE, type KubernetesSite, startKubernetesSite } from "./cluster.ts";
 import { WAIT, WAIT_MS } from "./timeouts.ts";

@@ -1,4 +1,5 @@
 // Every pod runs or has a reason, although no node runs at first. The tests run in order.
+// Guards: nothing.
 import { afterAll, beforeAll, beforeEach, expect, test, vi } from "vitest";
 import { CREATE, type KubernetesSite, startKubernetesSite } from "./cluster.ts";
 import { WAIT, WAIT_MS } from "./timeouts.ts";

@@ -1,4 +1,5 @@
 // Pods that were replaced or created between a backup and its restore.
+// Guards: data.
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { assertDefined } from "../../src/kernel/assert.ts";

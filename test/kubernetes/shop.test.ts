@@ -1,4 +1,5 @@
 // A chart with an Ingress, an autoscaler, a NetworkPolicy, a spread StatefulSet and a DaemonSet, through a drain of each machine.
+// Guards: nothing beyond test/system/volumes/moving.test.ts.
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { ADD_ON_FLAGS, storeAddOnImages } from "./add-on-images.ts";

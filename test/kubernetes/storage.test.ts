@@ -1,5 +1,6 @@
 // Sends the same generated operations to the etcd adapter, on three real masters, and to a real etcd, and compares all
 // responses and watch events, through a change of the masters' leader and a restart of the adapter.
+// Guards: data and access.
 
 import { type ChildProcess, spawn } from "node:child_process";
 import { randomBytes } from "node:crypto";

@@ -1,4 +1,5 @@
 // A pod waits for a reason that Tepui cannot see in offers, so Tepui starts nodes until kube-scheduler accepts one.
+// Guards: nothing.
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { CREATE, type KubernetesSite, startKubernetesSite } from "./cluster.ts";
 import { WAIT, WAIT_MS } from "./timeouts.ts";

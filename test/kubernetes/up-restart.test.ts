@@ -1,4 +1,5 @@
 // `tepui up --kubernetes --data-dir` keeps its objects and claims, also those that the previous release left.
+// Guards: nothing beyond test/docker/up-restart.test.ts.
 
 import { symlink } from "node:fs/promises";
 import { basename, join } from "node:path";

@@ -1,4 +1,5 @@
 // `tepui up --kubernetes` on one machine without a route out, from the start to Ctrl-C.
+// Guards: nothing.
 import { symlink } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";

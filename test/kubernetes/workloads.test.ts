@@ -1,4 +1,5 @@
 // Runs common workloads on one Kubernetes cluster, from `tepui kubernetes create` to `delete`, as a developer of a namespace.
+// Guards: nothing beyond test/unit/frameworks/kubernetes/hosting/authorization.test.ts.
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";

@@ -1,4 +1,5 @@
 // `npm run sim -- --world years` runs other seeds.
+// Guards: nothing beyond simulations/worlds/years/years-world.test.ts.
 import { expect, test } from "vitest";
 import { YEAR_DAYS } from "./calendar.ts";
 import { YEARS_TICKS, YearsWorld } from "./world.ts";

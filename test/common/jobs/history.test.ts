@@ -1,4 +1,5 @@
 // For how long the results of jobs stay, and what a user learns once they are gone.
+// Guards: data.
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect } from "vitest";
 import { FULL_STORE_RESULT_MS_MIN } from "../../../src/frameworks/jobs/core/limits.ts";

@@ -1,4 +1,5 @@
 // Two members of one namespace submit, change and stop work.
+// Guards: access.
 import { expect } from "vitest";
 import { clusterTests } from "../cluster/tests.ts";
 import { until } from "../cluster/until.ts";

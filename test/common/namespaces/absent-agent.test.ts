@@ -1,4 +1,5 @@
 // A deleted service's task on an unreachable agent keeps its namespace from being deleted.
+// Guards: data.
 
 import { expect } from "vitest";
 import { clusterTests } from "../cluster/tests.ts";

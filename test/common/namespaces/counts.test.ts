@@ -1,4 +1,5 @@
 // A member's counts, labels and tokens affect only the member's namespace.
+// Guards: nothing beyond test/system/namespaces/isolation.test.ts.
 
 import { join } from "node:path";
 import { expect } from "vitest";

@@ -1,4 +1,5 @@
 // Members see the hours of their own jobs and services, in the CLI and the web UI.
+// Guards: nothing.
 
 import { readFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";

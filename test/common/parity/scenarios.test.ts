@@ -1,5 +1,6 @@
 // The real and the simulated cluster agree: each scenario has one expected outcome and one exact diagnosis for both backends.
 // Most also predict them from the cluster's own log, before the cluster gets the same input.
+// Guards: nothing.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { describe, expect, onTestFinished } from "vitest";

@@ -1,5 +1,6 @@
 // Runs the example from the DRF paper (Ghodsi et al., NSDI 2011, section 4.1) on 9 CPUs and 18 GB. A's tasks need 1 CPU
 // and 4 GB, and B's need 3 CPUs and 1 GB. The result must be 3 tasks of A and 2 of B, a dominant share of 2/3 each.
+// Guards: nothing.
 import { expect } from "vitest";
 import { Framework, type Offer, type TaskRequest, taskInfo } from "../../../src/frameworks/sdk/index.ts";
 import { offeredAmount } from "../../support/manual-scheduler.ts";

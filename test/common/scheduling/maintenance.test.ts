@@ -1,4 +1,5 @@
 // Maintenance windows from the CLI, and the jobs that would run into them.
+// Guards: nothing.
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect } from "vitest";
 import { clusterTests } from "../cluster/tests.ts";

@@ -1,4 +1,5 @@
 // A member runs revocable jobs on a cluster whose CPUs and memory a service has fully reserved.
+// Guards: nothing.
 import { expect, onTestFinished } from "vitest";
 import { clusterTests, IS_IN_PROCESS } from "../cluster/tests.ts";
 import { until } from "../cluster/until.ts";

@@ -1,4 +1,5 @@
 // The master and the frameworks agree on where a member's tasks fit.
+// Guards: nothing.
 import { expect } from "vitest";
 import { clusterTests } from "../cluster/tests.ts";
 import type { User } from "../cluster/user.ts";

@@ -1,4 +1,5 @@
 // A member's framework states urgent demand and declines every offer.
+// Guards: nothing.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect } from "vitest";

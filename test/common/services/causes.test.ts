@@ -1,4 +1,5 @@
 // A member asks why tasks ended and why others did not start.
+// Guards: nothing.
 import { expect } from "vitest";
 import type { ClusterTask } from "../../../src/cli/client/tasks.ts";
 import { clusterTests } from "../cluster/tests.ts";

@@ -1,4 +1,5 @@
 // Ceph volumes as a member of a namespace uses them, on a simulated Ceph.
+// Guards: data.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect } from "vitest";

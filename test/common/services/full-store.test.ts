@@ -1,4 +1,5 @@
 // The history of services gives way when their namespace reaches its limit in the store.
+// Guards: data.
 
 import { expect } from "vitest";
 import { clusterTests } from "../cluster/tests.ts";

@@ -1,4 +1,5 @@
 // A move is not growth: drains, updates and rebalances at a guarantee and at a limit.
+// Guards: nothing.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect } from "vitest";

@@ -1,4 +1,5 @@
 // The loss of a machine and rebalancing, as a namespace's developer.
+// Guards: nothing.
 import { describe, expect } from "vitest";
 import { assertDefined } from "../../../src/kernel/assert.ts";
 import type { Cluster } from "../cluster/cluster.ts";

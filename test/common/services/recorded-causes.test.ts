@@ -1,4 +1,5 @@
 // `tepui why` and `tepui events` state the causes that were recorded, also from a support bundle.
+// Guards: nothing.
 import { expect } from "vitest";
 import { writeBundle } from "../../../src/host/bundle/write-bundle.ts";
 import { clusterTests } from "../cluster/tests.ts";

@@ -1,3 +1,4 @@
+// Guards: nothing.
 import { expect } from "vitest";
 import { clusterTests } from "../cluster/tests.ts";
 import { until } from "../cluster/until.ts";

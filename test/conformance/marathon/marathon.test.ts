@@ -1,4 +1,5 @@
 // Replays 477 exchanges recorded from Marathon against a real cluster that runs their tasks.
+// Guards: nothing.
 import { afterAll, beforeAll, expect, it, vi } from "vitest";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { sendRequest } from "../../unit/api/support/client.ts";

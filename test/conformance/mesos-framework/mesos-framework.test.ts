@@ -1,4 +1,5 @@
 // Tests a third-party client: the unmodified npm package mesos-framework 0.5.3, as scheduler and executor.
+// Guards: nothing.
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";

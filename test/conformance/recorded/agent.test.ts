@@ -1,4 +1,5 @@
 // Replays requests recorded from a Mesos agent against a Tepui agent that has run the same tasks.
+// Guards: nothing.
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { startTestCluster, type TestCluster } from "../../support/cluster.ts";

@@ -1,4 +1,5 @@
 // Replays the recorded exchanges against a master process and an agent process with real tasks.
+// Guards: nothing.
 import { eventually, startTestCluster } from "../../support/cluster.ts";
 import { recordedExchanges } from "./suite.ts";
 import { registeredAgent, type Target } from "./target.ts";

@@ -1,4 +1,5 @@
 // One of two agents fails every launch. Work must go to the other one, and the problem list must name the cause.
+// Guards: nothing.
 import { execFile } from "node:child_process";
 import { mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";

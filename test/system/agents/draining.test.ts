@@ -1,4 +1,5 @@
 // Tests agent draining and machine maintenance on a real cluster, across a leader failover and an agent restart.
+// Guards: nothing.
 import { afterAll, beforeAll, expect, test } from "vitest";
 import {
   eventually,

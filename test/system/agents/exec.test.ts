@@ -1,4 +1,5 @@
 // `tepui exec` on real processes: streams, exit codes, terminals.
+// Guards: nothing.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";

@@ -1,5 +1,6 @@
 // Tests the fetcher with a web server and a real agent: download, extraction, errors, and an agent crash during a
 // fetch.
+// Guards: access.
 import { once } from "node:events";
 import { createServer, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";

@@ -1,4 +1,5 @@
 // On a full disk, an agent still runs health checks, and a user can enter a container to free space.
+// Guards: nothing.
 import { execFile } from "node:child_process";
 import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -1,4 +1,5 @@
 // A task fills its agent's disk. Every task must still report its own exit code, and the agent must keep running.
+// Guards: nothing.
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdir, mkdtemp, rm, statfs, writeFile } from "node:fs/promises";

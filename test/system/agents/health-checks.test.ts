@@ -1,4 +1,5 @@
 // Tests health checks of real tasks, both processes and containers.
+// Guards: nothing.
 import { mkdtemp, rm } from "node:fs/promises";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";

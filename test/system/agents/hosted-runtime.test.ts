@@ -1,4 +1,5 @@
 // What agents provide to an executor that hosts a runtime of its own, tested with the SDK's executor client.
+// Guards: nothing.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";

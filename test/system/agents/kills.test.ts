@@ -1,5 +1,6 @@
 // Kills the agent with SIGKILL at various points in a task's lifecycle. No task may be lost or duplicated, and nothing
 // may leak.
+// Guards: nothing.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,5 @@
 // Writable layers and container files on a secured cluster with containerd. The tests run in order and share a layer.
+// Guards: data and access.
 import { execFileSync } from "node:child_process";
 import { mkdir, mkdtemp, readFile, rename, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";

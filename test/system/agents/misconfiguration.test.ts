@@ -1,5 +1,6 @@
 // Starts an agent with wrong flags, or on a copy of its work directory, while a task runs. The agent must exit with an
 // explanation and leave the task running.
+// Guards: nothing.
 import { spawn } from "node:child_process";
 import { cp, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";

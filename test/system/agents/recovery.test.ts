@@ -1,4 +1,5 @@
 // One agent of a secured cluster goes through a restart behind its master, a full disk and a wiped work directory.
+// Guards: nothing beyond test/system/containers/named-volumes.test.ts.
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Problem } from "../../../src/history/views/problems.ts";

@@ -1,4 +1,5 @@
 // When all agents disconnect, the leader marks them unreachable at a limited rate and says so.
+// Guards: nothing.
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";

@@ -1,4 +1,5 @@
 // Kills and restarts the agent. Its tasks must keep running, and no status update may be lost or duplicated.
+// Guards: nothing.
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

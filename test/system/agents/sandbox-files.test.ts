@@ -1,4 +1,5 @@
 // The cases of the sandbox and fetcher unit tests that need root, bzip2 or xz.
+// Guards: access.
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { chmod, lstat, mkdir, mkdtemp, readdir, readFile, readlink, rm, writeFile } from "node:fs/promises";

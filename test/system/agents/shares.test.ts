@@ -1,5 +1,6 @@
 // An agent with network file systems, in a mount namespace of its own. A FUSE mount whose daemon never responds stands for a
 // file server that is down, and a late mount for an automount.
+// Guards: nothing.
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { closeSync, existsSync, openSync } from "node:fs";

@@ -1,5 +1,6 @@
 // Tests persistent volumes on root, PATH and MOUNT disks. Data must survive tasks, an agent restart and a leader
 // failover until the volume is destroyed.
+// Guards: data.
 import { execFile } from "node:child_process";
 import { access, chmod, mkdir, mkdtemp, readdir, readFile, rm, stat } from "node:fs/promises";
 import { tmpdir } from "node:os";

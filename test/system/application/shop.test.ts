@@ -1,4 +1,5 @@
 // Follows docs/guides/deploying-an-application.md on a secured cluster of three machines, as an operator with a token.
+// Guards: nothing beyond test/system/volumes/moving.test.ts.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";

@@ -1,4 +1,5 @@
 // Two teams share a secured cluster of three machines. Each works only with its own token.
+// Guards: access.
 
 import { beforeAll, expect, test } from "vitest";
 import type { Environment } from "../../machines/machine.ts";

@@ -1,4 +1,5 @@
 // Backups with real restic, containerd and a directory: what survives, pauses, crashes, damage and retention.
+// Guards: data.
 
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";

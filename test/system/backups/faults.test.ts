@@ -1,6 +1,7 @@
 // After each fault of the repository, the disk or a user, Postgres returns whole from its newest listed backup. It takes
 // writes throughout, on a secured cluster with a real S3 server. CI leaves pauses and damage to agents.test.ts,
 // restic.test.ts and the simulation.
+// Guards: data.
 
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import type { VolumeBackupInfo } from "../../../src/contract/backups/views.ts";

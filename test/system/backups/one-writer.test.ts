@@ -1,5 +1,6 @@
 // Only the agent process of a Postgres dies, and its volume is restored elsewhere: no client may keep writing to the old
 // Postgres, whose data stays on its machine.
+// Guards: data.
 
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";

@@ -1,5 +1,6 @@
 // The commands of docs/guides/volume-backups.md on a secured cluster with a real S3 server: Postgres is backed up under
 // writes, its machine is destroyed, and one command brings it back.
+// Guards: data and access.
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,5 +1,6 @@
 // The agent's use of real restic, in Debian's version and in a newer one: metadata across file systems, damage, locks in
 // an S3 store, and a store that stops responding.
+// Guards: data.
 
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";

@@ -1,4 +1,5 @@
 // A developer's Docker volumes and services on a secured cluster: backups, their limit and deletion, and drains.
+// Guards: data.
 
 import { beforeAll, expect, test, vi } from "vitest";
 import type { VolumeBackupInfo } from "../../../src/contract/backups/views.ts";

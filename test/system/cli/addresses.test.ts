@@ -1,5 +1,6 @@
 // Tests clusters that use an IPv6 address or a hostname: all connections between processes, and the addresses given to
 // users.
+// Guards: nothing.
 import { afterEach, expect, test } from "vitest";
 import { taskInfo } from "../../../src/frameworks/sdk/index.ts";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";

@@ -1,4 +1,5 @@
 // The completion script in a real bash, against a stub master.
+// Guards: access.
 import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { createServer } from "node:http";

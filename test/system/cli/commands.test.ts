@@ -1,4 +1,5 @@
 // Tests the output and exit codes of the `tepui` CLI with real processes.
+// Guards: nothing.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";

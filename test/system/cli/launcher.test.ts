@@ -1,4 +1,5 @@
 // Tests the launcher: `tepui` runs as a single process, with the right Node flags, and receives signals directly.
+// Guards: access.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, readFile, rm } from "node:fs/promises";

@@ -1,4 +1,5 @@
 // Tests `tepui roles`, `quota` and `weights` against a follower of a real cluster.
+// Guards: nothing.
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { ManualScheduler } from "../../support/manual-scheduler.ts";

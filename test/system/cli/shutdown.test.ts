@@ -1,4 +1,5 @@
 // Every server must exit with code 0 on SIGTERM, even if a dependency is down or unresponsive.
+// Guards: nothing.
 import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";

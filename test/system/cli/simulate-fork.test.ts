@@ -1,4 +1,5 @@
 // Serves a fork of a real cluster's data directory. The test listens on the recorded addresses, which nothing may dial.
+// Guards: nothing.
 import { once } from "node:events";
 import { createServer } from "node:net";
 import { join } from "node:path";

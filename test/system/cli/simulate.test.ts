@@ -1,4 +1,5 @@
 // Tests `tepui simulate` with an ordinary framework over HTTP while a command kills the simulated leader, and with the CLI.
+// Guards: nothing.
 
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";

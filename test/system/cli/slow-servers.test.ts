@@ -1,4 +1,5 @@
 // The CLI's clients wait for servers that respond later than the initial timeouts.
+// Guards: nothing.
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";

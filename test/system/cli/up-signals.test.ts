@@ -1,4 +1,5 @@
 // Tests that `tepui up` leaves no process behind when it is interrupted or killed.
+// Guards: nothing.
 import { mkdtempSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -1,4 +1,5 @@
 // The CLI prints a service's path, and accepts its other names too.
+// Guards: nothing.
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { postJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { tepui } from "../../support/tepui.ts";

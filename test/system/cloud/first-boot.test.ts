@@ -1,5 +1,6 @@
 // Runs generated user data and `tepui join` on simulated machines. They have neither systemd nor cloud-init, so a
 // script stands in for systemctl, and `boot` for cloud-init's write_files and runcmd. `npm run test:vm` has both.
+// Guards: data and access.
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { parse } from "yaml";

@@ -1,4 +1,5 @@
 // The user data and the Heat template of `tepui setup`, as cloud-init and Heat read them.
+// Guards: nothing.
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

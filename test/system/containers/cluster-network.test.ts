@@ -1,5 +1,6 @@
 // The agent's side of the cluster network, on hosts in network namespaces whose FORWARD policy is DROP. The tests share
 // the hosts and run in order.
+// Guards: nothing beyond test/system/network/namespaces.test.ts.
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from "vitest";
 import { GUARD_PRIORITY } from "../../../src/agents/cluster-network/limits.ts";

@@ -1,5 +1,6 @@
 // Tests the default bridge on hosts whose firewall drops packets by default. Each machine is a network namespace, so
 // the host is not affected.
+// Guards: nothing.
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -1,4 +1,5 @@
 // Tests image pulls with a local registry, a real agent and containerd.
+// Guards: nothing.
 import { randomUUID } from "node:crypto";
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";

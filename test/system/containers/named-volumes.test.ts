@@ -1,5 +1,6 @@
 // Named volumes with containerd on a secured cluster: filling from the image, sharing, lost data, and who may remove
 // the volumes of services.
+// Guards: data and access.
 import { mkdir, mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";

@@ -1,5 +1,6 @@
 // Tests container networking with the real CNI plugins. Each machine is a network namespace, so the host is not
 // affected.
+// Guards: nothing.
 import { mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,5 +1,6 @@
 // The cluster network with the nft of three other Debian releases, one on each host: the oldest supported version, and two
 // newer ones.
+// Guards: nothing.
 import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -1,5 +1,6 @@
 // Tests pods with real processes and containers. Their tasks share a network, volumes and limits, and terminate
 // together.
+// Guards: nothing.
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

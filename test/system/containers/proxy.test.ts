@@ -1,4 +1,5 @@
 // Tests a cluster behind a proxy. Its network namespace has a route only to the proxy, and the registries use private CAs.
+// Guards: nothing.
 import { execFileSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";

@@ -1,5 +1,6 @@
 // Tests how tasks terminate when they fail to launch, exceed a limit or are killed, with containerd and with plain
 // processes.
+// Guards: nothing.
 import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
 import { createServer } from "node:http";

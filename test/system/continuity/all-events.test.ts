@@ -1,4 +1,5 @@
 // Every event. Odd values of TEPUI_SEED start on an older release.
+// Guards: nothing beyond test/system/continuity/short.test.ts.
 import { FORMAT_10_RELEASE } from "../../support/old-version.ts";
 import { SEED } from "../../support/seeded.ts";
 import { EVENTS, type EventName } from "./events/index.ts";

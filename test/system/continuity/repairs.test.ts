@@ -1,4 +1,5 @@
 // Faults that stop no container, and their repairs, with the workloads of all four frameworks on three secured machines.
+// Guards: nothing.
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { type Cluster, startCluster } from "./cluster.ts";

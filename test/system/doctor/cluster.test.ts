@@ -1,4 +1,5 @@
 // `tepui doctor` on a secured cluster of three machines. Each test adds a real fault. The last ones do not remove it.
+// Guards: nothing beyond test/system/namespaces/isolation.test.ts.
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";

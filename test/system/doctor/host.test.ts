@@ -1,4 +1,5 @@
 // `tepui doctor` on one simulated machine without a cluster.
+// Guards: nothing.
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { assertDefined } from "../../../src/kernel/assert.ts";
 import type { Machine } from "../../machines/machine.ts";

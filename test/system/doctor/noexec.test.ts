@@ -1,4 +1,5 @@
 // A running agent whose work directory is mounted noexec.
+// Guards: nothing.
 import { expect, onTestFinished, test } from "vitest";
 import { assertDefined } from "../../../src/kernel/assert.ts";
 import { startSetupCluster, workDirectory } from "../../machines/setup-cluster.ts";

@@ -1,3 +1,4 @@
+// Guards: nothing.
 import { expect, onTestFinished, test } from "vitest";
 import { startTestCluster } from "../../support/cluster.ts";
 import { installVersion } from "../../support/old-version.ts";

@@ -1,4 +1,5 @@
 // Follows docs/guides/production.md on a `tepui setup` cluster of three machines, with a real S3 server.
+// Guards: nothing.
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { CHECKLIST } from "../../../src/cli/commands/doctor/checklist.ts";
 import type { Environment } from "../../machines/machine.ts";

@@ -1,4 +1,5 @@
 // Agents of two CPU architectures. Both run on this machine's CPU: the agent a2 only believes that it has another.
+// Guards: nothing.
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

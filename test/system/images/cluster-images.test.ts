@@ -1,4 +1,5 @@
 // Cluster images with three agents, each with its own containerd, on a cluster that is secured with passwords.
+// Guards: data and access.
 import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";

@@ -1,4 +1,5 @@
 // Cluster images outside namespaces, on a cluster without authentication.
+// Guards: nothing.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

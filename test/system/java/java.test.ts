@@ -1,5 +1,6 @@
 // Builds and tests the Java drivers with Maven, then runs an unmodified libmesos framework on them across a leader
 // failover.
+// Guards: nothing.
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";

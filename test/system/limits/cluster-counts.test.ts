@@ -1,4 +1,5 @@
 // Fills the cluster state to each count limit. After a failover, one more item must be rejected with the limit's name.
+// Guards: nothing.
 import { expect, test } from "vitest";
 import { findLimit } from "../../../scripts/limits.ts";
 import { asId, asWallMillis } from "../../../src/kernel/ids.ts";

@@ -1,5 +1,6 @@
 // Checks docs/reference/limits.md on a running cluster: a request at a limit succeeds, and one above it is rejected with
 // the limit's name. Also tests a very large reconciliation.
+// Guards: nothing.
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { checkLimits } from "../../../scripts/check-limits.ts";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";

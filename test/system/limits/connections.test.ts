@@ -1,4 +1,5 @@
 // Limits on streams and requests. The connections are in memory, to stay below the file descriptor limit.
+// Guards: nothing.
 import { once } from "node:events";
 import { request } from "node:http";
 import { Server } from "node:net";

@@ -1,4 +1,5 @@
 // Compares the accounted memory of an entry with its measured cost in Node.
+// Guards: nothing.
 import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";

@@ -1,4 +1,5 @@
 // The HTTP limits of docs/reference/limits.md hold on every port, with and without TLS. The cases run concurrently: each waits for a 408.
+// Guards: nothing.
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";

@@ -1,5 +1,6 @@
 // Hundreds of idle, stalled or non-reading connections must not affect other clients or leak. `npm run
 // bench -- connections` does the same with ten thousand.
+// Guards: nothing.
 import { once } from "node:events";
 import { readdir } from "node:fs/promises";
 import { afterEach, beforeEach, expect, test } from "vitest";

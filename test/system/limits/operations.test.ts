@@ -1,4 +1,5 @@
 // The cluster at its limit of unacknowledged operations, across a failover.
+// Guards: nothing.
 import { expect, test } from "vitest";
 import type { Command, Conversion } from "../../../src/state/commands.ts";
 import { OPERATIONS_MAX, OPERATIONS_PER_FRAMEWORK_MAX } from "../../../src/state/limits.ts";

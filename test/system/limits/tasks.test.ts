@@ -1,4 +1,5 @@
 // One framework at TASKS_PER_FRAMEWORK_MAX, with an unacknowledged update for every task, across a failover.
+// Guards: nothing.
 import { expect, test } from "vitest";
 import { type AgentId, asId, type FrameworkId, type TaskId } from "../../../src/kernel/ids.ts";
 import type { Command } from "../../../src/state/commands.ts";

@@ -1,4 +1,5 @@
 // CPU contention must not cause a leader election or a lost launch.
+// Guards: nothing.
 import { type ChildProcess, spawn } from "node:child_process";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { Framework, runTasks } from "../../../src/frameworks/sdk/index.ts";

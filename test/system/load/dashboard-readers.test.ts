@@ -1,5 +1,6 @@
 // Dashboards that continuously read the whole cluster state must not cause an election. A read replica thread serves
 // them.
+// Guards: nothing.
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";

@@ -1,4 +1,5 @@
 // A short run of `npm run endure`.
+// Guards: nothing.
 import { expect, test } from "vitest";
 import { endure } from "../../endurance/endure.ts";
 

@@ -1,4 +1,5 @@
 // Task output through the CLI, for containers and plain processes: rotation, an agent crash, timestamps and crashes.
+// Guards: nothing.
 import { mkdtemp, rm, stat, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

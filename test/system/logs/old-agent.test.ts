@@ -1,4 +1,5 @@
 // The CLI reads logs from an agent of the previous release, whose tasks stay readable after an upgrade.
+// Guards: nothing.
 import { mkdtemp, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

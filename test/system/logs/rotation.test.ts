@@ -1,4 +1,5 @@
 // Rotation and the log index on real files, with a virtual clock.
+// Guards: data.
 import { execFileSync } from "node:child_process";
 import * as fs from "node:fs";
 import { open } from "node:fs/promises";

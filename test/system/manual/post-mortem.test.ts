@@ -1,5 +1,6 @@
 // Runs docs/guides/post-mortem.md on a secured cluster. A namespace's developer causes the outage, an operator exports the
 // bundle, and the analysis has only that file.
+// Guards: nothing beyond test/unit/host/bundle/write-bundle.test.ts.
 import { copyFile, readdir, readFile, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";

@@ -1,4 +1,5 @@
 // The manual's examples on a `tepui setup` cluster of three machines whose hostnames do not resolve.
+// Guards: nothing.
 import { afterAll, beforeAll } from "vitest";
 import { assertDefined } from "../../../src/kernel/assert.ts";
 import { followSteps, type SetupCluster, startSetupCluster } from "../../machines/setup-cluster.ts";

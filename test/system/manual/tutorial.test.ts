@@ -1,5 +1,6 @@
 // Runs the tutorial and the example schedulers on an isolated machine. The tutorial kills a master, so it cannot
 // share a cluster with the other examples.
+// Guards: a main workflow.
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";

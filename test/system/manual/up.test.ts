@@ -1,4 +1,5 @@
 // Runs the manual's examples on `tepui up` with its default ports, on an isolated machine.
+// Guards: nothing.
 import { afterAll, beforeAll } from "vitest";
 import { assertDefined } from "../../../src/kernel/assert.ts";
 import type { Daemon, Machine } from "../../machines/machine.ts";

@@ -1,5 +1,6 @@
 // Checks the metrics against their consumers: a real Prometheus with the shipped rules, the Grafana dashboard, and
 // tools written for Mesos.
+// Guards: nothing.
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";

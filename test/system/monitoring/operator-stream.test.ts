@@ -1,4 +1,5 @@
 // Every master must stream the same operator events as the leader, without a gap on failover.
+// Guards: nothing.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterEach, beforeEach, expect, test } from "vitest";

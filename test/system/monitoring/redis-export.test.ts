@@ -1,5 +1,6 @@
 // Tests `--export-redis` with a real Redis. Every event must reach the stream once and in order, even if the leader or
 // Redis is killed.
+// Guards: nothing.
 
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdtemp, readFile, rm } from "node:fs/promises";

@@ -1,4 +1,5 @@
 // What a developer's clients see of a cluster from `tepui setup`: standbys, port 8080, settings files and odd paths.
+// Guards: access.
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { issueCertificate } from "../../../src/http/ca.ts";

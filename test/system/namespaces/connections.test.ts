@@ -1,4 +1,5 @@
 // A developer's container opens more connections to the daemons of a cluster from `tepui setup` than they have files.
+// Guards: nothing.
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { assertDefined } from "../../../src/kernel/assert.ts";
 import { type SetupCluster, startSetupCluster } from "../../machines/setup-cluster.ts";

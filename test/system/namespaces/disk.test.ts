@@ -1,5 +1,6 @@
 // The team shop fills volumes, layers, images and logs on a secured cluster, while bank serves and deploys. The volumes
 // of the first server are on Btrfs with qgroups, and those of the others are measured.
+// Guards: nothing beyond test/system/namespaces/storage.test.ts.
 import { expect, test, vi } from "vitest";
 import { installDockerCli } from "../../docker/client.ts";
 import type { Site } from "../../machines/site.ts";

@@ -1,4 +1,5 @@
 // Calls every route of masters, agents and services as a member of another namespace, as a viewer and as a developer.
+// Guards: access.
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { SERVICES_ROUTES } from "../../../scripts/docs/http/services-routes.ts";
 import { AGENT_CALLS, AGENT_PATHS } from "../../../src/contract/calls/agent-calls.ts";

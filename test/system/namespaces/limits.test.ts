@@ -1,4 +1,5 @@
 // The team shop exhausts one resource after the other on a secured cluster, while bank serves and deploys.
+// Guards: nothing beyond test/unit/api/auth/open-streams.test.ts.
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { Daemon } from "../../machines/machine.ts";
 import { asAdmin, bank, cluster, POLL, refusal, shop, useTwoTeams } from "./two-teams.ts";

@@ -1,4 +1,5 @@
 // A team's namespace is deleted and its name goes to another team, on a secured cluster. The tests build on each other.
+// Guards: data and access.
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { createClient, type DockerClient, installDockerCli } from "../../docker/client.ts";
 import { type SetupCluster, startSetupCluster } from "../../machines/setup-cluster.ts";

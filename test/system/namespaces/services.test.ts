@@ -1,4 +1,5 @@
 // The members of a namespace use services, jobs and secrets with their own tokens and with relative names.
+// Guards: access.
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,5 @@
 // The bounds of volumes, disk space and backups, as developers of two teams meet them on a secured cluster.
+// Guards: data and access.
 
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { NAMESPACE_AGENT_VOLUMES_MAX } from "../../../src/state/named-volumes/limits.ts";

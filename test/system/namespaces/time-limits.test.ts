@@ -1,4 +1,5 @@
 // On a cluster from `tepui setup`, a member's Docker containers get their namespace's time limits.
+// Guards: nothing.
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { createClient, type DockerClient, installDockerCli } from "../../docker/client.ts";
 import { type SetupCluster, startSetupCluster } from "../../machines/setup-cluster.ts";

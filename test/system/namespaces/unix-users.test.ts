@@ -1,4 +1,5 @@
 // On a secured cluster with shared home directories, members run as their own Unix users and bring their own files.
+// Guards: access.
 
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";

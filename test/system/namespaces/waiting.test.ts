@@ -1,5 +1,6 @@
 // On a full, secured cluster, members see what waits, why and until when: in the CLI, the web UI and Docker's client.
 // The GPUs are stand-ins.
+// Guards: nothing.
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";

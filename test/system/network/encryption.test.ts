@@ -1,5 +1,6 @@
 // The cluster network's encryption on three machines. Two containers exchange packets throughout, and the second machine
 // captures its interface.
+// Guards: access.
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { NetworkEncryption } from "../../../src/contract/network-listing.ts";

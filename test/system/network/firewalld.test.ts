@@ -1,4 +1,5 @@
 // Containers on a host with a real firewalld. The tests share the hosts and run in order.
+// Guards: access.
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import {

@@ -1,5 +1,6 @@
 // A master that is known by its hostname, which its own machine resolves to 127.0.1.1, and agents that must find their
 // addresses among several interfaces.
+// Guards: nothing.
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Machine } from "../../machines/machine.ts";
 import { otherAddresses } from "../../machines/other-interfaces.ts";

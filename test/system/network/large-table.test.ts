@@ -1,4 +1,5 @@
 // One agent's network modules with the table of a large cluster, on a host in a network namespace.
+// Guards: nothing.
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { NetworkChange } from "../../../src/contract/cluster-network.ts";
 import { type Host, NetworkLab, serviceRow, shell, startAgent } from "../../netns/cluster-network.ts";

@@ -1,4 +1,5 @@
 // The masters' side of the cluster network: real masters, the SDK and the CLI, with fake agents that record their frames.
+// Guards: nothing.
 import { Resolver } from "node:dns/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Networks, type TaskRequest } from "../../../src/frameworks/sdk/index.ts";

@@ -1,4 +1,5 @@
 // Downloads over a link with an MTU of 1450, which drops larger packets without an ICMP error.
+// Guards: nothing.
 import { spawn } from "node:child_process";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type Endpoint, type Host, NetworkLab, shell } from "../../netns/cluster-network.ts";

@@ -1,4 +1,5 @@
 // Two teams on a secured cluster, each with its own token: their containers, names and volumes stay apart.
+// Guards: access.
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Environment } from "../../machines/machine.ts";

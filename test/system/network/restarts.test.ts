@@ -1,4 +1,5 @@
 // Restarts of the daemons lose no request, no open connection and no name lookup. host-3 has no agent.
+// Guards: nothing.
 import { symlink, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";

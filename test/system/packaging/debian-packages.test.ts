@@ -1,5 +1,6 @@
 // Neither the tests nor the product may remove host packages. Runs the real apt-get in simulation mode, on a private
 // package database in which Docker is installed.
+// Guards: nothing.
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

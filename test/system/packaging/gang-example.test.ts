@@ -1,5 +1,6 @@
 // The gang scheduler of the guide on a secured cluster. It runs from another directory, on the built package, and the
 // masters know nothing about it.
+// Guards: nothing.
 import { type ChildProcess, spawn } from "node:child_process";
 import { Resolver } from "node:dns/promises";
 import { once } from "node:events";

@@ -1,4 +1,5 @@
 // The steps that precede the CLI: `npm start`'s platform check, and the shell part of bin/tepui.mjs.
+// Guards: nothing.
 
 import { spawnSync } from "node:child_process";
 import { cpSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";

@@ -1,5 +1,6 @@
 // Installs the output of `npm pack` in an empty directory and uses it as a user would. The main package is also
 // installed from a git URL.
+// Guards: nothing.
 import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
 import { chmod, cp, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";

@@ -1,5 +1,6 @@
 // Builds the .deb and the tarball, and installs, upgrades and removes them on simulated machines. `npm run test:vm`
 // covers what needs a running systemd.
+// Guards: nothing beyond test/system/security/setup.test.ts.
 import { execFile } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -1,4 +1,5 @@
 // Restores a backup of a running cluster as a cluster of a different size. The agents reregister with their tasks.
+// Guards: data.
 import { mkdtemp, rename, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,5 @@
 // Shifts the wall clock of a running cluster. Timeouts must not be affected, and reported timestamps must follow the clock.
+// Guards: nothing beyond test/unit/state/wall-clock.property.test.ts.
 import { mkdtemp, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,5 @@
 // Restarts the whole cluster on the same data directory. All state must be recovered and tasks must keep running.
+// Guards: data.
 import { readFile } from "node:fs/promises";
 import { afterAll, expect, test } from "vitest";
 import { Framework, runTasks, type TaskStatus } from "../../../src/frameworks/sdk/index.ts";

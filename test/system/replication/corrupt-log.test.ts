@@ -1,5 +1,6 @@
 // Flips a bit in a stopped master's log. On restart it repairs the log from its peers. A single master refuses to start
 // and suggests a remedy.
+// Guards: data.
 import { readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";

@@ -1,4 +1,5 @@
 // A data directory has one writer, and a dead holder's lock is ignored. Tests both locking methods with real processes.
+// Guards: data.
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";

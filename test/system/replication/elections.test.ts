@@ -1,4 +1,5 @@
 // Everyday commands and API calls succeed while the leader is stalled or transfers its leadership, again and again.
+// Guards: nothing.
 import { once } from "node:events";
 import { mkdir, writeFile } from "node:fs/promises";
 import { request } from "node:http";

@@ -1,5 +1,6 @@
 // Kills the leader repeatedly while a job runs. No task may be lost, duplicated or misreported, and each new leader
 // must send offers quickly.
+// Guards: data.
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";

@@ -1,5 +1,6 @@
 // Changes the Raft membership under load: adds a fourth master, removes the leader, replaces a master that lost its
 // disk, and transfers leadership. No task status may be lost, duplicated or reverted.
+// Guards: data.
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";

@@ -1,4 +1,5 @@
 // The simulation detects a sample of the mutants, starting from their known seeds. `npm run sim:mutants` runs all of them.
+// Guards: nothing beyond simulations/soak/seeds.test.ts.
 import { expect, test } from "vitest";
 import { MUTANTS } from "../../../simulations/mutants/catalogue.ts";
 import { runMutant } from "../../../simulations/mutants/run-mutant.ts";

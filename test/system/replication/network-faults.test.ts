@@ -1,5 +1,6 @@
 // Injects real network faults into real processes. This is the short form of `npm run chaos`. A fault that the machine
 // does not support becomes a test that states the reason and fails if the fault is supported after all.
+// Guards: nothing beyond test/system/replication/failover.test.ts.
 import { expect, test } from "vitest";
 import { detectCapabilities } from "../../netns/capabilities.ts";
 import { tryRun } from "../../netns/commands.ts";

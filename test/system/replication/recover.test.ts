@@ -1,5 +1,6 @@
 // Two of three masters are lost permanently, and `tepui recover` rebuilds the cluster from the third. Also tests the
 // log tools on the same data directories.
+// Guards: data.
 import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,5 @@
 // Replaces every master of a secured cluster, and changes no setting of its agents, ingress or clients.
+// Guards: nothing.
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { assertDefined } from "../../../src/kernel/assert.ts";

@@ -1,5 +1,6 @@
 // Replaying any master's log must produce byte-identical state: after a failover, with snapshots, and after catching up
 // from a snapshot.
+// Guards: nothing beyond test/system/replication/failover.test.ts.
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";

@@ -1,4 +1,5 @@
 // Restores a `tepui setup` cluster with the printed steps, twice from one backup. The agents and the services keep running.
+// Guards: data.
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { buildBusyboxArchive } from "../../../src/host/containers/busybox-image.ts";

@@ -1,5 +1,6 @@
 // Tests of the cluster world: fixed seeds pass, runs are deterministic, and each checker detects a deliberately
 // injected bug.
+// Guards: nothing beyond simulations/soak/seeds.test.ts.
 import { describe, expect, test, vi } from "vitest";
 import type { CheckFailure } from "../../../simulations/checkers/check.ts";
 import { formatOptions, type SimOptions, swarmOptions } from "../../../simulations/worlds/cluster/options.ts";

@@ -1,5 +1,6 @@
 // Two of three masters lose part of their logs. If the third can prove that nothing is missing, the cluster recovers
 // automatically. If it joins too late, it keeps its committed entries and the masters exit with an explanation.
+// Guards: data.
 import { cp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";

@@ -1,6 +1,7 @@
 // A cluster bootstrapped by one master grows to three. That initial member's disk is then wiped, and it restarts with
 // its original single-member flags. If another member reaches it, it rejoins without bootstrapping. Otherwise it
 // bootstraps a new cluster: the two never merge, and both log instructions for the operator.
+// Guards: data.
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";

@@ -1,5 +1,6 @@
 // The cgroups that an agent's two runtimes share: CPU shares, OOM scores, upgrades and agents without root. The VM test
 // covers systemd.
+// Guards: nothing.
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import { chmod, chown, mkdir, readFile } from "node:fs/promises";

@@ -1,5 +1,6 @@
 // Tests cgroup v2 against the kernel. On a hybrid host whose controllers are in v1, only membership, nesting and
 // removal are tested, not limits.
+// Guards: nothing.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { access, constants, mkdir, readFile, stat, writeFile } from "node:fs/promises";

@@ -1,4 +1,5 @@
 // Tests container options end to end, from the Mesos messages to what a program in a real container sees.
+// Guards: access.
 
 import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";

@@ -1,4 +1,5 @@
 // Tests that containers follow their image's configuration, and that services follow its HEALTHCHECK and digest.
+// Guards: nothing.
 import { execFileSync } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { mkdir, mkdtemp, readFile, writeFile } from "node:fs/promises";

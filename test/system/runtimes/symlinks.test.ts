@@ -1,4 +1,5 @@
 // While root prepares a task, no symlink in the sandbox, in a host path or in the image leads it elsewhere.
+// Guards: access.
 
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";

@@ -1,4 +1,5 @@
 // A task of a bound user has that user's name, home directory and view of the file system.
+// Guards: access.
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { chmod, chown, mkdir, writeFile } from "node:fs/promises";

@@ -1,4 +1,5 @@
 // Volumes in real containers: owners, nested mounts, subpaths and shared storage. test/vm/nfs.ts covers NFS.
+// Guards: data and access.
 import { execFileSync } from "node:child_process";
 import { renameSync, symlinkSync } from "node:fs";
 import { chown, mkdtemp, open, readdir, readFile, stat, symlink } from "node:fs/promises";

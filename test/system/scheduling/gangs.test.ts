@@ -1,5 +1,6 @@
 // A member runs gangs on a secured cluster of two agents, and the commands of docs/guides/gangs.md with the real programs.
 // Each agent has one stand-in GPU, and the guide's image is busybox with the programs mounted from this machine.
+// Guards: nothing.
 import { existsSync } from "node:fs";
 import { copyFile, mkdir, readFile, realpath } from "node:fs/promises";
 import { join } from "node:path";

@@ -1,5 +1,6 @@
 // Tests offer constraints over plain HTTP: filtering of offers, the explanation in `tepui why`, updates, and
 // persistence across a failover.
+// Guards: nothing.
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { eventually, getJson, postJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { type RunningCommand, startTepui, tepui } from "../../support/tepui.ts";

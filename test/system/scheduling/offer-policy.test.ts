@@ -1,6 +1,7 @@
 // The allocation policy is recorded in the log, so offline `tepui why` must match the leader's live report exactly, and
 // `tepui whatif` with the same settings must find no difference. All settings are non-default, to catch a tool that
 // assumes defaults.
+// Guards: nothing.
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

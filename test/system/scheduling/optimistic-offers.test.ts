@@ -1,5 +1,6 @@
 // One framework hoards the only agent. With --optimistic-offers-after, another framework is offered the same resources
 // and launches. The hoarder gets a RESCIND, and TASK_LOST for its late ACCEPT.
+// Guards: nothing.
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { tepui } from "../../support/tepui.ts";

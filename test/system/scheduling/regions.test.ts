@@ -1,5 +1,6 @@
 // Tests fault domains. An agent in a remote region is offered only to region-aware frameworks, `tepui why` explains
 // this, and an agent without a domain is rejected.
+// Guards: nothing.
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";

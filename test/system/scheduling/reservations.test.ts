@@ -1,4 +1,5 @@
 // Tests dynamic reservations on a real cluster.
+// Guards: nothing.
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { taskInfo } from "../../../src/frameworks/sdk/index.ts";
 import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";

@@ -1,4 +1,5 @@
 // A team's database and its Compose service keep their places while its job array waits for any CPU that becomes free.
+// Guards: nothing.
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import type { QueuePage } from "../../../src/history/index.ts";
 import { createClient, type DockerClient, installDockerCli } from "../../docker/client.ts";

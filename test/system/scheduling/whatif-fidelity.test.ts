@@ -1,5 +1,6 @@
 // `tepui whatif` reproduces a log of real processes with holds, backfill, gangs, preemption, retries and a rolling update.
 // With TEPUI_TEST_EXPORT=FILE, the test saves that log, which test/unit/whatif/fidelity.test.ts replays in CI.
+// Guards: nothing.
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

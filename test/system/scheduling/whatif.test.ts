@@ -1,4 +1,5 @@
 // Tests `tepui whatif` on a recorded log: tables, SVG chart, JSON and usage errors.
+// Guards: nothing.
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,5 @@
 // Tests authentication on a secured cluster of real processes.
+// Guards: access.
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,5 @@
 // Two teams on a secured cluster: each may launch only what its ACLs allow, and no route exposes the other's work.
+// Guards: access.
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,5 @@
 // Tests single sign-on against a real OpenID Connect provider.
+// Guards: access.
 import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { createServer, type Server } from "node:http";

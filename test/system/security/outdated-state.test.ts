@@ -1,4 +1,5 @@
 // On three secured machines, a master or an agent that cannot learn of revocations refuses access.
+// Guards: access.
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { assertDefined } from "../../../src/kernel/assert.ts";

@@ -1,5 +1,6 @@
 // Tests that the Raft port of masters with certificates rejects unauthenticated peers, and that a master refuses an
 // insecure configuration.
+// Guards: access.
 import { randomBytes } from "node:crypto";
 import { mkdtemp, rm } from "node:fs/promises";
 import { createConnection, type Socket } from "node:net";

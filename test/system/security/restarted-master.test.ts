@@ -1,4 +1,5 @@
 // A master whose state is outdated must not judge credentials by it.
+// Guards: access.
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,5 +1,6 @@
 // A `tepui setup` cluster rotates its store key and its CAs, and its agents change their addresses, while tasks keep
 // running. Two agents have the certificates of `tepui setup`, and the third joined with an invitation.
+// Guards: access.
 import { X509Certificate } from "node:crypto";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { assertDefined } from "../../../src/kernel/assert.ts";

@@ -1,4 +1,5 @@
 // Tests secrets on a secured cluster: tasks receive them, and no master file or response contains them.
+// Guards: access.
 import { execFile } from "node:child_process";
 import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";

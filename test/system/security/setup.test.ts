@@ -1,4 +1,5 @@
 // Starts a secured cluster of three masters and an agent from the output of `tepui setup`.
+// Guards: access.
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

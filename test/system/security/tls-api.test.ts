@@ -1,4 +1,5 @@
 // Tests HTTPS on a master and an agent, with certificates from Tepui's own CA.
+// Guards: access.
 import { once } from "node:events";
 import { mkdtemp, rename, rm, writeFile } from "node:fs/promises";
 import { type IncomingMessage, request as requestPlain } from "node:http";

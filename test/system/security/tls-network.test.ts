@@ -1,4 +1,5 @@
 // Tests mutual TLS between members over real sockets. Data from an unauthenticated peer must never reach a handler.
+// Guards: access.
 import { mkdtemp, rm } from "node:fs/promises";
 import { createConnection, type Socket } from "node:net";
 import { tmpdir } from "node:os";

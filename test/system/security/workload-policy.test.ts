@@ -1,4 +1,5 @@
 // A namespace's workload policy with a real agent and containerd: each rule refuses a task, and allowing it runs the task.
+// Guards: access.
 import { randomUUID } from "node:crypto";
 import { mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";

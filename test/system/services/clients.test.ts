@@ -1,4 +1,5 @@
 // Tests the services with two clients: `tepui service` and a third-party Marathon client.
+// Guards: nothing.
 import { execFile } from "node:child_process";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";

@@ -1,4 +1,5 @@
 // Config files and named volumes through the CLI, with real containers.
+// Guards: nothing beyond test/system/containers/named-volumes.test.ts.
 import { createHash } from "node:crypto";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";

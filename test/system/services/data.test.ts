@@ -1,4 +1,5 @@
 // A service's data survives every command that does not explicitly delete it, and a rollback skips broken versions.
+// Guards: data.
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";

@@ -1,5 +1,6 @@
 // Tests Marathon, Metronome and Chronos definitions on a real cluster: they round-trip, and no input is silently
 // ignored.
+// Guards: nothing.
 
 import { once } from "node:events";
 import { writeFile } from "node:fs/promises";

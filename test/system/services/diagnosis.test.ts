@@ -1,4 +1,5 @@
 // Provokes each cause on real processes and checks that every client names that cause and no other.
+// Guards: nothing.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,5 @@
 // Runs the manual's Traefik service and Prometheus configuration, with the real programs, on a secured cluster.
+// Guards: nothing.
 import { readFile, realpath } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";

@@ -1,4 +1,5 @@
 // One services process runs all four frameworks. A bug in one of them, or a full store, must leave the others serving.
+// Guards: data.
 
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { request } from "node:http";

@@ -1,4 +1,5 @@
 // The spreading of Docker's replicas, and autoscaling, as a namespace's developer on three secured machines.
+// Guards: nothing.
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { assertDefined } from "../../../src/kernel/assert.ts";
 import { createClient, type DockerClient, installDockerCli } from "../../docker/client.ts";

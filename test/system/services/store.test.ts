@@ -1,4 +1,5 @@
 // Tests the key-value store through the SDK across a leader failover.
+// Guards: data.
 import { rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,5 @@
 // Traffic reaches instances at their agent's address, and only when they are ready.
+// Guards: nothing.
 import { Resolver } from "node:dns/promises";
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";

@@ -1,4 +1,5 @@
 // Bind mounts during and after an upgrade, with the proxy, the Docker API and the agent of earlier releases in this process.
+// Guards: data.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,5 @@
 // During an upgrade a process of dc2333f2 may become active and evaluate the schedules that this version stored.
+// Guards: nothing.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

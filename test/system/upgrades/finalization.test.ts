@@ -1,5 +1,6 @@
 // `tepui upgrade` against earlier releases: the steps that it lists, what prevents the finalization, and the way back
 // through an export.
+// Guards: data.
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,5 +1,6 @@
 // Tasks keep their GPUs through an upgrade of their agent, a renumbering and the way back. The masters and the services stay
 // on the release with log format 12. The GPUs are stand-ins.
+// Guards: nothing.
 
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";

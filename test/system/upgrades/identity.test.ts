@@ -1,3 +1,4 @@
+// Guards: data and access.
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { assertDefined } from "../../../src/kernel/assert.ts";

@@ -1,5 +1,6 @@
 // Three secured machines go from an earlier release to this one, through a partition and a drain, back, and forward
 // again. All along, each request through the ingress writes a row to Postgres, and a job without retries runs.
+// Guards: data.
 import { cp, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,5 @@
 // New services on a cluster of the release before secret references: tasks get their secrets before and after the master's upgrade.
+// Guards: access.
 import { mkdtemp, readFile, rename, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,5 @@
 // What a move preserves between file systems, and that its verification notices what rsync leaves out.
+// Guards: data.
 import { mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";

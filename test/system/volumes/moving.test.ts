@@ -1,4 +1,5 @@
 // Follows docs/guides/moving-volumes.md on a secured cluster: a real Postgres takes writes while its machine is drained.
+// Guards: data.
 import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";

@@ -1,4 +1,5 @@
 // The daemons of an older release, which has no shared storage and no subpaths, under upgraded masters.
+// Guards: data.
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";

@@ -1,4 +1,5 @@
 // The passes of a move, with the real rsync.
+// Guards: data and access.
 import { readFile } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, test } from "vitest";

@@ -1,5 +1,6 @@
 // Postgres on shared storage loses no acknowledged row in a restart, a partition and a drain. A directory that all machines
 // see stands in for an NFS server.
+// Guards: data.
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { assertDefined } from "../../../src/kernel/assert.ts";

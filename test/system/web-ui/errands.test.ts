@@ -1,5 +1,6 @@
 // An on-call engineer's errands, in Chromium on a secured cluster. Each reaches its answer within two clicks of the
 // overview, and leaves the cluster healthy.
+// Guards: nothing.
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, test } from "vitest";

@@ -1,4 +1,5 @@
 // A member sees how tasks ended, whose work waits and what is held, on a cluster with the settings of `tepui setup`.
+// Guards: nothing beyond test/system/namespaces/isolation.test.ts.
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Browser, Page } from "playwright-core";

@@ -1,4 +1,5 @@
 // A post-mortem: a member looks at the past of a secured cluster, and then its exported log is browsed without the cluster.
+// Guards: nothing beyond test/system/namespaces/isolation.test.ts.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,5 +1,6 @@
 // Tests the task page in Chromium, on a secured cluster with TLS. The master proxies requests to the agent with the
 // user's identity.
+// Guards: nothing beyond test/system/namespaces/isolation.test.ts.
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

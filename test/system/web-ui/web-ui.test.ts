@@ -1,4 +1,5 @@
 // Tests the web UI in Chromium: navigation, live updates, time travel and accessibility.
+// Guards: access.
 import { readFile } from "node:fs/promises";
 import { createRequire } from "node:module";
 import { type Browser, chromium, type Page } from "playwright-core";

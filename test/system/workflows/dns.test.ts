@@ -1,4 +1,5 @@
 // Every master resolves a task's DNS name, across a failover, until the task terminates.
+// Guards: nothing.
 import { Resolver } from "node:dns/promises";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { type DnsPorts, findDnsPorts } from "../../../src/host/daemons/local-cluster.ts";

@@ -1,4 +1,5 @@
 // A member of a namespace runs a sweep, finds its failed tasks in the CLI and the web UI, and retries them after a restart.
+// Guards: nothing beyond test/system/namespaces/isolation.test.ts.
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,5 @@
 // Tests `tepui job` while the process that launched the tasks is killed.
+// Guards: nothing.
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";

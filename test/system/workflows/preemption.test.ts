@@ -1,4 +1,5 @@
 // Preemption between jobs, services and `tepui run` on one agent with four CPUs.
+// Guards: nothing.
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";

@@ -1,4 +1,5 @@
 // A member runs real Snakemake with the profile in examples/snakemake, on a cluster with the settings of `tepui setup`.
+// Guards: nothing.
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import type { RunDetail } from "../../../src/cli/client/runs.ts";

@@ -1,4 +1,5 @@
 // The user that a task runs as. test/system/runtimes covers switching to another user, which needs root.
+// Guards: access.
 import { readFile } from "node:fs/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { startTestCluster } from "../../support/cluster.ts";

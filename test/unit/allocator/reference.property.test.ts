@@ -1,5 +1,6 @@
 // Compares the allocator with the reference over random histories. After every step the offers match and the invariants
 // hold. A copied state, or one updated through Immer drafts, behaves the same.
+// Guards: nothing.
 
 import { enableMapSet, produce } from "immer";
 import { describe, expect, it } from "vitest";

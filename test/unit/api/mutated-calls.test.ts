@@ -1,6 +1,7 @@
 // Sends mutated copies of recorded requests to every call and endpoint of a master. A rejected request must get an
 // explanation and change nothing, and none may cause an internal error. TEPUI_MUTANTS=2000 sets the number of mutations
 // for each.
+// Guards: access.
 import { expect, it } from "vitest";
 import { MASTER_CALLS, MASTER_PATHS, SCHEDULER_CALLS } from "../../../src/contract/calls/master-calls.ts";
 import { seededRandom } from "../../../src/kernel/random.ts";

@@ -1,4 +1,5 @@
 // The archive retains compacted files, compresses them, enforces size and age limits, and is readable like the log.
+// Guards: data.
 import zlib from "node:zlib";
 import { describe, expect, it } from "vitest";
 import { asIndex } from "../../../src/kernel/ids.ts";

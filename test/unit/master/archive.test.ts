@@ -1,4 +1,5 @@
 // Masters with small segments and an archive. The offline log verifier can replay compacted history.
+// Guards: data.
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";

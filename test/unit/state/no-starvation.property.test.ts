@@ -1,5 +1,6 @@
 // With optimistic offers, holding offers cannot starve another framework. Tested on random histories of all commands,
 // and against framework behaviors that cause starvation in Mesos.
+// Guards: nothing.
 
 import { describe, expect, it } from "vitest";
 import { replay } from "../../../src/debugger/replay.ts";

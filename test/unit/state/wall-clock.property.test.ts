@@ -1,5 +1,6 @@
 // No deadline, filter or offer depends on the wall clock. With arbitrary wall-clock jumps, a cluster produces the same
 // events at the same cluster times, apart from display timestamps.
+// Guards: access.
 
 import { expect, it } from "vitest";
 import { FORMAT_VERSION } from "../../../src/state/format.ts";

@@ -1,4 +1,5 @@
 // `simulate()` with the real services and jobs: files, checks, faults and views.
+// Guards: nothing.
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

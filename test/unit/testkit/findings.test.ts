@@ -1,4 +1,5 @@
 // A simulation finishes its drains, and reports what it assumed, injected, left unfinished or never did.
+// Guards: nothing.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,4 +1,5 @@
 // Forks logs at many entries. Without a fault, the fork itself must end no task, and start none twice.
+// Guards: nothing.
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { simulate } from "../../../src/testkit/index.ts";

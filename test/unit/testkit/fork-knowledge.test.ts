@@ -1,4 +1,5 @@
 // A fork takes its masters and the behavior of its tasks from the log, also from a bundle that has only the last entry.
+// Guards: nothing.
 
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -1,4 +1,5 @@
 // Forks the log of a real, secured cluster (test/forks/record.ts). The tests have neither its keys nor its certificates.
+// Guards: nothing.
 import { readFileSync, rmSync } from "node:fs";
 import { copyFile, mkdtemp, readFile, rm } from "node:fs/promises";
 import { Socket } from "node:net";

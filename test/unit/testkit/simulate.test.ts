@@ -1,4 +1,5 @@
 // `simulate()`: running schedulers, determinism, and failure reports.
+// Guards: nothing.
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

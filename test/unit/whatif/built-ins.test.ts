@@ -1,4 +1,5 @@
 // Replays logs of the real services and jobs cores: unchanged, with other agents, and with other definitions.
+// Guards: nothing.
 
 import { describe, expect, test } from "vitest";
 import { QueueWorld, type RecordedLog } from "../../../simulations/worlds/queue/world.ts";

@@ -1,4 +1,5 @@
 // Replays logs of real processes: that of test/system/scheduling/whatif-fidelity.test.ts, and a secured cluster's.
+// Guards: nothing.
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { locateRange } from "../../../src/host/log-source/locate.ts";

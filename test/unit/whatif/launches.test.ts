@@ -1,4 +1,5 @@
 // Replays tasks that started before their framework stated any demand, so that only their launches describe them.
+// Guards: nothing.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

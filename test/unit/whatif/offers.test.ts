@@ -1,4 +1,5 @@
 // Tests what-if simulation on a history with two roles, in which the role with the higher weight starves the other.
+// Guards: nothing.
 
 import { describe, expect, it } from "vitest";
 import { formatWhatifReport } from "../../../src/cli/commands/explain/whatif-report.ts";

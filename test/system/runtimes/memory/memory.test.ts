@@ -1,4 +1,5 @@
 // Runs the scenarios of a machine that is short of memory or CPU time on this host's cgroups.
+// Guards: nothing.
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, onTestFinished, test } from "vitest";
 import { type ContainerdDaemon, startContainerd } from "../../../../src/agents/runtimes/containerd/daemon.ts";

@@ -1,4 +1,5 @@
 // A member backs up a real Postgres on a Ceph volume, and restores it into a new image and onto an agent's disk.
+// Guards: data.
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { SetupCluster } from "../../../machines/setup-cluster.ts";
 import { createQuickRepository } from "../../backups/quick-repository.ts";

@@ -1,4 +1,5 @@
 // The masters' leader changes while an agent takes over the Ceph volume of a real Postgres.
+// Guards: nothing beyond test/system/volumes/ceph/power-loss.test.ts.
 
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { MasterStatus } from "../../../../src/cli/client/master-status.ts";

@@ -1,4 +1,5 @@
 // A real Postgres on a Ceph volume, while its agent restarts, Ceph does not respond, or Ceph refuses a fence.
+// Guards: nothing beyond test/system/volumes/ceph/power-loss.test.ts.
 
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { Machine } from "../../../machines/machine.ts";

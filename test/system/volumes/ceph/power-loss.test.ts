@@ -1,4 +1,5 @@
 // A real Postgres on a Ceph volume loses its machine. Other tests run beside this one, so it does not limit the time.
+// Guards: data and access.
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type SetupCluster, workDirectory } from "../../../machines/setup-cluster.ts";
 import { Database, POLL, startClusterForCeph } from "./database.ts";

@@ -1,4 +1,5 @@
 // The checkpoint journal: batches are atomic across crashes.
+// Guards: data.
 
 import { unpack } from "msgpackr";
 import { describe, expect, test } from "vitest";

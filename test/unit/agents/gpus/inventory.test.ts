@@ -1,4 +1,5 @@
 // The agent's offer and its assignments follow ordinary events on a GPU machine.
+// Guards: nothing.
 import { expect, test } from "vitest";
 import { countGpus } from "../../../../src/agents/gpus/assignment.ts";
 import { RuntimeFailure } from "../../../../src/agents/runtime.ts";

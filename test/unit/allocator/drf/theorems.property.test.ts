@@ -11,6 +11,7 @@
 // With several agents, (a) holds only per agent: other users can continue on agents that a cannot use, and the paper
 // gives no bound for that. Those tests therefore check only (a) and Pareto efficiency. With many offers per cycle, or
 // several tasks per offer, shares can differ by whole agents.
+// Guards: nothing.
 
 import { describe, expect, it } from "vitest";
 import { availableOn, checkAllocator, contains } from "../../../../src/allocator/index.ts";

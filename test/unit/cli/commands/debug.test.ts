@@ -1,4 +1,5 @@
 // The debugger on a recorded log, and on slices exported from it.
+// Guards: access.
 
 import { execFile } from "node:child_process";
 import { mkdtemp, rename, rm, writeFile } from "node:fs/promises";

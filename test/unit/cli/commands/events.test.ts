@@ -1,4 +1,5 @@
 // Follows an outage through `tepui events`, `tepui why` and the debugger, on a recorded log.
+// Guards: nothing.
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,5 +1,6 @@
 // Each .txt file has commands and their expected output, and runs on an in-process cluster of its own. Its first line
 // may hold the cluster's options. After an intended change, run with TRANSCRIPT_REWRITE=1 and review the diff.
+// Guards: access.
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";

@@ -1,4 +1,5 @@
 // The gang scheduler of the guide, on `tepui/framework` in `tepui/simulation`.
+// Guards: nothing.
 import { readdirSync, readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { gangs, type Spec, type State } from "../../../../examples/gang/gang.ts";

@@ -1,4 +1,5 @@
 // Published ports, with real sockets and a real agent's tunnel. Servers on the loopback interface stand for containers.
+// Guards: access.
 
 import { createSocket } from "node:dgram";
 import { once } from "node:events";

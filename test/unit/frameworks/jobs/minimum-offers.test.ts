@@ -1,4 +1,5 @@
 // The masters apply the jobs' minimum offers, so an outdated minimum would keep a smaller task waiting.
+// Guards: nothing.
 import { expect, test } from "vitest";
 import { MINIMUM_OFFERS_ROLES_MIN } from "../../../../src/frameworks/jobs/core/limits.ts";
 import { simulate } from "../../../../src/testkit/index.ts";

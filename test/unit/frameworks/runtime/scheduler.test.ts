@@ -1,4 +1,5 @@
 // The translation between a core's actions and inputs and the scheduler API, against a scripted master.
+// Guards: nothing.
 
 import { expect, it, onTestFinished, vi } from "vitest";
 import { THROTTLED_RETRY_MS_MAX } from "../../../../src/contract/limits.ts";

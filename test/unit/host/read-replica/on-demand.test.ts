@@ -1,4 +1,5 @@
 // The read replica runs only while clients use it, however large the cluster is.
+// Guards: access.
 import { once } from "node:events";
 import { mkdtemp, readdir, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";

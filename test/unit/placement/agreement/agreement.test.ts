@@ -1,5 +1,6 @@
 // The master and every framework agree on where a task fits. Each generated definition runs twice on the same generated
 // cluster: once with only ordinary offers, where the framework decides alone, and once with only the master's grants.
+// Guards: nothing.
 import { describe, expect, it } from "vitest";
 import { pick, seededRandom } from "../../../../src/kernel/random.ts";
 import { SEED } from "../../../support/seeded.ts";

@@ -1,4 +1,5 @@
 // Memory per restored task, measured in a separate process.
+// Guards: nothing.
 import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { expect, it } from "vitest";

@@ -1,4 +1,5 @@
 // A walk captures the state at its start, regardless of later events: its bytes equal those of an uninterrupted walk.
+// Guards: data.
 
 import { describe, expect, it } from "vitest";
 import { nodeHash } from "../../../../src/host/node/hash.ts";

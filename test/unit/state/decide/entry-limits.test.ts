@@ -1,4 +1,5 @@
 // Every decision fits in one log entry regardless of cluster size. The remaining work follows in later entries.
+// Guards: nothing.
 import { expect, test } from "vitest";
 import {
   type AgentId,

@@ -1,5 +1,6 @@
 // Known failures of preemption in other systems, on random clusters. The frameworks launch whatever fits, and launch
 // their preempted tasks again.
+// Guards: nothing.
 import { describe, expect, it } from "vitest";
 import { scalarOf } from "../../../../src/allocator/index.ts";
 import type { FrameworkId } from "../../../../src/kernel/ids.ts";

@@ -1,4 +1,5 @@
 // Recent usage orders the queue, by team and then by user, and no run starves.
+// Guards: nothing.
 import { describe, expect, it } from "vitest";
 import { frameworkSpec } from "../../../../src/api/convert/frameworks.ts";
 import { asId } from "../../../../src/kernel/ids.ts";

@@ -1,4 +1,5 @@
 // Pulls from misbehaving registries: token authentication, redirects, dropped connections, stalls and wrong content.
+// Guards: access.
 import { createHash } from "node:crypto";
 import { EventEmitter, once } from "node:events";
 import { mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
