@@ -89,6 +89,8 @@ export interface ConnectionHandler {
   /** The current frame size limit in bytes. A larger frame closes the connection. Defaults to the network's limit. */
   frameBytesMax?(): number;
   onFrame(frame: Uint8Array): void;
+  /** Bytes have arrived that complete no frame. A network that delivers frames whole never calls it. */
+  onPartialFrame?(): void;
   /**
    * Called once when the connection closes, unless this side called `close()`. `isRefused` is true if an outgoing
    * connection was actively refused, which proves that no process is listening. A timeout proves nothing.

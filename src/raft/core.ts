@@ -29,7 +29,7 @@ import { LOSS_NOTICE_NONCE, onConnected, onLossNotice } from "./repair/disk-roll
 import { bindRepairToWrite, finishRepair, onRepairTarget } from "./repair/log-repair.ts";
 import { issueWrite, lastDurableWrite, markPersisted } from "./replication/durability.ts";
 import { entriesBetween } from "./replication/entry-log.ts";
-import { onAppend, onHeartbeat, onTimeoutNow } from "./replication/follower.ts";
+import { onAppend, onHeartbeat, onPartialMessage, onTimeoutNow } from "./replication/follower.ts";
 import {
   flushRound,
   maybeCommit,
@@ -97,6 +97,9 @@ function dispatch(state: RaftState, input: Input, out: Output): void {
       break;
     case "message":
       onMessage(state, input.message, out);
+      break;
+    case "partial-message":
+      onPartialMessage(state, input.member, out);
       break;
     case "propose":
       onPropose(state, input.payloads, out);

@@ -36,6 +36,8 @@ export type Input =
   | { readonly kind: "connected"; readonly member: MemberId }
   /** The process woke up this many ticks late. Some of them are dropped. */
   | { readonly kind: "clock-skipped"; readonly ticks: number }
+  /** A part of a large message from the member has arrived. */
+  | { readonly kind: "partial-message"; readonly member: MemberId }
   /** The member's process is dead: its connection closed and its address refuses new ones. */
   | { readonly kind: "leader-gone"; readonly member: MemberId }
   /** A member of an existing group has connected. Null means that none is connected any longer. */
@@ -84,6 +86,7 @@ export interface ChunkRequest {
   readonly term: Term;
   readonly meta: SnapshotMeta;
   readonly offset: number;
+  readonly length: number;
 }
 
 /** An instruction for the driver about the snapshot that is being received. */

@@ -14,9 +14,17 @@ export const MESSAGE_ENTRIES_MAX = 4096;
 export const INFLIGHT_MESSAGES_MAX = 128;
 /** Unacknowledged entry bytes per follower. */
 export const INFLIGHT_BYTES_MAX = 16 * MIB;
+/** The initial and smallest window of unacknowledged bytes (send-window.ts). It takes 260 ms at 1 Mbit/s. */
+export const WINDOW_BYTES_MIN = 32 * KIB;
+/** Appends and snapshot chunks are small enough that this many fit in the window. */
+export const WINDOW_MESSAGES_MIN = 4;
+/** One measurement grows or shrinks the window by at most this factor. */
+export const WINDOW_FACTOR_MAX = 4;
+/** The window is sized so that a heartbeat waits about this long behind data. */
+const QUEUE_DELAY_MS = 100;
 /** The memory limit for a leader's uncommitted entries. Above it, `propose` returns "overloaded". */
 export const UNCOMMITTED_BYTES_MAX = 64 * MIB;
-/** The size of a snapshot chunk on the wire. */
+/** The largest snapshot chunk on the wire. */
 export const SNAPSHOT_CHUNK_BYTES = 1 * MIB;
 /** Unacknowledged snapshot chunks per follower. */
 export const SNAPSHOT_WINDOW_CHUNKS = 4;
@@ -86,6 +94,8 @@ export const DELAY_HALF_LIFE_MS = 10_000;
 export const SILENT_ELECTIONS_MAX = 5;
 /** Redialing also requires more than this many frames sent in that time. */
 export const UNANSWERED_FRAMES_MIN = 8;
+/** While a large message arrives, the receiver confirms contact this often. */
+export const PARTIAL_MESSAGE_INTERVAL_MS = 50;
 /** Concurrent connections from non-members. Further ones are rejected. */
 export const NON_MEMBER_CONNECTIONS_MAX = 8;
 /** Members of other groups that are remembered, so that each is logged only once. */
@@ -172,6 +182,7 @@ export interface CoreTuning {
   readonly commitFlushTicks: number;
   readonly storageStallTicks: number;
   readonly snapshotRetryTicks: number;
+  readonly queueDelayTicks: number;
   readonly laggardTicks: number;
   readonly messageBytesMax: number;
   readonly inflightMessagesMax: number;
@@ -198,6 +209,7 @@ export function coreTuning(tuning: RaftTuning): CoreTuning {
     commitFlushTicks: ticks(COMMIT_FLUSH_MS),
     storageStallTicks: ticks(tuning.storageStallMs),
     snapshotRetryTicks: ticks(tuning.snapshotRetryMs),
+    queueDelayTicks: ticks(QUEUE_DELAY_MS),
     laggardTicks: ticks(tuning.laggardSilentMs),
     messageBytesMax: tuning.messageBytesMax,
     inflightMessagesMax: tuning.inflightMessagesMax,

@@ -88,7 +88,7 @@ export interface SnapshotChunk extends Envelope {
   readonly done: boolean;
 }
 
-/** The sender has stored the snapshot at `index` up to `offset` and requests the rest. */
+/** The sender has stored the snapshot at `index` up to `offset` and requests the rest. Index 0 only proves contact. */
 export interface SnapshotProgress extends Envelope {
   readonly kind: "snapshot-progress";
   readonly index: LogIndex;

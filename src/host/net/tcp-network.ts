@@ -117,14 +117,18 @@ export function listenOn(server: Server, address: string): Promise<Listener> {
 export function frameConnection(socket: Socket, handler: () => ConnectionHandler | undefined): Connection {
   let closedLocally = false;
   const bytesMax = (): number => Math.min(FRAME_BYTES_MAX, handler()?.frameBytesMax?.() ?? FRAME_BYTES_MAX);
+  let frames = 0;
   const reader = createFrameReader(bytesMax, (frame) => {
+    frames++;
     if (!closedLocally) handler()?.onFrame(frame);
   });
   let failure: NodeJS.ErrnoException | undefined;
   socket.setNoDelay(true);
   socket.on("data", (bytes) => {
     if (closedLocally) return;
+    const before = frames;
     if (!reader(bytes)) socket.destroy(new Error("a frame exceeds the size limit"));
+    else if (frames === before) handler()?.onPartialFrame?.();
   });
   socket.on("error", (error) => {
     failure ??= error;

@@ -247,6 +247,7 @@ class Node implements RaftNode {
       logger,
       validateMessage: (message) => validateMessage(message, this.core.term),
       onMessage: (message) => this.feed({ kind: "message", message }),
+      onPartialMessage: (member) => this.feed({ kind: "partial-message", member }),
       onUnreachable: (member) => this.feed({ kind: "unreachable", member }),
       onConnected: (member) => this.feed({ kind: "connected", member }),
       onGone: (member) => this.feed({ kind: "leader-gone", member }),

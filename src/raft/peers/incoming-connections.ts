@@ -7,6 +7,7 @@ import {
   FRAME_BYTES_MAX,
   HANDSHAKE_BYTES_MAX,
   HANDSHAKE_TIMEOUT_MS,
+  PARTIAL_MESSAGE_INTERVAL_MS,
   PEER_BUFFER_BYTES_MAX,
 } from "../limits.ts";
 import type { Message } from "../messages.ts";
@@ -28,6 +29,8 @@ export interface IncomingConnectionsOptions {
   /** Returns the reason to close the connection if the message is implausible, or null. */
   validateMessage(message: Message): string | null;
   onMessage(message: Message): void;
+  /** Called at most once per PARTIAL_MESSAGE_INTERVAL_MS while a message is arriving. */
+  onPartialMessage(member: MemberId): void;
   /** Returns the format announcement (formats.ts). */
   announcement(): Uint8Array;
   /** The peer runs a version that does not announce its format. */
@@ -48,6 +51,8 @@ interface IncomingPeer {
   isDuplex: boolean | null;
   /** Set if the peer is rejected. The frame is sent if its second handshake shows that it reads responses. */
   rejection: { readonly handshake: Handshake; readonly frame: Uint8Array } | null;
+  /** When a partial message was last reported. */
+  reportedMs: number;
 }
 
 export class IncomingConnections {
@@ -104,11 +109,19 @@ export class IncomingConnections {
     const deadline = this.options.clock.after(HANDSHAKE_TIMEOUT_MS, () =>
       this.disconnect(peer, "no handshake"),
     );
-    const peer: IncomingPeer = { connection, deadline, handshake: null, isDuplex: null, rejection: null };
+    const peer: IncomingPeer = {
+      connection,
+      deadline,
+      handshake: null,
+      isDuplex: null,
+      rejection: null,
+      reportedMs: Number.NEGATIVE_INFINITY,
+    };
     this.unidentified.add(peer);
     return {
       frameBytesMax: () => (peer.handshake === null ? HANDSHAKE_BYTES_MAX : FRAME_BYTES_MAX),
       onFrame: (frame) => this.receive(peer, frame),
+      onPartialFrame: () => this.onPartialFrame(peer),
       onClose: () => this.onClosed(peer),
     };
   }
@@ -137,6 +150,13 @@ export class IncomingConnections {
       ? this.onHandshakeUpdate(peer, from, frame)
       : this.onMessageFrame(from, frame);
     if (reason !== null) this.disconnect(peer, reason);
+  }
+
+  private onPartialFrame(peer: IncomingPeer): void {
+    const nowMs = this.options.clock.monotonicMs();
+    if (peer.handshake === null || nowMs - peer.reportedMs < PARTIAL_MESSAGE_INTERVAL_MS) return;
+    peer.reportedMs = nowMs;
+    this.options.onPartialMessage(peer.handshake.from);
   }
 
   private onHandshake(peer: IncomingPeer, frame: Uint8Array): void {

@@ -36,6 +36,8 @@ export interface PeersOptions {
   /** Returns the reason to close the connection if the message is implausible, or null. */
   validateMessage(message: Message): string | null;
   onMessage(message: Message): void;
+  /** A part of a large message from the member has arrived. */
+  onPartialMessage(member: MemberId): void;
   /** Messages to the member may have been lost. */
   onUnreachable(member: MemberId): void;
   /** A new connection to or from the member is open; no message has been sent on it yet. */
@@ -85,6 +87,10 @@ export class Peers {
       onMessage: (message) => {
         this.links.get(message.from)?.onContact();
         options.onMessage(message);
+      },
+      onPartialMessage: (member) => {
+        this.links.get(member)?.onContact();
+        options.onPartialMessage(member);
       },
       rejectionFrameFor: (peer) => (this.isForeign(peer) ? this.handshakeFor(peer.from) : null),
       announcement: () => encodeAnnouncement(options.format),

@@ -1,6 +1,6 @@
 // The follower's side of replication (Raft paper, 5.3 and figure 2, "AppendEntries RPC, receiver implementation").
 import { assert } from "../../kernel/assert.ts";
-import { asIndex, type LogIndex, type Term } from "../../kernel/ids.ts";
+import { asIndex, type LogIndex, type MemberId, type Term } from "../../kernel/ids.ts";
 import { becomeCandidate, canCampaign } from "../election/election.ts";
 import { abortReceive, onLeaderContact } from "../election/roles.ts";
 import type { Output } from "../io.ts";
@@ -57,6 +57,18 @@ export function onHeartbeat(state: RaftState, message: Heartbeat, out: Output): 
     term: state.term,
     round: message.round,
   });
+}
+
+/**
+ * An entry cannot be split, so on a slow link it can delay the heartbeats behind it for many election timeouts. Its
+ * bytes count as contact instead, for both sides. The response names no snapshot, so every release takes it as contact
+ * and nothing else; a heartbeat response would make earlier releases send the entry again.
+ */
+export function onPartialMessage(state: RaftState, member: MemberId, out: Output): void {
+  const { self: from, term, role } = state;
+  if (role.kind === "leader") return;
+  if (role.kind === "follower" && role.leader === member) onLeaderContact(state, member, out);
+  out.messages.push({ kind: "snapshot-progress", from, to: member, term, index: asIndex(0), offset: 0 });
 }
 
 /** Campaigns without a pre-vote, because the leader is transferring leadership. */

@@ -15,6 +15,7 @@ import { isStalled } from "./durability.ts";
 import { entriesBetween, lastIndex, lastWithTermAtMost, termAt, totalMemoryBytes } from "./entry-log.ts";
 import { becomeProbe, type Progress, recordAccepted, resetProgress } from "./progress.ts";
 import { completeReads, promoteEarlyReads } from "./read-index.ts";
+import { finishMeasurement, needsMeasurement, newSendWindow, startMeasurement } from "./send-window.ts";
 import {
   appendAsLeader,
   broadcastAppends,
@@ -51,6 +52,8 @@ export function tickLeader(state: RaftState, leader: Leader, out: Output): void 
   if (due) leader.heartbeatElapsed = 0;
   if (due && state.peakDelay.ticks > 0) updateTimeoutExtension(state);
   for (const [member, progress] of leader.progress) {
+    if (due && needsMeasurement(progress.window))
+      startMeasurement(progress.window, ++leader.round, state.now);
     if (due || progress.sentCommit < Math.min(state.commit, progress.confirmed)) {
       sendHeartbeat(state, leader, member, progress, out);
     }
@@ -99,8 +102,9 @@ export function onHeartbeatReply(state: RaftState, message: HeartbeatReply, out:
   progress.respondedRound = Math.max(progress.respondedRound, progress.round);
   completeReads(state, leader, out);
   sendConfirmedRepairTargets(state, leader, out);
-  if (progress.mode.kind === "probe") progress.mode.paused = false;
+  finishMeasurement(progress.window, progress.round, state.now, state.tuning);
   // The follower is behind, so an append or its response was lost; or it has reconnected, and its log must be checked.
+  // A paused probe is repeated without its entries, which may still be on their way.
   if (progress.confirmed < lastIndex(state.log)) sendAppendOrProbe(state, message.from, progress, out);
   sendTimeoutNowIfReady(state, leader, message.from, out);
 }
@@ -114,8 +118,10 @@ export function onRepairRequest(state: RaftState, message: RepairRequest, out: O
 export function onUnreachable(state: RaftState, member: MemberId): void {
   if (state.role.kind !== "leader") return;
   const progress = state.role.progress.get(member);
-  if (progress?.mode.kind === "replicate") becomeProbe(progress, asIndex(progress.match + 1), true);
-  if (progress?.mode.kind === "snapshot") progress.mode.sentTo = progress.mode.offset;
+  if (progress === undefined) return;
+  progress.window = newSendWindow();
+  if (progress.mode.kind === "replicate") becomeProbe(progress, asIndex(progress.match + 1), true);
+  if (progress.mode.kind === "snapshot") progress.mode.sentTo = progress.mode.offset;
 }
 
 /** The commit rule: the entry is durable on a quorum and belongs to the current term (section 5.4.2, figure 8). */

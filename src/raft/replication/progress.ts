@@ -3,6 +3,7 @@ import { assert } from "../../kernel/assert.ts";
 import { asIndex, type LogIndex } from "../../kernel/ids.ts";
 import type { CoreTuning } from "../limits.ts";
 import type { SnapshotMeta } from "../types.ts";
+import { newSendWindow, recordInflight, type SendWindow } from "./send-window.ts";
 
 /**
  * probe: the match index is unknown, so one append is sent at a time.
@@ -37,6 +38,7 @@ export interface Progress {
   /** Unacknowledged appends in send order, with the last index and size of each. */
   inflight: { readonly last: LogIndex; readonly bytes: number }[];
   inflightBytes: number;
+  window: SendWindow;
   /** The tick of the follower's last message. */
   lastContact: number;
   /** The latest heartbeat round that the follower has acknowledged. */
@@ -61,6 +63,7 @@ export function newProgress(next: LogIndex, now: number): Progress {
     mode: { kind: "probe", paused: false },
     inflight: [],
     inflightBytes: 0,
+    window: newSendWindow(),
     lastContact: now,
     round: 0,
     respondedRound: 0,
@@ -99,7 +102,7 @@ export function canSend(progress: Progress, tuning: CoreTuning): boolean {
     case "replicate":
       return (
         progress.inflight.length < tuning.inflightMessagesMax &&
-        progress.inflightBytes < tuning.inflightBytesMax
+        progress.inflightBytes < Math.min(progress.window.bytes, tuning.inflightBytesMax)
       );
     case "snapshot":
       return false;
@@ -113,6 +116,7 @@ export function recordSent(progress: Progress, count: number, bytes: number): vo
   progress.next = asIndex(progress.next + count);
   progress.inflight.push({ last: asIndex(progress.next - 1), bytes });
   progress.inflightBytes += bytes;
+  recordInflight(progress.window, progress.inflightBytes);
 }
 
 /**

@@ -8,6 +8,7 @@ import { requestChunks, snapshotToSend } from "../snapshots/snapshots.ts";
 import type { Leader, RaftState } from "../state.ts";
 import { appendEntries, entriesWithin, lastIndex, memoryBytes, termAt, totalBytes } from "./entry-log.ts";
 import { becomeSnapshot, canSend, type Progress, recordSent } from "./progress.ts";
+import { messageBytes, newSendWindow } from "./send-window.ts";
 
 /** Adds entries of the current term to the leader's own log. */
 export function appendAsLeader(state: RaftState, leader: Leader, payloads: readonly Uint8Array[]): void {
@@ -49,8 +50,9 @@ function sendOneAppend(state: RaftState, member: MemberId, progress: Progress, o
     startSnapshot(state, member, progress, out);
     return;
   }
+  const bytesMax = messageBytes(progress.window, state.tuning.messageBytesMax);
   const entries = canSend(progress, state.tuning)
-    ? entriesWithin(state.log, progress.next, state.tuning.messageBytesMax, MESSAGE_ENTRIES_MAX)
+    ? entriesWithin(state.log, progress.next, bytesMax, MESSAGE_ENTRIES_MAX)
     : [];
   const { self: from, term, commit } = state;
   out.messages.push({ kind: "append", from, to: member, term, prevIndex, prevTerm, commit, entries });
@@ -84,10 +86,14 @@ function startSnapshot(state: RaftState, member: MemberId, progress: Progress, o
   requestChunks(state, member, progress, out);
 }
 
-/** Resends snapshot chunks after a timeout, starting at the first unacknowledged one. */
+/**
+ * Resends snapshot chunks after a timeout, starting at the first unacknowledged one. They may be only late, so the
+ * smallest window is sent.
+ */
 export function retrySnapshot(state: RaftState, member: MemberId, progress: Progress, out: Output): void {
   const { mode } = progress;
   if (mode.kind !== "snapshot" || state.now - mode.lastContact < state.tuning.snapshotRetryTicks) return;
+  progress.window = newSendWindow();
   // The follower has stored nothing yet, so switch to the newest snapshot.
   if (mode.offset === 0 && (snapshotToSend(state, progress)?.index ?? 0) > mode.meta.index) {
     startSnapshot(state, member, progress, out);

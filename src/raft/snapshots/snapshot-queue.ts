@@ -79,20 +79,20 @@ export class SnapshotQueue {
    * Duplicate requests are coalesced, so a stalled disk does not grow the queue.
    */
   serve(request: ChunkRequest, from: Message["from"], send: (message: Message) => void): void {
-    const { to, term, meta, offset } = request;
+    const { to, term, meta, offset, length } = request;
     const key = `${meta.index} ${offset} ${term} ${to}`;
     if (this.requested.has(key)) return;
     this.requested.add(key);
     void this.run(async () => {
       this.requested.delete(key);
-      const { storage, chunkBytes, feed } = this.options;
-      const bytes = await storage.readSnapshotChunk(meta, offset, chunkBytes);
+      const { storage, feed } = this.options;
+      const bytes = await storage.readSnapshotChunk(meta, offset, length);
       const digest = await storage.snapshotDigest(meta);
       if (bytes === undefined || digest === undefined) {
         feed({ kind: "snapshot-gone", to, meta });
         return;
       }
-      const done = bytes.length < chunkBytes;
+      const done = bytes.length < length;
       send({ kind: "snapshot-chunk", from, to, term, meta, digest, offset, bytes, done });
     });
   }

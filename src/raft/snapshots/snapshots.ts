@@ -13,6 +13,7 @@ import { advanceCommit, knownCommitIndex } from "../replication/commit.ts";
 import { acknowledge, resetLog, sendDurable } from "../replication/durability.ts";
 import { compactTo, termAt } from "../replication/entry-log.ts";
 import { becomeSnapshot, type Progress } from "../replication/progress.ts";
+import { messageBytes, recordInflight } from "../replication/send-window.ts";
 import type { RaftState } from "../state.ts";
 import type { SnapshotMeta } from "../types.ts";
 
@@ -82,11 +83,13 @@ export function requestChunks(state: RaftState, member: MemberId, progress: Prog
   const { term, tuning } = state;
   if (mode.kind !== "snapshot") return;
   const { meta } = mode;
-  const end = mode.offset + tuning.snapshotWindowChunks * tuning.snapshotChunkBytes;
+  const length = messageBytes(progress.window, tuning.snapshotChunkBytes);
+  const end = mode.offset + tuning.snapshotWindowChunks * length;
   while (mode.sentTo < end) {
-    out.chunkRequests.push({ to: member, term, meta, offset: mode.sentTo });
-    mode.sentTo += tuning.snapshotChunkBytes;
+    out.chunkRequests.push({ to: member, term, meta, offset: mode.sentTo, length });
+    mode.sentTo += length;
   }
+  recordInflight(progress.window, mode.sentTo - mode.offset);
 }
 
 /** On the follower: accepts chunks in order, and responds to any other chunk with the expected offset. */

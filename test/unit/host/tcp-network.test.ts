@@ -1,8 +1,10 @@
 // Frames over real sockets, independent of how the bytes are chunked.
 import { createConnection, createServer, type Socket } from "node:net";
+import { PassThrough } from "node:stream";
+import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { createFrameReader } from "../../../src/api/agents/frames.ts";
-import { parseAddressOrThrow, tcpNetwork } from "../../../src/host/net/tcp-network.ts";
+import { frameConnection, parseAddressOrThrow, tcpNetwork } from "../../../src/host/net/tcp-network.ts";
 import type { Connection } from "../../../src/kernel/ports.ts";
 import { fc } from "../../support/seeded.ts";
 
@@ -42,6 +44,23 @@ test("rejects an oversized frame at its length prefix, after delivering the fram
       expect(received.map((frame) => [...frame])).toEqual([[7]]);
     }),
   );
+});
+
+test("reports bytes that complete no frame", async () => {
+  const events: string[] = [];
+  const socket = new PassThrough();
+  const handler = {
+    onFrame: () => void events.push("frame"),
+    onPartialFrame: () => void events.push("part"),
+    onClose: () => undefined,
+  };
+  frameConnection(Object.assign(socket, { setNoDelay: () => undefined }) as unknown as Socket, () => handler);
+  const bytes = framed(new Uint8Array(100));
+  for (const chunk of [bytes.subarray(0, 30), bytes.subarray(30, 60), bytes.subarray(60), bytes]) {
+    socket.write(chunk);
+    await setImmediate();
+  }
+  expect(events).toEqual(["part", "part", "frame", "frame"]);
 });
 
 interface Opened {

@@ -96,7 +96,7 @@ describe("the snapshot queue", () => {
   it("serves chunks of the newest snapshot only", async () => {
     const { clock, queue } = harness();
     const sent: Message[] = [];
-    const request = { to: memberId(2), term: asTerm(1), meta: metaAt(5), offset: 0 };
+    const request = { to: memberId(2), term: asTerm(1), meta: metaAt(5), offset: 0, length: 4 };
     void queue.save(metaAt(5), bytes("12345"), noop);
     await clock.advance(20);
     queue.serve(request, memberId(1), (message) => sent.push(message));
@@ -135,7 +135,7 @@ describe("the snapshot queue", () => {
     });
     await clock.advance(10);
     source.push("eig");
-    const request = { to: memberId(2), term: asTerm(1), meta: metaAt(5), offset: 0 };
+    const request = { to: memberId(2), term: asTerm(1), meta: metaAt(5), offset: 0, length: 4 };
     queue.serve(request, memberId(1), (message) => sent.push(message));
     await clock.advance(10);
     expect(sent).toHaveLength(1);
@@ -205,7 +205,7 @@ describe("the snapshot queue", () => {
     void queue.save(metaAt(5), bytes("five"), noop);
     await clock.advance(10);
     const sent: Message[] = [];
-    const request = { to: memberId(2), term: asTerm(1), meta: metaAt(5), offset: 0 };
+    const request = { to: memberId(2), term: asTerm(1), meta: metaAt(5), offset: 0, length: 4 };
     storage.delayMs = 100;
     for (let i = 0; i < 5; i++) queue.serve(request, memberId(1), (message) => sent.push(message));
     await clock.advance(1000);

@@ -73,6 +73,7 @@ function harness() {
         if (responds && message.kind === "heartbeat")
           peers.send(heartbeat(message.to, message.from, "-reply"));
       },
+      onPartialMessage: () => undefined,
       onUnreachable: (member) => recorded.unreachable.push(member),
       onGone: (member) => recorded.gone.push(member),
       onConnected: () => undefined,

@@ -61,7 +61,7 @@ describe("replication", () => {
     expect(ofKind(out, "append").map(({ entries }) => entries.length)).toEqual([2, 2, 1]);
   });
 
-  it("a heartbeat response resumes probing and reveals lost appends", () => {
+  it("a heartbeat response repeats the probe and reveals lost appends", () => {
     const core = new SingleCore();
     core.becomeLeader();
     expect(ofKind(core.receive(heartbeatReply(2, 1, 0)), "append")).toHaveLength(1);
@@ -105,7 +105,9 @@ describe("replication", () => {
     expect(progressOf(core, 2)).toMatchObject({ match: 1, next: 2, inflightBytes: 0 });
     expect(ofKind(core.step(propose("b")), "append")).toEqual([]);
     const again = ofKind(core.receive(heartbeatReply(2, 1, 0)), "append");
-    expect(again.map(({ prevIndex, entries }) => [prevIndex, entries.length])).toEqual([[1, 2]]);
+    expect(again.map(({ prevIndex, entries }) => [prevIndex, entries.length])).toEqual([[1, 0]]);
+    const resumed = ofKind(core.receive(accepted(2, 1, 1)), "append");
+    expect(resumed.map(({ prevIndex, entries }) => [prevIndex, entries.length])).toEqual([[1, 2]]);
   });
 
   it("sends a new commit index at the next tick instead of the next heartbeat", () => {

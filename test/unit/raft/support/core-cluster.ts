@@ -288,7 +288,7 @@ export class CoreCluster {
       this.input(numberOf(member.id), { kind: "snapshot-gone", to: request.to, meta: request.meta });
       return;
     }
-    const end = request.offset + this.chunkBytes;
+    const end = request.offset + request.length;
     if (request.offset > 0 && request.offset >= member.disk.snapshotBytes.length) return;
     const chunk = member.disk.snapshotBytes.slice(request.offset, end);
     this.network.push({

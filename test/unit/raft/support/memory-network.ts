@@ -1,4 +1,4 @@
-// An in-memory network with a fixed delay, partitions and host failures.
+// An in-memory network with a fixed delay, slow links, partitions and host failures.
 import type {
   Clock,
   Connection,
@@ -23,6 +23,18 @@ interface Link {
 
 /** The connect timeout. */
 const DIAL_TIMEOUT_MS = 2000;
+/** TLS delivers whole records of this size. */
+const RECORD_BYTES = 16 * 1024;
+
+/** The bottleneck in front of a host. All connections to the host share its queue, which has no limit. */
+export interface SlowLink {
+  bitsPerSecond: number;
+  /** The bytes that it has been given. */
+  bytes: number;
+  /** The longest time that a frame has waited in the queue. */
+  longestWaitMs: number;
+  idleAtMs: number;
+}
 
 export class MemoryNetwork {
   private readonly clock: Clock;
@@ -30,6 +42,7 @@ export class MemoryNetwork {
   private readonly links: Set<Link> = new Set();
   private readonly cuts: Set<string> = new Set();
   private readonly poweredOff: Set<string> = new Set();
+  private readonly slowLinks: Map<string, SlowLink> = new Map();
   delayMs = 1;
   /** Frames carried so far. */
   frames = 0;
@@ -59,6 +72,13 @@ export class MemoryNetwork {
     for (const link of [...this.links]) {
       if (key(link.from, link.to) === key(one, other)) link.disconnect("cut");
     }
+  }
+
+  /** Limits the bandwidth toward the host. */
+  throttle(address: string, bitsPerSecond: number): SlowLink {
+    const slow = { bitsPerSecond, bytes: 0, longestWaitMs: 0, idleAtMs: 0 };
+    this.slowLinks.set(address, slow);
+    return slow;
   }
 
   heal(): void {
@@ -112,7 +132,7 @@ export class MemoryNetwork {
       disconnect: (reason, isRefused) => this.disconnect(link, near, far, reason, isRefused),
     };
     this.links.add(link);
-    const connection = this.connection(near, far, link);
+    const connection = this.connection(near, far, link, to);
     if (link.frozen) {
       this.clock.after(DIAL_TIMEOUT_MS, () => link.disconnect("connect timeout"));
       return connection;
@@ -124,21 +144,22 @@ export class MemoryNetwork {
         link.disconnect("connection failed", !this.cuts.has(key(from, to)));
         return;
       }
-      far.handler = accept(this.connection(far, near, link));
+      far.handler = accept(this.connection(far, near, link, from));
       near.open = true;
       handler.onOpen?.();
     });
     return connection;
   }
 
-  private connection(own: End, other: End, link: Link): Connection {
+  private connection(own: End, other: End, link: Link, to: string): Connection {
     return {
       send: (frame) => {
         if (own.closed || !own.open) return;
         this.frames++;
-        this.clock.after(this.delayMs, () => {
-          if (!other.closed && !own.closed && !link.frozen) other.handler?.onFrame(frame);
-        });
+        const receiver = () => (other.closed || own.closed || link.frozen ? null : other.handler);
+        const slow = link.frozen ? undefined : this.slowLinks.get(to);
+        const transmitMs = slow === undefined ? 0 : this.transmit(slow, frame.length, receiver);
+        this.clock.after(transmitMs + this.delayMs, () => receiver()?.onFrame(frame));
       },
       bufferedBytes: () => 0,
       close: () => {
@@ -147,6 +168,25 @@ export class MemoryNetwork {
         link.disconnect("closed by peer");
       },
     };
+  }
+
+  /** Reports the parts of a frame as they arrive. @returns the milliseconds until its last byte is sent */
+  private transmit(slow: SlowLink, bytes: number, receiver: () => ConnectionHandler | null): number {
+    const nowMs = this.clock.monotonicMs();
+    const waitMs = Math.max(0, slow.idleAtMs - nowMs);
+    const sentAfterMs = (count: number): number => waitMs + (count * 8000) / slow.bitsPerSecond;
+    const reportPart = (count: number): void => {
+      if (count >= bytes) return;
+      this.clock.after(nowMs + sentAfterMs(count) + this.delayMs - this.clock.monotonicMs(), () => {
+        receiver()?.onPartialFrame?.();
+        reportPart(count + RECORD_BYTES);
+      });
+    };
+    reportPart(RECORD_BYTES);
+    slow.bytes += bytes;
+    slow.longestWaitMs = Math.max(slow.longestWaitMs, waitMs);
+    slow.idleAtMs = nowMs + sentAfterMs(bytes);
+    return sentAfterMs(bytes);
   }
 
   private disconnect(link: Link, near: End, far: End, reason: string, isRefused = false): void {

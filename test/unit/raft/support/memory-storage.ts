@@ -17,9 +17,12 @@ export class MemoryStorage implements RaftStorage {
   entries: Entry[] = [];
   private saved: { readonly meta: SnapshotMeta; readonly bytes: Uint8Array } | undefined;
   private pinned: { readonly meta: SnapshotMeta; readonly bytes: Uint8Array }[] = [];
+  private readonly digests: WeakMap<object, string> = new WeakMap();
   private readonly clock: Clock;
   /** Counts process starts. Pending writes of an earlier process are lost. */
   private incarnation = 0;
+  /** Operations finish in order, even if `delayMs` is lowered. */
+  private lastDoneMs = 0;
   groupId: GroupId | undefined;
   delayMs = 1;
   /** Rejects from now on. */
@@ -35,6 +38,7 @@ export class MemoryStorage implements RaftStorage {
 
   crash(): Recovered {
     this.incarnation++;
+    this.lastDoneMs = 0;
     this.pinned = [];
     this.broken = false;
     this.hung = false;
@@ -64,23 +68,23 @@ export class MemoryStorage implements RaftStorage {
     meta: SnapshotMeta,
     chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
   ): Promise<void> {
-    const bytes: number[] = [];
-    for await (const chunk of chunks) bytes.push(...chunk);
+    const parts: Uint8Array[] = [];
+    for await (const chunk of chunks) parts.push(chunk.slice());
     await this.durable(() => {
-      this.saved = { meta, bytes: Uint8Array.from(bytes) };
+      this.saved = { meta, bytes: new Uint8Array(Buffer.concat(parts)) };
     });
   }
 
   beginSnapshotReceive(meta: SnapshotMeta): SnapshotSink {
-    const bytes: number[] = [];
+    const parts: Uint8Array[] = [];
     return {
       write: (chunk) =>
         this.durable(() => {
-          bytes.push(...chunk);
+          parts.push(chunk);
         }),
       finish: () =>
         this.durable(() => {
-          this.saved = { meta, bytes: Uint8Array.from(bytes) };
+          this.saved = { meta, bytes: new Uint8Array(Buffer.concat(parts)) };
         }),
       abort: () => Promise.resolve(),
     };
@@ -99,7 +103,11 @@ export class MemoryStorage implements RaftStorage {
   async snapshotDigest({ index }: SnapshotMeta): Promise<string | undefined> {
     const known = [...this.pinned, ...(this.saved === undefined ? [] : [this.saved])];
     const found = known.find(({ meta }) => meta.index === index);
-    return found && `${found.bytes.length}-${crc32c(found.bytes, 0, found.bytes.length)}`;
+    if (found === undefined) return undefined;
+    const digest =
+      this.digests.get(found) ?? `${found.bytes.length}-${crc32c(found.bytes, 0, found.bytes.length)}`;
+    this.digests.set(found, digest);
+    return digest;
   }
 
   async pinSnapshots(indexes: readonly LogIndex[]): Promise<void> {
@@ -126,8 +134,10 @@ export class MemoryStorage implements RaftStorage {
 
   private durable(effect: () => void): Promise<void> {
     const { incarnation } = this;
+    const nowMs = this.clock.monotonicMs();
+    this.lastDoneMs = Math.max(this.lastDoneMs, nowMs + this.delayMs);
     return new Promise((resolve, reject) => {
-      this.clock.after(this.delayMs, () => {
+      this.clock.after(this.lastDoneMs - nowMs, () => {
         if (incarnation !== this.incarnation || this.hung) return;
         if (this.broken) {
           reject(new Error("the disk is broken"));

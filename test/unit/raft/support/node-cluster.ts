@@ -33,9 +33,9 @@ export class TextMachine implements StateMachine {
   }
 
   async restore(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>): Promise<void> {
-    const content: number[] = [];
-    for await (const chunk of chunks) content.push(...chunk);
-    this.texts = JSON.parse(text(Uint8Array.from(content))) as string[];
+    const parts: Uint8Array[] = [];
+    for await (const chunk of chunks) parts.push(chunk);
+    this.texts = JSON.parse(text(Buffer.concat(parts))) as string[];
     this.restores.push(meta.index);
     this.indexes = [];
   }
