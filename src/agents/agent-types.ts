@@ -8,6 +8,7 @@ import type { ContainerId } from "../kernel/ids.ts";
 import type { Clock, Disk, Logger, Network, Random } from "../kernel/ports.ts";
 import type { BackupJobs } from "./backups/backup-jobs.ts";
 import type { ContainerRecord, MachineIdentity } from "./checkpoints/records.ts";
+import type { Election } from "./election-watch.ts";
 import type { ContainerFiles } from "./files/container-files.ts";
 import type { UploadRoom } from "./files/upload-room.ts";
 import { countGpus } from "./gpus/assignment.ts";
@@ -97,6 +98,8 @@ export interface AgentOptions {
   readonly masters: readonly string[];
   /** Called with the members that the leader at `from` reports. */
   readonly onMasters?: (members: readonly string[], from: string) => void;
+  /** If omitted, the agent leaves a silent leader only after a timeout. */
+  readonly election?: Election;
   /** Tepui's version, reported to the master. */
   readonly version: string;
   /** Issues the authentication token for a container's executor. If omitted, executors get no token. */

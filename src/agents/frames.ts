@@ -130,6 +130,7 @@ const toAgentFields: Readonly<Record<string, Readonly<Record<string, Check>>>> =
     agentId: isString,
     silenceMsMax: isNumber,
     statusesMax: isOptionalNumber,
+    term: isOptionalString,
     registration: isOptionalNumber,
     reconnectDelayMs: isOptionalNumber,
     drain: (value) => value === undefined || isDrainConfig(value),

@@ -107,6 +107,8 @@ export const REGISTRATION_MS_MAX = 60_000;
 export const EVENT_LOOP_LAG_MS = 100;
 /** How long an agent that has unregistered waits for the master to close the connection. */
 export const UNREGISTER_MS_MAX = 1_000;
+/** In a large cluster, an agent asks the other masters this long before its connection times out: a second after a ping was due. */
+export const CROWDED_ASK_BEFORE_TIMEOUT_MS = 14_000;
 /** Maximum number of consecutive redirects that are followed without backoff. */
 export const IMMEDIATE_REDIRECTS_MAX = 3;
 /** A connection to a master is closed if more unsent bytes are buffered. */

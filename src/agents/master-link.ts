@@ -16,6 +16,7 @@ import type { NamespacePolicy } from "../contract/workload-policy/violation.ts";
 import type { Clock, Connection, Logger, Network, Random, Timer } from "../kernel/ports.ts";
 import { below } from "../kernel/random.ts";
 import type { Result } from "../kernel/result.ts";
+import { type Election, ElectionWatch } from "./election-watch.ts";
 import { type FromMaster, packFrame, unpackToAgent } from "./frames.ts";
 import {
   CONNECT_BACKOFF_MS_MAX,
@@ -44,6 +45,7 @@ export interface MasterLinkOptions {
   /** Called with the members that the leader at `from` reports. */
   readonly onMasters?: (members: readonly string[], from: string) => void;
   readonly onDnsConfig?: (contact: DnsContact) => void;
+  readonly election?: Election;
   /** Dials masters. */
   readonly network: Pick<Network, "dial">;
   readonly clock: Clock;
@@ -90,6 +92,7 @@ export interface MasterLinkStatus {
 
 export class MasterLink {
   readonly #options: MasterLinkOptions;
+  readonly #election: ElectionWatch | undefined;
   #connection: Connection | null = null;
   /** Incremented whenever a connection is opened or closed, so that callbacks from older connections can be ignored. */
   #attempt = 0;
@@ -122,6 +125,12 @@ export class MasterLink {
 
   constructor(options: MasterLinkOptions) {
     this.#options = options;
+    this.#election =
+      options.election &&
+      new ElectionWatch(options.election, (leader) => {
+        options.logger.info("master lost", { master: this.#address, reason: `${leader} now leads` });
+        this.#followRedirect(leader);
+      });
   }
 
   start(): void {
@@ -191,7 +200,7 @@ export class MasterLink {
   }
 
   #dialNext(): void {
-    const { masters } = this.#options;
+    const masters = this.#options.election?.tracker.candidates ?? this.#options.masters;
     const address = masters[this.#nextMaster % masters.length] as string;
     this.#nextMaster = (this.#nextMaster + 1) % masters.length;
     this.#dial(address);
@@ -220,6 +229,7 @@ export class MasterLink {
     // The connection closed before `dial` returned.
     if (attempt !== this.#attempt) return;
     this.#connection = connection;
+    this.#election?.onDial(address);
     this.#options.onDialed(attempt);
     this.#watchSilence();
   }
@@ -265,11 +275,14 @@ export class MasterLink {
     const frame = unpackToAgent(bytes);
     if (frame.ok) this.#handleFrame(frame.value);
     else this.#onConnectionLost(frame.error);
+    this.#election?.onFrame(this.#silenceMsMax);
   }
 
   #handleFrame(frame: FromMaster): void {
-    if ((frame.kind === "ping" || frame.kind === "registered") && frame.masters !== undefined)
+    if ((frame.kind === "ping" || frame.kind === "registered") && frame.masters !== undefined) {
       this.#options.onMasters?.(frame.masters, this.#address ?? "");
+      this.#options.election?.tracker.refresh();
+    }
     if (frame.kind === "ping") {
       if (frame.names !== undefined) this.#options.onDnsConfig?.(frame.names);
       this.#onPing(frame.silenceMsMax);
@@ -360,6 +373,7 @@ export class MasterLink {
       reconnectDelayMs > 0 ? this.#options.masters.filter((each) => each !== this.#address) : [];
     for (const address of successors) this.#registrationMs.set(address, CROWDED_REGISTRATION_MS);
     this.#silenceMsMax = silenceMsMax;
+    this.#election?.onRegistered(this.#address ?? "", frame.term, reconnectDelayMs > 0);
     this.#options.logger.info("registered", { master: this.#address });
     this.#watchSilence();
   }
@@ -448,6 +462,7 @@ export class MasterLink {
     this.#reconnectDelayMs = 0;
     this.#statuses = [];
     this.#silenceTimer?.cancel();
+    this.#election?.end();
     connection?.close();
     this.#onClosed();
   }

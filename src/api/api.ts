@@ -9,6 +9,7 @@ import { hasLostRights, holderOf } from "../access/holder.ts";
 import { type Principal, parsePrincipal } from "../access/principal.ts";
 import { peerCertificate, usedCertificate } from "../contract/auth/request-credential.ts";
 import { MASTER_PATHS } from "../contract/calls/master-calls.ts";
+import { LEADER_PATH, TERM_HEADER } from "../contract/election/protocol.ts";
 import { MASTERS_HEADER } from "../contract/known-masters.ts";
 import { LISTEN_BACKLOG } from "../http/connections/limits.ts";
 import { ownerOfClient } from "../http/connections/owners.ts";
@@ -43,6 +44,7 @@ import type { ApiContext } from "./context.ts";
 import { EndpointDispatcher, type PathExchange } from "./endpoints/dispatcher.ts";
 import { findRoute, isPublicRoute, type Route } from "./endpoints/routes.ts";
 import { MASTER_LOG_PATH } from "./endpoints/system.ts";
+import { LeaderReports } from "./endpoints/tepui/leader.ts";
 import { issueProxyToken } from "./endpoints/tepui/tokens.ts";
 import { redirectToUi } from "./endpoints/ui/files.ts";
 import { LiveUpdates } from "./endpoints/ui/live-updates.ts";
@@ -77,6 +79,8 @@ import { UsageCache } from "./usage/cache.ts";
 
 /** Agents and the services send these with a client's credential, and count the client's request themselves. */
 const AUTHENTICATION_PATH = /^\/tepui\/v1\/(whoami|can-i)(\?|$)/;
+
+const LEADER_ROUTE = findRoute(LEADER_PATH)?.route;
 
 /** Creates the API without listening yet. The caller attaches the result to the master. */
 export function createApi(options: ApiOptions): Api {
@@ -215,6 +219,7 @@ class HttpApi implements Api {
 
   onLeading(term: Term): void {
     this.leading = true;
+    this.context.leaderReports.onLeaderChange();
     // These agents were authenticated on a state of any age.
     for (const connection of this.upgraded) connection.destroy();
     this.context.storeKeys.reset();
@@ -226,6 +231,7 @@ class HttpApi implements Api {
 
   onNotLeading(leader: MemberId | null): void {
     this.leading = false;
+    this.context.leaderReports.onLeaderChange();
     this.health?.stop();
     this.context.volumeBackups.scheduler.stop();
     this.context.imageHolders.stop();
@@ -308,6 +314,7 @@ class HttpApi implements Api {
           ? null
           : { cache: new ResponseCache(history), liveUpdates: new LiveUpdates(history, base, backlog) },
       ui: options.ui ?? (async () => null),
+      leaderReports: new LeaderReports(base),
       sessions: new TerminalSessions(base.date),
       downloads: new Downloads(),
       tickets: new Tickets((principal) => issueProxyToken(base, principal)),
@@ -403,6 +410,9 @@ class HttpApi implements Api {
       const routed = rejection === null ? findRoute(request.url ?? "/") : null;
       if (rejection !== null) this.reply(response, forbidden(rejection));
       else if (routed === null) this.reply(response, redirectToUi(request) ?? notFound());
+      // As a client's request, it would count toward a namespace's limits, and need a state that is known to be recent.
+      else if (routed.route === LEADER_ROUTE)
+        this.dispatch({ request, response, principal: null }, routed, onError);
       else {
         const isPublic = isPublicRoute(routed.route, request.method);
         whenAuthenticated(this.context.gate, request, isPublic, onError, (identity) => {
@@ -418,9 +428,11 @@ class HttpApi implements Api {
     }
   }
 
-  /** Only once per connection and list, to keep the other responses short. */
+  /** The members are reported only once per connection and list, to keep the other responses short. */
   private reportMasters({ socket, headers }: IncomingMessage, response: ServerResponse): void {
     if (headers[MASTERS_HEADER] === undefined) return;
+    const term = this.context.leaderReports.term();
+    if (term !== undefined) response.setHeader(TERM_HEADER, term);
     const masters = this.advertised.masters?.();
     if (!masters || this.reportedMasters.get(socket) === masters) return;
     this.reportedMasters.set(socket, masters);

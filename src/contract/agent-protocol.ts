@@ -248,6 +248,8 @@ export type ToAgent =
       readonly agentId: string;
       readonly silenceMsMax: number;
       readonly statusesMax?: number;
+      /** As in `TERM_HEADER`. Absent from older masters. */
+      readonly term?: string;
       /** For the next `resume` frame. Absent unless all masters support that frame. */
       readonly registration?: number;
       /** How long to wait before dialing when this connection ends. Only in large clusters. Older agents ignore it. */

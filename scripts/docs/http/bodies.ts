@@ -125,6 +125,7 @@ export interface Bodies {
     | { kind: "promote" | "remove"; id: string }
     | { kind: "transfer"; id?: string };
   MembershipResult: Bodies["Members"] | { leader: string };
+  LeaderReport: { leader: string | null; term: number; groupId: string | null };
   CommitIndex: { index: number };
   StoreKeyIds: { self: string; keys: string[] };
   UpgradeView: UpgradeView;

@@ -102,6 +102,9 @@ export const CLUSTER_DOCS: RouteDocs = {
       responses: { 404: ["No such subject.", TEXT] },
     },
   ),
+  "GET /tepui/v1/leader": ok("Find the leader, or wait for the next one", typed("LeaderReport"), {
+    query: { after: [STRING, "Waits for up to 30 s until the master knows the leader of a later term."] },
+  }),
   "GET /tepui/v1/wait": ok("Find out why a new task would wait", typed("NewTaskWait"), {
     query: {
       framework: [STRING, "The ID of the task's framework."],

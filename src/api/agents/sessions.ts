@@ -19,6 +19,7 @@ import {
   DNS_DOMAIN_DEFAULT,
   type NetworkConfig,
 } from "../../contract/cluster-network.ts";
+import { formatTerm } from "../../contract/election/protocol.ts";
 import type { InventoryItem } from "../../contract/inventory.ts";
 import { isTableText } from "../../contract/network-table/frames.ts";
 import { type AgentId, asId, type MemberId } from "../../kernel/ids.ts";
@@ -635,6 +636,7 @@ export class AgentSessions {
       agentId,
       silenceMsMax: session.pinger.silenceMsMax,
       statusesMax: STATUSES_PER_FRAME_MAX,
+      term: formatTerm(this.context.master.status()),
       ...(registration !== null && { registration }),
       ...(reconnectDelayMs === 0 ? {} : { reconnectDelayMs }),
       ...(drain === undefined ? {} : { drain: toDrainRequest(drain) }),

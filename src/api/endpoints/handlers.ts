@@ -77,6 +77,7 @@ import {
 } from "./tepui/certificates.ts";
 import { historyReply } from "./tepui/history.ts";
 import { getInventory } from "./tepui/inventory.ts";
+import { getLeader } from "./tepui/leader.ts";
 import { scheduleHosts, unscheduleHosts } from "./tepui/maintenance.ts";
 import { changeMembers, listMembers } from "./tepui/members.ts";
 import {
@@ -138,6 +139,7 @@ export const PATH_HANDLERS: Readonly<Record<Exclude<PathName, CallPath>, Endpoin
   "ANY /metrics/snapshot": (context, { query, jsonp, principal }) =>
     snapshotReply(visibleMetrics(context, principal), query, jsonp),
   "ANY /tepui/v1/status": statusReply,
+  "GET /tepui/v1/leader": getLeader,
   "GET /tepui/v1/committed": getCommitIndex,
   "GET /tepui/v1/disk-pressure": diskPressureReply,
   "GET /tepui/v1/store-key-ids": getStoreKeyIds,

@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { HISTORY_LOADING, NO_LEADER, OUTCOME_UNKNOWN } from "../../contract/calls/election-errors.ts";
 import { currentMembers, knownMasters } from "../../contract/known-masters.ts";
+import { NewLeaderError, requestWatched, trackerFor } from "./elections.ts";
 import {
   AccessDeniedError,
   displayUrl,
@@ -21,7 +22,7 @@ import type { MasterStatus } from "./master-status.ts";
 const STATUS_PATH = "/tepui/v1/status";
 const OPERATOR_PATH = "/api/v1";
 /** A host that is down does not refuse connections, so the next master is tried after this delay instead of the timeout. */
-const HEDGE_MS = 500;
+const HEDGE_MS = 250;
 /** Shorter than the default, because members that are down are expected here. */
 const MEMBER_TIMEOUT_MS = 3_000;
 /** On slow machines, a member gets this multiple of the time that the first status request took. */
@@ -92,7 +93,7 @@ export async function fetchAnyStatus(masters: readonly string[]): Promise<Master
     pending.add(status);
   };
   try {
-    for (const untried = [...known.addresses]; untried.length + pending.size > 0; ) {
+    for (const untried = mastersToTry(masters); untried.length + pending.size > 0; ) {
       const next = untried.shift();
       if (next !== undefined) attempt(next);
       const hedge = untried.length === 0 ? [] : [sleep(HEDGE_MS, undefined, { ref: false })];
@@ -110,6 +111,11 @@ export async function fetchAnyStatus(masters: readonly string[]): Promise<Master
   );
 }
 
+function mastersToTry(masters: readonly string[]): string[] {
+  const { leader, candidates } = trackerFor(masters);
+  return [...new Set([[leader ?? []], candidates, knownMasters(masters).addresses].flat(2))];
+}
+
 /** Null if the master does not respond. */
 export function fetchMemberStatus(
   master: string,
@@ -119,7 +125,10 @@ export function fetchMemberStatus(
 }
 
 async function fetchStatus(master: string, options: RequestOptions): Promise<MasterStatus> {
-  const { status, text } = await request(`http://${master}${STATUS_PATH}`, options);
+  return parseStatus(await request(`http://${master}${STATUS_PATH}`, options));
+}
+
+function parseStatus({ status, text }: HttpResponse): MasterStatus {
   if (status === 200) return JSON.parse(text) as MasterStatus;
   if (status === 503) throw new UnverifiedError(`HTTP ${status} ${text}`);
   throw isAccessDenied(status) ? new AccessDeniedError(text) : new Error(`HTTP ${status} ${text}`);
@@ -146,10 +155,17 @@ export function findLeader({ masters, deadlineMs }: ClusterTarget): Promise<stri
       ...status.members.map(({ apiAddress }) => apiAddress),
     ]);
     candidates.delete("");
-    for (const api of candidates) {
-      if ((await fetchMemberStatus(api, timeoutMs))?.ready !== true) continue;
+    // The term of an election in progress may still get a leader.
+    const term = { term: status.term - (status.leader === null ? 1 : 0), groupId: status.groupId };
+    for (const master of candidates) {
+      const own = await requestWatched(masters, { master, term }, STATUS_PATH, { timeoutMs })
+        .then(parseStatus)
+        .catch((error: Error) => error);
+      if (own instanceof NewLeaderError) return new Retry(own.message);
+      if (own instanceof Error || !own.ready) continue;
+      trackerFor(masters).found(master, own);
       const mayBeDeposed = status.members.length > 1 && performance.now() - startMs >= STALL_MS;
-      if (!mayBeDeposed || !(await isDeposed(api, timeoutMs))) return api;
+      if (!mayBeDeposed || !(await isDeposed(masters, master, timeoutMs))) return master;
     }
     return new Retry(
       "the cluster has no leader: a majority of the voters must be up and able to reach each other (see tepui state)",
@@ -158,8 +174,11 @@ export function findLeader({ masters, deadlineMs }: ClusterTarget): Promise<stri
 }
 
 /** After a stall, a master reports that it leads until it hears of its successor. A write to it would have an unknown outcome. */
-function isDeposed(master: string, timeoutMs: number): Promise<boolean> {
-  return request(`http://${master}/tepui/v1/committed`, { timeoutMs }).then(hasLostLeadership, () => false);
+function isDeposed(masters: readonly string[], master: string, timeoutMs: number): Promise<boolean> {
+  return requestWatched(masters, { master }, "/tepui/v1/committed", { timeoutMs }).then(
+    hasLostLeadership,
+    (error) => error instanceof NewLeaderError,
+  );
 }
 
 /**
@@ -173,8 +192,8 @@ export function retryOnLeader<T>(
   handle: (response: HttpResponse | null) => T | Retry,
 ): Promise<T> {
   return retryUntil(target.deadlineMs, async () => {
-    const leader = await findLeader(target);
-    return handle(await request(`http://${leader}${path}`, options).catch(() => null));
+    const master = await findLeader(target);
+    return handle(await requestWatched(target.masters, { master }, path, options).catch(() => null));
   });
 }
 
@@ -208,12 +227,11 @@ export function requestLeader(
 ): Promise<HttpResponse> {
   const { method, idempotent = method === "GET" || method === "PUT" } = options;
   return retryUntil(target.deadlineMs, async () => {
-    const response = await request(`http://${await findLeader(target)}${path}`, options).catch(
-      (error: Error) => {
-        if (idempotent || isConnectionRefused(error)) return new Retry(error.message);
-        throw error;
-      },
-    );
+    const master = await findLeader(target);
+    const response = await requestWatched(target.masters, { master }, path, options).catch((error: Error) => {
+      if (idempotent || isConnectionRefused(error)) return new Retry(error.message);
+      throw error;
+    });
     if (response instanceof Retry) return response;
     if (hadNoEffect(response)) return NOT_ACCEPTED;
     return idempotent && response.errorCode === OUTCOME_UNKNOWN ? new Retry(response.text) : response;

@@ -163,6 +163,8 @@ export const MASTER_PATHS = {
   "POST /teardown": legacyPathFor("TEARDOWN"),
   /** The master's view of itself and its Raft group. Clients use it to find the leader. */
   "ANY /tepui/v1/status": { servedBy: "each", needs: [] },
+  /** Clients wait here for the next leader. The master ignores their credentials. */
+  "GET /tepui/v1/leader": { servedBy: "each", isPublic: true, needs: [] },
   /** The commit index. Followers request it before they serve a read. */
   "GET /tepui/v1/committed": { servedBy: "leader", isPublic: true, needs: [] },
   /** The leader polls these on the other masters. */

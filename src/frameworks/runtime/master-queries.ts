@@ -10,7 +10,7 @@ import { FrameworkError } from "../sdk/errors.ts";
 import { type Identity, identityHeaders, identityTrust } from "../sdk/identity.ts";
 import type { Platform } from "../sdk/platform.ts";
 import { neverRetry } from "../sdk/transport/deletion.ts";
-import { connectToLeader, LeaderClient, type Route } from "../sdk/transport/leader-client.ts";
+import { connectToLeader, LeaderClient } from "../sdk/transport/leader-client.ts";
 import { type Namespaces, NO_NAMESPACES } from "../shared/definitions/namespaces.ts";
 import { NAMESPACES_TIMEOUT_MS } from "./limits.ts";
 
@@ -169,9 +169,8 @@ export async function removeStore(
 /** Returns a function that lists the namespaces. Older masters have none. It throws if no master responds. */
 export function namespacesFetcher(masters: readonly string[], platform: Platform): () => Promise<Namespaces> {
   const transport = platform.connect(identityTrust({}));
-  const route = { next: 0 };
   const get = async <Body>(path: string): Promise<Body | undefined> => {
-    const options = { masters, headers: identityHeaders({}), transport, platform, route };
+    const options = { masters, headers: identityHeaders({}), transport, platform };
     const client = new LeaderClient({ ...options, timeoutMs: NAMESPACES_TIMEOUT_MS });
     // A master of an older release responds with 404. Its cluster cannot have namespaces.
     const { status, text } = await client.requestText({ method: "GET", path, mayBeMissing: true });
@@ -206,16 +205,6 @@ async function query(
   identity: Identity,
   request: Parameters<LeaderClient["requestText"]>[0],
 ): ReturnType<LeaderClient["requestText"]> {
-  const client = connectToLeader({ ...identity, masters, platform }, routeTo(masters, platform));
+  const client = connectToLeader({ ...identity, masters, platform });
   return await client.requestText(request).finally(() => client.close());
-}
-
-/** By platform and list of masters. Without a route, every query would first wait for a listed master that is down. */
-const knownRoutes = new WeakMap<Platform, Map<string, Route>>();
-
-function routeTo(masters: readonly string[], platform: Platform): Route {
-  const routes = knownRoutes.get(platform) ?? new Map<string, Route>();
-  const route = routes.get(masters.join()) ?? { next: 0 };
-  knownRoutes.set(platform, routes.set(masters.join(), route));
-  return route;
 }

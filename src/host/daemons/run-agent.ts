@@ -62,6 +62,7 @@ import { EXIT } from "../exit-codes.ts";
 import { launcherCommand } from "../launcher.ts";
 import { lockDir, warnIfNoFlock } from "../lock/dir-lock.ts";
 import { markIfNew } from "../net/agent-address.ts";
+import { agentElection } from "../net/agent-election.ts";
 import { isLoopback } from "../net/host-ip.ts";
 import { createUpgradeDialer } from "../net/upgrade-dialer.ts";
 import { nodeClock } from "../node/clock.ts";
@@ -212,6 +213,7 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
     knownIds: config.staysRegistered === true ? await listAgentIds(workDirectory) : undefined,
     steadyMs,
     network,
+    election: agentElection(config.masters, tls && (() => tls.files.current()), access.isRevoked),
     issueToken: tokenOf,
     clusterNetwork,
     networks,
@@ -308,6 +310,7 @@ interface AgentParts
     | "blockStorage"
     | "networks"
     | "network"
+    | "election"
     | "issueToken"
     | "onDnsConfig"
     | "isDnsBlocked"

@@ -5,7 +5,9 @@ import type { AgentOptions, AgentSettings } from "../../agents/agent-types.ts";
 import type { ContainerSpec } from "../../agents/runtime.ts";
 import type { AgentState } from "../../agents/views/agent-state.ts";
 import type { NetworkSpec } from "../../contract/container-options/network-types.ts";
+import { LeaderTracker } from "../../contract/election/tracker.ts";
 import type { Resource } from "../../contract/types.ts";
+import { askLeaderOver } from "../../frameworks/sdk/transport/election.ts";
 import type { RevocablePercent } from "../../kernel/agents/oversubscription.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import type { Clock, Random } from "../../kernel/ports.ts";
@@ -24,6 +26,7 @@ import { SimVolumes } from "../virtual/sim-volumes.ts";
 import { type ClusterEnvironment, Machine } from "./machine.ts";
 import { membersOf } from "./master-machine.ts";
 import { AGENT_IP } from "./ports.ts";
+import { SimTransport } from "./sdk-transport.ts";
 
 const HTTP_PORT = 5051;
 const MISCONFIGURED_CPUS = 0.1;
@@ -138,6 +141,8 @@ export class AgentMachine extends Machine {
     const { options, network } = this.world;
     const { fetcher, networks, clusterNetwork, probes } = this.#deps;
     const backups = this.world.backups?.forAgent(this, { clock, random, logger: this.logger() });
+    const masters = membersOf(options).map(({ apiAddress }) => apiAddress);
+    const ask = askLeaderOver(new SimTransport(network.port(this.name, life), clock), clock);
     const agent = createAgent({
       ...(backups && { backups }),
       clock,
@@ -161,7 +166,8 @@ export class AgentMachine extends Machine {
       probes,
       ...(clusterNetwork === undefined ? {} : { clusterNetwork }),
       logger: this.logger(),
-      masters: membersOf(options).map(({ apiAddress }) => apiAddress),
+      masters,
+      election: { tracker: new LeaderTracker(masters, clock), ask },
       version: `0.${FORMAT_VERSION}.0`,
       settings: { ...this.#settings(), machineIdentity: { machineId: null, bootId: this.#bootId } },
       onExit: ({ reason, refused }) => {

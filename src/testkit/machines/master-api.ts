@@ -4,6 +4,7 @@ import { AgentSessions } from "../../api/agents/sessions.ts";
 import type { BackupScheduler } from "../../api/backups/scheduler.ts";
 import type { VolumeBackupParts } from "../../api/backups/volume-backups.ts";
 import type { BaseContext } from "../../api/base-context.ts";
+import { LeaderReports } from "../../api/endpoints/tepui/leader.ts";
 import type { MemberId } from "../../kernel/ids.ts";
 import type { EffectSink } from "../../master/types.ts";
 import type { Effect } from "../../state/effects.ts";
@@ -15,6 +16,7 @@ import { PLAINTEXT, StoreServer } from "./store-server.ts";
 export class SimMasterApi implements EffectSink {
   readonly admission: Admission;
   readonly agents: AgentSessions;
+  readonly leaderReports: LeaderReports;
   readonly frameworks: SchedulerServer;
   readonly stores: StoreServer;
   readonly #backupScheduler: BackupScheduler | undefined;
@@ -51,7 +53,8 @@ export class SimMasterApi implements EffectSink {
       this.#health,
     );
     this.frameworks = new SchedulerServer(context);
-    this.stores = new StoreServer(context);
+    this.leaderReports = new LeaderReports(context);
+    this.stores = new StoreServer(context, this.leaderReports);
   }
 
   deliver(effect: Effect): void {
@@ -65,11 +68,13 @@ export class SimMasterApi implements EffectSink {
 
   onLeading(): void {
     this.#leading = true;
+    this.leaderReports.onLeaderChange();
     this.#backupScheduler?.start();
   }
 
   onNotLeading(leader: MemberId | null): void {
     this.#leading = false;
+    this.leaderReports.onLeaderChange();
     this.#backupScheduler?.stop();
     this.#health.stop();
     this.frameworks.endAll();

@@ -1,7 +1,7 @@
 // A machine that runs a master with its log on the simulated disk.
 import type { Api } from "../../api/types.ts";
 import { asId, type MemberId } from "../../kernel/ids.ts";
-import type { Clock, Logger, Network, Random } from "../../kernel/ports.ts";
+import type { Clock, Connection, Logger, Network, Random } from "../../kernel/ports.ts";
 import { readHardStateFile } from "../../log/index.ts";
 import { createMaster, type MasterMember, type MasterOptions } from "../../master/master.ts";
 import type { Incarnation } from "../virtual/event-loop.ts";
@@ -10,6 +10,7 @@ import { SimClock } from "../virtual/sim-clock.ts";
 import { type ClusterOptions, Machine, type MasterListeners } from "./machine.ts";
 import { SimMasterApi, sinkOfBoth } from "./master-api.ts";
 import { AGENT_PORT, FRAMEWORK_PORT, RAFT_PORT, SDK_PORT, STORE_PORT } from "./ports.ts";
+import { reportingTerm } from "./sdk-transport.ts";
 
 export const LOG_DIRECTORY = "log";
 
@@ -160,8 +161,11 @@ export class MasterMachine extends Machine {
     const api = new SimMasterApi({ ...deps, name: this.name }, (context) =>
       this.world.backups?.forMaster(this, context),
     );
-    void port.listen(`${this.name}:${SDK_PORT}`, (connection) => api.frameworks.accept(connection, true));
-    void port.listen(`${this.name}:${STORE_PORT}`, (connection) => api.stores.accept(connection));
+    const withTerm = (connection: Connection) => reportingTerm(connection, api.leaderReports.term());
+    void port.listen(`${this.name}:${SDK_PORT}`, (connection) =>
+      api.frameworks.accept(withTerm(connection), true),
+    );
+    void port.listen(`${this.name}:${STORE_PORT}`, (connection) => api.stores.accept(withTerm(connection)));
     return api;
   }
 

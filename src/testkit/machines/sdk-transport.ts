@@ -1,6 +1,7 @@
 // The SDK's transport to simulated masters. Each request has its own connection, and frames replace HTTP.
 import { pack, unpack } from "msgpackr";
 import { encodeRecord } from "../../contract/codec/record-io.ts";
+import { TERM_HEADER } from "../../contract/election/protocol.ts";
 import { FrameworkError } from "../../frameworks/sdk/errors.ts";
 import type {
   BodyReader,
@@ -15,6 +16,22 @@ import type { StoreFrame } from "./store-server.ts";
 
 const SCHEDULER_PATH = "/api/v1/scheduler";
 const STREAM_ID = "Mesos-Stream-Id";
+
+/** Stands for TERM_HEADER, and wraps the first frame of a response. */
+type TermFrame = readonly [kind: "term", term: string, frame: Uint8Array];
+
+/** The master's end of a request's connection. */
+export function reportingTerm(connection: Connection, term: string | undefined): Connection {
+  let unsent = term;
+  return {
+    send(frame) {
+      connection.send(unsent === undefined ? frame : pack(["term", unsent, frame] satisfies TermFrame));
+      unsent = undefined;
+    },
+    bufferedBytes: () => connection.bufferedBytes(),
+    close: () => connection.close(),
+  };
+}
 
 export class SimTransport implements Transport {
   readonly #network: Pick<Network, "dial">;
@@ -73,6 +90,7 @@ class Exchange {
   /** Chunks received before a reader was attached. */
   #unread: Uint8Array[] = [];
   #hasHead = false;
+  #term: string | undefined;
   /** Undefined until the response has ended. */
   #result: { readonly error: Error | undefined } | undefined;
 
@@ -85,7 +103,7 @@ class Exchange {
     this.#isStoreRequest = !path.startsWith(SCHEDULER_PATH);
     const [host] = master.split(":");
     this.#connection = network.dial(`${host}:${this.#isStoreRequest ? STORE_PORT : SDK_PORT}`, {
-      onFrame: (frame) => this.#onFrame(unpack(frame) as ResponseFrame),
+      onFrame: (frame) => this.#onFrame(frame),
       onClose: (reason) => this.end(reason),
     });
     const storeRequest: StoreFrame = [method, path, body];
@@ -107,8 +125,14 @@ class Exchange {
     this.#reader?.onEnd(error);
   }
 
-  #onFrame(frame: ResponseFrame): void {
+  #onFrame(bytes: Uint8Array): void {
     if (this.#result !== undefined) return;
+    const frame = unpack(bytes) as ResponseFrame | TermFrame;
+    if (frame[0] === "term") {
+      this.#term = frame[1];
+      this.#onFrame(frame[2]);
+      return;
+    }
     if (frame[0] === "event") {
       const [, streamId, body] = frame;
       this.#emitHeaders(200, { "mesos-stream-id": streamId });
@@ -127,7 +151,7 @@ class Exchange {
     this.#hasHead = true;
     this.#callbacks.head({
       status,
-      header: (name) => headers[name],
+      header: (name) => (name === TERM_HEADER ? this.#term : headers[name]),
       read: (reader) => this.#read(reader),
       close: () => this.#finish(new Error("closed")),
     });

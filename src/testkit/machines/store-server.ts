@@ -4,6 +4,7 @@
 import { pack, unpack } from "msgpackr";
 import { ALLOW_ALL_GATE } from "../../api/auth/gate.ts";
 import type { BaseContext } from "../../api/base-context.ts";
+import type { LeaderReports } from "../../api/endpoints/tepui/leader.ts";
 import { HEARTBEAT_INTERVAL_MS } from "../../api/limits.ts";
 import { parseStoreChange, parseStoreName } from "../../api/store/request.ts";
 import type { SecretBox } from "../../api/store/secrets.ts";
@@ -15,6 +16,7 @@ import {
   type StoreReader,
 } from "../../api/store/views.ts";
 import { changeLine, heartbeatLine } from "../../api/store/watchers.ts";
+import { LEADER_PATH, type LeaderReport } from "../../contract/election/protocol.ts";
 import type { MemberId } from "../../kernel/ids.ts";
 import type { Connection, ConnectionHandler } from "../../kernel/ports.ts";
 import { builtInPrincipalOf } from "../../state/built-in/principal.ts";
@@ -48,10 +50,12 @@ interface Watcher {
 
 export class StoreServer {
   readonly #context: BaseContext;
+  readonly #leaderReports: LeaderReports;
   readonly #watchers = new Map<Connection, Watcher>();
 
-  constructor(context: BaseContext) {
+  constructor(context: BaseContext, leaderReports: LeaderReports) {
     this.#context = context;
+    this.#leaderReports = leaderReports;
   }
 
   accept(connection: Connection): ConnectionHandler {
@@ -80,6 +84,11 @@ export class StoreServer {
 
   async #receive(connection: Connection, [method, path, body]: StoreFrame): Promise<void> {
     const { pathname, searchParams } = new URL(path, "http://master");
+    if (pathname === LEADER_PATH) {
+      const respond = (report: LeaderReport): void => reply(connection, [200, JSON.stringify(report)]);
+      this.#leaderReports.respondAfter(Number(searchParams.get("after")), respond);
+      return;
+    }
     if (!pathname.startsWith(STORES_PATH)) {
       reply(connection, await this.#serve([method, path, body], pathname, searchParams));
       return;

@@ -125,7 +125,10 @@ export function masterPaths(work: Work): Probes {
     ...all("other", "POST /tepui/v1/volume-restores, DELETE /tepui/v1/volume-restores"),
     ...all("filtered", "GET /tepui/v1/network-encryption"),
     ...all("filtered", "GET /tepui/v1/store-key-ids, GET /tepui/v1/store-keys"),
-    ...all("filtered", "GET /tepui/v1/committed, GET /tepui/v1/whoami, GET /tepui/v1/orders"),
+    ...all(
+      "filtered",
+      "GET /tepui/v1/leader, GET /tepui/v1/committed, GET /tepui/v1/whoami, GET /tepui/v1/orders",
+    ),
     ...all("filtered", "GET /tepui/v1/networks, GET /tepui/v1/virtual-addresses, GET /tepui/v1/volumes"),
     "ANY /tepui/v1/why": { access: "other", suffixes: WHY_SUBJECTS.map((each) => `?subject=${each}`) },
     "GET /tepui/v1/wait": {

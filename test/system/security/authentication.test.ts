@@ -66,6 +66,7 @@ test("returns 401 to unauthenticated clients on every non-public route and call"
     "ANY /health",
     "ANY /version",
     "ANY /redirect",
+    "GET /tepui/v1/leader",
     "GET /tepui/v1/committed",
     "GET /tepui/v1/disk-pressure",
     "GET /tepui/v1/store-key-ids",

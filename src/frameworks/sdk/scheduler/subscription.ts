@@ -1,6 +1,7 @@
 // Maintains one subscription: finds the leader, subscribes, decodes events, detects missed heartbeats and broken
 // streams, and resubscribes with backoff under the same framework id.
 
+import { setMaxListeners } from "node:events";
 import { CALL_BATCH_CONTENT_TYPE, CALL_BATCHES_HEADER } from "../../../contract/calls/call-batch.ts";
 import {
   decodeJson,
@@ -35,7 +36,7 @@ import {
   timeoutFields,
 } from "../platform.ts";
 import { Semaphore } from "../semaphore.ts";
-import { LeaderClient, type Route } from "../transport/leader-client.ts";
+import { LeaderClient } from "../transport/leader-client.ts";
 import { readResponseText } from "../transport/responses.ts";
 import { CallBatcher, type CallResponse } from "./call-batcher.ts";
 
@@ -69,6 +70,8 @@ interface Stream {
   /** Of every call on this stream. */
   readonly headers: Readonly<Record<string, string>>;
   readonly response: TransportResponse;
+  /** Aborts the calls in flight, which would otherwise wait for their timeout at a silent master. */
+  readonly calls: AbortController;
   readonly isProtobuf: boolean;
   /** Null if the master or the transport does not support batches. */
   readonly batcher: CallBatcher | null;
@@ -85,7 +88,6 @@ export class Subscription {
   private readonly callPermits = new Semaphore(CALLS_AT_ONCE_MAX);
   private readonly acknowledgePermits = new Semaphore(ACKNOWLEDGEMENTS_AT_ONCE_MAX);
   private readonly subscribing = new AbortController();
-  private readonly route: Route = { next: 0 };
   private readonly client: LeaderClient;
   private frameworkId: string | undefined;
   private stream: Stream | null = null;
@@ -100,7 +102,7 @@ export class Subscription {
     this.options = options;
     const binary = options.transport.sendsBytes === true && { Accept: PROTOBUF, [CALL_BATCHES_HEADER]: "1" };
     const headers = { ...JSON_HEADERS, ...binary, ...options.headers };
-    this.client = new LeaderClient({ ...options, headers, route: this.route });
+    this.client = new LeaderClient({ ...options, headers });
   }
 
   /** `host:port` of the leader, while a stream is open. */
@@ -163,7 +165,8 @@ export class Subscription {
     if (this.requireStream() !== stream)
       throw new FrameworkError("not-connected", "the subscription ended before the call was sent");
     const { master, headers, batcher } = stream;
-    const request = { master, method: "POST", path: SCHEDULER_PATH, headers, ...content } as const;
+    const { signal } = stream.calls;
+    const request = { master, method: "POST", path: SCHEDULER_PATH, headers, signal, ...content } as const;
     const response = await this.requestWithinRate({ ...request, ...timeoutFields(CALL_TIMEOUT_MS) });
     this.client.learnMasters(master, response);
     const bytesMax = batcher === null ? undefined : EVENT_BYTES_MAX;
@@ -173,8 +176,6 @@ export class Subscription {
 
   private async attempt(): Promise<void> {
     if (this.stopped) return;
-    // The leader of a broken stream is the master that is most likely to be down.
-    this.route.leader = undefined;
     const attempt = await this.client.attempt({
       method: "POST",
       path: SCHEDULER_PATH,
@@ -207,9 +208,11 @@ export class Subscription {
       master,
       headers: { ...JSON_HEADERS, ...contentType, ...headers, "Mesos-Stream-Id": streamId },
       response,
+      calls: new AbortController(),
       isProtobuf: response.header("content-type") === PROTOBUF,
       batcher: isBatched ? new CallBatcher((bytes) => this.post(stream, { bytes })) : null,
     };
+    setMaxListeners(0, stream.calls.signal);
     return stream;
   }
 
@@ -227,6 +230,7 @@ export class Subscription {
   }
 
   private onAttemptFailed(master: string, reason: string): void {
+    this.client.forgetLeader(master);
     if (!this.stopped) this.options.onAttemptFailed(master, reason);
     this.scheduleRetry();
   }
@@ -318,6 +322,9 @@ export class Subscription {
     this.heartbeatTimer?.cancel();
     stream.response.close();
     if (this.stopped) return;
+    // The leader of a broken stream is the master that is most likely to be down.
+    this.client.forgetLeader(stream.master);
+    if (this.client.hasAbandoned(stream.master)) stream.calls.abort();
     this.options.onBroken(reason);
     this.scheduleRetry();
   }

@@ -23,6 +23,8 @@ export function openTransport(trust: Trust | null, streamOptions: RequestOptions
   const agent = trust === null ? new Agent(options) : new (https().Agent)(options);
   let pipeline: Pipeline | undefined;
   let pipelineCert: Trust["cert"];
+  /** The requests of a pipeline share a signal, which closes it. */
+  let pipelineSignal: AbortSignal | undefined;
   const sendPipelined = (request: TransportRequest): Promise<TransportResponse> => {
     // A busy connection never closes, and the master rejects its calls once the certificate of its handshake expires.
     const { cert } = { ...trust };
@@ -30,9 +32,13 @@ export function openTransport(trust: Trust | null, streamOptions: RequestOptions
       pipelineCert = cert;
       pipeline?.close();
       pipeline = new Pipeline(request.master, trust);
+      pipelineSignal = undefined;
     }
+    const open = pipeline;
+    if (request.signal !== pipelineSignal) request.signal?.addEventListener("abort", () => open.close());
+    pipelineSignal = request.signal;
     // Falls back to a plain request: a proxy may close a pipelined connection or use chunked encoding.
-    return pipeline.send(request).catch(() => send(request, { agent }, trust));
+    return open.send(request).catch(() => send(request, { agent }, trust));
   };
   return {
     sendsBytes: true,

@@ -2,6 +2,8 @@
 // may have taken effect, so callers must send only idempotent requests. The masters deduplicate store changes by id. Other
 // writes name the state that they want, and their retry can get 404 or 409 because the first attempt has succeeded.
 
+import { type GroupTerm, parseTerm, TERM_HEADER } from "../../../contract/election/protocol.ts";
+import type { AskLeader, LeaderTracker } from "../../../contract/election/tracker.ts";
 import { type KnownMasters, knownMasters, MASTERS_HEADER } from "../../../contract/known-masters.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { resolvePlatform } from "../default-platform.ts";
@@ -25,8 +27,10 @@ import {
   timeoutFields,
 } from "../platform.ts";
 import { readWholeBody } from "./body.ts";
+import { askLeaderOver, trackerOf } from "./election.ts";
 import { parseMasters } from "./master-addresses.ts";
 import { readResponseText } from "./responses.ts";
+import { sendWatched } from "./watched-request.ts";
 
 export interface LeaderClientOptions {
   /** `host:port` of one or more masters. */
@@ -36,16 +40,14 @@ export interface LeaderClientOptions {
   readonly platform: Pick<Platform, "clock" | "random">;
   /** How long a request is retried until a leader responds. Milliseconds. */
   readonly timeoutMs?: number | undefined;
-  /** Clients that share a route find the leader only once, which is slow while some masters are down. */
-  readonly route?: Route;
   /** Default: shared with the other clients of `masters`. */
   readonly known?: KnownMasters;
 }
 
-export interface Route {
-  leader?: string | undefined;
-  /** Index of the master to try while no leader is known. */
-  next: number;
+interface Target {
+  readonly master: string;
+  /** As reported by the master that has redirected to it. */
+  readonly term?: GroupTerm | undefined;
 }
 
 export interface LeaderRequest
@@ -75,21 +77,25 @@ interface ConnectOptions extends Identity {
 }
 
 /** Returns a client with connections of its own. @throws Error if `masters` is empty or contains an invalid address */
-export function connectToLeader(options: ConnectOptions, route: Route = { next: 0 }): LeaderClient {
+export function connectToLeader(options: ConnectOptions): LeaderClient {
   const [masters, platform] = [parseMasters(options.masters), resolvePlatform(options.platform)];
   const [headers, transport] = [identityHeaders(options), platform.connect(identityTrust(options))];
-  return new LeaderClient({ masters, headers, transport, platform, timeoutMs: options.timeoutMs, route });
+  return new LeaderClient({ masters, headers, transport, platform, timeoutMs: options.timeoutMs });
 }
 
 export class LeaderClient {
   readonly #options: LeaderClientOptions;
-  readonly #route: Route;
   readonly #known: KnownMasters;
+  readonly #tracker: LeaderTracker;
+  readonly #askLeader: AskLeader;
+  /** Index of the master to try while no leader is known. */
+  #next = 0;
 
   constructor(options: LeaderClientOptions) {
     this.#options = options;
-    this.#route = options.route ?? { next: 0 };
     this.#known = options.known ?? knownMasters(options.masters);
+    this.#tracker = trackerOf(this.#known, options.platform.clock);
+    this.#askLeader = askLeaderOver(options.transport, options.platform.clock);
   }
 
   /**
@@ -140,19 +146,32 @@ export class LeaderClient {
 
   /** Asks the last known leader, or else the next master, and follows its redirects. Never rejects. */
   async attempt(request: LeaderRequest): Promise<Attempt> {
-    const masters = this.#known.addresses;
-    let master = this.#route.leader ?? masters[this.#route.next++ % masters.length] ?? "";
+    const { leader, candidates } = this.#tracker;
+    let target: Target = { master: leader ?? candidates[this.#next++ % candidates.length] ?? "" };
     // During an election, masters may redirect to each other.
     for (let redirects = 0; ; redirects++) {
-      const attempt = await this.#ask(master, request);
-      if (attempt.leader === undefined || redirects === REDIRECTS_MAX) return attempt;
-      master = attempt.leader;
+      const attempt = await this.#ask(target, request);
+      if (attempt.redirect === undefined || redirects === REDIRECTS_MAX) return attempt;
+      target = attempt.redirect;
     }
   }
 
   /** Notes the members that the response of a master reports. */
   learnMasters(master: string, response: TransportResponse): void {
-    this.#known.learnFromHeader(response.header(MASTERS_HEADER), master);
+    const members = response.header(MASTERS_HEADER);
+    if (members === undefined) return;
+    this.#known.learnFromHeader(members, master);
+    this.#tracker.refresh();
+  }
+
+  /** Makes the next attempt start at another master. */
+  forgetLeader(master: string): void {
+    this.#tracker.lost(master);
+  }
+
+  /** Whether this process has just left the master for a new leader. */
+  hasAbandoned(master: string): boolean {
+    return this.#tracker.silent === master;
   }
 
   close(): void {
@@ -160,40 +179,46 @@ export class LeaderClient {
   }
 
   async #ask(
-    master: string,
+    target: Target,
     { isSlow = false, mayBeMissing = false, ...request }: LeaderRequest,
-  ): Promise<Attempt & { readonly leader?: string | undefined }> {
-    const { headers, transport, platform } = this.#options;
+  ): Promise<Attempt & { readonly redirect?: Target | undefined }> {
+    const { headers, platform } = this.#options;
+    const { master } = target;
     const type = request.body === undefined ? {} : { "Content-Type": "application/json" };
     try {
-      const response = await transport.request({
+      const response = await this.#send(target, {
         ...request,
         master,
         headers: { ...headers, ...type },
         ...timeoutFields(isSlow ? CALL_TIMEOUT_MS : REQUEST_TIMEOUT_MS),
       });
       this.learnMasters(master, response);
+      const term = parseTerm(response.header(TERM_HEADER));
       if (!RETRYABLE_STATUSES.has(response.status) || (mayBeMissing && response.status === 404)) {
-        this.#route.leader = master;
+        this.#tracker.found(master, term);
         return { master, response };
       }
       const leader = redirectTarget(response);
-      if (response.status !== TOO_MANY_REQUESTS) this.#replaceLeader(master, leader);
+      if (response.status !== TOO_MANY_REQUESTS) this.#tracker.lost(master);
+      if (leader !== undefined && this.#tracker.leader === undefined) this.#tracker.found(leader, term);
+      const redirect = leader === undefined ? undefined : { master: leader, term };
       const text = await readResponseText(response, platform.clock);
       const detail =
         response.status === 404
           ? "runs an older release that has no key-value store"
           : `responded with ${response.status} ${text}`;
-      return { master, problem: `${master} ${detail}`.trimEnd(), status: response.status, leader };
+      return { master, problem: `${master} ${detail}`.trimEnd(), status: response.status, redirect };
     } catch (error) {
-      this.#replaceLeader(master, undefined);
+      if (request.signal?.aborted !== true) this.#tracker.lost(master);
       return { master, problem: errorMessage(error) };
     }
   }
 
-  /** A concurrent request may already have found the new leader. */
-  #replaceLeader(master: string, next: string | undefined): void {
-    if (this.#route.leader === undefined || this.#route.leader === master) this.#route.leader = next;
+  /** A stream is watched even without another master, because it can outlast a change of the members. */
+  #send({ term }: Target, request: TransportRequest): Promise<TransportResponse> {
+    const { transport } = this.#options;
+    if (this.#known.addresses.length === 1 && request.isStream !== true) return transport.request(request);
+    return sendWatched(transport, request, { tracker: this.#tracker, ask: this.#askLeader, term });
   }
 }
 

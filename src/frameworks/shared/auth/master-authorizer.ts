@@ -1,19 +1,16 @@
 // Sends authorization requests to the leading master, with the client's credential. During a failover, a request waits
 // for the new leader.
-import { ACCESS_HEDGE_MS } from "../../../contract/auth/limits.ts";
 import type { Membership } from "../../../contract/auth/namespaces.ts";
 import type { ServiceRule } from "../../../contract/auth/service-rules.ts";
 import { withoutCertificate } from "../../../http/client.ts";
-import { hedge } from "../../../http/hedge.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { type Identity, identityHeaders, identityTrust } from "../../sdk/identity.ts";
 import type { Platform } from "../../sdk/platform.ts";
-import { LeaderClient, type Route } from "../../sdk/transport/leader-client.ts";
+import { LeaderClient } from "../../sdk/transport/leader-client.ts";
 import { VERDICT_TIMEOUT_MS } from "../api/limits.ts";
 import type { Authorizer } from "./gate.ts";
 
 const PATH = "/tepui/v1/can-i";
-const HEDGES = VERDICT_TIMEOUT_MS / ACCESS_HEDGE_MS - 1;
 
 /**
  * @param masters `host:port` of each master
@@ -28,7 +25,6 @@ export function createMasterAuthorizer(
   // No client certificate: a request with the client's header must not be authenticated as this process.
   const anonymous = platform.connect(trust && withoutCertificate(trust));
   const authenticated = platform.connect(trust);
-  let known: Route = { next: 0 };
   return async ({ authorization, certificate, holder, isOwn = false }, words) => {
     const as = holder === undefined ? certificate : { holder };
     const usesOwn = isOwn || as !== undefined;
@@ -39,18 +35,9 @@ export function createMasterAuthorizer(
         : { Authorization: authorization };
     const transport = usesOwn ? authenticated : anonymous;
     const body = JSON.stringify({ words, as, withHolder: true });
-    const deadline = platform.clock.monotonicMs() + VERDICT_TIMEOUT_MS;
-    const ask = async (route: Route) => {
-      const timeoutMs = deadline - platform.clock.monotonicMs();
-      const client = new LeaderClient({ masters, headers, transport, platform, timeoutMs, route });
-      const response = await client.requestText({ method: "POST", path: PATH, body });
-      known = route;
-      return response;
-    };
-    // The other masters may redirect to a lost leader until they have elected the next.
-    const routes = [known, ...Array.from({ length: HEDGES }, (_, i) => ({ next: known.next + i + 1 }))];
+    const client = new LeaderClient({ masters, headers, transport, platform, timeoutMs: VERDICT_TIMEOUT_MS });
     try {
-      const { status, text } = await hedge(platform.clock, ACCESS_HEDGE_MS, routes, ask);
+      const { status, text } = await client.requestText({ method: "POST", path: PATH, body });
       return parseVerdict(status, text, certificate?.name);
     } catch (error) {
       const reason = errorMessage(error);

@@ -70,6 +70,7 @@ describe("a secured master", () => {
       "/health",
       "/version",
       "/redirect",
+      "/tepui/v1/leader",
       "/tepui/v1/committed",
       "/tepui/v1/disk-pressure",
       "/tepui/v1/store-key-ids",

@@ -19,7 +19,7 @@ async function run(script: (number | string)[]): Promise<readonly string[]> {
       const [status, location] = typeof next === "number" ? [next, undefined] : [307, `//${next}/`];
       return {
         status,
-        header: () => location,
+        header: (name) => (name === "location" ? location : undefined),
         read: ({ onEnd }) => onEnd(undefined),
         close: () => undefined,
       };
