@@ -1,6 +1,7 @@
 // Client for the services API. Its address comes from `--services` or is discovered through the masters.
 
 import { setTimeout as sleep } from "node:timers/promises";
+import { ASK_OTHERS_AFTER_MS } from "../../contract/election/limits.ts";
 import { formatErrorResponse, type NameField, type ServicesClient } from "../../host/definitions/client.ts";
 import { SETUP_PRINCIPAL } from "../../kernel/built-in/frameworks.ts";
 import type { ServiceFlags } from "../flags/client-settings.ts";
@@ -12,9 +13,10 @@ import {
   isConnectionRefused,
   isTimeout,
   RejectedError,
-  request,
+  type RequestOptions,
 } from "./http.ts";
 import { type ClusterTarget, queryLeader } from "./masters.ts";
+import { ReplacedError, requestUnlessReplaced, respondsToPing } from "./services-failover.ts";
 
 /** A write is never retried, so a shorter timeout would not speed up a failover. */
 const WRITE_TIMEOUT_MS = 60_000;
@@ -31,18 +33,34 @@ export const SERVICES_FRAMEWORK = "marathon";
 
 export type { ServicesClient };
 
+/** @param intervalMs how often to look for the successor of a silent services process */
 export async function createServicesClient(
   flags: ServiceFlags,
   nameField?: NameField,
+  intervalMs = ASK_OTHERS_AFTER_MS,
 ): Promise<ServicesClient> {
   let addresses = flags.services ?? [await discoverAddress(flags.master)];
   let active = 0;
-  const urlFor = (path: string) => `http://${addresses[active % addresses.length]}${path}`;
+  const current = () => addresses[active % addresses.length] ?? "";
+  // Any process of a list passes requests on, but only the masters can tell that a write will get no response.
+  const find = async (isRead: boolean): Promise<string | undefined> => {
+    if (flags.services === undefined) return await discoverAddress(flags.master);
+    const others = isRead ? addresses.filter((each) => each !== current()) : [];
+    return await Promise.any(
+      others.map(async (each) => ((await respondsToPing(each)) ? each : Promise.reject())),
+    );
+  };
+  const requestActive = (path: string, options: RequestOptions) =>
+    requestUnlessReplaced(current(), path, options, {
+      find: () => find(options.method === undefined),
+      intervalMs,
+    });
   // The timeout doubles for each URL that exceeds it. A standby has another URL, so it starts with the default.
   const timeouts = new Map<string, number>();
-  const attempt = (url: string): Promise<HttpResponse | Error> => {
+  const attempt = (path: string): Promise<HttpResponse | Error> => {
+    const url = `${current()}${path}`;
     const timeoutMs = timeouts.get(url) ?? DEFAULT_TIMEOUT_MS;
-    return request(url, { timeoutMs, connectTimeoutMs: CONNECT_TIMEOUT_MS }).catch((error: Error) => {
+    return requestActive(path, { timeoutMs, connectTimeoutMs: CONNECT_TIMEOUT_MS }).catch((error: Error) => {
       if (isTimeout(error)) timeouts.set(url, Math.min(2 * timeoutMs, TAKEOVER_MS));
       return error;
     });
@@ -50,9 +68,14 @@ export async function createServicesClient(
   const get = async (path: string): Promise<HttpResponse> => {
     let deadlineMs: number | undefined;
     for (;;) {
-      const response = await attempt(urlFor(path));
+      const response = await attempt(path);
       if (!(response instanceof Error) && response.status !== 503) return response;
       deadlineMs ??= performance.now() + TAKEOVER_MS;
+      if (response instanceof ReplacedError && performance.now() < deadlineMs) {
+        if (flags.services === undefined) addresses = [response.successor];
+        active = addresses.indexOf(response.successor);
+        continue;
+      }
       active++;
       // If the discovered host is down, a standby takes over within seconds and the masters report its address.
       const mayFailOver = flags.services === undefined && !isConnectionRefused(response);
@@ -72,7 +95,7 @@ export async function createServicesClient(
     async send<T>(method: "POST" | "PUT" | "DELETE", path: string, body?: unknown) {
       await get("/ping");
       return parseResponse<T>(
-        await request(urlFor(path), { method, body, timeoutMs: WRITE_TIMEOUT_MS }),
+        await requestActive(path, { method, body, timeoutMs: WRITE_TIMEOUT_MS }),
         nameField,
       );
     },

@@ -25,7 +25,7 @@ import {
   namespacesFetcher,
   resolvesSecrets,
 } from "../../frameworks/runtime/master-queries.ts";
-import { createProbe } from "../../frameworks/runtime/probe.ts";
+import { createProbe, followingElections } from "../../frameworks/runtime/probe.ts";
 import { FrameworkRuntime } from "../../frameworks/runtime/runtime.ts";
 import { Admission } from "../../frameworks/sdk/admission.ts";
 import { resolvePlatform } from "../../frameworks/sdk/default-platform.ts";
@@ -210,7 +210,11 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     address,
     hasOtherWriters: true,
     newId: randomUUID,
-    probe: createProbe(tls === null ? null : withoutCertificate(trust)),
+    probe: followingElections(
+      createProbe(tls === null ? null : withoutCertificate(trust)),
+      masters,
+      platform.clock,
+    ),
   });
   jobs = runtime.add(
     jobsFramework({

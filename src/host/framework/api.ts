@@ -3,7 +3,7 @@
 import type { Workloads } from "../../frameworks/custom/framework.ts";
 import type { AnyCore } from "../../frameworks/custom/model.ts";
 import { mountWorkloadRoutes } from "../../frameworks/custom/routes.ts";
-import { createProbe } from "../../frameworks/runtime/probe.ts";
+import { createProbe, followingElections } from "../../frameworks/runtime/probe.ts";
 import type { FrameworkRuntime } from "../../frameworks/runtime/runtime.ts";
 import type { Platform } from "../../frameworks/sdk/index.ts";
 import { ApiServer } from "../../frameworks/shared/api/server.ts";
@@ -52,5 +52,6 @@ export async function serveApi(options: ApiOptions, dependencies: Dependencies) 
     tls?.files.stop();
     return server.close();
   };
-  return { address, url, probe: createProbe(trust && withoutCertificate(trust)), close };
+  const probe = followingElections(createProbe(trust && withoutCertificate(trust)), masters, platform.clock);
+  return { address, url, probe, close };
 }

@@ -18,6 +18,7 @@ export interface BackendOptions {
   readonly agents: readonly AgentSpec[];
   /** The number of services processes. */
   readonly services: number;
+  readonly servicesBesideMasters: boolean;
 }
 
 export interface Daemon {

@@ -34,6 +34,8 @@ export type BackendName = keyof typeof BACKENDS;
 export interface ClusterOptions {
   readonly masters?: number;
   readonly services?: number;
+  /** As `tepui setup` places them. On the real backend, all daemons have one host. */
+  readonly servicesBesideMasters?: boolean;
   readonly agents?: readonly Partial<AgentSpec>[];
   /** Replaces the scheduling settings of `tepui setup`. */
   readonly masterFlags?: readonly string[];
@@ -69,6 +71,7 @@ export class Cluster {
       directory,
       masters,
       services,
+      servicesBesideMasters: options.servicesBesideMasters === true,
       agents: agents.map((agent) => ({ cpus: 4, mem: 4_096, ...agent })),
       masterFlags: [
         ...(await masterAccessFlags(directory)),

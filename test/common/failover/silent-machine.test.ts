@@ -1,53 +1,77 @@
 // What users wait for when the leading master's machine falls silent, in virtual time.
 import { expect } from "vitest";
 import { Store } from "../../../src/frameworks/sdk/store.ts";
-import type { Daemon } from "../cluster/backend.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { clusterTests } from "../cluster/tests.ts";
+import { until } from "../cluster/until.ts";
+import type { User } from "../cluster/user.ts";
 
-const test = clusterTests({ masters: 3, services: 2, agents: [{}, {}] });
+const test = clusterTests({ masters: 3, services: 3, servicesBesideMasters: true, agents: [{}, {}] });
+const hostOf = (address: string) => address.split(":")[0] ?? "";
 
-async function prepare(cluster: Cluster) {
-  await cluster.createNamespace("shop");
-  const kim = await cluster.member("kim", "shop");
-  await kim.run("service run web --cpus 0.1 -- sleep 10000");
-  return kim;
+async function memberWithService(cluster: Cluster, namespace: string): Promise<User> {
+  await cluster.createNamespace(namespace);
+  const member = await cluster.member(`${namespace}-developer`, namespace);
+  await member.run("service run web --cpus 0.1 -- sleep 10000");
+  return member;
 }
 
-/** @returns the milliseconds from the fault to the end of each action */
-async function timeAfter(lost: readonly Daemon[], actions: Record<string, () => Promise<unknown>>) {
+/** Makes the master lead that does, or does not, share its machine with the active services process. */
+async function chooseLeader(cluster: Cluster, hasActiveServices: boolean): Promise<string> {
+  const active = hostOf(JSON.parse(await cluster.admin.get("/v2/leader")).leader);
+  const host = ["m1", "m2", "m3"].find((each) => (each === active) === hasActiveServices) ?? "";
+  if (hostOf((await cluster.leader()).api) !== host) await cluster.admin.run(`members transfer ${host}`);
+  await until(async () => expect(hostOf((await cluster.leader()).api)).toBe(host));
+  await cluster.ready();
+  return host;
+}
+
+/** Starts the actions when the machine loses power. @returns those that take longer than the limit */
+async function slowAfterLoss(
+  cluster: Cluster,
+  host: string,
+  limitMs: number,
+  actions: Record<string, () => Promise<unknown>>,
+) {
+  const lost = [...cluster.masters, ...cluster.services].filter(({ api }) => hostOf(api) === host);
   await Promise.all(lost.map((each) => each.losePower()));
   const startMs = performance.now();
   const timed = Object.entries(actions).map(async ([name, action]) => {
     await action();
     return [name, Math.round(performance.now() - startMs)] as const;
   });
-  return await Promise.all(timed);
+  const times = await Promise.all(timed);
+  await cluster.restart(lost);
+  return times.filter(([, ms]) => ms > limitMs);
 }
 
-const slowerThan = (limitMs: number, times: readonly (readonly [string, number])[]) =>
-  times.filter(([, ms]) => ms > limitMs);
+const workOf = (member: User) => ({
+  scale: () => member.run("service scale web 2"),
+  job: () => member.run("job run once --cpus 0.1 -- true"),
+});
 
 test.inProcessOnly("a store write, a watch and a CLI read succeed within 4 s", async (cluster) => {
-  const kim = await prepare(cluster);
+  const member = await memberWithService(cluster, "read");
+  const host = await chooseLeader(cluster, false);
   const store = new Store({ ...cluster.admin.connection, name: "notes" });
   await store.change({ put: { a: "1" } });
   const changes = store.watch();
   await changes.next();
-  const times = await timeAfter([await cluster.leader()], {
+  const slow = await slowAfterLoss(cluster, host, 4_000, {
     write: () => store.change({ put: { a: "2" } }),
     watch: async () => expect(JSON.stringify((await changes.next()).value)).toContain('"value":"2"'),
-    read: () => kim.run("ps"),
+    read: () => member.run("ps"),
   });
   await changes.return();
-  expect(slowerThan(4_000, times)).toEqual([]);
+  expect(slow).toEqual([]);
 });
 
 test.inProcessOnly("a service is scaled and a job runs within 8 s", async (cluster) => {
-  const kim = await prepare(cluster);
-  const times = await timeAfter([await cluster.leader()], {
-    scale: () => kim.run("service scale web 2"),
-    job: () => kim.run("job run once --cpus 0.1 -- true"),
-  });
-  expect(slowerThan(8_000, times)).toEqual([]);
+  const member = await memberWithService(cluster, "scale");
+  expect(await slowAfterLoss(cluster, await chooseLeader(cluster, false), 8_000, workOf(member))).toEqual([]);
+});
+
+test.inProcessOnly("that takes at most 8 s if the active services process is lost too", async (cluster) => {
+  const member = await memberWithService(cluster, "takeover");
+  expect(await slowAfterLoss(cluster, await chooseLeader(cluster, true), 8_000, workOf(member))).toEqual([]);
 });

@@ -10,6 +10,7 @@ import { knownMasters } from "../../../contract/known-masters.ts";
 import { Ingress } from "../../../frameworks/services/ingress/ingress.ts";
 import {
   INGRESS_CA_POLL_MS,
+  INGRESS_DISCOVERY_MS,
   INGRESS_HANDOVER_MS,
   INGRESS_OWN_ADDRESSES_MAX,
   INGRESS_POLL_MS,
@@ -97,7 +98,7 @@ async function run(flags: IngressFlags): Promise<void> {
     void followCa(flags.master);
   for (;;) {
     try {
-      const client = await createServicesClient(flags);
+      const client = await createServicesClient(flags, undefined, INGRESS_DISCOVERY_MS);
       for (;;) {
         const { apps } = await client.get<{ readonly apps: readonly IngressApp[] }>(INGRESS_PATH);
         if (isStopping) return;

@@ -12,7 +12,7 @@ export const CREDENTIAL_CACHE_MS = 60_000;
 export const FORWARDER_IDLE_MS = 600_000;
 /** Between two reads of the forwarder's file. */
 export const FORWARDER_CHECK_MS = 2_000;
-/** After this long, the next gateway is tried. A gateway may first wait for a lost API server. */
+/** After this long, a silent gateway has failed. The others are tried meanwhile. */
 export const FORWARDER_RESPONSE_TIMEOUT_MS = 5_000;
 /** How long a connection waits for any gateway to respond. Go's clients end a TLS handshake after 10 seconds. */
 export const FORWARDER_RETRY_MS = 8_000;

@@ -1,5 +1,6 @@
 // The Engine API in one services process. The leader serves connections, and a standby passes them to the leader.
 
+import { setMaxListeners } from "node:events";
 import type { AddressInfo, Server, Socket } from "node:net";
 import { ownerOfClient, sharedOwner } from "../../../http/connections/owners.ts";
 import { connections } from "../../../http/connections/process-pool.ts";
@@ -22,7 +23,7 @@ import {
   signClientCertificate,
 } from "./authority.ts";
 import type { CertificateIssuer, CertificateRequest, IssuedCertificate } from "./issuer.ts";
-import { DOCKER_LEADER_POLL_MS, DOCKER_LEADER_WAIT_MS_MAX } from "./limits.ts";
+import { DOCKER_LEADER_POLL_MS, DOCKER_LEADER_WAIT_MS_MAX, DOCKER_REPLACED_CHECK_MS } from "./limits.ts";
 import { listenOnPort, listenOnSocket, requireTls } from "./listeners.ts";
 import { TlsEndpoint } from "./tls-endpoint.ts";
 
@@ -56,6 +57,8 @@ export class DockerApi implements CertificateIssuer {
   readonly #socketsByTerm = new WeakMap<Engine, Set<Socket>>();
   #port: number | undefined;
   #tls: Promise<Tls> | undefined;
+  #forwarding: { readonly leader: string; readonly signal: AbortSignal } | undefined;
+  #isClosed = false;
 
   constructor(options: DockerApiOptions) {
     this.#options = options;
@@ -83,6 +86,7 @@ export class DockerApi implements CertificateIssuer {
   }
 
   close(): void {
+    this.#isClosed = true;
     for (const listener of this.#listeners) listener.close();
     for (const socket of this.#sockets) socket.destroy();
   }
@@ -193,12 +197,29 @@ export class DockerApi implements CertificateIssuer {
 
   /** The leader enforces the deadline for the first request, and authorizes each one. */
   async #forward(socket: Socket, client: Client, leader: string): Promise<void> {
-    await (await this.#loadTls()).endpoint.forward(socket, client, leader);
+    await (await this.#loadTls()).endpoint.forward(socket, client, leader, this.#whenReplaced(leader));
     const owner = await authorize(this.#options, client, "view").then(
       ({ principal, rights }) => ownerOfClient(principal, rights?.client),
       () => sharedOwner("unauthorized Docker clients"),
     );
     connections.assign(socket, owner);
+  }
+
+  /** A leader whose machine hangs or loses power closes no connections. They share this signal. */
+  #whenReplaced(leader: string): AbortSignal {
+    if (this.#forwarding?.leader === leader) return this.#forwarding.signal;
+    const { clock, engine, otherLeader } = this.#options;
+    const abort = new AbortController();
+    setMaxListeners(0, abort.signal);
+    const check = (): void => {
+      const isReplaced = engine() !== undefined || (otherLeader() ?? leader) !== leader;
+      if (!isReplaced && !this.#isClosed) return void clock.after(DOCKER_REPLACED_CHECK_MS, check);
+      if (this.#forwarding?.signal === abort.signal) this.#forwarding = undefined;
+      abort.abort();
+    };
+    clock.after(DOCKER_REPLACED_CHECK_MS, check);
+    this.#forwarding = { leader, signal: abort.signal };
+    return abort.signal;
   }
 
   /** Serves a connection whose client is identified, until the term ends. */

@@ -3,6 +3,8 @@
 /** How long a new connection waits for a leader. Its requests then get a 503. */
 export const DOCKER_LEADER_WAIT_MS_MAX = 10_000;
 export const DOCKER_LEADER_POLL_MS = 100;
+/** How often a standby that has passed connections on checks that their leader has not been replaced. */
+export const DOCKER_REPLACED_CHECK_MS = 250;
 /** For a standby's connection to the leader. */
 export const DOCKER_HANDSHAKE_TIMEOUT_MS = 5_000;
 /** A client certificate expires earlier if the cluster certificate that it stands for does. */

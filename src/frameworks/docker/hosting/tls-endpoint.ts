@@ -57,8 +57,8 @@ export class TlsEndpoint {
    * Passes a client's connection to the leader. If this rejects, nothing was read from the client.
    * @param leader `host:port` of the leader's services API
    */
-  async forward(socket: Socket, client: Client, leader: string): Promise<void> {
-    const upstream = await this.#connect(leader);
+  async forward(socket: Socket, client: Client, leader: string, replaced: AbortSignal): Promise<void> {
+    const upstream = await this.#connect(leader, replaced);
     if (socket.destroyed) return void upstream.destroy();
     // For the leader, a client on this machine has this machine's address.
     const address = isLocal(client.address) ? plainAddress(upstream.localAddress) : client.address;
@@ -66,7 +66,7 @@ export class TlsEndpoint {
     splice(socket, withoutHalfClose(upstream));
   }
 
-  async #connect(leader: string): Promise<TLSSocket> {
+  async #connect(leader: string, replaced: AbortSignal): Promise<TLSSocket> {
     const address = parseAddress(leader, null);
     if (!address.ok) throw new Error("its address is invalid");
     const options = { servername: LEADER_SERVER_NAME, secureContext: this.#context, allowHalfOpen: true };
@@ -75,6 +75,9 @@ export class TlsEndpoint {
       .on("error", () => upstream.destroy())
       .setNoDelay()
       .setKeepAlive(true, DOCKER_HANDSHAKE_TIMEOUT_MS);
+    const abandon = (): void => void upstream.destroy(new Error("it was replaced"));
+    replaced.addEventListener("abort", abandon);
+    upstream.once("close", () => replaced.removeEventListener("abort", abandon));
     try {
       await once(upstream, "secureConnect", { signal: AbortSignal.timeout(DOCKER_HANDSHAKE_TIMEOUT_MS) });
       return upstream;

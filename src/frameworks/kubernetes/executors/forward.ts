@@ -1,6 +1,7 @@
 // A local TCP or Unix socket forwarder. It gives Kubernetes' programs a fixed address for servers that move.
 import type { Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
+import { firstMessage, greetTargets } from "../../../http/hedged-connections.ts";
 import { connectToFirst, dial, listenAndProxy } from "../../../http/tcp-proxy.ts";
 import { parseAddress } from "../../../kernel/address.ts";
 import { FORWARD_CONNECT_TIMEOUT_MS, FORWARD_KEEPALIVE_MS, FORWARD_RETRY_MS } from "./limits.ts";
@@ -24,7 +25,7 @@ export interface Forwarder {
  * Each connection goes to the first target that accepts it, starting with the one that accepted the last.
  * @param retryForMs how long to hold a connection that no target responds to, and to resend its first message. For TLS
  *   clients whose own backoff would prolong an outage: gRPC's grows to two minutes.
- * @param responseTimeoutMs with `retryForMs`, the time after which the target that follows a silent one is tried
+ * @param responseTimeoutMs with `retryForMs`, the time after which a silent target has failed
  */
 export async function forward(
   listen: ListenAddress,
@@ -48,27 +49,25 @@ export async function forward(
     const greeting = retryForMs === 0 ? undefined : await firstMessage(client);
     while (greeting !== null && !client.destroyed) {
       const ordered = targets.toSorted((a, b) => Number(b === preferred) - Number(a === preferred));
-      const upstream = await connectToFirst(client, ordered, (target) => connectTo(target, client, greeting));
-      if (upstream !== undefined || performance.now() >= deadlineMs) return upstream;
+      const connect = (target: string) => connectTo(target, client);
+      const chosen = await (greeting === undefined
+        ? connectToFirst(client, ordered, connect)
+        : greetTargets(client, greeting, ordered, async (target) => (await connect(target))?.socket));
+      if (!client.destroyed) clients.set(client, chosen?.target);
+      if (chosen !== undefined) preferred = chosen.target;
+      if (chosen !== undefined || performance.now() >= deadlineMs) return chosen?.socket.setTimeout(0);
       await sleep(FORWARD_RETRY_MS);
     }
     return undefined;
   }
 
-  async function connectTo(target: string, client: Socket, greeting?: Buffer): Promise<Socket | undefined> {
+  async function connectTo(target: string, client: Socket) {
     const address = parseAddress(target, 443);
     if (!address.ok) return undefined;
-    const upstream = await dial(address.value, DIAL_OPTIONS);
-    if (!client.destroyed && targets.includes(target)) {
-      clients.set(client, target);
-      if (greeting === undefined || (await exchange(client, upstream, greeting, responseTimeoutMs))) {
-        preferred = target;
-        return upstream;
-      }
-    }
-    upstream.destroy();
-    if (!client.destroyed) clients.set(client, undefined);
-    return undefined;
+    const socket = await dial(address.value, DIAL_OPTIONS);
+    if (client.destroyed || !targets.includes(target)) return void socket.destroy();
+    clients.set(client, target);
+    return { target, socket: socket.setTimeout(responseTimeoutMs, () => socket.destroy()) };
   }
 
   const server = await listenAndProxy(listen, connectFor);
@@ -86,28 +85,4 @@ export async function forward(
       return new Promise((resolve) => server.close(() => resolve()));
     },
   };
-}
-
-/** Null if the socket ends without data. */
-function firstMessage(socket: Socket): Promise<Buffer | null> {
-  return new Promise((resolve) => {
-    socket.once("readable", () => resolve(socket.read())).once("close", () => resolve(null));
-  });
-}
-
-/** Sends the client's first message upstream, and the response to the client. False if there is no response. */
-async function exchange(
-  client: Socket,
-  upstream: Socket,
-  greeting: Buffer,
-  timeoutMs: number,
-): Promise<boolean> {
-  const abort = () => upstream.destroy();
-  client.once("close", abort);
-  upstream.setTimeout(timeoutMs, abort).write(greeting);
-  const response = await firstMessage(upstream);
-  client.off("close", abort);
-  upstream.setTimeout(0);
-  if (response !== null) client.write(response);
-  return response !== null;
 }

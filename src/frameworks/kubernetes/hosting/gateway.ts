@@ -4,9 +4,10 @@
 import type { Socket } from "node:net";
 import { sharedOwner } from "../../../http/connections/owners.ts";
 import { connections } from "../../../http/connections/process-pool.ts";
+import { greetTargets } from "../../../http/hedged-connections.ts";
 import type { TlsPort } from "../../../http/server.ts";
 import { peekServerName } from "../../../http/server-name.ts";
-import { connectToFirst, dial, inTurn, splice, withoutHalfClose } from "../../../http/tcp-proxy.ts";
+import { dial, inTurn, splice, withoutHalfClose } from "../../../http/tcp-proxy.ts";
 import { parseAddress } from "../../../kernel/address.ts";
 import { GATEWAY_CONNECT_TIMEOUT_MS } from "./limits.ts";
 
@@ -59,7 +60,11 @@ export function withGateway(port: TlsPort | undefined, routes: GatewayRoutes): T
 }
 
 async function passThrough(client: Socket, servers: readonly string[]): Promise<void> {
-  splice(client, await connectToFirst(client, servers, connectTo));
+  const greeting: Buffer | null = client.read();
+  splice(
+    client,
+    greeting === null ? undefined : (await greetTargets(client, greeting, servers, connectTo))?.socket,
+  );
 }
 
 async function connectTo(server: string): Promise<Socket | undefined> {

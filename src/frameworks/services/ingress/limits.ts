@@ -22,3 +22,5 @@ export const INGRESS_STOP_SECONDS = 10;
 export const INGRESS_HANDOVER_MS = 3_000;
 /** How many of the host's addresses get a socket of their own for each port. */
 export const INGRESS_OWN_ADDRESSES_MAX = 8;
+/** How often an ingress asks the masters while the services are silent. Every agent may run one. Milliseconds. */
+export const INGRESS_DISCOVERY_MS = 2_000;

@@ -53,7 +53,7 @@ export async function startInProcessBackend(options: BackendOptions): Promise<Ba
   );
   for (const { runtime } of world.agents) tasks.countOomKills(runtime);
   const services = Array.from({ length: options.services }, (_, i) =>
-    servicesProcess(world, `services${i + 1}`),
+    servicesProcess(world, `${options.servicesBesideMasters ? "m" : "services"}${i + 1}`),
   );
   const run = scenarioRunner(world, errors);
   await run(async () => {

@@ -5,9 +5,9 @@ import { readFile } from "node:fs/promises";
 import type { ClientRequest, IncomingMessage, OutgoingHttpHeaders } from "node:http";
 import type { Agent } from "node:https";
 import { join } from "node:path";
-import { Readable } from "node:stream";
+import { type Duplex, Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
-import { type ConnectionOptions, connect, createSecureContext, type TLSSocket } from "node:tls";
+import { connect, createSecureContext, type SecureContext, type TLSSocket } from "node:tls";
 import { TCP_KEEPALIVE_DELAY_MS } from "../../../../contract/limits.ts";
 import { replaceFile } from "../../../../files/replace.ts";
 import { EngineError } from "../../../../frameworks/docker/http/errors.ts";
@@ -15,9 +15,10 @@ import { rememberMasters } from "../../../../host/net/saved-masters.ts";
 import { parseAddressOrThrow } from "../../../../host/net/tcp-network.ts";
 import { https } from "../../../../http/client.ts";
 import { setConnectTimeout } from "../../../../http/connect-timeout.ts";
+import { hedgeConnections } from "../../../../http/hedged-connections.ts";
 import { readBody } from "../../../../http/request-body.ts";
 import { dial } from "../../../../http/tcp-proxy.ts";
-import { DEFAULT_PORTS, parseAddress } from "../../../../kernel/address.ts";
+import { type Address, DEFAULT_PORTS, parseAddress } from "../../../../kernel/address.ts";
 import { errorMessage } from "../../../../kernel/errors.ts";
 import { besideMasters, refreshMasters } from "../../../client/follow-masters.ts";
 import { configDirectory } from "../../../client/saved-logins.ts";
@@ -43,7 +44,11 @@ interface OwnRequest {
 export class Upstream {
   readonly #directory: string;
   #server = "";
-  #options: ConnectionOptions = {};
+  /** The servers beside the masters. Each passes requests on to the leader. */
+  #alternatives: readonly string[] = [];
+  /** The server that completed the last handshake. */
+  #responding = "";
+  #secureContext: SecureContext | undefined;
   #pool: Agent | undefined;
 
   private constructor(directory: string) {
@@ -75,13 +80,10 @@ export class Upstream {
     // The former machine may be down, and its requests would hang.
     if (this.#server !== server.trim()) this.#pool?.destroy();
     this.#server = server.trim();
-    const servername = /^[\d.]+$|:/.test(address.value.host) ? "" : address.value.host;
-    this.#options = { ...address.value, servername, secureContext: createSecureContext({ ca, cert, key }) };
-    this.#pool = new (https().Agent)({
-      ...this.#options,
-      keepAlive: true,
-      timeout: PROXY_IDLE_CONNECTION_MS,
-    });
+    this.#responding = this.#server;
+    this.#secureContext = createSecureContext({ ca, cert, key });
+    this.#pool = new (https().Agent)({ keepAlive: true, timeout: PROXY_IDLE_CONNECTION_MS });
+    this.#pool.createConnection = this.#createConnection;
   }
 
   /** Changes to the server of a current master, if its own is down and its machine runs no master any more. */
@@ -92,6 +94,7 @@ export class Upstream {
     const known = rememberMasters(seeds.split(","), configDirectory());
     await refreshMasters(known, { ca: await readFile(join(this.#directory, "ca.pem"), "utf8") });
     const servers = besideMasters(known.members, server);
+    this.#alternatives = servers;
     if (servers.length === 0 || servers.includes(server) || (await isListening(server))) return;
     for (const next of servers) {
       if (!(await isListening(next)) || this.#server !== server) continue;
@@ -101,18 +104,42 @@ export class Upstream {
   }
 
   /** For a hijacked stream. */
-  async connect(): Promise<TLSSocket> {
-    const options = { ...this.#options, allowHalfOpen: true };
-    const socket = connect(options);
-    prepare(socket.on("error", () => socket.destroy()));
-    await once(socket, "secureConnect").catch((error: unknown) => Promise.reject(this.unreachable(error)));
-    return socket;
+  connect(): Promise<TLSSocket> {
+    return this.#connect(true).catch((error: unknown) => Promise.reject(this.unreachable(error)));
   }
 
+  /** Docker's clients begin with a ping. It gets a new connection, because a pooled one may lead to a silent machine. */
   open(method: string, path: string, headers: OutgoingHttpHeaders, timeout = 0): ClientRequest {
-    const { host, port } = this.#options;
-    const outgoing = https().request({ host, port, method, path, headers, agent: this.#pool, timeout });
-    return outgoing.once("socket", (socket) => prepare((socket as TLSSocket).setTimeout(timeout)));
+    const { host, port } = addressOf(this.#responding);
+    const via = path.endsWith("/_ping")
+      ? { createConnection: this.#createConnection }
+      : { agent: this.#pool };
+    const outgoing = https().request({ host, port, method, path, headers, timeout, ...via });
+    return outgoing.once("socket", (socket) => socket.setTimeout(timeout));
+  }
+
+  readonly #createConnection = (
+    _: unknown,
+    done?: (error: Error | null, socket: Duplex) => void,
+  ): undefined => {
+    const fail = done as (error: Error) => void;
+    this.#connect(false).then((socket) => done?.(null, socket), fail);
+  };
+
+  async #connect(allowHalfOpen: boolean): Promise<TLSSocket> {
+    const servers = [...new Set([this.#responding, this.#server, ...this.#alternatives])];
+    const { server, socket } = await hedgeConnections(servers, async (server, track) => {
+      const address = addressOf(server);
+      const servername = /^[\d.]+$|:/.test(address.host) ? "" : address.host;
+      const options = { ...address, servername, secureContext: this.#secureContext, allowHalfOpen };
+      const socket = connect(options);
+      track(socket.on("error", () => socket.destroy()));
+      setConnectTimeout(socket, PROXY_CONNECT_TIMEOUT_MS);
+      await once(socket.setNoDelay().setKeepAlive(true, TCP_KEEPALIVE_DELAY_MS), "secureConnect");
+      return { server, socket };
+    });
+    this.#responding = server;
+    return socket;
   }
 
   /** @throws EngineError unless the status is 2xx */
@@ -160,9 +187,10 @@ function isListening(server: string): Promise<boolean> {
   );
 }
 
-function prepare(socket: TLSSocket): void {
-  if (socket.connecting) setConnectTimeout(socket, PROXY_CONNECT_TIMEOUT_MS);
-  socket.setNoDelay().setKeepAlive(true, TCP_KEEPALIVE_DELAY_MS);
+function addressOf(server: string): Address {
+  const address = parseAddress(server, DEFAULT_PORTS.docker);
+  if (!address.ok) throw new Error(address.error);
+  return address.value;
 }
 
 /** An empty body is undefined. */
