@@ -1,32 +1,22 @@
-// `npm test` runs the projects `unit*` and `e2e`; scripts/test-system.ts runs the others. No project retries a failed test.
+// `npm test` runs the projects `unit*` and `e2e`; scripts/test-system.ts and test-slice.ts run the others. No project retries a failed test.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { defineConfig } from "vitest/config";
+import { configDefaults, defineConfig } from "vitest/config";
 import { TEST_TIMEOUTS } from "./test/kubernetes/timeouts.ts";
-import { DurationRecorder, LongestFirst } from "./test/suites/durations.ts";
+import { LongestFirst, ShuffledByCommit } from "./test/suites/durations.ts";
+import { filesOf } from "./test/suites/parts.ts";
 import { ProgressReporter } from "./test/suites/progress.ts";
-import { passedFiles } from "./test/suites/results.ts";
-import { fileId, filesOf, REAL_BACKEND_PROJECT, testFiles } from "./test/suites/shards.ts";
+import { openResults } from "./test/suites/results.ts";
+import { fileId, LOAD_TESTS, REAL_BACKEND_PROJECT, testFiles } from "./test/suites/shards.ts";
 import { COMPILE_CACHE, CONCURRENT_FILES } from "./test/suites/workers.ts";
 
-const RESULTS = process.env.TEPUI_TEST_RESULTS;
+const RESULTS = openResults(import.meta.dirname);
 const RESUMES = process.env.TEPUI_TEST_RESUME === "1";
-const PASSED = RESUMES && RESULTS !== undefined ? passedFiles(RESULTS) : [];
-const SELECTED = process.env.TEPUI_TEST_SELECTION?.split(",").flatMap(filesOf);
-const RECORDERS = [
-  ...(RESULTS === undefined ? [] : [new ProgressReporter(RESULTS)]),
-  ...(process.env.TEPUI_RECORD_DURATIONS === "1" ? [new DurationRecorder()] : []),
-];
+const PASSED = RESUMES ? (RESULTS?.passed() ?? []) : [];
+const SELECTION = process.env.TEPUI_TEST_SELECTION ?? "";
+const SELECTED = SELECTION === "" ? undefined : SELECTION.split(",").flatMap(filesOf);
+const IS_SLICE = SELECTION.startsWith("slice-");
 const UNIT_TESTS = ["test/{unit,scripts,common}/**/*.test.ts", "simulations/**/*.test.ts"];
-/** These tests saturate the machine or need every response in time, so nothing else runs beside them. */
-const LOAD_TESTS = [
-  "test/system/load/**/*.test.ts",
-  "test/system/network/restarts.test.ts",
-  "test/system/upgrades/round-trip.test.ts",
-  // While these hold up a Ceph client, `mount -o loop` also hangs on the whole machine.
-  "test/system/volumes/ceph/{leader-change,outages,takeovers}.test.ts",
-  "test/system/workflows/snakemake.test.ts",
-];
 
 /** A project's name, and those of its files that this run includes. */
 function project(name: string, patterns: readonly string[], except: readonly string[] = []) {
@@ -34,6 +24,7 @@ function project(name: string, patterns: readonly string[], except: readonly str
   const runs = (id: string) => SELECTED?.includes(id) !== false && !PASSED.includes(id);
   return {
     name,
+    ...(IS_SLICE ? { runner: join(import.meta.dirname, "test/suites/slice-runner.ts") } : {}),
     include: testFiles(patterns).filter((path) => !others.includes(path) && runs(fileId(name, path))),
   };
 }
@@ -81,8 +72,11 @@ const AS_ROOT = {
 
 export default defineConfig({
   test: {
-    sequence: { sequencer: LongestFirst },
-    ...(RECORDERS.length > 0 ? { reporters: ["default", ...RECORDERS] } : {}),
+    sequence: { sequencer: IS_SLICE ? ShuffledByCommit : LongestFirst },
+    reporters: [
+      ...configDefaults.reporters,
+      ...(RESULTS === undefined ? [] : [new ProgressReporter(RESULTS)]),
+    ],
     passWithNoTests: RESUMES,
     // Many tests wait for processes or timers, so two cores need more than two workers.
     maxWorkers: CONCURRENT_FILES,
@@ -114,7 +108,8 @@ export default defineConfig({
           ...project("system-load", LOAD_TESTS),
           ...AS_ROOT,
           maxWorkers: 1,
-          sequence: { groupOrder: 3 },
+          // At the end of a slice, a slow machine would never reach them.
+          sequence: { groupOrder: IS_SLICE ? 1 : 3 },
         },
       },
     ],

@@ -1,4 +1,4 @@
-// Runs development tools in sequence, prints each step's name and duration, and stops at the first failure.
+// Runs development tools in sequence, and prints each step's name and duration.
 import { spawnSync } from "node:child_process";
 import { dirname, join } from "node:path";
 
@@ -8,27 +8,35 @@ export interface Step {
   readonly name: string;
   /** A tool in node_modules/.bin, a package's file (`name/bin/tool`) or a project script, followed by its arguments. */
   readonly command: readonly string[];
+  readonly env?: Readonly<Record<string, string>>;
 }
 
-/** Runs each tool with the current Node binary, because the `node` on the PATH may be too old. */
+/** Exits at the first failure. */
 export function runSteps(steps: readonly Step[]): void {
-  for (const step of steps) {
-    const started = performance.now();
-    process.stdout.write(`── ${step.name}\n`);
-    const [tool = "", ...args] = step.command;
-    const path = tool.endsWith(".ts")
-      ? join(root, tool)
-      : join(root, "node_modules", tool.includes("/") ? "" : ".bin", tool);
-    const result = spawnSync(process.execPath, ["--disable-warning=ExperimentalWarning", path, ...args], {
+  for (const step of steps) if (runStep(step) !== "passed") process.exit(1);
+}
+
+/** Runs the tool with the current Node binary, because the `node` on the PATH may be too old. */
+export function runStep(step: Step, timeoutMs?: number): "passed" | "failed" | "timed out" {
+  const started = performance.now();
+  process.stdout.write(`── ${step.name}\n`);
+  const [tool = "", ...args] = step.command;
+  const path = tool.endsWith(".ts")
+    ? join(root, tool)
+    : join(root, "node_modules", tool.includes("/") ? "" : ".bin", tool);
+  const { status, error } = spawnSync(
+    process.execPath,
+    ["--disable-warning=ExperimentalWarning", path, ...args],
+    {
       cwd: root,
       stdio: "inherit",
-      env: { ...process.env, PATH: `${dirname(process.execPath)}:${process.env.PATH ?? ""}` },
-    });
-    const seconds = ((performance.now() - started) / 1000).toFixed(1);
-    if (result.status !== 0) {
-      process.stdout.write(`── ${step.name} failed after ${seconds} s\n`);
-      process.exit(1);
-    }
-    process.stdout.write(`── ${step.name}: ${seconds} s\n`);
-  }
+      env: { ...process.env, ...step.env, PATH: `${dirname(process.execPath)}:${process.env.PATH ?? ""}` },
+      timeout: timeoutMs,
+    },
+  );
+  const hasTimedOut = error !== undefined && "code" in error && error.code === "ETIMEDOUT";
+  const outcome = hasTimedOut ? "timed out" : status === 0 ? "passed" : "failed";
+  const seconds = ((performance.now() - started) / 1000).toFixed(1);
+  process.stdout.write(`── ${step.name}${outcome === "passed" ? ":" : ` ${outcome} after`} ${seconds} s\n`);
+  return outcome;
 }

@@ -7,6 +7,7 @@ import { loadSeeds } from "./seed-files.ts";
 
 /** Longer runs take several seconds each. */
 const QUICK_TICKS_MAX = 1_000;
+// Not in CI: further seeds, which are long.
 const SEEDS = loadSeeds().filter(({ ticks }) => IS_THOROUGH || ticks <= QUICK_TICKS_MAX);
 
 function explain({ seed, ticks, failure }: Report): string {

@@ -173,6 +173,7 @@ test("docker run shares a source between users, follows no link in it, and sees 
 test(".dockerignore does not apply to a mount, and tepui docker mounts shows what .tepuiignore omits", async ({
   skip,
 }) => {
+  // Not in CI: the unit tests of uploads cover .tepuiignore.
   skip(!IS_THOROUGH);
   const list = (
     name: string,
@@ -187,8 +188,7 @@ test(".dockerignore does not apply to a mount, and tepui docker mounts shows wha
   );
 });
 
-test("two CI runners with one token and one path each run their own checkout", async ({ skip }) => {
-  skip(!IS_THOROUGH);
+test("two CI runners with one token and one path each run their own checkout", async () => {
   const token = await cluster.member("ci", "shop", "developer");
   const [first, second] = [await cluster.connect("ci1", token), await cluster.connect("ci2", token)];
   const directory = join(cluster.workstation.home, "builds");
@@ -200,6 +200,7 @@ test("two CI runners with one token and one path each run their own checkout", a
 });
 
 test("a stack's bind mounts are uploaded before its tasks start, and follow edits", async ({ skip }) => {
+  // Not in CI: it repeats a case of Compose for a stack.
   skip(!IS_THOROUGH);
   const service = `{ image: busybox, init: true, ports: ["8080:80"], volumes: ["./www:/www:ro", "./start:/start:ro"], command: "sh /start" }`;
   await run(`mkdir -p ~/site/www; cd ~/site; echo first > www/index.html; echo 'exec httpd -f -p 80 -h /www' > start
@@ -208,10 +209,7 @@ test("a stack's bind mounts are uploaded before its tasks start, and follow edit
     echo second > www/index.html; soon second get /; docker stack rm site`);
 });
 
-test("a database that both sides have changed is never merged, and every member finds it", async ({
-  skip,
-}) => {
-  skip(!IS_THOROUGH);
+test("a database that both sides have changed is never merged, and every member finds it", async () => {
   const command = `sh -ec 'chown -R postgres $$PGDATA; echo "$$SQL" | /usr/bin/setpriv --reuid 999 --regid 999 --clear-groups postgres --single postgres'`;
   const db = {
     image: "postgres:17-init",
@@ -260,6 +258,7 @@ test("a database that both sides have changed is never merged, and every member 
 });
 
 test("Compose reports a missing file, and mounts it once it exists", async ({ skip }) => {
+  // Not in CI: it checks messages.
   skip(!IS_THOROUGH);
   const service = `{ image: busybox, command: "cat /etc/group", volumes: ["./group.conf:/etc/group"] }`;
   const up = (before: string) =>

@@ -59,7 +59,7 @@ export async function ensureDocker(): Promise<DockerPrograms> {
 }
 
 /**
- * Compiling BuildKit takes minutes, so only the files of test/suites/full-only.ts and benchmarks may call this.
+ * Compiling BuildKit takes minutes. Tests use it through buildkit.ts, so that scripts/test-programs.ts compiles it beforehand.
  * @returns the directory of buildkitd and dockerfile-frontend, and the path of buildx
  */
 export async function ensureBuildKit(): Promise<{ readonly directory: string; readonly buildx: string }> {

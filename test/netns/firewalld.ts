@@ -27,9 +27,10 @@ export interface Firewalld {
 }
 
 export async function startFirewalld(host: Host): Promise<Firewalld> {
+  // Not in CI: the same cases, with another version.
   const root = await cached("firewalld", [PACKAGES, IS_THOROUGH], async (dir) => {
     await unpackDebianPackages(PACKAGES, dir);
-    // The full suite uses firewalld 2, which dispatches packets to policies differently.
+    // Not in CI: firewalld 2, which dispatches packets to policies differently.
     if (IS_THOROUGH) await unpackDebianPackages(["firewalld", "python3-firewall"], dir, "trixie");
   });
   const dir = `${host.directory}-firewalld`;

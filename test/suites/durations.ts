@@ -1,13 +1,10 @@
-// The recorded duration of each test file, which decides the order of a run and shows what CI can afford.
+// The order of a run's files, which depends on their recorded durations.
 
-import { writeFileSync } from "node:fs";
-import { BaseSequencer, type Reporter, type TestModule, type TestSpecification } from "vitest/node";
-import { idOf, secondsOf } from "./progress.ts";
-import { DURATIONS_FILE, recordedDurations } from "./recorded-durations.ts";
+import { BaseSequencer, type TestSpecification } from "vitest/node";
+import { idOf } from "./progress.ts";
+import { recordedDurations, UNRECORDED_SECONDS } from "./recorded-durations.ts";
+import { currentCommit, shuffled } from "./slices.ts";
 import { CONCURRENT_FILES, runsKubernetes } from "./workers.ts";
-
-/** A new file may be long. */
-const UNRECORDED_SECONDS = 200;
 
 /** A long file that started last would leave the other workers idle. */
 export class LongestFirst extends BaseSequencer {
@@ -17,11 +14,24 @@ export class LongestFirst extends BaseSequencer {
     // Files that share a process stay together, because a file of another project replaces that process.
     const groupOf = ({ project: { config } }: TestSpecification) =>
       2 * config.sequence.groupOrder + Number(!config.isolate);
-    const sorted = (await super.sort(files)).toSorted((a, b) => seconds(b) - seconds(a));
+    const sorted = this.order(await super.sort(files), seconds);
     const inGroup = (group: number) => sorted.filter((file) => groupOf(file) === group);
     const groups = [...new Set(sorted.map(groupOf))].sort((a, b) => a - b);
     const isLarge = ({ moduleId }: TestSpecification) => runsKubernetes(moduleId);
     return groups.flatMap((group) => staggered(inGroup(group), seconds, isLarge, CONCURRENT_FILES));
+  }
+
+  protected order(
+    files: TestSpecification[],
+    seconds: (file: TestSpecification) => number,
+  ): TestSpecification[] {
+    return files.toSorted((a, b) => seconds(b) - seconds(a));
+  }
+}
+
+export class ShuffledByCommit extends LongestFirst {
+  protected override order(files: TestSpecification[]): TestSpecification[] {
+    return shuffled(files, idOf, currentCommit());
   }
 }
 
@@ -50,15 +60,4 @@ export function staggered<File>(
     }
   }
   return [...order, ...small];
-}
-
-/** Updates the file for each test file that passes. */
-export class DurationRecorder implements Reporter {
-  onTestModuleEnd(module: TestModule): void {
-    if (!module.ok()) return;
-    const seconds = secondsOf(module);
-    const entries = Object.entries({ ...recordedDurations(), [idOf(module)]: seconds });
-    const sorted = entries.sort(([a], [b]) => (a < b ? -1 : 1));
-    writeFileSync(DURATIONS_FILE, `${JSON.stringify(Object.fromEntries(sorted), null, 2)}\n`);
-  }
 }

@@ -2,21 +2,23 @@
 
 import { relative } from "node:path";
 import type { Reporter, TestModule, TestSpecification, Vitest } from "vitest/node";
-import { recordResult } from "./results.ts";
+import type { Results } from "./results.ts";
 import { fileId } from "./shards.ts";
+import { NOT_STARTED } from "./slices.ts";
 
 const ERROR_LINES_MAX = 20;
 
 export class ProgressReporter implements Reporter {
-  readonly #results: string;
+  readonly #results: Results;
   readonly #failed = new Set<string>();
   #vitest: Vitest | undefined;
   #remaining = 0;
+  #isAlone = false;
   /** A file that ran only some of its tests has not passed. */
   #isPartial = false;
 
-  constructor(resultsFile: string) {
-    this.#results = resultsFile;
+  constructor(results: Results) {
+    this.#results = results;
   }
 
   onInit(vitest: Vitest): void {
@@ -28,18 +30,22 @@ export class ProgressReporter implements Reporter {
 
   onTestRunStart(files: readonly TestSpecification[]): void {
     this.#remaining = files.length;
+    this.#isAlone = files.length === 1;
+    for (const file of files) this.#results.keyOf(idOf(file));
     this.#isPartial =
       this.#vitest?.config.testNamePattern !== undefined || files.some(({ testLines }) => testLines?.length);
   }
 
   onTestModuleEnd(module: TestModule): void {
     this.#remaining--;
+    if ([...module.children.tests()].some(({ name }) => name === NOT_STARTED)) return;
     const unhandled = this.#unhandledErrors(module);
     if (module.ok() && unhandled.length === 0) {
       if (!this.#isPartial) this.#record(module, true);
       return;
     }
     this.#record(module, false);
+    if (this.#isAlone) return;
     const errors = [...errorsOf(module), ...unhandled].map((text) =>
       text.split("\n").slice(0, ERROR_LINES_MAX).join("\n"),
     );
@@ -51,14 +57,13 @@ export class ProgressReporter implements Reporter {
     // An unhandled error can arrive after its file's end.
     for (const module of modules) if (this.#unhandledErrors(module).length > 0) this.#record(module, false);
     if (this.#failed.size > 0) this.#vitest?.logger.log(`Failed files: ${[...this.#failed].join(" ")}`);
-    this.#vitest?.logger.log(`Each file's result and duration: ${this.#results}`);
   }
 
   #record(module: TestModule, passed: boolean): void {
-    const path = idOf(module);
-    if (!passed) this.#failed.add(path);
+    const id = idOf(module);
+    if (!passed) this.#failed.add(id);
     const tests = [...module.children.allTests("passed")].length;
-    recordResult(this.#results, { path, passed, seconds: secondsOf(module), tests });
+    this.#results.record({ id, passed, seconds: secondsOf(module), tests });
   }
 
   #unhandledErrors({ moduleId }: TestModule): readonly string[] {
@@ -74,7 +79,7 @@ export function idOf({ moduleId, project }: TestModule | TestSpecification): str
 }
 
 /** Rounds up. */
-export function secondsOf(module: TestModule): number {
+function secondsOf(module: TestModule): number {
   const { duration, collectDuration } = module.diagnostic();
   return Math.ceil((duration + collectDuration) / 1_000);
 }

@@ -1,17 +1,21 @@
-// Which files each command runs. Every test file is in exactly one shard, so all shards together are the full suite.
+// The test files and their shards. Every test file is in exactly one shard, so all shards together are the full suite.
 import { globSync } from "node:fs";
 import { SHARING_FILES } from "../shared/files.ts";
-import { FULL_ONLY, FULL_ONLY_ON_REAL_BACKEND } from "./full-only.ts";
-import { ROOT, recordedDurations } from "./recorded-durations.ts";
+import { ROOT } from "./recorded-durations.ts";
 
 /** The project that runs the files of test/common a second time, on real processes. */
 export const REAL_BACKEND_PROJECT = "system-common";
 
-const WITHOUT_ROOT = ["simulations/**", "test/{unit,scripts,common,e2e}/**"];
-/** `npm test` leaves the files with a longer recorded duration to `npm run test:main`. */
-const QUICK_FILE_SECONDS_MAX = 2;
-/** `npm test` runs a real cluster and each simulated world, however long they take. */
-const ALWAYS_QUICK = ["test/e2e/up.test.ts", "simulations/{worlds,soak,queue}/**"];
+export const WITHOUT_ROOT = ["simulations/**", "test/{unit,scripts,common,e2e}/**"];
+/** These tests saturate the machine or need every response in time, so nothing else runs beside them. */
+export const LOAD_TESTS = [
+  "test/system/load/**/*.test.ts",
+  "test/system/network/restarts.test.ts",
+  "test/system/upgrades/round-trip.test.ts",
+  // While these hold up a Ceph client, `mount -o loop` also hangs on the whole machine.
+  "test/system/volumes/ceph/{leader-change,outages,takeovers}.test.ts",
+  "test/system/workflows/snakemake.test.ts",
+];
 
 /** A file is in the first shard that matches it. Split a shard that takes over 20 minutes on two cores. */
 const SHARDS: Readonly<Record<string, readonly string[]>> = {
@@ -39,6 +43,10 @@ export function fileId(project: string, path: string): string {
   return project === REAL_BACKEND_PROJECT ? `${path}#real` : path;
 }
 
+export function pathOf(id: string): string {
+  return id.replace(/#.*/, "");
+}
+
 export function testFiles(patterns: readonly string[]): readonly string[] {
   return globSync(patterns, { cwd: ROOT })
     .filter((path) => path.endsWith(".test.ts"))
@@ -56,23 +64,4 @@ export function filesByShard(): ReadonlyMap<string, readonly string[]> {
     shards.set(name, name === "workloads" ? [...files, ...onRealBackend] : files);
   }
   return shards;
-}
-
-/** @param selection `quick` for `npm test`, `main` for the rest of CI, or the name of a shard */
-export function filesOf(selection: string): readonly string[] {
-  if (selection === "quick") return quickFiles();
-  if (selection !== "main") return filesByShard().get(selection) ?? [];
-  const others = new Set([...quickFiles(), ...fullOnlyFiles()]);
-  return [...filesByShard().values()].flat().filter((id) => !others.has(id));
-}
-
-export function fullOnlyFiles(): readonly string[] {
-  const real = testFiles(FULL_ONLY_ON_REAL_BACKEND).map((path) => fileId(REAL_BACKEND_PROJECT, path));
-  return [...testFiles(FULL_ONLY), ...real];
-}
-
-function quickFiles(): readonly string[] {
-  const [durations, always, never] = [recordedDurations(), testFiles(ALWAYS_QUICK), testFiles(FULL_ONLY)];
-  const isQuick = (path: string) => always.includes(path) || (durations[path] ?? 0) <= QUICK_FILE_SECONDS_MAX;
-  return testFiles(WITHOUT_ROOT).filter((path) => isQuick(path) && !never.includes(path));
 }

@@ -201,7 +201,7 @@ export async function ensureBuildx(env = process.env): Promise<string> {
   return path;
 }
 
-/** Returns the path of metrics-server. Compiling it takes minutes, so only the files of test/suites/full-only.ts may call this. */
+/** Returns the path of metrics-server. Compiling it takes minutes, so scripts/test-programs.ts does that beforehand. */
 export async function ensureMetricsServer(): Promise<string> {
   const module = "sigs.k8s.io/metrics-server@v0.8.1";
   return join(await ensureFromGo("metrics-server", module, ["./cmd/metrics-server"]), "metrics-server");

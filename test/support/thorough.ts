@@ -1,4 +1,5 @@
 // The slowest tests run a part of their inputs or cases in CI. `npm run test:full` runs all of them.
+// A use of IS_THOROUGH needs a reason above it (see test/suites/guards.ts).
 
 export const IS_THOROUGH = process.env.TEPUI_THOROUGH === "1";
 

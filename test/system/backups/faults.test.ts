@@ -1,6 +1,5 @@
 // After each fault of the repository, the disk or a user, Postgres returns whole from its newest listed backup. It takes
-// writes throughout, on a secured cluster with a real S3 server. CI leaves pauses and damage to agents.test.ts,
-// restic.test.ts and the simulation.
+// writes throughout, on a secured cluster with a real S3 server.
 // Guards: data.
 
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
@@ -82,6 +81,7 @@ async function startUpload(): Promise<() => Promise<void>> {
 vi.setConfig({ testTimeout: 300_000, hookTimeout: 300_000 });
 
 beforeAll(async () => {
+  // Not in CI: the same cases, with three masters.
   ({ cluster, shop, location } = await startBackupCluster(IS_THOROUGH ? 3 : 1));
   host = assertDefined(cluster.servers[0], "host-1");
   await createQuickRepository(`${cluster.workstation.home}/s3/backups/production`, S3.RESTIC_PASSWORD);
@@ -130,8 +130,7 @@ test("a prune leaves the lock of a running upload, and a file that gives EIO mea
   expect(await restic("dump latest --tag upload stdin")).toBe("done\n");
 });
 
-test("a slow command, a stalled store and a pause that is too long affect one volume", async ({ skip }) => {
-  skip(!IS_THOROUGH);
+test("a slow command, a stalled store and a pause that is too long affect one volume", async () => {
   const bank = await cluster.member("lee", "bank", "developer");
   await run(
     `tepui volume create ledger --agent host-1
@@ -184,10 +183,7 @@ chmod +x /usr/local/bin/restic`);
   await expectWholeFrom(paused);
 });
 
-test("16 damaged bytes are found, their backups are not listed, and a new repository gets backups at once", async ({
-  skip,
-}) => {
-  skip(!IS_THOROUGH);
+test("16 damaged bytes are found, their backups are not listed, and a new repository gets backups at once", async () => {
   const good = await backUp();
   expect(await run("tepui volume backups pgdata --verify")).toContain(`Verified backup ${good}`);
   await run("touch before");

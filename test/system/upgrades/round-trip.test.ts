@@ -180,6 +180,7 @@ describe.each(ROLLBACK_RELEASES)("from $commit", (previous) => {
   test("a machine is cut off until its instance is replaced, and its return loses no request", async ({
     skip,
   }) => {
+    // Not in CI: it checks availability, and writes nothing.
     skip(!IS_THOROUGH);
     expect((await tasksOf(/web/)).join()).toContain("@host-3");
     await cluster.network.setLink("host-3", false);

@@ -1,7 +1,9 @@
 import { expect, test } from "vitest";
 import { SHARING_FILES } from "../../shared/files.ts";
-import { FULL_ONLY, FULL_ONLY_ON_REAL_BACKEND } from "../../suites/full-only.ts";
-import { filesByShard, filesOf, fullOnlyFiles, testFiles } from "../../suites/shards.ts";
+import { estimator, filesOf, parts } from "../../suites/parts.ts";
+import { RELEASE_ONLY } from "../../suites/release-only.ts";
+import { filesByShard, testFiles } from "../../suites/shards.ts";
+import { SLICES } from "../../suites/slices.ts";
 import { summarize } from "../../suites/summary.ts";
 
 const sharded = [...filesByShard().values()].flat().sort();
@@ -13,8 +15,17 @@ test("every test file runs in exactly one shard, and those of test/common also o
   );
 });
 
-test("CI runs every file once, apart from those that are listed for the full suite", () => {
-  expect([...filesOf("quick"), ...filesOf("main"), ...fullOnlyFiles()].sort()).toEqual(sharded);
+test("every file is in the fixed part, in one slice, or listed for a release", () => {
+  const { quick, main, slices, release } = parts();
+  expect([...quick, ...main, ...slices.flat(), ...release].sort()).toEqual(sharded);
+  expect([filesOf("slice-1"), filesOf(`slice-${SLICES}`)]).toEqual([slices[0], slices.at(-1)]);
+});
+
+test("no slice exceeds the shortest one by more than one of its files", () => {
+  const seconds = parts().slices.map((ids) => ids.map(estimator()));
+  const total = (some: readonly number[]) => some.reduce((sum, each) => sum + each, 0);
+  const shortest = Math.min(...seconds.map(total));
+  expect(seconds.filter((slice) => total(slice) - Math.max(...slice) > shortest)).toEqual([]);
 });
 
 test("no listed file has moved away", () => {
@@ -23,11 +34,7 @@ test("no listed file has moved away", () => {
       .exec(pattern)?.[1]
       ?.split(",")
       .flatMap((name) => expand(pattern.replace(/\{.*?\}/, name))) ?? pattern;
-  expect(
-    [...FULL_ONLY, ...FULL_ONLY_ON_REAL_BACKEND]
-      .flatMap(expand)
-      .filter((each) => testFiles([each]).length === 0),
-  ).toEqual([]);
+  expect(RELEASE_ONLY.flatMap(expand).filter((each) => testFiles([each]).length === 0)).toEqual([]);
 });
 
 test("a full run needs a pass of every file", () => {
@@ -35,9 +42,7 @@ test("a full run needs a pass of every file", () => {
   const summary = (results: Record<string, boolean>) =>
     summarize(
       shards,
-      new Map(
-        Object.entries(results).map(([path, passed]) => [path, { path, passed, seconds: 1, tests: 2 }]),
-      ),
+      new Map(Object.entries(results).map(([id, passed]) => [id, { id, passed, seconds: 1, tests: 2 }])),
     );
   expect(summary({ a: true, c: true })).toMatch(/Not yet passed on these sources: one\n$/);
   expect(summary({ a: true, b: true, c: false })).toMatch(
