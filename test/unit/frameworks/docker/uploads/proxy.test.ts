@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { type IncomingMessage, request, type ServerResponse } from "node:http";
 import { createServer, type Server } from "node:https";
-import { type AddressInfo, connect, type Socket } from "node:net";
+import { type AddressInfo, connect, createServer as createTcpServer, type Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
@@ -14,6 +14,8 @@ import {
   proxyPaths,
 } from "../../../../../src/cli/commands/docker/proxy/control.ts";
 import { type RunningProxy, startProxy } from "../../../../../src/cli/commands/docker/proxy/server.ts";
+import { Upstream } from "../../../../../src/cli/commands/docker/proxy/upstream.ts";
+import { knownMasters } from "../../../../../src/contract/known-masters.ts";
 import { SECRET_FILE_BYTES_MAX } from "../../../../../src/contract/uploads/limits.ts";
 import { UPLOAD_ROUTES } from "../../../../../src/frameworks/docker/uploads/api.ts";
 import { createCa, issueCertificate } from "../../../../../src/http/ca.ts";
@@ -114,6 +116,22 @@ test("an upgraded connection passes through, with early bytes and a half-close",
 test("a cluster that is down is named", async () => {
   server.close();
   expect((await call("GET", "/info")).message).toMatch(/127\.0\.0\.1.*tepui docker context --server/);
+});
+
+test("if the context's machine hangs, the proxy uses that of another master", async () => {
+  const { port } = server.address() as AddressInfo;
+  const hung = createTcpServer((socket) => socket.resume());
+  await once(hung.listen(port, "127.0.0.2"), "listening");
+  const seeds = "127.0.0.2:1,127.0.0.1:1";
+  vi.stubEnv("XDG_CONFIG_HOME", base);
+  knownMasters(seeds.split(",")).learn(seeds.split(","), "127.0.0.1:1");
+  writeFileSync(join(paths.certificates, "server"), `127.0.0.2:${port}`);
+  writeFileSync(join(paths.certificates, "masters"), seeds);
+  const upstream = await Upstream.load(paths.certificates);
+  await upstream.followMasters();
+  expect(await upstream.json("POST", "/anything", { json: 1 })).toBe("1");
+  expect(upstream.server).toBe(`127.0.0.2:${port}`);
+  await once(hung.close(), "close");
 });
 
 test("small read-only files become secrets, other paths volumes, and those of the system stay", async () => {

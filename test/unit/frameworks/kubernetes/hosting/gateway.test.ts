@@ -1,6 +1,11 @@
 // The gateway on a services port without TLS, with real TLS clients and servers.
 import { once } from "node:events";
-import { type AddressInfo, connect as connectTcp, type Server } from "node:net";
+import {
+  type AddressInfo,
+  connect as connectTcp,
+  createServer as createTcpServer,
+  type Server,
+} from "node:net";
 import { Duplex } from "node:stream";
 import { text } from "node:stream/consumers";
 import { setImmediate } from "node:timers/promises";
@@ -50,6 +55,16 @@ it("still serves plain HTTP", async () => {
 
 it("passes connections through to the API server that is running", async () => {
   expect([await read(API), await read(API.toUpperCase())]).toEqual(["api server", "api server"]);
+});
+
+it("does not wait for an API server that accepts connections and hangs", async () => {
+  const hung = createTcpServer((socket) => socket.resume());
+  const running = apiServers;
+  apiServers = [`${host}:${await listen(hung)}`, ...running.slice(1)];
+  expect([await read(API), await read(API)]).toEqual(["api server", "api server"]);
+  apiServers = running;
+  // It closes only when the gateway has closed its connection.
+  await once(hung.close(), "close");
 });
 
 it("hands over the other endpoints, and closes connections to unknown clusters", async () => {
