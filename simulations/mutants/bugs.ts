@@ -71,6 +71,7 @@ export const BUGS = {
   70: "a Ceph volume loses acknowledged writes",
   71: "the healthy holder of a Ceph volume is fenced",
   72: "a service with a Ceph volume never returns",
+  73: "a client waits for a silent leader, or leaves a busy one",
 } as const;
 
 export type BugNumber = keyof typeof BUGS;

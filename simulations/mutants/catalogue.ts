@@ -4,6 +4,7 @@ import { CEPH_MUTANTS } from "./catalogue/ceph.ts";
 import { DISK_MUTANTS } from "./catalogue/disk.ts";
 import { ELECTION_MUTANTS } from "./catalogue/elections.ts";
 import { ETCD_MUTANTS } from "./catalogue/etcd.ts";
+import { FAILOVER_MUTANTS } from "./catalogue/failover.ts";
 import { KUBERNETES_MUTANTS } from "./catalogue/kubernetes.ts";
 import { MEMBERSHIP_MUTANTS } from "./catalogue/membership.ts";
 import { MIXED_MUTANTS } from "./catalogue/mixed.ts";
@@ -26,6 +27,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...QUEUE_MUTANTS,
   ...PLACEMENT_MUTANTS,
   ...ROLLOUT_MUTANTS,
+  ...FAILOVER_MUTANTS,
   ...KUBERNETES_MUTANTS,
   ...MIXED_MUTANTS,
   ...ETCD_MUTANTS,

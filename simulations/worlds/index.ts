@@ -59,6 +59,7 @@ export const WORLDS = {
   preemption: workloads("preemption"),
   queue: workloads("queue"),
   rollouts: workloads("rollouts"),
+  failover: workloads("failover"),
   mixed: workloads("mixed"),
 } satisfies Record<string, Create>;
 

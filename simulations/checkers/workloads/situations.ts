@@ -31,6 +31,8 @@ export const SITUATIONS = [
   "a task is preempted for a gang",
   "a gang is preempted",
   "a leader changes during a preemption",
+  "clients leave a silent leader",
+  "a busy leader keeps its clients",
   "an update stops an instance first",
   "an update is refused",
   "an instance leaves an agent in maintenance",

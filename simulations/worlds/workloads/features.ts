@@ -40,6 +40,8 @@ const PROBABILITIES = {
   crashes: 1 / 2,
   reboots: 1 / 4,
   failovers: 1 / 4,
+  /** Instead of reboots and other failovers: the leader of three masters falls silent, or is only busy. */
+  silentLeader: 1 / 8,
   /** The run starts with the faults of the cluster world. The next two features need this one. */
   faults: 1 / 4,
   restore: 1 / 3,
@@ -91,6 +93,7 @@ export const PRESETS = {
     restore: true,
     rollouts: false,
   },
+  failover: { silentLeader: true, faults: false, rollouts: false, longHolds: false },
   rollouts: {
     ...ALONE,
     ...NO_TEAMS,
@@ -111,8 +114,12 @@ export function drawFeatures(seed: string, fixed: Partial<Features>): Features {
     chance(seededRandom(`${name} ${seed}`), probability),
   ]);
   const has: Features = { ...Object.fromEntries(drawn), ...fixed };
+  const silentLeader = has.silentLeader && !has.faults && !has.rollouts;
   return {
     ...has,
+    silentLeader,
+    reboots: has.reboots && !silentLeader,
+    failovers: has.failovers && !silentLeader,
     apps: has.apps || has.rollouts || !(has.jobs || has.teams),
     arrays: has.arrays && !has.idleHold && !has.gangVictim,
     preemption: has.preemption || has.setup,

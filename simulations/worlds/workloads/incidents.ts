@@ -7,6 +7,7 @@ import { machineOf } from "../../../src/state/machines.ts";
 import type { DrainConfig } from "../../../src/state/model.ts";
 import type { Machine } from "../../../src/testkit/machines/machine.ts";
 import type { Incarnation } from "../../../src/testkit/virtual/event-loop.ts";
+import { Failovers } from "../../checkers/workloads/failovers.ts";
 import { scheduleFaults } from "../../faults/schedule.ts";
 import { isExecutor, KUBERNETES_ROLE } from "../kubernetes/options.ts";
 import type { Context, Tenants } from "./tenants.ts";
@@ -20,6 +21,7 @@ type Incident = readonly [isOn: boolean, everyMs: number, inject: () => void];
 export class Incidents {
   readonly counts = new Map<string, number>();
   readonly #context: Context;
+  #failovers: Failovers | undefined;
   readonly #tenants: Tenants;
   readonly #random: Random;
   #life: Incarnation = { name: "incidents", alive: false };
@@ -36,6 +38,7 @@ export class Incidents {
   start(phase: "faults" | "routine"): void {
     const [{ loop }, random] = [this.#context, this.#random];
     this.#life = { name: "incidents", alive: true };
+    if (this.#context.options.has.silentLeader) this.#failovers = new Failovers(this.#context);
     const schedule = { loop, random, life: this.#life, counts: this.counts };
     for (const [name, [isOn, everyMs, inject]] of Object.entries(this.#incidents(phase === "faults")))
       if (isOn)
@@ -44,6 +47,10 @@ export class Incidents {
 
   stop(): void {
     this.#life.alive = false;
+  }
+
+  whyUndecided(): string | null {
+    return this.#failovers?.whyUndecided() ?? null;
   }
 
   submit(command: Command): void {
@@ -99,6 +106,7 @@ export class Incidents {
       "old-instance-crashed": [has.rollouts && !hasFaults, 10_000, () => this.#crashOldInstance()],
       "agent-rebooted": [has.reboots && !hasFaults, 25_000, () => this.#reboot()],
       "failed-over": [has.failovers && !hasFaults, 12_000, () => this.#failOver()],
+      "leader-disturbed": [has.silentLeader, 4_000, () => this.#failovers?.inject()],
       "maintenance-changed": [has.maintenance && mayMove, 12_000, () => this.#scheduleMaintenance()],
       "drain-changed": [has.drains && mayMove, 12_000, () => this.#drain()],
       "waiting-drain-changed": [has.waitingDrains && mayMove, 8_000, () => this.#changeWaitingDrain()],

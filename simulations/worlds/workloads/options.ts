@@ -48,7 +48,7 @@ export function workloadsSwarm(seed: string, ticks: number, fixed: Partial<Featu
     ),
     agents: Object.keys(hosts).length,
     // Replication would take most of the CPU time, and a restart looks like a failover to the frameworks.
-    masters: has.faults && chance(random, 1 / 4) ? 3 : 1,
+    masters: (has.faults && chance(random, 1 / 4)) || has.silentLeader ? 3 : 1,
     frameworks: has.faults ? 2 : 1,
     faultEveryMs: drawFaults(random, has, base),
     // The adoption of an array does not fit into the small entries of the cluster world.

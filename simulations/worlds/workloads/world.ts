@@ -77,7 +77,7 @@ export class WorkloadsWorld extends FrameworkWorld {
     await this.#runRoutine(ticks - faultTicks);
     await this.#settle(
       "the full cluster did not settle",
-      () => this.#whyLossIsUnseen() ?? this.#checkers.whyUndecided(),
+      () => this.#whyLossIsUnseen() ?? this.#incidents.whyUndecided() ?? this.#checkers.whyUndecided(),
     );
     if (has.longDrains && this.#hasWaitingDrain()) await this.#outlastHandover();
     await this.#finish();
