@@ -12,8 +12,10 @@ import { IS_THOROUGH } from "./thorough.ts";
 export const CHECKOUT = join(import.meta.dirname, "../..");
 /** The bundle of the current sources, or the checkout if no bundle was built. */
 export const CURRENT_INSTALLATION = join(process.env.TEPUI_TEST_LAUNCHER ?? LAUNCHER, "../..");
-/** The release that users upgrade from. It has log format 13. */
-export const PREVIOUS_RELEASE = "401615859";
+/** The release that users upgrade from. It has log format 14. */
+export const PREVIOUS_RELEASE = "b9683bd2f";
+/** It has no canaries or waiting drains, and its agents put containers into firewalld's trusted zone. */
+export const FORMAT_13_RELEASE = "401615859";
 /** It has no `tepui upgrade`, support bundles or inventory of GPUs. */
 export const FORMAT_12_RELEASE = "f4763dd8";
 /** It stores the passwords of shared storage in clear text, and a namespace's tokens have plain principals. */
@@ -22,7 +24,8 @@ export const FORMAT_11_RELEASE = "c7780866";
 export const FORMAT_10_RELEASE = "15205896";
 /** The releases to which a cluster can roll back. Only the full suite has time for more than the previous one. */
 export const ROLLBACK_RELEASES = [
-  { commit: PREVIOUS_RELEASE, format: 13, version: "0.13.0" },
+  { commit: PREVIOUS_RELEASE, format: 14, version: "0.14.0" },
+  ...(IS_THOROUGH ? [{ commit: FORMAT_13_RELEASE, format: 13, version: "0.13.0" }] : []),
   ...(IS_THOROUGH ? [{ commit: FORMAT_12_RELEASE, format: 12, version: "0.1.0" }] : []),
 ];
 const run = promisify(execFile);

@@ -9,6 +9,7 @@ import { eventually, freePorts, getJson, startTestCluster } from "../../support/
 import {
   FORMAT_10_RELEASE,
   FORMAT_12_RELEASE,
+  FORMAT_13_RELEASE,
   installVersion,
   PREVIOUS_RELEASE,
 } from "../../support/old-version.ts";
@@ -63,7 +64,7 @@ async function serve(...flags: string[]) {
   return { master, run };
 }
 
-test.each([FORMAT_10_RELEASE, FORMAT_12_RELEASE, PREVIOUS_RELEASE])(
+test.each([FORMAT_10_RELEASE, FORMAT_12_RELEASE, FORMAT_13_RELEASE, PREVIOUS_RELEASE])(
   "a cluster of release %s continues, and is never dialed",
   async (release) => {
     const real = await startTestCluster({

@@ -3,13 +3,14 @@ import { expect, test } from "vitest";
 import { ElectionWatch } from "../../../src/agents/election-watch.ts";
 import { ReconnectDelays } from "../../../src/api/agents/reconnect-delays.ts";
 import { AGENT_PING_INTERVAL_MS, AGENT_SILENCE_MS_MAX } from "../../../src/api/limits.ts";
+import type { LeaderReport } from "../../../src/contract/election/protocol.ts";
 import { type AskLeader, LeaderTracker } from "../../../src/contract/election/tracker.ts";
 import { VirtualClock } from "../raft/support/virtual-clock.ts";
 
 function fleet(size: number) {
   const [clock, delays] = [new VirtualClock(), new ReconnectDelays()];
-  const held: Parameters<ConstructorParameters<typeof Promise>[0]>[0][] = [];
-  const ask = (() => new Promise((resolve) => held.push(resolve))) as AskLeader;
+  const held: ((report: LeaderReport) => void)[] = [];
+  const ask: AskLeader = () => new Promise((resolve) => held.push(resolve));
   const moves: string[] = [];
   const agents = Array.from({ length: size }, () => {
     const tracker = new LeaderTracker(["a", "b", "c"], clock);
