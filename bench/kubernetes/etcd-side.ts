@@ -23,7 +23,7 @@ import { metricOf, NODES, PAUSE_IMAGE, runClient, type Side } from "./side.ts";
 
 const TIMEOUT_MS = 120_000;
 const API_PORT = 6443;
-const ETCD = "/etc/etcd-bench";
+export const ETCD = "/etc/etcd-bench";
 const CONTROL_PLANE = "/etc/control-plane";
 const NODE = "/etc/node";
 export const SPEC: ClusterSpec = {
@@ -45,7 +45,7 @@ export async function startEtcdSide(site: Site): Promise<Side> {
   const first = assertDefined(servers[0], "a server");
   const start = performance.now();
   const pki = await createPki();
-  for (const server of servers) await startEtcd(server, servers, pki);
+  for (const server of servers) await startEtcd(server, servers, pki.clusterCa);
   await startControlPlane(first, servers, pki);
   const server = `${first.address}:${API_PORT}`;
   const endpoint = { server, credentials: await frameworkCredentials(pki, Date.now()) };
@@ -79,14 +79,20 @@ export async function createPki(): Promise<Pki> {
   };
 }
 
-async function startEtcd(machine: Machine, members: readonly Machine[], { clusterCa }: Pki): Promise<void> {
+export async function installEtcdCertificate(machine: Machine, ca: Pki["clusterCa"]): Promise<void> {
   const { hostname, address } = machine;
-  const { cert, key } = await issueCertificate(
-    clusterCa,
-    { name: hostname, hosts: [address], days: 1 },
-    Date.now(),
-  );
-  await writeFiles(machine, ETCD, { "ca.crt": clusterCa.cert, "member.crt": cert, "member.key": key });
+  const { cert, key } = await issueCertificate(ca, { name: hostname, hosts: [address], days: 1 }, Date.now());
+  await writeFiles(machine, ETCD, { "ca.crt": ca.cert, "member.crt": cert, "member.key": key });
+}
+
+export async function startEtcd(
+  machine: Machine,
+  members: readonly Machine[],
+  ca: Pki["clusterCa"],
+  flags: readonly string[] = [],
+): Promise<void> {
+  const { hostname, address } = machine;
+  await installEtcdCertificate(machine, ca);
   const [client, peer] = [`https://${address}:2379`, `https://${address}:2380`];
   machine.start("etcd", [
     ...["etcd", `--name=${hostname}`, "--data-dir=/var/lib/etcd-bench"],
@@ -97,6 +103,7 @@ async function startEtcd(machine: Machine, members: readonly Machine[], { cluste
       ...[`${prefix}cert-file=${ETCD}/member.crt`, `${prefix}key-file=${ETCD}/member.key`],
       ...[`${prefix}trusted-ca-file=${ETCD}/ca.crt`, `${prefix}client-cert-auth`],
     ]),
+    ...flags,
   ]);
 }
 

@@ -29,7 +29,7 @@ async function measure(): Promise<void> {
   const etcdDefault = await attempts.run(() => etcdFailovers(options.kills, [], cleanup));
   const etcd = await attempts.run(() => etcdFailovers(options.kills, EQUAL_TIMERS, cleanup));
   const tepui = await attempts.run(() => tepuiFailovers(options.kills, cleanup));
-  report(failoverTable({ tepui, etcd, etcdDefault }, peer));
+  report(failoverTable({ tepui, etcd, etcdDefault }));
 }
 
 async function end(code: number): Promise<void> {

@@ -67,10 +67,11 @@ export function writesTable(measurements: readonly Measurement[], peer: string):
   };
 }
 
-export function failoverTable(
-  { tepui, etcd, etcdDefault }: Readonly<Record<"tepui" | "etcd" | "etcdDefault", Failovers>>,
-  peer: string,
-): Table {
+export function failoverTable({
+  tepui,
+  etcd,
+  etcdDefault,
+}: Readonly<Record<"tepui" | "etcd" | "etcdDefault", Failovers>>): Table {
   const row = (system: string, { killed, silent }: Failovers, figure: typeof cost) => [
     system,
     reference(killed.length),
@@ -79,12 +80,6 @@ export function failoverTable(
       reference(Math.max(...times), "ms"),
     ]),
   ];
-  const headline = (failure: keyof Failovers, subject: string, timer: string) => ({
-    name: `${subject}, until the next commit`,
-    figure: cost(median(tepui[failure]), "ms"),
-    peer: { name: `${peer} with Tepui's timers`, value: median(etcd[failure]) },
-    timer,
-  });
   return {
     id: "failover",
     columns: [
@@ -99,10 +94,6 @@ export function failoverTable(
       row("Tepui", tepui, cost),
       row("etcd with Tepui's timers", etcd, reference),
       row("etcd with its default timers", etcdDefault, reference),
-    ],
-    headlines: [
-      headline("killed", "Leader's process killed", "etcd waits for its election timeout"),
-      headline("silent", "Leader silent", "both wait for the election timeout"),
     ],
   };
 }

@@ -23,10 +23,17 @@ export const BENCHMARKS: readonly Benchmark[] = [
   {
     name: "etcd",
     nodeArgs: ["bench/raft-vs-etcd/main.ts"],
-    about: "writes and failover, against etcd",
+    about: "writes and elections, against etcd",
     seconds: 290,
     tables: ["writes", "failover"],
     runsOtherSources: true,
+  },
+  {
+    name: "failover",
+    about: "users' requests when the leader's machine goes silent, against etcd",
+    seconds: 720,
+    tables: ["failover-store", "failover-workloads"],
+    needsRoot: true,
   },
   {
     name: "pipeline",

@@ -4,7 +4,7 @@ import { globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync }
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { failoverTable } from "../../../bench/raft-vs-etcd/tables.ts";
+import { storeTable } from "../../../bench/failover/tables.ts";
 import { BENCHMARKS, type Benchmark, nodeArgsOf } from "../../../bench/suite/catalog.ts";
 import { markersOf, PAGES, PUBLISHED, problemOf, writePages } from "../../../bench/suite/pages.ts";
 import { currentOrigin, git, loadResults, type Origin, saveResult } from "../../../bench/suite/results.ts";
@@ -70,14 +70,11 @@ describe("rewriting the pages", () => {
   const first = "Measured on 2026-01-02 at commit `abc1234`. Machine: 2 cores.";
   const second = "Measured on 2026-03-04 at commit `def5678` with uncommitted changes. Machine: 8 cores.";
   const table = "| System | Writes/s |\n| --- | ---: |\n| Tepui at $& 1 | 20,000 |";
-  const failover = failoverTable(
-    {
-      tepui: { killed: [50], silent: [400] },
-      etcd: { killed: [380], silent: [390] },
-      etcdDefault: { killed: [1_100], silent: [1_300] },
-    },
-    "etcd",
-  );
+  const times = { write: 0.9, watch: 1, "etcd-write": 0.6, "etcd-watch": Number.POSITIVE_INFINITY };
+  const rounds = [
+    { fault: "cut", placement: "apart", healthy: { write: 0.1, watch: 0.1, "etcd-watch": 0.1 }, times },
+  ] as const;
+  const failover = { ...storeTable({ rounds, limitSeconds: 20, peer: "etcd" }), id: "failover" };
 
   /** Publishes `results`, and then each outcome as a later run. */
   function publish(...runs: readonly (readonly [string, Outcome])[]) {
@@ -122,11 +119,12 @@ describe("rewriting the pages", () => {
     expect(publish(["writes", outcome])).toEqual(publish());
   });
 
-  test("both failovers are headlines with equal timers, which name the timer and are not in the chart", () => {
+  test("the failover's headlines name the timer and a request that was still waiting, and are not in the chart", () => {
     const { page, chart } = publish(["failover", { kind: "measured", tables: [failover] }]);
     expect(page).toMatch(
-      /killed.*election timeout\) \| 50 ms .*: 380 ms.*\n.*silent.*timeout\) \| 400 ms .*: 390 ms/,
+      /write.*timeout\) \| 0.9 s .*: 0.6 s.*\n.*watch.*timeout\) \| 1 s .*still waiting.*: 20 s/,
     );
+    expect(page).toContain("| etcd: watch | 1 | 0.1 s |  |  | over 20 s | over 20 s |");
     expect(chart).not.toContain("Leader");
   });
 
