@@ -189,6 +189,8 @@ function replyToRejection({ code, message }: Rejection): Reply {
     case "store-conflict":
     case "claim-refused":
       return text(409, message);
+    case "store-outcome-unknown":
+      return text(410, message);
     case "store-full":
       return text(413, message);
     case "agent-not-found":

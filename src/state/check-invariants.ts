@@ -17,6 +17,7 @@ import type { AgentId, FrameworkId, RoleName } from "../kernel/ids.ts";
 import { isRevocable } from "../placement/resources/revocable.ts";
 import { checkLedger } from "./accounting/invariants.ts";
 import { agentTotal, allocatableTotal } from "./agent-resources.ts";
+import { checkChangeIds } from "./change-ids/invariants.ts";
 import { isRemote } from "./evolve/agents.ts";
 import { isOfferable } from "./evolve/availability.ts";
 import { executorsOn } from "./evolve/executors.ts";
@@ -72,6 +73,7 @@ export function checkInvariants(state: ClusterState): void {
   checkPolicy(state);
   checkMaintenance(state);
   checkStores(state);
+  checkChangeIds(state);
   checkNamespaces(state);
   checkNetwork(state);
   checkPreemption(state);

@@ -510,6 +510,10 @@ export interface ChangeStore {
   readonly deleted: readonly string[];
   /** Idempotency key. */
   readonly changeId?: string;
+  /** A revision that the client saw before its first attempt. */
+  readonly since?: number;
+  /** Absent for a first attempt. `cancel` applies nothing, and prevents any other attempt from being applied later. */
+  readonly attempt?: "retry" | "cancel";
   readonly onBehalfOf?: readonly UserRequest[];
   /** Removes the store when this framework is removed. */
   readonly frameworkId?: FrameworkId;
@@ -574,6 +578,8 @@ export interface Rejection {
     | "network-unknown"
     /** The versions of `keys` do not match the preconditions. */
     | "store-conflict"
+    /** Another attempt of the change may have been applied. */
+    | "store-outcome-unknown"
     /** A port or a host name belongs to another namespace, or exceeds a limit. */
     | "claim-refused"
     /** A per-owner or cluster limit is reached. */

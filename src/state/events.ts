@@ -139,6 +139,10 @@ export interface StoreChanged {
   readonly deleted: readonly string[];
   /** The client's idempotency key. */
   readonly changeId?: string;
+  /** Absent for a first attempt. If it is set, the event may change no key and only record the id. Since format 15. */
+  readonly attempt?: "retry" | "cancel";
+  /** The namespace of a changed secret, whose list retains the id. Since format 15. */
+  readonly namespace?: string;
   /** The requests of the framework's users that caused the change. Since format 7. */
   readonly onBehalfOf?: readonly UserRequest[];
   /** From now on, the store is removed with this framework. */

@@ -152,5 +152,8 @@ export const UNCHANGED_DEMAND_SINCE = 14;
 /** The first format in which a small cluster removes its expired certificates. */
 export const CERTIFICATE_PRUNING_SINCE = 14;
 
+/** The first format in which each store retains the ids of its changes, and a change can be canceled. */
+export const CHANGE_IDS_SINCE = 15;
+
 /** The first format in which agents have revocable resources. */
 export const OVERSUBSCRIPTION_SINCE = 14;

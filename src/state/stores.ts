@@ -9,6 +9,7 @@ import {
 } from "../kernel/declarations/entry.ts";
 import { detachString } from "../kernel/detach-string.ts";
 import type { FrameworkId } from "../kernel/ids.ts";
+import type { ChangeIds } from "./change-ids/model.ts";
 import { type ClaimIndex, claimsIn, indexClaim } from "./claims/index-claims.ts";
 import { STORE_CHANGE_CHARACTERS_MAX, STORE_ENTRY_CHARACTERS, STORE_OWNER_CHARACTERS_MAX } from "./limits.ts";
 
@@ -24,6 +25,8 @@ export interface Stores {
   recentCharacters: number;
   /** The compacted revision: changes up to it may have been evicted. The name is part of the snapshot format. */
   forgotten: number;
+  /** Absent until the first change in format 15. */
+  changeIds?: ChangeIds;
 }
 
 /** A store exists only while it has keys. */

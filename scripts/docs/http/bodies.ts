@@ -226,7 +226,7 @@ export interface Bodies {
   StoreTransaction: Omit<StoreChange, "useReserve"> & { id?: string; frameworkId?: string };
   StoreRevision: StoreChanged;
   StoreError: {
-    kind: "conflict" | "claim-refused" | "too-large";
+    kind: "conflict" | "claim-refused" | "too-large" | "canceled" | "outcome-unknown";
     reason?: "in-use" | "not-allowed";
     message: string;
     keys?: string[];

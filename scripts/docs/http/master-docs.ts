@@ -223,10 +223,13 @@ export const STORE_DOCS: RouteDocs = {
     query: {
       ...OWNER,
       reserve: [STRING, "If present, the change may use the reserve beyond the owner's limit."],
+      since: [STRING, "A revision that the client saw before the first attempt of the change."],
+      attempt: [STRING, "`retry` after a lost response, or `cancel` after a rejected retry. Needs `since`."],
     },
     body: typed("StoreTransaction"),
     responses: {
-      409: ["A key does not have the version in `expect`.", typed("StoreError")],
+      409: ["A key does not have the version in `expect`, or the change is canceled.", typed("StoreError")],
+      410: ["This attempt had no effect, and the outcome of any other is unknown.", typed("StoreError")],
       413: ["The change or the store is too large.", typed("StoreError")],
     },
   }),

@@ -22,7 +22,7 @@ export const STATE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: "src/state/decide/stores.ts",
-        old: "if (done !== undefined) return changed([], done);",
+        old: 'if (earlier.kind === "applied") return changed([], earlier.revision);',
         new: "",
       },
     ],

@@ -7,6 +7,7 @@ import { CANARIES_SINCE } from "../../kernel/declarations/entry.ts";
 import { diskOutage } from "../../master/leader/disk-outage.ts";
 import type { Outcome } from "../../master/types.ts";
 import { checkClaims } from "../../state/claims/check.ts";
+import type { ChangeStore } from "../../state/commands.ts";
 import { DECLARATIONS_SINCE, REDACTED_VALUES_SINCE, TASK_SECRETS_SINCE } from "../../state/format.ts";
 import { isSecretStore } from "../../state/secrets/store.ts";
 import { findStore, type Store, type StoreName, type StoreValue, storeIdOf } from "../../state/stores.ts";
@@ -17,9 +18,22 @@ import { badRequest, legacyJson, longLegacyJson, type Reply, text } from "../htt
 import { createTimeSlicer } from "../metrics/time-slicer.ts";
 import { authorizeClaims, checkMemberClaims } from "./claims.ts";
 import { memberStoreRefusal } from "./member-limits.ts";
-import { parseStoreChange, parseStoreName, resolveOwner, type StoreChangeRequest } from "./request.ts";
+import {
+  parseAttempt,
+  parseStoreChange,
+  parseStoreName,
+  resolveOwner,
+  type StoreChangeRequest,
+} from "./request.ts";
 import { keyIdOf, type SecretBox, secretLocation } from "./secrets.ts";
-import { changedJson, encodeEntries, listingHead, matchingEntries, type StoreReader } from "./views.ts";
+import {
+  changedJson,
+  encodeEntries,
+  listingHead,
+  matchingEntries,
+  refusalOf,
+  type StoreReader,
+} from "./views.ts";
 import { changeLine, heartbeatLine, type Watcher } from "./watchers.ts";
 
 const NO_KEY =
@@ -52,6 +66,15 @@ export function changeStore(context: ApiContext, request: PathRequest): Reply | 
     const { kind, message } = change.error;
     return kind === "malformed" ? badRequest(message) : errorJson(413, { kind, message });
   }
+  const attempt = parseAttempt(query);
+  if (!attempt.ok) return badRequest(attempt.error);
+  const store = name.value;
+  const submit = (command: ChangeStore) =>
+    context.master
+      .submit({ ...command, ...attempt.value })
+      .then((outcome) => replyToChange(context, outcome, { target, principal }, store));
+  // It writes no key, and must succeed where the change was refused.
+  if (attempt.value.attempt === "cancel") return submit({ kind: "change-store", store, ...change.value });
   const claims = { store: name.value, put: change.value.put };
   const put = authorizeClaims(context.gate, context.master.state(), principal, claims);
   if ("status" in put) return put;
@@ -63,14 +86,20 @@ export function changeStore(context: ApiContext, request: PathRequest): Reply | 
   const sealed = sealSecrets({ ...permitted, put: values }, name.value, context.secrets);
   if (sealed === null) return badRequest(NO_KEY);
   // A query parameter, because older masters reject unknown fields.
-  const [store, usesReserve] = [name.value, query.has("reserve")];
+  const usesReserve = query.has("reserve");
   const refusal = put.length === 0 ? undefined : whyFull(context, principal, store, usesReserve);
   if (refusal !== undefined) return errorJson(413, { kind: "too-large", message: refusal });
   const [adopts, isUnversioned] = [context.gate.isSecured, !query.has("client-version")];
   const lacksCanaries = !isUnversioned && !readsFormat(query.get("client-version"), CANARIES_SINCE);
-  return context.master
-    .submit({ kind: "change-store", store, adopts, usesReserve, isUnversioned, lacksCanaries, ...sealed })
-    .then((outcome) => replyToChange(context, outcome, { target, principal }, store));
+  return submit({
+    kind: "change-store",
+    store,
+    adopts,
+    usesReserve,
+    isUnversioned,
+    lacksCanaries,
+    ...sealed,
+  });
 }
 
 function whyFull(
@@ -119,15 +148,8 @@ function replyToChange(
         whyFull(context, principal, store, false),
       ),
     );
-  if (outcome.kind === "rejected") {
-    const { code, message, keys, reason } = outcome.rejection;
-    if (code === "store-conflict")
-      return confirmReply(context, errorJson(409, { kind: "conflict", keys, message }), target);
-    if (code === "claim-refused")
-      return confirmReply(context, errorJson(409, { kind: code, reason, message }), target);
-    if (code === "store-full")
-      return confirmReply(context, errorJson(413, { kind: "too-large", message }), target);
-  }
+  const refusal = refusalOf(outcome);
+  if (refusal !== undefined) return confirmReply(context, errorJson(refusal[0], refusal[1]), target);
   return replyToOutcome(context, outcome, json({}), target);
 }
 

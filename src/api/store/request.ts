@@ -130,6 +130,17 @@ export function parseStoreName(rest: string, owner: string): Result<StoreName | 
   return ok({ owner, name });
 }
 
+/** Query parameters, because older masters reject unknown fields. */
+export function parseAttempt(query: URLSearchParams): Result<Pick<ChangeStore, "since" | "attempt">, string> {
+  const [since, attempt] = [query.get("since"), query.get("attempt")];
+  if (since !== null && !/^\d{1,16}$/.test(since))
+    return err('"since" must be a whole number: a revision from before the first attempt of the change');
+  if (attempt !== null && attempt !== "retry" && attempt !== "cancel")
+    return err('"attempt" must be "retry" or "cancel", and is omitted for the first attempt');
+  if (since === null) return attempt === null ? ok({}) : err('"attempt" needs "since"');
+  return ok({ since: Number(since), ...(attempt !== null && { attempt }) });
+}
+
 /** `{"expect": {"a": 3}, "put": {"a": "…", "b": {"value": "…", "secret": true}}, "delete": ["c"]}` */
 export function parseStoreChange(body: string): Result<StoreChangeRequest, StoreRequestError> {
   const request = readRequest(CHANGE, parseJson(body));

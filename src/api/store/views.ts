@@ -1,8 +1,10 @@
 // Renders store entries as JSON. Secrets are decrypted only for their owner.
 
+import { OUTCOME_UNKNOWN } from "../../contract/calls/election-errors.ts";
 import type { Chunks } from "../../contract/codec/composer.ts";
 import type { Clock } from "../../kernel/ports.ts";
 import { isCrowded } from "../../kernel/retention/fill.ts";
+import type { Outcome } from "../../master/types.ts";
 import { STORE_OWNER_CHARACTERS_MAX } from "../../state/limits.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { crowdedNamespaces, fullNamespaces } from "../../state/namespaces/store-usage.ts";
@@ -72,6 +74,18 @@ export async function encodeEntries(
 export function listingHead({ eventCount, restore }: ClusterState, more = ""): string {
   const info = restore && { revision: restore.revision, at: restore.at, backupAt: restore.backupAt };
   return `"revision":${eventCount},${more}${info === undefined ? "" : `"restore":${JSON.stringify(info)},`}"entries":[`;
+}
+
+/** The status and the JSON body for an attempt that had no effect, if the store's API has its own for that outcome. */
+export function refusalOf(outcome: Outcome): readonly [status: number, body: object] | undefined {
+  if (outcome.kind === "done" && outcome.reply?.kind === "store-change-canceled")
+    return [409, { kind: "canceled", message: "The change is canceled, and was not applied" }];
+  if (outcome.kind !== "rejected") return undefined;
+  const { code, message, keys, reason } = outcome.rejection;
+  if (code === "store-conflict") return [409, { kind: "conflict", keys, message }];
+  if (code === "store-outcome-unknown") return [410, { kind: OUTCOME_UNKNOWN, message }];
+  if (code === "claim-refused") return [409, { kind: code, reason, message }];
+  return code === "store-full" ? [413, { kind: "too-large", message }] : undefined;
 }
 
 /**

@@ -20,7 +20,9 @@ export type FrameworkErrorReason =
   /** Another scheduler has subscribed with the same framework id. */
   | "failed-over"
   /** A registry rejected the credentials of a request for an image. */
-  | "credentials-rejected";
+  | "credentials-rejected"
+  /** With the code "connection-lost": the change may have been applied, so it was not repeated. Read the state to find out. */
+  | "outcome-unknown";
 
 /** The Mesos scheduler API has no error codes. Its fixed messages are translated here, and only here. */
 const REASONS: readonly (readonly [message: string, reason: FrameworkErrorReason])[] = [
@@ -44,6 +46,10 @@ export class FrameworkError extends Error {
     this.reason = reason ?? REASONS.find(([text]) => message.includes(text))?.[1];
     this.status = status;
   }
+}
+
+export function outcomeUnknown(message: string): FrameworkError {
+  return new FrameworkError("connection-lost", message, undefined, "outcome-unknown");
 }
 
 /**

@@ -53,6 +53,8 @@ export const TEARDOWN_MS_MAX = 20_000;
 
 /** Default time for which a store call retries until a leader responds. Milliseconds. */
 export const STORE_TIMEOUT_MS = 60_000;
+/** A store change names a revision that the client has seen, and reads one first if that is older. Milliseconds. */
+export const STORE_REVISION_AGE_MS_MAX = 10_000;
 /** A store response is aborted after this idle time. Masters send a heartbeat on a watch every 15 s. Milliseconds. */
 export const STORE_IDLE_TIMEOUT_MS = 45_000;
 /** Unread data of a watch. Beyond this limit the watch is closed, and resumed later. Characters. */

@@ -17,7 +17,10 @@ export interface KeyStore {
   clusterTimeMs?(): Promise<number | undefined>;
   /** Returns the cluster's active log format, if it is available. */
   logFormat?(): Promise<number | undefined>;
-  /** Applies a transaction atomically and exactly once, even across a master failover. */
+  /**
+   * Applies a transaction atomically and at most once, even across a master failover. If it throws a FrameworkError with
+   * the reason "outcome-unknown", the change may have been applied.
+   */
   change(change: StoreChange): Promise<Result<StoreChanged, StoreRejection>>;
   /**
    * Yields every change after `afterRevision` to keys that start with `prefix`, in order and exactly once, even across

@@ -10,6 +10,7 @@ import { FrameworkError } from "./errors.ts";
 import type { Identity } from "./identity.ts";
 import { STORE_IDLE_TIMEOUT_MS } from "./limits.ts";
 import type { Platform } from "./platform.ts";
+import { type ChangeResponse, ChangeSender, type PreparedChange } from "./store-changes.ts";
 import type {
   KeyStore,
   StoreChange,
@@ -79,6 +80,7 @@ export class Store implements KeyStore {
   readonly #frameworkId: string | undefined;
   readonly #platform: Platform;
   readonly #client: LeaderClient;
+  readonly #sender: ChangeSender;
 
   /** @throws Error if `masters` is empty or contains an invalid address */
   constructor(options: StoreOptions) {
@@ -90,6 +92,10 @@ export class Store implements KeyStore {
     this.#platform = resolvePlatform({ ...options.outside, ...options.platform });
     const timeoutMs = options.timeoutMs ?? options.patienceMs;
     this.#client = connectToLeader({ ...options, platform: this.#platform, timeoutMs });
+    this.#sender = new ChangeSender(
+      this.#platform.clock,
+      async () => (await this.#read({ key: "" })).revision,
+    );
   }
 
   /** Returns the key's entry, or undefined if the key does not exist. */
@@ -121,7 +127,11 @@ export class Store implements KeyStore {
     return (JSON.parse(text) as { readonly logFormat?: number }).logFormat;
   }
 
-  /** Applies a transaction atomically and exactly once. A failed precondition or size limit is returned, not thrown. */
+  /**
+   * Applies a transaction atomically and at most once. A failed precondition or size limit is returned, not thrown.
+   * @throws FrameworkError with the reason "outcome-unknown" if a response was lost, and the masters cannot tell whether
+   * the change was applied
+   */
   async change({ onBehalfOf = [], ...change }: StoreChange): Promise<Result<StoreChanged, StoreRejection>> {
     const { expect, put, delete: deleted } = change;
     const requests = onBehalfOf
@@ -137,12 +147,19 @@ export class Store implements KeyStore {
       frameworkId: this.#frameworkId,
       onBehalfOf: requests.length === 0 ? undefined : requests,
     });
-    const { status, text } = await this.#client.requestText({
-      method: "POST",
-      path: this.#pathWith(change.useReserve === true ? { reserve: "", ...this.#versionQuery } : {}),
-      body,
-    });
-    if (status === 200) return ok(JSON.parse(text) as StoreChanged);
+    const reserve = change.useReserve === true ? { reserve: "", ...this.#versionQuery } : {};
+    const post: PreparedChange["post"] = (query, beforeRetry) =>
+      this.#client.requestText({
+        method: "POST",
+        path: this.#pathWith({ ...reserve, ...query }),
+        body,
+        beforeRetry,
+      });
+    const isRead = change.dryRun === true || (put === undefined && deleted === undefined);
+    const { status, text } = await (isRead
+      ? post({})
+      : this.#sender.send({ post, isRejectedForGood: (response) => expectsPastVersion(change, response) }));
+    if (status === 200) return ok(this.#parse<StoreChanged>(text));
     // An older master rejects `onBehalfOf`, and the change matters more than its audit record.
     if (status === 400 && requests.length > 0) return await this.change(change);
     if (status === 409) {
@@ -196,7 +213,13 @@ export class Store implements KeyStore {
   }
 
   async #read(query: Readonly<Record<string, string>>): Promise<StoreListing> {
-    return toListing(JSON.parse(await this.#readText(query)) as StoreListing);
+    return toListing(this.#parse<StoreListing>(await this.#readText(query)));
+  }
+
+  #parse<Body extends { readonly revision: number }>(text: string): Body {
+    const body = JSON.parse(text) as Body;
+    this.#sender.noteRevision(body.revision);
+    return body;
   }
 
   async #readText(query: Readonly<Record<string, string>>): Promise<string> {
@@ -244,6 +267,12 @@ export class Store implements KeyStore {
     const { random } = this.#platform;
     return Array.from({ length: 4 }, () => random.uint32().toString(36)).join("-");
   }
+}
+
+/** A key never returns to an earlier version, except to 0. */
+function expectsPastVersion({ expect = {} }: StoreChange, { status, text }: ChangeResponse): boolean {
+  const { keys = [] } = (status === 409 ? JSON.parse(text) : {}) as { readonly keys?: readonly string[] };
+  return keys.some((key) => expect[key] !== 0);
 }
 
 /** Masters from before format 12 refuse these fields inside `declares`, and ignore them beside it. */

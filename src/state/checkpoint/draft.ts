@@ -1,6 +1,7 @@
 // A partially restored state, with the parent objects that the next units belong to.
 import type { Client, ExpiryBucket } from "../../allocator/model.ts";
 import type { FrameworkId } from "../../kernel/ids.ts";
+import type { ChangeIdList, OwnerChangeIds } from "../change-ids/model.ts";
 import { createClusterState } from "../initial-state.ts";
 import type { Agent, ClusterState, Framework } from "../model.ts";
 import type { RecentChange, Store, StoredEntry } from "../stores.ts";
@@ -18,6 +19,7 @@ export interface Draft {
   client: Client | undefined;
   store: Store | undefined;
   change: (RecentChange & { readonly put: StoredEntry[] }) | undefined;
+  changeIds: { readonly owner: OwnerChangeIds; readonly list: ChangeIdList } | undefined;
   bucket: ExpiryBucket | undefined;
   /** Shares equal values between tasks. */
   readonly interner: Pick<TaskInterner, "intern">;
@@ -38,6 +40,7 @@ export function createDraft(interner: Draft["interner"] = new TaskInterner()): D
     client: undefined,
     store: undefined,
     change: undefined,
+    changeIds: undefined,
     bucket: undefined,
     interner,
   };

@@ -1,4 +1,5 @@
 // Serializes frameworks' key-value stores as snapshot units and restores them.
+import { changeIdReaders } from "../change-ids/units.ts";
 import {
   changeSize,
   countEntry,
@@ -46,6 +47,7 @@ export const storeReaders: readonly (readonly [number, UnitReader])[] = [
   [TAGS.storeEntry, addEntry],
   [TAGS.storeChange, addChange],
   [TAGS.changedEntry, addChangedEntry],
+  ...changeIdReaders,
 ];
 
 function addStore(draft: Draft, head: Head): void {

@@ -92,6 +92,10 @@ export const TAGS = {
   image: 100,
   /** A list of conditions of masters and agents. */
   conditions: 115,
+  /** The ids of store changes without their lists. Each list follows as its head and lists of [id, revision]. */
+  changeIds: 120,
+  changeIdList: 121,
+  changeIdsOfList: 122,
   /** The accounting ledger without its collections, which follow. */
   ledger: 140,
   accounts: 141,

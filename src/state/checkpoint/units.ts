@@ -3,6 +3,7 @@
 // (see before-images.ts).
 
 import { ledgerUnits } from "../accounting/snapshot.ts";
+import { changeIdUnits } from "../change-ids/units.ts";
 import { compactStatuses, withCompactStatuses } from "../compact-statuses.ts";
 import { WALL_TIME_SINCE } from "../format.ts";
 import { imageUnits } from "../images/snapshot.ts";
@@ -23,6 +24,7 @@ export function* unitsOf(state: ClusterState, images: BeforeImages): Generator<U
   const { forgotten } = state.stores;
   const { allocation, encryption, fences = [] } = state.network;
   const ledger = ledgerUnits(state.ledger);
+  const changeIds = changeIdUnits(state.stores.changeIds);
   yield unit(TAGS.head, headOf(state));
   yield* policyUnits(policy);
   yield* namespaceUnits({ namespaces, confined, deletedNamespaces });
@@ -64,6 +66,7 @@ export function* unitsOf(state: ClusterState, images: BeforeImages): Generator<U
     yield* taskUnits(framework, images);
   }
   yield* ledger;
+  yield* changeIds;
 }
 
 /** Returns the fields that are not in units of their own, including the allocator's. */

@@ -26,7 +26,8 @@ export interface Accepted {
 export type Reply =
   | { readonly kind: "subscribed"; readonly frameworkId: FrameworkId }
   | { readonly kind: "registered"; readonly agentId: AgentId }
-  | { readonly kind: "store-changed"; readonly revision: number };
+  | { readonly kind: "store-changed"; readonly revision: number }
+  | { readonly kind: "store-change-canceled" };
 
 export function accepted(events: readonly Event[], reply: Reply | null = null): Accepted {
   return { kind: "accepted", events, reply, effects: [] };

@@ -3,23 +3,22 @@
 import { storeLimitMessage } from "../../access/maxima.ts";
 import { chargedNamespace } from "../../kernel/declarations/entry.ts";
 import { recordOnWrite } from "../built-in/record.ts";
+import { findEarlierAttempt, namespaceOfChange } from "../change-ids/lookup.ts";
 import { checkClaims } from "../claims/check.ts";
 import type { ChangeStore } from "../commands.ts";
-import type { Event } from "../events.ts";
-import { DECLARATIONS_SINCE, OBJECTS_SINCE } from "../format.ts";
+import type { Event, StoreChanged } from "../events.ts";
+import { CHANGE_IDS_SINCE, DECLARATIONS_SINCE, OBJECTS_SINCE } from "../format.ts";
 import { STORE_OWNER_CHARACTERS_MAX, STORE_RESERVE_CHARACTERS_MAX, STORES_MAX } from "../limits.ts";
 import type { ClusterState, Framework } from "../model.ts";
 import { remainingCharacters } from "../namespaces/store-usage.ts";
 import { chargedOwnerOf, isSecretStore } from "../secrets/store.ts";
 import {
-  changeIdOf,
   charactersOf,
   entrySize,
   findStore,
   type Store,
   type StoreName,
   type StoreValue,
-  storeIdOf,
   withoutDeclaration,
 } from "../stores.ts";
 import { checkOlderLease } from "../upgrade/older-lease.ts";
@@ -28,11 +27,25 @@ import { accepted, type Decision, rejected } from "./decision.ts";
 /** The first format in which StoreChanged has `onBehalfOf`. */
 const ON_BEHALF_SINCE = 7;
 
-/** A change without effect returns the current revision. */
+const CANCELED = { kind: "store-change-canceled" } as const;
+const OUTCOME_UNKNOWN = rejected(
+  "store-outcome-unknown",
+  "The masters cannot tell whether an earlier attempt of this change was applied: read its keys to find out",
+);
+
 export function decideChangeStore(state: ClusterState, command: ChangeStore): Decision {
-  const { store: name, changeId, frameworkId, onBehalfOf } = command;
-  const done = changeId === undefined ? undefined : findAppliedRevision(state, name, changeId);
-  if (done !== undefined) return changed([], done);
+  const earlier = findEarlierAttempt(state, command);
+  if (earlier.kind === "applied") return changed([], earlier.revision);
+  if (earlier.kind === "canceled") return accepted([], CANCELED);
+  if (earlier.kind === "unknown") return OUTCOME_UNKNOWN;
+  if (command.attempt !== "cancel") return decideNewChange(state, command);
+  const events = recordIdOnly(state, command);
+  return events.length === 0 ? OUTCOME_UNKNOWN : accepted(events, CANCELED);
+}
+
+/** A change without effect returns the current revision. */
+function decideNewChange(state: ClusterState, command: ChangeStore): Decision {
+  const { store: name, frameworkId, onBehalfOf } = command;
   const store = findStore(state.stores, name);
   const rejection =
     checkVersions(store, command) ??
@@ -46,7 +59,10 @@ export function decideChangeStore(state: ClusterState, command: ChangeStore): De
   if (frameworkId !== undefined && !state.frameworks.has(frameworkId))
     return rejected("framework-unknown", "Framework cannot be found");
   const deleted = command.deleted.filter((key) => store?.entries.has(key) === true);
-  if (command.put.length + deleted.length === 0) return changed([], state.eventCount);
+  if (command.put.length + deleted.length === 0) {
+    const events = recordIdOnly(state, command);
+    return changed(events, state.eventCount + events.length);
+  }
   const adoption = adoptionOf(store, command);
   const written =
     store === undefined || adoption.length > 0 ? name : { owner: store.owner, name: store.name };
@@ -59,11 +75,30 @@ export function decideChangeStore(state: ClusterState, command: ChangeStore): De
       put: inFormat(state, command.put),
       deleted,
       ...(onBehalfOf === undefined || state.format < ON_BEHALF_SINCE ? {} : { onBehalfOf }),
-      ...(changeId === undefined ? {} : { changeId }),
+      ...idFields(state, command),
       ...(frameworkId === undefined ? {} : { frameworkId }),
     },
   ];
   return changed(events, state.eventCount + events.length);
+}
+
+/** A delayed attempt could have an effect although this one has none. A first attempt has no other before it. */
+function recordIdOnly(state: ClusterState, command: ChangeStore): readonly Event[] {
+  const fields = idFields(state, command);
+  if (fields.attempt === undefined) return [];
+  const { owner, name } = findStore(state.stores, command.store) ?? command.store;
+  return [{ kind: "StoreChanged", store: { owner, name }, put: [], deleted: [], ...fields }];
+}
+
+function idFields(
+  { format }: ClusterState,
+  command: ChangeStore,
+): Pick<StoreChanged, "changeId" | "attempt" | "namespace"> {
+  const { changeId, attempt } = command;
+  if (changeId === undefined) return {};
+  if (format < CHANGE_IDS_SINCE) return { changeId };
+  const namespace = namespaceOfChange(command);
+  return { changeId, ...(attempt && { attempt }), ...(namespace && { namespace }) };
 }
 
 /** Drops the declarations that an older master could not read. */
@@ -97,19 +132,6 @@ export function storeRemovals({ stores }: ClusterState, { id }: Framework): read
 
 function changed(events: readonly Event[], revision: number): Decision {
   return accepted(events, { kind: "store-changed", revision });
-}
-
-/** Returns the revision of a change that was already applied, if this is a retry. */
-function findAppliedRevision(
-  { stores: { recent } }: ClusterState,
-  { owner, name }: StoreName,
-  changeId: string,
-): number | undefined {
-  for (const each of [owner, ""]) {
-    const before = recent.get(changeIdOf(storeIdOf({ owner: each, name }), changeId, 0));
-    if (before !== undefined) return before.revision;
-  }
-  return undefined;
 }
 
 function checkVersions(store: Store | undefined, { expect }: ChangeStore): Decision | null {

@@ -22,7 +22,7 @@ export const STORE_EVENTS = {
     evolve: storeChanged,
     preserve: preserveStore,
     effects: changedEffects,
-    text: ({ store, put, deleted, onBehalfOf }) =>
+    text: ({ store, put, deleted, onBehalfOf, attempt }) =>
       [
         `${formatStoreName(store)}:`,
         ...(onBehalfOf === undefined ? [] : [`[${onBehalfOf.map(formatUserRequest).join("; ")}]`]),
@@ -30,6 +30,9 @@ export const STORE_EVENTS = {
           ? []
           : [`put ${formatList(put.map(holdsKubernetesObjects(store) ? ({ key }) => key : valueText))}`]),
         ...(deleted.length === 0 ? [] : [`delete ${formatList(deleted)}`]),
+        ...(attempt === undefined
+          ? []
+          : [attempt === "retry" ? "(retry)" : "(a retried change is canceled)"]),
       ].join(" "),
   },
   StoreRemoved: {

@@ -1,6 +1,8 @@
 // Applies key-value store events. Watchers catch up from the list of recent changes. Removing or transferring a store
 // invalidates all earlier changes, so that watchers reload.
+import { recordChangeId } from "../change-ids/evolve.ts";
 import type { EventOf } from "../events.ts";
+import { CHANGE_IDS_SINCE } from "../format.ts";
 import { RECENT_CHANGES_CHARACTERS_MAX, RECENT_CHANGES_MAX } from "../limits.ts";
 import type { ClusterState } from "../model.ts";
 import {
@@ -15,6 +17,7 @@ import {
   type Stores,
   storeIdOf,
 } from "../stores.ts";
+import { shiftOldest } from "./shift-oldest.ts";
 
 export function storeChanged(state: ClusterState, event: EventOf<"StoreChanged">): void {
   const { put, deleted, changeId, frameworkId } = event;
@@ -26,6 +29,7 @@ export function storeChanged(state: ClusterState, event: EventOf<"StoreChanged">
   const entries = put.map((value) => detachEntry({ ...value, version: revision }));
   for (const entry of entries) set(store, entry);
   if (store.entries.size === 0) stores.all.delete(storeId);
+  if (state.format >= CHANGE_IDS_SINCE) recordChangeId(state, event);
   addRecentChange(stores, changeIdOf(storeId, changeId, revision), {
     revision,
     storeId,
@@ -96,19 +100,4 @@ function addRecentChange(stores: Stores, id: string, change: RecentChange): void
     stores.recentCharacters -= changeSize(oldest);
     stores.forgotten = Math.max(stores.forgotten, oldest.revision);
   }
-}
-
-/**
- * A new iterator would first skip the slots of all keys that were deleted since V8 last rehashed the Map, often more than
- * 10,000. So each Map keeps one iterator, which has passed only deleted keys.
- */
-const cursors = new WeakMap<Stores["recent"], Iterator<[string, RecentChange], undefined>>();
-
-function shiftOldest(recent: Stores["recent"]): RecentChange | undefined {
-  if (recent.size === 0) return undefined;
-  const cursor = cursors.get(recent) ?? recent.entries();
-  cursors.set(recent, cursor);
-  const { value } = cursor.next();
-  if (value !== undefined) recent.delete(value[0]);
-  return value?.[1];
 }

@@ -6,13 +6,14 @@ import { ALLOW_ALL_GATE } from "../../api/auth/gate.ts";
 import type { BaseContext } from "../../api/base-context.ts";
 import type { LeaderReports } from "../../api/endpoints/tepui/leader.ts";
 import { HEARTBEAT_INTERVAL_MS } from "../../api/limits.ts";
-import { parseStoreChange, parseStoreName } from "../../api/store/request.ts";
+import { parseAttempt, parseStoreChange, parseStoreName } from "../../api/store/request.ts";
 import type { SecretBox } from "../../api/store/secrets.ts";
 import {
   changedJson,
   entryJson,
   listingHead,
   matchingEntries,
+  refusalOf,
   type StoreReader,
 } from "../../api/store/views.ts";
 import { changeLine, heartbeatLine } from "../../api/store/watchers.ts";
@@ -96,8 +97,7 @@ export class StoreServer {
     const name = parseStoreName(pathname.slice(STORES_PATH.length), this.#principal());
     if (!name.ok || name.value === null) reply(connection, [400, "Missing store name"]);
     else if (!this.#context.isLeading()) reply(connection, this.#redirect());
-    else if (method === "POST")
-      reply(connection, await this.#change(name.value, body, searchParams.has("reserve")));
+    else if (method === "POST") reply(connection, await this.#change(name.value, body, searchParams));
     else await this.#read(connection, name.value, searchParams);
   }
 
@@ -128,10 +128,12 @@ export class StoreServer {
     return response.status === 307 ? this.#redirect() : [response.status, String(response.body)];
   }
 
-  async #change(store: StoreName, body: string, usesReserve: boolean): Promise<StoreResponse> {
+  async #change(store: StoreName, body: string, query: URLSearchParams): Promise<StoreResponse> {
     const { master } = this.#context;
     const change = parseStoreChange(body);
     if (!change.ok) return [change.error.kind === "malformed" ? 400 : 413, JSON.stringify(change.error)];
+    const attempt = parseAttempt(query);
+    if (!attempt.ok) return [400, attempt.error];
     if (change.value.dryRun === true) {
       const refusal = checkClaims(master.state(), { store, put: change.value.put });
       return refusal === null
@@ -142,21 +144,19 @@ export class StoreServer {
       kind: "change-store",
       store,
       adopts: false,
-      usesReserve,
+      usesReserve: query.has("reserve"),
       ...change.value,
+      ...attempt.value,
     });
     if (outcome.kind === "done" && outcome.reply?.kind === "store-changed")
       return [200, changedJson(master.state(), store, outcome.reply.revision)];
     if (outcome.kind === "not-leader") return [307, outcome.leader ?? ""];
-    if (outcome.kind !== "rejected") return [503, outcome.kind];
+    if (outcome.kind !== "rejected" && outcome.kind !== "done") return [503, outcome.kind];
     // A deposed leader may reject a change that is valid in the current state.
     if (!(await master.confirmRead())) return this.#redirect();
-    const { code, keys, message, reason } = outcome.rejection;
-    if (code === "claim-refused") return [409, JSON.stringify({ kind: code, reason, message })];
-    if (code === "store-full") return [413, JSON.stringify({ kind: "too-large", message })];
-    return code === "store-conflict"
-      ? [409, JSON.stringify({ kind: "conflict", keys, message })]
-      : [400, message];
+    const [status, refusal] = refusalOf(outcome) ?? [];
+    if (status !== undefined) return [status, JSON.stringify(refusal)];
+    return [400, outcome.kind === "rejected" ? outcome.rejection.message : ""];
   }
 
   async #read(connection: Connection, name: StoreName, query: URLSearchParams): Promise<void> {

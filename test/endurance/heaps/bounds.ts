@@ -1,6 +1,7 @@
 // A history that is still filling looks like a leak. With these values, the histories are full after the warm-up.
 export const SMALL_BOUNDS: Readonly<Record<string, Readonly<Record<string, number>>>> = {
   "state/limits.ts": { COMPLETED_TASKS_MAX: 10, COMPLETED_FRAMEWORKS_MAX: 2, RECENT_CHANGES_MAX: 200 },
+  "state/change-ids/limits.ts": { CHANGE_ID_RETENTION_MS: 20_000, CHANGE_IDS_MAX: 200 },
   "state/accounting/limits.ts": { ACCOUNTING_WORKLOADS_MAX: 5, ACCOUNTING_USERS_MAX: 2 },
   "state/network/limits.ts": {
     VIRTUAL_ADDRESS_UNUSED_MS_MIN: 60_000,

@@ -35,7 +35,7 @@ const audit = allow("kind by via principal", {
     (parent.kind === "BackupRepositoryChanged" ? hidden : kept)(value, hide, parent),
 });
 
-const GENERAL = `kind id ids name names type key state status phase cause outcome owner namespace role roles principal user askedBy
+const GENERAL = `kind id ids name names type key state status attempt phase cause outcome owner namespace role roles principal user askedBy
   clusterId memberId leader domain region zone minted condition conditions subject voters store restore inventory about`;
 const RESOURCES = `resources meta ranges consumed converted conversions from to unused operation operations
   operationId by feedback told offer offers offerId offerIds weights quota quotas guarantees limits

@@ -10,7 +10,7 @@ import { isSecretKey, SECRET_STORE } from "../../../state/secrets/store.ts";
 import { changeIdOf, type Stores } from "../../../state/stores.ts";
 import type { Hide } from "./placeholders.ts";
 import { layoutOf } from "./records.ts";
-import { allow, type Fields, type Rule, text } from "./rules.ts";
+import { allow, type Fields, hidden, type Rule, text } from "./rules.ts";
 import { redactConfigKey } from "./values.ts";
 
 const CONFIG_KIND = "config";
@@ -66,6 +66,7 @@ const storeFields = allow("all recent owner name frameworkId storeId", {
   entries: storeEntries,
   put: storeEntries,
   deleted: storeKeys,
+  changeIds: allow("owners lists", { ids: hidden }),
 });
 
 /** The result is only fit for a snapshot, which omits the stores' indexes and sizes. */

@@ -543,6 +543,7 @@ function changeStores(cluster: Cluster, a: number, b: number, c: number): void {
     deleted: [`k${(a % 5) + 1}`],
     adopts: c % 2 === 0,
     ...(b % 4 === 0 ? { changeId: `c${a}` } : {}),
+    ...(b % 8 === 0 ? { since: cluster.state.eventCount, attempt: c % 3 === 0 ? "cancel" : "retry" } : {}),
     ...(b % 7 === 0 && frameworkId !== undefined ? { frameworkId } : {}),
     askedBy: "web",
   });
