@@ -30,7 +30,7 @@ test.each([
 ])("a refused claim: %j", async (body, reason) => {
   const store = new Store({ masters: [await peer({ status: 409, text: JSON.stringify(body) })], name: "s" });
   onTestFinished(() => store.close());
-  expect(await store.change({ put: { a: "" } })).toMatchObject({ error: { reason } });
+  expect(await store.change({ put: { a: "" }, dryRun: true })).toMatchObject({ error: { reason } });
 });
 
 test.each([
