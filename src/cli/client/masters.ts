@@ -1,7 +1,12 @@
 // Requests to masters: finds the leader, and retries while the cluster elects a new one.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { HISTORY_LOADING, NO_LEADER, OUTCOME_UNKNOWN } from "../../contract/calls/election-errors.ts";
+import {
+  HISTORY_LOADING,
+  NO_LEADER,
+  OUTCOME_UNKNOWN,
+  withUnknownOutcome,
+} from "../../contract/calls/election-errors.ts";
 import { currentMembers, knownMasters } from "../../contract/known-masters.ts";
 import { NewLeaderError, requestWatched, trackerFor } from "./elections.ts";
 import {
@@ -212,7 +217,7 @@ export function queryLeader(path: string, target: ClusterTarget, body?: object):
 
 export interface LeaderRequestOptions extends RequestOptions {
   readonly method: string;
-  /** Default: true for GET and PUT. A DELETE is not, because its name may belong to a new object by then. */
+  /** Default: true for GET. A repeated PUT or DELETE would undo what another client has changed in between. */
   readonly idempotent?: boolean;
 }
 
@@ -225,12 +230,12 @@ export function requestLeader(
   path: string,
   options: LeaderRequestOptions,
 ): Promise<HttpResponse> {
-  const { method, idempotent = method === "GET" || method === "PUT" } = options;
+  const { method, idempotent = method === "GET" } = options;
   return retryUntil(target.deadlineMs, async () => {
     const master = await findLeader(target);
     const response = await requestWatched(target.masters, { master }, path, options).catch((error: Error) => {
       if (idempotent || isConnectionRefused(error)) return new Retry(error.message);
-      throw error;
+      throw new Error(withUnknownOutcome(error.message), { cause: error.cause });
     });
     if (response instanceof Retry) return response;
     if (hadNoEffect(response)) return NOT_ACCEPTED;

@@ -1,6 +1,7 @@
 // Client for the services API. Its address comes from `--services` or is discovered through the masters.
 
 import { setTimeout as sleep } from "node:timers/promises";
+import { withUnknownOutcome } from "../../contract/calls/election-errors.ts";
 import { ASK_OTHERS_AFTER_MS } from "../../contract/election/limits.ts";
 import { formatErrorResponse, type NameField, type ServicesClient } from "../../host/definitions/client.ts";
 import { SETUP_PRINCIPAL } from "../../kernel/built-in/frameworks.ts";
@@ -94,10 +95,16 @@ export async function createServicesClient(
     get: async <T>(path: string) => parseResponse<T>(await get(path)),
     async send<T>(method: "POST" | "PUT" | "DELETE", path: string, body?: unknown) {
       await get("/ping");
-      return parseResponse<T>(
-        await requestActive(path, { method, body, timeoutMs: WRITE_TIMEOUT_MS }),
-        nameField,
+      const response = await requestActive(path, { method, body, timeoutMs: WRITE_TIMEOUT_MS }).catch(
+        (error: Error) => {
+          throw isConnectionRefused(error)
+            ? error
+            : new Error(withUnknownOutcome(error.message), { cause: error.cause });
+        },
       );
+      // A standby has lost the leader's response.
+      if (response.status === 502) throw new Error(withUnknownOutcome(formatErrorResponse(response.text)));
+      return parseResponse<T>(response, nameField);
     },
   };
 }

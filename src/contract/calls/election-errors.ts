@@ -8,3 +8,15 @@ export const NO_LEADER = "no-leader";
 export const OUTCOME_UNKNOWN = "outcome-unknown";
 /** A history query is still running. The body has its progress, and the same request gets its result later. */
 export const HISTORY_LOADING = "history-loading";
+
+const MAY_TAKE_EFFECT = "may or may not take effect";
+
+/** For a 503. Only for a master of an older release does the text decide. */
+export function isOutcomeUnknown(code: string | undefined, text: string): boolean {
+  return code === undefined ? text.includes(MAY_TAKE_EFFECT) : code === OUTCOME_UNKNOWN;
+}
+
+/** The message for a change that was sent and not confirmed. */
+export function withUnknownOutcome(problem: string): string {
+  return problem.includes(MAY_TAKE_EFFECT) ? problem : `${problem}; the change ${MAY_TAKE_EFFECT}`;
+}

@@ -242,6 +242,7 @@ export class Images {
       path: `/tepui/v1/images${path}?${query}`,
       mayBeMissing: true,
       beforeRetry,
+      isSentOnce: method === "PUT" || path === "/prune",
       ...(signal === undefined ? {} : { signal }),
       ...(body === undefined ? {} : { body: JSON.stringify(body) }),
     });

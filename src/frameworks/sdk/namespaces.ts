@@ -86,6 +86,6 @@ export class Namespaces {
   #request(method: ResourceRequest["method"], segments: readonly string[], json?: object): Promise<string> {
     const resource = ["namespaces", ...segments.map(encodeURIComponent)].join("/");
     const body = json === undefined ? undefined : JSON.stringify(json);
-    return requestResource(this.#client, { method, resource, query: {}, body });
+    return requestResource(this.#client, { method, resource, query: {}, body, isSentOnce: method !== "GET" });
   }
 }

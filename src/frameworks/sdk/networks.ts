@@ -82,7 +82,8 @@ export class Networks {
    * @param name such as `db.shop`, which resolves as `db.shop.svc.mesos`
    */
   async declareBackends(name: string, ports: readonly VirtualPort[]): Promise<void> {
-    await this.#request("POST", "virtual-addresses", {}, JSON.stringify({ name, ports }));
+    const request = { method: "POST", resource: "virtual-addresses", query: {}, isSentOnce: true } as const;
+    await requestResource(this.#client, { ...request, body: JSON.stringify({ name, ports }) });
   }
 
   /**

@@ -1,11 +1,14 @@
 // The client of the masters' named volumes. It does not need a subscribed framework.
 
 import type { VolumeInfo, VolumeListing, VolumeMovePlan } from "../../contract/named-volumes.ts";
+import { FrameworkError } from "./errors.ts";
 import type { Identity } from "./identity.ts";
 import type { Platform } from "./platform.ts";
 import { neverRetry } from "./transport/deletion.ts";
 import { connectToLeader, type LeaderClient } from "./transport/leader-client.ts";
 import { requestResource } from "./transport/resource-request.ts";
+
+const MOVE = "volumes/move";
 
 /** Options of a `Volumes` client. */
 export interface VolumesOptions extends Identity {
@@ -62,12 +65,8 @@ export class Volumes {
    * @param agent an id or a hostname, by default an agent with room for the volume's tasks
    */
   async move(name: string, agent?: string): Promise<VolumeMovePlan> {
-    const post = async (body: object) =>
-      JSON.parse(
-        await this.#request("POST", { name }, JSON.stringify(body), "volumes/move"),
-      ) as VolumeMovePlan;
-    // A retry without a target would move the volume again if the first move had ended meanwhile.
-    return await post({ agent: agent ?? (await post({ dryRun: true })).agentId });
+    const text = await this.#request("POST", { name }, JSON.stringify({ agent }), MOVE);
+    return JSON.parse(text) as VolumeMovePlan;
   }
 
   /**
@@ -96,6 +95,7 @@ export class Volumes {
         for (const { name } of elsewhere(target)) await this.move(name, target);
         return true;
       } catch (error) {
+        if (error instanceof FrameworkError && error.reason === "outcome-unknown") throw error;
         refusal ??= error;
       }
     }
@@ -132,6 +132,7 @@ export class Volumes {
       resource,
       query: { ...query, ...this.#owner },
       body,
+      isSentOnce: method === "PUT" || resource === MOVE,
     });
   }
 }

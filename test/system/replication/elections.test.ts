@@ -102,8 +102,8 @@ async function disturbLeader(round: number): Promise<string> {
 }
 
 /** A write that cannot be repeated may report an unknown outcome. A repeated one would fail with a conflict. */
-async function createNamespace(name: string): Promise<void> {
-  await sendToLeader(target(), "POST", "/tepui/v1/namespaces", { name }).catch((error: Error) =>
+async function sendOnce(method: string, path: string, body: object): Promise<void> {
+  await sendToLeader(target(), method, path, body).catch((error: Error) =>
     expect(error.message).toContain("may or may not take effect"),
   );
 }
@@ -115,10 +115,10 @@ function frequentCalls(): Record<string, (round: number) => Promise<unknown>> {
   const ticket = { method: "POST", path: "/tepui/v1/images/tickets", body: '{"action":"upload"}' } as const;
   return {
     "the CLI's writes": async (round) => {
-      await sendToLeader(target(), "PUT", "/tepui/v1/namespaces/shop/members/kim", {
+      await sendOnce("PUT", "/tepui/v1/namespaces/shop/members/kim", {
         role: round % 2 === 0 ? "viewer" : "developer",
       });
-      if (round % 4 === 0) await createNamespace(`team${round}`);
+      if (round % 4 === 0) await sendOnce("POST", "/tepui/v1/namespaces", { name: `team${round}` });
     },
     "the SDK's store": async (round) =>
       expect(await store.change({ expect: { [round]: 0 }, put: { [round]: "" } })).toMatchObject({

@@ -107,20 +107,20 @@ async function set(role: string, flags: SetFlags): Promise<void> {
     ...(limit === undefined ? {} : { limits: toScalars(limit) }),
   };
   const call = { type: "UPDATE_QUOTA", update_quota: { force, quota_configs: [config] } };
-  await sendUpdate(call, flags, true);
+  await sendUpdate(call, flags);
   await list(flags);
 }
 
 async function remove(role: string, flags: OperatorFlags): Promise<void> {
-  await sendUpdate({ type: "REMOVE_QUOTA", remove_quota: { role } }, flags, false, `; see ${LIST_COMMAND}`);
+  await sendUpdate({ type: "REMOVE_QUOTA", remove_quota: { role } }, flags, `; see ${LIST_COMMAND}`);
   if (flags.json !== true) print(`Removed the quota of role ${role}.`);
   else await list(flags);
 }
 
 /** @param hint follows a rejection */
-async function sendUpdate(call: object, flags: OperatorFlags, idempotent: boolean, hint = ""): Promise<void> {
+async function sendUpdate(call: object, flags: OperatorFlags, hint = ""): Promise<void> {
   try {
-    await operatorUpdate(call, clusterTarget(flags), { idempotent, checkWith: LIST_COMMAND });
+    await operatorUpdate(call, clusterTarget(flags), { idempotent: false, checkWith: LIST_COMMAND });
   } catch (error) {
     if (error instanceof RejectedError)
       throw new Error(formatQuotaError(error.message) + hint, { cause: error });

@@ -79,7 +79,7 @@ async function list(flags: OperatorFlags): Promise<void> {
 
 async function set(weights: readonly WeightView[], flags: OperatorFlags): Promise<void> {
   const call = { type: "UPDATE_WEIGHTS", update_weights: { weight_infos: weights } };
-  await operatorUpdate(call, clusterTarget(flags), { idempotent: true, checkWith: "tepui weights list" });
+  await operatorUpdate(call, clusterTarget(flags), { idempotent: false, checkWith: "tepui weights list" });
   await list(flags);
 }
 

@@ -1,12 +1,12 @@
 // A deletion names its object, and the name may belong to a new object by the time that the request is sent again.
-import { FrameworkError } from "../errors.ts";
+import { FrameworkError, outcomeUnknown } from "../errors.ts";
 
 export type BeforeRetry = () => Promise<void>;
 
 /** For an object that cannot be told from a later one of its name. */
 export function neverRetry(subject: string): BeforeRetry {
   const message = `the leader was lost before it confirmed the deletion of ${subject}: check whether that still exists`;
-  return () => Promise.reject(new FrameworkError("connection-lost", message));
+  return () => Promise.reject(outcomeUnknown(message));
 }
 
 /**

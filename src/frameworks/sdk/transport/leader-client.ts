@@ -1,13 +1,18 @@
 // Sends requests to the leading master, following redirects and retrying across failovers. A request whose response is lost
-// may have taken effect, so callers must send only idempotent requests. The masters deduplicate store changes by id. Other
-// writes name the state that they want, and their retry can get 404 or 409 because the first attempt has succeeded.
+// may have taken effect, and another client may have changed the object since. docs/reference/retries.md says what each
+// call does about that.
 
+import {
+  ERROR_CODE_HEADER,
+  isOutcomeUnknown,
+  withUnknownOutcome,
+} from "../../../contract/calls/election-errors.ts";
 import { type GroupTerm, parseTerm, TERM_HEADER } from "../../../contract/election/protocol.ts";
 import type { AskLeader, LeaderTracker } from "../../../contract/election/tracker.ts";
 import { type KnownMasters, knownMasters, MASTERS_HEADER } from "../../../contract/known-masters.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { resolvePlatform } from "../default-platform.ts";
-import { FrameworkError } from "../errors.ts";
+import { FrameworkError, outcomeUnknown } from "../errors.ts";
 import { type Identity, identityHeaders, identityTrust } from "../identity.ts";
 import {
   BACKOFF_FACTOR,
@@ -56,6 +61,8 @@ export interface LeaderRequest
   readonly isSlow?: boolean;
   /** A 404 response means that the object does not exist, and is not retried. */
   readonly mayBeMissing?: boolean;
+  /** `requestText` reports an unknown outcome instead of repeating an attempt that may have taken effect. */
+  readonly isSentOnce?: boolean;
   /** Called before the request is sent again after an attempt that may have taken effect. It rejects to prevent that. */
   readonly beforeRetry?: (() => Promise<void>) | undefined;
 }
@@ -63,9 +70,21 @@ export interface LeaderRequest
 /** The response of the last master that was asked, or why there is none. A problem may be gone at the next attempt. */
 export type Attempt = { readonly master: string } & (
   | { readonly response: TransportResponse }
-  | { readonly response?: undefined; readonly problem: string; readonly status?: number }
+  | {
+      readonly response?: undefined;
+      readonly problem: string;
+      readonly status?: number;
+      readonly hadNoEffect?: boolean;
+    }
 );
 
+interface TextResponse {
+  readonly status: number;
+  readonly text: string;
+}
+
+/** Only the leader responds, and a former one redirects. */
+const FIND_LEADER = { method: "GET", path: "/tepui/v1/committed", mayBeMissing: true } as const;
 const TOO_MANY_REQUESTS = 429;
 /** Retryable statuses. A master of an older release responds with 404. */
 const RETRYABLE_STATUSES: ReadonlySet<number> = new Set([307, 404, TOO_MANY_REQUESTS, 503]);
@@ -118,7 +137,8 @@ export class LeaderClient {
   }
 
   /** Like `request`, but reads the whole body and retries if it is truncated. */
-  async requestText(request: LeaderRequest): Promise<{ readonly status: number; readonly text: string }> {
+  async requestText({ isSentOnce, ...request }: LeaderRequest): Promise<TextResponse> {
+    if (isSentOnce === true) return await this.#requestOnce(request);
     for (let failures = 0; ; failures++) {
       const response = await this.request(request);
       const text = await readWholeBody(response, this.#options.platform.clock, STORE_IDLE_TIMEOUT_MS);
@@ -178,6 +198,25 @@ export class LeaderClient {
     this.#options.transport.close();
   }
 
+  /** Finds a leader that responds before each attempt, because a failed connection would leave the outcome unknown. */
+  async #requestOnce(request: LeaderRequest): Promise<TextResponse> {
+    const { clock } = this.#options.platform;
+    const deadline = clock.monotonicMs() + (this.#options.timeoutMs ?? STORE_TIMEOUT_MS);
+    for (let failures = 0; ; failures++) {
+      await this.requestText({ ...FIND_LEADER, ...(request.signal && { signal: request.signal }) });
+      const attempt = await this.attempt(request);
+      if (attempt.response !== undefined) {
+        const text = await readWholeBody(attempt.response, clock, STORE_IDLE_TIMEOUT_MS);
+        if (text === null) throw outcomeUnknown(withUnknownOutcome("the response is truncated"));
+        return { status: attempt.response.status, text };
+      }
+      if (request.signal?.aborted === true) throw new FrameworkError("stopped", "the request was aborted");
+      if (attempt.hadNoEffect !== true) throw outcomeUnknown(withUnknownOutcome(attempt.problem));
+      if (clock.monotonicMs() >= deadline) throw new FrameworkError("connection-lost", attempt.problem);
+      await this.backOff(failures, request.signal);
+    }
+  }
+
   async #ask(
     target: Target,
     { isSlow = false, mayBeMissing = false, ...request }: LeaderRequest,
@@ -207,7 +246,14 @@ export class LeaderClient {
         response.status === 404
           ? "runs an older release that has no key-value store"
           : `responded with ${response.status} ${text}`;
-      return { master, problem: `${master} ${detail}`.trimEnd(), status: response.status, redirect };
+      const hadNoEffect = !isOutcomeUnknown(response.header(ERROR_CODE_HEADER), text);
+      return {
+        master,
+        problem: `${master} ${detail}`.trimEnd(),
+        status: response.status,
+        hadNoEffect,
+        redirect,
+      };
     } catch (error) {
       if (request.signal?.aborted !== true) this.#tracker.lost(master);
       return { master, problem: errorMessage(error) };

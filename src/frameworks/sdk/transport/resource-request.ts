@@ -2,7 +2,7 @@
 import { FrameworkError } from "../errors.ts";
 import type { LeaderClient, LeaderRequest } from "./leader-client.ts";
 
-export interface ResourceRequest extends Pick<LeaderRequest, "beforeRetry"> {
+export interface ResourceRequest extends Pick<LeaderRequest, "beforeRetry" | "isSentOnce"> {
   readonly method: "GET" | "POST" | "PUT" | "DELETE";
   readonly resource: string;
   readonly query: Record<string, string>;
@@ -12,11 +12,12 @@ export interface ResourceRequest extends Pick<LeaderRequest, "beforeRetry"> {
 /** @returns the response's body @throws FrameworkError unless the status is 200 */
 export async function requestResource(
   client: LeaderClient,
-  { method, resource, query, body, beforeRetry }: ResourceRequest,
+  { method, resource, query, body, beforeRetry, isSentOnce = false }: ResourceRequest,
 ): Promise<string> {
   const { status, text } = await client.requestText({
     method,
     beforeRetry,
+    isSentOnce,
     path: `/tepui/v1/${resource}?${new URLSearchParams(query)}`,
     mayBeMissing: method === "DELETE" || resource === "task-networks" || resource === "task-time-limits",
     ...(body === undefined ? {} : { body }),

@@ -35,7 +35,7 @@ async function startMaster(failure: keyof typeof FAILURES, stallMs = 0) {
 test.each([
   ["POST", "a redirect"],
   ["DELETE", "no leader"],
-  ["PUT", "an unknown outcome"],
+  ["PUT", "no leader"],
   ["GET", "a lost connection"],
 ] as const)("a %s is repeated after %s", async (method, failure) => {
   const { target, paths } = await startMaster(failure);
@@ -45,7 +45,9 @@ test.each([
 test.each([
   ["POST", "an unknown outcome", "HTTP 503 unknown"],
   ["DELETE", "an unknown outcome", "HTTP 503 unknown"],
-  ["POST", "a lost connection", "socket hang up"],
+  ["PUT", "an unknown outcome", "HTTP 503 unknown"],
+  ["POST", "a lost connection", "socket hang up; the change may or may not take effect"],
+  ["PUT", "a lost connection", "may or may not take effect"],
   ["POST", "a 503 without a code", "too old"],
   ["PUT", "a 503 without a code", "too old"],
 ] as const)("a %s is not repeated after %s", async (method, failure, message) => {

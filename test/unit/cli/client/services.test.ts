@@ -3,7 +3,11 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
-import { discoverAddress, SERVICES_FRAMEWORK } from "../../../../src/cli/client/services.ts";
+import {
+  createServicesClient,
+  discoverAddress,
+  SERVICES_FRAMEWORK,
+} from "../../../../src/cli/client/services.ts";
 import { SETUP_PRINCIPAL } from "../../../../src/kernel/built-in/frameworks.ts";
 
 /** Only the first framework is active, and each has its principal as its host. */
@@ -32,3 +36,23 @@ test("another principal's framework is not taken for the services, even while th
 test.each([[undefined], [[]], [[""]]])("with the owners %j, any principal counts", async (owners) => {
   expect(await discoverAmong(["kim", "ops"], owners)).toBe("kim.invalid");
 });
+
+test.each(["a lost connection", "a standby's 502"])(
+  "a change is unknown, and not repeated, after %s",
+  async (failure) => {
+    let writes = 0;
+    const server = createServer(({ method }, response) => {
+      if (method === "GET" || ++writes > 1) response.end("{}");
+      else if (failure.endsWith("502")) response.writeHead(502).end('{"message":"no response"}');
+      else response.destroy();
+    });
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    onTestFinished(() => void server.close());
+    const services = [`127.0.0.1:${(server.address() as AddressInfo).port}`];
+    const client = await createServicesClient({ master: services, services });
+    await expect(client.send("PUT", "/v2/apps/web", { instances: 2 })).rejects.toThrow(
+      "may or may not take effect",
+    );
+    expect(writes).toBe(1);
+  },
+);

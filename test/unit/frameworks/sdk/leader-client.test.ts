@@ -53,19 +53,19 @@ test("backs off from masters that redirect to each other", async () => {
   expect(steps.indexOf("wait")).toBe(REDIRECTS_MAX + 1);
 });
 
-test("moves a volume once if the response is lost and the move ends before the retry", async () => {
-  const locations = ["a1"];
+/** @param failures of the first writes: a lost connection, or the error code of a 503 */
+function failingWrites(failures: string[]) {
+  const writes: string[] = [];
   const transport: Transport = {
-    async request({ body }) {
-      const other = locations.at(-1) === "a1" ? "a2" : "a1";
-      const { agent = other, dryRun = false } = JSON.parse(String(body));
-      if (!dryRun && agent !== locations.at(-1) && locations.push(agent) === 2)
-        throw new Error("connection reset");
+    async request({ master, method }) {
+      if (master === "down:5050") throw new Error("connection refused");
+      const failure = method !== "GET" && writes.push(method) > 0 ? failures.shift() : undefined;
+      if (failure === "lost") throw new Error("connection reset");
       return {
-        status: 200,
-        header: () => undefined,
+        status: failure === undefined ? 200 : 503,
+        header: (name) => (name === "tepui-error-code" ? failure : undefined),
         read({ onBytes, onEnd }) {
-          onBytes(new TextEncoder().encode(JSON.stringify({ agentId: agent })));
+          onBytes(Buffer.from("{}"));
           onEnd(undefined);
         },
         close: () => undefined,
@@ -73,9 +73,31 @@ test("moves a volume once if the response is lost and the move ends before the r
     },
     close: () => undefined,
   };
-  const volumes = new Volumes({ masters: "m1:5050", platform: { connect: () => transport } });
-  expect(await volumes.move("data")).toEqual({ agentId: "a2" });
-  expect(locations).toEqual(["a1", "a2"]);
+  return { writes, options: { masters: "down:5050,up:5050", platform: { connect: () => transport } } };
+}
+
+test.each<[string, (options: VolumesOptions) => Promise<unknown>]>([
+  ["a new namespace", (options) => new Namespaces(options).create({ name: "x" })],
+  ["a namespace's update", (options) => new Namespaces(options).update("x", {})],
+  ["a new member", (options) => new Namespaces(options).addMember("x", "kim", "admin")],
+  ["a member's removal", (options) => new Namespaces(options).removeMember("x", "kim")],
+  ["a resize", (options) => new Volumes(options).resize("x", 1)],
+  ["a move", (options) => new Volumes(options).move("x")],
+  ["a declaration of backends", (options) => new Networks(options).declareBackends("x", [])],
+  ["a tag", (options) => new Images(options).tag("x", "y")],
+  ["a prune", (options) => new Images(options).prune()],
+])("repeats %s only if it had no effect", async (_, change) => {
+  const election = failingWrites(["no-leader"]);
+  await change(election.options);
+  expect(election.writes).toHaveLength(2);
+  for (const failure of ["lost", "outcome-unknown"]) {
+    const { options, writes } = failingWrites([failure]);
+    await expect(change(options)).rejects.toMatchObject({
+      code: "connection-lost",
+      reason: "outcome-unknown",
+    });
+    expect(writes).toHaveLength(1);
+  }
 });
 
 test.each<[string, (options: VolumesOptions) => Promise<void>]>([

@@ -20,6 +20,7 @@ import {
 } from "../../../../../src/frameworks/kubernetes/etcd/limits.ts";
 import { steadyClock } from "../../../../../src/frameworks/runtime/steady-time.ts";
 import { LeaseLost } from "../../../../../src/frameworks/runtime/store-writer.ts";
+import { outcomeUnknown } from "../../../../../src/frameworks/sdk/errors.ts";
 import { deferred } from "../../../../../src/kernel/deferred.ts";
 import { connectTo, ifUnchanged, keyRange } from "../../../../support/etcd-client.ts";
 import { MemoryStore } from "../../../../support/memory-store.ts";
@@ -243,6 +244,27 @@ test("a large Secret is encrypted, is replaced atomically, and leaves no chunks"
   await next.delete(key);
   expect(await chunks()).toEqual([]);
 });
+
+test.each(["applied", "still in transit"])(
+  "after an unknown outcome of a write that is %s, no read is served until the next term has settled it",
+  async (fate) => {
+    const { start, store, changes, onFailure } = setUp();
+    const client = await start();
+    await client.put("/a", "old");
+    let deliver = async (): Promise<unknown> => undefined;
+    changes.mockImplementationOnce(async (request) => {
+      deliver = () => store.change(request);
+      if (fate === "applied") await deliver();
+      throw outcomeUnknown("unknown");
+    });
+    await expect(client.put("/a", "new")).rejects.toThrow();
+    await expect(client.get("/a")).rejects.toThrow();
+    expect(onFailure).toHaveBeenCalledOnce();
+    await start();
+    expect(await deliver()).toMatchObject({ error: { kind: "conflict" } });
+    expect(String((await (await start()).get("/a"))?.value)).toBe(fate === "applied" ? "new" : "old");
+  },
+);
 
 test("at ETCD_QUOTA_BYTES_MAX new objects are refused, but objects can be updated and deleted", async () => {
   const database = await setUp().open();
