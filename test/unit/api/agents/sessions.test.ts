@@ -57,6 +57,7 @@ describe("an agent", () => {
       silenceMsMax: 20_000,
       statusesMax: 100,
       registration: expect.any(Number),
+      term: expect.stringMatching(/^1 \w+$/),
       takesImages: true,
       takesUploads: true,
       takesUsage: true,
