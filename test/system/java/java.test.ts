@@ -1,12 +1,12 @@
 // Builds and tests the Java drivers with Maven, then runs an unmodified libmesos framework on them across a leader
 // failover.
 // Guards: nothing.
-import { execFile, spawn } from "node:child_process";
+import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { promisify } from "node:util";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { findJavaDriver } from "../../../src/host/java-driver.ts";
 import { startTestCluster, type TestCluster } from "../../support/cluster.ts";
 
@@ -15,6 +15,8 @@ const root = join(import.meta.dirname, "../../..");
 const NUMBERS = 20;
 /** Maven may have to fetch its plugins first. Milliseconds. */
 const BUILD_MS_MAX = 900_000;
+/** The driver's own timeout ends a silent stream no sooner. */
+const MISSED_HEARTBEATS_MS_MIN = 30_000;
 
 let cluster: TestCluster;
 /** The `java` arguments that precede the class name. */
@@ -42,17 +44,34 @@ test("the framework in docs/guides/java-frameworks.md runs a command", async () 
   expect(stdout).toContain("TASK_FINISHED");
 });
 
+test("a framework that knows only the leader leaves it when it hangs", async () => {
+  const leader = await cluster.leader();
+  const pid = leader.pid() as number;
+  onTestFinished(() => void process.kill(pid, "SIGCONT"));
+  await runSquares([leader.api], async (child) => {
+    process.kill(pid, "SIGSTOP");
+    const timer = setTimeout(() => child.kill(), MISSED_HEARTBEATS_MS_MIN);
+    child.stdout?.on("data", (text) => String(text).includes("reregistered") && clearTimeout(timer));
+  });
+});
+
 test("a framework that uses the Mesos Java API finishes across a leader failover", async () => {
+  await runSquares(cluster.apis, async () => (await cluster.leader()).stop("SIGKILL"));
+});
+
+async function runSquares(
+  masters: readonly string[],
+  fail: (child: ChildProcess) => Promise<unknown>,
+): Promise<void> {
   const squares = [...program, "Squares"];
   const args = [`zk://${cluster.apis[0]}/mesos`, String(NUMBERS), `java ${squares.join(" ")}`];
-  const env = { ...process.env, TEPUI_MASTER: cluster.apis.join() };
+  const env = { ...process.env, TEPUI_MASTER: masters.join() };
   const child = spawn("java", [...squares, ...args], { env, stdio: ["ignore", "pipe", "inherit"] });
   const exit = once(child, "exit");
   const lines: string[] = [];
   for await (const line of createInterface({ input: child.stdout })) {
     lines.push(line);
-    if (isResult(line) && lines.filter(isResult).length === NUMBERS / 4)
-      await (await cluster.leader()).stop("SIGKILL");
+    if (isResult(line) && lines.filter(isResult).length === NUMBERS / 4) await fail(child);
   }
   expect(await exit).toEqual([0, null]);
   const results = Array.from({ length: NUMBERS }, (_, i) => `${i} squared is ${i * i}`);
@@ -61,7 +80,7 @@ test("a framework that uses the Mesos Java API finishes across a leader failover
   expect(new Set(lines.filter((line) => !isResult(line)))).toEqual(
     new Set(["registered", "reregistered", "done"]),
   );
-});
+}
 
 function isResult(line: string): boolean {
   return line.includes(" squared is ");

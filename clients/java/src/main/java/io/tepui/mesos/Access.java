@@ -34,6 +34,11 @@ public final class Access {
     return new Access(token == null || token.isEmpty() ? null : "Bearer " + token, null);
   }
 
+  /** For requests that need no credential. */
+  Access withoutAuthorization() {
+    return new Access(null, tls);
+  }
+
   private static String authorization(String principal, String secret) {
     if (principal != null && !principal.isEmpty()) return basic(principal, secret == null ? "" : secret);
     String token = Settings.text("TEPUI_TOKEN");

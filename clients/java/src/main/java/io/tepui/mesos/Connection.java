@@ -19,22 +19,26 @@ import javax.net.ssl.SSLSocket;
  */
 final class Connection implements Closeable {
   final Address to;
-  private final Socket socket;
-  private final InputStream in;
-  private final OutputStream out;
-  private final String authorization;
+  private final Access access;
+  private final Socket plain = new Socket(java.net.Proxy.NO_PROXY);
+  private Socket socket;
+  private InputStream in;
+  private OutputStream out;
   private Response last;
   private long usedMs = Clock.nowMs();
 
-  /** @throws IOException if connecting fails, or the server's certificate does not match its address */
-  Connection(Address to, Access access, int connectMs) throws IOException {
+  /** The first request connects, so that another thread can interrupt that too. */
+  Connection(Address to, Access access) {
     this.to = to;
-    this.authorization = access.authorization;
-    Socket plain = new Socket(java.net.Proxy.NO_PROXY);
+    this.access = access;
+  }
+
+  /** @throws IOException if connecting fails, or the server's certificate does not match its address */
+  private void connect() throws IOException {
     try {
-      plain.connect(new InetSocketAddress(to.host, to.port), connectMs);
+      plain.connect(new InetSocketAddress(to.host, to.port), Limits.CONNECT_MS);
       plain.setTcpNoDelay(true);
-      plain.setSoTimeout(connectMs);
+      plain.setSoTimeout(Limits.CONNECT_MS);
       socket = access.tls == null ? plain : secure(plain, to, access);
       in = new BufferedInputStream(socket.getInputStream());
       out = socket.getOutputStream();
@@ -68,8 +72,9 @@ final class Connection implements Closeable {
    */
   private Response request(String method, String path, Map<String, String> headers, byte[] body, int timeoutMs)
       throws IOException {
+    if (out == null) connect();
     StringBuilder head = new StringBuilder(method + " " + path + " HTTP/1.1\r\nHost: " + to + "\r\n");
-    if (authorization != null) head.append("Authorization: ").append(authorization).append("\r\n");
+    if (access.authorization != null) head.append("Authorization: ").append(access.authorization).append("\r\n");
     for (Map.Entry<String, String> each : headers.entrySet()) {
       head.append(each.getKey()).append(": ").append(each.getValue()).append("\r\n");
     }
@@ -92,14 +97,14 @@ final class Connection implements Closeable {
 
   /** Whether the connection can be reused. The server may be about to close an idle one. */
   boolean isFresh() {
-    return !socket.isClosed() && (last == null || last.isReadToEnd()) && Clock.nowMs() - usedMs < Limits.IDLE_CONNECTION_MS;
+    return !plain.isClosed() && (last == null || last.isReadToEnd()) && Clock.nowMs() - usedMs < Limits.IDLE_CONNECTION_MS;
   }
 
-  /** A blocked reader gets an IOException immediately. */
+  /** A blocked thread gets an IOException immediately. Closing the TLS socket instead could wait for a silent server. */
   @Override
   public void close() {
     try {
-      socket.close();
+      plain.close();
     } catch (IOException error) {
       // The connection is discarded anyway.
     }

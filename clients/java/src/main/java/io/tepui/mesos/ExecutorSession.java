@@ -98,6 +98,11 @@ public final class ExecutorSession extends Session {
   // Events from the agent.
 
   @Override
+  public boolean followsLeader() {
+    return false;
+  }
+
+  @Override
   public synchronized byte[] subscribe() {
     Call.Subscribe known = Call.Subscribe.newBuilder()
         .addAllUnacknowledgedTasks(tasks.values()).addAllUnacknowledgedUpdates(unacknowledgedUpdates.values()).build();

@@ -18,6 +18,20 @@ final class Limits {
   static final long BACKOFF_MS_MIN = 50;
   /** Maximum backoff between subscription attempts. */
   static final long BACKOFF_MS_MAX = 5_000;
+  /** After a subscription or an attempt has lasted this long, the driver asks the other masters for the next leader. */
+  static final long ASK_OTHERS_AFTER_MS = 500;
+  /** The time that a master of unknown term then has to show that it is alive. */
+  static final long UNKNOWN_TERM_GRACE_MS = 500;
+  /** Timeout for a request for the next leader, which a master holds for 30 seconds. */
+  static final int LEADER_QUERY_MS = 40_000;
+  /** Minimum interval between the starts of two such requests to one master. It doubles while they fail. */
+  static final long LEADER_QUERY_INTERVAL_MS_MIN = 250;
+  /** Maximum of that interval. */
+  static final long LEADER_QUERY_INTERVAL_MS_MAX = 10_000;
+  /** How long the driver prefers the other masters to one that it has abandoned. */
+  static final long SILENT_MASTER_MS = 10_000;
+  /** Maximum number of reported masters that the driver uses. */
+  static final int MEMBERS = 32;
   /** Maximum number of consecutive redirects. */
   static final int REDIRECTS = 5;
   /** Maximum size of an event. */

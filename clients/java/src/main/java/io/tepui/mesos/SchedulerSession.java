@@ -172,6 +172,11 @@ public final class SchedulerSession extends Session {
   // Events from the master.
 
   @Override
+  public boolean followsLeader() {
+    return true;
+  }
+
+  @Override
   public byte[] subscribe() {
     return config.subscribe().toByteArray();
   }

@@ -43,9 +43,9 @@ final class Sender {
     throw new RejectedException(reason);
   }
 
-  private void reconnect(Subscription.Stream stream) throws IOException {
+  private void reconnect(Subscription.Stream stream) {
     close();
-    connection = new Connection(stream.at, access, Limits.CONNECT_MS);
+    connection = new Connection(stream.at, access);
     last = stream;
     stream.opened(connection);
   }

@@ -7,16 +7,17 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
- * Maintains one event stream: finds the leader, subscribes, reads events, and resubscribes when the stream breaks. The owner
- * interprets the events.
+ * Maintains one event stream: finds the leader, subscribes, reads events, and resubscribes when the stream breaks or another
+ * leader is elected. The owner interprets the events.
  */
 public final class Subscription implements Runnable {
   /** Receives the events. All methods are called on the event reader thread. */
   interface Owner {
+    /** False for an executor, which must stay with its agent. */
+    boolean followsLeader();
+
     /** Returns the SUBSCRIBE call. Called for each attempt. */
     byte[] subscribe();
 
@@ -41,6 +42,7 @@ public final class Subscription implements Runnable {
     private final Connection connection;
     /** The connections that carry this stream's calls. */
     private final Set<Connection> calls = ConcurrentHashMap.newKeySet();
+    private volatile boolean areCallsClosed;
 
     private Stream(Connection connection, String id) {
       this.at = connection.to;
@@ -55,14 +57,16 @@ public final class Subscription implements Runnable {
 
     void opened(Connection ofCalls) {
       calls.add(ofCalls);
+      if (areCallsClosed) ofCalls.close();
     }
 
     void closed(Connection ofCalls) {
       calls.remove(ofCalls);
     }
 
-    /** Aborts the calls in flight, because a host that lost power never closes its connections. */
+    /** Aborts the calls in flight and later ones, because a host that lost power never closes its connections. */
     void closeCalls() {
+      areCallsClosed = true;
       for (Connection each : calls) each.close();
     }
 
@@ -72,9 +76,8 @@ public final class Subscription implements Runnable {
   }
 
   static final String PROTOBUF = "application/x-protobuf";
-  private static final Pattern LOCATION = Pattern.compile("^(?:https?:)?//([^/]+)");
 
-  private final List<Address> addresses;
+  private final KnownMasters masters;
   private final Access access;
   private final String path;
   private final int readTimeoutMs;
@@ -82,15 +85,16 @@ public final class Subscription implements Runnable {
   private final Random random = new Random();
   private volatile Connection connection;
   private volatile boolean isClosed;
-  private int next;
   /** Failed attempts since the last successful subscription. */
   private int failures;
+  /** Consecutive redirects without a subscription. */
+  private int redirects;
   private long searchingSinceMs;
   private boolean isReasonPrinted;
 
   /** @param silenceMs read timeout after which a stream is considered dead; 0 for none */
   Subscription(List<Address> addresses, Access access, String path, int readTimeoutMs, Owner owner) {
-    this.addresses = addresses;
+    this.masters = new KnownMasters(addresses);
     this.access = access;
     this.path = path;
     this.readTimeoutMs = readTimeoutMs;
@@ -107,27 +111,50 @@ public final class Subscription implements Runnable {
   @Override
   public void run() {
     searchingSinceMs = Clock.nowMs();
-    Address leader = null;
-    int redirects = 0;
+    Leader leader = null;
     while (!isClosed) {
-      Address at = leader != null ? leader : addresses.get(next++ % addresses.size());
-      leader = null;
-      try (Connection opened = new Connection(at, access, Limits.CONNECT_MS)) {
-        connection = opened;
-        if (isClosed) return;
-        Response response = opened.post(path, headers(null), owner.subscribe(), Limits.SUBSCRIBE_MS);
-        if (response.status == 200) follow(opened, response);
-        else leader = leaderOf(response);
-        if (response.status >= 400 && response.status < 500) onRejected(at, response);
-        if (leader == null && response.status != 200) failed(at, "responded with " + response.status + " " + response.text());
-      } catch (IOException error) {
-        failed(at, Unreachable.reason(error));
-      }
+      leader = attempt(leader != null ? leader : Leader.guess(masters.nextCandidate()));
       if (isClosed) return;
       redirects = leader == null ? 0 : redirects + 1;
       if (redirects > Limits.REDIRECTS) leader = null;
       if (leader == null) pause();
     }
+  }
+
+  /** Subscribes, and reads the stream to its end. @return the master to try next; null if none has been named */
+  private Leader attempt(Leader target) {
+    Connection opened = new Connection(target.at, access);
+    LeaderWatch watch = new LeaderWatch(target, opened, masters, access);
+    Leader redirect = null;
+    try {
+      connection = opened;
+      if (isClosed) return null;
+      watch.askOthers();
+      redirect = subscribe(opened, watch);
+    } catch (IOException error) {
+      if (watch.successor() == null) failed(target.at, Unreachable.reason(error));
+    } finally {
+      watch.close();
+      opened.close();
+    }
+    Leader successor = watch.successor();
+    if (successor == null) return redirect;
+    if (!successor.at.equals(target.at)) masters.avoid(target.at);
+    return successor;
+  }
+
+  /** @return null unless the response is a redirect */
+  private Leader subscribe(Connection opened, LeaderWatch watch) throws IOException {
+    Map<String, String> headers = headers(null);
+    if (owner.followsLeader()) headers.put(KnownMasters.HEADER, "1");
+    Response response = opened.post(path, headers, owner.subscribe(), Limits.SUBSCRIBE_MS);
+    masters.learn(response, opened.to);
+    watch.responded(Leader.inTermOf(response, opened.to));
+    Leader redirect = Leader.ofRedirect(response);
+    if (response.status == 200) follow(opened, response, watch);
+    else if (response.status >= 400 && response.status < 500) onRejected(opened.to, response);
+    else if (redirect == null) failed(opened.to, "responded with " + response.status + " " + response.text());
+    return redirect;
   }
 
   private void onRejected(Address at, Response response) throws IOException {
@@ -143,7 +170,8 @@ public final class Subscription implements Runnable {
     return "";
   }
 
-  private void follow(Connection opened, Response response) {
+  private void follow(Connection opened, Response response, LeaderWatch watch) {
+    watch.askOthers();
     Stream stream = new Stream(opened, response.header("mesos-stream-id"));
     try {
       opened.setReadTimeout(readTimeoutMs);
@@ -151,6 +179,7 @@ public final class Subscription implements Runnable {
       while (!isClosed) {
         byte[] event = records.next();
         failures = 0;
+        redirects = 0;
         owner.take(event, stream);
       }
     } catch (IOException error) {
@@ -159,6 +188,7 @@ public final class Subscription implements Runnable {
     searchingSinceMs = Clock.nowMs();
     isReasonPrinted = false;
     if (!isClosed) owner.broken(stream);
+    if (watch.successor() != null) stream.closeCalls();
   }
 
   private void failed(Address at, String reason) {
@@ -171,21 +201,13 @@ public final class Subscription implements Runnable {
   /** The backoff grows per pass through the addresses, not per address, so that a new leader is found quickly. */
   private void pause() {
     owner.searching();
-    int round = Math.min(failures++ / addresses.size(), 20);
+    int round = Math.min(failures++ / masters.candidates().size(), 20);
     double longest = Math.min(Limits.BACKOFF_MS_MIN * Math.pow(1.5, round), Limits.BACKOFF_MS_MAX);
     try {
       Thread.sleep((long) (longest * (0.5 + random.nextDouble() / 2)));
     } catch (InterruptedException ended) {
       isClosed = true;
     }
-  }
-
-  /** @return null unless the response is a redirect */
-  private static Address leaderOf(Response response) {
-    String location = response.header("location");
-    if (response.status != 307 || location == null) return null;
-    Matcher found = LOCATION.matcher(location);
-    return found.find() ? Address.read(found.group(1), Masters.PORT) : null;
   }
 
   /** Returns the request headers. @param stream null for SUBSCRIBE */

@@ -58,14 +58,14 @@ final class TaskErrors {
   /** Downloads only the end of the file, which may be very large. */
   private String readTail(Address agent, String path) throws IOException {
     long from;
-    try (Connection connection = new Connection(agent, access, Limits.CONNECT_MS)) {
+    try (Connection connection = new Connection(agent, access)) {
       Response response = connection.get(path, Collections.<String, String>emptyMap(), Limits.CONNECT_MS);
       if (response.status != 200) return "";
       String length = response.header("content-length");
       from = length == null ? 0 : Long.parseLong(length) - Limits.STDERR_TAIL_BYTES;
       if (from <= 0) return response.text();
     }
-    try (Connection connection = new Connection(agent, access, Limits.CONNECT_MS)) {
+    try (Connection connection = new Connection(agent, access)) {
       return connection.get(path, Collections.singletonMap("Range", "bytes=" + from + "-"), Limits.CONNECT_MS).text();
     }
   }

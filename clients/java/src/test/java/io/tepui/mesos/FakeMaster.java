@@ -12,6 +12,8 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import org.apache.mesos.Protos.FrameworkID;
 import org.apache.mesos.Protos.MasterInfo;
 import org.apache.mesos.scheduler.Protos.Call;
@@ -34,6 +36,18 @@ final class FakeMaster implements AutoCloseable {
   volatile int refusal;
   /** Records calls but never responds, like a host that lost power. */
   volatile boolean isSilent;
+  /** Holds all requests, like a stopped process. */
+  volatile boolean isFrozen;
+  /** Holds the calls, including SUBSCRIBE, but reports the leader. */
+  volatile boolean isBusy;
+  /** The value of the <code>tepui-masters</code> response header; null for none. */
+  volatile String members;
+  /** The query, the client's port and the Authorization header of each request for the leader. */
+  final BlockingQueue<String> leaderQueries = new LinkedBlockingQueue<>();
+  /** 0 behaves like a master of an older release. */
+  private volatile long term;
+  private volatile String group;
+  private volatile boolean isClosed;
   private final HttpServer server;
   private volatile HttpExchange stream;
   private int streams;
@@ -48,6 +62,7 @@ final class FakeMaster implements AutoCloseable {
     server.setExecutor(Executors.newCachedThreadPool(Callbacks.daemons("fake-master")));
     server.createContext("/api/v1/scheduler", this::handle);
     server.createContext("/files/download", this::download);
+    server.createContext("/tepui/v1/leader", this::reportLeader);
     server.start();
   }
 
@@ -59,7 +74,38 @@ final class FakeMaster implements AutoCloseable {
     return server.getAddress().getPort();
   }
 
+  /** Makes this master know the leader of a term. */
+  synchronized void learn(FakeMaster elected, long newTerm, String groupId) {
+    leader = elected == this ? null : elected.address();
+    group = groupId;
+    term = newTerm;
+  }
+
+  private void reportLeader(HttpExchange exchange) throws IOException {
+    String query = exchange.getRequestURI().getQuery();
+    leaderQueries.add(query + " " + exchange.getRemoteAddress().getPort() + " " + exchange.getRequestHeaders().getFirst("Authorization"));
+    long after = query == null ? 0 : Long.parseLong(query.substring("after=".length()));
+    holdWhile(() -> isFrozen || term > 0 && term <= after);
+    byte[] json = report().getBytes(StandardCharsets.UTF_8);
+    exchange.sendResponseHeaders(term == 0 ? 404 : 200, json.length);
+    exchange.getResponseBody().write(json);
+    exchange.close();
+  }
+
+  private synchronized String report() {
+    return String.format("{\"leader\":\"%s\",\"term\":%d,\"groupId\":\"%s\"}", leader == null ? address() : leader, term, group);
+  }
+
+  private void holdWhile(BooleanSupplier condition) {
+    while (!isClosed && condition.getAsBoolean()) LockSupport.parkNanos(5_000_000);
+  }
+
   private void handle(HttpExchange exchange) throws IOException {
+    holdWhile(() -> isFrozen || isBusy);
+    if (exchange.getRequestHeaders().containsKey("tepui-masters")) {
+      if (term > 0) exchange.getResponseHeaders().set("tepui-term", term + " " + group);
+      if (members != null) exchange.getResponseHeaders().set("tepui-masters", members);
+    }
     authorization = exchange.getRequestHeaders().getFirst("Authorization");
     Call call = Call.parseFrom(bytesOf(exchange.getRequestBody()));
     if (leader != null) {
@@ -122,6 +168,13 @@ final class FakeMaster implements AutoCloseable {
     }
   }
 
+  /** Waits for the next request for the leader. @return its query, the client's port and the Authorization header */
+  String[] nextLeaderQuery() throws InterruptedException {
+    String query = leaderQueries.poll(30, TimeUnit.SECONDS);
+    if (query == null) throw new AssertionError("no request for the leader");
+    return query.split(" ");
+  }
+
   private static byte[] bytesOf(InputStream in) throws IOException {
     ByteArrayOutputStream all = new ByteArrayOutputStream();
     byte[] part = new byte[4096];
@@ -132,6 +185,7 @@ final class FakeMaster implements AutoCloseable {
   /** Simulates a crash. */
   @Override
   public void close() {
+    isClosed = true;
     server.stop(0);
   }
 }
