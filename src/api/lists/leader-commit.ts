@@ -1,9 +1,7 @@
 // Lets a follower fetch the leader's commit index. A response that includes that entry is as fresh as the leader's own.
 
-import type { BaseContext } from "../base-context.ts";
-import { CATCH_UP_RETRY_MS } from "../limits.ts";
-import { sendUpstream, type Upstream } from "../proxy/relay.ts";
-import { resolveUpstream, type UpstreamContext } from "../proxy/upstreams.ts";
+import { type Failover, sendWithFailover } from "../proxy/failover.ts";
+import { toLeader, type UpstreamContext } from "../proxy/upstreams.ts";
 
 /** After this timeout the leader may have been deposed, and the client is redirected to it or its successor. */
 const TIMEOUT_MS = 5_000;
@@ -14,14 +12,12 @@ export interface LeaderCommitIndex {
   readonly requestedAt: number;
 }
 
-export type LeaderCommitOptions = UpstreamContext & Pick<BaseContext, "clock">;
-
 export class LeaderCommit {
-  readonly #options: LeaderCommitOptions;
+  readonly #options: UpstreamContext;
   #cached: LeaderCommitIndex | null = null;
   #inFlight: Promise<void> | null = null;
 
-  constructor(options: LeaderCommitOptions) {
+  constructor(options: UpstreamContext) {
     this.#options = options;
   }
 
@@ -46,27 +42,20 @@ export class LeaderCommit {
   }
 
   async #fetch(): Promise<void> {
-    const { clock, master } = this.#options;
+    const { clock } = this.#options;
     const requestedAt = clock.monotonicMs();
-    const leader = resolveUpstream(this.#options, "leader", "");
-    if (!leader.ok) return;
     const abort = new AbortController();
-    const asked = master.status().leader;
-    // A leader whose host is down never responds, and must not delay the request to its successor.
-    const check = (): void => {
-      if (master.status().leader !== asked || clock.monotonicMs() >= requestedAt + TIMEOUT_MS) abort.abort();
-      else timer = clock.after(CATCH_UP_RETRY_MS, check);
-    };
-    let timer = clock.after(CATCH_UP_RETRY_MS, check);
-    const index = await fetchCommitIndex(leader.value, abort.signal);
+    const timer = clock.after(TIMEOUT_MS, () => abort.abort());
+    // The callers decide how long to wait for an election.
+    const index = await fetchCommitIndex({ ...toLeader(this.#options), waitMs: 0, signal: abort.signal });
     timer.cancel();
     if (index !== null) this.#cached = { index, requestedAt };
   }
 }
 
-async function fetchCommitIndex(leader: Upstream, abort: AbortSignal): Promise<number | null> {
-  const request = { method: "GET", path: "/tepui/v1/committed", body: "", headers: {} };
-  const response = await sendUpstream(leader, request, abort);
+async function fetchCommitIndex(leader: Failover): Promise<number | null> {
+  const request = { method: "GET", path: "/tepui/v1/committed", body: "", headers: {}, isRead: true };
+  const response = await sendWithFailover(leader, request);
   if ("body" in response) return null;
   const body = Buffer.concat(await response.toArray().catch(() => [])).toString("utf8");
   // Older masters do not have this endpoint.

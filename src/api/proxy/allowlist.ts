@@ -78,6 +78,15 @@ export function checkAllowlist(
   return CALLS[upstreamKind].includes(type) ? null : `the call '${type}'`;
 }
 
+/** Whether a request to the leader or the services changes nothing. */
+export function isRead({ method, path, body }: ProxyRequest): boolean {
+  return (
+    method === "GET" ||
+    path === "/tepui/v1/can-i" ||
+    (path === CALLS_PATH && callTypeOf(body).startsWith("GET_"))
+  );
+}
+
 /** Returns the call's type, or "" if the body is not a call. */
 export function callTypeOf(body: string): string {
   try {

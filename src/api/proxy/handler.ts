@@ -12,9 +12,10 @@ import { err, ok, type Result } from "../../kernel/result.ts";
 import type { ApiContext } from "../context.ts";
 import type { EndpointHandler, PathRequest } from "../endpoints/request.ts";
 import { forbidden, type Reply, text } from "../http/reply.ts";
-import { callTypeOf, checkAllowlist, type UpstreamKind } from "./allowlist.ts";
+import { callTypeOf, checkAllowlist, isRead, type UpstreamKind } from "./allowlist.ts";
+import { LEADER_CHANGED, sendWithFailover } from "./failover.ts";
 import { forwardedHeaders, relayResponse, sendUpstream, type Upstream } from "./relay.ts";
-import { resolveUpstream } from "./upstreams.ts";
+import { resolveUpstream, toLeader } from "./upstreams.ts";
 
 const PATH_PATTERN = /^\/(?:(leader|services)|(agents|masters)\/([^/]+))(\/.*)$/;
 /**
@@ -46,32 +47,32 @@ export async function proxyRequest(
   const proxied = isDownload ? DOWNLOAD : { method, path, body };
   const disallowed = isAllowedSession ? null : checkAllowlist(upstreamKind, proxied);
   if (disallowed !== null) return text(404, `Masters do not proxy ${disallowed}`);
-  const upstream = resolveUpstream(context, upstreamKind, id, principal !== null);
-  if (!upstream.ok) return upstream.error;
+  const locate = () => resolveUpstream(context, upstreamKind, id, principal !== null);
+  // An agent or a named master has no successor.
+  const fixed = singleton === undefined ? locate() : null;
+  if (fixed?.ok === false) return fixed.error;
+  const agent = upstreamKind === "agents" ? fixed?.value : undefined;
   const authorization =
-    principal === null
-      ? null
-      : await upstreamAuthorization(context, { upstreamKind, upstream: upstream.value }, request, principal);
+    principal === null ? null : await upstreamAuthorization(context, agent, request, principal);
   if (authorization?.ok === false) return authorization.error;
   const headers = {
     ...forwardedHeaders(request),
     ...(authorization === null ? {} : { authorization: authorization.value }),
   };
-  if (isSession) return await context.sessions.launch(upstream.value, body, headers, response, principal);
+  if (isSession && agent) return await context.sessions.launch(agent, body, headers, response, principal);
   const abort = new AbortController();
   const cancel = (): void => abort.abort();
   response.once("close", cancel);
   const search = query.size === 0 ? "" : `?${query}`;
-  const upstreamResponse = await sendUpstream(
-    upstream.value,
-    { ...proxied, path: proxied.path + search, headers },
-    abort.signal,
-  );
+  const outgoing = { ...proxied, path: proxied.path + search, headers, isRead: isRead(proxied) };
+  const upstreamResponse = await (fixed === null
+    ? sendWithFailover({ clock: context.clock, locate, signal: abort.signal }, outgoing)
+    : sendUpstream(fixed.value, outgoing, abort.signal));
   if ("body" in upstreamResponse) return upstreamResponse;
   const { statusCode = 0 } = upstreamResponse;
   if (statusCode >= 300 && statusCode < 400) {
     upstreamResponse.destroy();
-    return text(503, "The leader has changed: try again");
+    return LEADER_CHANGED;
   }
   if (isDownload && statusCode === 200) {
     response.off("close", cancel);
@@ -87,7 +88,7 @@ export async function proxyRequest(
 /** Returns the Authorization header to send upstream for an authenticated client. */
 async function upstreamAuthorization(
   context: ApiContext,
-  { upstreamKind, upstream }: { readonly upstreamKind: UpstreamKind; readonly upstream: Upstream },
+  agent: Upstream | undefined,
   { headers }: IncomingMessage,
   principal: Principal,
 ): Promise<Result<string, Reply>> {
@@ -95,7 +96,9 @@ async function upstreamAuthorization(
     headers.authorization === undefined
       ? await tokenForCertificate(context, principal)
       : ok(headers.authorization);
-  return header.ok && upstreamKind === "agents" ? await agentTicket(context, upstream, header.value) : header;
+  if (!header.ok || agent === undefined) return header;
+  const ticket = { leader: toLeader(context), agent, authorization: header.value };
+  return await context.tickets.forAgent(ticket, context.clock.monotonicMs());
 }
 
 /** Only the leader can issue a token in place of a client certificate. */
@@ -105,19 +108,6 @@ async function tokenForCertificate(
 ): Promise<Result<string, Reply>> {
   if (!context.isLeading()) return err(forbidden(CERTIFICATE_NEEDS_LEADER));
   return await context.tickets.forCertificate(principal, context.clock.monotonicMs());
-}
-
-async function agentTicket(
-  context: ApiContext,
-  agent: Upstream,
-  authorization: string,
-): Promise<Result<string, Reply>> {
-  const leader = resolveUpstream(context, "leader", "");
-  if (!leader.ok) return leader;
-  return await context.tickets.forAgent(
-    { leader: leader.value, agent, authorization },
-    context.clock.monotonicMs(),
-  );
 }
 
 const CERTIFICATE_NEEDS_LEADER =

@@ -2,6 +2,9 @@
 
 /** The time until the upstream's response must start. */
 export const UPSTREAM_TIMEOUT_MS = 30_000;
+/** How long a request waits for a new leader or services process. Longer than an election. */
+export const SUCCESSOR_WAIT_MS = 4_000;
+export const SUCCESSOR_POLL_MS = 100;
 /** A launched session ends if the browser has not joined it within this time. */
 export const SESSION_JOIN_TIMEOUT_MS = 10_000;
 /** Sessions waiting to be joined. A further launch gets a 503. */

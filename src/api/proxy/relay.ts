@@ -1,6 +1,7 @@
 // Sends one request upstream and streams the response back with backpressure.
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from "node:http";
 import { pipeline } from "node:stream";
+import { ERROR_CODE_HEADER } from "../../contract/calls/election-errors.ts";
 import { requestCluster, type Trust } from "../../http/client.ts";
 import { type Reply, text, writeHead } from "../http/reply.ts";
 import { UPSTREAM_TIMEOUT_MS } from "./limits.ts";
@@ -30,7 +31,7 @@ const REQUEST_HEADERS = ["authorization", "accept", "accept-encoding", "content-
 /** The response headers to forward. */
 const RESPONSE_HEADERS = [
   ...["content-type", "content-length", "content-encoding", "content-disposition", "content-range"],
-  ...["www-authenticate", "allow"],
+  ...["www-authenticate", "allow", ERROR_CODE_HEADER],
 ];
 /** Content from tasks and frameworks is served from the web UI's origin here, so it must not run scripts. */
 const SANDBOX_HEADERS = [
@@ -47,19 +48,26 @@ export function sendUpstream(
   { name, address, trust }: Upstream,
   { method, path, body, headers }: UpstreamRequest,
   signal: AbortSignal,
-): Promise<IncomingMessage | Reply> {
+): Promise<IncomingMessage | (Reply & { readonly wasSent: boolean })> {
   return new Promise((resolve) => {
     const length = body === "" ? {} : { "content-length": Buffer.byteLength(body) };
     const options = { method, headers: { ...headers, ...length }, agent: false, signal } as const;
     const outgoing = requestCluster(`http://${address}${path}`, options, undefined, trust);
     const timer = setTimeout(() => outgoing.destroy(new Error("timed out")), UPSTREAM_TIMEOUT_MS);
+    let wasSent = false;
+    outgoing.once("socket", (socket) =>
+      socket.once(trust === null ? "connect" : "secureConnect", () => {
+        wasSent = true;
+      }),
+    );
     outgoing.once("response", (upstreamResponse) => {
       clearTimeout(timer);
       resolve(upstreamResponse);
     });
     outgoing.on("error", (error) => {
       clearTimeout(timer);
-      resolve(text(502, `This master cannot reach ${name} at ${address}: ${error.message}`));
+      const reason = signal.aborted ? "no response" : error.message;
+      resolve({ ...text(502, `This master cannot reach ${name} at ${address}: ${reason}`), wasSent });
     });
     outgoing.end(body);
   });

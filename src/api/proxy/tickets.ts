@@ -5,14 +5,15 @@ import { formatAuthorization } from "../../contract/auth/authorization-header.ts
 import type { Principal } from "../../contract/auth/permissions.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { type Reply, text } from "../http/reply.ts";
+import { type Failover, sendWithFailover } from "./failover.ts";
 import { TICKET_CACHE_TTL_MS, TICKETS_CACHED_MAX } from "./limits.ts";
-import { sendUpstream, type Upstream } from "./relay.ts";
+import type { Upstream } from "./relay.ts";
 
 /** The value of the Authorization header, or the error reply. */
 type AuthorizationHeader = Result<string, Reply>;
 
 export interface TicketRequest {
-  readonly leader: Upstream;
+  readonly leader: Failover;
   readonly agent: Upstream;
   /** The client's Authorization header. */
   readonly authorization: string;
@@ -66,8 +67,8 @@ export class Tickets {
 async function fetchTicket({ leader, agent, authorization }: TicketRequest): Promise<AuthorizationHeader> {
   const body = JSON.stringify({ agent: agent.address });
   const headers = { authorization, "content-type": "application/json" };
-  const request = { method: "POST", path: "/tepui/v1/tickets", body, headers };
-  const response = await sendUpstream(leader, request, new AbortController().signal);
+  const request = { method: "POST", path: "/tepui/v1/tickets", body, headers, isRead: true };
+  const response = await sendWithFailover(leader, request);
   if ("body" in response) return err(response);
   const json = Buffer.concat(await response.toArray()).toString("utf8");
   // A cluster with an older master does not issue tickets.

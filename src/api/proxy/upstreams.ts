@@ -10,9 +10,10 @@ import type { ClusterState } from "../../state/model.ts";
 import type { BaseContext } from "../base-context.ts";
 import { type Reply, text } from "../http/reply.ts";
 import type { UpstreamKind } from "./allowlist.ts";
+import type { Failover } from "./failover.ts";
 import type { Upstream } from "./relay.ts";
 
-export interface UpstreamContext extends Pick<BaseContext, "master" | "memberApiAddress"> {
+export interface UpstreamContext extends Pick<BaseContext, "master" | "memberApiAddress" | "clock"> {
   /** The TLS settings for upstream requests, or null for plain HTTP. */
   trust(): Trust | null;
 }
@@ -60,6 +61,10 @@ export function resolveUpstream(
       });
     }
   }
+}
+
+export function toLeader(context: UpstreamContext): Failover {
+  return { clock: context.clock, locate: () => resolveUpstream(context, "leader", "") };
 }
 
 const NO_SERVICES = "No services run in this cluster; start them with tepui services";

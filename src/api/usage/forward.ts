@@ -6,14 +6,13 @@ import { err, ok, type Result } from "../../kernel/result.ts";
 import { isFromMaster, trustAsMaster } from "../auth/master-certificate.ts";
 import type { ApiContext } from "../context.ts";
 import { badRequest, forbidden, legacyJson, notFound, type Reply, text } from "../http/reply.ts";
-import { sendUpstream } from "../proxy/relay.ts";
-import { resolveUpstream } from "../proxy/upstreams.ts";
+import { LEADER_CHANGED, sendWithFailover } from "../proxy/failover.ts";
+import { toLeader } from "../proxy/upstreams.ts";
 
 /** Prevents a loop between masters that each take the other for the leader. */
 const FORWARDED_HEADER = "tepui-forwarded";
 /** That header's value if the follower adds the consumers' users. Followers of older releases send "true". */
 const WITHOUT_USERS = "without-users";
-const NO_LEADER = text(503, "The leader has changed: try again");
 
 export async function forwardUsage(
   context: ApiContext,
@@ -21,11 +20,9 @@ export async function forwardUsage(
   principal: Principal | null,
   { headers: { authorization, [FORWARDED_HEADER]: forwarded } }: IncomingMessage,
 ): Promise<Reply> {
-  if (forwarded !== undefined) return NO_LEADER;
-  const leader = resolveUpstream(context, "leader", "");
-  if (!leader.ok) return leader.error;
+  if (forwarded !== undefined) return LEADER_CHANGED;
   const hasCertificate = principal !== null && authorization === undefined;
-  const trust = hasCertificate ? trustAsMaster(context) : leader.value.trust;
+  const leader = toLeader(hasCertificate ? { ...context, trust: () => trustAsMaster(context) } : context);
   const request = hasCertificate
     ? { method: "POST", path: `/tepui/v1/forwarded-usage?${query}`, body: JSON.stringify(principal) }
     : { method: "GET", path: `/tepui/v1/usage?${query}`, body: "" };
@@ -33,11 +30,10 @@ export async function forwardUsage(
     [FORWARDED_HEADER]: WITHOUT_USERS,
     ...(authorization === undefined ? {} : { authorization }),
   };
-  const { signal } = new AbortController();
-  const response = await sendUpstream({ ...leader.value, trust }, { ...request, headers }, signal);
+  const response = await sendWithFailover(leader, { ...request, headers, isRead: true });
   if ("body" in response) return response;
   const chunks = await response.toArray().catch(() => null);
-  if (chunks === null) return NO_LEADER;
+  if (chunks === null) return LEADER_CHANGED;
   const body = Buffer.concat(chunks).toString("utf8");
   const { statusCode = 502 } = response;
   if (body === notFound().body) return text(501, "The leader runs an older release, without usage history");
@@ -55,7 +51,7 @@ export function parseForwarded(
   body: string,
 ): Result<Principal, Reply> {
   if (!isFromMaster(context, request)) return err(forbidden(NOT_A_MASTER));
-  if (!context.isLeading()) return err(NO_LEADER);
+  if (!context.isLeading()) return err(LEADER_CHANGED);
   try {
     const principal = JSON.parse(body) as Principal;
     return typeof principal.name === "string" ? ok(principal) : err(badRequest("Expecting a principal"));

@@ -2,9 +2,18 @@
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
-import { afterEach, expect, it } from "vitest";
+import { afterEach, describe, expect, it, vi } from "vitest";
 import { ALLOW_ALL_GATE, type Gate } from "../../../src/api/auth/gate.ts";
-import { DOWNLOADS_WAITING_PER_PRINCIPAL_MAX } from "../../../src/api/proxy/limits.ts";
+import {
+  DOWNLOADS_WAITING_PER_PRINCIPAL_MAX,
+  SUCCESSOR_POLL_MS,
+  SUCCESSOR_WAIT_MS,
+} from "../../../src/api/proxy/limits.ts";
+import {
+  ERROR_CODE_HEADER,
+  NO_LEADER,
+  OUTCOME_UNKNOWN,
+} from "../../../src/contract/calls/election-errors.ts";
 import { asId } from "../../../src/kernel/ids.ts";
 import { ok } from "../../../src/kernel/result.ts";
 import { sendRequest, subscribe, type TestResponse } from "./support/client.ts";
@@ -194,18 +203,142 @@ it("proxies only allowlisted requests, and only to upstreams that the cluster kn
   expect(upstream.requests).toEqual([]);
 });
 
-it("proxies to the leader, and reports a missing or deposed leader", async () => {
-  const upstream = await startUpstream(
-    (_, response) => void response.writeHead(307, { Location: "//127.0.0.1" }).end(),
-  );
-  const { pass, master } = await startProxy(upstream);
-  expect(await pass("leader/tasks?limit=1")).toMatchObject({
-    status: 503,
-    text: expect.stringContaining("again"),
+describe("a failover", () => {
+  const silent: Handle = () => undefined;
+  const call = (type: string) => ({ method: "POST", body: JSON.stringify({ type }) });
+
+  /** Starts a follower of the master `old`, with an agent that is the upstream `next`. */
+  async function startFollower(ofOld: Handle, ofNext: Handle = echo, gate: Gate = ALLOW_ALL_GATE) {
+    const [old, next] = [await startUpstream(ofOld), await startUpstream(ofNext)];
+    const { port, master, clock } = await startApi({}, undefined, {
+      memberApiAddress: (id) => `127.0.0.1:${(id === "old" ? old : next).port}`,
+      gate,
+    });
+    const agent = new FakeAgent(port);
+    agent.register(undefined, { ...AGENT_INFO, port: next.port });
+    const { agentId } = await agent.nextOf("registered");
+    const send = (path: string, overrides = {}) =>
+      sendRequest(port, { path: `/tepui/v1/${path}`, ...overrides });
+    /** Lets time pass until there is a response. */
+    const finish = async (response: Promise<TestResponse>) => {
+      const ticks = setInterval(() => clock.advance(SUCCESSOR_POLL_MS), 5);
+      return await response.finally(() => clearInterval(ticks));
+    };
+    const elect = (id: string | null) => master.loseLeadership(id === null ? null : asId(id));
+    const arrival = () => vi.waitUntil(() => old.requests.length > 0, { timeout: 10_000, interval: 5 });
+    return { old, next, port, clock, agentId, send, finish, elect, arrival };
+  }
+
+  it.each([
+    ["pass/leader/tasks", {}, "GET /tasks"],
+    ["pass/leader/api/v1", call("GET_MAINTENANCE_STATUS"), "POST /api/v1"],
+    ["pass/leader/tepui/v1/can-i", { method: "POST", body: "{}" }, "POST /tepui/v1/can-i"],
+    ["usage", {}, "GET /tepui/v1/usage"],
+  ])("repeats the read %s at the successor of a silent leader", async (path, overrides, sent) => {
+    const { next, clock, send, finish, elect, arrival } = await startFollower(silent, (_, response) =>
+      response.writeHead(418).end(),
+    );
+    elect("old");
+    const response = send(path, overrides);
+    await arrival();
+    elect(null);
+    clock.advance(SUCCESSOR_WAIT_MS / 2);
+    elect("next");
+    expect([(await finish(response)).status, next.requests]).toEqual([418, [sent]]);
   });
-  expect(upstream.requests).toEqual(["GET /tasks?limit=1"]);
-  master.loseLeadership(null);
-  expect((await pass("leader/tasks")).status).toBe(503);
+
+  it("gets an agent's ticket from the successor", async () => {
+    const { agentId, send, finish, elect, arrival } = await startFollower(
+      silent,
+      (request, response, body) =>
+        request.url === "/tepui/v1/tickets" ? response.end('{"token":"new"}') : echo(request, response, body),
+      { ...ALLOW_ALL_GATE, authenticate: () => ok({ name: "kim" }) },
+    );
+    elect("old");
+    const response = send(`pass/agents/${agentId}/files/download`, {
+      headers: { Authorization: "Bearer t" },
+    });
+    await arrival();
+    elect("next");
+    expect(parseBody(await finish(response)).headers.authorization).toBe("Bearer new");
+  });
+
+  it.each<[string, Handle, string | null]>([
+    ["is replaced", silent, "next"],
+    ["has no successor", silent, null],
+    ["crashes", (request) => request.socket.destroy(), "next"],
+  ])("reports a change as of unknown outcome if the leader %s", async (_, handle, successor) => {
+    const { old, next, send, finish, elect, arrival } = await startFollower(handle);
+    elect("old");
+    const response = send("pass/leader/api/v1", call("DRAIN_AGENT"));
+    await arrival();
+    elect(successor);
+    expect(await finish(response)).toMatchObject({
+      status: 503,
+      headers: { [ERROR_CODE_HEADER]: OUTCOME_UNKNOWN },
+      text: expect.stringContaining("may or may not take effect"),
+    });
+    expect([old.requests.length, next.requests.length]).toEqual([1, 0]);
+  });
+
+  it.each<[string, Handle]>([
+    ["redirects it", (_, response) => response.writeHead(307, { Location: "//127.0.0.1" }).end()],
+    ["is not ready", (_, response) => response.writeHead(503, { [ERROR_CODE_HEADER]: NO_LEADER }).end()],
+  ])("repeats a change if the leader %s", async (_, handle) => {
+    const { next, send, finish, elect, arrival } = await startFollower(handle);
+    elect("old");
+    const response = send("pass/leader/api/v1", call("DRAIN_AGENT"));
+    await arrival();
+    elect("next");
+    expect([(await finish(response)).status, next.requests.length]).toEqual([200, 1]);
+  });
+
+  it("repeats a change that could not be sent", async () => {
+    const { next, clock, send, finish, elect } = await startFollower(silent);
+    servers[0]?.close();
+    elect("old");
+    const after = vi.spyOn(clock, "after");
+    const response = send("pass/leader/api/v1", call("DRAIN_AGENT"));
+    await vi.waitUntil(() => after.mock.calls.some(([ms]) => ms === SUCCESSOR_POLL_MS), 10_000);
+    elect("next");
+    expect([(await finish(response)).status, next.requests.length]).toEqual([200, 1]);
+  });
+
+  it("keeps waiting for a leader that is only busy", async () => {
+    const held: ServerResponse[] = [];
+    const { old, clock, send, elect, arrival } = await startFollower((_, response) => held.push(response));
+    elect("old");
+    const response = send("pass/leader/api/v1", call("DRAIN_AGENT"));
+    await arrival();
+    clock.advance(2 * SUCCESSOR_WAIT_MS);
+    await vi.waitUntil(() => held[0]?.end("late"), 10_000);
+    expect([(await response).text, old.requests.length]).toEqual(["late", 1]);
+  });
+
+  it("gives up if no leader is elected", async () => {
+    const { send, finish, elect } = await startFollower(silent);
+    elect(null);
+    expect(await finish(send("pass/leader/tasks"))).toMatchObject({ status: 503, text: "No leader elected" });
+  });
+
+  it("leaves a services process that has been replaced", async () => {
+    const { old, next, port, send, finish } = await startFollower(silent);
+    const info = { name: "marathon", user: "root", failover_timeout: 60 };
+    const stream = await subscribe(port, { ...info, webui_url: `http://127.0.0.1:${old.port}` });
+    const { subscribed } = (await stream.next()) as { subscribed: { framework_id: object } };
+    const id = subscribed.framework_id;
+    const [read, change] = [
+      send("pass/services/v2/apps"),
+      send("pass/services/v2/apps/a", { method: "DELETE" }),
+    ];
+    await vi.waitUntil(() => old.requests.length === 2, 10_000);
+    await subscribe(port, { ...info, id, webui_url: `http://127.0.0.1:${next.port}` }, { framework_id: id });
+    expect([(await finish(read)).status, (await finish(change)).headers[ERROR_CODE_HEADER]]).toEqual([
+      200,
+      OUTCOME_UNKNOWN,
+    ]);
+    expect(next.requests).toEqual(["GET /v2/apps"]);
+  });
 });
 
 it("names an unreachable upstream in the error", async () => {

@@ -19,6 +19,8 @@ export const EVENTS_HEARTBEAT_MS = 3_000;
 export const LEADER_WAIT_MS_MAX = 5_000;
 /** Poll interval while waiting for a leader. */
 export const LEADER_POLL_MS = 50;
+/** How often a proxied request checks that its leader has not been replaced. */
+export const PROXY_CHECK_MS = 250;
 /** Connect timeout for proxying to the leader. */
 export const PROXY_CONNECT_TIMEOUT_MS = 5_000;
 /** Maximum number of cached verdicts. */

@@ -4,7 +4,7 @@ import { authorizationFromEnvironment } from "../../../contract/auth/authorizati
 import { peerCertificate } from "../../../contract/auth/request-credential.ts";
 import { requestCluster, type Trust, withoutCertificate } from "../../../http/client.ts";
 import { formatForwarded } from "../auth/forwarded-certificate.ts";
-import { PROXY_CONNECT_TIMEOUT_MS } from "./limits.ts";
+import { PROXY_CHECK_MS, PROXY_CONNECT_TIMEOUT_MS } from "./limits.ts";
 
 /** Marks a proxied request, which is never proxied again. */
 export const VIA_HEADER = "x-marathon-via";
@@ -21,6 +21,8 @@ export interface ProxyOptions {
   /** With this process's own client certificate, if it has one. Null for plain HTTP. */
   readonly trust: Trust | null;
   readonly body: Uint8Array;
+  /** Ends the request or its stream, because a host that hangs or loses power closes no connections. */
+  readonly isReplaced: () => boolean;
 }
 
 /** `connect-failed` means that nothing was sent, so a retry is safe. */
@@ -31,7 +33,7 @@ export type ProxyResult =
 export function proxyRequest(
   request: IncomingMessage,
   response: ServerResponse,
-  { to, trust, body }: ProxyOptions,
+  { to, trust, body, isReplaced }: ProxyOptions,
 ): Promise<ProxyResult> {
   return new Promise((resolve) => {
     const certificate = request.headers.authorization === undefined ? peerCertificate(request.socket) : null;
@@ -49,6 +51,11 @@ export function proxyRequest(
     const outgoing = requestCluster(`http://${to}${request.url ?? "/"}`, options, undefined, tls);
     let kind: "connect-failed" | "connection-lost" = "connect-failed";
     const timer = setTimeout(() => outgoing.destroy(new Error("connect timeout")), PROXY_CONNECT_TIMEOUT_MS);
+    const check = setInterval(
+      () => isReplaced() && outgoing.destroy(new Error("it was replaced")),
+      PROXY_CHECK_MS,
+    );
+    outgoing.once("close", () => clearInterval(check));
     outgoing.once("socket", (socket) =>
       socket.once("connect", () => {
         clearTimeout(timer);

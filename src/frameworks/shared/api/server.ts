@@ -183,7 +183,7 @@ export class ApiServer {
     body: Uint8Array,
   ): Promise<Reply | null> {
     const { leader, clock, trust = null } = this.#options;
-    const until = clock.monotonicMs() + limits.LEADER_WAIT_MS_MAX;
+    let until = clock.monotonicMs() + limits.LEADER_WAIT_MS_MAX;
     const wasProxied = request.headers[VIA_HEADER] !== undefined;
     let failure = message(502, NO_LEADER);
     while (!response.destroyed) {
@@ -201,10 +201,15 @@ export class ApiServer {
         const refusal = await this.#refusalOfCertificate(request);
         if (refusal !== undefined) return refusal;
         void this.#identify(request);
-        const proxied = await proxyRequest(request, response, { to: address, trust, body });
+        const isReplaced = () => (leader().address ?? address) !== address;
+        const proxied = await proxyRequest(request, response, { to: address, trust, body, isReplaced });
         if (proxied.kind === "responded") return null;
-        failure = message(502, `The leader at ${address} did not respond: ${proxied.reason}`);
-        if (proxied.kind === "connection-lost" || clock.monotonicMs() >= until) return failure;
+        const reason = `The leader at ${address} did not respond: ${proxied.reason}`;
+        if (proxied.kind === "connection-lost" && request.method !== "GET")
+          return message(502, `${reason}. The request may or may not take effect`);
+        failure = message(502, reason);
+        if (isReplaced()) until = clock.monotonicMs() + limits.LEADER_WAIT_MS_MAX;
+        if (clock.monotonicMs() >= until) return failure;
       }
       if (isOverdue) return failure;
       await new Promise<void>((resolve) => clock.after(limits.LEADER_POLL_MS, resolve));

@@ -1,6 +1,9 @@
 // Behavior common to all requests, over real sockets: routing, media types, limits, authorization and proxying to the
 // leader.
-import { afterEach, expect, it, onTestFinished } from "vitest";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { afterEach, expect, it, onTestFinished, vi } from "vitest";
 import { createServicesApi, type ServicesApi } from "../../../../../src/frameworks/services/api/server.ts";
 import { defaultSettings } from "../../../../../src/frameworks/services/definitions/index.ts";
 import { DEFINITION_CHARACTERS_MAX } from "../../../../../src/frameworks/services/store/limits.ts";
@@ -106,6 +109,24 @@ it("a standby proxies requests to the leader but handles /ping itself", async ()
   expect((await sendRequest(other, { method: "DELETE", path: "/v2/leader" })).status).toBe(200);
   expect(leadership.abdications).toBe(1);
   expect((await sendRequest(await listen(new FakeLeadership({})), { path: "/ping" })).text).toBe("pong");
+});
+
+it("a standby repeats a read when a silent leader is replaced, and reports a change as of unknown outcome", async () => {
+  let arrived = 0;
+  const silent = createServer(() => arrived++).listen(0, "127.0.0.1");
+  onTestFinished(() => void silent.close());
+  await once(silent, "listening");
+  const standby = new FakeLeadership({ address: `127.0.0.1:${(silent.address() as AddressInfo).port}` });
+  const other = await listen(standby);
+  const responses = ["GET", "DELETE"].map((method) => sendRequest(other, { method, path: "/v2/apps/web" }));
+  const { port, services } = await startLeader();
+  await vi.waitUntil(() => arrived === 2, 10_000);
+  standby.leader = { address: `127.0.0.1:${port}` };
+  expect(await Promise.all(responses)).toMatchObject([
+    { status: 200 },
+    { status: 502, text: expect.stringContaining("may or may not take effect") },
+  ]);
+  expect(services.state().desired.specs.size).toBe(1);
 });
 
 it("serves /v2/info, which `tepui job apply` reads, even if the services do not recover", async () => {
