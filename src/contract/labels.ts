@@ -1,5 +1,6 @@
 // The table of the TEPUI_* labels of apps, pods, jobs and tasks. Every reader of such a label goes through it. The labels of
 // executors are in executor-labels.ts.
+import { partition } from "../kernel/lists.ts";
 import { parseDurationMs } from "../kernel/parse-duration.ts";
 import { closestMatch } from "../kernel/suggest.ts";
 import { SHUTDOWN_DELAY_SECONDS_MAX } from "./limits.ts";
@@ -87,6 +88,14 @@ const LABELS = {
 type LabelName = keyof typeof LABELS;
 type ValueOf<Name extends LabelName> = ReturnType<(typeof LABELS)[Name]["parse"]>;
 
+/** These say how a version is rolled out, and not what runs. Changing them replaces no instance, and a rollback keeps them. */
+const ROLLOUT_LABELS: ReadonlySet<string> = new Set<LabelName>([
+  "TEPUI_CANARY",
+  "TEPUI_PROMOTE_AFTER_SECONDS",
+  "TEPUI_ROLLBACK_AFTER_SECONDS",
+  "TEPUI_UPDATE_DELAY_SECONDS",
+]);
+
 const NAMES = Object.keys(LABELS);
 /** Longer keys are no typos of a name, and comparing them would be slow. */
 const NAME_CHARACTERS_MAX = 40;
@@ -98,6 +107,12 @@ function normalized(text: string): string {
 
 export function isLabelName(name: string): name is LabelName {
   return Object.hasOwn(LABELS, name);
+}
+
+/** @returns the labels that say how to roll a version out, and the others */
+export function splitRolloutLabels(labels: LabelTexts = {}): readonly [LabelTexts, LabelTexts] {
+  const [rollout, others] = partition(Object.entries(labels), ([name]) => ROLLOUT_LABELS.has(name));
+  return [Object.fromEntries(rollout), Object.fromEntries(others)];
 }
 
 /** Undefined if the label is missing or invalid, so that a stored definition with an invalid label keeps running. */

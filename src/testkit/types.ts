@@ -265,7 +265,7 @@ export interface Cluster {
   /** Promotes a service's canaries, and waits for the deployment. @throws Error if it has none, or they are not healthy */
   promote(name: string): Promise<void>;
 
-  /** Rolls back the deployment of a service's canaries, and waits for that. @throws Error if it has none */
+  /** Rolls back a service's canaries, like `tepui service rollback`, and waits for that. @throws Error if it has none */
   rollback(name: string): Promise<void>;
 
   /** Starts a run of a job, without waiting for it. Returns the run's id. */

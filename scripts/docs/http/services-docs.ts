@@ -19,13 +19,20 @@ import {
 } from "./operation.ts";
 
 const FORCE: Parameters = { force: [BOOLEAN, "Overrides a running deployment."] };
+const CONFLICT: Parameters = {
+  ...FORCE,
+  scoped: [
+    BOOLEAN,
+    "Affects only the changed services of a running deployment, which continues with the others.",
+  ],
+};
 const WIPE: Parameters = { wipe: [BOOLEAN, "Also deletes the persistent volumes."] };
 const KILL: Parameters = {
   ...FORCE,
   ...WIPE,
   scale: [BOOLEAN, "Scales down instead of replacing the tasks."],
 };
-const DELETE: Parameters = { ...FORCE, keepVolumes: [BOOLEAN, "Retains the persistent volumes."] };
+const DELETE: Parameters = { ...CONFLICT, keepVolumes: [BOOLEAN, "Retains the persistent volumes."] };
 const PULL: Parameters = {
   pull: [BOOLEAN, "Restarts the app with the image that its tag points to in the registry."],
 };
@@ -67,6 +74,7 @@ export const SERVICES_DOCS: RouteDocs = {
       id: [STRING, "Selects the apps whose ID contains this text."],
       cmd: [STRING, "Selects the apps whose command contains this text."],
       label: [STRING, "A label selector, such as `tier==web`."],
+      routed: [BOOLEAN, "Lists the versions whose routes apply, such as the stable version beside canaries."],
       ...EMBED_APPS,
     },
   }),
@@ -77,7 +85,7 @@ export const SERVICES_DOCS: RouteDocs = {
     query: EMBED_APPS,
   }),
   "PUT /v2/apps/{id}": ok("Create or update an app", DEPLOYED, {
-    query: { ...FORCE, ...PARTIAL },
+    query: { ...CONFLICT, ...PARTIAL },
     body: typed("AppUpdate"),
     responses: { 201: ["The app was created.", DEPLOYED], ...LOCKED, ...INVALID },
   }),
@@ -86,7 +94,7 @@ export const SERVICES_DOCS: RouteDocs = {
     query: { ...DELETE, force: [BOOLEAN, "Overrides a running deployment. Default: `true`."] },
   }),
   "POST /v2/apps/{id}/restart": ok("Start a rolling restart", DEPLOYED, {
-    query: { ...FORCE, ...PULL },
+    query: { ...CONFLICT, ...PULL },
     responses: LOCKED,
   }),
   "GET /v2/apps/{id}/tasks": ok("List an app's tasks", typed("AppTaskList")),
@@ -154,7 +162,7 @@ export const SERVICES_DOCS: RouteDocs = {
   ),
   "POST /v2/definitions/services": ok("Create or replace an app or pod", json(UNSPECIFIED), {
     ...APPLY_DEFINITION,
-    query: { ...APPLY_DEFINITION.query, ...FORCE },
+    query: { ...APPLY_DEFINITION.query, ...CONFLICT },
   }),
   "GET /v2/definitions/jobs/{id}": ok(
     "Get a job without its defaults, and its `revision`",
@@ -165,6 +173,17 @@ export const SERVICES_DOCS: RouteDocs = {
   "POST /v2/canaries/{id}/promote": ok("Promote the canaries of an app or pod", json(UNSPECIFIED), {
     query: { force: [STRING, "`true` also promotes canaries that are not healthy."] },
   }),
+  "POST /v2/rollbacks/{id}": ok(
+    "Roll back an app or pod, and list the `services` that change",
+    json(UNSPECIFIED),
+    {
+      query: {
+        to: [STRING, "The version to restore. Default: the last healthy one that no rollback has left."],
+        deployment: [BOOLEAN, "Rolls back all services of its running deployment."],
+        ...FORCE,
+      },
+    },
+  ),
   "GET /v2/rebalance": ok("List the instances that a rebalance is moving", json(UNSPECIFIED)),
   "POST /v2/rebalance": ok(
     "Spread the instances of services over zones and agents again",
@@ -288,7 +307,7 @@ function deploys(
   query: Parameters = {},
 ): OperationDoc {
   return returns(status, summary, response, {
-    query: { ...FORCE, ...query },
+    query: { ...CONFLICT, ...query },
     body,
     responses: { ...LOCKED, ...INVALID },
   });

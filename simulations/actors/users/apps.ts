@@ -205,7 +205,7 @@ export class AppsUser extends User<Services> {
     if (this.#isDesired(services, goal)) return "acknowledged";
     const deployment = [...deployments.values()].find(({ after }) => after.has(nameOf(goal.work)));
     if (deployment === undefined) return "refused";
-    await services.cancelDeployment(deployment.id, { force: false });
+    await services.cancelDeployment(deployment.id, { force: false, specId: nameOf(goal.work) });
     view.note(deployment.canaries ? "canaries are rolled back" : "a deployment is rolled back");
     return "acknowledged";
   }

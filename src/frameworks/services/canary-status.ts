@@ -16,6 +16,8 @@ export interface CanaryStatus {
   readonly healthy: number;
   /** The healthy instances that are not canaries. */
   readonly stableHealthy: number;
+  /** The instances of neither version, which a restart or a further update is still replacing. Absent if there are none. */
+  readonly outdated?: number;
   /** All canaries are healthy, so the update waits only for the promotion. */
   readonly isPaused: boolean;
   readonly promoteAfterSeconds?: number;
@@ -36,10 +38,16 @@ export function canaryStatusOf({ spec, specAt, instances, deployment }: Service)
   const canaries = deployment?.canaries?.[service];
   if (deployment === undefined || canaries === undefined) return undefined;
   const version = configVersionOf(spec);
-  const [own, others] = partition(instances, ({ specVersion }) => {
-    const launched = specAt(specVersion);
-    return launched !== undefined && configVersionOf(launched) === version;
-  });
+  const configAt = (at: string) => {
+    const found = specAt(at);
+    return found && configVersionOf(found);
+  };
+  const [own, others] = partition(instances, ({ specVersion }) => configAt(specVersion) === version);
+  const outdated = others.filter(
+    ({ specVersion, condition }) =>
+      (condition === "Running" || condition === "Killing") &&
+      configAt(specVersion) !== configAt(canaries.stableVersion),
+  ).length;
   const promoteAfterSeconds = promoteAfterSecondsOf(spec);
   return {
     service,
@@ -49,6 +57,7 @@ export function canaryStatusOf({ spec, specAt, instances, deployment }: Service)
     desired: canaryCountOf(spec),
     healthy: own.filter((each) => isServing(spec, each)).length,
     stableHealthy: others.filter((each) => isServing(specAt(each.specVersion) ?? spec, each)).length,
+    ...(outdated > 0 && { outdated }),
     isPaused: canaries.healthySince !== undefined,
     ...(promoteAfterSeconds !== undefined && { promoteAfterSeconds }),
     instances: own.map(({ id }) => id),

@@ -40,10 +40,10 @@ export interface Services {
     instanceIds: readonly string[],
     options?: KillOptions,
   ): Promise<Result<KillResult, DeploymentConflict>>;
-  /** Rolls a deployment back, or with `force` only stops it. The result is undefined if there is no such deployment. */
+  /** Rolls a deployment back. The result is undefined if there is no such deployment, or nothing to roll back to. */
   cancelDeployment(
     id: string,
-    options: { readonly force: boolean },
+    options: CancelOptions,
   ): Promise<Result<ChangeResult | undefined, DeploymentConflict>>;
   /** Continues an update that waits with canaries. Without `force`, they must be healthy. */
   promote(specId: PathId, options: { readonly force: boolean }): Promise<Result<Promotion, PromotionRefusal>>;
@@ -65,9 +65,20 @@ export interface Services {
   listen(listener: (event: MarathonEvent) => void): () => void;
 }
 
+export interface CancelOptions {
+  /** Stops the deployment, and rolls back only its canaries. */
+  readonly force: boolean;
+  /** Rolls back only this run spec and the dependents that still wait for it. The deployment continues with the others. */
+  readonly specId?: PathId;
+}
+
 export interface ChangeOptions {
   /** Supersedes conflicting deployments. */
   readonly force?: boolean;
+  /** A deployment locks only the run specs that it has not finished, and continues with those that the change leaves alone. */
+  readonly isScoped?: boolean;
+  /** The change rolls this run spec back. It supersedes a scaling, and has no canaries. */
+  readonly rollback?: PathId;
   /** Run specs to restart even though their definitions are unchanged. */
   readonly restart?: readonly PathId[];
   /** The run specs in `restart` resolve their image tags in the registry again. */
@@ -143,6 +154,8 @@ export interface Move {
 export interface DeploymentConflict {
   readonly kind: "locked";
   readonly deploymentIds: readonly string[];
+  /** Set if `force` does not help. */
+  readonly reason?: string;
 }
 
 /** An event as it is sent on the event stream, with Marathon's fields for its type. */

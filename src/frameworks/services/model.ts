@@ -31,6 +31,8 @@ export type RunSpec = (
    * it.
    */
   readonly wasHealthy?: true;
+  /** On a stored version: a rollback has left it, so later rollbacks skip it and the older versions that run the same. */
+  readonly isRolledBack?: true;
   /** On a stored version: how its latest deployment ended. Older releases did not record it. */
   readonly lastDeployment?: { readonly id: string; readonly outcome: DeploymentOutcome };
   /** Absent without an image, and for a service from an older release until it is deployed with a pull. */

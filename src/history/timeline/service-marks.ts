@@ -183,11 +183,13 @@ function completionMarks(change: StoreChange, { before, after }: KeyChange): rea
 
 function canaryMarks({ before, after }: KeyChange): readonly MarkContent[] {
   if (after === undefined || before?.includes('"canaries"') !== true) return [];
-  const [old, next] = [before, after].map((text) => tryDecode(SERVICES_RECORDS.deployment, text)?.canaries);
-  if (old === undefined || next === undefined) return [];
-  return Object.entries(old).flatMap(([id, { healthySince }]): readonly MarkContent[] => {
+  const [old, next] = [before, after].map((text) => tryDecode(SERVICES_RECORDS.deployment, text));
+  if (old?.canaries === undefined || next?.canaries === undefined) return [];
+  return Object.entries(old.canaries).flatMap(([id, { healthySince }]): readonly MarkContent[] => {
+    // Another deployment has taken the service over.
+    if (next.after[id] === undefined) return [];
     const mark = { ...atPath("service", id), kind: "deployment" } as const;
-    const own = next[id];
+    const own = next.canaries?.[id];
     if (own === undefined)
       return [{ ...mark, severity: "neutral", action: "canaries promoted", change: { kind: "operation" } }];
     if (own.healthySince === healthySince) return [];

@@ -32,6 +32,11 @@ function withInstances(item: DefinitionItem, { specs }: DesiredState): Definitio
   return item;
 }
 
+/** A command changes only the services that it names, so their deployments continue with the others. */
+export function conflictQuery({ force = false }: { readonly force?: boolean }): string {
+  return `force=${force}&scoped=true`;
+}
+
 /** Sends all apps in a single deployment. */
 export async function sendServices(
   client: ServicesClient,
@@ -39,7 +44,7 @@ export async function sendServices(
   { force = false, pull = false }: { readonly force?: boolean; readonly pull?: boolean },
 ): Promise<readonly DeploymentResult[]> {
   const apps = items.filter(({ kind }) => kind === "app").map(({ body }) => body);
-  const query = `force=${force}${pull ? "&pull=true" : ""}`;
+  const query = `${conflictQuery({ force })}${pull ? "&pull=true" : ""}`;
   const deployments: DeploymentResult[] = [];
   if (apps.length > 0) {
     deployments.push(

@@ -57,7 +57,7 @@ export async function endCanaries(
   await withRetries(world, async (client) => {
     if (!hasCanaries()) return;
     if (how === "promote") await client.send("POST", `/v2/canaries${path}/promote`);
-    else await client.send("DELETE", `/v2/deployments/${views.deploymentOf(path)?.id}`);
+    else await client.send("POST", `/v2/rollbacks${path}`);
   });
   await waitForDeployments(world, [path], TIMEOUT_MS);
 }

@@ -63,11 +63,13 @@ export class ServiceChangeReader {
     };
   }
 
-  #readPromotions({ id, canaries }: Deployment): readonly string[] {
+  #readPromotions({ id, canaries, steps }: Deployment): readonly string[] {
     if (canaries === undefined) return [];
     const before = this.#canaries.get(id) ?? [];
     this.#canaries.set(id, Object.keys(canaries));
-    return before.filter((specId) => canaries[specId] === undefined);
+    // Another deployment may have taken a service over.
+    const own = new Set(steps.flat().map(({ specId }) => specId));
+    return before.filter((specId) => canaries[specId] === undefined && own.has(specId));
   }
 
   #readInstance({ specId, specVersion, tasks, condition, goal, notice }: Instance, at: Millis): void {

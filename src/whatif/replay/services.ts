@@ -118,7 +118,7 @@ function rollBack(services: RunningServices, target: RunSpec): void {
   const current = desired.specs.get(target.definition.id);
   const deployment = [...deployments.values()].find(({ after }) => after.has(target.definition.id));
   if (deployment !== undefined && current !== undefined && !isSameConfig(current, target))
-    void services.cancelDeployment(deployment.id, { force: false });
+    void services.cancelDeployment(deployment.id, { force: false, specId: target.definition.id });
 }
 
 function withChange(desired: DesiredState, change: ServiceChange): DesiredState {

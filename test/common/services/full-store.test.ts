@@ -66,14 +66,13 @@ test("the services' history gives way to jobs and to secrets", async (cluster) =
 });
 
 test("live services still fill the store, and deleting one makes room, as the refusal says", async () => {
+  await kim.run("service apply -", large("web", 15));
   let count = 0;
   while (count < 15 && (await kim.attempt("service apply -", large(`live-${count}`, 0, 0))).code === 0)
     count++;
   expect(await kim.fails("service scale web 2")).toContain("Delete unused services");
-  for (const release of ["14", "13", "14"]) {
-    await kim.run("service rollback web");
-    expect(JSON.parse(await kim.get("/v2/apps/shop/web")).app.env.RELEASE).toBe(release);
-  }
+  await kim.run("service rollback web");
+  expect(JSON.parse(await kim.get("/v2/apps/shop/web")).app.env.RELEASE).toBe("13");
   expect(await kim.fails("service rollback web --to 2020-01-01T00:00:00.000Z")).toContain("in version 2020");
   await kim.run("service rm live-0");
   await kim.run("service scale web 2");

@@ -41,6 +41,6 @@ test.real(
     await healthy(3);
     expect(await kim.run("service show web")).toMatch(/running, healthy .* old\n/);
     await kim.run("service rollback web");
-    expect(await kim.run("service ls")).toMatch(/2\/2 +touch ready/);
+    expect(await kim.run("service ls")).toMatch(/3\/3 +touch ready/);
   },
 );

@@ -60,7 +60,10 @@ export const RULES: readonly Rule[] = [
   // The registry has one tag, and a paused update would block the later examples.
   {
     command: / --canary 1$/,
-    fill: [/--image .*/, "-e CANARY=1 --canary 1 && tepui service rollback web > /dev/null"],
+    fill: [
+      /--image .*/,
+      "-e CANARY=1 --canary 1 && tepui service rollback web > /dev/null && tepui service update web --canary 0 > /dev/null",
+    ],
   },
   // Earlier examples leave batch tasks that never end.
   { command: /^tepui agents drain .*--wait 600/, fill: [/--wait 600/, "--wait 600 --max-grace 5"] },

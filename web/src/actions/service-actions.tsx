@@ -17,7 +17,7 @@ interface Service {
   /** Absent if the master runs an older release. */
   readonly exclusiveVolumes?: readonly string[];
   readonly version: string;
-  readonly versions: readonly { readonly version: string; readonly wasHealthy?: true }[];
+  readonly versions: readonly { readonly version: string }[];
   readonly deployments: readonly { readonly id: string }[];
 }
 
@@ -25,13 +25,24 @@ function usePermissions(path: string): Permissions {
   return useIsMember() ? [["change_services", path]] : [["run_tasks"]];
 }
 
+/** The scheduler chooses the version, unless the query names one. */
+async function rollBack(id: string, query = ""): Promise<string> {
+  const { services } = await proxyRequest<{
+    readonly services: readonly { readonly id: string; readonly restoredVersion?: string }[];
+  }>(`services/v2/rollbacks${id}?${query}`, "POST");
+  const sentences = services.map(({ id: path, restoredVersion }) =>
+    restoredVersion === undefined
+      ? `Deleting ${path.slice(1)}, which the deployment had created.`
+      : `Started rolling back ${path.slice(1)} to the version of ${formatDateTime(Date.parse(restoredVersion))}.`,
+  );
+  return sentences.join(" ");
+}
+
 export function ServiceActions({ service }: { readonly service: Service }) {
   const { id, kind, version, versions, deployments } = service;
   const name = id.slice(1);
   const permissions = usePermissions(id);
   const [deployment] = deployments;
-  const older = versions.filter((candidate) => candidate.version < version);
-  const rollbackTarget = older.find(({ wasHealthy }) => wasHealthy) ?? older[0];
   const restart = async (): Promise<string> => {
     await proxyRequest(`services/v2/apps${id}/restart`, "POST");
     return `Started a rolling restart of ${name}.`;
@@ -45,14 +56,15 @@ export function ServiceActions({ service }: { readonly service: Service }) {
           <p>All instances are replaced in a rolling restart, using the service's upgrade strategy.</p>
         </Action>
       )}
-      {rollbackTarget !== undefined && (
-        <RollBackToVersion
-          service={service}
-          version={rollbackTarget.version}
-          title="Roll back"
-          isAvailable={deployment === undefined}
-        />
-      )}
+      <Action
+        title="Roll back"
+        heading={`Roll back ${name}?`}
+        permissions={permissions}
+        isAvailable={deployment === undefined && versions.some((each) => each.version < version)}
+        run={() => rollBack(id)}
+      >
+        <p>A rolling update replaces the running instances with the last healthy version.</p>
+      </Action>
       <DeleteAction kind={kind} id={id} permissions={permissions} />
     </span>
   );
@@ -62,15 +74,18 @@ export function DeploymentActions({
   id,
   deploymentId,
   canaries,
+  isScaling = false,
 }: {
   readonly id: string;
   readonly deploymentId: string;
   readonly canaries?: { readonly isPaused: boolean };
+  /** The deployment only changes this service's count, so the service has no version to roll back. */
+  readonly isScaling?: boolean;
 }) {
   const permissions = usePermissions(id);
-  const cancel = (force: boolean) => async (): Promise<string> => {
-    await proxyRequest(`services/v2/deployments/${deploymentId}?force=${force}`, "DELETE");
-    return force ? "Stopped the deployment." : "Started the rollback.";
+  const stop = async (): Promise<string> => {
+    await proxyRequest(`services/v2/deployments/${deploymentId}?force=true`, "DELETE");
+    return "Stopped the deployment.";
   };
   const promote = async (): Promise<string> => {
     await proxyRequest(`services/v2/canaries${id}/promote`, "POST");
@@ -91,11 +106,12 @@ export function DeploymentActions({
         title="Roll back"
         heading={`Roll back ${id.slice(1)}?`}
         permissions={permissions}
-        run={cancel(false)}
+        run={() => rollBack(id, `deployment=${isScaling}`)}
       >
         <p>
-          This cancels the deployment and restores the last healthy version. If the deployment creates the
-          service, this deletes it.
+          {isScaling
+            ? "This undoes the scaling, and all other changes of the same deployment."
+            : "This restores the last healthy version of the service, and of the services that wait for it. If the deployment creates one of them, this deletes it."}
         </p>
       </Action>
       <Action
@@ -103,7 +119,7 @@ export function DeploymentActions({
         heading="Stop the deployment?"
         permissions={permissions}
         isAvailable={canaries === undefined}
-        run={cancel(true)}
+        run={stop}
       >
         <p>
           No further instances are replaced. Running instances keep their versions, and new ones use the new
@@ -122,10 +138,10 @@ function Scale({ service: { id, kind, wanted, exclusiveVolumes = [] } }: { reado
     const count = Number(instances);
     if (instances.trim() === "" || !Number.isInteger(count) || count < 0)
       throw new Error("The number of instances must be a non-negative integer");
-    if (kind === "app") await proxyRequest(`services/v2/apps${id}`, "PUT", { instances: count });
+    if (kind === "app") await proxyRequest(`services/v2/apps${id}?scoped=true`, "PUT", { instances: count });
     else {
       const pod = await proxyRequest<object>(`services/v2/pods${id}`);
-      await proxyRequest(`services/v2/pods${id}`, "PUT", {
+      await proxyRequest(`services/v2/pods${id}?scoped=true`, "PUT", {
         ...pod,
         scaling: { kind: "fixed", instances: count },
       });
@@ -154,34 +170,15 @@ function Scale({ service: { id, kind, wanted, exclusiveVolumes = [] } }: { reado
   );
 }
 
-interface RollBackToVersionProps {
-  readonly service: Service;
-  readonly version: string;
-  readonly title: string;
-  readonly isAvailable?: boolean;
-}
-
-export function RollBackToVersion({ service, version, title, isAvailable = true }: RollBackToVersionProps) {
-  const { id, kind } = service;
-  const name = id.slice(1);
-  const permissions = usePermissions(id);
-  const rollBack = async (): Promise<string> => {
-    if (kind === "app") await proxyRequest(`services/v2/apps${id}`, "PUT", { version });
-    else {
-      const older = await proxyRequest<object>(`services/v2/pods${id}::versions/${version}`);
-      await proxyRequest(`services/v2/pods${id}`, "PUT", older);
-    }
-    return `Started rolling back ${name} to the version of ${formatDateTime(Date.parse(version))}.`;
-  };
+export function RollBackToVersion({ id, version }: { readonly id: string; readonly version: string }) {
   return (
     <Action
-      title={title}
+      title="Revert"
       heading={`Roll back to the version of ${formatDateTime(Date.parse(version))}?`}
-      permissions={permissions}
-      isAvailable={isAvailable}
-      run={rollBack}
+      permissions={usePermissions(id)}
+      run={() => rollBack(id, `to=${encodeURIComponent(version)}`)}
     >
-      <p>A rolling update replaces the running instances with this version.</p>
+      <p>A rolling update replaces the running instances with this version. Their number stays the same.</p>
     </Action>
   );
 }

@@ -18,6 +18,9 @@ export function DeploymentProgress({
   if (canaries !== undefined)
     return <CanaryProgress id={id} deploymentId={deployment.id} canaries={canaries} />;
   const progress = `${formatNumber(Math.min(updated, wanted))} of ${formatCount(wanted, "instance")} up to date`;
+  const isScaling =
+    service.versions.length > 1 &&
+    actions.some(({ action, specId }) => specId === id && action.startsWith("Scale"));
   const current = actions
     .map(({ action, specId }) => `${formatAction(action)} ${specId.slice(1)}`)
     .join(", ");
@@ -28,7 +31,7 @@ export function DeploymentProgress({
           <strong>Deployment in progress</strong> since <time>{formatTimestamp(startedAt)}</time>: {progress}
           {steps > 1 && ` (step ${step} of ${steps}: ${current})`}
         </span>
-        {at === "" && <DeploymentActions id={id} deploymentId={deployment.id} />}
+        {at === "" && <DeploymentActions id={id} deploymentId={deployment.id} isScaling={isScaling} />}
       </header>
       <Meter label={progress} parts={[updated]} total={wanted} />
     </div>

@@ -41,7 +41,7 @@ export function VersionTable({ service, isLive }: { readonly service: Service; r
                 <td className="number optional">{formatMemory(item.mem)}</td>
                 <td className="number">
                   {isLive && item.version !== version && (
-                    <RollBackToVersion service={service} version={item.version} title="Revert" />
+                    <RollBackToVersion id={service.id} version={item.version} />
                   )}
                 </td>
               </tr>

@@ -11,7 +11,6 @@ import type { DefinitionItem } from "../../../host/definitions/definition-files.
 import { checkClaims, formatIgnored, type Preview, previewLines } from "../../../host/definitions/preview.ts";
 import { qualifyDefinition } from "../../../host/definitions/relative-names.ts";
 import { planServices, sendServices } from "../../../host/definitions/service-plan.ts";
-import type { DeploymentView } from "../../../host/definitions/service-types.ts";
 import { pushAll } from "../../../kernel/lists.ts";
 import { createServicesClient, type ServicesClient } from "../../client/services.ts";
 import { jsonSetting, serviceSettings } from "../../flags/client-settings.ts";
@@ -21,7 +20,7 @@ import { type CommandResult, printResult } from "../../output/result.ts";
 import { printNotice } from "../../output/terminal.ts";
 import { fetchDiagnoses } from "../explain/diagnosis.ts";
 import { warnOfNeverFitting } from "../explain/never-fits.ts";
-import { type FollowFlags, followDeployment, followSettings } from "./follow-deployment.ts";
+import { type FollowFlags, fetchWaiting, followDeployment, followSettings } from "./follow-deployment.ts";
 import { healthNotices } from "./health-notices.ts";
 import { requireNewFields } from "./new-fields.ts";
 import { confirmWriters, reportStorageWriters, type WriterFlags, yesSetting } from "./second-writer.ts";
@@ -163,17 +162,12 @@ function resultLines(
   );
 }
 
-/** The services in the later steps of a paused deployment have not changed yet. */
 async function pausedLines(
   client: ServicesClient,
   preview: Preview,
   canaries: readonly CanaryStatus[],
 ): Promise<readonly string[]> {
-  const deployments = await client.get<readonly DeploymentView[]>("/v2/deployments");
-  const actions = deployments.flatMap(({ steps, currentStep }) =>
-    steps.slice(currentStep).flatMap((step) => step.actions),
-  );
-  const later = new Set(actions.map(({ app, pod }) => app ?? pod));
+  const later = await fetchWaiting(client);
   const lines = preview.changes
     .filter(({ id }) => canaries.every(({ service }) => service !== id))
     .flatMap((change) =>

@@ -42,7 +42,7 @@ export interface FollowFlags extends ServiceFlags {
 }
 
 /**
- * @param isSettled returns false to keep waiting during a pause
+ * @param endsAt returns the canaries at which the wait ends, or none to keep waiting
  * @returns the canaries for whose promotion the deployment has paused, or none if it has completed
  * @throws Error if the deployment was superseded or rolled back
  */
@@ -50,7 +50,7 @@ export async function followDeployment(
   client: ServicesClient,
   deployed: DeploymentResult,
   flags: FollowFlags,
-  isSettled = (_: CanaryStatus) => true,
+  endsAt = (view: DeploymentView) => pausedCanaries(client, view),
 ): Promise<readonly CanaryStatus[]> {
   if (flags.detach === true) return [];
   const onInterrupt = (): void => {
@@ -63,8 +63,7 @@ export async function followDeployment(
     const follower = new DeploymentFollower(client, deployed, flags.master);
     let paused: readonly CanaryStatus[] = [];
     const isDone = await follower.waitUntilDone(seconds, async (view) => {
-      const canaries = await pausedCanaries(client, view);
-      if (canaries.every(isSettled)) paused = canaries;
+      paused = await endsAt(view);
       return paused.length === 0 && refusalIn(view) === undefined;
     });
     const refusal = isDone ? refusalIn(follower.last) : undefined;
@@ -74,7 +73,8 @@ export async function followDeployment(
       throw new Error(
         `${refusal}. The deployment goes on once that is fixed; tepui service rollback ends it`,
       );
-    printNotice(`${refusal ?? "the deployment timed out"}; rolling back`);
+    const names = follower.services.length > 1 ? ` ${follower.services.join(", ")}` : "";
+    printNotice(`${refusal ?? "the deployment timed out"}; rolling back${names}`);
     const rollback = await client.send<DeploymentResult>(
       "DELETE",
       `/v2/deployments/${deployed.deploymentId}`,
@@ -88,7 +88,7 @@ export async function followDeployment(
   }
 }
 
-async function pausedCanaries(
+export async function pausedCanaries(
   client: ServicesClient,
   { id, isPaused }: DeploymentView,
 ): Promise<readonly CanaryStatus[]> {
@@ -107,15 +107,35 @@ export function reportDeployment(
   else print(flags.detach === true ? deployed.deploymentId : [...lines, ...canaries.flatMap(canaryLines)]);
 }
 
-/** Waits for the deployment. Prints `message` if it completes, or the next steps if it pauses. */
+/** The services in the later steps of a paused deployment have not changed yet. */
+export async function fetchWaiting(client: ServicesClient): Promise<ReadonlySet<string | undefined>> {
+  const deployments = await client.get<readonly DeploymentView[]>("/v2/deployments");
+  const actions = deployments.flatMap(({ steps, currentStep }) =>
+    steps.slice(currentStep).flatMap((step) => step.actions),
+  );
+  return new Set(actions.map(({ app, pod }) => app ?? pod));
+}
+
+/** Waits for the deployment of a service. Prints what has become of it, and the next steps if the deployment pauses. */
 export async function finishDeployment(
   client: ServicesClient,
   deployed: DeploymentResult,
   flags: FollowFlags,
-  message: string,
+  { id, done, endsAt }: Change,
 ): Promise<void> {
-  const canaries = await followDeployment(client, deployed, flags);
-  reportDeployment(deployed, flags, canaries.length === 0 ? [message] : [], canaries);
+  const canaries = await followDeployment(client, deployed, flags, endsAt);
+  const isWaiting = canaries.length > 0 && (await fetchWaiting(client)).has(id);
+  const isCanary = endsAt === undefined && canaries.some(({ service }) => service === id);
+  const lines = isWaiting ? [`${id} waits for the promotion`] : isCanary ? [] : [`${id} is ${done}`];
+  reportDeployment(deployed, flags, lines, canaries);
+}
+
+interface Change {
+  readonly id: string;
+  /** Completes "is". */
+  readonly done: string;
+  /** Set if the change is done although the service still has canaries. See `followDeployment`. */
+  readonly endsAt?: ((view: DeploymentView) => Promise<readonly CanaryStatus[]>) | undefined;
 }
 
 function refusalIn(deployment: DeploymentView | undefined): string | undefined {
@@ -166,10 +186,13 @@ class DeploymentFollower {
     return this.#unlisted ? undefined : this.#last;
   }
 
+  get services(): readonly string[] {
+    return [...(this.#last?.affectedApps ?? []), ...(this.#last?.affectedPods ?? [])];
+  }
+
   /** Whether the deployment has other services, or new instances that run. */
   get hasOtherWork(): boolean {
-    const { affectedApps = [], affectedPods = [] } = this.#last ?? {};
-    return this.#done > 0 || affectedApps.length + affectedPods.length > 1;
+    return this.#done > 0 || this.services.length > 1;
   }
 
   /** @param isAwaited returns false for a step that need not be waited for @returns false on timeout */

@@ -1,4 +1,4 @@
-// `tepui service scale`, `restart`, `rollback` and `rm`.
+// `tepui service scale`, `restart`, `promote` and `rm`, and the flags of `rollback`.
 
 import type { Command } from "commander";
 import { withInstanceCount } from "../../../frameworks/services/core/run-spec.ts";
@@ -6,11 +6,11 @@ import type { AppDefinition, PodDefinition } from "../../../frameworks/services/
 import type { RunSpec } from "../../../frameworks/services/model.ts";
 import { absolutePath } from "../../../frameworks/shared/definitions/paths.ts";
 import { fetchCurrentDefinitions } from "../../../host/definitions/preview.ts";
-import { sendPod } from "../../../host/definitions/service-plan.ts";
-import type { AppView, DeploymentResult, PodView } from "../../../host/definitions/service-types.ts";
+import { conflictQuery, sendPod } from "../../../host/definitions/service-plan.ts";
+import type { DeploymentResult, DeploymentView, PodView } from "../../../host/definitions/service-types.ts";
 import { formatCount } from "../../../kernel/text/format-count.ts";
 import { RejectedError } from "../../client/http.ts";
-import { createServicesClient, NotFoundError, type ServicesClient } from "../../client/services.ts";
+import { createServicesClient, type ServicesClient } from "../../client/services.ts";
 import { jsonSetting, serviceSettings } from "../../flags/client-settings.ts";
 import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
 import { printNotice } from "../../output/terminal.ts";
@@ -21,22 +21,20 @@ import {
   followDeployment,
   followSettings,
   forceSetting,
+  pausedCanaries,
   reportDeployment,
   waitUntilStopped,
 } from "./follow-deployment.ts";
 import { olderReleaseError } from "./new-fields.ts";
 import { serviceNotFound } from "./not-found.ts";
 import { undefinedIfNotFound } from "./progress.ts";
+import { rollback } from "./rollback.ts";
 import { confirmWriters, type WriterFlags, warnOfStoredWriters, yesSetting } from "./second-writer.ts";
 import { namedVolumeNotices, reportRetainedVolumes, requireVolumeRetention } from "./volumes.ts";
 
 const INSTANCES_MAX = 1_000_000;
 const NAME_HELP = "service name, such as shop/web";
 const settings: readonly Setting[] = [...followSettings, ...serviceSettings, jsonSetting];
-
-interface RollbackFlags extends FollowFlags {
-  readonly to?: string;
-}
 
 export function addLifecycleCommands(parent: Command): void {
   withSettings(
@@ -73,6 +71,7 @@ export function addLifecycleCommands(parent: Command): void {
       .action(rollback),
     [
       { flags: "--to <version>", description: "roll back to this version, as listed by tepui service show" },
+      { flags: "--deployment", description: "roll back all services of its deployment in progress" },
       ...settings,
     ],
   );
@@ -107,7 +106,7 @@ async function promote(name: string, flags: FollowFlags): Promise<void> {
 async function scale(name: string, instances: number, flags: FollowFlags & WriterFlags): Promise<void> {
   const client = await createServicesClient(flags);
   const id = absolutePath(name);
-  const query = `force=${flags.force === true}`;
+  const query = conflictQuery(flags);
   const found = await undefinedIfNotFound(client.get<{ readonly app: AppDefinition }>(`/v2/apps${id}`));
   if (found?.app.autoscaling !== undefined && instances > 0)
     printNotice(`${id} is autoscaled, so the count will change again; see tepui service update --help`);
@@ -117,12 +116,12 @@ async function scale(name: string, instances: number, flags: FollowFlags & Write
     found !== undefined
       ? await client.send<DeploymentResult>("PUT", `/v2/apps${id}?${query}`, { instances })
       : await scalePod(client, id, instances, query, confirm);
-  const canaries = await followDeployment(
-    client,
-    deployed,
-    flags,
-    ({ service, stableHealthy }) => service !== id || stableHealthy === instances,
-  );
+  // Scaling applies to the stable version, so it does not wait for canaries to become healthy.
+  const canaries = await followDeployment(client, deployed, flags, async (view) => {
+    const own = await fetchCanariesOf(client, id);
+    if (own === undefined) return await pausedCanaries(client, view);
+    return own.stableHealthy === instances ? [own] : [];
+  });
   reportDeployment(deployed, flags, [`${id} is scaled to ${formatCount(instances, "instance")}`], canaries);
 }
 
@@ -145,75 +144,20 @@ async function restart(name: string, flags: FollowFlags & { readonly pull?: bool
   const client = await createServicesClient(flags);
   const id = absolutePath(name);
   await warnOfStoredWriters(client, id);
-  const path = `/v2/apps${id}/restart?force=${flags.force === true}${flags.pull === true ? "&pull=true" : ""}`;
+  const path = `/v2/apps${id}/restart?${conflictQuery(flags)}${flags.pull === true ? "&pull=true" : ""}`;
+  const restartsStable = flags.pull !== true && (await fetchCanariesOf(client, id)) !== undefined;
   const deployed = await undefinedIfNotFound(client.send<DeploymentResult>("POST", path));
-  if (deployed !== undefined) return await finishDeployment(client, deployed, flags, `${id} is restarted`);
+  const untilReplaced = async (view: DeploymentView) => {
+    const paused = await pausedCanaries(client, view);
+    return paused.some(({ service, outdated }) => service === id && outdated) ? [] : paused;
+  };
+  const change = { id, done: "restarted", endsAt: restartsStable ? untilReplaced : undefined };
+  if (deployed !== undefined) return await finishDeployment(client, deployed, flags, change);
   if ((await undefinedIfNotFound(client.get(`/v2/pods${id}`))) === undefined)
     throw await serviceNotFound(client, id);
   throw new RejectedError(
     "pods cannot be restarted; stop individual instances with tepui stop and they will be replaced",
   );
-}
-
-async function rollback(name: string, flags: RollbackFlags): Promise<void> {
-  // `tepui events` numbers the versions that it has seen, but the scheduler does not.
-  if (/^\s*v?\d+\s*$/i.test(flags.to ?? ""))
-    throw new RejectedError(
-      `--to takes a timestamp, not a number; tepui service show ${name} lists the versions`,
-    );
-  const client = await createServicesClient(flags);
-  const id = absolutePath(name);
-  const response = await undefinedIfNotFound(client.get<{ readonly app: AppView }>(`/v2/apps${id}`));
-  const running = response?.app.deployments?.[0]?.id ?? (await fetchCanariesOf(client, id))?.deploymentId;
-  if (running !== undefined && flags.to === undefined) {
-    const canceled = await client.send<DeploymentResult>("DELETE", `/v2/deployments/${running}`);
-    await warnOfStoredWriters(client, id);
-    return await finishDeployment(client, canceled, flags, `${id} is rolled back`);
-  }
-  if (response === undefined) return await rollbackPod(client, id, flags);
-  const list = async (query: string) =>
-    (await client.get<{ readonly versions: readonly string[] }>(`/v2/apps${id}/versions${query}`)).versions;
-  const version = flags.to ?? (await rollbackVersion(id, response.app.version, list));
-  const path = `/v2/apps${id}?force=${flags.force === true}`;
-  const deployed = await client
-    .send<DeploymentResult>("PUT", path, { version })
-    .catch(async (error: unknown) => {
-      // Marathon's response to an unknown version says that the app does not exist. This one names the version.
-      if (error instanceof NotFoundError)
-        await client.get(`/v2/apps${id}/versions/${encodeURIComponent(version)}`);
-      throw error;
-    });
-  await warnOfStoredWriters(client, id);
-  await finishDeployment(client, deployed, flags, `${id} is rolled back to ${version}`);
-}
-
-async function rollbackVersion(
-  id: string,
-  current: string,
-  list: (query: string) => Promise<readonly string[]>,
-): Promise<string> {
-  const newestOlder = (versions: readonly string[]) =>
-    versions
-      .filter((each) => each < current)
-      .sort()
-      .at(-1);
-  const healthy = newestOlder(await list("?healthy=true"));
-  if (healthy !== undefined) return healthy;
-  const last = newestOlder(await list(""));
-  if (last === undefined) throw new RejectedError(`${id} has no older version`);
-  printNotice(`no older version of ${id} is recorded as healthy; using the previous one`);
-  return last;
-}
-
-async function rollbackPod(client: ServicesClient, id: string, flags: RollbackFlags): Promise<void> {
-  const pod = await undefinedIfNotFound(client.get<PodView>(`/v2/pods${id}`));
-  if (pod === undefined) throw await serviceNotFound(client, id);
-  const list = (query: string) => client.get<readonly string[]>(`/v2/pods${id}::versions${query}`);
-  const version = flags.to ?? (await rollbackVersion(id, pod.version, list));
-  const older = await client.get<PodView>(`/v2/pods${id}::versions/${version}`);
-  const deployed = await sendPod(client, { ...older }, `force=${flags.force === true}`);
-  await warnOfStoredWriters(client, id);
-  await finishDeployment(client, deployed, flags, `${id} is rolled back to ${version}`);
 }
 
 async function removeAll(
@@ -227,7 +171,7 @@ async function removeAll(
   // Only the notices need the definitions, so a failed read must not prevent the deletion.
   const before = await fetchCurrentDefinitions(client).catch(() => undefined);
   for (const id of ids) {
-    const query = `force=${flags.force === true}&keepVolumes=${keepVolumes}`;
+    const query = `${conflictQuery(flags)}&keepVolumes=${keepVolumes}`;
     const deployed =
       (await undefinedIfNotFound(client.send<DeploymentResult>("DELETE", `/v2/apps${id}?${query}`))) ??
       (await undefinedIfNotFound(removePod(client, id, query))) ??

@@ -17,6 +17,7 @@ import type { AppVolume, ConfigFile, DockerParameter } from "../../../frameworks
 import { omitUndefined } from "../../../frameworks/shared/tasks/omit-undefined.ts";
 import { flagOfField } from "../../../host/definitions/field-flags.ts";
 import { fetchCurrentDefinitions } from "../../../host/definitions/preview.ts";
+import { conflictQuery } from "../../../host/definitions/service-plan.ts";
 import type { DeploymentResult } from "../../../host/definitions/service-types.ts";
 import { GPU_TYPE_ATTRIBUTE } from "../../../kernel/agents/gpu-type.ts";
 import { RejectedError } from "../../client/http.ts";
@@ -176,9 +177,9 @@ async function update(
   await requireNewFields(client, [body]);
   await checkServiceDrivers(updatedSpec(spec.definition, body), flags);
   await confirmWriters(spec, updatedSpec(spec.definition, body), flags);
-  const path = `/v2/apps${id}?partialUpdate=false&force=${flags.force === true}${flags.pull === true ? "&pull=true" : ""}`;
+  const path = `/v2/apps${id}?partialUpdate=false&${conflictQuery(flags)}${flags.pull === true ? "&pull=true" : ""}`;
   const deployed = await client.send<DeploymentResult>("PUT", path, withMinHealthy(body, flags.minHealthy));
-  await finishDeployment(client, deployed, flags, `${id} is updated`);
+  await finishDeployment(client, deployed, flags, { id, done: "updated" });
 }
 
 /** An app without a strategy gets one that stops first if it has a writable volume. */

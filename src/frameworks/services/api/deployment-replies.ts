@@ -33,5 +33,6 @@ export function deploymentHeader(id: string): Readonly<Record<string, string>> {
 
 export function changeErrorReply(error: Rejection | DeploymentConflict): Reply {
   if (error.kind === "rejected") return errorReply(error);
+  if (error.reason !== undefined) return message(409, error.reason);
   return message(409, LOCKED, { deployments: error.deploymentIds.map((id) => ({ id })) });
 }

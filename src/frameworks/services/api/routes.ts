@@ -40,6 +40,7 @@ import {
 } from "./handlers/pods.ts";
 import { getQueue, resetDelay } from "./handlers/queue.ts";
 import { listMoves, rebalance } from "./handlers/rebalance.ts";
+import { rollBack } from "./handlers/rollbacks.ts";
 import { deleteSecret, listSecrets, putSecret } from "./handlers/secrets.ts";
 import {
   deleteLeader,
@@ -161,6 +162,7 @@ export const SERVICE_ROUTES: readonly Route[] = [
   { method: "DELETE", path: "/v2/deployments/{id}", permission: "change", handle: cancelDeployment },
   { method: "GET", path: "/v2/canaries", permission: "view", handle: listCanaries },
   { method: "POST", path: "/v2/canaries/{id+}/promote", permission: "change", handle: promoteCanaries },
+  { method: "POST", path: "/v2/rollbacks/{id+}", permission: "change", handle: rollBack },
   { method: "GET", path: "/v2/queue", permission: "view", handle: getQueue },
   { method: "DELETE", path: "/v2/queue/{id+}/delay", permission: "change", handle: resetDelay },
   { method: "GET", path: "/v2/rebalance", permission: "view", handle: listMoves },

@@ -1,6 +1,6 @@
 // Accessors that hide the differences between app and pod definitions.
 
-import { readLabel } from "../../../contract/labels.ts";
+import { readLabel, splitRolloutLabels } from "../../../contract/labels.ts";
 import type { VolumeRequest } from "../../../contract/named-volumes.ts";
 import { PRIORITY_LABEL } from "../../../contract/priority-label.ts";
 import { isDeepEqual } from "../../../kernel/deep-equal.ts";
@@ -49,7 +49,7 @@ export function versionOf({ definition }: RunSpec): string {
 }
 
 /**
- * The newest version that changed more than the instance count. Instances with the same config version need no restart.
+ * The newest version that changed what runs, or restarted it. Instances with the same config version need no restart.
  */
 export function configVersionOf(spec: RunSpec): string {
   if (spec.kind === "app") return spec.definition.versionInfo.lastConfigChangeAt;
@@ -81,7 +81,7 @@ export function isSameAutoscaling(a: RunSpec, b: RunSpec): boolean {
   return isDeepEqual(a.definition.autoscaling, b.definition.autoscaling);
 }
 
-/** Compares everything except versions, the instance count and autoscaling. */
+/** Compares what runs: everything except versions, the instance count, autoscaling and the labels of the rollout. */
 export function isSameConfig(a: RunSpec, b: RunSpec): boolean {
   return isDeepEqual(configFields(a), configFields(b));
 }
@@ -95,6 +95,7 @@ function configFields({ kind, definition }: RunSpec): object {
     instances: undefined,
     scaling: undefined,
     autoscaling: undefined,
+    labels: splitRolloutLabels(definition.labels)[1],
   };
 }
 

@@ -10,6 +10,7 @@ import type { Adopter } from "../../runtime/survivors.ts";
 import type { Demand, DisruptionBudgets } from "../../sdk/pure.ts";
 import type { PathId } from "../../shared/definitions/types.ts";
 import type {
+  CancelOptions,
   ChangeOptions,
   ChangeResult,
   CheckReplacement,
@@ -162,9 +163,9 @@ class CoreServices implements RunningServices {
 
   async cancelDeployment(
     id: string,
-    { force }: { readonly force: boolean },
+    options: CancelOptions,
   ): Promise<Result<ChangeResult | undefined, DeploymentConflict>> {
-    return ok(await this.driver.run((core) => cancelDeployment(core, id, force)));
+    return ok(await this.driver.run((core) => cancelDeployment(core, id, options)));
   }
 
   promote(

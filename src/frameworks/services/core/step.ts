@@ -139,7 +139,7 @@ function onTime(core: Core): void {
     } else if ((rollbackAt(deployment) ?? Number.POSITIVE_INFINITY) <= core.nowMs) {
       const reasons = diagnoseDeployment(snapshotOf(core), deployment);
       const reason = `The deployment timed out and is being rolled back. ${reasons.join(". ")}`;
-      cancelDeployment(core, due, false, reason);
+      cancelDeployment(core, due, { force: false }, reason);
     } else core.timers.add(rollbackAt(deployment) ?? Number.POSITIVE_INFINITY, due);
   }
 }

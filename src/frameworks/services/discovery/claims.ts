@@ -6,6 +6,7 @@ import { ServicePorts, servicePortsOf } from "../core/state/service-ports.ts";
 import { changedKeys } from "../definitions/edits/overlay-map.ts";
 import type { DesiredState, RunSpec, ServicesState } from "../model.ts";
 import { portsOf } from "../placement/spec-ports.ts";
+import { routedVersions } from "./routed-version.ts";
 import { hostNamesOf } from "./traefik-hosts.ts";
 
 const cache = new WeakMap<RunSpec, WorkloadClaims>();
@@ -27,8 +28,10 @@ function ingressPortsOf(spec: RunSpec): readonly number[] {
 }
 
 /** A deployment can be rolled back, so the previous versions keep their claims until it ends. */
-export function* claimsInUse({ desired, deployments }: ServicesState): Iterable<WorkloadClaims> {
+export function* claimsInUse(state: ServicesState): Iterable<WorkloadClaims> {
+  const { desired, deployments } = state;
   for (const spec of desired.specs.values()) yield claimsOf(spec);
+  for (const spec of routedVersions(state).values()) yield claimsOf(spec);
   for (const { before } of deployments.values())
     for (const spec of before.values()) if (spec !== undefined) yield claimsOf(spec);
 }

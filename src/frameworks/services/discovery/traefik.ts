@@ -1,6 +1,7 @@
 // Merges the routes of all apps into the response that Traefik's HTTP provider polls.
 import { type Namespaces, NO_NAMESPACES } from "../../shared/definitions/namespaces.ts";
 import type { PathId } from "../../shared/definitions/types.ts";
+import { configVersionOf, versionOf } from "../core/run-spec.ts";
 import type { AppDefinition } from "../definitions/types.ts";
 import type { ServicesState } from "../model.ts";
 import { addressesOf, type LabelError } from "./ports.ts";
@@ -108,10 +109,15 @@ function shareEntryPoint({ entryPoints: a = [] }: Router, { entryPoints: b = [] 
   return a.length === 0 || b.length === 0 || a.some((name) => b.includes(name));
 }
 
-/** The first of the consecutive versions that have the rule. A version with invalid labels does not end the claim. */
+/** The first of the consecutive versions that have the rule. A version with invalid labels does not end the claim, nor does one that was rejected before it was healthy. */
 function claimedAt({ versions }: ServicesState, app: AppDefinition, rule: string): string {
   let since = app.version;
-  for (const spec of [...(versions.get(app.id)?.values() ?? [])].reverse()) {
+  const history = [...(versions.get(app.id)?.values() ?? [])].reverse();
+  const rejected = new Set(
+    history.filter((each) => each.isRolledBack && !each.wasHealthy).map(configVersionOf),
+  );
+  for (const spec of history) {
+    if (versionOf(spec) > app.version || rejected.has(configVersionOf(spec))) continue;
     if (spec.kind !== "app" || spec.deletedAt !== undefined) break;
     const routes = routesOfApp(spec.definition, NO_NAMESPACES);
     if (routes?.ok === false) continue;

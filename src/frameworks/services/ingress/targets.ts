@@ -38,7 +38,7 @@ export type Targets = ReadonlyMap<number, readonly Target[]>;
 export type LiveTasks = ReadonlyMap<string | undefined, ReadonlySet<string | undefined>>;
 
 /** Lists the apps that have the ingress label. */
-export const INGRESS_PATH = `/v2/apps?label=${INGRESS_LABEL}==true&embed=apps.tasks&embed=apps.backends`;
+export const INGRESS_PATH = `/v2/apps?label=${INGRESS_LABEL}==true&embed=apps.tasks&embed=apps.backends&routed=true`;
 
 export function targetsOf(apps: readonly IngressApp[]): Targets {
   const targets = new Map<number, Target[]>();

@@ -72,6 +72,7 @@ const versionFields = {
   deletedAt: string,
   removedSince: string,
   wasHealthy: flag,
+  isRolledBack: flag,
   lastDeployment: record<NonNullable<RunSpec["lastDeployment"]>>({ id: string, outcome: code() }, {}),
   imagePolicy: record<ImagePolicy>({}, { hasImageDefaults: flag, pulls: flag, digests: stringMap }),
   createdBy: string,

@@ -1,7 +1,17 @@
 // Rejects query parameters that Marathon would ignore silently.
 import { message, type Reply } from "./reply.ts";
 
-const BOOLEANS = ["dryRun", "force", "partialUpdate", "scale", "stopCurrentJobRuns", "volumes", "wipe"];
+const BOOLEANS = [
+  "deployment",
+  "dryRun",
+  "force",
+  "partialUpdate",
+  "scale",
+  "scoped",
+  "stopCurrentJobRuns",
+  "volumes",
+  "wipe",
+];
 const DRY_RUN_ROUTES = /^POST \/v2\/rebalance$|^(PUT \/v2\/groups|POST \/v2\/definitions)/;
 
 /** Returns HTTP 400 if ignoring a parameter would change what the request does. */

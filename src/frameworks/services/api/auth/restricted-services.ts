@@ -10,10 +10,11 @@ import type { Rights } from "../../../shared/auth/rights.ts";
 import { parentsOf } from "../../../shared/definitions/paths.ts";
 import { createRejection, type Rejection } from "../../../shared/definitions/rejection.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
+import { rollbackTargets } from "../../core/deployments/rollback-targets.ts";
 import { dependenciesOf } from "../../core/run-spec.ts";
-import { rollbackTargets } from "../../core/state/healthy-versions.ts";
 import { changedKeys } from "../../definitions/edits/overlay-map.ts";
 import type {
+  CancelOptions,
   ChangeOptions,
   ChangeResult,
   DeploymentConflict,
@@ -47,7 +48,7 @@ export interface HandlerServices
   ): Promise<Result<KillResult, DeploymentConflict | Rejection>>;
   cancelDeployment(
     id: string,
-    options: { readonly force: boolean },
+    options: CancelOptions,
   ): Promise<Result<ChangeResult | undefined, DeploymentConflict | Rejection>>;
   promote(
     specId: PathId,
@@ -118,7 +119,8 @@ export class RestrictedServices implements HandlerServices {
       const next = change(desired, version);
       if (!next.ok) return next;
       for (const id of new Set([...changedPaths(desired, next.value), ...restart])) affectedPaths.push(id);
-      if (restart.length === 0) record.action = actionOf(desired, next.value);
+      if (restart.length === 0)
+        record.action = options.rollback ? "rolled back" : actionOf(desired, next.value);
       const isHidden = this.#rights.isMember && !affectedPaths.every(this.#rights.mayView);
       const forbidden = isHidden ? OUTSIDE_NAMESPACES : this.#checkChanges(affectedPaths);
       if (forbidden !== undefined) return err(forbidden);
@@ -148,15 +150,16 @@ export class RestrictedServices implements HandlerServices {
 
   async cancelDeployment(
     id: string,
-    options: { readonly force: boolean },
+    options: CancelOptions,
   ): Promise<Result<ChangeResult | undefined, DeploymentConflict | Rejection>> {
-    const { deployments, versions } = this.#services.state();
-    const deployment = deployments.get(id);
-    if (this.#rights.isMember && !this.state().deployments.has(id)) return ok(undefined);
-    const restored =
-      options.force || deployment === undefined ? [] : [...rollbackTargets(versions, deployment).values()];
-    const requirements = combinedRequirements(restored);
-    const affectedPaths = [...(deployment?.after.keys() ?? [])];
+    const state = this.#services.state();
+    const [deployment, isWhole] = [state.deployments.get(id), options.specId === undefined];
+    if (deployment === undefined) return ok(undefined);
+    if (isWhole && this.#rights.isMember && !this.state().deployments.has(id)) return ok(undefined);
+    const targets = rollbackTargets(state, deployment, options);
+    const requirements = combinedRequirements([...targets.values()]);
+    const affectedPaths = [...(isWhole ? deployment.after : targets).keys()];
+    if (this.#rights.isMember && !affectedPaths.every(this.#rights.mayView)) return err(OUTSIDE_NAMESPACES);
     await this.#rights.loadUserVerdicts(requirements);
     const rejection = this.#checkChanges(affectedPaths) ?? this.#rights.checkLaunch(requirements);
     if (rejection !== undefined) return err(rejection);

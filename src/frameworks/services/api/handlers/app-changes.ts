@@ -24,7 +24,7 @@ import {
 import { checkNamespaceRules } from "../guards/namespaces.ts";
 import { changeIfReplaceable } from "../guards/replacements.ts";
 import { versionHistoryOf } from "../version-history.ts";
-import { applyEdit, appOf, deleteOptions } from "./apply-edit.ts";
+import { applyEdit, appOf, conflictOptions, deleteOptions } from "./apply-edit.ts";
 
 const ZERO_TASK_COUNTS = { tasksStaged: 0, tasksRunning: 0, tasksHealthy: 0, tasksUnhealthy: 0 };
 
@@ -32,7 +32,7 @@ export async function postApp(context: ApiContext, request: ApiRequest): Promise
   const body = bodyOf(request);
   if (!body.ok) return errorReply(body.error);
   const edit = createApp(body.value, context.settings);
-  return await applyEdit(context, edit, { force: queryFlag(request, "force") }, (applied) => {
+  return await applyEdit(context, edit, conflictOptions(request), (applied) => {
     const app = appOf(applied.requested, applied.id);
     const rendered =
       app === undefined ? {} : { ...renderAppDefinition(app, { isNew: true }), version: applied.version };
@@ -80,7 +80,7 @@ function changeOptionsOf(request: ApiRequest): ChangeAppOptions {
   return {
     partial: !isPut || queryFlag(request, "partialUpdate", true),
     create: isPut,
-    force: queryFlag(request, "force"),
+    ...conflictOptions(request),
   };
 }
 
@@ -93,7 +93,7 @@ export async function restartApp(context: ApiContext, request: ApiRequest): Prom
       appOf(desired, id) === undefined
         ? err({ kind: "unknown" })
         : checkNamespaceRules(desired, ok(desired), context.settings.namespaces, [id]),
-    { force: queryFlag(request, "force"), restart: [id], pull: queryFlag(request, "pull") },
+    { ...conflictOptions(request), restart: [id], pull: queryFlag(request, "pull") },
   );
   if (changed.ok) return deploymentReply(changed.value);
   return changed.error.kind === "unknown" ? notFound : changeErrorReply(changed.error);

@@ -151,11 +151,16 @@ export function checkChange(
   return checkNamespaceRules(desired, checked, namespaces);
 }
 
+/** How a change treats running deployments. Marathon has no `scoped`. */
+export function conflictOptions(request: ApiRequest, isForcedByDefault = false) {
+  return { force: queryFlag(request, "force", isForcedByDefault), isScoped: queryFlag(request, "scoped") };
+}
+
 /** DELETE deletes persistent volumes, as in Marathon, unless the request has `keepVolumes=true`. */
 export function deleteOptions(request: ApiRequest, isForcedByDefault = false): ChangeOptions {
   const keepVolumes = request.query.get("keepVolumes") ?? "false";
   return {
-    force: queryFlag(request, "force", isForcedByDefault),
+    ...conflictOptions(request, isForcedByDefault),
     deleteVolumes: keepVolumes.trim().toLowerCase() === "false",
   };
 }

@@ -1,11 +1,12 @@
 // Handlers that read apps under `/v2/apps`.
 
 import { errorReply, json, jsonList, notFound, type Reply } from "../../../shared/api/reply.ts";
-import { type ApiRequest, idParam } from "../../../shared/api/request.ts";
+import { type ApiRequest, idParam, queryFlag } from "../../../shared/api/request.ts";
 import { absolutePath } from "../../../shared/definitions/paths.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import { appFilter } from "../../definitions/index.ts";
 import type { AppDefinition } from "../../definitions/types.ts";
+import { routedApps } from "../../discovery/routed-version.ts";
 import type { ApiContext } from "../context.ts";
 import { treeOf } from "../group-tree.ts";
 import { type AppPart, AppRenderer, appParts } from "../render/apps.ts";
@@ -14,12 +15,22 @@ import { appOf } from "./apply-edit.ts";
 const LIST_EMBEDS: readonly AppPart[] = ["counts", "deployments"];
 const DETAIL_EMBEDS: readonly AppPart[] = ["counts", "tasks", "lastTaskFailure", "deployments"];
 
-export function listApps(context: ApiContext, { query }: ApiRequest): Reply {
+export function listApps(context: ApiContext, request: ApiRequest): Reply {
+  const { query } = request;
   const [id, cmd, label] = ["id", "cmd", "label"].map((name) => query.get(name) ?? undefined);
   const filter = appFilter({ id, cmd, label });
   if (!filter.ok) return errorReply(filter.error);
-  const apps = treeOf(context.services.state().desired).appsWithin("/").filter(filter.value);
-  return appListReply(context, apps, appParts(query.getAll("embed"), LIST_EMBEDS), "apps");
+  const state = context.services.state();
+  const desired = treeOf(state.desired).appsWithin("/");
+  const apps = queryFlag(request, "routed")
+    ? routedApps(state, desired, context.services.unrestrictedState?.())
+    : desired;
+  return appListReply(
+    context,
+    apps.filter(filter.value),
+    appParts(query.getAll("embed"), LIST_EMBEDS),
+    "apps",
+  );
 }
 
 /** `/v2/apps/group/*` lists all apps in the group. */

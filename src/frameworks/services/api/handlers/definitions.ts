@@ -29,7 +29,7 @@ import { requirementsOfSpec } from "../auth/launch-requirements.ts";
 import { type ApiContext, currentTimestamp } from "../context.ts";
 import { checkLogFormat, fetchLogFormat } from "../guards/log-format.ts";
 import { versionHistoryOf } from "../version-history.ts";
-import { applyEdit, checkChange, rejectionOfClaims } from "./apply-edit.ts";
+import { applyEdit, checkChange, conflictOptions, rejectionOfClaims } from "./apply-edit.ts";
 
 export function getServiceDefinition(context: ApiContext, request: ApiRequest): Reply {
   const id = idParam(request);
@@ -72,7 +72,7 @@ export async function postServiceDefinition(context: ApiContext, request: ApiReq
   const edit = parseEdit(context, request);
   if (!edit.ok) return errorReply(edit.error);
   if (queryFlag(request, "dryRun")) return await dryRun(context, edit.value);
-  return await applyEdit(context, edit, { force: queryFlag(request, "force") }, ({ id }) => json({ id }));
+  return await applyEdit(context, edit, conflictOptions(request), ({ id }) => json({ id }));
 }
 
 function parseEdit(context: ApiContext, request: ApiRequest): Result<Edit, Rejection> {

@@ -8,6 +8,7 @@ import { type ApiRequest, bodyOf } from "../../../shared/api/request.ts";
 import type { AppDefinition } from "../../definitions/types.ts";
 import { labelErrors } from "../../discovery/label-errors.ts";
 import { targetGroups } from "../../discovery/prometheus.ts";
+import { routedApps } from "../../discovery/routed-version.ts";
 import { ruleConflicts, traefikConfiguration } from "../../discovery/traefik.ts";
 import type { ServicesState } from "../../model.ts";
 import type { ApiContext } from "../context.ts";
@@ -15,12 +16,13 @@ import { treeOf } from "../group-tree.ts";
 
 export function getTraefikConfiguration({ services, settings }: ApiContext): Reply {
   const state = services.state();
-  return json(traefikConfiguration(state, appsOf(state), settings.namespaces));
+  const apps = routedApps(state, appsOf(state), services.unrestrictedState?.());
+  return json(traefikConfiguration(state, apps, settings.namespaces));
 }
 
 export function listPrometheusTargets({ services }: ApiContext): Reply {
   const state = services.state();
-  return json(targetGroups(state, appsOf(state)));
+  return json(targetGroups(state, routedApps(state, appsOf(state), services.unrestrictedState?.())));
 }
 
 /** A rule can conflict with that of an app that the client may not view. */

@@ -13,7 +13,7 @@ import { appParts } from "../render/apps.ts";
 import { renderSteps } from "../render/deployments.ts";
 import { type GroupView, groupParts, renderGroup } from "../render/groups.ts";
 import { groupVersionsOf, removalMessage, versionHistoryOf } from "../version-history.ts";
-import { applyEdit, checkChange, deleteOptions } from "./apply-edit.ts";
+import { applyEdit, checkChange, conflictOptions, deleteOptions } from "./apply-edit.ts";
 import { appListReply, appRendererOf, unknownGroup } from "./apps.ts";
 import { invalidTimestamp, versionParam } from "./versions.ts";
 
@@ -62,7 +62,7 @@ export async function postGroup(context: ApiContext, request: ApiRequest): Promi
     versionHistoryOf(context.services.state()),
     context.settings,
   );
-  return await applyEdit(context, edit, { force: queryFlag(request, "force") }, (applied) =>
+  return await applyEdit(context, edit, conflictOptions(request), (applied) =>
     deploymentReply(applied, 201, locationOf(request, applied.id)),
   );
 }
@@ -74,9 +74,7 @@ export async function putGroup(context: ApiContext, request: ApiRequest): Promis
   const state = context.services.state();
   const edit = changeGroup(idParam(request), body.value, versionHistoryOf(state), context.settings);
   if (queryFlag(request, "dryRun")) return edit.ok ? dryRun(context, edit.value) : errorReply(edit.error);
-  return await applyEdit(context, edit, { force: queryFlag(request, "force") }, (applied) =>
-    deploymentReply(applied),
-  );
+  return await applyEdit(context, edit, conflictOptions(request), (applied) => deploymentReply(applied));
 }
 
 function dryRun(context: ApiContext, edit: Edit): Reply {

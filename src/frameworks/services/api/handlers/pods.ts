@@ -20,7 +20,7 @@ import { changeErrorReply, deploymentHeader, deploymentIdOf } from "../deploymen
 import { renderInstance } from "../render/instances.ts";
 import { renderPodStatus } from "../render/pods.ts";
 import { INSTANCE_ID_ERROR, isInstanceId } from "../task-ids.ts";
-import { type AppliedEdit, applyEdit, deleteOptions, podOf } from "./apply-edit.ts";
+import { type AppliedEdit, applyEdit, conflictOptions, deleteOptions, podOf } from "./apply-edit.ts";
 import { unknownTask } from "./tasks.ts";
 import { unknownPod } from "./versions.ts";
 
@@ -51,7 +51,7 @@ export async function postPod(context: ApiContext, request: ApiRequest): Promise
   const body = bodyOf(request);
   if (!body.ok) return errorReply(body.error);
   const edit = createPod(body.value, context.settings);
-  return await applyEdit(context, edit, { force: queryFlag(request, "force") }, (applied) => {
+  return await applyEdit(context, edit, conflictOptions(request), (applied) => {
     publishPodEvent(context, request, applied.id, "pod_created_event");
     return changedPod(applied, 201, locationOf(request, applied.id));
   });
@@ -63,7 +63,7 @@ export async function putPod(context: ApiContext, request: ApiRequest): Promise<
   if (!body.ok) return errorReply(body.error);
   const force = queryFlag(request, "force");
   const edit = changePod(idParam(request), body.value, { force }, context.settings);
-  return await applyEdit(context, edit, { force }, (applied) => {
+  return await applyEdit(context, edit, conflictOptions(request), (applied) => {
     publishPodEvent(context, request, applied.id, "pod_updated_event");
     return changedPod(applied, 200);
   });

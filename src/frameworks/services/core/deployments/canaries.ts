@@ -8,6 +8,7 @@ import { type Core, emitEvent } from "../core.ts";
 import { lastHealthyVersion } from "../instances/repairs.ts";
 import { PROMOTION_AFTER_FAILOVER_MS_MIN } from "../limits.ts";
 import { configVersionOf, imagesOf, instanceCountOf, isSameConfig, versionOf } from "../run-spec.ts";
+import { storeVersion, withVersion } from "../state/versions.ts";
 import { deploymentFor, putDeployment, rollbackAt, targetOf } from "./deployments.ts";
 
 export function canariesOf(core: Core, specId: PathId): Canaries | undefined {
@@ -20,17 +21,32 @@ export function stableVersionOf(core: Core, specId: PathId): RunSpec | undefined
   return canaries && core.state.versions.get(specId)?.get(canaries.stableVersion);
 }
 
-/** Call before `spec` becomes the desired version. A change of the count keeps the canaries. */
+/** Call before `spec` becomes the desired version. Scaling keeps the canaries, and a restart replaces them. */
 export function planCanaries(core: Core, spec: RunSpec): Canaries | undefined {
   const { id } = spec.definition;
+  const [old, existing] = [core.state.specs.get(id), canariesOf(core, id)];
+  if (old && configVersionOf(old) === configVersionOf(spec)) return existing;
+  if (old && existing && isSameConfig(old, spec)) return { stableVersion: existing.stableVersion };
   const { spec: running } = targetOf(core, id);
   if (running === undefined || instanceCountOf(running) === 0 || canaryCountOf(spec) === 0) return undefined;
-  if (configVersionOf(core.state.specs.get(id) ?? running) === configVersionOf(spec))
-    return canariesOf(core, id);
   const stable = stableVersionOf(core, id) ?? lastHealthyVersion(core, spec) ?? running;
   if ((canaryObstacleOf(spec) ?? canaryObstacleOf(stable)) !== undefined) return undefined;
   const pulls = spec.imagePolicy?.pulls === true || imagesOf(spec).some(({ isForced }) => isForced);
   return isSameConfig(stable, spec) && !pulls ? undefined : { stableVersion: versionOf(stable) };
+}
+
+/** Replaces the stable instances too, with the images that they run now. Does nothing without canaries. */
+export function restartStable(core: Core, specId: PathId, version: string): void {
+  const stable = stableVersionOf(core, specId);
+  if (stable === undefined) return;
+  const { imagePolicy, createdBy } = stable;
+  const restarted = withVersion(stable, stable, version, true);
+  storeVersion(core, specId, {
+    ...restarted,
+    ...(imagePolicy && { imagePolicy }),
+    ...(createdBy && { createdBy }),
+  });
+  putCanaries(core, specId, { ...canariesOf(core, specId), stableVersion: version });
 }
 
 /** Promotes the canaries once they have been healthy for the period in their label. */

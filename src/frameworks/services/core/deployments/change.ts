@@ -9,6 +9,7 @@ import { withSkew } from "../../../runtime/steady-time.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import { changedKeys } from "../../definitions/edits/overlay-map.ts";
 import type {
+  CancelOptions,
   ChangeOptions,
   ChangeResult,
   DeploymentConflict,
@@ -20,7 +21,6 @@ import type { Canaries, Deployment, DesiredState, Group, Instance, RunSpec } fro
 import { syncAutoscaler } from "../autoscaling/records.ts";
 import { type Core, emitEvent, instancesOf, newVersion, persist } from "../core.ts";
 import { hasVolumes, killInstance, retireInstance, wipeInstance } from "../instances/instances.ts";
-import { countBefore } from "../instances/repairs.ts";
 import { firstChecksOf } from "../instances/replace.ts";
 import { CHECKS_IN_FLIGHT_MAX } from "../limits.ts";
 import {
@@ -28,11 +28,11 @@ import {
   instanceCountOf,
   isSameAutoscaling,
   isSameConfig,
+  labelsOf,
   versionOf,
   withInstanceCount,
 } from "../run-spec.ts";
 import { amendVersion } from "../state/amend-version.ts";
-import { rollbackTargets } from "../state/healthy-versions.ts";
 import { restoresDigests, rollbackSource, withImagePolicy } from "../state/image-policy.ts";
 import { ServicePorts } from "../state/service-ports.ts";
 import { forgetSkips } from "../state/skips.ts";
@@ -43,11 +43,11 @@ import {
   withCreator,
   withVersion,
 } from "../state/versions.ts";
-import { canariesOf, planCanaries } from "./canaries.ts";
-import { abortDeployment, deploymentFor, remainingWorkOf, startDeployment } from "./deployments.ts";
-import { ancestorsOf, isInside, planSteps, type UnfinishedActions } from "./plan.ts";
-
-type Specs = Map<PathId, RunSpec | undefined>;
+import { canariesOf, planCanaries, restartStable } from "./canaries.ts";
+import { abortDeployment, deploymentFor, startDeployment } from "./deployments.ts";
+import { ancestorsOf, isInside, planSteps } from "./plan.ts";
+import { rollbackTargets, runsSame } from "./rollback-targets.ts";
+import { conflictOf, outgoingVersion, planTakeover, type Specs, takeOver } from "./takeover.ts";
 
 /** Marathon's failure reason for a superseded deployment. */
 const CANCELLED_REASON = "The upgrade has been cancelled";
@@ -59,6 +59,8 @@ export function changeDesiredState(
   options: ChangeOptions = {},
 ): Result<ChangeResult | undefined, DeploymentConflict> {
   const desired = desiredStateOf(core);
+  // The stable version is the older one, also after a restart.
+  const stableVersion = options.restart?.some((id) => canariesOf(core, id)) ? newVersion(core) : undefined;
   const version = newVersion(core);
   const requested = next(desired, version);
   if (requested === undefined) return ok(undefined);
@@ -67,19 +69,8 @@ export function changeDesiredState(
     if (restoresDigests(core, desired, requested, id)) restarted.add(id);
   }
   const specs = diffSpecs(desired.specs, requested.specs, restarted);
-  // A deletion is never blocked by a running deployment.
-  const locked = [...specs].filter(
-    ([id, spec]) => spec !== undefined && isLocked(core, spec, restarted.has(id)),
-  );
-  if (locked.length > 0 && options.force !== true) {
-    return err({
-      kind: "locked",
-      deploymentIds: deploymentsOf(
-        core,
-        locked.map(([id]) => id),
-      ),
-    });
-  }
+  const conflict = conflictOf(core, specs, restarted, options);
+  if (conflict !== undefined) return err(conflict);
   const finalize = (id: PathId, spec: RunSpec): RunSpec => {
     const old = desired.specs.get(id);
     const versioned = withVersion(core.servicePorts.assign(spec, old), old, version, restarted.has(id));
@@ -93,25 +84,21 @@ export function changeDesiredState(
   }
   const rolledBack = new Set<PathId>();
   for (const [id, spec] of specs) {
-    if (spec && rollbackSource(core, spec, desired.specs.get(id))?.wasHealthy) rolledBack.add(id);
-    if (spec !== undefined) specs.set(id, finalize(id, spec));
-    updateServicePorts(core, desired.specs.get(id), specs.get(id));
+    const old = desired.specs.get(id);
+    const next = spec && finalize(id, spec);
+    if (spec && next && old && configVersionOf(next) !== configVersionOf(old)) {
+      if (options.rollback === id) markRolledBack(core, old, spec);
+      if (options.rollback === id || rollbackSource(core, spec, old)?.wasHealthy) rolledBack.add(id);
+      else if (stableVersion && options.pull !== true && isSameConfig(old, next))
+        restartStable(core, id, stableVersion);
+    }
+    specs.set(id, next);
+    updateServicePorts(core, old, next);
   }
   const deleted = [...specs].flatMap(([id, spec]) => (spec === undefined ? id : []));
-  const changed = deploy(core, version, specs, requested.groups, CANCELLED_REASON, rolledBack);
+  const changed = deploy(core, version, specs, requested.groups, { ...options, rolledBack });
   if (options.deleteVolumes === true) for (const id of deleted) deleteVolumes(core, id);
   return ok(changed);
-}
-
-/** Canaries may wait for days, so their deployment allows scaling. */
-function isLocked(core: Core, spec: RunSpec, isRestarted: boolean): boolean {
-  const { id } = spec.definition;
-  const old = core.state.specs.get(id);
-  if (old === undefined || canariesOf(core, id) === undefined) return core.deploymentOf.has(id);
-  // Scaling to 0 ends the deployment, which amounts to a promotion.
-  return (
-    isRestarted || instanceCountOf(spec) === 0 || !isSameConfig(old, new ServicePorts().assign(spec, old))
-  );
 }
 
 /** The other run specs of the change may make room, so their instances count as stopped. The deployment checks again. */
@@ -158,7 +145,7 @@ function isHealthyVersion(core: Core, spec: RunSpec, old: RunSpec): boolean {
   return (
     source?.wasHealthy === true &&
     isSameConfig(source, spec) &&
-    instanceCountOf(spec) <= instanceCountOf(source)
+    instanceCountOf(spec) <= Math.max(instanceCountOf(source), instanceCountOf(old))
   );
 }
 
@@ -189,45 +176,48 @@ export function killInstances(
   return ok({ instances, ...(scaled.value === undefined ? {} : { changed: scaled.value }) });
 }
 
-/**
- * Rolls back to the last healthy versions. With `force`, only stops the deployment.
- * @returns undefined if there is no such deployment
- */
+/** @returns undefined if there is no such deployment, or nothing to roll back to */
 export function cancelDeployment(
   core: Core,
   id: string,
-  force: boolean,
+  options: CancelOptions,
   reason: string = CANCELLED_REASON,
 ): ChangeResult | undefined {
   const deployment = core.state.deployments.get(id);
   if (deployment === undefined) return undefined;
-  if (force) {
-    abortDeployment(core, deployment, "canceled", reason);
-    return { version: deployment.version, desired: desiredStateOf(core) };
-  }
-  const targets = rollbackTargets(core.state.versions, deployment);
+  const desired = desiredStateOf(core);
+  const targets = rollbackTargets({ versions: core.state.versions, desired }, deployment, options);
+  if (options.force) abortDeployment(core, deployment, "canceled", reason);
+  if (targets.size === 0 && options.specId !== undefined) return undefined;
+  if (targets.size === 0 && options.force) return { version: deployment.version, desired };
   for (const [specId, target] of targets) {
     const spec = deployment.after.get(specId);
     updateServicePorts(core, spec, target);
-    // The stable version keeps the count to which it was scaled beside the canaries.
-    if (spec !== undefined && target !== undefined && deployment.canaries?.[specId] !== undefined)
-      targets.set(
-        specId,
-        amendVersion(core, target, (each) => withInstanceCount(each, countBefore(core, spec))),
-      );
+    if (spec === undefined || target === undefined) continue;
+    const amend = ({ isRolledBack: _, ...each }: RunSpec) =>
+      ({ ...each, definition: target.definition }) as RunSpec;
+    targets.set(specId, amendVersion(core, target, amend));
+    markRolledBack(core, spec, target);
   }
-  return deploy(
-    core,
-    newVersion(core),
-    targets,
-    desiredStateOf(core).groups,
-    reason,
-    new Set(targets.keys()),
-  );
+  const rolledBack = new Set(targets.keys());
+  return deploy(core, newVersion(core), targets, desired.groups, { reason, rolledBack, isScoped: true });
+}
+
+/** Undoing a restart or a scaling does not reject what the version runs. */
+function markRolledBack(core: Core, spec: RunSpec, target: RunSpec): void {
+  const history = core.state.versions.get(spec.definition.id);
+  if (!runsSame(history?.get(versionOf(spec)) ?? spec, history?.get(versionOf(target)) ?? target))
+    amendVersion(core, spec, (stored) => ({ ...stored, isRolledBack: true }));
+}
+
+interface DeployOptions extends ChangeOptions {
+  readonly rolledBack: ReadonlySet<PathId>;
+  /** Why the superseded deployments have failed. */
+  readonly reason?: string;
 }
 
 /**
- * Starts a deployment that supersedes those affecting the same run specs and takes over their unfinished work.
+ * Starts a deployment that takes over from those affecting the same run specs.
  * @param specs the changed run specs, already versioned
  */
 function deploy(
@@ -235,24 +225,18 @@ function deploy(
   version: string,
   specs: Specs,
   groups: ReadonlyMap<PathId, Group>,
-  reason: string,
-  rolledBack: ReadonlySet<PathId>,
+  { rolledBack, reason = CANCELLED_REASON, ...options }: DeployOptions,
 ): ChangeResult {
-  const before: Specs = new Map([...specs.keys()].map((id) => [id, core.state.specs.get(id)]));
-  const unfinished: UnfinishedActions = new Map();
-  const superseded = deploymentsOf(core, [...specs.keys()]);
-  for (const id of superseded) {
-    for (const [specId, remaining] of remainingWorkOf(core, id)) {
-      if (!specs.has(specId)) specs.set(specId, core.state.specs.get(specId));
-      before.set(specId, remaining.from);
-      if (remaining.action !== undefined) unfinished.set(specId, remaining.action);
-    }
-  }
+  const takeover = planTakeover(core, specs, desiredStateOf(core), rolledBack, options);
+  const { before, unfinished } = takeover;
+  for (const id of before.keys()) if (!specs.has(id)) specs.set(id, core.state.specs.get(id));
   const updateState = updateStateOf(core, specs, rolledBack);
-  for (const id of superseded) {
-    const old = core.state.deployments.get(id);
-    if (old !== undefined) abortDeployment(core, old, "superseded", reason);
+  for (const [id, action] of unfinished) {
+    const [spec, canaries] = [specs.get(id), updateState.canaries?.[id]];
+    if (action === "Restart" && spec && !rolledBack.has(id) && (canaries || options.isScoped))
+      before.set(id, outgoingVersion(core, spec, canaries) ?? before.get(id));
   }
+  takeOver(core, takeover, reason);
   for (const [id, spec] of specs) {
     if (spec?.definition.autoscaling === undefined) syncAutoscaler(core, id, spec);
     if (spec === undefined) storeDeletion(core, id, version);
@@ -340,6 +324,7 @@ export function diffSpecs(
         spec !== undefined &&
         instanceCountOf(existing) === instanceCountOf(spec) &&
         isSameAutoscaling(existing, spec) &&
+        isDeepEqual(labelsOf(existing), labelsOf(spec)) &&
         isSameConfig(existing, ports.assign(spec, existing)));
     if (!isSame || (spec !== undefined && restarted.has(id))) specs.set(id, spec);
   }
@@ -388,10 +373,6 @@ function updateGroups(
 function updateServicePorts(core: Core, old: RunSpec | undefined, next: RunSpec | undefined): void {
   if (old !== undefined) core.servicePorts.free(old);
   if (next !== undefined) core.servicePorts.use(next);
-}
-
-function deploymentsOf(core: Core, ids: readonly PathId[]): readonly string[] {
-  return [...new Set(ids.flatMap((id) => core.deploymentOf.get(id) ?? []))];
 }
 
 function scaledDown(desired: DesiredState, instances: readonly Instance[]): DesiredState {

@@ -49,7 +49,7 @@ export function startDeployment(core: Core, deployment: Deployment): void {
 }
 
 /** Tracks a deployment that is already persisted. */
-export function resumeDeployment(core: Core, deployment: Deployment): void {
+export function resumeDeployment(core: Core, deployment: Deployment, earlier?: DeploymentProgress): void {
   const stepOf = new Map<PathId, number>();
   const restarted = new Set<PathId>();
   deployment.steps.forEach((step, index) => {
@@ -61,13 +61,14 @@ export function resumeDeployment(core: Core, deployment: Deployment): void {
   core.state.deployments.set(deployment.id, deployment);
   const pending = idsOf(deployment.steps[deployment.step]);
   core.progress.set(deployment.id, {
-    stepOf,
-    restarted,
-    pending,
     vacated: new Map(),
     repairDelays: new Map(),
     repairWaits: new Map(),
     abandoned: new Map(),
+    ...earlier,
+    stepOf,
+    restarted,
+    pending,
   });
   for (const specId of deployment.after.keys()) {
     core.deploymentOf.set(specId, deployment.id);
@@ -87,6 +88,11 @@ export function completeAction(core: Core, specId: PathId): void {
 /** Whether the current step of a deployment waits for the run spec. */
 export function isAwaited(core: Core, specId: PathId): boolean {
   return progressOf(core, specId)?.pending.has(specId) === true;
+}
+
+/** Whether the run spec's step of a deployment has not started yet. */
+export function isWaiting(core: Core, specId: PathId): boolean {
+  return (progressOf(core, specId)?.stepOf.get(specId) ?? -1) > (deploymentFor(core, specId)?.step ?? 0);
 }
 
 /** The agents that the run spec's current deployment has vacated. Empty without a deployment. */
@@ -120,6 +126,30 @@ export function remainingWorkOf(core: Core, id: string): ReadonlyMap<PathId, Rem
     }
   }
   return remaining;
+}
+
+/** Lets a deployment continue without these run specs. It must have other work left. */
+export function leaveDeployment(core: Core, deployment: Deployment, ids: ReadonlySet<PathId>): void {
+  const { id, before, after, held, canaries, ended } = deployment;
+  const others = <Value>(all: Iterable<[PathId, Value]>) => [...all].filter(([each]) => !ids.has(each));
+  const steps = deployment.steps.map((actions) => actions.filter(({ specId }) => !ids.has(specId)));
+  const next: Deployment = {
+    ...deployment,
+    steps: steps.filter(({ length }) => length > 0),
+    step: steps.slice(0, deployment.step).filter(({ length }) => length > 0).length,
+    before: new Map(others(before)),
+    after: new Map(others(after)),
+    ...(held && { held: Object.fromEntries(others(Object.entries(held))) }),
+    ...(canaries && { canaries: Object.fromEntries(others(Object.entries(canaries))) }),
+    ...(ended && { ended: Object.fromEntries(others(Object.entries(ended))) }),
+  };
+  const old = core.progress.get(id);
+  for (const specId of ids) core.deploymentOf.delete(specId);
+  persist(core, { kind: "deployment", id, value: next });
+  resumeDeployment(core, next, old);
+  for (const { specId } of steps[deployment.step] ?? [])
+    if (old?.pending.has(specId) === false) completeAction(core, specId);
+  if (core.state.deployments.get(id) === next) completeStartActions(core, id);
 }
 
 /** Stops a deployment without rolling it back. */

@@ -81,6 +81,27 @@ function dependencyLevels(ids: readonly PathId[], desired: DesiredState): readon
   return levels;
 }
 
+/** Those of `candidates` that depend on one of `ids`, also through other run specs. */
+export function dependentsOf(
+  ids: readonly PathId[],
+  candidates: readonly PathId[],
+  desired: DesiredState,
+): readonly PathId[] {
+  const graph = new DependencyGraph(desired);
+  const [own, known] = [new Set(ids), new Map<PathId, boolean>()];
+  function depends(id: PathId): boolean {
+    if (!known.has(id)) {
+      known.set(id, false);
+      known.set(
+        id,
+        graph.of(id).some((each) => own.has(each) || depends(each)),
+      );
+    }
+    return known.get(id) === true;
+  }
+  return candidates.filter((id) => !own.has(id) && depends(id));
+}
+
 /** Resolves the dependencies of a run spec, including those of its ancestor groups. */
 class DependencyGraph {
   private readonly desired: DesiredState;

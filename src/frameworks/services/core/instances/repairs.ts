@@ -10,6 +10,7 @@ import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Deployment, Instance, RunSpec } from "../../model.ts";
 import { type Core, instancesOf, persist, specOf, steadySince } from "../core.ts";
 import { deploymentFor, putDeployment } from "../deployments/deployments.ts";
+import { scaledVersionOf } from "../deployments/rollback-targets.ts";
 import { UNHEALTHY_REPAIR_FAILURES, UPDATE_STALLED_MS } from "../limits.ts";
 import { requestOffers } from "../offers/revive.ts";
 import { isJob } from "../restart-policy.ts";
@@ -116,11 +117,9 @@ export function outgoingCountOf(core: Core, spec: RunSpec): number {
   return Math.max(0, countBefore(core, spec) - (deploymentFor(core, id)?.ended?.[id] ?? 0));
 }
 
-/** An update that also changes the count applies it only to the new version. Later scaling applies to both. */
 export function countBefore(core: Core, spec: RunSpec): number {
   const { id } = spec.definition;
-  const previous = deploymentFor(core, id)?.before.get(id) ?? spec;
-  return instanceCountOf(configVersionOf(previous) === configVersionOf(spec) ? spec : previous);
+  return instanceCountOf(scaledVersionOf(deploymentFor(core, id)?.before.get(id) ?? spec, spec));
 }
 
 /** An update removes the old instances that their restart policy has ended. A repair must not run their work again. */

@@ -5,16 +5,18 @@ import type { Instance, RunSpec } from "../../model.ts";
 import { canaryCountOf } from "../canary-policy.ts";
 import { type Core, instancesOf } from "../core.ts";
 import { recordCanaryHealth } from "../deployments/canaries.ts";
+import { isWaiting } from "../deployments/deployments.ts";
 import { restartPolicyOf } from "../restart-policy.ts";
 import { instanceCountOf, isResident, withInstanceCount } from "../run-spec.ts";
+import { markHealthy, wasHealthy } from "../state/healthy-versions.ts";
 import { recordSkip } from "../state/skips.ts";
 import { type InstancesByGoal, instancesByGoal, isCurrent, isFailed, wantedCount } from "./by-goal.ts";
 import { isReady } from "./instances.ts";
 import { inKillOrder } from "./kill-order.ts";
 import { isLeaving, mustMove } from "./leaving-agents.ts";
-import { settledInstances } from "./min-healthy-time.ts";
+import { settledInstances, stableInstances } from "./min-healthy-time.ts";
 import { stopUnready } from "./repair-room.ts";
-import { outgoingCountOf, planRepairs, startRepairs } from "./repairs.ts";
+import { lastHealthyVersion, outgoingCountOf, planRepairs, startRepairs } from "./repairs.ts";
 import { addInstances, type Bounds, boundsOf, killOld, retireSurplus } from "./replace.ts";
 
 /** @param isOutdated selects instances to replace, besides those that must move */
@@ -30,7 +32,11 @@ export function scale(
   if (pinned) recordSkip(core, pinned.specId, "pinned-instance", pinned.place?.host);
   const count = wantedCount(spec, groups);
   if (leaving.length === 0) {
-    retireSurplus(core, spec, staying, staying.length - count);
+    // An update that waits for its dependencies gives up the instances of the update that it has superseded.
+    const isStray = (each: Instance) => isWaiting(core, each.specId) && !isCurrent(core, spec, each);
+    const [strays, own] = partition(staying, isStray);
+    retireSurplus(core, spec, strays, staying.length - count);
+    retireSurplus(core, spec, own, own.length - count);
     addInstances(core, spec, groups.stopped, count - staying.length, staying.length);
     return;
   }
@@ -74,7 +80,9 @@ function replaceInstances(
     old.filter((each) => isReady(core, each)).length + settledInstances(core, spec, current).length;
   const repairs = repairsFor?.(core, spec, old, { healthyMin, readyCount });
   const unwanted = inKillOrder(core, spec, old, current).filter((each) => repairs?.kept.has(each) !== true);
-  const leavingFirst = partition(unwanted, (each) => mustMove(core, spec, each)).flat();
+  const leavingFirst = partition(unprovedFirst(core, spec, unwanted), (each) =>
+    mustMove(core, spec, each),
+  ).flat();
   const above = (bound: number): number => Math.max(readyCount - bound, repairs?.moved ?? 0);
   const removed = killOld(core, spec, leavingFirst, above(healthyMin), above(count));
   const pinned = isResident(spec) ? old.length : 0;
@@ -88,17 +96,26 @@ function replaceInstances(
   addInstances(core, spec, stopped, Math.min(count - current.length - pinned, headroom), current.length);
 }
 
+/** An instance of a superseded update, such as a canary, must not outlast the last healthy version. */
+function unprovedFirst(core: Core, spec: RunSpec, instances: readonly Instance[]): readonly Instance[] {
+  const isMixed = instances.some(({ specVersion }) => specVersion !== instances[0]?.specVersion);
+  const healthy = isMixed ? lastHealthyVersion(core, spec) : undefined;
+  return healthy === undefined
+    ? instances
+    : partition(instances, (each) => !isCurrent(core, healthy, each)).flat();
+}
+
 /** Until the promotion, the stable version and the canaries are each kept at their own count. */
 export function runCanaries(core: Core, spec: RunSpec, stable: RunSpec): void {
   const { id } = spec.definition;
   const [canaries, old] = partition(instancesOf(core, id), (each) => isCurrent(core, spec, each));
   const isOutdated = (each: Instance): boolean => !isCurrent(core, stable, each);
-  scale(
-    core,
-    withInstanceCount(stable, outgoingCountOf(core, spec)),
-    instancesByGoal(core, stable, old),
-    isOutdated,
-  );
+  const [outgoing, stableCount] = [instancesByGoal(core, stable, old), outgoingCountOf(core, spec)];
+  scale(core, withInstanceCount(stable, stableCount), outgoing, isOutdated);
+  if (!wasHealthy(core, stable) && stableCount > 0) {
+    const own = outgoing.live.filter((each) => !isOutdated(each));
+    if (stableInstances(core, stable, own).length >= stableCount) markHealthy(core, stable);
+  }
   const [groups, count] = [instancesByGoal(core, spec, canaries), canaryCountOf(spec)];
   scale(core, withInstanceCount(spec, count), groups);
   recordCanaryHealth(core, spec, settledInstances(core, spec, groups.live).length >= count);

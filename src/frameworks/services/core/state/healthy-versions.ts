@@ -1,7 +1,7 @@
 // Records which versions were fully healthy, so that a rollback skips those that never were.
 
 import { hasSameVolumes } from "../../definitions/validation/volume-changes.ts";
-import type { Deployment, RunSpec, ServicesState } from "../../model.ts";
+import type { RunSpec, ServicesState } from "../../model.ts";
 import type { Core } from "../core.ts";
 import { configVersionOf, instanceCountOf, versionOf } from "../run-spec.ts";
 import { amendVersion } from "./amend-version.ts";
@@ -26,17 +26,4 @@ export function rollbackTarget(versions: Pick<ServicesState["versions"], "get">,
   const [newest] = healthy;
   if (newest === undefined || configVersionOf(newest) === configVersionOf(previous)) return previous;
   return newest.deletedAt === undefined && hasSameVolumes(newest, previous) ? newest : previous;
-}
-
-/** What a rollback of the deployment restores. Canaries return to their stable version, whether or not it was healthy. */
-export function rollbackTargets(
-  versions: Pick<ServicesState["versions"], "get">,
-  { before, canaries }: Deployment,
-): Map<string, RunSpec | undefined> {
-  const targetFor = (id: string, previous: RunSpec): RunSpec => {
-    const stable = versions.get(id)?.get(canaries?.[id]?.stableVersion ?? "");
-    if (stable === undefined) return rollbackTarget(versions, previous);
-    return configVersionOf(stable) === configVersionOf(previous) ? previous : stable;
-  };
-  return new Map([...before].map(([id, previous]) => [id, previous && targetFor(id, previous)]));
 }

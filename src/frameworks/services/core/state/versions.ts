@@ -9,6 +9,7 @@ import type { PathId } from "../../../shared/definitions/types.ts";
 import type { RunSpec } from "../../model.ts";
 import { type Core, instancesOf, persist } from "../core.ts";
 import { deploymentFor } from "../deployments/deployments.ts";
+import { previousVersion } from "../deployments/rollback-targets.ts";
 import { DELETED_SPECS_MAX, VERSIONS_MAX } from "../limits.ts";
 import { configVersionOf, isSameConfig, versionOf } from "../run-spec.ts";
 
@@ -120,11 +121,10 @@ function dispensableVersions(core: Core, id: PathId): readonly string[] {
   const [current, instances] = [core.state.specs.get(id), instancesOf(core, id)];
   const deployment = deploymentFor(core, id);
   if (isOnlyHistory(core, id)) return history.map(versionOf);
-  const older = history.filter((each) => current !== undefined && versionOf(each) < versionOf(current));
   const needed = [
     ...[current, history.at(-1), deployment?.before.get(id), deployment?.after.get(id)],
     history.findLast((each) => each.wasHealthy),
-    older.findLast((each) => each.wasHealthy) ?? older.at(-1),
+    current && previousVersion(core.state.versions, current),
   ];
   const used = new Set([
     ...needed.map((each) => each && versionOf(each)),

@@ -50,8 +50,7 @@ test("scaling needs no force and applies to the stable version, and a rollback s
     await world.clock.advance(10 * SECOND);
     expect(commands(world)).toBe(`new${" old".repeat(instances)}`);
   }
-  for (const fields of [{ instances: 0 }, { mem: 77 }])
-    expect(await world.change(web({ ...canary(), ...fields }))).toMatchObject({ error: { kind: "locked" } });
+  expect(await world.change(web({ ...canary(), mem: 77 }))).toMatchObject({ error: { kind: "locked" } });
   const stable = serving(world);
   await rollBack(world);
   expect(world.cluster.alive()).toEqual(stable);

@@ -1,0 +1,155 @@
+// Chooses what a rollback restores. It restores what runs. How many instances run, and how to roll a version out, stay as they are.
+
+import { splitRolloutLabels } from "../../../../contract/labels.ts";
+import { isDeepEqual } from "../../../../kernel/deep-equal.ts";
+import type { PathId } from "../../../shared/definitions/types.ts";
+import { hasSameVolumes } from "../../definitions/validation/volume-changes.ts";
+import type { CancelOptions } from "../../interfaces.ts";
+import type { Deployment, RunSpec, ServicesState } from "../../model.ts";
+import { canaryObstacleOf, withoutCanaryLabels } from "../canary-policy.ts";
+import { isJob } from "../restart-policy.ts";
+import {
+  configVersionOf,
+  instanceCountOf,
+  isOnEveryAgent,
+  isSameConfig,
+  labelsOf,
+  ownsData,
+  versionOf,
+  withInstanceCount,
+} from "../run-spec.ts";
+import { rollbackTarget } from "../state/healthy-versions.ts";
+import { dependentsOf } from "./plan.ts";
+
+type History = Pick<ServicesState["versions"], "get">;
+type State = { readonly versions: History } & Pick<ServicesState, "desired">;
+/** Undefined deletes the run spec. */
+type Targets = Map<PathId, RunSpec | undefined>;
+
+/**
+ * The newest healthy version that runs something other than `current`, and that no rollback has left. Without a record of
+ * health, as in the history of an older release, any version counts.
+ * @param isRestartUndone an older version that runs the same counts too
+ */
+export function previousVersion(
+  versions: History,
+  current: RunSpec,
+  isRestartUndone = false,
+): RunSpec | undefined {
+  const history = versions.get(current.definition.id);
+  const stored = history?.get(versionOf(current)) ?? current;
+  const older = [...(history?.values() ?? [])]
+    .filter((each) => each.kind === current.kind && configVersionOf(each) < configVersionOf(current))
+    .sort((a, b) => (versionOf(a) < versionOf(b) ? 1 : -1));
+  const healthy = older.filter(({ wasHealthy }) => wasHealthy);
+  return (healthy.length > 0 ? healthy : older).find(
+    (each) =>
+      (isRestartUndone || !runsSame(each, stored)) &&
+      !isRejected(versions, each) &&
+      hasSameVolumes(each, current),
+  );
+}
+
+/** Takes stored versions, because only those have current digests. */
+export function runsSame(a: RunSpec, b: RunSpec): boolean {
+  const [first, second] = [a.imagePolicy?.digests, b.imagePolicy?.digests];
+  return isSameConfig(a, b) && (first === undefined || second === undefined || isDeepEqual(first, second));
+}
+
+function isRejected(versions: History, spec: RunSpec): boolean {
+  return [...(versions.get(spec.definition.id)?.values() ?? [])].some(
+    (each) => each.isRolledBack === true && versionOf(each) >= versionOf(spec) && runsSame(each, spec),
+  );
+}
+
+/** What `target` runs, with the rollout labels of `current` and the count of `scaled`, as far as they suit it. */
+export function restored(target: RunSpec, current: RunSpec, scaled = current): RunSpec {
+  return withRolloutOf(current, withScaleOf(scaled, target));
+}
+
+/** Which side of an update has the outgoing version's count. An update's own count goes with it, but a later scaling applies to both. */
+export function scaledVersionOf(previous: RunSpec, current: RunSpec): RunSpec {
+  return configVersionOf(previous) === configVersionOf(current) ? current : previous;
+}
+
+export function withScaleOf(scaled: RunSpec, target: RunSpec): RunSpec {
+  if (!suitsCountOf(scaled, target)) return target;
+  const { autoscaling: _, ...others } = target.definition;
+  const { autoscaling } = scaled.definition;
+  const definition = { ...others, ...(autoscaling && { autoscaling }) };
+  return withInstanceCount({ ...target, definition } as RunSpec, instanceCountOf(scaled));
+}
+
+/** The count of a stateless service must not add writers to a volume, and means something else on every agent or in a job. */
+function suitsCountOf(scaled: RunSpec, target: RunSpec): boolean {
+  const addsWriters = ownsData(target) && !ownsData(scaled) && instanceCountOf(scaled) > 0;
+  return !addsWriters && isOnEveryAgent(target) === isOnEveryAgent(scaled) && isJob(target) === isJob(scaled);
+}
+
+function withRolloutOf<Spec extends RunSpec>(current: RunSpec, target: Spec): Spec {
+  const [[wanted], [own, others]] = [
+    splitRolloutLabels(labelsOf(current)),
+    splitRolloutLabels(labelsOf(target)),
+  ];
+  const rollout = canaryObstacleOf(target) === undefined ? wanted : withoutCanaryLabels(wanted);
+  if (isDeepEqual(rollout, own)) return target;
+  return { ...target, definition: { ...target.definition, labels: { ...others, ...rollout } } };
+}
+
+/** Whether the deployment creates the run spec or replaces its instances. */
+export function updates({ before, steps }: Deployment, id: PathId): boolean {
+  const isRestarted = steps
+    .flat()
+    .some(({ action, specId }) => specId === id && action.startsWith("Restart"));
+  return isRestarted || (before.has(id) && before.get(id) === undefined);
+}
+
+/**
+ * What the rollback of a deployment restores. The targets keep their versions, so that their instances keep running.
+ * @returns nothing for a single run spec that has no older version
+ */
+export function rollbackTargets(
+  state: State,
+  deployment: Deployment,
+  { force, specId }: CancelOptions,
+): Targets {
+  const { before, steps, step, canaries = {} } = deployment;
+  // Without their deployment, canaries would count as promoted.
+  if (force) return targetsOf(state, deployment, Object.keys(canaries), false);
+  if (specId === undefined) return targetsOf(state, deployment, [...before.keys()], false);
+  const later = new Set(steps.slice(step + 1).flatMap((actions) => actions.map((each) => each.specId)));
+  const dependents = dependentsOf([specId], [...later], state.desired).filter((id) =>
+    updates(deployment, id),
+  );
+  const targets = targetsOf(state, deployment, [specId, ...dependents], true);
+  return targets.has(specId) ? targets : new Map();
+}
+
+/** @param isByService as in Marathon, the rollback of a whole deployment also undoes a scaling and an earlier rollback */
+function targetsOf(
+  { versions }: State,
+  { before, after, canaries }: Deployment,
+  ids: readonly PathId[],
+  isByService: boolean,
+): Targets {
+  const targets: Targets = new Map();
+  for (const id of ids.filter((each) => before.has(each))) {
+    const [previous, current] = [before.get(id), after.get(id)];
+    if (previous === undefined || current === undefined) {
+      targets.set(id, previous && rollbackTarget(versions, previous));
+      continue;
+    }
+    // Canaries return to their stable version, whether or not it was healthy.
+    const stable = versions.get(id)?.get(canaries?.[id]?.stableVersion ?? "");
+    const target = stable ?? rollbackTarget(versions, previous);
+    const isUseless = configVersionOf(target) === configVersionOf(current) || isRejected(versions, target);
+    const chosen = isByService && !stable && isUseless ? previousVersion(versions, current, true) : target;
+    if (chosen === undefined) continue;
+    const newest = configVersionOf(chosen) === configVersionOf(previous) ? previous : chosen;
+    targets.set(
+      id,
+      restored(newest, current, isByService || stable ? scaledVersionOf(previous, current) : newest),
+    );
+  }
+  return targets;
+}

@@ -1,0 +1,92 @@
+// Runs random sequences of commands on services, with failovers, and compares what a user sees with a model of the manual.
+// TEPUI_TEST_SEEDS=100-150 runs other sequences.
+import { describe, expect } from "vitest";
+import { chance, pick, seededRandom } from "../../../../src/kernel/random.ts";
+import type { Cluster } from "../../cluster/cluster.ts";
+import { clusterTests } from "../../cluster/tests.ts";
+import { until } from "../../cluster/until.ts";
+import type { User } from "../../cluster/user.ts";
+import { definitionOf, drawCommand, lineOf } from "./commands.ts";
+import { Model, NAMES } from "./model.ts";
+import { observe } from "./observe.ts";
+
+const [FIRST_SEED = 1, LAST_SEED = FIRST_SEED] = (process.env.TEPUI_TEST_SEEDS ?? "1-4")
+  .split("-")
+  .map(Number);
+const STEPS = 25;
+const RESULT_LINE = /(?<=^.shop.)\w+ (is rolled back|is \w+|waits for \w+ \w+)/gm;
+
+let kim: User;
+
+// A deleted service keeps its history, so each sequence has a cluster of its own.
+for (let seed = FIRST_SEED; seed <= LAST_SEED; seed++)
+  describe(`seed ${seed}`, () => {
+    const test = clusterTests({ agents: [{}, {}] }, async (cluster) => {
+      await cluster.createNamespace("shop", "--max share=100");
+      kim = await cluster.member("kim", "shop");
+    });
+    test("the commands do what the manual says", async (cluster) => {
+      const trace: string[] = [];
+      await runSequence(cluster, seed, trace).catch((cause: unknown) => {
+        throw new Error(`after these commands:\n${trace.join("\n")}`, { cause });
+      });
+    });
+  });
+
+async function runSequence(cluster: Cluster, seed: number, trace: string[]): Promise<void> {
+  const [random, model] = [seededRandom(seed), new Model()];
+  let secret = "s0";
+  await kim.run("secret set password", secret);
+  await kim.run(
+    "service apply -",
+    NAMES.map((name) => ({ ...definitionOf(name, "v0"), instances: 2 })),
+  );
+  let before = await observe(kim, NAMES);
+  for (let step = 1; step <= STEPS; step++) {
+    if (chance(random, 1 / 5)) {
+      secret = `s${step}`;
+      await kim.run("secret set password", secret);
+    }
+    const command = drawCommand(random, model, step);
+    const failover = chance(random, 1 / 5) ? pick(random, ["masters", "services"] as const) : undefined;
+    const outcome = model.run(command);
+    // A failover interrupts the deployment of a command that does not wait.
+    const isDetached = outcome?.hangs === true || (failover !== undefined && chance(random, 1 / 2));
+    const [line, input] = lineOf(command, isDetached);
+    trace.push(
+      `${line} ${command.kind === "apply" ? JSON.stringify(command.updates) : ""} ${failover ?? ""}`,
+    );
+    if (outcome === undefined) await kim.fails(line, input);
+    else {
+      const lines = (await kim.run(line, input)).match(RESULT_LINE) ?? [];
+      expect(lines.toSorted()).toEqual(isDetached ? [] : outcome.lines.toSorted());
+    }
+    if (failover !== undefined) await cluster.restart(cluster[failover]);
+    const old = before;
+    before = await until(async () => {
+      const seen = await observe(kim, NAMES);
+      expect(seen).toMatchObject(model.expected());
+      for (const [at, service] of seen.entries()) expectSurvivors(old[at], service, outcome?.restarted ?? []);
+      return seen;
+    });
+    for (const name of outcome?.restarted ?? [])
+      expect(new Set((await kim.run(`service logs ${name}`)).match(/s\d+$/gm))).toEqual(new Set([secret]));
+  }
+}
+
+type Seen = Awaited<ReturnType<typeof observe>>[number];
+
+/** Only a restart replaces an instance of the version that serves before and after the command. */
+function expectSurvivors(
+  old: Seen | undefined,
+  { name, tasks, routes }: Seen,
+  restarted: readonly string[],
+): void {
+  const idsOf = (all: Seen["tasks"] = []) =>
+    all.flatMap(({ id, version }) => (routes.includes(version) ? id : []));
+  const [earlier, now] = [idsOf(old?.tasks), idsOf(tasks)];
+  const survivors = now.filter((id) => earlier.includes(id));
+  if (restarted.includes(name))
+    expect(tasks.filter(({ id }) => old?.tasks.some((each) => each.id === id))).toEqual([]);
+  else expect(survivors, name).toHaveLength(Math.min(earlier.length, now.length));
+}
