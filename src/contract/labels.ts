@@ -2,7 +2,7 @@
 // executors are in executor-labels.ts.
 import { partition } from "../kernel/lists.ts";
 import { parseDurationMs } from "../kernel/parse-duration.ts";
-import { closestMatch } from "../kernel/suggest.ts";
+import { closestMatch, editDistance } from "../kernel/suggest.ts";
 import { SHUTDOWN_DELAY_SECONDS_MAX } from "./limits.ts";
 import type { Labels } from "./types.ts";
 
@@ -99,6 +99,9 @@ const ROLLOUT_LABELS: ReadonlySet<string> = new Set<LabelName>([
 const NAMES = Object.keys(LABELS);
 /** Longer keys are no typos of a name, and comparing them would be slow. */
 const NAME_CHARACTERS_MAX = 40;
+const STEM_CHARACTERS = 5;
+/** Tepui sets these on its own apps. */
+const INTERNAL_NAME = /^TEPUI_(DOCKER_|INGRESS_TOKEN_ID$)/;
 const HOLDER_TEXTS = { service: "an app or a pod", container: "a pod's container", job: "a job" };
 
 function normalized(text: string): string {
@@ -141,6 +144,31 @@ export function labelError(name: string, text: string, holder: LabelHolder): str
   const value = parse(normalized(text));
   if (value === undefined) return `must be ${expected}`;
   return typeof value === "number" && value > max ? `must be at most ${max}` : undefined;
+}
+
+/**
+ * Finds the new labels that look like settings, but are too far from any name to be refused as a typo. Users may have their own.
+ * @param stored the labels of the current version, which include those that Tepui has added
+ */
+export function unknownLabels(
+  labels: LabelTexts = {},
+  stored: LabelTexts = {},
+): readonly { readonly label: string; readonly message: string }[] {
+  return Object.keys(labels).flatMap((label) => {
+    const key = label.trim().toUpperCase().slice(0, NAME_CHARACTERS_MAX);
+    const isKnown = isLabelName(label) || Object.hasOwn(stored, label) || INTERNAL_NAME.test(label);
+    if (isKnown || !key.startsWith("TEPUI_")) return [];
+    // A shared word says more than the number of edits.
+    const words = key
+      .split("_")
+      .slice(1)
+      .map((word) => word.slice(0, STEM_CHARACTERS));
+    const rank = (name: string) =>
+      editDistance(key, name) -
+      NAME_CHARACTERS_MAX * words.filter((word) => name.includes(`_${word}`)).length;
+    const [nearest] = NAMES.toSorted((a, b) => rank(a) - rank(b));
+    return { label, message: `is not a known label and has no effect; the nearest is ${nearest}` };
+  });
 }
 
 function nearestName(key: string): string | null {

@@ -16,7 +16,7 @@ export function closestMatch(word: string, known: readonly string[]): string | n
 }
 
 /** Levenshtein distance, where swapping two adjacent letters is one edit. */
-function editDistance(a: string, b: string): number {
+export function editDistance(a: string, b: string): number {
   let previous: readonly number[] = [];
   let row = Array.from({ length: b.length + 1 }, (_, i) => i);
   for (const [i, letter] of [...a].entries()) {

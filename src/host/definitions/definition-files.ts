@@ -11,6 +11,7 @@ import {
 import { errorMessage } from "../../kernel/errors.ts";
 import { isObject } from "../../kernel/is-object.ts";
 import { describeInvisible, lineAt } from "../../kernel/text/invisible.ts";
+import { FENCE_MESSAGE, indexOfFence, unwrapPasted } from "../../kernel/text/pasted-text.ts";
 import { assertVisibleKeys, parseLenientJson } from "../config/lenient-json.ts";
 import { readText, toFilePath } from "../config/text-files.ts";
 import { withConfigContents } from "./config-files.ts";
@@ -30,7 +31,9 @@ export interface DefinitionItem {
 /** @param path `-` for standard input. @throws Error with the file and the line */
 export async function readDefinitions(path: string): Promise<readonly DefinitionItem[]> {
   const name = path === "-" ? "standard input" : toFilePath(path);
-  const text = path === "-" ? await textOf(process.stdin) : await readFileText(name);
+  const text = unwrapPasted(path === "-" ? await textOf(process.stdin) : await readFileText(name));
+  const fence = indexOfFence(text);
+  if (fence >= 0) throw new Error(`${name}:${lineAt(text, fence)}: ${FENCE_MESSAGE}`);
   return toDefinitionItems(await parseDocuments(text, name), name, path === "-" ? "." : dirname(name));
 }
 

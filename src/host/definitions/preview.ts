@@ -19,7 +19,7 @@ import {
   parseGroupTree,
 } from "../../frameworks/services/definitions/index.ts";
 import { addedClaims } from "../../frameworks/services/discovery/claims.ts";
-import { labelErrors } from "../../frameworks/services/discovery/label-errors.ts";
+import { labelWarnings } from "../../frameworks/services/discovery/label-errors.ts";
 import type { DesiredState, RunSpec } from "../../frameworks/services/model.ts";
 import { NULL_NUMBER } from "../../frameworks/shared/definitions/combinators.ts";
 import {
@@ -134,7 +134,7 @@ function applyLocally(items: readonly DefinitionItem[], { settings, desired }: C
         ignored,
         toFieldWarnings(edit.value.ignoredFields).map((each) => ({ ...each, place: item.place })),
       );
-    if (changed.ok) pushAll(ignored, labelWarnings(after, changed.value));
+    if (changed.ok) pushAll(ignored, ignoredLabels(after, changed.value));
     else if (edited.ok) refused.push(launchedBy(after, edited.value, []));
     if (changed.ok) after = changed.value;
     else problems.push(formatValidationErrors(item, changed.error));
@@ -151,13 +151,10 @@ function applyLocally(items: readonly DefinitionItem[], { settings, desired }: C
 }
 
 /** The labels that a namespace refuses are errors, and have already been reported. */
-function labelWarnings(before: DesiredState, after: DesiredState): Preview["ignored"] {
+function ignoredLabels(before: DesiredState, after: DesiredState): Preview["ignored"] {
   return [...changedKeys(before.specs, after.specs)].flatMap((id) => {
-    const spec = after.specs.get(id);
-    const errors =
-      spec?.kind === "app" && spec !== before.specs.get(id)
-        ? labelErrors(spec.definition, NO_NAMESPACES)
-        : [];
+    const [old, spec] = [before.specs.get(id), after.specs.get(id)];
+    const errors = spec === undefined || spec === old ? [] : labelWarnings(spec, old, NO_NAMESPACES);
     return errors.map(({ label, message }) => ({ place: id, path: `label ${label}`, reason: message }));
   });
 }

@@ -12,6 +12,7 @@ import { fetchJobs, type JobView } from "../../client/jobs.ts";
 import { createServicesClient, type ServicesClient } from "../../client/services.ts";
 import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
 import { readFiles, withFiles } from "../../flags/definition-files.ts";
+import { warnOfUnknownLabels } from "../../flags/label-flags.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { type CommandResult, printResult } from "../../output/result.ts";
 import { printNotice } from "../../output/terminal.ts";
@@ -69,7 +70,10 @@ export async function applyJobs(desired: readonly DesiredJob[], flags: ApplyFlag
   }
   const replaced = existing.filter(({ id }) => changed.has(id));
   await reportDefiners(client, flags.dryRun === true ? "would replace" : "replaced", replaced);
-  for (const { definition } of toSend) reportEarlierSuccesses(definition, existing);
+  for (const { definition } of toSend) {
+    reportEarlierSuccesses(definition, existing);
+    warnOfUnknownLabels(jobName(definition.id), definition.labels);
+  }
   for (const notice of activeRunNotices(existing, changes)) printNotice(notice);
   const lines =
     flags.dryRun === true

@@ -9,6 +9,7 @@ import { flagOfField } from "../../../host/definitions/field-flags.ts";
 import { isRunId, jobName } from "../../../kernel/built-in/task-ids.ts";
 import { fetchJob, type JobView } from "../../client/jobs.ts";
 import { createServicesClient } from "../../client/services.ts";
+import { type LabelFlags, labelSetting, warnOfUnknownLabels } from "../../flags/label-flags.ts";
 import { withPositionalName } from "../../flags/namespace-scope.ts";
 import { toOption } from "../../flags/setting-values.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
@@ -30,6 +31,7 @@ import { environmentOf, startRun } from "./start-retry.ts";
 
 const definitionSettings: readonly Setting[] = [
   ...runSpecSettings,
+  labelSetting,
   {
     flags: "--cron <expression>",
     description: "run on a cron schedule instead of now, such as '0 3 * * *'",
@@ -50,7 +52,7 @@ const settings: readonly Setting[] = [
   ...followSettings,
 ];
 
-interface RunFlags extends FollowFlags, RunSpecFlags {
+interface RunFlags extends FollowFlags, RunSpecFlags, LabelFlags {
   readonly name?: string;
   readonly cron?: string;
   readonly timezone: string;
@@ -104,6 +106,7 @@ async function run(args: readonly string[], flags: RunFlags, command: Command): 
     ...(await Promise.all((after ?? []).map((id) => fetchJob(client, id)))),
   ]);
   warnOfPriority(flags.priority);
+  warnOfUnknownLabels(jobName(name), Object.fromEntries(flags.label ?? []));
   const parsed = parseJob(job);
   // A gang that starts now reports the same reason when it is followed.
   if (parsed.ok && (parsed.value.run.gang !== true || (cron ?? after) !== undefined))
@@ -137,11 +140,12 @@ export function toJobDefinition(
   flags: RunFlags,
   existing?: Pick<JobView, "schedules" | "dependencies">,
 ): Fields {
-  const { cron, timezone, after = [] } = flags;
+  const { cron, timezone, after = [], label } = flags;
   const schedules = cron === undefined ? [] : [{ id: "default", ...cronFields(cron), timezone }];
   return {
     id: name,
     ...inheritedTriggers(existing, flags),
+    ...(label && { labels: Object.fromEntries(label) }),
     run: toRunSpec(args, flags),
     ...(schedules.length === 0 ? {} : { schedules }),
     ...(after.length === 0 ? {} : { dependencies: after.map((id) => ({ id })) }),

@@ -21,6 +21,7 @@ import {
   toHealthCheck,
   validateHealthFlags,
 } from "../../flags/health-flags.ts";
+import { type LabelFlags, labelSetting } from "../../flags/label-flags.ts";
 import { withPositionalName } from "../../flags/namespace-scope.ts";
 import { type PortFlags, portSettings } from "../../flags/port-flags.ts";
 import { minHealthySetting, prioritySetting } from "../../flags/priority-flags.ts";
@@ -106,6 +107,7 @@ const settings: readonly Setting[] = [
     flags: "--shared-volumes",
     description: "the instances can write to their named volumes at the same time",
   },
+  labelSetting,
   yesSetting,
   { flags: "--dry-run", description: "show the changes without applying them" },
   ...followSettings,
@@ -116,7 +118,14 @@ const settings: readonly Setting[] = [
 /** Short, because a deployment waits for the first successful check. */
 const FIRST_CHECK_SECONDS = 1;
 
-interface RunFlags extends FollowFlags, PortFlags, WorkloadFlags, HealthFlags, AutoscalingFlags, WriterFlags {
+interface RunFlags
+  extends FollowFlags,
+    PortFlags,
+    WorkloadFlags,
+    HealthFlags,
+    AutoscalingFlags,
+    WriterFlags,
+    LabelFlags {
   readonly sharedVolumes?: boolean;
   readonly name?: string;
   readonly instances?: number;
@@ -189,8 +198,9 @@ export function toAppDefinition(
   return withMinHealthy(app, minHealthy);
 }
 
-function toLabels({ ingress, healthcheck, sharedVolumes }: RunFlags): Partial<App> {
+function toLabels({ ingress, healthcheck, sharedVolumes, label = [] }: RunFlags): Partial<App> {
   const labels = {
+    ...Object.fromEntries(label),
     ...(ingress === true ? { [INGRESS_LABEL]: "true" } : {}),
     ...(sharedVolumes === true ? { [SHARED_VOLUMES_LABEL]: "true" } : {}),
     ...(healthcheck === false ? { [IMAGE_HEALTHCHECK_LABEL]: "false" } : {}),

@@ -1,6 +1,6 @@
 // `tepui service update`: changes the named fields of an app and leaves all others as they are.
 
-import { type Command, InvalidArgumentError } from "commander";
+import type { Command } from "commander";
 import { isOnAgent } from "../../../contract/named-volumes.ts";
 import { CANARY_LABEL } from "../../../frameworks/services/core/canary-policy.ts";
 import { exclusiveStorageOf } from "../../../frameworks/services/definitions/mounted-volumes.ts";
@@ -28,6 +28,7 @@ import { configFileSetting } from "../../flags/config-files.ts";
 import { addVolume, parseVolumeDriver } from "../../flags/container-flags.ts";
 import { type GpuFlags, gpuSettings, toGpuConstraints } from "../../flags/gpu-flags.ts";
 import { parseSeconds } from "../../flags/health-flags.ts";
+import { addPair, type Pair, warnOfUnknownLabels } from "../../flags/label-flags.ts";
 import { minHealthySetting, prioritySetting } from "../../flags/priority-flags.ts";
 import { positiveNumber, wholeNumber, withSettings } from "../../flags/settings.ts";
 import { megabytes } from "../../flags/sizes.ts";
@@ -41,8 +42,6 @@ import { confirmWriters, type WriterFlags, yesSetting } from "./second-writer.ts
 import { checkServiceDrivers } from "./volumes.ts";
 
 const CANARIES_MAX = 1_000_000;
-
-type Pair = readonly [string, string];
 
 interface UpdateFlags extends FollowFlags, AutoscalingFlags, WriterFlags, GpuFlags, CanaryFlags {
   readonly autoscaling?: boolean;
@@ -121,12 +120,6 @@ export function addUpdate(parent: Command): void {
   withSettings(command, [yesSetting, ...followSettings, ...serviceSettings, jsonSetting]).action(update);
 }
 
-function addPair(text: string, pairs: readonly Pair[] = []): readonly Pair[] {
-  const at = text.indexOf("=");
-  if (at < 1) throw new InvalidArgumentError("Expected NAME=VALUE.");
-  return [...pairs, [text.slice(0, at), text.slice(at + 1)]];
-}
-
 function addName(name: string, names: readonly string[] = []): readonly string[] {
   return [...names, name];
 }
@@ -179,6 +172,7 @@ async function update(
   await confirmWriters(spec, updatedSpec(spec.definition, body), flags);
   const path = `/v2/apps${id}?partialUpdate=false&${conflictQuery(flags)}${flags.pull === true ? "&pull=true" : ""}`;
   const deployed = await client.send<DeploymentResult>("PUT", path, withMinHealthy(body, flags.minHealthy));
+  warnOfUnknownLabels(id, changes.labels, spec.definition.labels);
   await finishDeployment(client, deployed, flags, { id, done: "updated" });
 }
 

@@ -1,10 +1,22 @@
 // The errors in an app's Traefik and Prometheus labels. They do not reject a definition, because Marathon accepts any
 // label. Only the labels that a namespace refuses do.
+import { unknownLabels } from "../../../contract/labels.ts";
 import type { Namespaces } from "../../shared/definitions/namespaces.ts";
 import type { AppDefinition } from "../definitions/types.ts";
+import type { RunSpec } from "../model.ts";
 import type { LabelError } from "./ports.ts";
 import { parseScrapeLabels } from "./prometheus.ts";
 import { routesOfApp } from "./traefik-app.ts";
+
+/** What a user should know about the labels of a new version. */
+export function labelWarnings(
+  spec: RunSpec,
+  old: RunSpec | undefined,
+  namespaces: Namespaces,
+): readonly LabelError[] {
+  const unknown = unknownLabels(spec.definition.labels, old?.definition.labels);
+  return spec.kind === "app" ? [...unknown, ...labelErrors(spec.definition, namespaces)] : unknown;
+}
 
 export function labelErrors(app: AppDefinition, namespaces: Namespaces): readonly LabelError[] {
   const results = [

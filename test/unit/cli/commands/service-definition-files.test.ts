@@ -23,6 +23,11 @@ const app = { kind: "app", id: "a", cmd: "x" };
 
 test.each([
   ["json with comments", "a.json", `// mine\n{ id: 'a', "cmd": "x", }`, [app]],
+  ["CR line ends", "a.yaml", "# mine\rid: a\rcmd: x\r", [app]],
+  ["JSON with a comment and CR line ends", "a.json", '// mine\r{"id": "a",\r"cmd": "x"}', [app]],
+  ["a Markdown fence", "a.yaml", "\n```yaml\r\nid: a\r\ncmd: x\r\n```\r\n", [app]],
+  ["fenced JSON without an extension", "fenced", '~~~ json\n{"id": "a", "cmd": "x"}\n~~~', [app]],
+  ["a fence in a value", "a.yaml", "id: a\ncmd: |\n  ```\n  x\n  ```\n", [{ ...app, cmd: "```\nx\n```\n" }]],
   ["yaml", "a.yaml", "id: a\ncmd: x\n", [app]],
   [
     "several documents",
@@ -61,6 +66,8 @@ test("keeps environment and label values exactly as written", async () => {
 test.each([
   ["x.yaml", "id: a\ncmd: [\n", /x\.yaml:\d: invalid YAML: /],
   ["x.json", '{"id": "a"\n"cmd"}', /x\.json:2: invalid JSON: /],
+  ["chat.yaml", "Here is the file:\n```yaml\nid: a\n```\n", /chat\.yaml:2: unexpected Markdown code fence/],
+  ["cr.yaml", "id: a\rcmd: x\rcmd: y\r", /cr\.yaml:3: invalid YAML/],
   ["empty.yaml", "# nothing\n", /empty\.yaml is empty/],
   ["text.yaml", "hello", /expected an app, pod or group/],
 ])("rejects %s and reports the location", async (name, text, message) => {

@@ -22,7 +22,7 @@ import { parseWithSchema } from "../../definitions/schema/parse.ts";
 import { podSchema } from "../../definitions/schema/pod.ts";
 import { rolesFor } from "../../definitions/validation/roles.ts";
 import { addedClaims, servicePortsIn } from "../../discovery/claims.ts";
-import { labelErrors } from "../../discovery/label-errors.ts";
+import { labelWarnings } from "../../discovery/label-errors.ts";
 import type { RunSpec } from "../../model.ts";
 import { describeInstance } from "../../placement/demand.ts";
 import { requirementsOfSpec } from "../auth/launch-requirements.ts";
@@ -139,7 +139,7 @@ async function dryRun(context: ApiContext, edit: Edit): Promise<Reply> {
     id,
     before: before === undefined ? null : fieldsOf(before),
     after: fieldsOf(before === undefined ? after : servicePortsIn(desired).assign(after, before)),
-    warnings: [...warnings, ...labelWarnings(context, after), ...writerWarnings(after)],
+    warnings: [...warnings, ...labelDetails(context, after, before), ...writerWarnings(after)],
     ...(instanceCountOf(after) > 0 && { task: formatPlannedTask(describeInstance(after, undefined)) }),
     needsForce: [...deployments.values()].some((each) => each.after.has(id)),
   });
@@ -152,8 +152,8 @@ function fieldWarnings({ ignoredFields }: Edit): readonly Detail[] {
   });
 }
 
-function labelWarnings({ settings }: ApiContext, spec: RunSpec): readonly Detail[] {
-  const errors = spec.kind === "app" ? labelErrors(spec.definition, settings.namespaces) : [];
+function labelDetails({ settings }: ApiContext, spec: RunSpec, old: RunSpec | undefined): readonly Detail[] {
+  const errors = labelWarnings(spec, old, settings.namespaces);
   return errors.map(({ label, message }) => ({ path: `/labels/${label}`, errors: [message] }));
 }
 
