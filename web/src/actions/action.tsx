@@ -2,7 +2,10 @@
 import { useMutation } from "@tanstack/react-query";
 import { type ReactNode, useId, useRef } from "react";
 import { findDenial, type Permissions, useIsOffered } from "../api/identity.ts";
+import { useLiveStatus } from "../api/live-updates.ts";
 import "./action.css";
+
+const UNKNOWN_OUTCOME = new Error("This master does not respond: the change may or may not take effect");
 
 interface ActionProps {
   /** The label of the button and of the dialog's confirm button: `Stop`. */
@@ -45,7 +48,10 @@ export function Action(props: ActionProps) {
     authorization.mutate();
     dialog.current?.showModal();
   };
-  const error = authorization.error ?? action.error;
+  const isSilent = useLiveStatus().connection === "silent";
+  // `fetch` rejects with a TypeError. An open dialog covers the banner that warns of a silent master.
+  const isUnknown = action.error instanceof TypeError || (action.isPending && isSilent);
+  const error = authorization.error ?? (isUnknown ? UNKNOWN_OUTCOME : action.error);
   const result = error?.message ?? action.data;
   return (
     <>

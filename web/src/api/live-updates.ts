@@ -4,8 +4,8 @@ import { useSyncExternalStore } from "react";
 import { apiFetch } from "./credential.ts";
 
 interface LiveStatus {
-  /** "denied": the master rejects the user's credentials or permissions. */
-  readonly connection: "connecting" | "open" | "lost" | "denied";
+  /** "silent": the master hangs or is cut off. "denied": it rejects the user's credentials or permissions. */
+  readonly connection: "connecting" | "open" | "silent" | "lost" | "denied";
   /** The leader that this master follows; null while there is none. */
   readonly leader: string | null;
   /** Time of the latest log entry in milliseconds since the epoch; 0 before the first notification. */
@@ -22,7 +22,9 @@ interface ChangeNotification {
 /** @param changed parts of the cluster state; null for all, after a reconnect */
 type ChangeListener = (changed: readonly string[] | null) => void;
 
-/** The master sends a heartbeat at least every five seconds. */
+/** The master sends a heartbeat every second. */
+const SILENT_AFTER_MS = 2_500;
+/** A master that is only busy continues the stream, so the page keeps it for longer. */
 const HEARTBEAT_TIMEOUT_MS = 12_000;
 /** An open stream outlives its credentials, so they are checked this often. */
 const ACCESS_CHECK_MS = 30_000;
@@ -75,6 +77,10 @@ async function requestStream(signal: AbortSignal): Promise<Response> {
   return response;
 }
 
+export function currentLeader(): string | null {
+  return status.leader;
+}
+
 /** The latest log index that the stream has reported; 0 if unknown. */
 export function latestIndex(): number {
   return lastIndex;
@@ -102,7 +108,7 @@ function connect(): void {
   resetHeartbeatTimeout();
   void readStream(signal)
     .catch(() => undefined)
-    .then(() => signal.aborted || reconnectLater());
+    .then(() => signal.aborted || reconnectLater("lost"));
 }
 
 async function readStream(signal: AbortSignal): Promise<void> {
@@ -126,13 +132,17 @@ async function readStream(signal: AbortSignal): Promise<void> {
 function receive({ leader, index = lastIndex, time = status.time, touched = [] }: ChangeNotification): void {
   lastIndex = index;
   resetHeartbeatTimeout();
-  if (leader !== status.leader || time !== status.time) updateStatus({ leader, time });
+  if (leader !== status.leader || time !== status.time || status.connection === "silent")
+    updateStatus({ connection: "open", leader, time });
   if (touched.length > 0) onChange(touched);
 }
 
 function resetHeartbeatTimeout(): void {
   window.clearTimeout(timer);
-  timer = window.setTimeout(reconnectLater, HEARTBEAT_TIMEOUT_MS);
+  timer = window.setTimeout(() => {
+    updateStatus({ connection: "silent" });
+    timer = window.setTimeout(() => reconnectLater("silent"), HEARTBEAT_TIMEOUT_MS - SILENT_AFTER_MS);
+  }, SILENT_AFTER_MS);
 }
 
 function disconnect(): void {
@@ -141,9 +151,9 @@ function disconnect(): void {
   source = null;
 }
 
-function reconnectLater(): void {
+function reconnectLater(connection: "silent" | "lost"): void {
   disconnect();
-  updateStatus({ connection: "lost" });
+  updateStatus({ connection });
   timer = window.setTimeout(connect, backoffMs);
   backoffMs = Math.min(BACKOFF_MAX_MS, backoffMs * 2);
 }

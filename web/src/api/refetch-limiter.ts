@@ -1,19 +1,24 @@
 // Limits how often one live query is refetched, so that open browser tabs cannot overload the master.
+import { currentLeader } from "./live-updates.ts";
 
 /** At most this many requests start within `WINDOW_MS`. */
 const BURST_MAX = 3;
 const WINDOW_MS = 3_000;
 /** The largest fraction of the time that the master may spend on one query. */
 const DUTY_CYCLE_MAX = 0.2;
+const LEADER_CHECK_MS = 250;
 
 export class RefetchLimiter {
   #startTimes: readonly number[] = [];
   #idleUntil = 0;
+  /** At the start of the last request. */
+  #leader: string | null = null;
   #isScheduled = false;
 
   /** Runs a request and records when it started and how long it took. */
   async track<Result>(request: () => Promise<Result>): Promise<Result> {
     const start = performance.now();
+    this.#leader = currentLeader();
     this.#startTimes = [...this.#startTimes, start].slice(-BURST_MAX);
     try {
       return await request();
@@ -28,7 +33,10 @@ export class RefetchLimiter {
     this.#isScheduled = true;
     await inFlight?.catch(() => undefined);
     const windowEnd = (this.#startTimes.at(-BURST_MAX) ?? -WINDOW_MS) + WINDOW_MS;
-    await sleep(Math.max(windowEnd, this.#idleUntil) - performance.now());
+    await sleep(windowEnd - performance.now());
+    // On a secured cluster a request waits for an election, which costs the master nothing.
+    while (performance.now() < this.#idleUntil && this.#leader === currentLeader())
+      await sleep(Math.min(LEADER_CHECK_MS, this.#idleUntil - performance.now()));
     this.#isScheduled = false;
     refetch();
   }

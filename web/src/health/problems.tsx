@@ -29,7 +29,7 @@ export function ProblemsCard() {
     if (data !== null) setReconnecting((data.reconnecting ?? []).length > 0);
   }, [data]);
   const problems = [...(masters === null ? [] : masterProblems(masters, now)), ...(data?.problems ?? [])];
-  const isOffline = connection === "lost" || connection === "denied";
+  const isOffline = connection !== "open" && connection !== "connecting";
   const isUnknown = (at === "" && isOffline) || (error ?? mastersError) !== null;
   return (
     <article className="wide problems" aria-label="Problems">

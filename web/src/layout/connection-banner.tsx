@@ -9,6 +9,11 @@ import { toUrl, useUiLocation } from "../navigation.ts";
 /** A normal leader election finishes within this time and needs no warning. */
 const GRACE_PERIOD_MS = 2_000;
 const MEMBERS_REFRESH_MS = 60_000;
+const WARNINGS = {
+  open: "The cluster has no leader.",
+  silent: "This master does not respond.",
+  lost: "Lost connection to this master. Reconnecting…",
+} as const;
 
 export function ConnectionBanner() {
   const { connection, leader, time } = useLiveStatus();
@@ -37,8 +42,7 @@ export function ConnectionBanner() {
     statuses?.own.members.filter(({ id, apiAddress }) => apiAddress !== "" && id !== statuses.own.self) ?? [];
   return (
     <p className="connection-banner" role="status">
-      {isConnected ? "The cluster has no leader." : "Lost connection to this master. Reconnecting…"}{" "}
-      {time > 0 && `Showing data as of ${formatTimestamp(time)}.`}{" "}
+      {WARNINGS[connection]} {time > 0 && `Showing data as of ${formatTimestamp(time)}.`}{" "}
       {!isConnected && statuses !== undefined && others.length > 0 && (
         <>
           Open this page on another master:{" "}

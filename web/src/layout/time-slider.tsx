@@ -59,6 +59,7 @@ export function TimeSlider() {
 
 const NOT_LIVE = {
   connecting: ["neutral", "Connecting"],
+  silent: ["critical", "No response"],
   lost: ["critical", "Offline"],
   denied: ["critical", "No access"],
   open: ["warning", "No leader"],

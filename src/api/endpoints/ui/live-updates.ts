@@ -11,8 +11,8 @@ import type { HistoryService } from "../../types.ts";
 
 /** The number of clients per master. A further client gets a 503. */
 const CLIENTS_MAX = 1_000;
-/** The heartbeat interval while nothing changes. */
-const HEARTBEAT_MS = 5_000;
+/** The heartbeat interval while nothing changes. A page warns after a few missed heartbeats. */
+const HEARTBEAT_MS = 1_000;
 /**
  * A client that falls this far behind is probably a suspended tab. It is disconnected and reconnects when it resumes.
  */
