@@ -41,6 +41,7 @@ import { StateAge } from "./auth/state-age.ts";
 import { createVolumeBackups } from "./backups/volume-backups.ts";
 import type { BaseContext } from "./base-context.ts";
 import type { ApiContext } from "./context.ts";
+import { DrainRunner } from "./drains/runner.ts";
 import { EndpointDispatcher, type PathExchange } from "./endpoints/dispatcher.ts";
 import { findRoute, isPublicRoute, type Route } from "./endpoints/routes.ts";
 import { MASTER_LOG_PATH } from "./endpoints/system.ts";
@@ -113,6 +114,7 @@ class HttpApi implements Api {
   private advertised: Advertised;
   private readonly reportedMasters = new WeakMap<object, string>();
   private leading = false;
+  private drains: DrainRunner | undefined;
 
   constructor(options: ApiOptions) {
     this.advertised = options.advertised;
@@ -171,6 +173,7 @@ class HttpApi implements Api {
 
   async close(): Promise<void> {
     this.health?.stop();
+    this.drains?.stop();
     this.context.volumeBackups.scheduler.stop();
     this.context.imageHolders.stop();
     this.uiListener?.close();
@@ -226,6 +229,7 @@ class HttpApi implements Api {
     this.context.returningAgents.onLeading();
     this.health?.start();
     this.context.volumeBackups.scheduler.start();
+    this.drains = new DrainRunner(this.context);
     this.context.logger.debug("api is accepting calls", { term });
   }
 
@@ -233,6 +237,7 @@ class HttpApi implements Api {
     this.leading = false;
     this.context.leaderReports.onLeaderChange();
     this.health?.stop();
+    this.drains?.stop();
     this.context.volumeBackups.scheduler.stop();
     this.context.imageHolders.stop();
     this.frameworks.endAll();
@@ -258,6 +263,7 @@ class HttpApi implements Api {
       },
       namespaceReports: new NamespaceReports(),
       moveProgress: new MoveProgressReports(),
+      drainWait: (agentId) => this.drains?.waitOf(agentId),
       startedAt: clock.wallMs(),
       isLeading: () => this.leading,
       date: httpDate(clock),

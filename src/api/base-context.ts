@@ -1,6 +1,7 @@
 // The dependencies that all parts of the API are built from.
 
-import type { MemberId } from "../kernel/ids.ts";
+import type { DrainWait } from "../kernel/agents/drain-run.ts";
+import type { AgentId, MemberId } from "../kernel/ids.ts";
 import type { Clock, Logger, Random } from "../kernel/ports.ts";
 import type { Master } from "../master/types.ts";
 import type { Admission } from "./admission/admission.ts";
@@ -17,6 +18,7 @@ export interface BaseContext {
   /** Absent in simulations. */
   readonly namespaceReports?: NamespaceReports;
   readonly moveProgress?: MoveProgressReports;
+  readonly drainWait?: (agentId: AgentId) => DrainWait | undefined;
   /** If absent, agents are not asked before tasks are stopped. */
   readonly admission?: Admission;
   readonly flags: Readonly<Record<string, string>>;

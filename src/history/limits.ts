@@ -56,3 +56,6 @@ export const AGENTS_LOST_LISTED_MS = 30_000;
 
 /** The rows of the queue without stated demand that one response explains. Each reads all agents. */
 export const UNSTATED_EXPLAINED_MAX = 20;
+
+/** How long after its start a failed drain is a problem. */
+export const FAILED_DRAIN_SHOWN_MS = 24 * 3_600_000;

@@ -308,6 +308,8 @@ function checkAgent(state: ClusterState, agent: Agent): void {
   const isActive = state.allocator.agents.get(id)?.active;
   assert(isActive === isOfferable(agent), "the allocator disagrees on whether the agent is active", { id });
   const isDraining = agent.deactivation?.drain?.state === "draining";
+  const isRunActive = agent.drainRun !== undefined && agent.drainRun.step !== "failed";
+  assert(!isRunActive || agent.deactivation !== undefined, "an active agent has a drain in progress", { id });
   assert(state.draining.has(id) === isDraining, "the `draining` index does not match the agent", { id });
   for (const [frameworkId, taskId] of pairsOf(agent.tasks)) {
     const { tasks, unreachableTasks } = frameworkOf(state, frameworkId);

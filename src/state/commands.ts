@@ -25,6 +25,7 @@ import type {
 import type { UserRequest } from "../kernel/user-request.ts";
 import type { Resources } from "../placement/resources/resources.ts";
 import type { BackupCheckCommand, VolumeBackupCommand } from "./backups/types.ts";
+import type { DrainCommand, WindowDrain } from "./drains/types.ts";
 import type { AgentCorrections, QuotaAmounts, RoleWeight } from "./events.ts";
 import type { RecordSkip, SetCondition } from "./health/types.ts";
 import type { ImageCommand, RefuseImage } from "./images/types.ts";
@@ -248,7 +249,14 @@ type CommandBody =
   | { readonly kind: "deactivate-agent"; readonly agentId: AgentId }
   /** As in Mesos, it is rejected during a drain, unless it `cancelsDrain`. */
   | { readonly kind: "reactivate-agent"; readonly agentId: AgentId; readonly cancelsDrain?: boolean }
-  | { readonly kind: "drain-agent"; readonly agentId: AgentId; readonly config: DrainConfig }
+  | {
+      readonly kind: "drain-agent";
+      readonly agentId: AgentId;
+      readonly config: DrainConfig;
+      /** Mesos refuses to drain a machine in the maintenance schedule. */
+      readonly ignoresSchedule?: true;
+    }
+  | DrainCommand
   | MarkAgentGone
   /** Machines are unique and no window is empty. */
   | { readonly kind: "update-maintenance-schedule"; readonly windows: readonly MaintenanceWindow[] }
@@ -258,6 +266,7 @@ type CommandBody =
       readonly hosts: readonly string[];
       /** Null removes the hosts from the schedule. */
       readonly unavailability: MaintenanceWindow["unavailability"] | null;
+      readonly drain?: WindowDrain;
     }
   | StartMaintenance
   | { readonly kind: "stop-maintenance"; readonly machines: readonly MachineId[] }

@@ -58,6 +58,7 @@ import {
 } from "./decide/tasks.ts";
 import { decideCreateToken, decideRevokeToken } from "./decide/tokens.ts";
 import { decideUpdateWeights } from "./decide/weights.ts";
+import { decideDrainRun } from "./drains/decide.ts";
 import { decideSetCondition } from "./health/conditions.ts";
 import { decideRecordSkip } from "./health/skips.ts";
 import { decideImages } from "./images/decide.ts";
@@ -245,6 +246,9 @@ function dispatch(state: ClusterState, command: Command, context: Context): Deci
     case "remove-namespace-member":
     case "release-principal":
       return decideNamespace(state, command);
+    case "request-drain":
+    case "advance-drain":
+      return decideDrainRun(state, command, context);
     case "move-volume":
     case "cancel-move":
     case "report-move":
@@ -313,7 +317,7 @@ function decideForOperator(state: ClusterState, command: OperatorCommand, contex
     case "update-maintenance-schedule":
       return decideSchedule(state, command.windows);
     case "set-maintenance-window":
-      return decideWindow(state, command.hosts, command.unavailability);
+      return decideWindow(state, command);
     case "start-maintenance":
       return decideStartMaintenance(state, command, context);
     case "stop-maintenance":

@@ -20,6 +20,7 @@ import type {
 import type { UserRequest } from "../kernel/user-request.ts";
 import type { Resources } from "../placement/resources/resources.ts";
 import type { VolumeBackupEvent } from "./backups/types.ts";
+import type { DrainEvent } from "./drains/types.ts";
 import type { ActionSkipped, ConditionEvent } from "./health/types.ts";
 import type { ImageEvent, ImageRefused } from "./images/types.ts";
 import type {
@@ -61,6 +62,7 @@ type EventBody =
   | FrameworkLifecycleEvent
   | AgentLifecycleEvent
   | AgentAvailabilityEvent
+  | DrainEvent
   | MaintenanceEvent
   | OfferEvent
   | AgentResourcesConverted

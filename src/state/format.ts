@@ -157,3 +157,6 @@ export const CHANGE_IDS_SINCE = 15;
 
 /** The first format in which agents have revocable resources. */
 export const OVERSUBSCRIPTION_SINCE = 14;
+
+/** The first format in which the leader runs a whole drain, and a maintenance window can start one. */
+export const DRAIN_RUNS_SINCE = 15;

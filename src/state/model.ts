@@ -35,6 +35,7 @@ import type { MoveLabel } from "../kernel/volumes/moves.ts";
 import type { Resources } from "../placement/resources/resources.ts";
 import type { Ledger } from "./accounting/model.ts";
 import type { BackupRepository } from "./backups/types.ts";
+import type { DrainRun, WindowDrain } from "./drains/types.ts";
 import type { RecordedCondition } from "./health/types.ts";
 import type { ImageCatalog, RefusedImage } from "./images/types.ts";
 import type { CephState, NamedVolume } from "./named-volumes/types.ts";
@@ -459,6 +460,8 @@ export interface Machine {
   readonly id: MachineId;
   readonly mode: "draining" | "down";
   readonly unavailability: Unavailability;
+  /** The id differs for each request. Since format 15. */
+  readonly drain?: WindowDrain & { readonly id: number };
 }
 
 /** An operator has excluded the agent from offers. Survives leader changes and reregistration. */
@@ -545,6 +548,10 @@ export interface Agent {
   oversubscription?: Oversubscription;
   /** Omitted while the agent is active. */
   deactivation?: Deactivation;
+  /** The latest drain that the leader has run. This and `drainedFor` exist since format 15. */
+  drainRun?: DrainRun;
+  /** Identifies the maintenance window that has drained the agent, so that it does so only once. */
+  drainedFor?: string;
   /** Live and unreachable tasks on the agent, by framework. */
   tasks: Map<FrameworkId, Map<TaskId, true>>;
   /** Custom executors on the agent, by framework. */

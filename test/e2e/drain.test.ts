@@ -84,7 +84,7 @@ test("a gang that needs longer is queued again, even if a peer of the drained ta
   expect(await cli("job show gang")).toContain("1 attempt requeued by a drain");
 });
 
-test("a machine in the maintenance schedule is not drained, and its job is queued again when it goes down", async () => {
+test("a machine in the maintenance schedule can be drained, and its job is queued again when it goes down", async () => {
   await cli("job run --name long --detach --cpus 0.1 --", work("long"));
   await started("long", 1);
   const [{ hostname }] = JSON.parse(await cli("agents list --json"));
@@ -93,7 +93,7 @@ test("a machine in the maintenance schedule is not drained, and its job is queue
   await postJson(`${master}/maintenance/schedule`, {
     windows: [{ machine_ids, unavailability: { start: { nanoseconds: 1 } } }],
   });
-  expect((await start("agents drain S0 --dry-run").ended).stderr).toContain("maintenance schedule");
+  await cli("agents drain S0 --dry-run");
   await postJson(`${master}/machine/down`, machine_ids);
   await eventually("the requeue", async () => (await cli("job show long")).includes("requeued by a drain"));
 });

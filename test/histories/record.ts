@@ -33,6 +33,7 @@ import { pairsOf } from "../../src/state/pairs.ts";
 import { digest, digestOf, encodeSnapshot } from "../../src/state/snapshot.ts";
 import { Cluster, frameworkSpec, taskSpec } from "../unit/state/support/cluster.ts";
 import { useConditions } from "../unit/state/support/conditions.ts";
+import { failDrainOnce } from "../unit/state/support/drains.ts";
 import { useImage } from "../unit/state/support/images.ts";
 import { createMemberToken, createNamespace } from "../unit/state/support/namespaces.ts";
 import {
@@ -116,6 +117,7 @@ function simulate(seed: string): History {
     endMaintenance,
     toggleAgentActivation,
     drainAndCancel,
+    failDrainOnce,
     retryOperations,
     adoptStore,
     revokeCertificate,

@@ -87,7 +87,8 @@ import type { serviceDetail, serviceRows } from "../../../src/history/views/serv
 import type { taskDetail, taskList } from "../../../src/history/views/tasks.ts";
 import type { workloadTasks } from "../../../src/history/views/workload-tasks.ts";
 import type { ReachabilityReport } from "../../../src/http/reachability.ts";
-import type { DrainPlan } from "../../../src/kernel/agents/drain-plan.ts";
+import type { DrainPlan, DrainPreview } from "../../../src/kernel/agents/drain-plan.ts";
+import type { DrainConsent, DrainRequestBody, DrainStatus } from "../../../src/kernel/agents/drain-run.ts";
 import type { RemainsListing } from "../../../src/kernel/declarations/remains.ts";
 import type { BackupPolicy } from "../../../src/kernel/volumes/backup-policy.ts";
 import type { WaitReason } from "../../../src/placement/reason.ts";
@@ -168,7 +169,15 @@ export interface Bodies {
   NetworkEncryption: NetworkEncryption;
   NetworkEncryptionRequest: { readonly action: "on" | "off" | "rotate" };
   NetworkRequest: { name: string };
-  MaintenanceWindowRequest: { hosts: string[]; startMs: number; durationMs?: number };
+  MaintenanceWindowRequest: {
+    hosts: string[];
+    startMs: number;
+    durationMs?: number;
+    drain?: { leadMs: number } & DrainConsent;
+  };
+  DrainRequest: DrainRequestBody;
+  DrainList: { drains: DrainStatus[] };
+  DrainResponse: { drains: DrainStatus[] } | DrainPreview;
   TaskTimeLimitsRequest: { frameworkId: string; taskIds: string[]; timeLimitSeconds: number };
   TaskNetworksRequest: { frameworkId: string; taskId: string; networks: NetworkMembership[] };
   BackendsRequest: { name: string; ports: NonNullable<VirtualAddressInfo["ports"]> };

@@ -335,6 +335,24 @@ export const VOLUME_DOCS: RouteDocs = {
       "The built-in frameworks read it after a restore. Requires `use_stores` for their principal.",
     body: UNSPECIFIED,
   }),
+  "GET /tepui/v1/drains": ok(
+    "The step of each drain that the user may start, and what it waits for",
+    typed("DrainList"),
+    {
+      query: { agent: [STRING, "An ID or a hostname."] },
+    },
+  ),
+  "POST /tepui/v1/drains": ok(
+    "Drain an agent as `tepui agents drain` does; needs `drain_agents`",
+    typed("DrainResponse"),
+    {
+      body: typed("DrainRequest"),
+      responses: {
+        409: ["Volumes or containers cannot move, so nothing was stopped.", TEXT],
+        501: ["The upgrade is not finalized.", TEXT],
+      },
+    },
+  ),
   "PUT /tepui/v1/maintenance": ok("Set the maintenance window of some hosts", undefined, {
     body: typed("MaintenanceWindowRequest"),
   }),

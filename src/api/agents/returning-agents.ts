@@ -11,6 +11,7 @@ const NEEDS_AGENTS: ReadonlySet<PathName | undefined> = new Set<PathName>([
   "POST /tepui/v1/rbd-volumes",
   "PUT /tepui/v1/ceph",
   "POST /tepui/v1/volumes/move",
+  "POST /tepui/v1/drains",
   "PUT /tepui/v1/task-networks",
   "PUT /tepui/v1/task-time-limits",
   "PUT /tepui/v1/backup-repository",

@@ -25,6 +25,7 @@ import {
 } from "../backups/volume-endpoints.ts";
 import { getCeph, removeCeph, setCeph } from "../ceph/endpoints.ts";
 import { type ApiContext, redirectTo, replyIfConfirmed, unconfirmedReply } from "../context.ts";
+import { listDrains, startDrain } from "../drains/endpoints.ts";
 import { diskPressureReply } from "../health/master-disks.ts";
 import { empty, legacyJson, longLegacyJson, type Reply, redirect, text } from "../http/reply.ts";
 import {
@@ -182,6 +183,8 @@ export const PATH_HANDLERS: Readonly<Record<Exclude<PathName, CallPath>, Endpoin
   "DELETE /tepui/v1/networks": deleteNetwork,
   "GET /tepui/v1/network-encryption": getNetworkEncryption,
   "POST /tepui/v1/network-encryption": changeNetworkEncryption,
+  "GET /tepui/v1/drains": listDrains,
+  "POST /tepui/v1/drains": startDrain,
   "PUT /tepui/v1/maintenance": scheduleHosts,
   "DELETE /tepui/v1/maintenance": unscheduleHosts,
   "PUT /tepui/v1/task-time-limits": extendTasks,

@@ -1,9 +1,11 @@
 // The operator calls DEACTIVATE_AGENT, REACTIVATE_AGENT, DRAIN_AGENT and MARK_AGENT_GONE.
+
 import { readsFormat } from "../../contract/calls/upgrade.ts";
 import type { Duration, MasterCall } from "../../contract/types.ts";
 import { type AgentId, asId } from "../../kernel/ids.ts";
 import type { Command } from "../../state/commands.ts";
 import { WAITING_DRAINS_SINCE } from "../../state/format.ts";
+import type { ClusterState, DrainConfig } from "../../state/model.ts";
 import { replyToOutcome } from "../context.ts";
 import { badRequest, empty, type Reply } from "../http/reply.ts";
 import type { OperatorExchange } from "./exchange.ts";
@@ -43,15 +45,30 @@ export function drainAgent(exchange: OperatorExchange, { drain_agent }: MasterCa
   } = drain_agent ?? {};
   const maxGraceNanos = grace === undefined ? null : nanosOf(grace);
   if (maxGraceNanos !== null && maxGraceNanos < 0n) return badRequest("'max_grace_period' is negative");
-  const [state, agentId] = [exchange.context.master.state(), idOf(drain_agent)];
+  const agentId = idOf(drain_agent);
+  const options = { maxGraceNanos, markGone, mayWait, isForced };
+  const config = drainConfigOf(exchange.context.master.state(), agentId, options);
+  return typeof config === "string"
+    ? badRequest(config)
+    : submit(exchange, { kind: "drain-agent", agentId, config });
+}
+
+interface DrainOptions extends Partial<Pick<DrainConfig, "maxGraceNanos" | "markGone">> {
+  readonly mayWait: boolean;
+  readonly isForced?: boolean;
+}
+
+/** Returns an error message if the agent is too old for the options. */
+export function drainConfigOf(
+  state: ClusterState,
+  agentId: AgentId,
+  { maxGraceNanos = null, markGone = false, mayWait, isForced = false }: DrainOptions,
+): DrainConfig | string {
   const waits = mayWait && state.policy.waitingDrains && !isForced && maxGraceNanos === null;
   const spec = state.agents.get(agentId)?.spec;
   if ((waits || isForced) && spec !== undefined && !readsFormat(spec.version, WAITING_DRAINS_SINCE))
-    return badRequest(
-      `Agent ${spec.hostname} runs an older release. Upgrade it, or drain it with --max-grace instead`,
-    );
-  const config = { maxGraceNanos, markGone, ...(waits && { waits }), ...(isForced && { isForced }) };
-  return submit(exchange, { kind: "drain-agent", agentId, config });
+    return `Agent ${spec.hostname} runs an older release. Upgrade it, or drain it with --max-grace instead`;
+  return { maxGraceNanos, markGone, ...(waits && { waits }), ...(isForced && { isForced }) };
 }
 
 async function submit({ context, target }: OperatorExchange, command: Command): Promise<Reply> {

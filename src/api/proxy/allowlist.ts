@@ -40,7 +40,7 @@ const PATHS: Readonly<Record<UpstreamKind, readonly string[]>> = {
   leader: [
     ...["GET /tasks", "POST /tepui/v1/can-i", "POST /tepui/v1/login", "DELETE /tepui/v1/login"],
     ...["GET /tepui/v1/tokens", "POST /tepui/v1/tokens", "DELETE /tepui/v1/tokens"],
-    "GET /tepui/v1/volumes",
+    ...["GET /tepui/v1/volumes", "GET /tepui/v1/drains", "POST /tepui/v1/drains"],
   ],
   agents: ["GET /files/download", `GET ${LOGS_PATH}`],
   masters: ["GET /tepui/v1/status"],

@@ -1,8 +1,9 @@
 // Starts the move of a named volume and follows it to its end.
 
 import { setTimeout as sleep } from "node:timers/promises";
+import { moveStateOf } from "../../contract/drains/move-state.ts";
 import type { VolumeInfo, VolumeListing, VolumeMovePlan } from "../../contract/named-volumes.ts";
-import { volumeCauseInMessage } from "../../kernel/upgrade.ts";
+import { namesOf } from "../../kernel/agents/drain-run.ts";
 import { printNotice } from "../output/terminal.ts";
 import { clusterTarget, queryLeader } from "./masters.ts";
 
@@ -10,8 +11,7 @@ export const MOVE_PATH = "/tepui/v1/volumes/move";
 
 const POLL_MS = 250;
 /** How often a pass that goes on is shown. */
-const PROGRESS_MS = 5_000;
-const BYTES_PER_MB = 2 ** 20;
+export const PROGRESS_MS = 5_000;
 
 type Flags = Parameters<typeof clusterTarget>[0];
 
@@ -31,22 +31,18 @@ export async function requestMove(
 
 /**
  * Waits until the target has passed the masters' check, which pulls the images of the volume's tasks there.
- * @param deadlineMs on the `performance.now()` clock
- * @throws RejectedError with the cause if no target passes, Error after the deadline
+ * @throws RejectedError with the cause if no target passes
  */
 export async function checkMove(
   volume: Parameters<typeof requestMove>[0],
   to: string | undefined,
   flags: Flags,
-  deadlineMs = Infinity,
 ): Promise<VolumeMovePlan> {
   let [agent, shown] = [to, ""];
   for (; ; await sleep(POLL_MS)) {
     const plan = await requestMove(volume, { agent, dryRun: true }, flags);
     if (plan.pending === undefined) return plan;
     const { step, reason } = plan.pending;
-    if (performance.now() > deadlineMs)
-      throw new Error(`timed out checking the move of ${namesOf(plan)}: ${reason}`);
     // Otherwise each slow failure would start a pull on another agent, without end.
     if (step === "target") agent = plan.agentId;
     if (reason !== shown) printNotice(`${namesOf(plan)}: ${reason}`);
@@ -62,53 +58,25 @@ export function isAtTarget(
   return volume?.agentId === agentId && volume.move === undefined;
 }
 
-export function namesOf({ volumes }: VolumeMovePlan): string {
-  return volumes.map(({ name }) => name).join(", ");
-}
-
 /**
  * Prints the progress to standard error.
- * @param deadlineMs on the `performance.now()` clock
- * @throws Error if the move was rolled back, or goes on after the deadline
+ * @throws Error if the move was rolled back
  */
-export async function followMove(plan: VolumeMovePlan, flags: Flags, deadlineMs = Infinity): Promise<void> {
-  const [first] = plan.volumes;
+export async function followMove(plan: VolumeMovePlan, flags: Flags): Promise<void> {
   let shown = { step: "", text: "", atMs: 0 };
-  for (; performance.now() < deadlineMs; await sleep(POLL_MS)) {
+  for (; ; await sleep(POLL_MS)) {
     const listed = await listVolumes(flags);
     const volumes = plan.volumes.map((each) =>
       listed.find(({ name, owner }) => name === each.name && owner === each.owner),
     );
-    const [volume] = volumes;
-    if (volume === undefined) throw new Error(`volume ${first?.name} was removed, or has a new owner`);
-    const { move, agentId, hostname, moveFailure = "it was moved back" } = volume;
-    if (move === undefined && agentId !== plan.agentId)
-      throw new Error(`${namesOf(plan)} stays on ${hostname}. ${moveFailure}`);
-    // A Ceph volume is assigned to the target before its former agent has written its cached data.
-    const text = move === undefined ? volumes.find((each) => each?.waitsFor)?.waitsFor : describeMove(volume);
-    if (text === undefined) return;
+    const state = moveStateOf(plan, volumes);
+    if (state.kind === "done") return;
+    if (state.kind === "failed") throw new Error(state.text);
+    const [{ text }, move] = [state, volumes[0]?.move];
     const step = `${move?.phase} ${move?.progress?.pass ?? 1}`;
     if (text === shown.text || (step === shown.step && performance.now() < shown.atMs + PROGRESS_MS))
       continue;
     shown = { step, text, atMs: performance.now() };
     printNotice(`${namesOf(plan)}: ${text}`);
   }
-  throw new Error(`timed out waiting for ${namesOf(plan)} to move; run the command again to keep waiting`);
-}
-
-/** Empty if the volume is not moving. */
-export function describeMove({ move, users, reason, cause, driver }: VolumeInfo): string {
-  if (move === undefined) return "";
-  const { phase, hostname, progress: { pass = 1, bytes = 0, waitsFor } = {} } = move;
-  if (phase === "switched") return `switching to ${hostname}`;
-  if (waitsFor !== undefined) return `checking ${hostname}. ${waitsFor}`;
-  if (phase === "stopping" && users.length > 0)
-    return `stopping ${users.map(({ taskId }) => taskId).join(", ")}`;
-  if (driver !== undefined) return `switching to ${hostname}`;
-  const detail =
-    reason === undefined || (cause ?? volumeCauseInMessage(reason)) === "moving" ? "" : `. ${reason}`;
-  const what =
-    phase === "copying" ? `copying to ${hostname}, pass ${pass}` : `copying the difference to ${hostname}`;
-  const megabytes = Math.round(bytes / BYTES_PER_MB);
-  return `${what}${megabytes === 0 ? "" : `, ${megabytes} MB`}${detail}`;
 }

@@ -225,6 +225,8 @@ export const MASTER_PATHS = {
   "DELETE /tepui/v1/networks": { servedBy: "leader", needs: [] },
   "GET /tepui/v1/network-encryption": { servedBy: "leader", needs: ["get_endpoints"] },
   "POST /tepui/v1/network-encryption": { servedBy: "leader", needs: ["change_members"] },
+  "GET /tepui/v1/drains": { servedBy: "leader", needs: [] },
+  "POST /tepui/v1/drains": { servedBy: "leader", needs: [] },
   "PUT /tepui/v1/maintenance": { servedBy: "leader", needs: ["update_maintenance_schedules"] },
   "DELETE /tepui/v1/maintenance": { servedBy: "leader", needs: ["update_maintenance_schedules"] },
   "PUT /tepui/v1/task-time-limits": { servedBy: "leader", needs: [] },

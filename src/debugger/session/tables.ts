@@ -1,8 +1,10 @@
 // Exposes the state as queryable tables: agents, frameworks, tasks, offers and roles. Cells are computed lazily,
 // because a table can have hundreds of thousands of rows. src/history/debugger adds the web UI's lists.
+
 import { type Resources, scalarOf } from "../../allocator/index.ts";
 import { formatAddress } from "../../kernel/address.ts";
 import { regularScalarOf } from "../../placement/resources/revocable.ts";
+import { exclusionOf } from "../../state/drains/queries.ts";
 import { gpuConditionOf } from "../../state/health/gpus.ts";
 import type { Agent, ClusterState, Framework, Offer, Task } from "../../state/model.ts";
 import { digest } from "../../state/snapshot.ts";
@@ -147,8 +149,7 @@ const agents = defineTable<Agent>({
     id: ({ id }) => id,
     host: addressOf,
     state: ({ connection }) => connection.kind,
-    kept_out: ({ deactivation }) =>
-      deactivation === undefined ? "no" : (deactivation.drain?.state ?? "deactivated"),
+    kept_out: (agent) => (agent.deactivation === undefined ? "no" : exclusionOf(agent)),
     tasks: ({ tasks }) => [...tasks.values()].reduce((sum, { size }) => sum + size, 0),
     offers: ({ offers }) => offers.size,
     cpus: ({ spec }) => scalarAmount(spec.resources, "cpus"),

@@ -16,6 +16,7 @@ const ACTION_TEXTS: Readonly<Record<string, string>> = {
   FrameworkRemoved: "tore down framework",
   AgentDeactivated: "deactivated agent",
   AgentReactivated: "reactivated agent",
+  DrainRequested: "asked for the drain of agent",
   AgentDrainStarted: "started draining agent",
   AgentRemoved: "removed agent",
   AgentResourcesConverted: "changed reservations or volumes on agent",

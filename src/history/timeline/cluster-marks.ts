@@ -7,6 +7,7 @@ import { skipAt } from "../../kernel/declarations/skips.ts";
 import { familiarName, shortId } from "../../kernel/images/short-names.ts";
 import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
 import { isBuiltInPrincipal } from "../../state/built-in/principal.ts";
+import { changeText } from "../../state/drains/events.ts";
 import type { Event, EventOf, RoleQuota } from "../../state/events.ts";
 import { auditSubjects } from "../../state/evolve/audit-log.ts";
 import { CONDITION_PREDICATES } from "../../state/health/conditions.ts";
@@ -104,6 +105,13 @@ function agentContent(event: Event, state: ClusterState): Content | null {
       return { ...mark("unreachable", "critical"), outage: { agentId, effect: "unreachable" } };
     case "AgentRemoved":
       return mark(REMOVALS[event.cause], "warning");
+    case "DrainRequested":
+      return mark(`drain requested${event.window === undefined ? "" : " by its maintenance window"}`);
+    case "DrainAdvanced": {
+      const { step, move, unfinished } = event.change;
+      if (step === "failed") return mark(`drain ${changeText(event.change)}`, "warning");
+      return unfinished || move?.phase === "done" ? mark(`drain ${changeText(event.change)}`) : null;
+    }
     case "AgentDrainStarted":
       return mark(event.config.isForced ? "drain forced" : "drain started");
     case "AgentDrained":

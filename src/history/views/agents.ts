@@ -4,6 +4,7 @@ import { formatResources } from "../../allocator/index.ts";
 import { GPU_TYPE_ATTRIBUTE } from "../../kernel/agents/gpu-type.ts";
 import type { Oversubscription } from "../../kernel/agents/oversubscription.ts";
 import { isRevocable } from "../../placement/resources/revocable.ts";
+import { exclusionOf } from "../../state/drains/queries.ts";
 import { conditionKey } from "../../state/health/conditions.ts";
 import type { Agent, ClusterState } from "../../state/model.ts";
 import { amountsOf } from "./amounts.ts";
@@ -31,7 +32,7 @@ export function agentRow(state: ClusterState, agent: Agent, held = heldByAgent(s
     port: spec.port,
     state: connection.kind,
     version: spec.version,
-    keptOut: agent.deactivation === undefined ? null : (agent.deactivation.drain?.state ?? "deactivated"),
+    keptOut: agent.deactivation === undefined ? null : exclusionOf(agent),
     tasks: countTasks(agent),
     cpus: total.cpus,
     cpusUsed: used.cpus,

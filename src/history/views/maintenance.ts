@@ -1,5 +1,7 @@
 // The maintenance view: scheduled maintenance windows, and drained or deactivated agents with their remaining tasks.
+
 import { groupBy } from "../../kernel/lists.ts";
+import { exclusionOf } from "../../state/drains/queries.ts";
 import { machineKey, machineOf, machineText } from "../../state/machines.ts";
 import type { Agent, ClusterState, Machine } from "../../state/model.ts";
 
@@ -37,7 +39,7 @@ function deactivatedAgentRow(agent: Agent) {
   return {
     id,
     host: spec.hostname,
-    state: drain?.state ?? "deactivated",
+    state: exclusionOf(agent),
     since: drain?.since ?? since,
     willGo: drain?.markGone === true,
     tasks: countTasks(agent),

@@ -37,7 +37,7 @@ import {
 } from "../limits.ts";
 import { backupProblems } from "./backup-problems.ts";
 import { diagnoseByName } from "./diagnoses.ts";
-import { stuckDrainProblems } from "./drains/problems.ts";
+import { failedDrainProblems, stuckDrainProblems } from "./drains/problems.ts";
 import {
   capacityProblems,
   faultProblems,
@@ -84,6 +84,7 @@ const KINDS = {
   "share-unresponsive": ["agents", "agents have a file system that does not respond"],
   "gpus-withdrawn": ["agents", "agents have a problem with their GPUs"],
   "deployment-stuck": ["services", "services have a stuck deployment"],
+  "drain-failed": ["maintenance", "drains have failed"],
   "drain-stuck": ["maintenance", "drains wait for a service"],
   "not-spread": ["services", "services run all their instances on one agent"],
   "grant-unused": ["queue", "workloads did not use the resources that they were granted"],
@@ -152,6 +153,7 @@ export function problemsView(
     ...gpuProblems(state),
     ...volumeProblems(state),
     ...drainedVolumeProblems(state),
+    ...failedDrainProblems(state, wallMs),
     ...cephProblems(state),
     ...backupProblems(state, wallMs),
     ...restoreProblems(state),

@@ -1,5 +1,7 @@
 // The response of /tepui/v1/history/drain/{id}: what a drain of the agent does with its long-running tasks.
 
+import type { DrainMove, DrainWait } from "./drain-run.ts";
+
 export interface DrainPlan {
   /** Whether the masters run with --waiting-drains. */
   readonly waits: boolean;
@@ -19,4 +21,17 @@ export interface DrainedWorkload {
   readonly to?: string;
   /** One sentence. */
   readonly text: string;
+}
+
+/** The response to a dry run of /tepui/v1/drains. */
+export interface DrainPreview {
+  readonly moves: readonly Pick<DrainMove, "volumes" | "agentId" | "hostname" | "needsDrain">[];
+  /** One sentence for each volume that would stay on the agent. */
+  readonly stays: readonly string[];
+  /** Those of `stays` that forbid the drain. */
+  readonly obstacles: readonly string[];
+  /** Set while the check of a move goes on. The lists are empty until it ends. */
+  readonly waitsFor?: DrainWait;
+  /** Why the drain would be refused. */
+  readonly refusal?: string;
 }

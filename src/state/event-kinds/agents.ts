@@ -352,7 +352,7 @@ function correctionsText({ corrections }: AgentCorrections): string {
   return parts.length === 0 ? "" : `: ${parts.join(", ")}`;
 }
 
-function drainText({ maxGraceNanos, markGone, waits, isForced }: DrainConfig): string {
+export function drainText({ maxGraceNanos, markGone, waits, isForced }: DrainConfig): string {
   const grace = maxGraceNanos === null ? "" : `, max grace period ${Number(maxGraceNanos) / 1e9} s`;
   const mode = waits ? ", waiting for replacements" : isForced ? ", forced" : "";
   return `${mode}${grace}${markGone ? ", then mark gone" : ""}`;

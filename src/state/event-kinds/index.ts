@@ -2,6 +2,7 @@
 
 import { VOLUME_BACKUP_EVENTS } from "../backups/events.ts";
 import { BUILT_IN_EVENTS } from "../built-in/record.ts";
+import { DRAIN_EVENTS } from "../drains/events.ts";
 import { CONDITION_EVENTS } from "../health/conditions.ts";
 import { SKIP_EVENTS } from "../health/skips.ts";
 import { IMAGE_EVENTS } from "../images/events.ts";
@@ -30,6 +31,7 @@ export const EVENT_KINDS: EventKinds = {
   ...CLUSTER_EVENTS,
   ...FRAMEWORK_EVENTS,
   ...AGENT_EVENTS,
+  ...DRAIN_EVENTS,
   ...CERTIFICATE_EVENTS,
   ...MAINTENANCE_EVENTS,
   ...NAMESPACE_EVENTS,

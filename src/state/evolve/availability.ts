@@ -26,7 +26,9 @@ export function agentDrainStarted(
   { agentId, config }: EventOf<"AgentDrainStarted">,
   wall: WallMillis,
 ): void {
-  const { deactivation } = agentOf(state, agentId);
+  const agent = agentOf(state, agentId);
+  const { deactivation } = agent;
+  if (agent.drainRun !== undefined && agent.drainRun.step !== "tasks") delete agent.drainRun;
   const drain = { ...config, state: "draining", since: wall } as const;
   deactivate(state, agentId, { since: deactivation?.since ?? wall, drain });
   state.draining.set(agentId, true);
@@ -48,6 +50,7 @@ export function agentReactivated(state: ClusterState, { agentId }: EventOf<"Agen
   const agent = agentOf(state, agentId);
   state.draining.delete(agentId);
   delete agent.deactivation;
+  if (agent.drainRun !== undefined && agent.drainRun.step !== "failed") delete agent.drainRun;
   setAgentActive(state.allocator, agentId, isOfferable(agent));
 }
 
@@ -67,7 +70,9 @@ export function maintenanceScheduled(
   for (const { machines: ids, unavailability } of windows) {
     for (const id of ids) {
       const key = machineKey(id);
-      machines.set(key, { id, mode: before.get(key)?.mode ?? "draining", unavailability });
+      // Mesos' clients send the whole schedule, without the drains.
+      const { mode = "draining", drain } = before.get(key) ?? {};
+      machines.set(key, { id, mode, unavailability, ...(drain && { drain }) });
     }
   }
   state.maintenance.windows = windows;

@@ -85,7 +85,10 @@ function clusterRestored(state: ClusterState, event: EventOf<"ClusterRestored">,
     const volumesAt = agent.inventory?.volumesAt ?? agent.volumesAt ?? 0;
     agent.inventory = { isAwaited: true, volumesAt, unadopted: [] };
     if (agent.deactivation !== undefined) agent.deactivation = { ...agent.deactivation, drain: null };
+    if (agent.drainRun !== undefined) delete agent.drainRun;
   }
+  for (const [key, { drain, ...machine }] of state.maintenance.machines)
+    if (drain !== undefined) state.maintenance.machines.set(key, machine);
   forgetMoves(state);
   if (!event.revokesTokens) return;
   for (const tokenId of [...state.tokens.keys()]) tokenRevoked(state, { kind: "TokenRevoked", tokenId });

@@ -1,11 +1,11 @@
-// Drains an agent in the steps of `tepui agents drain`: deactivates it, moves its named volumes, and stops its tasks.
+// Starts the drain of an agent as `tepui agents drain --stop-containers` does, follows it, and reactivates the agent.
+
 import { inflateValue } from "../../api/store/inflate.ts";
 import { drainPlan } from "../../history/views/drains/plan.ts";
+import { DRAINS_PATH, isPreparing } from "../../kernel/agents/drain-run.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import type { AgentId } from "../../kernel/ids.ts";
 import type { Command } from "../../state/commands.ts";
-import { findNamedVolume } from "../../state/named-volumes/model.ts";
-import { isMoving } from "../../state/named-volumes/moves/model.ts";
 import { formatVirtualDuration } from "../durations.ts";
 import type { ClusterWorld } from "../world.ts";
 
@@ -25,7 +25,7 @@ export class Drain {
   #phase: "preparing" | "draining" | "done" = "preparing";
   #isOver = false;
   #wasLate = false;
-  readonly #refusedMoves: string[] = [];
+  #failure: string | undefined;
 
   /** @param name a hostname or an agent id @param isCancelable whether `end` cancels a drain that waits for services */
   constructor(world: ClusterWorld, name: string, isCancelable: boolean) {
@@ -63,7 +63,7 @@ export class Drain {
       this.#wasLate = true;
       await this.#world.operator.until(() => this.#isDrained(), FINISH_CHECK_INTERVAL_MS);
     }
-    const reasons = [...this.#refusedMoves, ...this.#remainingServices()];
+    const reasons = this.#failure === undefined ? this.#remainingServices() : [this.#failure];
     if (reasons.length === 0) return;
     const when = this.#isWaiting()
       ? ` within ${formatVirtualDuration(FINISH_TIMEOUT_MS)} after the test`
@@ -95,14 +95,17 @@ export class Drain {
 
   async #run(agentId: AgentId): Promise<void> {
     const world = this.#world;
-    await submit(world, { kind: "deactivate-agent", agentId });
-    await this.#moveVolumes(agentId);
+    this.#failure = await this.#prepare(agentId);
+    if (this.#failure !== undefined) {
+      this.problems.push(`the masters did not drain ${this.#name}: ${this.#failure}`);
+      this.#phase = "done";
+      return;
+    }
     const { waitingDrains: waits } = world.state().policy;
-    const config = { maxGraceNanos: null, markGone: false, ...(waits && { waits }) };
-    const refusal = await submit(world, { kind: "drain-agent", agentId, config });
-    if (refusal !== undefined) this.problems.push(`the masters refused to drain ${this.#name}: ${refusal}`);
-    this.#phase = "draining";
-    await world.operator.until(() => this.#isOver && ((waits && this.#isCancelable) || this.#isDrained()));
+    if (!this.#isPreparing(agentId)) {
+      this.#phase = "draining";
+      await world.operator.until(() => this.#isOver && ((waits && this.#isCancelable) || this.#isDrained()));
+    }
     if (!this.#isDrained())
       this.problems.push(
         [
@@ -114,21 +117,20 @@ export class Drain {
     await submit(world, { kind: "reactivate-agent", agentId, cancelsDrain: true });
   }
 
-  /** A volume that cannot move stays, as with `--keep-volumes`. */
-  async #moveVolumes(agentId: AgentId): Promise<void> {
-    const world = this.#world;
-    for (const { name, owner } of [...world.state().namedVolumes.values()]) {
-      const current = () => findNamedVolume(world.state(), { name, owner });
-      if (current()?.agentId !== agentId) continue;
-      const refusal = await world.operator
-        .post(`/tepui/v1/volumes/move?${new URLSearchParams({ name, owner })}`, {})
-        .catch((error: unknown) => `: ${errorMessage(error)}`);
-      await world.operator.until(() => !isMoving(current()) || this.#isOver);
-      if (current()?.agentId !== agentId || isMoving(current())) continue;
-      const problem = `the drain of ${this.#name} did not move volume ${name}, whose tasks are down until the agent is reactivated${refusal ?? ""}`;
-      this.problems.push(problem);
-      if (refusal !== undefined) this.#refusedMoves.push(problem);
-    }
+  /** Returns when the agent has been told to stop its tasks, or the drain is to be canceled. @returns why it has failed */
+  async #prepare(agentId: AgentId): Promise<string | undefined> {
+    const { operator } = this.#world;
+    const refusal = await operator
+      .post(DRAINS_PATH, { agent: agentId, stopContainers: true })
+      .catch(errorMessage);
+    if (refusal !== undefined && !this.#isPreparing(agentId)) return refusal.replaceAll("\n", " ");
+    await operator.until(() => !this.#isPreparing(agentId) || (this.#isOver && this.#isCancelable));
+    return this.#world.state().agents.get(agentId)?.drainRun?.failure?.join(" ");
+  }
+
+  #isPreparing(agentId: AgentId): boolean {
+    const run = this.#world.state().agents.get(agentId)?.drainRun;
+    return run !== undefined && isPreparing(run);
   }
 }
 

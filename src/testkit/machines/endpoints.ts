@@ -2,6 +2,7 @@
 
 import { checkAdmission } from "../../api/admission/endpoint.ts";
 import { confirmReply, type GatedContext } from "../../api/context.ts";
+import { startDrain } from "../../api/drains/endpoints.ts";
 import { agentJson } from "../../api/endpoints/legacy/views.ts";
 import type { PathRequest } from "../../api/endpoints/request.ts";
 import { getInventory } from "../../api/endpoints/tepui/inventory.ts";
@@ -28,6 +29,7 @@ export const ENDPOINTS: Readonly<Record<string, Handler>> = {
   "GET /tepui/v1/networks": (context, request) =>
     listNetworks({ ...context, agentLinks: new AgentLinks() }, request),
   "POST /tepui/v1/networks": createNetwork,
+  "POST /tepui/v1/drains": startDrain,
   "POST /tepui/v1/inventory": getInventory,
   "POST /tepui/v1/admission": checkAdmission,
   "PUT /tepui/v1/task-time-limits": extendTasks,

@@ -1,9 +1,12 @@
 // The API of a simulated master, without HTTP. Agent sessions use the production code; frameworks exchange frames.
+
 import { Admission } from "../../api/admission/admission.ts";
 import { AgentSessions } from "../../api/agents/sessions.ts";
+import { ALLOW_ALL_GATE } from "../../api/auth/gate.ts";
 import type { BackupScheduler } from "../../api/backups/scheduler.ts";
 import type { VolumeBackupParts } from "../../api/backups/volume-backups.ts";
 import type { BaseContext } from "../../api/base-context.ts";
+import { DrainRunner } from "../../api/drains/runner.ts";
 import { LeaderReports } from "../../api/endpoints/tepui/leader.ts";
 import type { MemberId } from "../../kernel/ids.ts";
 import type { EffectSink } from "../../master/types.ts";
@@ -21,6 +24,8 @@ export class SimMasterApi implements EffectSink {
   readonly stores: StoreServer;
   readonly #backupScheduler: BackupScheduler | undefined;
   readonly #health: ReturnType<typeof createGpuHealth>;
+  readonly #context: BaseContext;
+  #drains: DrainRunner | undefined;
   #leading = false;
 
   constructor(
@@ -41,6 +46,7 @@ export class SimMasterApi implements EffectSink {
       advertised: () => advertised,
       memberApiAddress: (id) => `${id}:${AGENT_PORT}`,
     };
+    this.#context = context;
     const volumeBackups = backups(context);
     this.#backupScheduler = volumeBackups?.scheduler;
     this.#health = createGpuHealth(context);
@@ -67,6 +73,12 @@ export class SimMasterApi implements EffectSink {
   }
 
   onLeading(): void {
+    this.startServing();
+    this.#drains = new DrainRunner({ ...this.#context, gate: ALLOW_ALL_GATE });
+  }
+
+  /** Beside the real API, which runs the drains. */
+  startServing(): void {
     this.#leading = true;
     this.leaderReports.onLeaderChange();
     this.#backupScheduler?.start();
@@ -76,6 +88,7 @@ export class SimMasterApi implements EffectSink {
     this.#leading = false;
     this.leaderReports.onLeaderChange();
     this.#backupScheduler?.stop();
+    this.#drains?.stop();
     this.#health.stop();
     this.frameworks.endAll();
     this.stores.endAll();
@@ -98,7 +111,7 @@ export function sinkOfBoth(real: EffectSink, simulated: SimMasterApi): EffectSin
     },
     onLeading(term) {
       real.onLeading(term);
-      simulated.onLeading();
+      simulated.startServing();
     },
     onNotLeading(leader) {
       real.onNotLeading(leader);

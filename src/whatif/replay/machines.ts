@@ -62,7 +62,10 @@ export class ReplayedMachines {
       cluster.submit({ kind: "reactivate-agent", agentId, cancelsDrain: true });
     else if (event.kind === "AgentReactivated") this.#reactivate(agentId);
     else if (event.kind === "AgentDrainStarted")
-      noteRefusal(this.#replay, cluster.submit({ kind: "drain-agent", agentId, config: event.config }));
+      noteRefusal(
+        this.#replay,
+        cluster.submit({ kind: "drain-agent", agentId, config: event.config, ignoresSchedule: true }),
+      );
     else if (event.kind === "ExecutorExited") agent.endIdleExecutor(event.frameworkId, event.executorId);
   }
 

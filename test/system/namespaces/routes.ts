@@ -213,6 +213,8 @@ export function masterPaths(work: Work): Probes {
     "PUT /weights": cluster([{ role: MARKER, weight: 9 }]),
     "POST /quota": cluster({ role: MARKER }),
     "DELETE /quota": { access: "cluster", suffixes: [`/${MARKER}`] },
+    ...all("other", "GET /tepui/v1/drains"),
+    "POST /tepui/v1/drains": cluster({ agent: MARKER }),
     ...all("cluster", "PUT /tepui/v1/maintenance, DELETE /tepui/v1/maintenance"),
     "POST /maintenance/schedule": cluster({}),
     ...all("cluster", "POST /machine/down, POST /machine/up", { body: MACHINES }),

@@ -187,7 +187,8 @@ test("the dialog of a drain lists the volumes that would stay, and the problem l
   await page.getByRole("button", { name: "Drain" }).click();
   const dialog = page.getByRole("dialog");
   await dialog.getByRole("listitem").getByText("ledger").waitFor();
-  await dialog.getByText("tepui agents drain").waitFor();
+  await dialog.getByLabel("Leave all volumes").check();
+  await dialog.getByText("Volume ledger stays on the agent.", { exact: true }).waitFor();
   expect(await accessibilityViolations()).toEqual([]);
   await dialog.getByRole("button", { name: "Drain" }).click();
   await dialog.getByText("Draining").waitFor();

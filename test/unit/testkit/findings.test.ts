@@ -35,7 +35,7 @@ test("a drain fails the test if no agent can take a volume", async () => {
     await cluster.apply({ ...WEB, container });
     await cluster.run("10s", { faults: [{ fault: "agent drained", on: "a1", at: 0 }] });
   });
-  await expect(simulation).rejects.toThrow("did not move volume data, whose tasks are down");
+  await expect(simulation).rejects.toThrow(/No agent can take volume "data".*nothing was stopped/s);
 });
 
 test("conditions are checked while a drain continues after its test", async () => {

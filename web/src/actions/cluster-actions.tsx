@@ -1,11 +1,21 @@
 // Operator actions on agents and frameworks.
 
-import { operatorCall } from "../api/proxy.ts";
+import { useState } from "react";
+import { DRAINS_PATH } from "../../../src/kernel/agents/drain-run.ts";
+import { operatorCall, proxyRequest } from "../api/proxy.ts";
 import { formatCount } from "../format.ts";
 import { Action } from "./action.tsx";
 import { DrainedServices } from "./drained-services.tsx";
 import { DrainedVolumes } from "./drained-volumes.tsx";
 import { OwnerNote } from "./owner-note.tsx";
+
+const BATCH_WAIT_SECONDS = 600;
+
+const DRAIN_CHOICES = [
+  ["waits", `Give jobs ${BATCH_WAIT_SECONDS / 60} minutes to finish, before their tasks are queued again`],
+  ["keepVolumes", "Leave all volumes on the agent, and stop their tasks"],
+  ["stopContainers", "Stop the Docker containers that cannot move"],
+] as const;
 
 interface AgentActionsProps {
   readonly id: string;
@@ -17,9 +27,15 @@ interface AgentActionsProps {
 
 export function AgentActions({ id, host, tasks, isDeactivated }: AgentActionsProps) {
   const agent_id = { value: id };
+  const [choices, setChoices] = useState({ waits: true, keepVolumes: false, stopContainers: false });
+  const { waits, ...consent } = choices;
+  const request = { agent: id, ...consent };
   const drain = async (): Promise<string> => {
-    await operatorCall("leader", "DRAIN_AGENT", { agent_id, may_wait: true });
-    return `Draining ${host}. The drain is complete when its last task has exited.`;
+    await proxyRequest(`leader${DRAINS_PATH}`, "POST", {
+      ...request,
+      waitSeconds: waits ? BATCH_WAIT_SECONDS : 0,
+    });
+    return `Draining ${host}. The drain continues if you close this page.`;
   };
   const reactivate = async (): Promise<string> => {
     await operatorCall("leader", "REACTIVATE_AGENT", { agent_id, cancel_drain: true });
@@ -48,7 +64,7 @@ export function AgentActions({ id, host, tasks, isDeactivated }: AgentActionsPro
         run={drain}
         preview={
           <>
-            <DrainedVolumes id={id} host={host} />
+            <DrainedVolumes request={request} />
             <DrainedServices id={id} />
           </>
         }
@@ -56,14 +72,18 @@ export function AgentActions({ id, host, tasks, isDeactivated }: AgentActionsPro
         <p>
           {tasks === 0
             ? "The agent has no tasks."
-            : `The agent has ${formatCount(tasks, "task")}. Services move to other agents where they can, and other tasks are killed.`}
+            : `The agent has ${formatCount(tasks, "task")}. Volumes and services move to other agents where they can, and other tasks are killed.`}
         </p>
-        {tasks > 0 && (
-          <p>
-            The tasks of jobs are queued again. To let them finish, drain with the CLI and its{" "}
-            <code>--wait</code> flag.
-          </p>
-        )}
+        {DRAIN_CHOICES.map(([name, text]) => (
+          <label key={name} className="choice">
+            <input
+              type="checkbox"
+              checked={choices[name]}
+              onChange={({ target }) => setChoices({ ...choices, [name]: target.checked })}
+            />{" "}
+            {text}
+          </label>
+        ))}
         <p>The agent receives no new tasks until it is reactivated.</p>
       </Action>
     </>

@@ -1,37 +1,46 @@
-// Lists the volumes that a drain from the web UI leaves on the agent, and the tasks that then cannot run anywhere.
+// Shows the leader's check of a drain: which volumes would move, and which would stay.
 import { useQuery } from "@tanstack/react-query";
-import type { VolumeListing } from "../../../src/contract/named-volumes.ts";
+import type { DrainPreview } from "../../../src/kernel/agents/drain-plan.ts";
+import {
+  DRAINS_PATH,
+  type DrainRequestBody,
+  namesOf,
+  waitText,
+} from "../../../src/kernel/agents/drain-run.ts";
 import { errorMessage, proxyRequest } from "../api/proxy.ts";
 
-/** Asks the leader, because the volumes view leaves out those of users' own frameworks. */
-export function DrainedVolumes({ id, host }: { readonly id: string; readonly host: string }) {
+const RECHECK_MS = 2_000;
+
+export function DrainedVolumes({ request }: { readonly request: DrainRequestBody }) {
   const { data, error } = useQuery({
-    queryKey: ["drained-volumes"],
-    queryFn: () => proxyRequest<VolumeListing>("leader/tepui/v1/volumes"),
+    queryKey: ["drained-volumes", request],
+    queryFn: () => proxyRequest<DrainPreview>(`leader${DRAINS_PATH}`, "POST", { ...request, dryRun: true }),
+    refetchInterval: ({ state }) => (state.data?.waitsFor === undefined ? false : RECHECK_MS),
     gcTime: 0,
     retry: false,
   });
-  if (error !== null) return <p className="error">Cannot list the agent's volumes: {errorMessage(error)}</p>;
+  if (error !== null) return <p className="error">Cannot check the agent's volumes: {errorMessage(error)}</p>;
   if (data === undefined) return <p className="muted">Looking for volumes on the agent…</p>;
-  const volumes = data.volumes.filter(({ agentId, isFree }) => agentId === id && !isFree);
-  if (volumes.length === 0) return null;
+  if (data.waitsFor !== undefined) return <p className="muted">Waiting for {waitText(data.waitsFor)}…</p>;
+  const lines = [
+    ...data.moves.map((move) => `Would move ${namesOf(move)} to ${move.hostname}, and restart its tasks.`),
+    ...data.stays,
+  ];
   return (
     <>
-      <p className="notice">
-        {volumes.every(({ driver }) => driver)
-          ? "The tasks of these volumes stop, even if no other agent has room."
-          : "These volumes stay on the agent, and their tasks cannot run until it is reactivated."}{" "}
-        To move them, run <code>tepui agents drain {host}</code> instead.
-      </p>
-      <ul>
-        {volumes.map(({ name, owner, users, driver }) => (
-          <li key={`${name} ${owner}`}>
-            {name}
-            {driver && " (on Ceph, so another agent can take it over)"}
-            {users.length > 0 && `: stops ${users.map(({ taskId }) => taskId).join(", ")}`}
-          </li>
-        ))}
-      </ul>
+      {lines.length > 0 && (
+        <ul>
+          {lines.map((line) => (
+            <li key={line}>{line}</li>
+          ))}
+        </ul>
+      )}
+      {data.refusal !== undefined && (
+        <p className="notice">
+          The drain would be refused, because something on the agent cannot move. Make room on another agent,
+          or choose to leave it behind.
+        </p>
+      )}
     </>
   );
 }

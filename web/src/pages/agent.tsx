@@ -2,6 +2,7 @@
 
 import { GATE_TEXTS } from "../../../src/kernel/agents/oversubscription.ts";
 import { AgentActions } from "../actions/cluster-actions.tsx";
+import { DrainProgress } from "../actions/drain-progress.tsx";
 import { useView } from "../api/history.ts";
 import { Link } from "../components/link.tsx";
 import { UsageBar } from "../components/meter.tsx";
@@ -41,6 +42,7 @@ export function AgentPage({ id }: { readonly id: string }) {
           )}
         </header>
         <ErrorMessage error={error} />
+        {at === "" && <DrainProgress id={id} isDeactivated={keptOut !== null} />}
         {data.diskPressure !== "none" && (
           <p className="notice">
             The disk of this agent's work directory is{" "}

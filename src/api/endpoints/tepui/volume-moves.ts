@@ -1,4 +1,5 @@
 // /tepui/v1/volumes/move: starts and cancels the move of a named volume to another agent.
+import type { Principal } from "../../../contract/auth/permissions.ts";
 import type { VolumeMovePlan } from "../../../contract/named-volumes.ts";
 import { type AgentId, asId } from "../../../kernel/ids.ts";
 import type { ClusterState } from "../../../state/model.ts";
@@ -43,20 +44,27 @@ export async function cancelMove(context: GatedContext, request: PathRequest): P
   return await replyToOutcome(context, outcome, empty(200), request.target);
 }
 
-/** The client must also be allowed to move the volumes that move with this one. */
 function authorizedName(context: GatedContext, request: PathRequest): VolumeName | Reply {
-  const state = context.master.state();
-  const name = parseName(state, request.query.get("name") ?? "", request);
-  if ("status" in name) return name;
-  const volume = findNamedVolume(state, name);
-  for (const each of volume === undefined ? [name] : withCompanions(state, volume)) {
-    const denial = authorize(context, request.principal, each, "move");
-    if (denial !== null) return denial;
-  }
-  return name;
+  const name = parseName(context.master.state(), request.query.get("name") ?? "", request);
+  return "status" in name ? name : (authorizeMove(context, request.principal, name) ?? name);
 }
 
-async function planOf(
+/** The client must also be allowed to move the volumes that move with this one. */
+export function authorizeMove(
+  context: GatedContext,
+  principal: Principal | null,
+  name: VolumeName,
+): Reply | null {
+  const state = context.master.state();
+  const volume = findNamedVolume(state, name);
+  for (const each of volume === undefined ? [name] : withCompanions(state, volume)) {
+    const denial = authorize(context, principal, each, "move");
+    if (denial !== null) return denial;
+  }
+  return null;
+}
+
+export async function planOf(
   context: GatedContext,
   name: VolumeName,
   agentId: AgentId | null,

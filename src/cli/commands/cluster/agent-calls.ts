@@ -1,21 +1,36 @@
+import type { Label, Resource } from "../../../contract/types.ts";
 import { formatAddress } from "../../../kernel/address.ts";
+import type { DrainStatus } from "../../../kernel/agents/drain-run.ts";
 import type { Gate } from "../../../kernel/agents/oversubscription.ts";
 import { RejectedError } from "../../client/http.ts";
 import { clusterTarget, operatorUpdate, queryLeader } from "../../client/masters.ts";
 import type { OperatorFlags } from "../../flags/client-settings.ts";
 import { printNotice } from "../../output/terminal.ts";
-import type { TasksState } from "./drain-batch.ts";
-import type { DrainedAgent } from "./drain-volumes.ts";
 
 export const LIST_COMMAND = "tepui agents list";
 
 /** The fields of the `/state` response that this command reads. */
-export interface AgentsState extends TasksState {
+export interface AgentsState {
+  readonly frameworks: readonly { readonly tasks: readonly TaskRow[] }[];
   readonly slaves: readonly AgentRow[];
   readonly unreachable_slaves?: number;
 }
 
-export interface AgentRow extends DrainedAgent {
+interface TaskRow {
+  readonly slave_id: string;
+  readonly name?: string;
+  readonly state?: string;
+  readonly labels?: readonly Label[];
+}
+
+export interface AgentRow {
+  readonly id: string;
+  readonly pid?: string;
+  readonly active: boolean;
+  readonly deactivated: boolean;
+  readonly reserved_resources_full?: Readonly<Record<string, readonly Resource[]>>;
+  /** Added by `show` and `list` during a drain. */
+  readonly drain?: DrainStatus;
   readonly hostname: string;
   readonly port: number;
   readonly resources?: { readonly gpus?: number };

@@ -2,10 +2,11 @@
 
 import { Command } from "commander";
 import { formatAddress } from "../../../kernel/address.ts";
+import { DRAINS_PATH, type DrainStatus, isPreparing, waitText } from "../../../kernel/agents/drain-run.ts";
 import { GPU_TYPE_ATTRIBUTE } from "../../../kernel/agents/gpu-type.ts";
 import { GATE_TEXTS } from "../../../kernel/agents/oversubscription.ts";
 import { groupBy } from "../../../kernel/lists.ts";
-import { clusterTarget, sendToLeader } from "../../client/masters.ts";
+import { clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
@@ -103,6 +104,8 @@ function showCommand(group: Command): Command {
       id: agent.id,
       address: formatAddress({ host: agent.hostname, port: agent.port }),
       state: formatAgentState(agent, Date.now()),
+      waitsFor: agent.drain?.waitsFor && waitText(agent.drain.waitsFor),
+      failedDrain: agent.drain?.failure?.join(" "),
       region: agent.domain?.fault_domain?.region.name,
       zone: agent.domain?.fault_domain?.zone.name,
       resources: agent.resources,
@@ -114,8 +117,18 @@ function showCommand(group: Command): Command {
   });
 }
 
+/** Older masters do not report drains. */
+async function fetchAgents(flags: OperatorFlags): Promise<AgentsState> {
+  const state = await withUnreachable(await fetchAgentsState(flags), flags);
+  const { drains = [] } = (await queryLeader(DRAINS_PATH, clusterTarget(flags)).catch(() => ({}))) as {
+    readonly drains?: readonly DrainStatus[];
+  };
+  const byAgent = new Map(drains.map((drain) => [drain.agentId, { drain }]));
+  return { ...state, slaves: state.slaves.map((agent) => ({ ...agent, ...byAgent.get(agent.id) })) };
+}
+
 async function fetchWithTasks(flags: OperatorFlags) {
-  const { slaves, frameworks } = await withUnreachable(await fetchAgentsState(flags), flags);
+  const { slaves, frameworks } = await fetchAgents(flags);
   const byAgent = groupBy(
     frameworks.flatMap(({ tasks }) => tasks),
     ({ slave_id }) => slave_id,
@@ -161,7 +174,7 @@ function addSubcommand(
 }
 
 async function list(flags: OperatorFlags): Promise<void> {
-  const state = await withUnreachable(await fetchAgentsState(flags), flags);
+  const state = await fetchAgents(flags);
   if (flags.json === true) printJson(state.slaves);
   else if (state.slaves.length === 0) print("No agents are registered.");
   else print(agentsTable(state, Date.now(), await networkStatuses(flags)));
@@ -219,6 +232,8 @@ function formatRevocable({ oversubscription, used_resources: used }: AgentRow): 
 export function formatAgentState(agent: AgentRow, now: number): string {
   if (agent.unreachable === true) return "unreachable";
   const { drain_info: drain, estimated_drain_start_time_seconds: since = 0 } = agent;
+  if (agent.drain !== undefined && isPreparing(agent.drain))
+    return agent.drain.step === "volumes" ? "draining, moving volumes" : "draining, waiting for batch tasks";
   if (drain === undefined)
     return agent.deactivated ? "deactivated" : agent.active ? "active" : "disconnected";
   const seconds = Math.max(0, Math.round(now / 1_000 - since));

@@ -1,20 +1,41 @@
-// `tepui agents drain`: checks what can move, waits for batch tasks, moves the volumes, and starts the drain.
+// `tepui agents drain`: shows what can move, starts the drain, and follows it.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { InvalidArgumentError } from "commander";
-import type { MaintenanceSchedule } from "../../../contract/types.ts";
+import {
+  type DataPlan,
+  DataPlanner,
+  type DrainedAgent,
+  NOWHERE_TO_GO,
+} from "../../../contract/drains/data-plan.ts";
+import {
+  DRAIN_POLL_MS,
+  DRAIN_RESTART_WAIT_MS_MAX,
+  DRAIN_SECONDS_MAX,
+} from "../../../contract/drains/limits.ts";
+import { hasRestarted, stillDownText, summarizeBatch } from "../../../contract/drains/steps.ts";
 import type { DrainPlan } from "../../../kernel/agents/drain-plan.ts";
-import { clusterTarget, queryLeader } from "../../client/masters.ts";
-import { namesOf } from "../../client/volume-moves.ts";
+import {
+  batchText,
+  type DrainMove,
+  type DrainRequestBody,
+  namesOf,
+} from "../../../kernel/agents/drain-run.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import type { Setting } from "../../flags/settings.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
-import { type AgentRow, fetchAgentsState, LIST_COMMAND, resolveAgentId, updateAgent } from "./agent-calls.ts";
-import { batchPlanLines, batchTasksOn, waitForBatchTasks } from "./drain-batch.ts";
-import { drainPlanLines, fetchDrainPlan, requireNoStrandedContainers } from "./drain-services.ts";
-import { type DataPlan, moveData, planData, STARTS_AFTER_DRAIN, waitForRestart } from "./drain-volumes.ts";
+import {
+  type AgentRow,
+  fetchAgentsState,
+  LIST_COMMAND,
+  resolveAgentId,
+  withUnreachable,
+} from "./agent-calls.ts";
+import { batchTasksOn, drainedAgent, layers } from "./drains/agent.ts";
+import { follow, STARTS_AFTER_DRAIN, timeoutError, waitPrinter } from "./drains/follow.ts";
+import { drainPlanLines, fetchDrainPlan, requireNoStrandedContainers } from "./drains/services.ts";
+import { startHere, startInCluster } from "./drains/start.ts";
 
-const POLL_MS = 250;
 const NO_DATA: DataPlan = { moves: [], stays: [], obstacles: [] };
 
 export interface DrainFlags extends OperatorFlags {
@@ -61,36 +82,61 @@ export const drainSettings: readonly Setting[] = [
 ];
 
 export async function drain(agentName: string, given: DrainFlags): Promise<void> {
-  const { maxGrace, markGone = false, wait } = given;
   const state = await fetchAgentsState(given);
   // Once the masters have responded, an election must not end the wait.
-  const flags = { ...given, timeout: Math.max(given.timeout, wait ?? 0) };
-  const agent = state.slaves.find(({ id }) => id === resolveAgentId(agentName, state));
-  if (agent !== undefined) await requireUnscheduled(agent, flags);
-  const plan = agent === undefined ? NO_DATA : await planData(agent, flags, deadlineOf(flags));
-  const batchTasks = batchTasksOn(agent?.id ?? "", state);
-  const services = agent && (await fetchDrainPlan(agent.id, flags));
-  if (flags.dryRun === true) printPlan({ ...plan, batchTasks }, services, agent, agentName, flags);
+  const flags = { ...given, timeout: Math.max(given.timeout, given.wait ?? 0) };
+  const row = state.slaves.find(({ id }) => id === resolveAgentId(agentName, state));
+  const agent = row && drainedAgent(row, flags);
+  const plan = row === undefined ? NO_DATA : await planData(row, flags);
+  const batchTasks = batchTasksOn(row?.id ?? "", state);
+  const services = row && (await fetchDrainPlan(row.id, flags));
+  if (flags.dryRun === true) printPlan({ ...plan, batchTasks }, services, row, agentName, flags);
   else for (const line of [...plan.stays, ...drainPlanLines(services, agentName, flags)]) printNotice(line);
   if (plan.obstacles.length > 0) throw new Error(NOWHERE_TO_GO);
   requireNoStrandedContainers(services, flags);
   if (flags.dryRun === true) return;
-  const { restarts, deadlineMs } =
-    agent !== undefined && (batchTasks.length > 0 || plan.moves.length > 0)
-      ? await prepareDrain(agent, batchTasks.length > 0 ? undefined : plan, flags)
-      : { restarts: [], deadlineMs: deadlineOf(flags) };
-  const grace = maxGrace === undefined ? {} : { max_grace_period: toDuration(maxGrace) };
-  const mode = flags.force === true ? { force: true } : { may_wait: true };
-  const fields = { ...grace, ...mode, ...(markGone ? { mark_gone: true } : {}) };
-  const agentId = await updateAgent("DRAIN_AGENT", agentName, fields, flags, true);
-  if (deadlineMs !== undefined) {
-    await waitUntilDrained(agentId, flags, deadlineMs);
-    for (const restart of restarts) await waitForRestart(restart, flags, deadlineMs);
-  }
+  const body = requestOf(row?.id ?? (await unreachableId(agentName, flags)), flags);
+  const started =
+    (await startInCluster(body, flags)) ??
+    (await startHere(body, row, batchTasks.length + plan.moves.length > 0 ? agent : undefined, flags));
+  const { moves, deadlineMs } = await follow(started, batchSecondsOf(flags), flags.wait);
+  if (flags.wait === undefined) return;
+  await waitUntilDrained(body.agent, flags, deadlineMs);
+  for (const move of moves) if (agent && move.needsDrain) await waitForRestart(agent, move, deadlineMs);
 }
 
-const NOWHERE_TO_GO =
-  "the agent has volumes that cannot move, so nothing was stopped; --keep-volumes drains it and leaves all volumes on it";
+async function unreachableId(agentName: string, flags: OperatorFlags): Promise<string> {
+  const state = await withUnreachable(await fetchAgentsState(flags), flags);
+  const id = resolveAgentId(agentName, state);
+  // The user may be unable to list an unreachable agent.
+  if (state.slaves.some((each) => each.id === id) || (state.unreachable_slaves ?? 0) > 0) return id;
+  throw new Error(`agent "${agentName}" not found; see ${LIST_COMMAND}`);
+}
+
+function requestOf(agent: string, flags: DrainFlags): DrainRequestBody {
+  const { maxGrace, force = false, markGone = false, keepVolumes = false, stopContainers = false } = flags;
+  const grace = maxGrace === undefined ? {} : { maxGraceSeconds: maxGrace };
+  return {
+    agent,
+    waitSeconds: batchSecondsOf(flags),
+    ...grace,
+    force,
+    markGone,
+    keepVolumes,
+    stopContainers,
+  };
+}
+
+async function planData(row: AgentRow, flags: DrainFlags): Promise<DataPlan> {
+  const [planner, printWait] = [new DataPlanner(drainedAgent(row, flags), flags), waitPrinter()];
+  const deadlineMs = performance.now() + (flags.wait ?? Infinity) * 1_000;
+  for (; ; await sleep(DRAIN_POLL_MS)) {
+    const plan = await planner.plan();
+    if (!("kind" in plan)) return { ...plan, stays: [...plan.stays, ...(await layers(row))] };
+    if (performance.now() > deadlineMs) throw timeoutError(plan);
+    printWait(plan);
+  }
+}
 
 const NO_VOLUMES =
   "The agent has no volumes. Data in its host directories, such as Kubernetes' hostPath and local volumes, stays on it.";
@@ -122,61 +168,29 @@ function printPlan(
     ]);
 }
 
-function deadlineOf({ wait }: DrainFlags): number | undefined {
-  return wait === undefined ? undefined : performance.now() + wait * 1_000;
+function batchPlanLines(names: readonly string[], seconds: number): readonly string[] {
+  if (names.length === 0) return [];
+  const tasks = batchText(summarizeBatch(names));
+  return seconds > 0
+    ? [`Would wait up to ${seconds} s for ${tasks}.`]
+    : [`Would stop ${tasks}; --wait gives batch tasks time to finish.`];
 }
 
 function batchSecondsOf({ wait = 0, maxGrace = wait }: DrainFlags): number {
   return Math.min(wait, maxGrace);
 }
 
-/** The masters would refuse DRAIN_AGENT only after the wait and the moves. */
-async function requireUnscheduled({ hostname, pid = "" }: AgentRow, flags: OperatorFlags): Promise<void> {
-  const { windows = [] } = (await queryLeader("/maintenance/schedule", clusterTarget(flags)).catch(
-    () => ({}),
-  )) as MaintenanceSchedule;
-  const machines = windows.flatMap(({ machine_ids = [] }) => machine_ids);
-  if (
-    machines.some((id) => id.hostname?.toLowerCase() === hostname.toLowerCase() && pid.includes(`@${id.ip}:`))
-  )
-    throw new Error(
-      `agent ${hostname} is part of a maintenance schedule; remove it from the schedule to drain it: tepui maintenance end ${hostname}`,
-    );
-}
-
-/**
- * The agent is deactivated first, so that it gets no new tasks or volumes. Batch tasks come before the moves, which would
- * stop them or their databases. If a move fails, its tasks must start on the agent again.
- * @param known undefined if the agent has batch tasks, which may create and delete volumes
- */
-async function prepareDrain(agent: AgentRow, known: DataPlan | undefined, flags: DrainFlags) {
-  await updateAgent("DEACTIVATE_AGENT", agent.id, {}, flags, true);
-  const fetchTasks = async () => batchTasksOn(agent.id, await fetchAgentsState(flags));
-  if (agent.drain_info === undefined) await waitForBatchTasks(fetchTasks, batchSecondsOf(flags));
-  const deadlineMs = deadlineOf(flags);
-  try {
-    const plan = known ?? (await planData(agent, flags, deadlineMs));
-    for (const line of plan.obstacles) printNotice(line);
-    if (plan.obstacles.length > 0) throw new Error(NOWHERE_TO_GO);
-    return { restarts: await moveData(plan, flags, deadlineMs), deadlineMs };
-  } catch (error) {
-    const undoes = !agent.deactivated && performance.now() < (deadlineMs ?? Infinity);
-    if (undoes) await updateAgent("REACTIVATE_AGENT", agent.id, {}, flags, false).catch(() => undefined);
-    printNotice("the agent was not drained; --keep-volumes drains it without moving its volumes");
-    throw error;
-  }
-}
-
-/** Converts to a google.protobuf.Duration. */
-export function toDuration(seconds: number): { readonly seconds: number; readonly nanos: number } {
-  const whole = Math.floor(seconds);
-  return { seconds: whole, nanos: Math.round((seconds - whole) * 1_000) * 1_000_000 };
+async function waitForRestart(agent: DrainedAgent, move: DrainMove, deadlineMs: number): Promise<void> {
+  const untilMs = Math.min(performance.now() + DRAIN_RESTART_WAIT_MS_MAX, deadlineMs);
+  for (; !(await hasRestarted(agent, move)); await sleep(DRAIN_POLL_MS))
+    if (performance.now() >= untilMs) throw new Error(stillDownText(move));
 }
 
 async function waitUntilDrained(agentId: string, flags: OperatorFlags, deadlineMs: number): Promise<void> {
   for (;;) {
     const agent = (await fetchAgentsState(flags)).slaves.find(({ id }) => id === agentId);
     if (agent === undefined || agent.drain_info?.state === "DRAINED") return;
+    if (!agent.deactivated) throw new Error(`the drain was canceled; see ${LIST_COMMAND}`);
     if (performance.now() > deadlineMs) {
       const plan = await fetchDrainPlan(agentId, flags);
       for (const { text } of plan?.workloads ?? []) printNotice(text);
@@ -184,13 +198,13 @@ async function waitUntilDrained(agentId: string, flags: OperatorFlags, deadlineM
         `timed out waiting for agent ${agentId} to drain; check with ${LIST_COMMAND}, or run the command again to keep waiting`,
       );
     }
-    await sleep(POLL_MS);
+    await sleep(DRAIN_POLL_MS);
   }
 }
 
 /** @throws InvalidArgumentError */
 export function parseSeconds(text: string): number {
   const seconds = Number(text);
-  if (/^\d+(\.\d{1,3})?$/.test(text) && seconds <= 1e9) return seconds;
+  if (/^\d+(\.\d{1,3})?$/.test(text) && seconds <= DRAIN_SECONDS_MAX) return seconds;
   throw new InvalidArgumentError("It must be a number of seconds with at most three decimals.");
 }

@@ -4,6 +4,7 @@ import { Command } from "commander";
 import type { MachineID, MaintenanceClusterStatus, MaintenanceSchedule } from "../../../contract/types.ts";
 import { formatInZone } from "../../../host/log-position/typed-time.ts";
 import { localTimeZone } from "../../../host/node/time-zone.ts";
+import { DRAINS_PATH, type DrainConsent } from "../../../kernel/agents/drain-run.ts";
 import { isMachineOf, machineKey } from "../../../state/machines.ts";
 import { expectOk } from "../../client/http.ts";
 import { clusterTarget, queryLeader, requestLeader, sendToLeader } from "../../client/masters.ts";
@@ -19,7 +20,8 @@ const HOSTS = ["<host...>", "hostname or IP address; a window applies to all age
 const EFFECT =
   "services that can move leave these hosts now, and avoid them until you run tepui maintenance end";
 
-interface ScheduleFlags extends OperatorFlags {
+interface ScheduleFlags extends OperatorFlags, DrainConsent {
+  readonly drain?: number;
   readonly start?: number;
   readonly duration?: number;
 }
@@ -41,6 +43,14 @@ const scheduleSettings: readonly Setting[] = [
     description: "length of the window, such as 2h; by default, it lasts until you end it",
     parse: parseTimeLimit,
   },
+  {
+    flags: "--drain <time>",
+    description:
+      "drain the hosts this long before the window, such as 30m; batch tasks get half of that time",
+    parse: parseTimeLimit,
+  },
+  { flags: "--keep-volumes", description: "with --drain: leave the volumes on the hosts, as for a reboot" },
+  { flags: "--stop-containers", description: "with --drain: stop the Docker containers that cannot move" },
   ...operatorSettings,
 ];
 
@@ -77,15 +87,28 @@ function time(ms: number | null): string {
 }
 
 async function schedule(hosts: readonly string[], flags: ScheduleFlags): Promise<void> {
-  const { start, duration } = flags;
+  const { start, duration, drain, keepVolumes, stopContainers } = flags;
   if (start === undefined) throw new Error(`--start is required: ${FUTURE_TIME_FORMATS}`);
+  if (drain === undefined && (keepVolumes || stopContainers))
+    throw new Error("--keep-volumes and --stop-containers need --drain");
+  // Older masters would ignore the field.
+  if (
+    drain !== undefined &&
+    (await requestLeader(clusterTarget(flags), DRAINS_PATH, { method: "GET" })).status === 404
+  )
+    throw new Error("the masters are too old for --drain; upgrade them");
   await change(flags, "PUT", "", {
     hosts,
     startMs: start,
     ...(duration && { durationMs: duration * 1_000 }),
+    ...(drain !== undefined && { drain: { leadMs: drain * 1_000, keepVolumes, stopContainers } }),
   });
   await list(flags);
   printNotice(EFFECT);
+  if (drain !== undefined)
+    printNotice(
+      `the drain begins at ${time(Math.max(Date.now(), start - drain * 1_000))}, and tepui maintenance end reactivates the agents`,
+    );
 }
 
 /** A machine that is down leaves the schedule through `/machine/up`, which has a permission of its own. */

@@ -1,19 +1,13 @@
 // `tepui volume`: lists, creates, resizes and removes named volumes.
 
 import { Command } from "commander";
+import { describeMove } from "../../../contract/drains/move-state.ts";
 import { isOnCeph, type SharedStorageInfo, type VolumeInfo } from "../../../contract/named-volumes.ts";
 import { qualifyScopedName } from "../../../host/definitions/namespace-scope.ts";
+import { namesOf } from "../../../kernel/agents/drain-run.ts";
 import { clusterTarget, sendToLeader } from "../../client/masters.ts";
 import { requireDriver } from "../../client/volume-drivers.ts";
-import {
-  checkMove,
-  describeMove,
-  followMove,
-  isAtTarget,
-  MOVE_PATH,
-  namesOf,
-  requestMove,
-} from "../../client/volume-moves.ts";
+import { checkMove, followMove, isAtTarget, MOVE_PATH, requestMove } from "../../client/volume-moves.ts";
 import { operatorSettings } from "../../flags/client-settings.ts";
 import { parseVolumeDriver } from "../../flags/container-flags.ts";
 import { isInScope, withNamespace } from "../../flags/namespace-scope.ts";

@@ -4,13 +4,9 @@ import { causeLine } from "../../../explain/causes/format.ts";
 import { serviceDiagnoser } from "../../../explain/stores/diagnoses.ts";
 import type { Inflate } from "../../../explain/stores/store-records.ts";
 import type { DrainedWorkload, DrainPlan } from "../../../kernel/agents/drain-plan.ts";
-import { BATCH_LABEL } from "../../../kernel/declarations/handover-label.ts";
-import { readTaskLabel } from "../../../kernel/declarations/task-labels.ts";
 import { type AgentId, asId } from "../../../kernel/ids.ts";
-import { workloadOf } from "../../../state/declarations/workloads.ts";
-import { findTask, frameworkOf } from "../../../state/lookups.ts";
+import { liveTasksOn, pathsOf, strandedContainers } from "../../../state/drains/queries.ts";
 import type { ClusterState, Task } from "../../../state/model.ts";
-import { pairsOf } from "../../../state/pairs.ts";
 import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
 import { plannedServices } from "./planned-services.ts";
 
@@ -18,15 +14,13 @@ import { plannedServices } from "./planned-services.ts";
 export function drainPlan(state: ClusterState, id: string, inflate: Inflate): DrainPlan | null {
   const agent = unfilteredState(state).agents.get(asId<AgentId>(id));
   if (agent === undefined) return null;
-  const tasks = [...pairsOf(agent.tasks)]
-    .flatMap(([frameworkId, taskId]) => findTask(state, frameworkId, taskId) ?? [])
-    .filter(({ holdsResources, kill }) => holdsResources && kill === null);
+  const tasks = liveTasksOn(state, agent).filter(({ kill }) => kill === null);
   const services = state.draining.has(agent.id)
     ? remainingServices(state, tasks, inflate)
     : plannedServices(state, agent.id, tasks, inflate);
   return {
     waits: state.policy.waitingDrains,
-    workloads: [...services, ...strandedContainers(state, agent.id, tasks)],
+    workloads: [...services, ...strandedContainers(state, agent).map(containerOutcome)],
   };
 }
 
@@ -44,28 +38,7 @@ function remainingServices(
   });
 }
 
-/** A container moves only with a volume. */
-function strandedContainers(
-  state: ClusterState,
-  agentId: AgentId,
-  tasks: readonly Task[],
-): readonly DrainedWorkload[] {
-  const volumes = [...state.namedVolumes.values()].filter((each) => each.agentId === agentId);
-  const users = new Set(volumes.flatMap((each) => each.users.map(({ taskId }) => taskId)));
-  const lasting = tasks.filter(
-    ({ id, wire }) => !users.has(id) && readTaskLabel(wire, BATCH_LABEL.key) !== BATCH_LABEL.value,
-  );
-  return pathsOf(state, lasting, "container").map((name) => ({
-    kind: "container",
-    name,
-    outcome: "stops",
-    text: `Container ${name} cannot move, because its files are on the agent. It would stop until the agent is reactivated.`,
-  }));
-}
-
-export function pathsOf(state: ClusterState, tasks: readonly Task[], kind: string): readonly string[] {
-  const workloads = tasks.flatMap(
-    (task) => workloadOf(state, frameworkOf(state, task.frameworkId), task) ?? [],
-  );
-  return [...new Set(workloads.flatMap((each) => (each.kind === kind ? each.path : [])))].sort();
+function containerOutcome(name: string): DrainedWorkload {
+  const text = `Container ${name} cannot move, because its files are on the agent. It would stop until the agent is reactivated.`;
+  return { kind: "container", name, outcome: "stops", text };
 }

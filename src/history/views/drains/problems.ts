@@ -1,12 +1,12 @@
-// The drains that have waited for a long time.
+// The drains that have failed, or have waited for a long time.
 
 import type { DiagnosisReport } from "../../../explain/causes/format.ts";
+import { pathsOf } from "../../../state/drains/queries.ts";
 import { agentOf, findTask } from "../../../state/lookups.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import { pairsOf } from "../../../state/pairs.ts";
 import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
-import { DEPLOYMENT_STUCK_MS } from "../../limits.ts";
-import { pathsOf } from "./plan.ts";
+import { DEPLOYMENT_STUCK_MS, FAILED_DRAIN_SHOWN_MS } from "../../limits.ts";
 
 export function stuckDrainProblems(
   state: ClusterState,
@@ -26,5 +26,15 @@ export function stuckDrainProblems(
     if (name === undefined || wallMs - since < DEPLOYMENT_STUCK_MS) return [];
     const text = `The drain of ${spec.hostname} waits for service ${name.slice(1)}: see \`tepui why ${name}\`.`;
     return { kind: "drain-stuck", severity: "warning", text, view: "services", id: name, since } as const;
+  });
+}
+
+/** Nobody may be following the drain. Its reason names volumes, so the timeline has it. */
+export function failedDrainProblems({ agents }: ClusterState, wallMs: number) {
+  return [...agents.values()].flatMap(({ id, spec, drainRun }) => {
+    if (drainRun?.step !== "failed" || wallMs - drainRun.since > FAILED_DRAIN_SHOWN_MS) return [];
+    const text = `The drain of ${spec.hostname} has failed, and its tasks still run: see \`tepui events\`.`;
+    const { since } = drainRun;
+    return { kind: "drain-failed", severity: "warning", text, view: "agents", id, since } as const;
   });
 }

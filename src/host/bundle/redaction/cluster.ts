@@ -43,7 +43,8 @@ const RESOURCES = `resources meta ranges consumed converted conversions from to 
 const FRAMEWORKS = `frameworks completedFrameworks absentFrameworks frameworkId spec capabilities suppressedRoles connection
   builtInPrincipal offerConstraints constraints selector`;
 const AGENTS = `agent agents goneAgents absentAgents agentId agentIds hostname ip version connectionId replacedConnectionId
-  corrections run shutdownExecutors shutdownFrameworks lostExecutors deactivation drain draining
+  corrections run shutdownExecutors shutdownFrameworks lostExecutors deactivation drain draining drainRun drainedFor
+  order requester window change step moves unfinished
   maintenance windows machines mode unavailability inverse answer architecture emulates refusedImages oversubscription gate`;
 const TASKS = `task tasks unreachableTasks completedTasks taskId taskIds executor executors executorId starts group statuses
   latestState uuid unacknowledged acknowledgedUuid kill grace_period terms deadline`;

@@ -1,5 +1,6 @@
 // Operator calls that deactivate, reactivate or drain an agent, or mark it gone. Error messages follow Mesos.
 
+import { type DrainMove, isPreparing } from "../../../kernel/agents/drain-run.ts";
 import type { AgentId, WallMillis } from "../../../kernel/ids.ts";
 import { pushAll } from "../../../kernel/lists.ts";
 import type { Command, Context, MarkAgentGone } from "../../commands.ts";
@@ -9,6 +10,7 @@ import { TASKS_AT_ONCE_MAX } from "../../limits.ts";
 import { agentOf } from "../../lookups.ts";
 import { findMaintenance, machineText } from "../../machines.ts";
 import type { Agent, ClusterState, DrainConfig } from "../../model.ts";
+import { decideCancel } from "../../named-volumes/moves/decide.ts";
 import { accepted, type Decision, dropped, partiallyAccepted, rejected } from "../decision.ts";
 import { NOT_FINALIZED } from "../format.ts";
 import { disconnectionEvents, planAgentRemoval, type RemovalNotice, rescissionEvents } from "./removal.ts";
@@ -32,14 +34,25 @@ export function decideReactivate(
   state: ClusterState,
   { agentId, cancelsDrain }: CommandOf<"reactivate-agent">,
 ): Decision {
-  const deactivation = state.agents.get(agentId)?.deactivation;
+  const { deactivation, drainRun } = state.agents.get(agentId) ?? {};
   if (deactivation === undefined) return rejected("agent-state-conflict", "Agent is not deactivated");
   const isDraining = deactivation.drain?.state === "draining";
   if (isDraining && cancelsDrain !== true) {
     return rejected("agent-state-conflict", "Agent is still in the DRAINING state");
   }
-  const isRecorded = isDraining && state.format >= WAITING_DRAINS_SINCE;
-  return accepted([{ kind: "AgentReactivated", agentId, ...(isRecorded && { cancelsDrain: true }) }]);
+  const run = drainRun !== undefined && isPreparing(drainRun) ? drainRun : undefined;
+  const isRecorded = (isDraining || run !== undefined) && state.format >= WAITING_DRAINS_SINCE;
+  return accepted([
+    ...cancelMoveEvents(state, run?.moves.at(-1)),
+    { kind: "AgentReactivated", agentId, ...(isRecorded && { cancelsDrain: true }) },
+  ]);
+}
+
+/** The move would still stop its tasks. One that has switched goes on. */
+function cancelMoveEvents(state: ClusterState, move: DrainMove | undefined): readonly Event[] {
+  const volume = move?.phase === "moving" ? move.volumes[0] : undefined;
+  const decision = volume && decideCancel(state, volume);
+  return decision === undefined || decision.kind === "rejected" ? [] : decision.events;
 }
 
 /**
@@ -48,12 +61,12 @@ export function decideReactivate(
  */
 export function decideDrain(
   state: ClusterState,
-  { agentId, config }: CommandOf<"drain-agent">,
+  { agentId, config, ignoresSchedule }: CommandOf<"drain-agent">,
   { wall }: Context,
 ): Decision {
   const agent = state.agents.get(agentId);
   if (agent === undefined) return rejected("agent-unknown", "Unknown agent");
-  const error = validateDrain(state, agent);
+  const error = validateDrain(state, agent, ignoresSchedule === true);
   if (error !== null) return rejected("agent-state-conflict", error);
   if ((config.waits || config.isForced) && state.format < WAITING_DRAINS_SINCE)
     return rejected("masters-too-old", `${NOT_FINALIZED}, or drain with --max-grace instead`);
@@ -64,10 +77,14 @@ export function decideDrain(
   ]);
 }
 
-function validateDrain(state: ClusterState, { id, spec, connection }: Agent): string | null {
+function validateDrain(
+  state: ClusterState,
+  { id, spec, connection }: Agent,
+  ignoresSchedule: boolean,
+): string | null {
   if (connection.kind === "unreachable") return null;
   const machine = findMaintenance(state, spec);
-  if (machine !== undefined) {
+  if (machine !== undefined && !ignoresSchedule) {
     return `Agent ${id} is part of a maintenance schedule under Machine ${machineText(machine.id)}`;
   }
   return spec.drains === true ? null : `Agent ${id} is not capable of draining`;

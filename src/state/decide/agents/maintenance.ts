@@ -1,13 +1,13 @@
 // Machine maintenance. A machine is up, draining (scheduled, which only notifies frameworks) or down.
 
 import { pushAll } from "../../../kernel/lists.ts";
-import type { Context, StartMaintenance } from "../../commands.ts";
+import type { Command, Context, StartMaintenance } from "../../commands.ts";
 import type { Event } from "../../events.ts";
 import { MACHINES_MAX, RESCINDED_OFFERS_MAX, TASKS_AT_ONCE_MAX } from "../../limits.ts";
 import { agentsOn, machineJson, machineKey, machineNames, machineOf } from "../../machines.ts";
 import type { ClusterState, MachineId, MaintenanceWindow, Unavailability } from "../../model.ts";
 import { accepted, type Decision, partiallyAccepted, rejected } from "../decision.ts";
-import { connectionIdOf } from "./availability.ts";
+import { connectionIdOf, decideReactivate } from "./availability.ts";
 import { disconnectionEvents, planAgentRemoval, type RemovalNotice, rescissionEvents } from "./removal.ts";
 
 const DOWN: RemovalNotice = { cause: "maintenance", message: "Operator initiated 'Machine DOWN'" };
@@ -34,14 +34,13 @@ export function decideSchedule(state: ClusterState, windows: readonly Maintenanc
     if (events.length >= RESCINDED_OFFERS_MAX) break;
     pushAll(events, rescissionEvents(state, agent, "maintenance-scheduled"));
   }
-  return accepted([...events, { kind: "MaintenanceScheduled", windows }]);
+  return accepted([...events, { kind: "MaintenanceScheduled", windows }, ...reactivations(state, planned)]);
 }
 
 /** Changes the window of some hosts, and keeps the rest of the schedule. A scheduled host may have lost its agents. */
 export function decideWindow(
   state: ClusterState,
-  hosts: readonly string[],
-  unavailability: Unavailability | null,
+  { hosts, unavailability, drain }: Extract<Command, { kind: "set-maintenance-window" }>,
 ): Decision {
   const { windows } = state.maintenance;
   const wanted = new Set(hosts.map((host) => host.toLowerCase()));
@@ -58,7 +57,24 @@ export function decideWindow(
   const others = windows
     .map((window) => ({ ...window, machines: window.machines.filter((id) => !isWanted(id)) }))
     .filter((window) => window.machines.length > 0);
-  return decideSchedule(state, unavailability === null ? others : [...others, { machines, unavailability }]);
+  if (unavailability === null) return decideSchedule(state, others);
+  const decision = decideSchedule(state, [...others, { machines, unavailability }]);
+  const hadDrain = machines.some((id) => state.maintenance.machines.get(machineKey(id))?.drain !== undefined);
+  if (decision.kind === "rejected" || (drain === undefined && !hadDrain)) return decision;
+  return accepted([
+    ...decision.events,
+    { kind: "WindowDrainSet", machines, drain: drain ? { ...drain, id: state.eventCount } : null },
+  ]);
+}
+
+/** Reactivates the agents that a window has drained, when their machine leaves the schedule. */
+function reactivations(state: ClusterState, planned: ReadonlyMap<string, Unavailability>): readonly Event[] {
+  const ended = [...state.maintenance.machines.keys()].filter((key) => !planned.has(key));
+  return (ended.length === 0 ? [] : agentsOn(state, new Set(ended), "all")).flatMap(({ id, drainRun }) => {
+    if (drainRun?.isForWindow !== true || !drainRun.hasDeactivated || drainRun.step === "failed") return [];
+    const decision = decideReactivate(state, { kind: "reactivate-agent", agentId: id, cancelsDrain: true });
+    return decision.kind === "rejected" ? [] : decision.events;
+  });
 }
 
 /** Returns the machines that are added, removed or rescheduled. */

@@ -77,7 +77,7 @@ function reassignments(
   });
 }
 
-function decideCancel(state: ClusterState, name: VolumeName): Decision {
+export function decideCancel(state: ClusterState, name: VolumeName): Decision {
   const volume = findNamedVolume(state, name);
   if (volume === undefined) return rejected("volume-unknown", `Volume "${name.name}" does not exist`);
   if (isLeaving(state, volume)) return alreadySwitched(volume);

@@ -4,7 +4,7 @@ import { createServer, type IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
 import { Readable } from "node:stream";
 import { expect, onTestFinished, test } from "vitest";
-import { describeMove } from "../../../../src/cli/client/volume-moves.ts";
+import { describeMove } from "../../../../src/contract/drains/move-state.ts";
 import type { VolumeInfo } from "../../../../src/contract/named-volumes.ts";
 import type { EngineBase } from "../../../../src/frameworks/docker/engine.ts";
 import type { Call } from "../../../../src/frameworks/docker/http/route.ts";

@@ -39,6 +39,7 @@ import {
   taskSpec,
 } from "./cluster.ts";
 import { changeConditions } from "./conditions.ts";
+import { requestDrain, runDrain, scheduleDrain } from "./drains.ts";
 import { changeImages } from "./images.ts";
 import { changeNamespaces } from "./namespaces.ts";
 import { changeNetwork, randomNetworkRequest } from "./network.ts";
@@ -433,7 +434,10 @@ function changeAvailability(cluster: Cluster, a: number, b: number, c: number): 
   const agentId = nth(cluster.state.agents.keys(), a);
   if (agentId === undefined) return;
   const config = { maxGraceNanos: c % 2 === 0 ? null : BigInt(c) * 1_000_000n, markGone: c % 5 === 0 };
-  if (b % 8 < 3) cluster.try({ kind: "drain-agent", agentId, config });
+  if (b % 8 === 0 && c % 3 === 0) runDrain(cluster, agentId, "tasks");
+  else if (b % 8 === 6 && c % 2 === 0) requestDrain(cluster, agentId);
+  else if (b % 8 === 3 && c % 2 === 0) runDrain(cluster, agentId, "failed");
+  else if (b % 8 < 3) cluster.try({ kind: "drain-agent", agentId, config });
   else if (b % 8 < 6) cluster.try({ kind: "reactivate-agent", agentId });
   else if (b % 8 < 7) cluster.try({ kind: "deactivate-agent", agentId });
   else cluster.try({ kind: "mark-agent-gone", agentId });
@@ -445,6 +449,7 @@ function maintain(cluster: Cluster, a: number, b: number): void {
   const machines = [{ hostname: a % 3 === 0 ? agentSpec().hostname : "other" }];
   if (b % 3 === 0) cluster.try({ kind: "start-maintenance", machines });
   else if (b % 3 === 1) cluster.try({ kind: "stop-maintenance", machines });
+  else if (a % 6 === 0) scheduleDrain(cluster, agentSpec().hostname);
   else {
     const unavailability = { start: BigInt(a % 5), duration: b % 2 === 0 ? null : 5n };
     const windows = a % 7 === 0 ? [] : [{ machines, unavailability }];

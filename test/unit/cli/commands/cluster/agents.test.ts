@@ -3,7 +3,8 @@
 import { describe, expect, it } from "vitest";
 import { type AgentRow, resolveAgentId } from "../../../../../src/cli/commands/cluster/agent-calls.ts";
 import { agentsTable, formatAgentState } from "../../../../../src/cli/commands/cluster/agents.ts";
-import { parseSeconds, toDuration } from "../../../../../src/cli/commands/cluster/drain.ts";
+import { parseSeconds } from "../../../../../src/cli/commands/cluster/drain.ts";
+import { toDuration } from "../../../../../src/cli/commands/cluster/drains/start.ts";
 
 const agent: AgentRow = { id: "c-S0", hostname: "h", port: 5051, active: true, deactivated: false };
 const draining: AgentRow = {

@@ -1,11 +1,12 @@
 // What `tepui agents drain` says about the services and the containers on an agent.
 
-import type { DrainPlan } from "../../../kernel/agents/drain-plan.ts";
-import { errorMessage } from "../../../kernel/errors.ts";
-import { groupBy } from "../../../kernel/lists.ts";
-import { clusterTarget, queryLeader } from "../../client/masters.ts";
-import type { OperatorFlags } from "../../flags/client-settings.ts";
-import { printNotice } from "../../output/terminal.ts";
+import { STRANDED_CONTAINERS } from "../../../../contract/drains/data-plan.ts";
+import type { DrainPlan } from "../../../../kernel/agents/drain-plan.ts";
+import { errorMessage } from "../../../../kernel/errors.ts";
+import { groupBy } from "../../../../kernel/lists.ts";
+import { clusterTarget, queryLeader } from "../../../client/masters.ts";
+import type { OperatorFlags } from "../../../flags/client-settings.ts";
+import { printNotice } from "../../../output/terminal.ts";
 
 interface Flags extends OperatorFlags {
   readonly maxGrace?: number;
@@ -65,8 +66,5 @@ export function requireNoStrandedContainers(plan: DrainPlan | undefined, flags: 
     flags.maxGrace !== undefined
   )
     return;
-  if (plan.workloads.some(({ kind }) => kind === "container"))
-    throw new Error(
-      "the agent has long-running Docker containers that cannot move, so nothing was stopped; --stop-containers drains it anyway",
-    );
+  if (plan.workloads.some(({ kind }) => kind === "container")) throw new Error(STRANDED_CONTAINERS);
 }

@@ -1,0 +1,207 @@
+// /tepui/v1/drains: starts a drain, and reports its progress. REACTIVATE_AGENT cancels it.
+
+import { holderOf } from "../../access/holder.ts";
+import type { Principal } from "../../contract/auth/permissions.ts";
+import {
+  type DataPlan,
+  DataPlanner,
+  NOWHERE_TO_GO,
+  STRANDED_CONTAINERS,
+} from "../../contract/drains/data-plan.ts";
+import { DRAIN_SECONDS_MAX } from "../../contract/drains/limits.ts";
+import { bool, double, optional, required, text as string } from "../../contract/schema/combinators.ts";
+import { parseJson, readRequest, shape, unknownField } from "../../contract/schema/requests.ts";
+import type { DrainPreview } from "../../kernel/agents/drain-plan.ts";
+import {
+  type DrainConsent,
+  type DrainRequestBody,
+  type DrainStatus,
+  type DrainWait,
+  isPreparing,
+} from "../../kernel/agents/drain-run.ts";
+import type { AgentId } from "../../kernel/ids.ts";
+import { formatCount } from "../../kernel/text/format-count.ts";
+import { NOT_FINALIZED } from "../../state/decide/format.ts";
+import { liveTasksOn } from "../../state/drains/queries.ts";
+import type { DrainTerms } from "../../state/drains/types.ts";
+import { DRAIN_RUNS_SINCE } from "../../state/format.ts";
+import type { Agent, DrainConfig } from "../../state/model.ts";
+import { confirmReply, type GatedContext, replyToOutcome } from "../context.ts";
+import type { PathRequest } from "../endpoints/request.ts";
+import { findAgent } from "../endpoints/tepui/volumes.ts";
+import { badRequest, legacyJson, type Reply, text } from "../http/reply.ts";
+import { ID_CHARACTERS_MAX } from "../limits.ts";
+import { drainConfigOf } from "../operator/agent-calls.ts";
+import { drainedAgent, strandsContainers } from "./agent.ts";
+
+const SECONDS = double({ min: 0, max: DRAIN_SECONDS_MAX });
+const REQUEST = shape<DrainRequestBody>(
+  {
+    agent: required(string({ maxLength: ID_CHARACTERS_MAX })),
+    waitSeconds: optional(SECONDS),
+    maxGraceSeconds: optional(SECONDS),
+    force: optional(bool),
+    markGone: optional(bool),
+    keepVolumes: optional(bool),
+    stopContainers: optional(bool),
+    dryRun: optional(bool),
+  },
+  { unknown: unknownField },
+);
+const EXPECTED =
+  'Expecting a body such as {"agent": "host-7", "waitSeconds": 600}, and optionally the number maxGraceSeconds and the booleans force, markGone, keepVolumes, stopContainers and dryRun';
+const HIDDEN = "the details name workloads that you may not view";
+
+export async function startDrain(context: GatedContext, request: PathRequest): Promise<Reply> {
+  const { master } = context;
+  const [body, { principal, target }] = [readRequest(REQUEST, parseJson(request.body)), request];
+  if (!body.ok) return badRequest(EXPECTED);
+  const agentId = findAgent(master.state(), body.value.agent);
+  const denial = authorizeDrain(context, principal, typeof agentId === "string" ? agentId : body.value.agent);
+  if (denial !== null) return denial;
+  if (typeof agentId !== "string")
+    return await confirmReply(context, badRequest(String(agentId.body)), target);
+  const { waitSeconds = 0, maxGraceSeconds, force: isForced = false, markGone = false, dryRun } = body.value;
+  const maxGraceNanos =
+    maxGraceSeconds === undefined ? null : BigInt(Math.round(maxGraceSeconds * 1e3)) * 1_000_000n;
+  const config = drainConfigOf(master.state(), agentId, { mayWait: true, isForced, markGone, maxGraceNanos });
+  if (typeof config === "string") return badRequest(config);
+  // No task is known to run on an unreachable agent, and none of its volumes can move.
+  const isAbsent = master.state().agents.get(agentId)?.connection.kind === "unreachable" && !markGone;
+  const terms = termsOf(isAbsent ? { keepVolumes: true } : body.value, principal);
+  const { preview, isImmediate } = await check(context, principal, agentId, { ...terms, config });
+  if (dryRun === true) return await confirmReply(context, json(preview), target);
+  if (preview.refusal !== undefined)
+    return await confirmReply(context, text(409, [...preview.obstacles, preview.refusal].join("\n")), target);
+  if (!isImmediate && master.state().format < DRAIN_RUNS_SINCE)
+    return text(501, `${NOT_FINALIZED}, or drain the agent with tepui agents drain`);
+  const batchMs = Math.min(waitSeconds, maxGraceSeconds ?? waitSeconds) * 1_000;
+  const outcome = await master.submit(
+    isImmediate
+      ? { kind: "drain-agent", agentId, config, ignoresSchedule: true }
+      : { kind: "request-drain", agentId, order: { ...terms, config }, batchMs },
+  );
+  const agent = master.state().agents.get(agentId);
+  return await replyToOutcome(context, outcome, listing(context, principal, agent ? [agent] : []), target);
+}
+
+export function listDrains(context: GatedContext, { query, principal, target }: PathRequest): Promise<Reply> {
+  const name = query.get("agent")?.trim();
+  const agents = [...context.master.state().agents.values()].filter(
+    ({ id, spec }) => name === undefined || name === id || name.toLowerCase() === spec.hostname.toLowerCase(),
+  );
+  const isUnknown = name !== undefined && agents.length === 0;
+  const reply = isUnknown
+    ? text(404, `No agent has the id or hostname "${name}"`)
+    : listing(context, principal, agents);
+  return confirmReply(context, reply, target);
+}
+
+export function authorizeDrain(
+  { gate }: GatedContext,
+  principal: Principal | null,
+  id?: string,
+): Reply | null {
+  return gate.authorize(principal, [{ permission: "drain_agents", object: id === undefined ? {} : { id } }]);
+}
+
+/** A drain outlasts its user's session, so it keeps the identity and not the credential. */
+export function termsOf(
+  { keepVolumes, stopContainers }: DrainConsent,
+  principal: Principal | null,
+): DrainTerms {
+  const consent = { ...(keepVolumes && { keepVolumes }), ...(stopContainers && { stopContainers }) };
+  if (principal === null) return consent;
+  const {
+    parentTokenId: _token,
+    certificateId: _certificate,
+    ticketId: _ticket,
+    ...requester
+  } = holderOf(principal);
+  return { ...consent, requester };
+}
+
+/** `isImmediate` means that the drain has nothing to do before it stops the tasks. */
+async function check(
+  context: GatedContext,
+  principal: Principal | null,
+  agentId: AgentId,
+  order: DrainTerms & { readonly config: DrainConfig },
+): Promise<{ readonly preview: DrainPreview; readonly isImmediate: boolean }> {
+  const drained = drainedAgent(context, agentId, async () => principal);
+  const planned = await new DataPlanner(drained, { ...order, markGone: order.config.markGone }).plan();
+  const plan: DataPlan = "kind" in planned ? { moves: [], stays: [], obstacles: [] } : planned;
+  const hasBatchTasks = (await drained.batchTasks()).length > 0;
+  const state = context.master.state();
+  const agent = state.agents.get(agentId);
+  const isStranding = agent !== undefined && strandsContainers(state, agent, order);
+  const refusal = plan.obstacles.length > 0 ? NOWHERE_TO_GO : isStranding ? STRANDED_CONTAINERS : undefined;
+  const preview = mayViewAll(context, principal)
+    ? { ...plan, ...("kind" in planned && { waitsFor: planned }) }
+    : { moves: [], stays: [], obstacles: [] };
+  const isMoving = agent?.drainRun?.step === "volumes";
+  return {
+    preview: { ...preview, ...(refusal && { refusal }) },
+    isImmediate: !("kind" in planned || plan.moves.length > 0 || hasBatchTasks || isMoving),
+  };
+}
+
+function listing(context: GatedContext, principal: Principal | null, agents: readonly Agent[]): Reply {
+  const drains = agents
+    .flatMap((agent) => statusOf(context, agent) ?? [])
+    .filter((status) => authorizeDrain(context, principal, status.agentId) === null);
+  return json({ drains: mayViewAll(context, principal) ? drains : drains.map(withoutNames) });
+}
+
+/** Includes the drains of DRAIN_AGENT, which have only the last step. */
+function statusOf(context: GatedContext, agent: Agent): DrainStatus | undefined {
+  const { id: agentId, spec, drainRun: run, deactivation } = agent;
+  const drain = deactivation?.drain ?? undefined;
+  const since = run?.since ?? drain?.since;
+  if (since === undefined) return undefined;
+  const isLast = run === undefined || run.step === "tasks";
+  const step = !isLast ? run.step : drain?.state === "drained" ? "drained" : "tasks";
+  const waitsFor = isPreparing({ step })
+    ? context.drainWait?.(agentId)
+    : step === "tasks" && lastWait(context, agent);
+  return {
+    agentId,
+    hostname: spec.hostname,
+    step,
+    since,
+    moves: run?.moves ?? [],
+    ...(run?.requester && { askedBy: run.requester.name }),
+    ...(run?.unfinished && { unfinished: run.unfinished }),
+    ...(run?.failure && { failure: run.failure }),
+    ...(waitsFor && { waitsFor }),
+  };
+}
+
+function lastWait({ master }: GatedContext, agent: Agent): DrainWait {
+  if (agent.connection.kind !== "connected") return { kind: "agents", subject: "the agent to reconnect" };
+  const { length } = liveTasksOn(master.state(), agent);
+  const subject =
+    length === 0 ? "frameworks to acknowledge status updates" : `${formatCount(length, "task")} to stop`;
+  return { kind: "tasks", subject };
+}
+
+function withoutNames({ agentId, hostname, step, since, failure }: DrainStatus): DrainStatus {
+  return {
+    agentId,
+    hostname,
+    step,
+    since,
+    moves: [],
+    ...(failure && { failure: [`the drain failed; ${HIDDEN}`] }),
+  };
+}
+
+function mayViewAll({ gate }: GatedContext, principal: Principal | null): boolean {
+  return (["view_tasks", "view_frameworks", "view_services"] as const).every((permission) =>
+    gate.canViewAll(principal, permission),
+  );
+}
+
+function json(body: object): Reply {
+  return legacyJson(JSON.stringify(body), null);
+}

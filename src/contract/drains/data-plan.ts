@@ -1,0 +1,113 @@
+// Decides which of an agent's volumes a drain moves, and whether those that stay forbid it.
+
+import { type DrainConsent, type DrainWait, namesOf } from "../../kernel/agents/drain-run.ts";
+import type { VolumeInfo, VolumeMovePlan } from "../named-volumes.ts";
+
+export const NOWHERE_TO_GO =
+  "the agent has volumes that cannot move, so nothing was stopped; --keep-volumes drains it and leaves all volumes on it";
+export const STRANDED_CONTAINERS =
+  "the agent has long-running Docker containers that cannot move, so nothing was stopped; --stop-containers drains it anyway";
+
+export type VolumeKey = VolumeMovePlan["volumes"][number];
+
+/** The leader reads its own state. The CLI asks the masters, for a dry run and for a cluster that cannot run drains. */
+export interface DrainedAgent {
+  readonly id: string;
+  /** Includes at least the agent's named volumes. */
+  volumes(): Promise<readonly VolumeInfo[]>;
+  volume(key: VolumeKey): Promise<VolumeInfo | undefined>;
+  persistentVolumes(): Promise<readonly { role: string; id: string; isUsed: boolean }[]>;
+  /** The names of the tasks that end by themselves. */
+  batchTasks(): Promise<readonly string[]>;
+  countRunning(volume: VolumeKey): Promise<number>;
+  /** Changes nothing. @returns the reason, if the move is refused */
+  checkMove(volume: VolumeKey, target: string | undefined): Promise<VolumeMovePlan | string>;
+}
+
+export interface DataPlan {
+  readonly moves: readonly VolumeMovePlan[];
+  /** One sentence for each thing that stays on the agent. */
+  readonly stays: readonly string[];
+  /** Those of `stays` that the operator has not chosen, and that cost a running task or, with --mark-gone, data. */
+  readonly obstacles: readonly string[];
+}
+
+export interface DataOptions extends DrainConsent {
+  readonly markGone?: boolean;
+}
+
+interface Staying {
+  readonly text: string;
+  readonly isUsed: boolean;
+}
+
+/** A check can take minutes, because it pulls images. Each call continues where the previous one had to wait. */
+export class DataPlanner {
+  readonly #agent: DrainedAgent;
+  readonly #options: DataOptions;
+  readonly #moves: VolumeMovePlan[] = [];
+  readonly #staying: Staying[] = [];
+  readonly #planned = new Set<string>();
+  /** Otherwise each slow failure would start a pull on another agent, without end. */
+  readonly #targets = new Map<string, string>();
+
+  constructor(agent: DrainedAgent, options: DataOptions) {
+    this.#agent = agent;
+    this.#options = options;
+  }
+
+  /** Each move is checked as if it were the only one, so a later one may get another target. */
+  async plan(): Promise<DataPlan | DrainWait> {
+    const { keepVolumes = false, markGone = false } = this.#options;
+    for (const volume of await this.#agent.volumes()) {
+      if (!isHeldBy(this.#agent, volume) || this.#planned.has(idOf(volume))) continue;
+      const checked = keepVolumes ? "" : await this.check(volume);
+      if (typeof checked === "string") this.#staying.push(namedVolume(volume, checked && ` ${checked}`));
+      else if ("kind" in checked) return checked;
+      else this.#moves.push(checked);
+      for (const each of typeof checked === "string" ? [volume] : checked.volumes)
+        this.#planned.add(idOf(each));
+    }
+    const persistent = (await this.#agent.persistentVolumes()).map(({ role, id, isUsed }) => ({
+      text: `Persistent volume ${id} of role ${role} stays on the agent, and its task waits for it.`,
+      isUsed,
+    }));
+    const all = [...this.#staying, ...persistent];
+    return {
+      moves: this.#moves,
+      stays: all.map(({ text }) => text),
+      obstacles: all.filter(({ isUsed }) => !keepVolumes && (isUsed || markGone)).map(({ text }) => text),
+    };
+  }
+
+  /** @returns the reason, if the move is refused */
+  async check({ name, owner }: VolumeKey): Promise<VolumeMovePlan | DrainWait | string> {
+    const id = idOf({ name, owner });
+    const plan = await this.#agent.checkMove({ name, owner }, this.#targets.get(id));
+    if (typeof plan === "string" || plan.pending === undefined) {
+      this.#targets.delete(id);
+      return plan;
+    }
+    if (plan.pending.step === "target") this.#targets.set(id, plan.agentId);
+    return { kind: "check", subject: namesOf(plan), detail: plan.pending.reason };
+  }
+}
+
+export function isHeldBy({ id }: DrainedAgent, { agentId, status, isFree }: VolumeInfo): boolean {
+  return agentId === id && status !== "lost" && !isFree;
+}
+
+function idOf({ name, owner }: VolumeKey): string {
+  return `${name} ${owner}`;
+}
+
+function namedVolume({ name, users, driver }: VolumeInfo, reason: string): Staying {
+  const tasks = users.map(({ taskId }) => taskId).join(", ");
+  if (driver !== undefined)
+    return {
+      text: `The drain stops ${tasks || "no task"}, and then any agent with room can take over Ceph volume ${name}.${reason}`,
+      isUsed: tasks !== "",
+    };
+  const stopped = tasks === "" ? "" : `, so the drain stops ${tasks} until the agent is reactivated`;
+  return { text: `Volume ${name} stays on the agent${stopped}.${reason}`, isUsed: tasks !== "" };
+}

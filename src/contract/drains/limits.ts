@@ -1,0 +1,16 @@
+// The bounds of a drain.
+
+/** How long a drain waits for the tasks of a moved volume to run again. */
+export const DRAIN_RESTART_WAIT_MS_MAX = 120_000;
+
+/** The names of batch tasks, or the reasons for a failure, that a drain records. */
+export const DRAIN_NAMES_MAX = 5;
+
+/** How often a drain checks what it waits for. */
+export const DRAIN_POLL_MS = 250;
+
+/** How long the drains of a new leader wait for the agents, without which every move would be refused. */
+export const DRAIN_AGENTS_WAIT_MS_MAX = 30_000;
+
+/** Of a drain's wait for batch tasks, its grace period, and its lead before a maintenance window. */
+export const DRAIN_SECONDS_MAX = 1e9;

@@ -1,0 +1,44 @@
+// The state of a move, from the list of volumes.
+
+import { type DrainMove, namesOf } from "../../kernel/agents/drain-run.ts";
+import { volumeCauseInMessage } from "../../kernel/upgrade.ts";
+import type { VolumeInfo } from "../named-volumes.ts";
+
+const BYTES_PER_MB = 2 ** 20;
+
+export type MoveState =
+  | { readonly kind: "done" }
+  | { readonly kind: "failed" | "moving"; readonly text: string };
+
+/** @param volumes those of the move, in its order */
+export function moveStateOf(
+  plan: Pick<DrainMove, "volumes" | "agentId">,
+  volumes: readonly (VolumeInfo | undefined)[],
+): MoveState {
+  const [volume] = volumes;
+  if (volume === undefined)
+    return { kind: "failed", text: `volume ${plan.volumes[0]?.name} was removed, or has a new owner` };
+  const { move, agentId, hostname, moveFailure = "it was moved back" } = volume;
+  if (move === undefined && agentId !== plan.agentId)
+    return { kind: "failed", text: `${namesOf(plan)} stays on ${hostname}. ${moveFailure}` };
+  // A Ceph volume is assigned to the target before its former agent has written its cached data.
+  const text = move === undefined ? volumes.find((each) => each?.waitsFor)?.waitsFor : describeMove(volume);
+  return text === undefined ? { kind: "done" } : { kind: "moving", text };
+}
+
+/** Empty if the volume is not moving. */
+export function describeMove({ move, users, reason, cause, driver }: VolumeInfo): string {
+  if (move === undefined) return "";
+  const { phase, hostname, progress: { pass = 1, bytes = 0, waitsFor } = {} } = move;
+  if (phase === "switched") return `switching to ${hostname}`;
+  if (waitsFor !== undefined) return `checking ${hostname}. ${waitsFor}`;
+  if (phase === "stopping" && users.length > 0)
+    return `stopping ${users.map(({ taskId }) => taskId).join(", ")}`;
+  if (driver !== undefined) return `switching to ${hostname}`;
+  const detail =
+    reason === undefined || (cause ?? volumeCauseInMessage(reason)) === "moving" ? "" : `. ${reason}`;
+  const what =
+    phase === "copying" ? `copying to ${hostname}, pass ${pass}` : `copying the difference to ${hostname}`;
+  const megabytes = Math.round(bytes / BYTES_PER_MB);
+  return `${what}${megabytes === 0 ? "" : `, ${megabytes} MB`}${detail}`;
+}

@@ -1,0 +1,123 @@
+// The steps of a drain before the agent stops its tasks. Batch tasks come before the moves, which would stop them or their
+// databases. Volumes move one at a time, so that only the tasks of one move are down at once.
+
+import {
+  type BatchTasks,
+  batchText,
+  type DrainChange,
+  type DrainMove,
+  type DrainProgress,
+  type DrainWait,
+  namesOf,
+} from "../../kernel/agents/drain-run.ts";
+import { asMillis, type Millis } from "../../kernel/ids.ts";
+import {
+  type DataOptions,
+  DataPlanner,
+  type DrainedAgent,
+  isHeldBy,
+  NOWHERE_TO_GO,
+  type VolumeKey,
+} from "./data-plan.ts";
+import { DRAIN_NAMES_MAX, DRAIN_RESTART_WAIT_MS_MAX } from "./limits.ts";
+import { moveStateOf } from "./move-state.ts";
+
+/** It remembers only checks, so a new instance continues from the recorded progress. */
+export class DrainSteps {
+  readonly #agent: DrainedAgent;
+  readonly #options: DataOptions;
+  readonly #now: () => Millis;
+  #planner: DataPlanner;
+  /** The moves that have passed the check. Those that are `isLate` wait for all others, to keep their outage short. */
+  #queue: { readonly volume: VolumeKey; readonly isLate: boolean }[] = [];
+
+  constructor(agent: DrainedAgent, options: DataOptions, now: () => Millis) {
+    this.#agent = agent;
+    this.#options = options;
+    this.#now = now;
+    this.#planner = new DataPlanner(agent, options);
+  }
+
+  /** Changes nothing. The caller records a change and, with it, starts the move or stops the tasks. */
+  next({ step, deadline, moves }: DrainProgress): Promise<DrainChange | DrainWait> {
+    const [last, isOverdue] = [moves.at(-1), deadline === undefined || this.#now() >= deadline];
+    if (step === "batch-tasks") return this.#awaitBatchTasks(isOverdue);
+    if (this.#options.keepVolumes === true) return Promise.resolve({ step: "tasks" });
+    if (last?.phase === "moving") return this.#awaitMove(last);
+    return last?.phase === "restarting" ? this.#awaitRestart(last, isOverdue) : this.#nextMove();
+  }
+
+  async #awaitBatchTasks(isOverdue: boolean): Promise<DrainChange | DrainWait> {
+    const tasks = summarizeBatch(await this.#agent.batchTasks());
+    if (tasks.count === 0) return { step: "volumes" };
+    return isOverdue
+      ? { step: "volumes", unfinished: tasks }
+      : { kind: "batch-tasks", subject: batchText(tasks) };
+  }
+
+  async #nextMove(): Promise<DrainChange | DrainWait> {
+    for (;;) {
+      const [next] = this.#queue;
+      const outcome = next === undefined ? await this.#plan() : await this.#start(next.volume, next.isLate);
+      if (outcome !== undefined) return outcome;
+    }
+  }
+
+  /** The tasks are stopped only after a plan that has no moves, because volumes come and go during the earlier ones. */
+  async #plan(): Promise<DrainChange | DrainWait | undefined> {
+    const plan = await this.#planner.plan();
+    if ("kind" in plan) return plan;
+    this.#planner = new DataPlanner(this.#agent, this.#options);
+    if (plan.obstacles.length > 0) return failed(NOWHERE_TO_GO, plan.obstacles.slice(0, DRAIN_NAMES_MAX));
+    this.#queue = plan.moves.flatMap(({ volumes: [volume] }) => (volume ? { volume, isLate: false } : []));
+    return this.#queue.length === 0 ? { step: "tasks" } : undefined;
+  }
+
+  async #start(volume: VolumeKey, isLate: boolean): Promise<DrainChange | DrainWait | undefined> {
+    const info = await this.#agent.volume(volume);
+    const plan = info && isHeldBy(this.#agent, info) ? await this.#planner.check(volume) : undefined;
+    if (typeof plan === "string") return failed(plan);
+    if (plan !== undefined && "kind" in plan) return plan;
+    this.#queue.shift();
+    if (plan === undefined) return undefined;
+    if (plan.needsDrain && !isLate) {
+      this.#queue.push({ volume, isLate: true });
+      return undefined;
+    }
+    const running = await this.#agent.countRunning(volume);
+    return { step: "volumes", move: { ...plan, running, phase: "moving" } };
+  }
+
+  async #awaitMove(move: DrainMove): Promise<DrainChange | DrainWait> {
+    const state = moveStateOf(move, await Promise.all(move.volumes.map((each) => this.#agent.volume(each))));
+    if (state.kind === "failed") return failed(state.text);
+    if (state.kind === "moving") return { kind: "move", subject: namesOf(move), detail: state.text };
+    if (move.needsDrain) return { step: "volumes", move: { ...move, phase: "done" } };
+    const deadline = asMillis(this.#now() + DRAIN_RESTART_WAIT_MS_MAX);
+    return { step: "volumes", move: { ...move, phase: "restarting" }, deadline };
+  }
+
+  async #awaitRestart(move: DrainMove, isOverdue: boolean): Promise<DrainChange | DrainWait> {
+    if (await hasRestarted(this.#agent, move)) return { step: "volumes", move: { ...move, phase: "done" } };
+    return isOverdue ? failed(stillDownText(move)) : { kind: "restart", subject: namesOf(move) };
+  }
+}
+
+/** A Docker container needs the agent for its files until it runs again. */
+export async function hasRestarted(agent: DrainedAgent, { volumes: [first], running }: DrainMove) {
+  return first === undefined || (await agent.countRunning(first)) >= running;
+}
+
+export function stillDownText(move: DrainMove): string {
+  return `not all tasks of ${namesOf(move)} are running again; see tepui why, or run the command again to go on without them`;
+}
+
+export function summarizeBatch(tasks: readonly string[]): BatchTasks {
+  const names = [...new Set(tasks)].sort();
+  const more = names.length > DRAIN_NAMES_MAX ? ["..."] : [];
+  return { count: tasks.length, names: [...names.slice(0, DRAIN_NAMES_MAX), ...more] };
+}
+
+function failed(summary: string, details: readonly string[] = []): DrainChange {
+  return { step: "failed", failure: [...details, summary] };
+}

@@ -1,0 +1,68 @@
+// Starts and advances the drains that the leader runs. Each step is recorded together with the action that it starts, so a
+// new leader neither repeats nor skips it.
+
+import { type DrainChange, isPreparing } from "../../kernel/agents/drain-run.ts";
+import { type AgentId, asId } from "../../kernel/ids.ts";
+import type { Context } from "../commands.ts";
+import { decideDeactivate, decideDrain } from "../decide/agents/availability.ts";
+import { accepted, type Decision, dropped, rejected } from "../decide/decision.ts";
+import { after } from "../lookups.ts";
+import type { ClusterState } from "../model.ts";
+import { decideMove } from "../named-volumes/moves/decide.ts";
+import type { DrainCommand, DrainRun } from "./types.ts";
+
+export function decideDrainRun(state: ClusterState, command: DrainCommand, context: Context): Decision {
+  if (command.kind === "request-drain") return decideRequest(state, command, context);
+  const { agentId, id, change } = command;
+  const run = state.agents.get(agentId)?.drainRun;
+  return run?.id === id && isPreparing(run) ? advance(state, agentId, run, change, context) : dropped();
+}
+
+function decideRequest(
+  state: ClusterState,
+  { agentId, order, batchMs, window }: Extract<DrainCommand, { kind: "request-drain" }>,
+  context: Context,
+): Decision {
+  const deactivation = decideDeactivate(state, agentId);
+  if (deactivation.kind === "rejected") return deactivation;
+  const agent = state.agents.get(agentId);
+  if (window !== undefined && agent?.drainedFor === window) return dropped();
+  if (agent?.spec.drains !== true)
+    return rejected("agent-state-conflict", `Agent ${agentId} is not capable of draining`);
+  // An agent that is draining has already been told to stop its batch tasks.
+  const deadline = after(context.now, agent.deactivation?.drain == null ? batchMs : 0);
+  const fields = { agentId, id: state.eventCount, order, hasDeactivated: agent.deactivation === undefined };
+  return accepted([
+    ...deactivation.events,
+    { kind: "DrainRequested", ...fields, deadline, ...(window !== undefined && { window }) },
+  ]);
+}
+
+function advance(
+  state: ClusterState,
+  agentId: AgentId,
+  run: DrainRun,
+  change: DrainChange,
+  context: Context,
+): Decision {
+  const action = actionOf(state, agentId, run, change, context);
+  return action.kind === "rejected"
+    ? advance(state, agentId, run, { step: "failed", failure: [action.rejection.message] }, context)
+    : { ...action, events: [{ kind: "DrainAdvanced", agentId, change }, ...action.events] };
+}
+
+function actionOf(
+  state: ClusterState,
+  agentId: AgentId,
+  { config, hasDeactivated }: DrainRun,
+  { step, move }: DrainChange,
+  context: Context,
+): Decision {
+  // The tasks of a failed move must start on the agent again.
+  if (step === "failed") return accepted(hasDeactivated ? [{ kind: "AgentReactivated", agentId }] : []);
+  if (step === "tasks")
+    return decideDrain(state, { kind: "drain-agent", agentId, config, ignoresSchedule: true }, context);
+  const volume = move?.phase === "moving" ? move.volumes[0] : undefined;
+  if (move === undefined || volume === undefined) return accepted([]);
+  return decideMove(state, { kind: "move-volume", ...volume, agentId: asId<AgentId>(move.agentId) }, context);
+}

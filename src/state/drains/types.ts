@@ -1,0 +1,70 @@
+// The drains that the leader runs, with their commands and events. Since format 15.
+
+import type { Holder } from "../../access/holder.ts";
+import type { DrainChange, DrainConsent, DrainProgress } from "../../kernel/agents/drain-run.ts";
+import type { AgentId, Millis, WallMillis } from "../../kernel/ids.ts";
+import type { DrainConfig, Machine, MachineId } from "../model.ts";
+
+export interface DrainTerms extends DrainConsent {
+  /** The user as whom each move is authorized. Absent for an anonymous client. */
+  readonly requester?: Omit<Holder, "parentTokenId" | "certificateId" | "ticketId">;
+}
+
+interface DrainOrder extends DrainTerms {
+  /** For the step `tasks`. */
+  readonly config: DrainConfig;
+}
+
+/** It ends with the agent's reactivation. A failed one stays until the next drain, so that it can be reported. */
+export interface DrainRun extends DrainOrder, DrainProgress {
+  /** Differs for each request. */
+  readonly id: number;
+  readonly since: WallMillis;
+  /** The agent was active before, so a failure reactivates it. */
+  readonly hasDeactivated: boolean;
+  /** The end of the maintenance then reactivates it too. */
+  readonly isForWindow?: true;
+}
+
+/** A maintenance window drains its machine this long before its start. */
+export interface WindowDrain extends DrainTerms {
+  readonly leadMs: number;
+}
+
+export type DrainCommand =
+  /** Replaces the options of a drain in progress. */
+  | {
+      readonly kind: "request-drain";
+      readonly agentId: AgentId;
+      readonly order: DrainOrder;
+      /** How long batch tasks may take to finish. */
+      readonly batchMs: number;
+      /** Identifies the maintenance window that asks for the drain. */
+      readonly window?: string;
+    }
+  /** Dropped if the drain has been canceled or replaced. */
+  | {
+      readonly kind: "advance-drain";
+      readonly agentId: AgentId;
+      readonly id: number;
+      readonly change: DrainChange;
+    };
+
+export type DrainEvent =
+  /** The agent is deactivated by an earlier event. */
+  | {
+      readonly kind: "DrainRequested";
+      readonly agentId: AgentId;
+      readonly id: number;
+      readonly order: DrainOrder;
+      readonly hasDeactivated: boolean;
+      /** Of the wait for batch tasks. */
+      readonly deadline: Millis;
+      readonly window?: string;
+    }
+  | { readonly kind: "DrainAdvanced"; readonly agentId: AgentId; readonly change: DrainChange }
+  | {
+      readonly kind: "WindowDrainSet";
+      readonly machines: readonly MachineId[];
+      readonly drain: Exclude<Machine["drain"], undefined> | null;
+    };

@@ -1,0 +1,37 @@
+// The step of an agent's drain, and what it waits for.
+import { useQuery } from "@tanstack/react-query";
+import { DRAINS_PATH, type DrainStatus, namesOf, waitText } from "../../../src/kernel/agents/drain-run.ts";
+import { proxyRequest } from "../api/proxy.ts";
+
+const REFRESH_MS = 2_000;
+
+/** Asks the leader, because a wait is not in the log. A failed drain has reactivated its agent. */
+export function DrainProgress({
+  id,
+  isDeactivated,
+}: {
+  readonly id: string;
+  readonly isDeactivated: boolean;
+}) {
+  const { data } = useQuery({
+    queryKey: ["drain", id, isDeactivated],
+    queryFn: () =>
+      proxyRequest<{ drains: readonly DrainStatus[] }>(
+        `leader${DRAINS_PATH}?agent=${encodeURIComponent(id)}`,
+      ),
+    refetchInterval: ({ state }) =>
+      isDeactivated && state.data?.drains[0]?.step !== "drained" ? REFRESH_MS : false,
+    retry: false,
+  });
+  const [drain] = data?.drains ?? [];
+  if (drain === undefined || drain.step === "drained") return null;
+  if (drain.failure !== undefined)
+    return <p className="notice">The last drain failed: {drain.failure.join(" ")}</p>;
+  const moved = drain.moves.filter(({ phase }) => phase === "done");
+  return (
+    <p className="notice">
+      The drain {drain.waitsFor === undefined ? "is in progress" : `waits for ${waitText(drain.waitsFor)}`}.
+      {moved.map((move) => ` It has moved ${namesOf(move)} to ${move.hostname}.`)}
+    </p>
+  );
+}
