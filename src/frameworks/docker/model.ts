@@ -179,3 +179,9 @@ export function pathOfContainer({ namespace, name }: Pick<Container, "namespace"
 export function usesVolumeOptions({ mounts = [] }: ContainerDefinition): boolean {
   return hasVolumeOptions(mounts.flatMap(({ options }) => options ?? []));
 }
+
+/** Compose's services have no restart policy by default either, but they do not end by themselves. */
+export function isOneOff({ definition: { config, hostConfig } }: Pick<Container, "definition">): boolean {
+  const isRestarted = ["always", "unless-stopped"].includes(hostConfig.RestartPolicy.Name);
+  return !isRestarted && config.Labels["com.docker.compose.oneoff"] !== "False";
+}

@@ -19,7 +19,7 @@ import {
 import { placementLabelFor } from "../../sdk/placement/label.ts";
 import { restartGroupOf } from "../core/restarts.ts";
 import type { Container, ContainerDefinition } from "../model.ts";
-import { pathOfContainer, usesVolumeOptions } from "../model.ts";
+import { isOneOff, pathOfContainer, usesVolumeOptions } from "../model.ts";
 import { taskNetworkFields } from "../networks/task-networks.ts";
 import { ARCHITECTURE } from "../system/architecture.ts";
 import { beforeUpload, secretFileVolumes } from "../uploads/mounts.ts";
@@ -156,12 +156,6 @@ function terminalOf({ config, hostConfig }: ContainerDefinition): Pick<Container
   if (!config.Tty) return {};
   const [rows = 0, columns = 0] = hostConfig.ConsoleSize ?? [];
   return { tty_info: rows > 0 && columns > 0 ? { window_size: { rows, columns } } : {} };
-}
-
-/** Compose's services have no restart policy by default either, but they do not end by themselves. */
-export function isOneOff({ definition: { config, hostConfig } }: Launchable): boolean {
-  const isRestarted = ["always", "unless-stopped"].includes(hostConfig.RestartPolicy.Name);
-  return !isRestarted && config.Labels["com.docker.compose.oneoff"] !== "False";
 }
 
 function labelsOf(container: Launchable): Labels {

@@ -7,7 +7,8 @@ import {
 import { TIME_LIMIT_LABEL } from "../../../contract/batch-tasks.ts";
 import { readLabel } from "../../../contract/labels.ts";
 import type { EngineBase } from "../engine.ts";
-import { isOneOff, type Launchable } from "./task.ts";
+import { isOneOff } from "../model.ts";
+import type { Launchable } from "./task.ts";
 
 /** Undefined unless the container gets its namespace's default. */
 export function defaultLimitWarning({ namespaces }: EngineBase, container: Launchable): string | undefined {

@@ -5,7 +5,7 @@ import { endCodeOf } from "../../../kernel/declarations/end-code.ts";
 import { isAtNamespaceLimit, taskEndOf } from "../../../kernel/declarations/launch-failure.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
 import { neverLaunched } from "../../shared/tasks/lost-launch.ts";
-import type { Run } from "../model.ts";
+import { isOneOff, type Run } from "../model.ts";
 import { launchFailureOf } from "./launch-failures.ts";
 import { GPU_RETRY_MS, LOST_LAUNCHES_MAX, NAMESPACE_LIMIT_RETRY_MS } from "./limits.ts";
 import { handleProbe, isProbe } from "./lost-agents.ts";
@@ -106,16 +106,27 @@ function handleEnd(step: Step, container: Tracked, task: Task, status: TaskStatu
   const exit = reportedExit(status);
   const cause = endCodeOf(status);
   const isMoved = taskEndOf(status).cause === "volume-moved";
+  const isInterrupted = isMoved || (status.reason === "REASON_AGENT_DRAINING" && outlastsDrain(container));
   if (task.phase === "running")
-    markExited(step, container, task, { ...(exit ?? unobservedExit(container, status)), isMoved, cause });
+    markExited(step, container, task, {
+      ...(exit ?? unobservedExit(container, status)),
+      isInterrupted,
+      cause,
+    });
   else if (isMoved) handleFailedLaunch(step, container, task, { ...status, state: "TASK_DROPPED" });
   else if (task.phase === "launching" && exit !== undefined)
     markExited(step, markRunning(step, container, task, runsWith(container, status)), task, {
       ...exit,
+      isInterrupted,
       cause,
     });
   else if (task.phase === "layer-only" && status.state === "TASK_FINISHED") markLayerCreated(step, container);
   else handleFailedLaunch(step, container, task, status);
+}
+
+/** A drain's plan says of these that they stop until the agent is reactivated. */
+function outlastsDrain(container: Tracked): boolean {
+  return !isOneOff(container) || container.definition.mounts.some(({ Name }) => Name !== undefined);
 }
 
 /** Undefined unless the agent saw the command exit. */

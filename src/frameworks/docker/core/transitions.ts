@@ -24,8 +24,8 @@ export interface Exit {
   /** Set if the cluster ended the run. */
   readonly error?: string;
   readonly cause?: EndCode | undefined;
-  /** The run ended for the move of a volume. */
-  readonly isMoved?: boolean;
+  /** The run ended for the move of a volume, or for a drain that has promised to start it again. */
+  readonly isInterrupted?: boolean;
 }
 
 export interface StartFailure extends Refusal {
@@ -64,7 +64,7 @@ export function markExited(step: Step, container: Tracked, task: Task, exit: Exi
   if (isOomKilled) emit(step, container, "oom");
   if (stop !== undefined && stop.signal !== SIGKILL && exitCode === KILLED_EXIT_CODE && !isOomKilled)
     emit(step, container, "kill", { signal: String(SIGKILL) });
-  const resumes = exit.isMoved === true && !container.definition.hostConfig.AutoRemove;
+  const resumes = exit.isInterrupted === true && !container.definition.hostConfig.AutoRemove;
   const next = resumes ? RESUME : policyRestart(step, container, exitCode, ranMs);
   const restart = task.isStoppedByUser ? undefined : next;
   const wantsRetry = exitCode !== 0 && container.definition.hostConfig.RestartPolicy.Name === "on-failure";

@@ -1,4 +1,4 @@
-// Containers whose volume moves to another agent.
+// Containers whose volume moves to another agent, or whose agent is drained.
 
 import { expect, test } from "vitest";
 import { withEnd } from "../../../../../src/kernel/declarations/launch-failure.ts";
@@ -114,4 +114,32 @@ test.each([
     copies,
     [],
   ]);
+});
+
+const COMPOSE = { "com.docker.compose.oneoff": "False" };
+
+test.each<[string, Spec, number]>([
+  ["a service of Compose without a restart policy", { labels: COMPOSE, volumes: [] }, 2],
+  [
+    "a service of Compose that restarts only on failure",
+    { labels: COMPOSE, restart: "on-failure", volumes: [] },
+    2,
+  ],
+  ["a container whose volume stays", {}, 2],
+  ["no one-off container", { volumes: [] }, 1],
+])("the end of a drain starts %s", async (_, spec, runs) => {
+  const world = await running(spec);
+  const { cluster } = world;
+  const agentId = world.runsOf("db")[0] ?? "";
+  cluster.drain(agentId);
+  const end = withEnd({ message: "any wording" }, { cause: "agent-drained", exitCode: 0 });
+  for (const { id } of cluster.alive())
+    cluster.setTaskState(id, "TASK_KILLED", { reason: "REASON_AGENT_DRAINING", ...end });
+  await world.advance(1_000);
+  world.failOverFramework();
+  await world.advance(3_000);
+  expect(world.runsOf("db")).toHaveLength(1);
+  cluster.submit({ kind: "reactivate-agent", agentId: asId(agentId), cancelsDrain: true });
+  await world.advance(10_000);
+  expect(world.runsOf("db")).toEqual(Array(runs).fill(agentId));
 });

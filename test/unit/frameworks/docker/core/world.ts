@@ -120,7 +120,15 @@ export class DockerWorld {
     const definition = {
       config,
       hostConfig,
-      mounts: [],
+      mounts: (spec.volumes ?? []).map((Name) => ({
+        Type: "volume" as const,
+        Name,
+        Source: "",
+        Destination: "/data",
+        Mode: "",
+        RW: true,
+        Propagation: "",
+      })),
       networkContainerId,
     };
     const record = {
