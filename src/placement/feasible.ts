@@ -61,8 +61,9 @@ export function checkMaintenance(
   delayMs = 0,
 ): AgentRefusal | null {
   if (window === null) return null;
+  if (isInWindow(window, wallMs, delayMs)) return { kind: "maintenance", endMs: window.endMs };
   if (isInWindow(window, wallMs, delayMs + maintenanceLeadMs))
-    return { kind: "maintenance", endMs: window.endMs };
+    return { kind: "maintenance", endMs: window.endMs, soonMs: window.startMs };
   return isInWindow(window, wallMs, delayMs + timeLimitMs) ? { kind: "maintenance", ...window } : null;
 }
 
@@ -106,6 +107,13 @@ export function windowOf(startNs: bigint, durationNs: bigint | null): Maintenanc
 /** @param leadMs counts this much time before the window as part of it */
 export function isInWindow({ startMs, endMs }: MaintenanceWindow, wallMs: number, leadMs = 0): boolean {
   return wallMs + leadMs >= startMs && (endMs === null || wallMs < endMs);
+}
+
+/** Services and volumes keep off an agent from this long before its window. Earlier, the window is only a preference. */
+export const MAINTENANCE_NEAR_MS = 30 * 60_000;
+
+export function isMaintenanceNear(window: MaintenanceWindow | null, wallMs: number): boolean {
+  return window !== null && isInWindow(window, wallMs, MAINTENANCE_NEAR_MS);
 }
 
 /** A list can name thousands of agents, and is searched once for every agent. */

@@ -1,14 +1,16 @@
-// The ranking of agents. A task without GPUs uses an agent with GPUs only if no other one takes it. Among the rest, it goes
-// to the zone with the fewest replicas of its workload, and there to the agent with the fewest. Ties go to a preferred agent,
-// then to the one with the lowest load, then to the first.
+// The ranking of agents. A task without GPUs uses an agent with GPUs only if no other one takes it. The same then holds for
+// an agent with a maintenance window. Among the rest, it goes to the zone with the fewest replicas of its workload, and there
+// to the agent with the fewest. Ties go to a preferred agent, then to the one with the lowest load, then to the first.
 
 import { heapPop, heapPush } from "../kernel/heap.ts";
 import { groupBy } from "../kernel/lists.ts";
+import type { MaintenanceWindow } from "./feasible.ts";
 
 export interface Location {
   readonly agentId: string;
   readonly region?: string | null;
   readonly zone?: string | null;
+  readonly maintenance?: MaintenanceWindow | null;
 }
 
 export interface Candidate {
@@ -25,6 +27,7 @@ export type Attempt = "placed" | "later" | "never";
 
 /** Postponed candidates are tried again when that costs at most this many attempts for each placement. */
 const RETRIES_PER_PLACEMENT = 4;
+const TIERS = 4;
 
 /** Agents without a zone count as one zone. */
 export function zoneOf({ region, zone }: Location): string {
@@ -44,10 +47,15 @@ export function spreadOver<Item extends Candidate>(
 ): number {
   if (count === 0 || candidates.length === 0) return 0;
   const queue = new SpreadQueue<Item>(replicas);
-  const placed = placeFrom(queue.with(candidates, false), count, attempt);
-  return placed === count
-    ? placed
-    : placed + placeFrom(queue.with(candidates, true), count - placed, attempt);
+  let placed = 0;
+  for (let tier = 0; tier < TIERS && placed < count; tier++)
+    placed += placeFrom(queue.with(candidates, tier), count - placed, attempt);
+  return placed;
+}
+
+/** A task uses a higher tier only if no agent of a lower one takes it. */
+function tierOf({ isLastResort = false, place: { maintenance = null } }: Candidate): number {
+  return 2 * Number(isLastResort) + Number(maintenance !== null);
 }
 
 /** Returns the candidates for one task, the best first. */
@@ -134,10 +142,10 @@ class SpreadQueue<Item extends Candidate> {
     for (const place of replicas) this.#count(place, this.#zoneOf(place));
   }
 
-  with(candidates: readonly Item[], isLastResort: boolean): this {
+  with(candidates: readonly Item[], tier: number): this {
     let last: Entry<Item> | undefined;
     for (const item of candidates) {
-      if ((item.isLastResort ?? false) !== isLastResort) continue;
+      if (tierOf(item) !== tier) continue;
       const { place } = item;
       // This runs for every workload and offer, and neighbors are usually in one zone.
       const isSameZone = last?.item.place.zone === place.zone && last?.item.place.region === place.region;

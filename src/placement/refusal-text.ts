@@ -176,6 +176,7 @@ export function refusalText(refusal: Refusal): string {
     case "volume-options":
       return TOO_OLD_FOR_VOLUME_OPTIONS;
     case "maintenance":
+      if (refusal.soonMs !== undefined) return `due for maintenance at ${timeText(refusal.soonMs)}`;
       return refusal.startMs === undefined
         ? "in maintenance"
         : `due for maintenance at ${timeText(refusal.startMs)}, within the task's time limit`;

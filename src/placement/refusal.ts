@@ -17,8 +17,13 @@ export type AgentRefusal =
   | { readonly kind: "architecture"; readonly image: string; readonly architecture: string }
   | { readonly kind: "network"; readonly network: string }
   | { readonly kind: "volume-options" }
-  /** Has `startMs` if a shorter time limit would let the task start. */
-  | { readonly kind: "maintenance"; readonly startMs?: number; readonly endMs: number | null }
+  /** Has `startMs` if a shorter time limit would let the task start, and `soonMs` if the window is only about to start. */
+  | {
+      readonly kind: "maintenance";
+      readonly startMs?: number;
+      readonly soonMs?: number;
+      readonly endMs: number | null;
+    }
   /** The allocator does not offer the agent to the framework: it lacks GPU_RESOURCES or REGION_AWARE. */
   | { readonly kind: "capability"; readonly capability: "GPU_RESOURCES" | "REGION_AWARE" }
   /** The framework keeps the task away for now. */

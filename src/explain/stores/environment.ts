@@ -4,17 +4,18 @@ import { driverProblem } from "../../contract/named-volumes.ts";
 import { needsOf, withVolumes } from "../../frameworks/sdk/placement/needs.ts";
 import { asId } from "../../kernel/ids.ts";
 import { groupBy } from "../../kernel/lists.ts";
+import { isMaintenanceNear } from "../../placement/feasible.ts";
 import type { Needs } from "../../placement/needs.ts";
 import { type WaitReason, type WaitReasons, withDetail } from "../../placement/reason.ts";
 import type { Refusal } from "../../placement/refusal.ts";
 import { avoidsGpus } from "../../placement/room.ts";
 import { shareProblemOf } from "../../state/health/shares.ts";
 import { agentOf } from "../../state/lookups.ts";
-import { findMaintenance } from "../../state/machines.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { scarceRoomOn } from "../../state/named-volumes/agent-share.ts";
 import { driverFields, volumeStatus } from "../../state/named-volumes/model.ts";
 import { topLevelRole } from "../../state/namespaces/held.ts";
+import { maintenanceOf } from "../../state/placement/sites.ts";
 import {
   absenceOf,
   agentReasons,
@@ -67,7 +68,7 @@ export function createDiagnosisEnvironment(state: ClusterState, frameworkName: s
     },
     hasMaintenance(agentId) {
       const agent = whole.maintenance.machines.size === 0 ? undefined : whole.agents.get(asId(agentId));
-      return agent !== undefined && findMaintenance(whole, agent.spec) !== undefined;
+      return agent !== undefined && isMaintenanceNear(maintenanceOf(whole, agent), whole.wall);
     },
     placement(task) {
       if (isDisconnected) return [{ kind: "scheduler-disconnected" }];

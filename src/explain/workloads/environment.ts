@@ -12,7 +12,7 @@ import type { Cause } from "../causes/model.ts";
 export interface Environment {
   /** Null if the agent is connected. */
   readonly absence: (place: Pick<Place, "agentId" | "host">) => AbsentAgent | null;
-  /** Whether the agent is in the maintenance schedule, if the caller knows that. */
+  /** Whether the agent's maintenance window is near or has begun, if the caller knows that. */
   readonly hasMaintenance?: (agentId: string) => boolean;
   /** What may delay a task that the agent has not started yet, if the caller knows that. */
   readonly launchDelays?: (agentId: string | undefined) => readonly Cause[];

@@ -27,8 +27,6 @@ import { partition } from "../../kernel/lists.ts";
 import { formatCount } from "../../kernel/text/format-count.ts";
 import { matchRegex } from "../../placement/constraints/regex.ts";
 import { isOnRootDisk, selectDisks } from "../../placement/disks.ts";
-import { checkMaintenance, type Site } from "../../placement/feasible.ts";
-import type { Refusal } from "../../placement/refusal.ts";
 import { failureCause } from "../causes/failure.ts";
 import { type Cause, type Diagnosis, isTransient, relevantCauses } from "../causes/model.ts";
 import type { Environment, WaitingTask } from "./environment.ts";
@@ -299,13 +297,7 @@ export function replacementTask(service: PlacedService, leaving: readonly Instan
     countsLeavingPeers(spec) && !stopsFirst(spec)
       ? instances
       : instances.filter((each) => !leaving.includes(each));
-  const { demand, check } = taskOf({ ...service, instances: peers }, undefined);
-  return { demand, check: (site, total) => checkSchedule(site) ?? check?.(site, total) ?? null };
-}
-
-/** The services avoid an agent for as long as it is in the maintenance schedule. */
-function checkSchedule({ maintenance }: Site): Refusal | null {
-  return checkMaintenance({ maintenanceLeadMs: Infinity }, maintenance, 0);
+  return taskOf({ ...service, instances: peers }, undefined);
 }
 
 /** Whether a replacement for the first instance could start on another agent now. */

@@ -72,6 +72,7 @@ const KINDS = {
   "network-broken": ["agents", "agents have left the cluster network"],
   "network-encryption": ["agents", "changes of the network's encryption are incomplete"],
   "volume-unavailable": ["services", "services wait for a volume on an absent agent"],
+  "in-maintenance": ["maintenance", "services wait for the end of a maintenance window"],
   "crash-loop": ["services", "services are in a crash loop"],
   "launch-failure": ["services", "services cannot launch"],
   "never-fits": ["why", "workloads cannot start, even in an empty cluster"],
@@ -423,7 +424,7 @@ function serviceProblems(state: ClusterState, wallMs: number, inflate: Inflate):
   return [...own, ...stuckDrainProblems(state, wallMs, diagnoses)];
 }
 
-function failureProblem({ name, causes, running }: DiagnosisReport): Problem | null {
+function failureProblem({ name, causes, running, wanted }: DiagnosisReport): Problem | null {
   const problem = (kind: Kind, severity: Problem["severity"], predicate: string): Problem => ({
     kind,
     severity,
@@ -446,6 +447,8 @@ function failureProblem({ name, causes, running }: DiagnosisReport): Problem | n
         running === 0 ? "critical" : "warning",
         `waits for its volume on the unreachable agent ${cause.agent.host}: see \`tepui why ${name}\``,
       );
+    if (cause.kind === "agent-excluded" && cause.refusal === "maintenance" && running < (wanted ?? 0))
+      return problem("in-maintenance", running === 0 ? "critical" : "warning", `waits: ${cause.text}`);
     if (isPermanent(cause))
       return problem(
         "never-fits",

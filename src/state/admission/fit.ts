@@ -11,7 +11,13 @@ import type { Agent, ClusterState } from "../model.ts";
 import { unreservedDisk } from "../named-volumes/disk.ts";
 import { VOLUME_PLACEMENT_WORK_MAX } from "../named-volumes/limits.ts";
 import { findNamedVolume, isBeingRestored, liveUsers } from "../named-volumes/model.ts";
-import { checkAgentFor, closureOf, imminentMaintenance, offerConstraintsOf } from "../placement/sites.ts";
+import {
+  checkAgentFor,
+  closureOf,
+  imminentMaintenance,
+  maintenanceOf,
+  offerConstraintsOf,
+} from "../placement/sites.ts";
 import type { Demand } from "../scheduling/model.ts";
 import { hasRestartHold } from "../scheduling/restarts/lookups.ts";
 import { declaredBy } from "./label.ts";
@@ -107,7 +113,8 @@ export class Fit {
     const candidates = agents.map((agent) => {
       const own = describe(agent);
       const isLastResort = avoids && own.isPreferred !== true && scalarOf(agent.spec.resources, "gpus") > 0;
-      return { agent, place: { agentId: agent.id }, isLastResort, ...own };
+      const maintenance = own.isPreferred === true ? null : maintenanceOf(this.#state, agent);
+      return { agent, place: { agentId: agent.id, maintenance }, isLastResort, ...own };
     });
     return ranked(candidates).map(({ agent }) => agent);
   }

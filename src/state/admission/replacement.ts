@@ -1,14 +1,15 @@
 // Selects the agent on which a framework's tasks could start after it has stopped the tasks that they replace.
 import type { AgentId, Millis } from "../../kernel/ids.ts";
 import { notOnCephText } from "../../kernel/volumes/rbd.ts";
+import { isMaintenanceNear } from "../../placement/feasible.ts";
 import { frameworkOf } from "../lookups.ts";
-import { findMaintenance } from "../machines.ts";
 import type { Agent, ClusterState, Task } from "../model.ts";
 import type { VolumeTask } from "../named-volumes/launch.ts";
 import { resolveUses } from "../named-volumes/launch.ts";
 import { findNamedVolume, isFree, liveUsers } from "../named-volumes/model.ts";
 import { checkRbdSupport } from "../named-volumes/rbd/decide.ts";
 import type { NamedVolume, VolumeUser } from "../named-volumes/types.ts";
+import { maintenanceOf } from "../placement/sites.ts";
 import { Fit } from "./fit.ts";
 import { listRefusals, quotaMessage, quotaRemedy, type Refusals, refusalMessage } from "./refusals.ts";
 import type { Launch } from "./tasks.ts";
@@ -54,7 +55,7 @@ export function selectReplacementAgent(
   );
   if (typeof target === "object") return { target, tasks, replaced };
   // A move is not growth. It could otherwise wait for ever, because its framework states no demand before the stop.
-  const reclaimable = isLeaving(state, replaced)
+  const reclaimable = isLeaving(state, replaced, wall)
     ? fit.findReclaimable(agents.filter(({ spec }) => !needsCeph || spec.takesRbd))
     : undefined;
   if (reclaimable !== undefined) return { target: reclaimable, tasks, replaced };
@@ -77,12 +78,12 @@ function hasOtherUsers(state: ClusterState, volume: NamedVolume, replaced: reado
   return !isFree(state, volume) && !liveUsers(state, volume).every(isReplaced);
 }
 
-function isLeaving(state: ClusterState, replaced: readonly Task[]): boolean {
+function isLeaving(state: ClusterState, replaced: readonly Task[], wall: Millis): boolean {
   return replaced.some(({ agentId }) => {
     const agent = state.agents.get(agentId);
     return (
       agent !== undefined &&
-      (agent.deactivation !== undefined || findMaintenance(state, agent.spec) !== undefined)
+      (agent.deactivation !== undefined || isMaintenanceNear(maintenanceOf(state, agent), wall))
     );
   });
 }

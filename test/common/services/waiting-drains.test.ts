@@ -112,11 +112,13 @@ test("the plan counts its earlier moves, and the drain ends when there is room",
   expect(await runningTasks(kim, "web")).toMatchObject([{ host: other }, { host: other }]);
 });
 
-test("the plan and why know that services avoid a host with a maintenance window", async ({ admin }) => {
+test("the plan and why know that services avoid a host whose maintenance window is near", async ({
+  admin,
+}) => {
   await admin.run(`agents reactivate ${here}`);
-  await admin.run(`maintenance schedule ${here} --start 3d`);
+  await admin.run(`maintenance schedule ${here} --start 20m`);
   expect(await admin.run(`agents drain ${other} --dry-run`)).toMatch(/Cannot move .*maintenance/);
-  await admin.run(`maintenance schedule ${other} --start 3d`);
+  await admin.run(`maintenance schedule ${other} --start 20m`);
   await kim.shows("why web", `2 instances must leave ${other} for its maintenance`);
 });
 

@@ -3,6 +3,7 @@
 
 import type { Random } from "../../../kernel/ports.ts";
 import { formatTimestamp } from "../../../kernel/timestamps.ts";
+import type { MaintenanceWindow } from "../../../placement/feasible.ts";
 import type { Guard, SchedulerAction } from "../../runtime/core.ts";
 import { OfferControl } from "../../runtime/offer-control.ts";
 import { Reconciler } from "../../runtime/reconciler.ts";
@@ -96,8 +97,10 @@ export interface Core {
   readonly lastCallAt: Map<string, number>;
   /** By the id of their inverse offer. */
   readonly notices: Map<string, PreemptionNotice>;
-  /** Agents with scheduled maintenance, and the ids of their inverse offers. */
-  readonly maintenance: Map<string, Set<string>>;
+  /** The agents' maintenance windows, and the ids of their inverse offers. */
+  readonly windows: Map<string, { readonly window: MaintenanceWindow; readonly offerIds: Set<string> }>;
+  /** The agents whose window is near or has begun. */
+  readonly maintenance: Set<string>;
   /** Draining agents. They let instances run for a while so that replacements can start first. */
   readonly draining: Set<string>;
   /** By run spec and instance: since when it has been on a draining agent. A failover starts the wait again. */
@@ -199,7 +202,8 @@ export function newCore(random: Random, placement: Core["placement"]): Core {
     orphanedVolumes: new Map(),
     lastCallAt: new Map(),
     notices: new Map(),
-    maintenance: new Map(),
+    windows: new Map(),
+    maintenance: new Set(),
     draining: new Set(),
     handovers: new Map(),
     isSubscribed: false,

@@ -12,6 +12,7 @@ import { updateAgentAddress } from "./instances/instances.ts";
 import {
   detectReturnedAgents,
   handleInverseOffers,
+  handleRescindedInverseOffer,
   releaseVacatedAgents,
   restoreLeavingAgents,
 } from "./instances/leaving-agents.ts";
@@ -59,7 +60,7 @@ export function handleInput(core: Core, input: Input): void {
       handleOffers(core, input.offers, input.volumes);
       break;
     case "rescinded":
-      for (const ids of core.maintenance.values()) ids.delete(input.offerId);
+      handleRescindedInverseOffer(core, input.offerId);
       handleRescindedNotice(core, input.offerId);
       break;
     case "inverse-offers":

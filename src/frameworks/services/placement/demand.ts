@@ -3,6 +3,7 @@
 
 import { matchRegex } from "../../../placement/constraints/regex.ts";
 import { isOnRootDisk } from "../../../placement/disks.ts";
+import { MAINTENANCE_NEAR_MS } from "../../../placement/feasible.ts";
 import type { Needs } from "../../../placement/needs.ts";
 import type { Peers } from "../../../placement/peers.ts";
 import { UNRESERVED } from "../../../placement/room.ts";
@@ -10,7 +11,14 @@ import { needsOf, portDemandOf } from "../../sdk/placement/needs.ts";
 import type { Demand, OfferConstraint } from "../../sdk/pure.ts";
 import { networkNamesOf } from "../../shared/placement/networks.ts";
 import { agentConstraintsOf } from "../../shared/placement/offer-constraints.ts";
-import { imagesOf, isOnEveryAgent, isResident, priorityOf, volumeRequestsOf } from "../core/run-spec.ts";
+import {
+  imagesOf,
+  isOnEveryAgent,
+  isPinned,
+  isResident,
+  priorityOf,
+  volumeRequestsOf,
+} from "../core/run-spec.ts";
 import { usesVolumeOptions } from "../definitions/mounted-volumes.ts";
 import type { Instance, RunSpec } from "../model.ts";
 import { resourceRequestsOf, totalOf } from "./resources/requests.ts";
@@ -48,6 +56,8 @@ export function describeInstance(spec: RunSpec, homeRegion: string | undefined, 
     // In the first two cases, the instance has no other agent to go to.
     usesGpuReserve:
       hasVolumes || isOnEveryAgent(spec) || labels?.[GPU_LABEL]?.toLowerCase() === "unrestricted",
+    // It would have to leave at once. An instance with a volume stays until a drain.
+    ...(!isPinned(spec) && { maintenanceLeadSeconds: MAINTENANCE_NEAR_MS / 1_000 }),
     ...(acceptedRoles && { acceptedRoles }),
   };
 }

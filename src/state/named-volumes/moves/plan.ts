@@ -1,14 +1,14 @@
 // Decides which volumes move together, and where to.
 
 import type { AgentId, Millis } from "../../../kernel/ids.ts";
+import { isMaintenanceNear } from "../../../placement/feasible.ts";
 import { Fit } from "../../admission/fit.ts";
 import { listRefusals, quotaMessage, type Refusals, refusalMessage } from "../../admission/refusals.ts";
 import { VolumeSpread } from "../../admission/spread.ts";
 import { tasksOfUsers } from "../../admission/tasks.ts";
 import { agentOf } from "../../lookups.ts";
-import { findMaintenance } from "../../machines.ts";
 import type { Agent, ClusterState, Task } from "../../model.ts";
-import { closureOf } from "../../placement/sites.ts";
+import { closureOf, maintenanceOf } from "../../placement/sites.ts";
 import { AWAITS_AGENTS, isRestoring } from "../../restore/model.ts";
 import { checkVolumeCount } from "../agent-share.ts";
 import { freeDiskMb } from "../disk.ts";
@@ -169,7 +169,7 @@ function selectTargetFor(
     agents.map(({ agent }) => agent),
     (agent) =>
       checkTarget(state, agent, owner, volumes) ??
-      checkMaintenance(state, agent) ??
+      checkMaintenance(state, agent, wall) ??
       refusalMessage(agent, fit.checkRoom(agent)),
   );
   if (typeof target === "object") return { volumes, target, tasks };
@@ -183,8 +183,8 @@ export function liveTasksOf(state: ClusterState, volumes: readonly NamedVolume[]
   );
 }
 
-function checkMaintenance(state: ClusterState, { spec }: Agent): string | null {
-  return findMaintenance(state, spec) === undefined
-    ? null
-    : `Agent ${spec.hostname} is scheduled for maintenance`;
+function checkMaintenance(state: ClusterState, agent: Agent, wall: Millis): string | null {
+  return isMaintenanceNear(maintenanceOf(state, agent), wall)
+    ? `Agent ${agent.spec.hostname} is scheduled for maintenance`
+    : null;
 }

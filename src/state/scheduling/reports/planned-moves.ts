@@ -5,8 +5,9 @@ import type { AgentId } from "../../../kernel/ids.ts";
 import { ranked } from "../../../placement/rank.ts";
 import { avoidsGpus } from "../../../placement/room.ts";
 import { MOVES_SINCE } from "../../format.ts";
+import { agentOf } from "../../lookups.ts";
 import type { ClusterState, Task } from "../../model.ts";
-import { siteOf } from "../../placement/sites.ts";
+import { maintenanceOf, siteOf } from "../../placement/sites.ts";
 import { agentPropertiesOf } from "../../requirements.ts";
 import { unfilteredState } from "../../visibility/unfiltered.ts";
 import { PLANNED_MOVES_WORK_MAX } from "../limits.ts";
@@ -94,7 +95,7 @@ export class MovePlanner {
     const { state } = this.#view.shares.ledger;
     const placeOf = (agentId: AgentId) => ({ ...agentPropertiesOf(state, agentId), agentId });
     const candidates = [...search.countUnused().keys()].map((agentId) => ({
-      place: placeOf(agentId),
+      place: { ...placeOf(agentId), maintenance: maintenanceOf(state, agentOf(state, agentId)) },
       isLastResort: avoidsGpus(work.needs) && state.allocator.agents.get(agentId)?.gpu === true,
     }));
     const [best] = ranked(candidates, replicas.filter((id) => state.allocator.agents.has(id)).map(placeOf));

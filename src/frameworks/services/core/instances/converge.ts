@@ -19,7 +19,7 @@ import { convergeEveryAgent, trackEveryAgentSpec } from "./every-agent.ts";
 import { pruneExpunged } from "./expunged.ts";
 import { expireHandovers } from "./handover.ts";
 import { isIdle, isReady, requeueOrRemove, retireInstance } from "./instances.ts";
-import { isLeaving, mustMove } from "./leaving-agents.ts";
+import { checkWindows, isLeaving, mustMove } from "./leaving-agents.ts";
 import { stableInstances } from "./min-healthy-time.ts";
 import { withoutOutcome } from "./outcomes.ts";
 import { takeTurn } from "./pacing.ts";
@@ -46,7 +46,7 @@ export function convergeAll(core: Core, mayWait: (specId: PathId) => boolean): v
 function converge(core: Core, specId: PathId): void {
   const target = targetOf(core, specId);
   resetStaleDelay(core, specId, target);
-  let wakeAt = Number.POSITIVE_INFINITY;
+  let wakeAt = checkWindows(core, specId);
   for (const instance of instancesOf(core, specId)) wakeAt = Math.min(wakeAt, checkTimeouts(core, instance));
   wakeAt = Math.min(wakeAt, checkMoves(core, specId));
   const { spec } = target;

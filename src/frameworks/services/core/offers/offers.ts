@@ -116,7 +116,8 @@ function batchOf(
   shared: Pick<Batch, "mayFit" | "spreader" | "volumes">,
 ): Batch {
   const [leaving, staying] = partition(plans, ({ place }) => isAgentLeaving(core, place.agentId));
-  return { ...shared, plans, staying, leaving, shortlist: shortlistOf(staying) };
+  const preferred = staying.filter(({ place }) => !core.windows.has(place.agentId));
+  return { ...shared, plans, staying, leaving, shortlist: shortlistOf(preferred) };
 }
 
 /** Returns a lookup of the offers for a run spec. Volumes may be reserved for an earlier role, so they need all offers. */
@@ -251,14 +252,11 @@ function placeQueued(core: Core, spec: RunSpec, queued: readonly Instance[], bat
   }
   const peers = peersAmong(spec, others);
   const tally = unpinned.length === 0 ? undefined : core.offerTallies.of(spec.definition.id);
-  for (const { remaining } of leaving) {
+  for (const { remaining } of isPinned(spec) ? [] : leaving) {
     tally?.recordRejected({ offer: remaining.offer, reason: "AgentMaintenance", at: core.wallMs });
   }
-  // A named volume cannot move, so its agent is used until the maintenance begins.
-  const withVolumes = leaving.filter(({ remaining }) =>
-    volumes.isOnAgent(spec, remaining.offer.agent_id.value),
-  );
-  const candidates = withVolumes.length > 0 ? withVolumes : staying;
+  // An instance with a volume does not leave for maintenance, so it uses an agent until the window begins.
+  const candidates = isPinned(spec) ? plans : staying;
   const needs = needsOfSpec(spec, core.homeRegion);
   const hasRoom = ({ remaining }: OfferPlan) => fitsInto(needs, remaining.room);
   let placed = 0;

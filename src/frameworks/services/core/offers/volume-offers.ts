@@ -62,10 +62,6 @@ export class VolumeOffers {
       this.#placement.claim(requests, { agent_id: { value: place.agentId }, hostname: place.host });
   }
 
-  isOnAgent(spec: RunSpec, agentId: string): boolean {
-    return this.#volumesOf(spec).some((volume) => volume.agentId === agentId && !volume.isFree);
-  }
-
   allows(spec: RunSpec, instance: Instance, open: OpenOffer): boolean {
     const requests = volumeRequestsOf(spec);
     if (requests.length === 0)

@@ -8,7 +8,6 @@ import type { Peers } from "../../../../placement/peers.ts";
 import { siteOf } from "../../../sdk/placement/site.ts";
 import { DEMANDS_MAX, type Demand } from "../../../sdk/pure.ts";
 import { namespaceOf } from "../../../shared/definitions/namespaces.ts";
-import { hasLocalVolume } from "../../definitions/mounted-volumes.ts";
 import type { RunSpec } from "../../model.ts";
 import { describeInstance, needsOfSpec, withPeers } from "../../placement/demand.ts";
 import { volumesOf } from "../../placement/resources/volumes.ts";
@@ -86,7 +85,5 @@ function unsuitableAgents(core: Core, spec: RunSpec, peers: Peers): readonly str
       reason === "UnfulfilledConstraint" || reason === "AgentMaintenance" ? siteOf(offer) : [],
     )
     .filter((site) => (checkAgent(needs, site, context) ?? peers.check(site)) !== null);
-  // A local volume cannot move, so its agent is used until the maintenance begins.
-  const leaving = hasLocalVolume(spec.definition) ? [] : core.maintenance.keys();
-  return [...leaving, ...sourcesToAvoid(core, spec), ...refused.map(({ agentId }) => agentId)];
+  return [...sourcesToAvoid(core, spec), ...refused.map(({ agentId }) => agentId)];
 }

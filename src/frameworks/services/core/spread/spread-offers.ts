@@ -11,6 +11,7 @@ import { siteOfPlace } from "../../../shared/placement/place-of.ts";
 import type { RunSpec } from "../../model.ts";
 import { needsOfSpec } from "../../placement/demand.ts";
 import type { Core } from "../core.ts";
+import { withWindow } from "../instances/leaving-agents.ts";
 import { SILENT_AGENT_MS, SPREAD_EXTRA_AGENTS, SPREAD_WAIT_MS } from "../limits.ts";
 import { roleOf, volumeRequestsOf } from "../run-spec.ts";
 import type { KnownAgent, KnownAgents } from "./known-agents.ts";
@@ -63,7 +64,7 @@ export class SpreadOffers {
         (offer) =>
           ({
             isPreferred: true,
-            place: offer.place,
+            place: withWindow(this.#core, offer.place),
             isLastResort: isAvoiding && offer.hasGpus,
             offer,
           }) as const,
@@ -94,7 +95,7 @@ export class SpreadOffers {
       .filter(({ place }) => !core.agents.isSilent(place.agentId, core.nowMs))
       .map(({ place, room, hasGpus }) => ({
         isPreferred: false,
-        place,
+        place: withWindow(core, place),
         isLastResort: hasGpus && avoidsGpus(needs),
         room,
       }));
