@@ -112,7 +112,7 @@ export const ROLLOUT_MUTANTS: readonly Mutant[] = [
     "58c",
     1783,
     "The check before a stop never counts on preemption, so a service without a surge stays on its agent.",
-    edit("state/admission/replacement", "= isLeaving(state, replaced)", "= false"),
+    edit("state/admission/replacement", "= isLeaving(state, replaced, wall)", "= false"),
   ),
   mutant(
     "59a",

@@ -1,4 +1,5 @@
 // A restored cluster state with a real agent: nothing is killed or deleted, and no number is reused.
+
 import { expect, test } from "vitest";
 import { DEFAULT_WORKLOAD_POLICY } from "../../../src/access/workload-policy.ts";
 import { InventoryCollector } from "../../../src/api/agents/inventory.ts";
@@ -33,6 +34,7 @@ import {
   sentStates,
   taskSpec,
 } from "./support/cluster.ts";
+import { requestDrain, scheduleDrain } from "./support/drains.ts";
 import { joinNetwork, networkReport, networkRequest } from "./support/network.ts";
 import { backUp } from "./support/restore.ts";
 
@@ -454,6 +456,19 @@ test("a drain or maintenance of the backup kills nothing", () => {
   const later = { agentId: asId<AgentId>("c-S9"), connectionId: "c", tasks: [], executors: [] };
   const { decision } = restored.try({ kind: "register-agent", ...later, spec: agentSpec(undefined, "down") });
   expect(decision).toMatchObject({ rejection: { code: "agent-not-admitted" } });
+});
+
+test("neither a drain in progress nor that of a window continues", () => {
+  const cluster = newCluster();
+  const agentId = cluster.agent();
+  scheduleDrain(cluster, agentSpec().hostname);
+  requestDrain(cluster, agentId);
+  const drainsOf = ({ state }: typeof cluster) => [
+    state.agents.get(agentId)?.drainRun?.step,
+    [...state.maintenance.machines.values()].map(({ drain }) => drain?.leadMs),
+  ];
+  expect(drainsOf(cluster)).toEqual(["batch-tasks", [1]]);
+  expect(drainsOf(backUp(cluster)())).toEqual([undefined, [undefined]]);
 });
 
 test("adopted tasks keep their subnet, namespace, networks and virtual addresses, which nobody else gets", () => {

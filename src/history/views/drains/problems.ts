@@ -33,7 +33,7 @@ export function stuckDrainProblems(
 export function failedDrainProblems({ agents }: ClusterState, wallMs: number) {
   return [...agents.values()].flatMap(({ id, spec, drainRun }) => {
     if (drainRun?.step !== "failed" || wallMs - drainRun.since > FAILED_DRAIN_SHOWN_MS) return [];
-    const text = `The drain of ${spec.hostname} has failed, and its tasks still run: see \`tepui events\`.`;
+    const text = `The drain of ${spec.hostname} has failed: see \`tepui events\`.`;
     const { since } = drainRun;
     return { kind: "drain-failed", severity: "warning", text, view: "agents", id, since } as const;
   });
