@@ -45,7 +45,7 @@ export class DrainRunner {
       if (drainRun !== undefined) this.#track(id);
     this.#unwatch = master.watch((event) => {
       if (event.kind === "DrainRequested") this.#track(event.agentId);
-      else if (event.kind === "WindowDrainSet") this.#windows.wake();
+      else this.#windows.before(event);
     });
   }
 

@@ -3,6 +3,7 @@
 import { isPreparing } from "../../kernel/agents/drain-run.ts";
 import { TimerGroup } from "../../master/timers.ts";
 import { isInWindow, windowOf } from "../../placement/feasible.ts";
+import type { Event } from "../../state/events.ts";
 import { agentsOn, findMaintenance } from "../../state/machines.ts";
 import type { Agent, Machine } from "../../state/model.ts";
 import type { BaseContext } from "../base-context.ts";
@@ -16,10 +17,17 @@ export class WindowDrains {
   constructor(context: BaseContext) {
     this.#context = context;
     this.#timers = new TimerGroup(context.clock);
-    if (this.#pending().length > 0) this.wake();
+    if (this.#pending().length > 0) this.#wake();
   }
 
-  wake(): void {
+  /** Mesos' call can move an expired window, which keeps its drain. */
+  before({ kind }: Event): void {
+    const hasDrains = () =>
+      [...this.#context.master.state().maintenance.machines.values()].some((each) => each.drain);
+    if (kind === "WindowDrainSet" || (kind === "MaintenanceScheduled" && hasDrains())) this.#wake();
+  }
+
+  #wake(): void {
     this.#timers.cancelAll();
     this.#timers.after(WINDOW_DRAINS_SCAN_MS, () => this.#scan());
   }
@@ -45,7 +53,7 @@ export class WindowDrains {
     if (due.length > 0)
       for (const agent of agentsOn(this.#context.master.state(), new Set(due), "registered"))
         this.#start(agent);
-    if (pending.length > 0) this.wake();
+    if (pending.length > 0) this.#wake();
   }
 
   /** Batch tasks get half of the time that is left, and the moves and replacements the other half. */

@@ -6,9 +6,7 @@ import type { VolumeInfo } from "../named-volumes.ts";
 
 const BYTES_PER_MB = 2 ** 20;
 
-export type MoveState =
-  | { readonly kind: "done" }
-  | { readonly kind: "failed" | "moving"; readonly text: string };
+type MoveState = { readonly kind: "done" } | { readonly kind: "failed" | "moving"; readonly text: string };
 
 /** @param volumes those of the move, in its order */
 export function moveStateOf(

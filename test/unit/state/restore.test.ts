@@ -460,6 +460,7 @@ test("a drain or maintenance of the backup kills nothing", () => {
 
 test("neither a drain in progress nor that of a window continues", () => {
   const cluster = newCluster();
+  cluster.do({ kind: "raise-format", format: 15 });
   const agentId = cluster.agent();
   scheduleDrain(cluster, agentSpec().hostname);
   requestDrain(cluster, agentId);

@@ -15,7 +15,7 @@ export function requestDrain(cluster: Cluster, agentId: AgentId, window?: string
   });
 }
 
-export function advanceDrain(cluster: Cluster, agentId: AgentId, change: DrainChange) {
+function advanceDrain(cluster: Cluster, agentId: AgentId, change: DrainChange) {
   const id = cluster.state.agents.get(agentId)?.drainRun?.id ?? -1;
   return cluster.try({ kind: "advance-drain", agentId, id, change });
 }
