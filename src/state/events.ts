@@ -20,7 +20,7 @@ import type {
 import type { UserRequest } from "../kernel/user-request.ts";
 import type { Resources } from "../placement/resources/resources.ts";
 import type { VolumeBackupEvent } from "./backups/types.ts";
-import type { DrainEvent } from "./drains/types.ts";
+import type { DrainEvent, RecordedWindowDrain } from "./drains/types.ts";
 import type { ActionSkipped, ConditionEvent } from "./health/types.ts";
 import type { ImageEvent, ImageRefused } from "./images/types.ts";
 import type {
@@ -315,6 +315,12 @@ export type AgentAvailabilityEvent =
 export type MaintenanceEvent =
   /** Replaces the whole schedule. Machines that are down stay down and must remain in it. */
   | { readonly kind: "MaintenanceScheduled"; readonly windows: readonly MaintenanceWindow[] }
+  /** Since format 15. */
+  | {
+      readonly kind: "WindowDrainSet";
+      readonly machines: readonly MachineId[];
+      readonly drain: RecordedWindowDrain | null;
+    }
   /** The machines are down. Their agents are removed by separate events. */
   | { readonly kind: "MaintenanceStarted"; readonly machines: readonly MachineId[] }
   /** The machines are up and leave the schedule. */

@@ -35,7 +35,7 @@ import type { MoveLabel } from "../kernel/volumes/moves.ts";
 import type { Resources } from "../placement/resources/resources.ts";
 import type { Ledger } from "./accounting/model.ts";
 import type { BackupRepository } from "./backups/types.ts";
-import type { DrainRun, WindowDrain } from "./drains/types.ts";
+import type { DrainConfig, DrainRun, RecordedWindowDrain } from "./drains/types.ts";
 import type { RecordedCondition } from "./health/types.ts";
 import type { ImageCatalog, RefusedImage } from "./images/types.ts";
 import type { CephState, NamedVolume } from "./named-volumes/types.ts";
@@ -46,6 +46,8 @@ import type { InventoryStatus, Restore } from "./restore/types.ts";
 import type { PreemptedFor, PreemptionState } from "./scheduling/model.ts";
 import type { Grant, TaskDeadline, TaskTerms } from "./scheduling/queue-model.ts";
 import type { Stores } from "./stores.ts";
+
+export type { DrainConfig };
 
 /** A message that the state carries but does not interpret: plain data in its wire shape, with bytes as Uint8Array. */
 export type Opaque = { readonly [field: string]: unknown };
@@ -460,8 +462,8 @@ export interface Machine {
   readonly id: MachineId;
   readonly mode: "draining" | "down";
   readonly unavailability: Unavailability;
-  /** The id differs for each request. Since format 15. */
-  readonly drain?: WindowDrain & { readonly id: number };
+  /** Since format 15. */
+  readonly drain?: RecordedWindowDrain;
 }
 
 /** An operator has excluded the agent from offers. Survives leader changes and reregistration. */
@@ -476,17 +478,6 @@ export interface Drain extends DrainConfig {
   readonly state: "draining" | "drained";
   /** The time of the latest drain request. */
   readonly since: Millis;
-}
-
-export interface DrainConfig {
-  /** Caps each task's kill grace period. Null means no cap. */
-  readonly maxGraceNanos: bigint | null;
-  /** Marks the agent gone once it is drained. */
-  readonly markGone: boolean;
-  /** The agent leaves the instances of services to their framework. This and `isForced` exist since format 14. */
-  readonly waits?: true;
-  /** No task gets its handover time. */
-  readonly isForced?: true;
 }
 
 /** The net effect of all operations on an agent's declared resources. */

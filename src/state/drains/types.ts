@@ -1,9 +1,19 @@
-// The drains that the leader runs, with their commands and events. Since format 15.
+// The options of a drain, and the drains that the leader runs since format 15, with their commands and events.
 
 import type { Holder } from "../../access/holder.ts";
 import type { DrainChange, DrainConsent, DrainProgress } from "../../kernel/agents/drain-run.ts";
 import type { AgentId, Millis, WallMillis } from "../../kernel/ids.ts";
-import type { DrainConfig, Machine, MachineId } from "../model.ts";
+
+export interface DrainConfig {
+  /** Caps each task's kill grace period. Null means no cap. */
+  readonly maxGraceNanos: bigint | null;
+  /** Marks the agent gone once it is drained. */
+  readonly markGone: boolean;
+  /** The agent leaves the instances of services to their framework. This and `isForced` exist since format 14. */
+  readonly waits?: true;
+  /** No task gets its handover time. */
+  readonly isForced?: true;
+}
 
 export interface DrainTerms extends DrainConsent {
   /** The user as whom each move is authorized. Absent for an anonymous client. */
@@ -29,6 +39,11 @@ export interface DrainRun extends DrainOrder, DrainProgress {
 /** A maintenance window drains its machine this long before its start. */
 export interface WindowDrain extends DrainTerms {
   readonly leadMs: number;
+}
+
+export interface RecordedWindowDrain extends WindowDrain {
+  /** Differs for each request. */
+  readonly id: number;
 }
 
 export type DrainCommand =
@@ -62,9 +77,4 @@ export type DrainEvent =
       readonly deadline: Millis;
       readonly window?: string;
     }
-  | { readonly kind: "DrainAdvanced"; readonly agentId: AgentId; readonly change: DrainChange }
-  | {
-      readonly kind: "WindowDrainSet";
-      readonly machines: readonly MachineId[];
-      readonly drain: Exclude<Machine["drain"], undefined> | null;
-    };
+  | { readonly kind: "DrainAdvanced"; readonly agentId: AgentId; readonly change: DrainChange };
