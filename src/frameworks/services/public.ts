@@ -2,10 +2,9 @@
 export { instancesOf, specOf } from "./api/render/specs.ts";
 export type { LocalServicesApi } from "./api/server.ts";
 export { withoutCanaryLabels } from "./core/canary-policy.ts";
-export { UPDATE_DELAY_LABEL } from "./core/instances/min-healthy-time.ts";
 export { isServing } from "./core/instances/serving.ts";
-export { hasEnded, RESTART_LABELS } from "./core/restart-policy.ts";
-export { EVERY_AGENT_LABEL } from "./core/run-spec.ts";
+export { hasEnded } from "./core/restart-policy.ts";
+export { EVERY_AGENT_LABEL, RESTART_LABELS, UPDATE_DELAY_LABEL } from "./core/settings/labels.ts";
 export { defaultUnreachableStrategy } from "./definitions/normalization/defaults.ts";
 export type { AppDefinition, UpgradeStrategy } from "./definitions/types.ts";
 export type { Condition, Instance, InstanceTask, ServicesState, TaskFailure } from "./model.ts";

@@ -2,7 +2,7 @@
 // instances authenticate with a read-only token, which the definition refers to as a secret.
 
 import { knownMasters } from "../../../contract/known-masters.ts";
-import { EVERY_AGENT_LABEL } from "../../../frameworks/services/core/run-spec.ts";
+import { EVERY_AGENT_LABEL } from "../../../frameworks/services/core/settings/labels.ts";
 import { INGRESS_STOP_SECONDS } from "../../../frameworks/services/ingress/limits.ts";
 import { launcherCommand } from "../../../host/launcher.ts";
 import { trustFromEnvironment } from "../../../http/client.ts";

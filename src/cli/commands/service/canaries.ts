@@ -1,10 +1,8 @@
 // Reads the canaries of services, and converts the canary flags to labels.
+
 import type { CanaryStatus } from "../../../frameworks/services/canary-status.ts";
-import {
-  CANARY_LABEL,
-  PROMOTE_AFTER_LABEL,
-  withoutCanaryLabels,
-} from "../../../frameworks/services/core/canary-policy.ts";
+import { withoutCanaryLabels } from "../../../frameworks/services/core/canary-policy.ts";
+import { CANARY_LABEL, PROMOTE_AFTER_LABEL } from "../../../frameworks/services/core/settings/labels.ts";
 import type { ServicesClient } from "../../client/services.ts";
 import { undefinedIfNotFound } from "./progress.ts";
 

@@ -4,7 +4,7 @@ import type { Command } from "commander";
 import { type DiagnosisReport, displayLabel } from "../../../explain/causes/format.ts";
 import { isPrimary } from "../../../explain/causes/model.ts";
 import { isCanary } from "../../../frameworks/services/canary-status.ts";
-import { hasEveryAgentLabel } from "../../../frameworks/services/core/run-spec.ts";
+import { hasEveryAgentLabel } from "../../../frameworks/services/core/settings/labels.ts";
 import type { App, Pod } from "../../../frameworks/services/definitions/types.ts";
 import type { LabelError } from "../../../frameworks/services/discovery/ports.ts";
 import { absolutePath, aliasesOf } from "../../../frameworks/shared/definitions/paths.ts";

@@ -1,5 +1,5 @@
 // Keeps a definition from a services process of an older release, which would ignore some of its fields.
-import { CANARY_LABEL } from "../../../frameworks/services/core/canary-policy.ts";
+import { CANARY_LABEL } from "../../../frameworks/services/core/settings/labels.ts";
 import { isObject } from "../../../kernel/is-object.ts";
 import { RejectedError } from "../../client/http.ts";
 import type { ServicesClient } from "../../client/services.ts";

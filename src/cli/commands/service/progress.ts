@@ -1,5 +1,5 @@
 // Counts the instances of an app or pod that are ready at a target version.
-import { hasEveryAgentLabel } from "../../../frameworks/services/core/run-spec.ts";
+import { hasEveryAgentLabel } from "../../../frameworks/services/core/settings/labels.ts";
 import type { AppView, PodStatusView, TaskView } from "../../../host/definitions/service-types.ts";
 import { NotFoundError, type ServicesClient } from "../../client/services.ts";
 

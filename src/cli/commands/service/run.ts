@@ -3,7 +3,7 @@
 import type { Command } from "commander";
 import { IMAGE_HEALTHCHECK_LABEL } from "../../../contract/image-labels.ts";
 import type { PublishedPort } from "../../../frameworks/sdk/index.ts";
-import { INGRESS_LABEL } from "../../../frameworks/services/core/run-spec.ts";
+import { INGRESS_LABEL } from "../../../frameworks/services/core/settings/labels.ts";
 import { withMinHealthy } from "../../../frameworks/services/definitions/normalization/defaults.ts";
 import type { App } from "../../../frameworks/services/definitions/types.ts";
 import { isHostNetwork } from "../../../frameworks/services/placement/spec-ports.ts";

@@ -1,10 +1,11 @@
 // Warns of a change after which several instances write to one named volume, and asks first on a terminal.
+
 import {
   instanceCountOf,
   stopsFirst,
   unreachableTimeoutsOf,
-  upgradeStrategyOf,
 } from "../../../frameworks/services/core/run-spec.ts";
+import { settingsOf } from "../../../frameworks/services/core/settings/settings.ts";
 import { writerWarningOf } from "../../../frameworks/services/core/writer-warning.ts";
 import {
   exclusiveStorageOf,
@@ -86,5 +87,5 @@ async function fetchSpec(client: ServicesClient, id: string): Promise<RunSpec> {
 }
 
 function overlaps(spec: RunSpec): boolean {
-  return upgradeStrategyOf(spec).maximumOverCapacity > 0;
+  return settingsOf(spec).upgrade.maximumOverCapacity > 0;
 }

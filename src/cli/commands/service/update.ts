@@ -2,7 +2,7 @@
 
 import type { Command } from "commander";
 import { isOnAgent } from "../../../contract/named-volumes.ts";
-import { CANARY_LABEL } from "../../../frameworks/services/core/canary-policy.ts";
+import { CANARY_LABEL } from "../../../frameworks/services/core/settings/labels.ts";
 import { exclusiveStorageOf } from "../../../frameworks/services/definitions/mounted-volumes.ts";
 import {
   defaultStrategiesOf,

@@ -1,14 +1,13 @@
 // The labels that make an update start canaries and pause, and the services that cannot have canaries.
-import { readLabel } from "../../../contract/labels.ts";
+
 import type { RunSpec } from "../model.ts";
 import { isJob } from "./restart-policy.ts";
-import { instanceCountOf, isOnEveryAgent, isResident, labelsOf, ownsData } from "./run-spec.ts";
-
-export const CANARY_LABEL = "TEPUI_CANARY";
-export const PROMOTE_AFTER_LABEL = "TEPUI_PROMOTE_AFTER_SECONDS";
+import { instanceCountOf, isOnEveryAgent, isResident, ownsData } from "./run-spec.ts";
+import { CANARY_LABEL, PROMOTE_AFTER_LABEL } from "./settings/labels.ts";
+import { settingsOf } from "./settings/settings.ts";
 
 export function requestedCanariesOf(spec: RunSpec): number {
-  return readLabel(labelsOf(spec), CANARY_LABEL) ?? 0;
+  return settingsOf(spec).rollout.canaries;
 }
 
 export function canaryCountOf(spec: RunSpec): number {
@@ -17,7 +16,7 @@ export function canaryCountOf(spec: RunSpec): number {
 
 /** Undefined if only a user promotes the canaries. */
 export function promoteAfterSecondsOf(spec: RunSpec): number | undefined {
-  return readLabel(labelsOf(spec), PROMOTE_AFTER_LABEL) || undefined;
+  return settingsOf(spec).rollout.promoteAfterSeconds;
 }
 
 /** Why this version cannot run beside another one. Completes "the service". */

@@ -1,8 +1,7 @@
-// Accessors that hide the differences between app and pod definitions.
+// Questions about a version of an app or a pod: its identity and count, and what follows from its settings.
 
-import { readLabel, splitRolloutLabels } from "../../../contract/labels.ts";
+import { splitRolloutLabels } from "../../../contract/labels.ts";
 import type { VolumeRequest } from "../../../contract/named-volumes.ts";
-import { PRIORITY_LABEL } from "../../../contract/priority-label.ts";
 import { isDeepEqual } from "../../../kernel/deep-equal.ts";
 import { maxOf } from "../../../kernel/lists.ts";
 import { sharesVolumes } from "../../shared/definitions/one-writer.ts";
@@ -16,27 +15,11 @@ import {
   writableStorageOf,
 } from "../definitions/mounted-volumes.ts";
 import { RESIDENT_HEALTH_CAPACITY } from "../definitions/normalization/defaults.ts";
-import type { AppHealthCheck, Autoscaling, UnreachableStrategy } from "../definitions/types.ts";
+import type { AppHealthCheck, Autoscaling } from "../definitions/types.ts";
 import type { RunSpec } from "../model.ts";
 import { IMAGE_KILL_GRACE_SECONDS, KILL_GRACE_SECONDS_DEFAULT } from "./limits.ts";
 import { runsAtMostOnce } from "./restart-policy.ts";
-
-/** Label that runs one instance on every agent that has the resources and satisfies the constraints. */
-export const EVERY_AGENT_LABEL = "TEPUI_EVERY_AGENT";
-
-/** Label that makes every ingress listen on the app's service ports. */
-export const INGRESS_LABEL = "TEPUI_INGRESS";
-
-export interface Upgrade {
-  readonly minimumHealthCapacity: number;
-  readonly maximumOverCapacity: number;
-}
-
-export interface Backoff {
-  readonly ms: number;
-  readonly factor: number;
-  readonly msMax: number;
-}
+import { settingsOf } from "./settings/settings.ts";
 
 /** An unreachable strategy, in milliseconds since the instance became unreachable. */
 export interface UnreachableTimeouts {
@@ -105,34 +88,15 @@ export function labelsOf({ definition }: RunSpec): Readonly<Record<string, strin
 
 /** Returns an app's health checks, and none for a pod. */
 export function healthChecksOf(spec: RunSpec | undefined): readonly AppHealthCheck[] {
-  return spec?.kind === "app" ? (spec.definition.healthChecks ?? []) : [];
+  return spec === undefined ? [] : settingsOf(spec).healthChecks;
 }
 
 export function isOnEveryAgent(spec: RunSpec): boolean {
-  return hasEveryAgentLabel(labelsOf(spec));
-}
-
-export function hasEveryAgentLabel(labels: Readonly<Record<string, string>>): boolean {
-  return readLabel(labels, EVERY_AGENT_LABEL) === true;
-}
-
-/** The time after which an unfinished deployment is rolled back, if any. */
-export function rollbackMsOf(spec: RunSpec): number | undefined {
-  const seconds = readLabel(labelsOf(spec), "TEPUI_ROLLBACK_AFTER_SECONDS") ?? 0;
-  return seconds > 0 ? seconds * 1_000 : undefined;
+  return settingsOf(spec).isOnEveryAgent;
 }
 
 export function roleOf({ definition }: RunSpec): string {
   return definition.role;
-}
-
-export function upgradeStrategyOf(spec: RunSpec): Upgrade {
-  const strategy =
-    spec.kind === "app" ? spec.definition.upgradeStrategy : spec.definition.scheduling?.upgrade;
-  return {
-    minimumHealthCapacity: strategy?.minimumHealthCapacity ?? 1,
-    maximumOverCapacity: strategy?.maximumOverCapacity ?? 1,
-  };
 }
 
 /** How many of `count` instances must stay ready in a rolling update or a preemption. */
@@ -146,36 +110,19 @@ export function healthyMinOf(spec: RunSpec, count: number): number {
  * preemption, or stop all instances at once after a scale-up.
  */
 function healthCapacityOf(spec: RunSpec): number {
-  const { minimumHealthCapacity } = upgradeStrategyOf(spec);
+  const { minimumHealthCapacity } = settingsOf(spec).upgrade;
   const isDefault =
     minimumHealthCapacity === 0 && hasExclusiveStorage(spec) && unreachableTimeoutsOf(spec) === undefined;
   return isDefault ? RESIDENT_HEALTH_CAPACITY : minimumHealthCapacity;
 }
 
-/** Labels are passed on to the tasks, so the master's priority label in a definition counts too. */
 export function priorityOf(spec: RunSpec): number {
-  return spec.definition.priority ?? readLabel(labelsOf(spec), PRIORITY_LABEL) ?? 0;
-}
-
-export function backoffOf(spec: RunSpec): Backoff {
-  if (spec.kind === "app") {
-    const { backoffSeconds, backoffFactor, maxLaunchDelaySeconds } = spec.definition;
-    return { ms: backoffSeconds * 1_000, factor: backoffFactor, msMax: maxLaunchDelaySeconds * 1_000 };
-  }
-  const {
-    backoff = 1,
-    backoffFactor = 1.15,
-    maxLaunchDelay = 300,
-  } = spec.definition.scheduling?.backoff ?? {};
-  return { ms: backoff * 1_000, factor: backoffFactor, msMax: maxLaunchDelay * 1_000 };
+  return settingsOf(spec).priority;
 }
 
 /** Undefined if the strategy is disabled, so that unreachable instances are never replaced. */
 export function unreachableTimeoutsOf(spec: RunSpec): UnreachableTimeouts | undefined {
-  const strategy: UnreachableStrategy | undefined =
-    spec.kind === "app"
-      ? spec.definition.unreachableStrategy
-      : spec.definition.scheduling?.unreachableStrategy;
+  const strategy = settingsOf(spec).unreachableStrategy;
   if (strategy === "disabled" || runsAtMostOnce(spec)) return undefined;
   const { inactiveAfterSeconds = 0, expungeAfterSeconds = 0 } = strategy ?? {};
   return {
@@ -184,16 +131,9 @@ export function unreachableTimeoutsOf(spec: RunSpec): UnreachableTimeouts | unde
   };
 }
 
-export function isOldestFirst(spec: RunSpec): boolean {
-  const selection =
-    spec.kind === "app" ? spec.definition.killSelection : spec.definition.scheduling?.killSelection;
-  return selection === "OLDEST_FIRST";
-}
-
 /** True if the run spec has persistent volumes, which pin each instance to an agent. */
 export function isResident(spec: RunSpec): boolean {
-  if (spec.kind === "pod") return (spec.definition.volumes ?? []).some((each) => "persistent" in each);
-  return (spec.definition.container?.volumes ?? []).some((each) => "persistent" in each);
+  return settingsOf(spec).persistentVolumes.length > 0;
 }
 
 /** Every attempt to place an instance asks for these. */
@@ -217,7 +157,7 @@ export function isPinned(spec: RunSpec): boolean {
 /** True if an instance must exit before its replacement starts, because both would write to one named volume. */
 export function stopsFirst(spec: RunSpec): boolean {
   return (
-    upgradeStrategyOf(spec).maximumOverCapacity === 0 &&
+    settingsOf(spec).upgrade.maximumOverCapacity === 0 &&
     (volumeRequestsOf(spec).some(({ readOnly }) => readOnly !== true) || hasExclusiveStorage(spec))
   );
 }
@@ -228,20 +168,18 @@ export function hasExclusiveStorage({ definition }: RunSpec): boolean {
 }
 
 export function hasHealthChecks(spec: RunSpec): boolean {
-  if (spec.kind === "app") return healthChecksOf(spec).length > 0;
-  return spec.definition.containers.some(({ healthCheck }) => healthCheck !== undefined);
+  return settingsOf(spec).containers.some(({ hasHealthCheck }) => hasHealthCheck);
 }
 
 /** In a pod, only some containers may have a health check. */
 export function containerHasHealthCheck(spec: RunSpec, container: string): boolean {
-  if (spec.kind === "app") return healthChecksOf(spec).length > 0;
-  return spec.definition.containers.some(
-    ({ name, healthCheck }) => name === container && healthCheck !== undefined,
+  return settingsOf(spec).containers.some(
+    ({ name = container, hasHealthCheck }) => name === container && hasHealthCheck,
   );
 }
 
 export function hasReadinessChecks(spec: RunSpec): boolean {
-  return spec.kind === "app" && (spec.definition.readinessChecks ?? []).length > 0;
+  return settingsOf(spec).readinessChecks.length > 0;
 }
 
 /** For a pod, the longest grace period of its containers. */
@@ -268,18 +206,13 @@ interface SpecImage {
 }
 
 export function imagesOf(spec: RunSpec): readonly SpecImage[] {
-  if (spec.kind === "pod") {
-    return spec.definition.containers.flatMap(({ name: container, image }) =>
-      image === undefined ? [] : [{ name: image.id, isForced: image.forcePull === true, container }],
-    );
-  }
-  const docker = spec.definition.container?.docker;
-  return docker === undefined ? [] : [{ name: docker.image, isForced: docker.forcePullImage === true }];
+  return settingsOf(spec).containers.flatMap(({ name, image }) =>
+    image === undefined ? [] : { ...image, ...(name !== undefined && { container: name }) },
+  );
 }
 
-/** Apps and groups that must be deployed first. */
 export function dependenciesOf(spec: RunSpec): readonly PathId[] {
-  return spec.kind === "app" ? (spec.definition.dependencies ?? []) : [];
+  return settingsOf(spec).dependencies;
 }
 
 /** An old version may damage the data that a new one has written. */

@@ -1,7 +1,7 @@
 // What a service claims in the whole cluster: its fixed host ports, its ports on the ingress, and its Traefik host names.
-import { readLabel } from "../../../contract/labels.ts";
+
 import type { WorkloadClaims } from "../../runtime/claim-registry.ts";
-import { INGRESS_LABEL } from "../core/run-spec.ts";
+import { settingsOf } from "../core/settings/settings.ts";
 import { ServicePorts, servicePortsOf } from "../core/state/service-ports.ts";
 import { changedKeys } from "../definitions/edits/overlay-map.ts";
 import type { DesiredState, RunSpec, ServicesState } from "../model.ts";
@@ -24,7 +24,7 @@ function claimsOf(spec: RunSpec): WorkloadClaims {
 }
 
 function ingressPortsOf(spec: RunSpec): readonly number[] {
-  return readLabel(spec.definition.labels, INGRESS_LABEL) === true ? servicePortsOf(spec) : [];
+  return settingsOf(spec).hasIngress ? servicePortsOf(spec) : [];
 }
 
 /** A deployment can be rolled back, so the previous versions keep their claims until it ends. */

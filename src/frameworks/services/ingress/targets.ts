@@ -1,7 +1,8 @@
 // Maps the service ports of apps to their instances that are healthy and ready.
+
 import { isTerminal } from "../../../kernel/task-states.ts";
 import type { Backend } from "../api/render/backends.ts";
-import { INGRESS_LABEL } from "../core/run-spec.ts";
+import { INGRESS_LABEL } from "../core/settings/labels.ts";
 
 /** The fields of the response that the ingress reads. */
 export interface IngressApp {

@@ -1,4 +1,5 @@
 // Checks an app or a pod against its namespace's workload policy.
+
 import type { Offer, OfferOperation } from "../../../contract/types.ts";
 import { requestingMemory } from "../../../contract/workload-policy/maxima.ts";
 import { seededRandom } from "../../../kernel/random.ts";
@@ -12,6 +13,7 @@ import {
 } from "../../shared/tasks/policy.ts";
 import { type FindSecret, secretsOf } from "../../shared/tasks/secrets.ts";
 import { roleOf } from "../core/run-spec.ts";
+import { settingsOf } from "../core/settings/settings.ts";
 import type { PlaceInstance } from "../interfaces.ts";
 import type { Instance, RunSpec } from "../model.ts";
 import { portsOf } from "./spec-ports.ts";
@@ -66,10 +68,7 @@ function podField(rule: string, container: number): string {
 
 function sampleLaunch(spec: RunSpec): SampleLaunch {
   const { launch, launch_group: group } = sampleOperation(spec, () => undefined);
-  const memory =
-    spec.kind === "app"
-      ? [spec.definition.mem]
-      : spec.definition.containers.map(({ resources }) => resources.mem);
+  const memory = settingsOf(spec).containers.map(({ mem }) => mem);
   const tasks = launch?.task_infos ?? group?.task_group.tasks ?? [];
   return {
     tasks: tasks.map((task, at) => requestingMemory(task, memory[at] ?? 0)),

@@ -7,6 +7,7 @@ import type { AppConstraint, Constraint } from "../../shared/definitions/types.t
 import { partsOf, subjectOf } from "../../shared/placement/offer-constraints.ts";
 import { siteOfPlace } from "../../shared/placement/place-of.ts";
 import { configVersionOf, isResident } from "../core/run-spec.ts";
+import { settingsOf } from "../core/settings/settings.ts";
 import type { Instance, RunSpec } from "../model.ts";
 
 /** Run specs without a region constraint run only in the masters' region. */
@@ -35,9 +36,8 @@ export function peersAmong(spec: RunSpec, instances: readonly Instance[]): Peers
   return new Peers(peerRulesOf(spec), sites);
 }
 
-export function constraintsOf({ kind, definition }: RunSpec): readonly (Constraint | AppConstraint)[] {
-  const constraints = kind === "app" ? definition.constraints : definition.scheduling?.placement?.constraints;
-  return constraints ?? [];
+export function constraintsOf(spec: RunSpec): readonly (Constraint | AppConstraint)[] {
+  return settingsOf(spec).constraints;
 }
 
 /** GROUP_BY balances the instances that remain after a drain. Hard limits also count those that are leaving. */

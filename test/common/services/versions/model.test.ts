@@ -10,7 +10,7 @@ import { definitionOf, drawCommand, lineOf } from "./commands.ts";
 import { Model, NAMES } from "./model.ts";
 import { observe } from "./observe.ts";
 
-const [FIRST_SEED = 1, LAST_SEED = FIRST_SEED] = (process.env.TEPUI_TEST_SEEDS ?? "1-4")
+const [FIRST_SEED = 1, LAST_SEED = FIRST_SEED] = (process.env.TEPUI_TEST_SEEDS ?? "1-3")
   .split("-")
   .map(Number);
 const STEPS = 25;

@@ -1,6 +1,7 @@
 // The services record why they kill a task, and why they do not restart, replace or kill one.
+
 import { expect, test } from "vitest";
-import { RESTART_LABELS } from "../../../../src/frameworks/services/core/restart-policy.ts";
+import { RESTART_LABELS } from "../../../../src/frameworks/services/core/settings/labels.ts";
 import { SKIP_REPEAT_MS } from "../../../../src/kernel/declarations/skips.ts";
 import {
   deployed,

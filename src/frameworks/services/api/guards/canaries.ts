@@ -1,12 +1,7 @@
 import { err, type Result } from "../../../../kernel/result.ts";
 import { createRejection, type Rejection } from "../../../shared/definitions/rejection.ts";
-import {
-  CANARY_LABEL,
-  canaryObstacleOf,
-  PROMOTE_AFTER_LABEL,
-  promoteAfterSecondsOf,
-  requestedCanariesOf,
-} from "../../core/canary-policy.ts";
+import { canaryObstacleOf, promoteAfterSecondsOf, requestedCanariesOf } from "../../core/canary-policy.ts";
+import { CANARY_LABEL, PROMOTE_AFTER_LABEL } from "../../core/settings/labels.ts";
 import { changedKeys } from "../../definitions/edits/overlay-map.ts";
 import type { DesiredState, RunSpec } from "../../model.ts";
 

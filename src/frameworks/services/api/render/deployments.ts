@@ -1,5 +1,7 @@
 // Renders running deployments.
+
 import type { PathId } from "../../../shared/definitions/types.ts";
+import { settingsOf } from "../../core/settings/settings.ts";
 import type { Deployment, DeploymentAction, ServicesState } from "../../model.ts";
 import { instancesOf } from "./specs.ts";
 
@@ -42,7 +44,7 @@ export function deploymentsBySpec({ deployments }: ServicesState): ReadonlyMap<P
 /** Returns the readiness check results of the run spec's started tasks. */
 export function readinessOf(state: ServicesState, specId: PathId): readonly object[] {
   const spec = state.desired.specs.get(specId);
-  const [check] = spec?.kind === "app" ? (spec.definition.readinessChecks ?? []) : [];
+  const [check] = spec === undefined ? [] : settingsOf(spec).readinessChecks;
   if (check === undefined) return [];
   return instancesOf(state, specId).flatMap(({ tasks }) =>
     Object.values(tasks).flatMap(({ id, isReady, startedAt }) =>

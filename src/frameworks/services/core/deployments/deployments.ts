@@ -4,7 +4,8 @@ import { toSteady } from "../../../runtime/steady-time.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Deployment, DeploymentAction, DeploymentOutcome, RunSpec } from "../../model.ts";
 import { type Core, type DeploymentProgress, emitEvent, persist } from "../core.ts";
-import { healthChecksOf, rollbackMsOf, versionOf } from "../run-spec.ts";
+import { healthChecksOf, versionOf } from "../run-spec.ts";
+import { settingsOf } from "../settings/settings.ts";
 import { amendVersion } from "../state/amend-version.ts";
 
 /** The state that a run spec should converge to now. */
@@ -176,7 +177,7 @@ export function rollbackAt(deployment: Deployment): number | undefined {
   for (const [id, spec] of after) {
     const old = before.get(id);
     if (spec === undefined || old === undefined || versionOf(old) > versionOf(spec)) continue;
-    const ms = rollbackMsOf(spec);
+    const ms = settingsOf(spec).rollout.rollbackMs;
     if (ms !== undefined) earliest = Math.min(earliest ?? Number.POSITIVE_INFINITY, startedAt + ms);
   }
   return earliest;

@@ -3,10 +3,11 @@
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { ChangeOptions, DeploymentConflict } from "../../interfaces.ts";
 import type { Canaries, Deployment, DesiredState, RunSpec } from "../../model.ts";
-import { CANARY_LABEL, requestedCanariesOf } from "../canary-policy.ts";
+import { requestedCanariesOf } from "../canary-policy.ts";
 import type { Core } from "../core.ts";
 import { lastHealthyVersion } from "../instances/repairs.ts";
 import { configVersionOf, instanceCountOf, isSameAutoscaling, isSameConfig } from "../run-spec.ts";
+import { CANARY_LABEL } from "../settings/labels.ts";
 import { amendVersion } from "../state/amend-version.ts";
 import { ServicePorts } from "../state/service-ports.ts";
 import { canariesOf } from "./canaries.ts";

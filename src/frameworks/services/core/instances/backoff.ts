@@ -8,7 +8,7 @@ import { type Core, delayedUntil, persist, specOf } from "../core.ts";
 import type { Target } from "../deployments/deployments.ts";
 import { REFUSED_LAUNCH_DELAY_MS_MIN, STABLE_MS_MIN } from "../limits.ts";
 import { requestOffers } from "../offers/revive.ts";
-import { backoffOf } from "../run-spec.ts";
+import { settingsOf } from "../settings/settings.ts";
 import { isOutgoing, isReplaced, repairDelaysOf } from "./delays.ts";
 import { recordRecovery } from "./failures.ts";
 
@@ -19,7 +19,7 @@ import { recordRecovery } from "./failures.ts";
 export function delayLaunches(core: Core, instance: Instance, isRefused: boolean): void {
   const spec = specOf(core, instance);
   if (spec === undefined || isOutgoing(core, spec)) return;
-  const { ms: initialMs, factor, msMax } = backoffOf(spec);
+  const { ms: initialMs, factor, msMax } = settingsOf(spec).backoff;
   const previous = core.state.delays.get(instance.specId);
   // Failures during the current delay count as one.
   const until = delayedUntil(core, instance.specId);
@@ -52,7 +52,7 @@ export function delayRepairs(core: Core, spec: RunSpec, failures = 1): void {
   const { id } = spec.definition;
   const previous = repairDelaysOf(core, id)?.get(id);
   if (previous !== undefined && core.nowMs < previous.until) return;
-  const { ms: initialMs, factor, msMax } = backoffOf(spec);
+  const { ms: initialMs, factor, msMax } = settingsOf(spec).backoff;
   const ms = Math.min(previous === undefined ? initialMs : Math.max(previous.ms, 1) * factor, msMax);
   repairDelaysOf(core, id)?.set(id, {
     ms,

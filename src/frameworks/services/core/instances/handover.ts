@@ -1,8 +1,7 @@
 // Stops an instance on a draining agent that has had no replacement for its handover time, if the service keeps its
 // minimum without it. Otherwise the instance keeps running, and the drain waits.
 
-import { readLabel } from "../../../../contract/labels.ts";
-import { DEFAULT_HANDOVER, HANDOVER_LABEL } from "../../../../kernel/declarations/handover-label.ts";
+import { DEFAULT_HANDOVER } from "../../../../kernel/declarations/handover-label.ts";
 import { minOf, partition } from "../../../../kernel/lists.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Instance, RunSpec } from "../../model.ts";
@@ -10,6 +9,7 @@ import { type Core, specOf } from "../core.ts";
 import { stableVersionOf } from "../deployments/canaries.ts";
 import { DRAIN_WAIT_REPORTED_MS } from "../limits.ts";
 import { healthyMinOf, instanceCountOf, isOnEveryAgent } from "../run-spec.ts";
+import { settingsOf } from "../settings/settings.ts";
 import { recordSkip } from "../state/skips.ts";
 import { instancesByGoal, isCurrent } from "./by-goal.ts";
 import { isReady, retireInstance } from "./instances.ts";
@@ -60,7 +60,6 @@ function minimumOf(core: Core, spec: RunSpec, live: readonly Instance[]) {
 
 /** A pod's containers stop together, so the shortest time applies. */
 function handoverMsOf(spec: RunSpec): number {
-  const seconds = readLabel(spec.definition.labels, HANDOVER_LABEL) ?? Number(DEFAULT_HANDOVER);
-  const holders = spec.kind === "pod" ? spec.definition.containers : [spec.definition];
-  return minOf(holders.map(({ labels }) => readLabel(labels, HANDOVER_LABEL) ?? seconds)) * 1_000;
+  const { containers, handoverSeconds = Number(DEFAULT_HANDOVER) } = settingsOf(spec);
+  return minOf(containers.map((each) => each.handoverSeconds ?? handoverSeconds)) * 1_000;
 }

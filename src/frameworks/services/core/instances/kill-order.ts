@@ -7,7 +7,7 @@ import { siteOfPlace } from "../../../shared/placement/place-of.ts";
 import type { Instance, RunSpec } from "../../model.ts";
 import { peerRulesOf } from "../../placement/spec-constraints.ts";
 import type { Core } from "../core.ts";
-import { isOldestFirst } from "../run-spec.ts";
+import { settingsOf } from "../settings/settings.ts";
 import { isIdle, isReady, launchedAt } from "./instances.ts";
 
 /**
@@ -21,7 +21,7 @@ export function inKillOrder<Item extends Instance>(
   instances: readonly Item[],
   staying: readonly Instance[] = [],
 ): readonly Item[] {
-  const sign = isOldestFirst(spec) ? 1 : -1;
+  const sign = settingsOf(spec).isOldestFirst ? 1 : -1;
   const rank = (each: Instance): number =>
     isIdle(each) ? 0 : isReady(core, each) ? 3 : hasBeenHealthy(each) ? 2 : 1;
   const keys = instances.map((each) => ({ each, rank: rank(each), age: sign * launchedAt(each), peers: 0 }));
@@ -38,7 +38,7 @@ export function inKillOrder<Item extends Instance>(
     sortByGroups((place) =>
       rules.map(({ selector }, at) => `${at} ${selectedText(selector, siteOfPlace(place))}`),
     );
-  else if (!isOldestFirst(spec)) {
+  else if (!settingsOf(spec).isOldestFirst) {
     sortByGroups(({ agentId }) => [agentId]);
     sortByGroups((place) => [zoneOf(place)]);
   }

@@ -1,17 +1,14 @@
 // Minimum healthy time for new instances. Without checks, an instance that crashes right after starting briefly looks
 // ready, and must not cause old instances to be killed.
 
-import { readLabel } from "../../../../contract/labels.ts";
 import { maxOf, minOf } from "../../../../kernel/lists.ts";
 import { toSteady } from "../../../runtime/steady-time.ts";
 import type { Instance, RunSpec } from "../../model.ts";
 import { type Core, steadySince } from "../core.ts";
 import { MIN_HEALTHY_MS } from "../limits.ts";
-import { hasHealthChecks, hasReadinessChecks, labelsOf } from "../run-spec.ts";
+import { hasHealthChecks, hasReadinessChecks } from "../run-spec.ts";
+import { settingsOf } from "../settings/settings.ts";
 import { isReady } from "./instances.ts";
-
-/** Label that makes a rolling update wait until each new instance has been ready for this many seconds. */
-export const UPDATE_DELAY_LABEL = "TEPUI_UPDATE_DELAY_SECONDS";
 
 /** The instances that let a rolling update continue. */
 export function settledInstances(
@@ -20,7 +17,7 @@ export function settledInstances(
   current: readonly Instance[],
 ): readonly Instance[] {
   const stable = stableInstances(core, spec, current);
-  const delayMs = (readLabel(labelsOf(spec), UPDATE_DELAY_LABEL) ?? 0) * 1_000;
+  const delayMs = settingsOf(spec).rollout.updateDelayMs;
   if (delayMs === 0) return stable;
   const settledAt = (instance: Instance) => {
     const times = Object.values(instance.tasks).map(({ health }) => health?.firstSuccess ?? 0);

@@ -4,8 +4,9 @@
 import type { TaskStatus } from "../../../../contract/types.ts";
 import type { Condition, Instance, Outcome } from "../../model.ts";
 import { type Core, specOf } from "../core.ts";
-import { type RestartPolicy, restartPolicyOf } from "../restart-policy.ts";
+import { restartPolicyOf } from "../restart-policy.ts";
 import { configVersionOf, isOnEveryAgent } from "../run-spec.ts";
+import type { RestartPolicy } from "../settings/labels.ts";
 import { recordSkip } from "../state/skips.ts";
 import { hasVolumes } from "./instances.ts";
 

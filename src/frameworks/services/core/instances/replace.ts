@@ -4,14 +4,8 @@ import type { KillReason } from "../../../../kernel/declarations/kill-cause.ts";
 import type { ReplacementCheck } from "../../interfaces.ts";
 import type { Instance, RunSpec } from "../../model.ts";
 import type { Core } from "../core.ts";
-import {
-  healthyMinOf,
-  instanceCountOf,
-  isOnEveryAgent,
-  isResident,
-  upgradeStrategyOf,
-  versionOf,
-} from "../run-spec.ts";
+import { healthyMinOf, instanceCountOf, isOnEveryAgent, isResident, versionOf } from "../run-spec.ts";
+import { settingsOf } from "../settings/settings.ts";
 import { instancesByGoal, isCurrent } from "./by-goal.ts";
 import { createInstance, isReady, killInstance, retireInstance } from "./instances.ts";
 import { inKillOrder } from "./kill-order.ts";
@@ -35,7 +29,7 @@ export interface Bounds {
  * progress.
  */
 export function boundsOf(core: Core, spec: RunSpec, count: number): Bounds {
-  const { maximumOverCapacity } = upgradeStrategyOf(spec);
+  const { maximumOverCapacity } = settingsOf(spec).upgrade;
   const healthyMin = healthyMinOf(spec, count);
   const hasNoSurge = isResident(spec) || mustStopFirst(core, spec);
   // The epsilon absorbs floating-point error in products such as 10 × 1.1.

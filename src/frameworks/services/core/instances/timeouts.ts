@@ -7,6 +7,7 @@ import { type Core, specOf, steadySince } from "../core.ts";
 import { KILL_RETRY_MS } from "../limits.ts";
 import { checkNotice } from "../preemption/notice.ts";
 import { hasLocalData, unreachableTimeoutsOf } from "../run-spec.ts";
+import { settingsOf } from "../settings/settings.ts";
 import { recordSkip } from "../state/skips.ts";
 import { expungeInstance } from "./expunged.ts";
 import { graceMsOf, hasVolumes, killTasks, putInstance } from "./instances.ts";
@@ -74,11 +75,9 @@ function applyUnreachableStrategy(core: Core, instance: Instance): number {
 function escalateRelaunch(core: Core, instance: Instance): number {
   const { place, goal } = instance;
   const spec = specOf(core, instance);
-  if (goal !== "Running" || place === undefined || place.volumes.length === 0 || spec?.kind !== "app")
+  if (goal !== "Running" || place === undefined || place.volumes.length === 0 || spec === undefined)
     return NEVER;
-  const { residency } = spec.definition;
-  if (residency?.taskLostBehavior !== "RELAUNCH_AFTER_TIMEOUT") return NEVER;
-  const at = steadySince(instance) + residency.relaunchEscalationTimeoutSeconds * 1_000;
+  const at = steadySince(instance) + (settingsOf(spec).relaunchTimeoutMs ?? NEVER);
   if (core.nowMs < at) return at;
   putInstance(core, { ...instance, goal: "Stopped", isReplaced: true });
   return NEVER;

@@ -1,15 +1,12 @@
 // Decides how each version of a service uses its images, and records the digests that the version is pinned to. The
 // policy is stored beside the definition, so that services from older releases, which have none, behave as before.
 
-import { readLabel } from "../../../../contract/labels.ts";
 import { isDeepEqual } from "../../../../kernel/deep-equal.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { DesiredState, ImagePolicy, RunSpec } from "../../model.ts";
 import { type Core, persist } from "../core.ts";
-import { configVersionOf, imagesOf, isSameConfig, labelsOf, versionOf } from "../run-spec.ts";
-
-/** If "false", each agent uses the image that it has under that name. */
-const PIN_LABEL = "TEPUI_PIN_IMAGE";
+import { configVersionOf, imagesOf, isSameConfig, versionOf } from "../run-spec.ts";
+import { settingsOf } from "../settings/settings.ts";
 
 interface Change {
   /** The run spec as requested. After a rollback it still has the version that it was copied from. */
@@ -34,7 +31,7 @@ export function withImagePolicy(core: Core, next: RunSpec, { requested, old, isP
   const { hasImageDefaults, digests = {} }: ImagePolicy = previous ?? {};
   const retained = images.flatMap(({ name, isForced }) => {
     const digest = digests[name];
-    const isResolvedAgain = isPull || (isForced && rolledBack === undefined) || !mayPin(next);
+    const isResolvedAgain = isPull || (isForced && rolledBack === undefined) || !settingsOf(next).pinsImages;
     return typeof digest !== "string" || isResolvedAgain ? [] : [[name, digest] as const];
   });
   const imagePolicy: ImagePolicy = {
@@ -71,7 +68,7 @@ export function restoresDigests(core: Core, desired: DesiredState, next: Desired
  * @returns false if it is already pinned to another digest
  */
 export function pinDigest(core: Core, spec: RunSpec, image: string, digest: string): boolean {
-  if (spec.imagePolicy === undefined || !mayPin(spec) || image.includes("@")) return true;
+  if (spec.imagePolicy === undefined || !settingsOf(spec).pinsImages || image.includes("@")) return true;
   const pinned = spec.imagePolicy.digests?.[image];
   if (typeof pinned === "string") return pinned === digest;
   const { id } = spec.definition;
@@ -84,10 +81,6 @@ export function pinDigest(core: Core, spec: RunSpec, image: string, digest: stri
     persist(core, { kind: "spec", id, version, value });
   }
   return true;
-}
-
-function mayPin(spec: RunSpec): boolean {
-  return readLabel(labelsOf(spec), PIN_LABEL) !== false;
 }
 
 /** Digests are recorded in the version history only, and not in the desired state. */

@@ -24,6 +24,6 @@ export function acceptDigest(core: Core, instance: Instance, container: string, 
   const digest = labelValue(status, DIGEST_STATUS_LABEL);
   const spec = specOf(core, instance);
   if (digest === undefined || spec === undefined) return true;
-  const image = imagesOf(spec).find((each) => spec.kind === "app" || each.container === container);
+  const image = imagesOf(spec).find((each) => (each.container ?? container) === container);
   return image === undefined || pinDigest(core, spec, image.name, digest);
 }

@@ -12,7 +12,7 @@ import type {
   Network,
 } from "../../../shared/definitions/types.ts";
 import { each, formatDouble, type Violations, when, within } from "../../../shared/definitions/violations.ts";
-import { hasEveryAgentLabel } from "../../core/run-spec.ts";
+import { hasEveryAgentLabel } from "../../core/settings/labels.ts";
 import { isNonEmpty } from "../normalization/legacy-fields.ts";
 import type { DefinitionSettings } from "../settings.ts";
 import type { App, AppHealthCheck, PortDefinition } from "../types.ts";

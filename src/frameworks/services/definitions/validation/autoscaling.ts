@@ -1,6 +1,7 @@
 // The rules for the `autoscaling` field of an app or a pod.
+
 import { type Violations, when } from "../../../shared/definitions/violations.ts";
-import { EVERY_AGENT_LABEL, hasEveryAgentLabel } from "../../core/run-spec.ts";
+import { EVERY_AGENT_LABEL, hasEveryAgentLabel } from "../../core/settings/labels.ts";
 import type { App } from "../types.ts";
 
 /** @param mem the memory of one instance */

@@ -4,7 +4,7 @@ import { validateConfigs, validateConfigTotals } from "../../../shared/definitio
 import { validateNamedVolumes } from "../../../shared/definitions/named-volumes.ts";
 import { absolutePath, ROOT } from "../../../shared/definitions/paths.ts";
 import { each, formatDouble, type Violations, when, within } from "../../../shared/definitions/violations.ts";
-import { hasEveryAgentLabel } from "../../core/run-spec.ts";
+import { hasEveryAgentLabel } from "../../core/settings/labels.ts";
 import { configsOfContainer } from "../pod-configs.ts";
 import type { DefinitionSettings } from "../settings.ts";
 import type { Endpoint, HealthCheck, Image, Pod, PodContainer, PodVolume, VolumeMount } from "../types.ts";

@@ -1,8 +1,9 @@
 // The rule that connects the labels of a restart policy.
+
 import { readLabel } from "../../../../contract/labels.ts";
 import { type Violations, when } from "../../../shared/definitions/violations.ts";
 import { WINDOW_ATTEMPTS_MAX } from "../../core/limits.ts";
-import { RESTART_LABELS } from "../../core/restart-policy.ts";
+import { RESTART_LABELS } from "../../core/settings/labels.ts";
 import type { App } from "../types.ts";
 
 export function* validateRestartPolicy({ labels }: Pick<App, "labels">): Violations {

@@ -1,5 +1,6 @@
 // Allocates an instance's resources from an offer. For an instance with persistent volumes, all of them are reserved
 // under its id.
+
 import type { Offer, OfferOperation, Resource } from "../../../../contract/types.ts";
 import { assertDefined } from "../../../../kernel/assert.ts";
 import { partition } from "../../../../kernel/lists.ts";
@@ -17,11 +18,12 @@ import {
 } from "../../../sdk/placement/offer.ts";
 import type { LocalVolume } from "../../../shared/placement/place.ts";
 import { reservedFor, roleOf } from "../../../shared/placement/reservations.ts";
+import type { PersistentVolume } from "../../core/settings/settings.ts";
 import type { PlacementRequest } from "../../interfaces.ts";
 import { portsOf } from "../spec-ports.ts";
 import type { Grant } from "../task-info/launch.ts";
 import { resourceRequestsOf, totalOf } from "./requests.ts";
-import { createVolume, type VolumeRequest, volumesOf } from "./volumes.ts";
+import { createVolume, volumesOf } from "./volumes.ts";
 
 export interface Allocation extends Pick<Grant, "resources" | "volumes" | "ports" | "hostPorts"> {
   /** RESERVE and CREATE for new reservations and volumes. */
@@ -71,7 +73,7 @@ export function allocate(
 
 interface NewDisk {
   readonly disk: Resource;
-  readonly volume: VolumeRequest;
+  readonly volume: PersistentVolume;
 }
 
 /** Reserves the unreserved resources and creates the new volumes. Existing reservations are unchanged. */

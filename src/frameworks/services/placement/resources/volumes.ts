@@ -1,29 +1,14 @@
 // Finds an instance's existing persistent volumes in an offer, and creates new ones on unreserved disks.
+
 import type { Resource } from "../../../../contract/types.ts";
 import { parseMeta } from "../../../../placement/resources/metadata.ts";
 import type { Resources } from "../../../../placement/resources/resources.ts";
-import type { PersistentVolumeInfo, ReadMode } from "../../../shared/definitions/types.ts";
 import type { LocalVolume } from "../../../shared/placement/place.ts";
+import { type PersistentVolume, settingsOf } from "../../core/settings/settings.ts";
 import type { Instance, RunSpec } from "../../model.ts";
 
-export interface VolumeRequest {
-  readonly containerPath: string;
-  readonly mode: ReadMode;
-  readonly info: PersistentVolumeInfo;
-}
-
-export function volumesOf({ kind, definition }: RunSpec): readonly VolumeRequest[] {
-  if (kind === "app") {
-    return (definition.container?.volumes ?? []).flatMap((volume) =>
-      "persistent" in volume
-        ? [{ containerPath: volume.containerPath, mode: volume.mode, info: volume.persistent }]
-        : [],
-    );
-  }
-  // Containers mount the volume from the pod's sandbox.
-  return (definition.volumes ?? []).flatMap((volume) =>
-    "persistent" in volume ? [{ containerPath: volume.name, mode: "RW", info: volume.persistent }] : [],
-  );
+export function volumesOf(spec: RunSpec): readonly PersistentVolume[] {
+  return settingsOf(spec).persistentVolumes;
 }
 
 /** Returns the part of the room for each volume, or null if any is missing. */
@@ -36,7 +21,7 @@ export function findVolumes(volumes: readonly LocalVolume[], room: Resources): R
 
 export function createVolume(
   disk: Resource,
-  { containerPath }: VolumeRequest,
+  { containerPath }: PersistentVolume,
   instance: Instance,
   principal: string | undefined,
 ): { readonly resource: Resource; readonly volume: LocalVolume } {

@@ -4,7 +4,8 @@ import { IMAGE_HEALTHCHECK_LABEL, UNHANDLED_SIGNAL_LABEL } from "../../../../con
 import { labelTextsOf, readLabel } from "../../../../contract/labels.ts";
 import type { ContainerInfo, TaskInfo } from "../../../../contract/types.ts";
 import { IMAGE_KILL_GRACE_SECONDS, KILL_GRACE_SECONDS_DEFAULT } from "../../core/limits.ts";
-import { healthChecksOf, labelsOf } from "../../core/run-spec.ts";
+import { healthChecksOf } from "../../core/run-spec.ts";
+import { settingsOf } from "../../core/settings/settings.ts";
 import type { ImagePolicy, RunSpec } from "../../model.ts";
 
 const NS_PER_SECOND = 1_000_000_000n;
@@ -37,7 +38,7 @@ export function applyImagePolicy(spec: RunSpec, task: TaskInfo): TaskInfo {
 /** The agent does not see the health checks that the scheduler runs, so it cannot tell that they take precedence. */
 function usesImageCheck(spec: RunSpec, task: TaskInfo, isNew: boolean): boolean {
   if (healthChecksOf(spec).length > 0 || task.health_check !== undefined) return false;
-  const ofService = readLabel(labelsOf(spec), IMAGE_HEALTHCHECK_LABEL);
+  const ofService = settingsOf(spec).usesImageCheck;
   return readLabel(labelTextsOf(task), IMAGE_HEALTHCHECK_LABEL) ?? ofService ?? isNew;
 }
 

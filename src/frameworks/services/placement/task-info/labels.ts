@@ -10,6 +10,7 @@ import { workloadLabel } from "../../../sdk/pure.ts";
 import type { KVLabels } from "../../../shared/definitions/types.ts";
 import { labelsOf } from "../../../shared/tasks/labels.ts";
 import { isOnEveryAgent, isPinned, priorityOf, volumeRequestsOf } from "../../core/run-spec.ts";
+import { settingsOf } from "../../core/settings/settings.ts";
 import type { PlacementRequest } from "../../interfaces.ts";
 import { describeInstance } from "../demand.ts";
 
@@ -34,7 +35,7 @@ export function taskLabelsOf(
     ...(placement && { [placement.key]: placement.value }),
   };
   if (isPinned(spec) || isOnEveryAgent(spec)) return labelsOf(labels);
-  const seconds = readLabel(labels, HANDOVER_LABEL) ?? readLabel(spec.definition.labels, HANDOVER_LABEL);
+  const seconds = readLabel(labels, HANDOVER_LABEL) ?? settingsOf(spec).handoverSeconds;
   return labelsOf({ ...labels, [HANDOVER_LABEL]: handoverText(seconds) });
 }
 

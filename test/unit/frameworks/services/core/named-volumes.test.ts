@@ -1,7 +1,8 @@
 // Instances follow their named volumes, and a service never has more writers on a volume than it asked for.
+
 import { expect, test } from "vitest";
 import { volumeRequests } from "../../../../../src/contract/named-volumes.ts";
-import { upgradeStrategyOf } from "../../../../../src/frameworks/services/core/run-spec.ts";
+import { settingsOf } from "../../../../../src/frameworks/services/core/settings/settings.ts";
 import { CEPH } from "../../../state/support/rbd.ts";
 import { Requests } from "../definitions/samples.ts";
 import { deployed, instancesOf, SECOND, sendStatus, taskIdsOf } from "./scenario.ts";
@@ -159,7 +160,7 @@ test("a pod that sets only minimumHealthCapacity gets no surge", () => {
   const surgeWith = (id: string, volumes: readonly object[]) => {
     expect(requests.postPod({ id, containers: [{ ...container, volumes }], scheduling })).toBeUndefined();
     const spec = requests.desired.specs.get(id);
-    return spec && upgradeStrategyOf(spec).maximumOverCapacity;
+    return spec && settingsOf(spec).upgrade.maximumOverCapacity;
   };
   expect([surgeWith("/a", [volume("pgdata")]), surgeWith("/b", [])]).toEqual([0, 1]);
 });
