@@ -1,5 +1,5 @@
 // Checks a lab after its faults: client histories are linearizable, acknowledged writes are durable, all logs match,
-// and every task has one terminal state.
+// every store change is applied once, and every task has one terminal state.
 import assert from "node:assert/strict";
 import {
   checkLinearizable,
@@ -16,12 +16,17 @@ import { tepui } from "../support/tepui.ts";
 import type { ClientReport } from "./client-report.ts";
 import type { JobReport } from "./job-report.ts";
 import { dataDir, MASTERS } from "./lab.ts";
+import { checkStore } from "./store-checks.ts";
 
 type FinalClientReport = Extract<ClientReport, { readonly kind: "end" }>;
 
 export interface Findings {
   readonly operations: number;
   readonly unanswered: number;
+  readonly storeChanges: number;
+  readonly storeRetries: number;
+  /** Store changes that the SDK has reported as unknown. */
+  readonly unknownOutcomes: number;
   readonly tasks: number;
   /** Index up to which all logs were compared. */
   readonly index: number;
@@ -39,7 +44,9 @@ export async function checkAll(
     clients.flatMap(({ problems }) => problems),
     [],
   );
-  const registers = clients.flatMap((client) => client.registers);
+  const registers = clients.flatMap((client) => [...client.registers, ...client.store.operations]);
+  const stores = clients.map(({ store }) => store);
+  const storeChanges = checkStore(stores);
   const flags = clients.flatMap((client) => client.flags);
   expectLinearizable(registerModel(), registers, checkLinearizable(registerModel(), registers));
   const whole = checkLinearizable(flagsModel, flags);
@@ -58,6 +65,10 @@ export async function checkAll(
   return {
     operations: all.length,
     unanswered: all.filter(({ response: answer }) => answer === null).length,
+    storeChanges,
+    storeRetries: stores.reduce((sum, { retries }) => sum + retries, 0),
+    unknownOutcomes: stores.flatMap(({ writes }) => writes).filter(({ outcome }) => outcome === "unknown")
+      .length,
     tasks: job.outcomes.length,
     index,
     wholeChecked: whole.ok === true,

@@ -1,6 +1,6 @@
 // A lab client process. It sends reads and writes to random masters until its parent stops it, then reports its
 // history. A register is a framework that all clients resubscribe, with a label as its value. A flag is a framework
-// that is added and removed.
+// that is added and removed. It also uses the key-value store.
 import { setTimeout as sleep } from "node:timers/promises";
 import { History } from "../../simulations/checkers/linearizability/history.ts";
 import { between, chance, pick, seededRandom } from "../../src/kernel/random.ts";
@@ -13,6 +13,7 @@ import {
   type RegisterHistory,
 } from "./client-report.ts";
 import { type CallResult, callOnce, subscribeOnce } from "./operations.ts";
+import { StoreClient } from "./store-client.ts";
 
 /** Each worker has its own name and runs its operations sequentially. */
 const WORKERS = 3;
@@ -52,6 +53,7 @@ process.on("message", () => {
 });
 process.on("disconnect", () => process.exit(1));
 
+const store = new StoreClient(plan, seededRandom(`${plan.seed} store`), machineMicros).run(() => stopped);
 await Promise.all(Array.from({ length: WORKERS }, (_, i) => work(`${plan.name}.${i + 1}`)));
 // A final read adds the result of all operations to the history.
 for (let attempt = 0; attempt < LAST_READS_MAX && !(await read(plan.name)); attempt++)
@@ -60,6 +62,7 @@ const report: ClientReport = {
   kind: "end",
   registers: registers.operations(),
   flags: flags.operations(),
+  store: await store,
   problems,
 };
 process.send?.(report, () => process.exit(0));

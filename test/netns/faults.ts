@@ -7,6 +7,7 @@ import type { Capabilities } from "./capabilities.ts";
 import type { FreezableDisk } from "./disks.ts";
 import { type Lab, MASTERS, MEMBER_WITH_SMALL_DISK, TIMEOUT_MS } from "./lab.ts";
 import type { Member } from "./member.ts";
+import { leaderDiesDuringChange, leaderLeavesAndReturns, newMasterLeads } from "./membership-faults.ts";
 import type { Cut } from "./network.ts";
 
 export interface Fault {
@@ -54,6 +55,9 @@ export const FAULTS: readonly Fault[] = [
   { name: "the leader's disk hangs", needs: "hangingDisk", run: hangingDisk },
   { name: "kill -9 of an agent", run: killAgent },
   { name: "leadership is transferred and transferred back", run: transferLeadership },
+  { name: "membership: a new master joins, leads, dies and is removed", long: true, run: newMasterLeads },
+  { name: "membership: the leader dies during a change", long: true, run: leaderDiesDuringChange },
+  { name: "membership: the leader is removed and added again", long: true, run: leaderLeavesAndReturns },
 ];
 
 /** Returns the faults that this machine supports. */

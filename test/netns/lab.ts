@@ -16,6 +16,8 @@ import { createNetwork, type LabNetwork } from "./network.ts";
 import type { ObserverRequest, ObserverResponse } from "./observer.ts";
 
 export const MASTERS = ["m1", "m2", "m3"];
+/** The host of the masters that join for a while. */
+const SPARE_HOST = "spare";
 const AGENTS = ["a1", "a2"];
 const CLIENTS = ["c1", "c2", "c3"];
 const REGISTERS = ["register-1", "register-2", "register-3"];
@@ -36,6 +38,7 @@ export interface MasterStatus {
   readonly term: number;
   readonly ready: boolean;
   readonly appliedIndex: number;
+  readonly members: readonly { readonly id: string; readonly kind: string }[];
 }
 
 export interface Lab {
@@ -44,6 +47,10 @@ export interface Lab {
   readonly masters: readonly Member[];
   readonly agents: readonly Member[];
   disk(host: string): LabDisk | FreezableDisk | null;
+  /** Returns a master with a new id and an empty data directory, which has not started and is no member yet. */
+  newMaster(): { readonly id: string; readonly member: Member };
+  /** The Raft and the API address of a master's host. */
+  addressesOf(host: string): readonly string[];
   /** Returns null if the master does not respond. */
   status(host: string): Promise<MasterStatus | null>;
   /**
@@ -72,7 +79,7 @@ type FinalClientReport = Extract<ClientReport, { readonly kind: "end" }>;
 /** Resolves when the cluster, the clients and the job are running. leftovers.ts cleans up. */
 export async function startLab(seed: number, capabilities: Capabilities): Promise<Lab> {
   const dir = await mkdtemp(join(tmpdir(), `${labName()}-`));
-  const hosts = [...MASTERS, ...AGENTS, ...CLIENTS, "job", "eye"];
+  const hosts = [...MASTERS, ...AGENTS, ...CLIENTS, "job", "eye", SPARE_HOST];
   const network = await createNetwork(labName(), hosts);
   const disks = await createDisks(dir, capabilities);
   const member = (host: string, args: readonly string[]) =>
@@ -105,12 +112,21 @@ export async function startLab(seed: number, capabilities: Capabilities): Promis
   const status = async (host: string) =>
     (await observer(`http://${network.address(host)}:${API_PORT}/tepui/v1/status`)) as MasterStatus | null;
 
+  let joined = 0;
+
   const lab: Lab = {
     dir,
     network,
     masters,
     agents,
     disk: (host) => disks.get(host) ?? null,
+    newMaster() {
+      const id = `new${++joined}`;
+      const join = ["--join", "--id", id, "--member", `${id}=${addressesOf(network, SPARE_HOST).join(",")}`];
+      const place = ["--data-dir", dataDir(dir, id), "--listen", network.address(SPARE_HOST)];
+      return { id, member: member(SPARE_HOST, [...TEPUI_COMMAND, "master", ...join, ...place, ...flags]) };
+    },
+    addressesOf: (host) => addressesOf(network, host),
     status,
     tepui: (args) => {
       const [program = "", ...rest] = [...network.inside("eye"), ...TEPUI_COMMAND, ...args];
@@ -198,14 +214,15 @@ function masterArgs(
   self: string,
   flags: readonly string[],
 ): readonly string[] {
-  const members = MASTERS.map((host) => {
-    const address = network.address(host);
-    return `${host}=${address}:${RAFT_PORT},${address}:${API_PORT}`;
-  });
+  const members = MASTERS.map((host) => `${host}=${addressesOf(network, host).join(",")}`);
   return [
     ...[...TEPUI_COMMAND, "master", "--id", self, "--member", members.join(";")],
     ...["--data-dir", dataDir(dir, self), "--listen", network.address(self), ...flags],
   ];
+}
+
+function addressesOf(network: LabNetwork, host: string): readonly string[] {
+  return [RAFT_PORT, API_PORT].map((port) => `${network.address(host)}:${port}`);
 }
 
 /** Returns a master's data directory. */

@@ -23,6 +23,8 @@ if (capabilities.network === null) {
       const findings = await runChaos({ seed: SEED, capabilities, faults: possible, onStep: print });
       print(JSON.stringify(findings));
       expect(findings.operations).toBeGreaterThan(100);
+      expect(findings.storeChanges).toBeGreaterThan(20);
+      expect(findings.storeRetries).toBeGreaterThan(0);
       expect(findings.tasks).toBeGreaterThan(0);
     },
     TIMEOUT_MS,
