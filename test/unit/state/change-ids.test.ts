@@ -1,5 +1,7 @@
 // The bounds of the ids of store changes, and what a retry gets beyond them.
 import { expect, test } from "vitest";
+import { newPlaceholders } from "../../../src/host/bundle/redaction/placeholders.ts";
+import { stores as storesRule } from "../../../src/host/bundle/redaction/stores.ts";
 import {
   CHANGE_ID_RETENTION_MS,
   CHANGE_IDS_MAX,
@@ -7,13 +9,15 @@ import {
   OWNER_CHANGE_ID_LISTS_MAX,
   OWNER_CHANGE_IDS_MAX,
 } from "../../../src/state/change-ids/limits.ts";
+import { listKeyOf } from "../../../src/state/change-ids/model.ts";
 import { checkInvariants } from "../../../src/state/check-invariants.ts";
 import type { ChangeStore } from "../../../src/state/commands.ts";
 import { decideChangeStore } from "../../../src/state/decide/stores.ts";
 import { evolve } from "../../../src/state/evolve.ts";
 import { SECRET_STORE } from "../../../src/state/secrets/store.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../../src/state/snapshot.ts";
-import type { StoreName } from "../../../src/state/stores.ts";
+import type { StoreName, Stores } from "../../../src/state/stores.ts";
+import { MARKER } from "../../support/markers.ts";
 import { Cluster } from "./support/cluster.ts";
 import { backUp } from "./support/restore.ts";
 
@@ -119,6 +123,14 @@ test("after a restore, a change that the backup lacks is unknown", () => {
   const restored = restore();
   expect([retry(restored, before), retry(restored, after)]).toEqual(["recognized", "store-outcome-unknown"]);
   expect(retry(restored, newChange(restored))).toBe("applied");
+});
+
+test("a support bundle hides the ids, and keeps their revisions", () => {
+  const cluster = clusterIn();
+  cluster.do({ ...newChange(cluster), changeId: MARKER });
+  const redacted = storesRule(cluster.state.stores, newPlaceholders(), {}) as Stores;
+  const ids = redacted.changeIds?.owners.get("web")?.lists.get(listKeyOf("first", "apps"))?.ids;
+  expect([...(ids ?? [])]).toEqual([[expect.not.stringContaining(MARKER), cluster.state.eventCount]]);
 });
 
 test("format 14 writes no new field or state, and its changes are not applied again after the upgrade", () => {
