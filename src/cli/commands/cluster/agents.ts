@@ -49,7 +49,7 @@ export function agentsCommand(): Command {
   addSubcommand(command, "deactivate", "stop offering an agent's resources; its tasks keep running")
     .argument(AGENT_ARGUMENT, AGENT_ARGUMENT_HELP)
     .action((agentName: string, flags: OperatorFlags) =>
-      updateAndList("DEACTIVATE_AGENT", agentName, {}, flags, true),
+      updateAndList("DEACTIVATE_AGENT", agentName, {}, flags, false),
     );
   addSubcommand(
     command,

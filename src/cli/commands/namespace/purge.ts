@@ -109,5 +109,5 @@ async function unreserve(agentId: string, role: string, flags: RemoveFlags): Pro
 }
 
 function operate(call: object, flags: RemoveFlags): Promise<void> {
-  return operatorUpdate(call, clusterTarget(flags), { idempotent: true, checkWith: "tepui namespace rm" });
+  return operatorUpdate(call, clusterTarget(flags), { idempotent: false, checkWith: "tepui namespace rm" });
 }

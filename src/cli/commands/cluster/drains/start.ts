@@ -29,7 +29,7 @@ export async function startInCluster(
   body: DrainRequestBody,
   flags: OperatorFlags,
 ): Promise<FollowedDrain | undefined> {
-  const options = { method: "POST", body, idempotent: true, timeoutMs: READ_TIMEOUT_MS };
+  const options = { method: "POST", body, timeoutMs: READ_TIMEOUT_MS };
   const response = await requestLeader(clusterTarget(flags), DRAINS_PATH, options);
   if (response.status === 404 || response.status === 501) return undefined;
   const [first = HANDED_OVER] = (JSON.parse(expectOk(response)) as Listing).drains;
@@ -76,7 +76,7 @@ export async function startHere(
     await act({ step: "tasks" }, body, false, flags);
     return { first: HANDED_OVER, ifInterrupted, poll: async () => HANDED_OVER };
   }
-  await updateAgent("DEACTIVATE_AGENT", row.id, {}, flags, true);
+  await updateAgent("DEACTIVATE_AGENT", row.id, {}, flags, false);
   const now = () => asMillis(performance.now());
   const steps = new DrainSteps(prepared, body, now);
   const batchMs = row.drain_info === undefined ? (body.waitSeconds ?? 0) * 1_000 : 0;
@@ -100,7 +100,7 @@ async function act(
   flags: OperatorFlags,
 ): Promise<DrainChange> {
   const { step, move } = change;
-  if (step === "tasks") await updateAgent("DRAIN_AGENT", body.agent, drainFields(body), flags, true);
+  if (step === "tasks") await updateAgent("DRAIN_AGENT", body.agent, drainFields(body), flags, false);
   if (step === "failed" && hasDeactivated)
     await updateAgent("REACTIVATE_AGENT", body.agent, {}, flags, false).catch(() => undefined);
   const volume = move?.phase === "moving" ? move.volumes[0] : undefined;
