@@ -29,6 +29,8 @@ export interface MasterTuning {
   readonly snapshotIntervalEntries?: number;
   /** Tasks and similar objects per snapshot chunk. Must be the same on every member. For tests. */
   readonly snapshotChunkUnits?: number;
+  /** False turns off the search at IDLE_PASS_MS, which would hide a missed wake-up from a simulation. */
+  readonly hasIdlePass?: boolean;
 }
 
 /** Options of the Raft thread. */

@@ -40,7 +40,7 @@ export const QUEUE_MUTANTS: readonly Mutant[] = [
     "43a",
     1495,
     "A hold waits for ever for a task that has no time limit.",
-    edit("holds/plan", "? halfWaitMs : timeoutMs)) return null;", "? halfWaitMs : Infinity)) return null;"),
+    edit("holds/plan", "? 0 : OPEN_ENDED_TIMEOUT_MS_MIN;", "? 0 : Infinity;"),
   ),
   mutant(
     "43b",

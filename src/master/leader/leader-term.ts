@@ -27,9 +27,9 @@ import type { ClusterState } from "../../state/model.ts";
 import { isCollectionDue } from "../../state/network/collection.ts";
 import { type Policy, policyChanges } from "../../state/policy.ts";
 import { ELECTION_AGENT_WAIT_MS } from "../../state/scheduling/limits.ts";
+import { Parking } from "../../state/scheduling/parking/parking.ts";
 import { hasDisconnectedAgents, hasPreemptionWork } from "../../state/scheduling/pass.ts";
-import { SearchSchedule } from "../../state/scheduling/schedule.ts";
-import { ALLOCATION_PAUSE_FACTOR, DEADLINE_CHECK_MS } from "../limits.ts";
+import { ALLOCATION_PAUSE_FACTOR, DEADLINE_CHECK_MS, IDLE_PASS_MS } from "../limits.ts";
 import type { MemberView } from "../members.ts";
 import type { CycleTimes } from "../metrics/cycle-times.ts";
 import type { DeciderOptions } from "../options.ts";
@@ -71,7 +71,7 @@ export class LeaderTerm {
   private readonly timers: TimerGroup;
   private readonly allocation: AllocationSchedule;
   private readonly cycles: SlicedCycles = new SlicedCycles();
-  private readonly searches: SearchSchedule = new SearchSchedule();
+  private readonly parking: Parking = new Parking();
   /** When the next preemption pass may start, on the monotonic clock. */
   private preemptAt = 0;
   private leadingSince = 0;
@@ -222,6 +222,8 @@ export class LeaderTerm {
       this.preempt();
     });
     this.timers.every(this.state().policy.allocationIntervalMs, () => this.requestCycle());
+    if (this.options.master.tuning?.hasIdlePass !== false)
+      this.timers.every(IDLE_PASS_MS, () => this.parking.searches.wake());
   }
 
   /** Records the digest of a checkpoint that finished while there was no leader, so that it is still compared. */
@@ -232,6 +234,7 @@ export class LeaderTerm {
 
   private onProposed(events: readonly Event[]): void {
     this.options.onProposed();
+    this.parking.onEvents(this.state(), events);
     // The operator has finalized an upgrade, and the new format may record more settings.
     if (events.some(({ kind }) => kind === "FormatRaised")) this.policy = null;
     const gapMs = allocationGapMs(events);
@@ -278,7 +281,7 @@ export class LeaderTerm {
       settings: agentLoss.settingsAt(now),
       constraintCache,
       cycles: this.cycles,
-      searches: this.searches,
+      searches: this.parking.searches,
       get newClusterId() {
         return asId<ClusterId>(randomUuid(random));
       },
@@ -307,7 +310,13 @@ export class LeaderTerm {
     if (state.preemption.active.size > 0) this.submitInternal({ kind: "advance-preemptions" });
     const now = this.options.master.clock.monotonicMs();
     const awaitsAgents = now - this.leadingSince < ELECTION_AGENT_WAIT_MS && hasDisconnectedAgents(state);
-    if (now >= this.preemptAt && !awaitsAgents) this.submitInternal({ kind: "preempt" });
+    if (now >= this.preemptAt && !awaitsAgents && !this.isParked()) this.submitInternal({ kind: "preempt" });
+  }
+
+  private isParked(): boolean {
+    const { replica, master } = this.options;
+    const now = replica.now();
+    return this.parking.nextPassAt(this.state(), now, master.clock.wallMs()) > now;
   }
 
   private recordDelayedRemovals(agents: number): void {

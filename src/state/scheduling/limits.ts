@@ -37,6 +37,10 @@ export const CANDIDATE_WORK = 4;
 export const SEARCH_WORK_PER_PAUSE_MS = 50;
 export const SEARCH_PAUSE_MS_MIN = 200;
 export const SEARCH_PAUSE_MS_MAX = 1_000;
+/** A step of the wall clock by this much wakes parked demand. */
+export const WALL_CLOCK_STEP_MS_MIN = 1_000;
+/** With more waiting teams, or users of one team, demand is parked only for SEARCH_PAUSE_MS_MAX. */
+export const COMPARED_USERS_MAX = 128;
 
 /** Fair share spares an attempt until it has run this many times as long as the earlier attempts together. */
 export const LOST_WORK_FACTOR = 2;

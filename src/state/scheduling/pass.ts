@@ -2,7 +2,7 @@
 //
 // Most tasks start from the allocator's ordinary offers. Offers alone starve a large task, cannot start a gang, and take
 // nothing back from a role that has too much. Frameworks therefore state their waiting tasks as *demand*, and the leader
-// regularly runs this pass over it. Each demand gets a turn (turn.ts), which ends in the first of these that applies:
+// runs this pass over it after each change. Each demand gets a turn (turn.ts), which ends in the first of these that applies:
 //
 //   - The tasks fit into unused resources, and are left to ordinary offers.
 //   - The tasks get a *grant*: room that only their framework is offered. Victims are preempted for it if necessary.
@@ -35,12 +35,14 @@
 //   holds/    where and when a blocked demand can start
 //   victims/  the search for room, with or without victims
 //   grants/   the life of a grant, from the notice to the launch
+//   parking/  when a pass would change nothing, so that the leader skips it
 //   log/      how events change the state
 //   reports/  why work waits and when it will start, found by running the code above
 
 import { asMillis } from "../../kernel/ids.ts";
 import type { Context } from "../commands.ts";
 import { accepted, type Decision } from "../decide/decision.ts";
+import type { Event } from "../events.ts";
 import { QUEUE_SINCE } from "../format.ts";
 import type { ClusterState } from "../model.ts";
 import { regularDemands, wholeOf } from "./demand/demands.ts";
@@ -64,12 +66,19 @@ type PassContext = Pick<Context, "wall" | "searches"> & OrderContext;
 export function decideSchedulingPass(state: ClusterState, context: PassContext): Decision {
   if (!isEnabled(state)) return accepted([]);
   const schedule = context.searches ?? new SearchSchedule();
-  const wasBehind = schedule.startPass();
+  const events = runPass(state, context, schedule);
+  // The leader may discard the events, if they do not fit into its entry.
+  if (events.length > 0) schedule.wake();
+  return accepted(events);
+}
+
+function runPass(state: ClusterState, context: PassContext, schedule: SearchSchedule): readonly Event[] {
+  const wasBehind = schedule.startPass(context.now, state.offers.size > 0);
 
   // 1. List the waiting work, and select what is due for a turn. Release the restart holds that are over.
   const { demands, due, hasStaleHolds } = listWaiting(state, context, schedule);
   const reviewed = reviewRestartHolds(state, context.now);
-  if (due.length === 0 && !hasStaleHolds) return accepted(reviewed);
+  if (due.length === 0 && !hasStaleHolds) return reviewed;
 
   // 2. Compute the usage as it will be after the grants in progress, and release the holds that are no longer needed.
   const pass = openPass(state, context, schedule, demands);
@@ -95,12 +104,10 @@ export function decideSchedulingPass(state: ClusterState, context: PassContext):
 
   // 8. Rescind the offers that are in the way, and record the grants and the holds.
   schedule.work += workOf(pass);
-  return accepted([
-    ...pass.grants.events(pass.recentOffers),
-    ...pass.holds.events,
-    ...reviewed,
-    ...preempted,
-  ]);
+  schedule.plansValidUntil = Math.min(schedule.plansValidUntil, pass.holds.validUntil);
+  // Steps 3 and 7 may have skipped a demand.
+  if (isHalfFull(pass) && state.preemption.restartHolds.size > 0) schedule.wake();
+  return [...pass.grants.events(pass.recentOffers), ...pass.holds.events, ...reviewed, ...preempted];
 }
 
 function isEnabled({ policy, format }: ClusterState): boolean {
@@ -136,6 +143,7 @@ function openPass(
   return {
     now,
     isPaced,
+    round: schedule.round,
     cache: schedule.constraints,
     shares,
     holds: new Holds(shares, context, schedule.constraints, demands),

@@ -123,4 +123,6 @@ export type QueueEvent =
 export interface PlanCursor {
   next: number;
   agentIds: readonly AgentId[];
+  /** Counts the agents that the plans have examined. */
+  seen?: number;
 }

@@ -16,6 +16,10 @@ export interface SearchProgress {
   /** Since when `waiting` tasks have fit into unused resources without being launched. */
   fits: { readonly since: Millis; readonly waiting: number } | null;
   readonly plan: PlanCursor;
+  /** The round in which the current search of all agents began. In a large cluster, it takes several turns. */
+  startedIn: number | null;
+  /** The same for the last search that has ended. */
+  settledIn: number | null;
 }
 
 export class SearchSchedule {
@@ -25,11 +29,37 @@ export class SearchSchedule {
   isBehind = false;
   /** Of all passes. */
   work = 0;
+  /** Increases whenever earlier searches may be outdated. */
+  round = 0;
+  /** The first pass of this round, in cluster time. */
+  roundStartedAt: number = Number.POSITIVE_INFINITY;
+  /** Whether offers were outstanding in a pass of this round. */
+  hasSeenOffers = false;
+  /** See `Planner.validUntil`. For all plans of this round. */
+  plansValidUntil: number = Number.POSITIVE_INFINITY;
   #previous = new Map<string, SearchProgress>();
   #current = new Map<string, SearchProgress>();
 
+  /** Whether this round has had a pass, and a complete search for every demand. */
+  get isSettled(): boolean {
+    return (
+      Number.isFinite(this.roundStartedAt) &&
+      [...this.all()].every(({ settledIn }) => settledIn === this.round)
+    );
+  }
+
+  /** Starts a new round. */
+  wake(): void {
+    this.round++;
+    this.roundStartedAt = Number.POSITIVE_INFINITY;
+    this.hasSeenOffers = false;
+    this.plansValidUntil = Number.POSITIVE_INFINITY;
+  }
+
   /** Forgets the demands that the last pass did not ask for. Returns whether that pass was behind. */
-  startPass(): boolean {
+  startPass(now: Millis, hasOffers: boolean): boolean {
+    this.roundStartedAt = Math.min(this.roundStartedAt, now);
+    this.hasSeenOffers ||= hasOffers;
     const wasBehind = this.isBehind;
     this.isBehind = false;
     this.#previous = this.#current;
@@ -55,6 +85,8 @@ export class SearchSchedule {
       next: 0,
       fits: null,
       plan: { next: 0, agentIds: [] },
+      startedIn: null,
+      settledIn: null,
     };
     this.#current.set(key, progress);
     return progress;

@@ -22,6 +22,8 @@ export interface Pass {
   readonly now: Millis;
   /** False without a schedule: the pass then searches all agents, and does not wait for ordinary offers. */
   readonly isPaced: boolean;
+  /** See `SearchSchedule.round`. */
+  readonly round: number;
   readonly cache: ConstraintCache;
   readonly shares: Shares;
   readonly holds: Holds;
@@ -54,6 +56,7 @@ export class Turn {
   readonly #isHolder: boolean;
   readonly #isEntitled: boolean;
   readonly #holdsWorkBefore: number;
+  readonly #plannedBefore: number;
 
   /** Runs a turn in which the demand may use its own restart holds. */
   static take<Value>(pass: Pass, waiting: Due, use: (turn: Turn) => Value): Value {
@@ -69,6 +72,8 @@ export class Turn {
     this.#isHolder = pass.holds.of(waiting) !== undefined || this.#kept.length > 0;
     this.#isEntitled = waiting.mayPreempt && this.#search.claimant.isEntitled;
     this.#holdsWorkBefore = pass.holds.work;
+    if (waiting.progress.startedIn === null) waiting.progress.plan.seen = 0;
+    this.#plannedBefore = waiting.progress.plan.seen ?? 0;
   }
 
   /**
@@ -259,6 +264,20 @@ export class Turn {
     progress.dueAt =
       isGranted || isUnfinished ? now : nextSearchAt(now, work + holds.work - this.#holdsWorkBefore);
     progress.next = isGranted ? 0 : next;
+    this.#settle();
+  }
+
+  /** Ends the demand's search once it has seen all agents, both for victims and for its hold. */
+  #settle(): void {
+    const { now, round, shares } = this.#pass;
+    const { progress } = this.#waiting;
+    const { seen = 0 } = progress.plan;
+    progress.startedIn ??= round;
+    const isPlanning = this.#plannedBefore < seen && seen < shares.ledger.state.allocator.agents.size;
+    // While launches go on, each turn restarts the wait for ordinary offers.
+    if (this.#isUnfinished() || isPlanning || progress.fits?.since === now) return;
+    progress.settledIn = progress.startedIn;
+    progress.startedIn = null;
   }
 }
 

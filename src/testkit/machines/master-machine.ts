@@ -146,6 +146,7 @@ export class MasterMachine extends Machine {
         raft: options.raft,
         log: options.log,
         snapshotIntervalEntries: options.snapshotIntervalEntries,
+        hasIdlePass: false,
       },
     };
     const master = await createMaster(masterOptions, clock);

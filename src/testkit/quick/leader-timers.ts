@@ -10,9 +10,10 @@ import type { Event } from "../../state/events.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { isCollectionDue } from "../../state/network/collection.ts";
 import { ELECTION_AGENT_WAIT_MS } from "../../state/scheduling/limits.ts";
+import { Parking } from "../../state/scheduling/parking/parking.ts";
 import { hasDisconnectedAgents, hasPreemptionWork } from "../../state/scheduling/pass.ts";
-import { SearchSchedule } from "../../state/scheduling/schedule.ts";
-import { nextExpiry, nextOptimisticOffer, nextQueueTimeout, nextSearch } from "./timeouts.ts";
+import type { SearchSchedule } from "../../state/scheduling/schedule.ts";
+import { nextExpiry, nextOptimisticOffer } from "./timeouts.ts";
 
 interface Leader {
   readonly state: ClusterState;
@@ -21,42 +22,42 @@ interface Leader {
   submit(command: Command): unknown;
 }
 
-/** These change neither an allocation cycle nor a pass. */
+/** These change no allocation cycle. */
 const BOOKKEEPING: ReadonlySet<Event["kind"]> = new Set(["TaskStatusAcknowledged", "StoreChanged"]);
-/** These change a pass only if the last one has seen outstanding offers. */
-const UNUSED_OFFERS: ReadonlySet<Event["kind"]> = new Set(["OffersMade", "OffersDeclined", "FiltersExpired"]);
 
 export class LeaderTimers {
-  searches: SearchSchedule = new SearchSchedule();
+  #parking = new Parking();
   readonly #leader: Leader;
+  readonly #clock: Clock;
   readonly #tick: Alarm;
   readonly #cycle: Alarm;
   #electedAt = Number.NEGATIVE_INFINITY;
-  #lastPass = { at: Number.NEGATIVE_INFINITY, sawOffers: false };
-  /** A search before this time has missed a change or a timeout. */
-  #staleBefore = 0;
   #idleAt = 0;
   #collectedAt: number;
 
   constructor(leader: Leader, clock: Clock) {
     this.#leader = leader;
+    this.#clock = clock;
     this.#collectedAt = leader.now;
     this.#tick = new Alarm(clock, () => this.#onTick());
     this.#cycle = new Alarm(clock, () => this.#allocate());
     this.#tickAt(0);
   }
 
+  get searches(): SearchSchedule {
+    return this.#parking.searches;
+  }
+
   startTerm(): void {
-    this.searches = new SearchSchedule();
+    this.#parking = new Parking();
     this.#electedAt = this.#leader.now;
   }
 
   onEvents(events: readonly Event[]): void {
-    const { now } = this.#leader;
+    const { state, now } = this.#leader;
     this.#tickAt(now);
+    this.#parking.onEvents(state, events);
     if (events.every(({ kind }) => BOOKKEEPING.has(kind))) return;
-    if (this.#lastPass.sawOffers || !events.every(({ kind }) => UNUSED_OFFERS.has(kind)))
-      this.#staleBefore = now + 1;
     const gapMs = allocationGapMs(events);
     if (gapMs === null) this.#periodicCycleAt(now);
     else this.#cycle.setNoLaterThan(now + gapMs);
@@ -71,7 +72,7 @@ export class LeaderTimers {
     const { state, now, idlePassMs } = this.#leader;
     if (now >= this.#idleAt) {
       this.#idleAt = roundUp(now + 1, idlePassMs);
-      this.#staleBefore = Math.max(this.#staleBefore, now);
+      this.searches.wake();
       this.#periodicCycleAt(now);
     }
     if (hasExpired(state, now)) this.#leader.submit({ kind: "expire" });
@@ -89,18 +90,10 @@ export class LeaderTimers {
       this.#leader.submit({ kind: "advance-preemptions" });
       this.#tickAt(now);
     }
-    if (nextQueueTimeout(state, this.#staleBefore) <= now) this.#staleBefore = now;
+    const nextPassAt = () => this.#parking.nextPassAt(state, now, this.#clock.wallMs());
     const awaitsAgents = now - this.#electedAt < ELECTION_AGENT_WAIT_MS && hasDisconnectedAgents(state);
-    if (this.#nextPass() <= now && !awaitsAgents) {
-      this.#lastPass = { at: now, sawOffers: state.offers.size > 0 };
-      this.#staleBefore = Math.min(this.#staleBefore, now);
-      this.#leader.submit({ kind: "preempt" });
-    }
-    this.#tickAt(Math.min(this.#nextPass(), nextQueueTimeout(state, this.#staleBefore)));
-  }
-
-  #nextPass(): number {
-    return this.#lastPass.at < this.#staleBefore ? 0 : nextSearch(this.searches, this.#staleBefore);
+    if (nextPassAt() <= now && !awaitsAgents) this.#leader.submit({ kind: "preempt" });
+    this.#tickAt(nextPassAt());
   }
 
   #tickAt(time: number): void {

@@ -7,9 +7,6 @@ export const TASK_START_MS_DEFAULT = 50;
 export const AGENT_RECONNECT_MS = 300;
 export const FRAMEWORK_RECONNECT_MS = 500;
 
-/** The interval of the scheduling pass while restart holds exist, which have several short timeouts. */
-export const RESTART_REVIEW_MS = 500;
-
 /** The interval at which a move checks whether the volume's tasks have ended. */
 export const MOVE_POLL_MS = 500;
 

@@ -92,6 +92,8 @@ export class Holds {
   readonly order: QueueOrder;
   /** The cost of the searches so far, which counts against PASS_WORK_MAX. */
   work = 0;
+  /** See `Planner.validUntil`. For all plans so far. */
+  validUntil: number = Number.POSITIVE_INFINITY;
   readonly #shares: Shares;
   readonly #context: Pick<Context, "now" | "wall">;
   readonly #cache: ConstraintCache;
@@ -267,6 +269,7 @@ export class Holds {
     });
     const plan = planner.plan();
     this.work += planner.work;
+    if (plan !== null) this.validUntil = Math.min(this.validUntil, planner.validUntil);
     return placement.isBehind ? "undecided" : plan;
   }
 

@@ -85,6 +85,10 @@ export class Planner {
   readonly #request: PlanRequest;
   readonly #now: Millis;
   readonly #count: number;
+  readonly #knownEnds = new Set<number>();
+  /** When the work without a time limit has started, or is to start. */
+  readonly #presumedStarts = new Set<number>();
+  #agesAt = Number.POSITIVE_INFINITY;
   readonly #held: ReadonlySet<AgentId>;
   readonly #seniors: ReadonlyMap<
     AgentId,
@@ -124,6 +128,22 @@ export class Planner {
       awaitsQuota: awaitsLimit || withholdsGuarantee(shares, claimant, parts, seniors),
       ...this.#idleness(moments, parts),
     };
+  }
+
+  /** When the plan may change by time alone: a task becomes too old to wait for, or a presumed end passes a known one. */
+  get validUntil(): number {
+    const since = stalledAt(this.#request.demand, this.#now);
+    let first = this.#agesAt;
+    for (const start of this.#presumedStarts)
+      for (const end of this.#knownEnds) {
+        const passesAt = Math.min(
+          end - OPEN_ENDED_TIMEOUT_MS_MIN,
+          2 * (end - start) + since,
+          (2 * end + since) / 3,
+        );
+        if (passesAt >= this.#now) first = Math.min(first, Math.floor(passesAt) + 1);
+      }
+    return first;
   }
 
   /** A hold that has had its quota keeps its agents, or each task that it lets pass would make it start over. */
@@ -181,6 +201,7 @@ export class Planner {
       const agentId = agentIds[(cursor.next + seen) % agentIds.length];
       if (agentId !== undefined && !known.has(agentId)) pushAll(slots, this.#slotsOn(agentId, latest));
     }
+    cursor.seen = (cursor.seen ?? 0) + seen;
     cursor.next = seen < agentIds.length ? (cursor.next + seen) % agentIds.length : 0;
     return slots;
   }
@@ -284,32 +305,43 @@ export class Planner {
   /** Returns null if the occupant is not expected to end. */
   #endOf({ framework, endsBy, launchedAt, yieldsTo }: Occupant): Moment | null {
     if (yieldsTo(this.#request.holdId)) return ON_EVICTION;
-    if (endsBy !== null && endsBy - this.#now <= TIME_LIMIT_HORIZON_MS) return known(endsBy);
-    return this.#presumedEnd(framework, launchedAt === null ? 0 : this.#request.wall - launchedAt);
+    if (endsBy !== null && endsBy - this.#now <= TIME_LIMIT_HORIZON_MS) return this.#known(endsBy);
+    return this.#presumedEnd(framework, launchedAt === null ? null : this.#request.wall - launchedAt);
   }
 
   #endOfHolder({ frameworkId, startAt, isOpenEnded, timeLimitMs }: QueueHold): Moment | null {
     const start = Math.max(startAt ?? this.#now, this.#now);
     if (startAt !== null && !isOpenEnded && timeLimitMs !== null && timeLimitMs <= TIME_LIMIT_HORIZON_MS)
-      return known(startAt + timeLimitMs);
+      return this.#known(startAt + timeLimitMs);
     const framework = this.#request.occupancy.state.frameworks.get(frameworkId);
-    const end = framework === undefined ? null : this.#presumedEnd(framework, 0);
-    return end && { ...end, at: end.at + start - this.#now };
+    return framework === undefined ? null : this.#presumedEnd(framework, null, start);
   }
 
-  /** Services never end. A framework that protects its tasks mostly runs servers too, so it gets no minimum timeout. */
-  #presumedEnd(framework: Framework, ageMs: number): Moment | null {
+  #known(at: number): Moment {
+    this.#knownEnds.add(at);
+    return { at, knownAt: at, isOpenEnded: false, ageMs: 0 };
+  }
+
+  /**
+   * Services never end. A framework that protects its tasks mostly runs servers too, so it gets no minimum timeout.
+   * @param ageMs null if the work is yet to launch
+   */
+  #presumedEnd(framework: Framework, ageMs: number | null, start: number = this.#now): Moment | null {
     const { occupancy, demand } = this.#request;
     if (runsServices(framework)) return null;
     const halfWaitMs = (this.#now - stalledAt(demand, this.#now)) / 2;
     const timeoutMs = Math.max(halfWaitMs, OPEN_ENDED_TIMEOUT_MS_MIN);
-    if (ageMs > (protectsOtherTasks(occupancy.state, framework) ? halfWaitMs : timeoutMs)) return null;
-    return { at: this.#now + timeoutMs, knownAt: NO_TIME, isOpenEnded: true, ageMs };
+    if (ageMs !== null) {
+      const minimumMs = protectsOtherTasks(occupancy.state, framework) ? 0 : OPEN_ENDED_TIMEOUT_MS_MIN;
+      // The timeout grows half as fast as the age.
+      const leftMs = Math.max(2 * (halfWaitMs - ageMs), minimumMs - ageMs);
+      if (leftMs < 0) return null;
+      const busyMs = ageMs > IDLE_HOLD_MS_MAX ? leftMs : Math.min(leftMs, IDLE_HOLD_MS_MAX - ageMs);
+      this.#agesAt = Math.min(this.#agesAt, this.#now + busyMs + 1);
+    }
+    this.#presumedStarts.add(start);
+    return { at: start + timeoutMs, knownAt: NO_TIME, isOpenEnded: true, ageMs: ageMs ?? 0 };
   }
-}
-
-function known(at: number): Moment {
-  return { at, knownAt: at, isOpenEnded: false, ageMs: 0 };
 }
 
 /** Sorts what ends by time. Each item's moment is when it and all before it have ended. */

@@ -32,6 +32,12 @@ export function userKey({ team, name }: User): string {
   return `${team} ${name}`;
 }
 
+/** The usage of one resource, and its growth while no task starts or ends. */
+export interface Trend {
+  readonly hours: number;
+  readonly perMs: number;
+}
+
 /** By team and user. */
 type Sums = Map<string, Map<string, Amounts>>;
 
@@ -78,6 +84,20 @@ export class RecentUsage {
 
   ofUser({ team, name }: User): number {
     return this.#hoursOf(this.#used.get(team)?.get(name) ?? noAmounts());
+  }
+
+  /** The usage of the user, or else of the team, is the highest of these. */
+  trendsOf(team: string, name?: string): readonly Trend[] {
+    const amountsIn = (sums: Sums) =>
+      name === undefined
+        ? totalOf(sums.get(team)?.values() ?? [])
+        : (sums.get(team)?.get(name) ?? noAmounts());
+    const [used, held] = [amountsIn(this.#used), amountsIn(this.#held)];
+    const weight = name === undefined ? this.weightOf(team) : 1;
+    return RESOURCE_NAMES.map((each) => {
+      const hoursOf = (amounts: Amounts) => this.#hoursOf({ ...noAmounts(), [each]: amounts[each] }) / weight;
+      return { hours: hoursOf(used), perMs: hoursOf(held) };
+    });
   }
 
   /** Whether the user's running tasks have at least these resources. */

@@ -1,0 +1,92 @@
+// The times at which a pass may decide differently although the state has not changed. Code that compares a time with
+// `now` in a pass needs an entry here, unless it can only keep a blocked demand blocked. All times are cluster times.
+import { minOf } from "../../../kernel/lists.ts";
+import { windowOf } from "../../../placement/feasible.ts";
+import type { ClusterState } from "../../model.ts";
+import { avoidedUntil, gangRetryAt, unusedGrantsOf } from "../demand/unused-grants.ts";
+import {
+  DISCONNECTED_HOLD_MS,
+  DISTANT_START_MS,
+  OFFER_RESPONSE_MS,
+  ORDINARY_OFFER_WAIT_MS,
+  OVERRUN_MS,
+  PROGRESS_MS,
+  RIVALRY_MS,
+  TIME_LIMIT_HORIZON_MS,
+  UNSERVED_MS_MAX,
+} from "../limits.ts";
+import { RESTART_HOLD_MS } from "../restarts/limits.ts";
+import type { SearchSchedule } from "../schedule.ts";
+import { nextReorderAt } from "./usage-order.ts";
+
+/** Returns the first timeout that the searches of the current round may have missed, or infinity. */
+export function nextTimeout(state: ClusterState, searches: SearchSchedule): number {
+  const { roundStartedAt: after } = searches;
+  const progress = [...searches.all()];
+  const sources = [ofStatements(state, searches), ofRestartHolds(state)];
+  if (progress.length > 0)
+    sources.push(ofOffers(state), ofHolds(state), ofTasks(state), ofMaintenance(state));
+  let first = Math.min(searches.plansValidUntil, nextReorderAt(state, after));
+  for (const source of sources) for (const time of source) if (after < time && time < first) first = time;
+  const unserved = progress.flatMap(({ fits }) =>
+    fits === null ? [] : [fits.since + ORDINARY_OFFER_WAIT_MS, fits.since + UNSERVED_MS_MAX],
+  );
+  return Math.min(first, minOf(unserved.filter((time) => time > after)));
+}
+
+function* ofStatements(state: ClusterState, searches: SearchSchedule): Generator<number> {
+  const { launchBackoffs, statements } = state.preemption;
+  for (const { until } of launchBackoffs.values()) yield until;
+  for (const { frameworkId, demands, backoffs, dropped = [] } of statements.values()) {
+    for (const { until } of backoffs) yield until;
+    for (const { at } of dropped) yield at + DISCONNECTED_HOLD_MS;
+    for (const record of unusedGrantsOf(state, frameworkId, searches.unusedGrants))
+      yield* [avoidedUntil(record), gangRetryAt(record)];
+    for (const { wait } of demands) {
+      if (wait !== undefined) yield (wait.launchedAt ?? wait.statedAt) + UNSERVED_MS_MAX;
+      if (wait?.launchedAt != null) yield* [wait.launchedAt + PROGRESS_MS, wait.launchedAt + RIVALRY_MS];
+    }
+  }
+}
+
+function* ofRestartHolds({ preemption }: ClusterState): Generator<number> {
+  for (const { claim, until } of preemption.restartHolds.values()) {
+    yield* [until - RESTART_HOLD_MS / 2, until];
+    if (typeof claim === "number") yield claim;
+  }
+}
+
+function* ofOffers({ offers }: ClusterState): Generator<number> {
+  for (const { madeAt } of offers.values()) yield madeAt + OFFER_RESPONSE_MS;
+}
+
+/** A hold ceases to be distant, and is then overdue. */
+function* ofHolds({ preemption }: ClusterState): Generator<number> {
+  for (const { startAt, stalledAt } of preemption.holds.values())
+    if (startAt !== null) yield* [startAt - DISTANT_START_MS, (startAt + stalledAt) / 2, startAt];
+  for (const { grant } of preemption.active.values())
+    if (grant?.endsBy != null) yield grant.endsBy - TIME_LIMIT_HORIZON_MS;
+}
+
+function* ofTasks({ frameworks }: ClusterState): Generator<number> {
+  for (const { tasks } of frameworks.values())
+    for (const { terms, deadline } of tasks.values()) {
+      if (terms?.sparedUntil !== undefined) yield terms.sparedUntil;
+      if (deadline === undefined) continue;
+      const { endsBy, overrunAt } = deadline;
+      yield* [endsBy - TIME_LIMIT_HORIZON_MS, endsBy + 1, overrunAt + 1, overrunAt + OVERRUN_MS];
+    }
+}
+
+/** A window closes its agents earlier for a demand with a time limit or a lead time. */
+function* ofMaintenance({ maintenance, preemption, wall, time }: ClusterState): Generator<number> {
+  if (maintenance.machines.size === 0) return;
+  const demands = [...preemption.statements.values()].flatMap((statement) => statement.demands);
+  const leads = new Set(demands.flatMap((each) => [each.maintenanceLeadMs ?? 0, each.timeLimitMs ?? 0]));
+  const windows = [...maintenance.machines.values()].map(({ unavailability: { start, duration } }) =>
+    windowOf(start, duration),
+  );
+  for (const { endMs } of windows) if (endMs !== null) yield endMs - wall + time;
+  for (const startMs of new Set(windows.map((each) => each.startMs)))
+    for (const leadMs of leads) yield startMs - leadMs - wall + time;
+}

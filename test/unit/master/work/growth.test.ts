@@ -1,0 +1,75 @@
+// The work of the control plane follows what has changed, and not the size of the cluster.
+import { beforeAll, expect, it } from "vitest";
+import type { Cluster } from "../../../../src/testkit/types.ts";
+import { inCluster, type Meter, type Work } from "./meter.ts";
+import { agentsIn, appOf, jobOf, ZONES } from "./workload.ts";
+
+const INSTANCES_PER_AGENT = 2;
+/** Timing decides how events are batched. */
+const NOISE = 1.15;
+
+type Counts = Record<"events" | "logBytes" | "offers" | "taskReads", number>;
+type Phases = Record<"deployment" | "rest" | "start" | "update" | "blocked", Counts>;
+
+function each({ events, logBytes, offers, taskReads }: Work, count = 1): Counts {
+  return {
+    events: events.length / count,
+    logBytes: logBytes / count,
+    offers: offers / count,
+    taskReads: taskReads / count,
+  };
+}
+
+async function measurePhases(cluster: Cluster, meter: Meter): Promise<Phases> {
+  const agents = cluster.agents().length;
+  const instances = INSTANCES_PER_AGENT * agents;
+  // Waiting for the deployment would read the leader's tasks.
+  const apply = async (app: ReturnType<typeof appOf>) => {
+    const work = await meter.measure(() =>
+      cluster.apply(app, { wait: false }).then(() => cluster.run("10 s")),
+    );
+    expect(cluster.service(app.id)).toMatchObject({ state: "running", running: app.instances });
+    return each(work, app.instances);
+  };
+  await cluster.apply([
+    appOf("/a/first", 1),
+    appOf("/b/first", 1),
+    jobOf("a.batch", agents + 2),
+    jobOf("b.batch", 2),
+  ]);
+  const deployment = await apply(appOf("/a/web", instances));
+  const rest = each(await meter.measure(() => cluster.run("20 s")));
+  const start = await apply(appOf("/b/new", 1));
+  const update = await apply(appOf("/a/web", instances, 1));
+  for (const job of ["a.batch", "b.batch"]) await cluster.startJob(job).then(() => cluster.run("3 s"));
+  await cluster.run("32 s");
+  expect(cluster.queue()).not.toEqual([]);
+  const blocked = each(await meter.measure(() => cluster.run("15 s")));
+  return { deployment, rest, start, update, blocked };
+}
+
+let [small, large] = [] as Phases[] as [Phases, Phases];
+
+beforeAll(async () => {
+  small = await inCluster(agentsIn(ZONES, 6), measurePhases);
+  large = await inCluster(agentsIn(ZONES, 18), measurePhases);
+}, 240_000);
+
+it("does nothing at rest", () => {
+  const nothing = { events: 0, logBytes: 0, offers: 0, taskReads: 0 };
+  expect([small.rest, large.rest]).toEqual([nothing, nothing]);
+});
+
+it("does not search again for blocked work", () => {
+  // Each allocation cycle reads the tasks of the one agent that is held.
+  expect(small.blocked).toMatchObject({ events: 0, taskReads: expect.toSatisfy((reads) => reads < 100) });
+  expect(large.blocked.taskReads).toBeLessThanOrEqual(small.blocked.taskReads);
+});
+
+it.each([
+  ["deployment", ["events", "logBytes", "taskReads"]],
+  ["update", ["events", "logBytes", "offers"]],
+  ["start", ["events", "taskReads"]],
+] as const)("does no more for each instance in a cluster of three times the size: %s", (phase, names) => {
+  for (const name of names) expect(large[phase][name], name).toBeLessThanOrEqual(NOISE * small[phase][name]);
+});
