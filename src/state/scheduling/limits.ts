@@ -122,6 +122,10 @@ export const PROGRESS_MS = 1_000;
 export const RIVALRY_MS = 3_000;
 /** An offer is left to its framework for this long, unless tasks are preempted on its agent. */
 export const OFFER_RESPONSE_MS = 3_000;
+/** That time if the room would only be granted to the same framework, which is slow and may be launching into it. */
+export const OWN_OFFER_RESPONSE_MS = 30_000;
+/** How long the first offer of a grant waits for that response. It must be made within HOLD_TIMEOUT_MS. */
+export const OWN_OFFER_WAIT_MS = 9_000;
 /** A demand that has fit into unused resources for this long without a launch counts as blocked. */
 export const UNSERVED_MS_MAX = 30_000;
 

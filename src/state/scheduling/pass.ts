@@ -39,7 +39,8 @@
 //   log/      how events change the state
 //   reports/  why work waits and when it will start, found by running the code above
 
-import { asMillis } from "../../kernel/ids.ts";
+import type { Resources } from "../../allocator/index.ts";
+import { type AgentId, asMillis, type FrameworkId } from "../../kernel/ids.ts";
 import type { Context } from "../commands.ts";
 import { accepted, type Decision } from "../decide/decision.ts";
 import type { Event } from "../events.ts";
@@ -107,7 +108,7 @@ function runPass(state: ClusterState, context: PassContext, schedule: SearchSche
   schedule.plansValidUntil = Math.min(schedule.plansValidUntil, pass.holds.validUntil);
   // Steps 3 and 7 may have skipped a demand.
   if (isHalfFull(pass) && state.preemption.restartHolds.size > 0) schedule.wake();
-  return [...pass.grants.events(pass.recentOffers), ...pass.holds.events, ...reviewed, ...preempted];
+  return [...pass.grants.events(pass.isPaced), ...pass.holds.events, ...reviewed, ...preempted];
 }
 
 function isEnabled({ policy, format }: ClusterState): boolean {
@@ -140,6 +141,8 @@ function openPass(
   const { now, searches } = context;
   const isPaced = searches !== undefined;
   const shares = queueShares(state, now, schedule.constraints);
+  const sparesRecent = isPaced && state.format >= QUEUE_SINCE;
+  const known = new Map<FrameworkId | null, ReadonlyMap<AgentId, Resources>>();
   return {
     now,
     isPaced,
@@ -148,7 +151,11 @@ function openPass(
     shares,
     holds: new Holds(shares, context, schedule.constraints, demands),
     grants: new Grants(state, now),
-    recentOffers: isPaced && state.format >= QUEUE_SINCE ? recentOffers(state, now) : new Map(),
+    recentOffersFor: (grantee) => {
+      const recent = known.get(grantee) ?? (sparesRecent ? recentOffers(state, now, grantee) : new Map());
+      known.set(grantee, recent);
+      return recent;
+    },
     searchWork: 0,
   };
 }

@@ -1,7 +1,7 @@
 // The turn of one demand in the scheduling pass. See pass.ts for the overview.
 
 import { type ConstraintCache, type Resources, scalarOf, sum } from "../../allocator/index.ts";
-import type { AgentId, Millis } from "../../kernel/ids.ts";
+import type { AgentId, FrameworkId, Millis } from "../../kernel/ids.ts";
 import { minOf, pushAll } from "../../kernel/lists.ts";
 import { gangRetryAt } from "./demand/unused-grants.ts";
 import { hasLaunchedWithin } from "./demand/waits.ts";
@@ -28,7 +28,7 @@ export interface Pass {
   readonly shares: Shares;
   readonly holds: Holds;
   readonly grants: Grants;
-  readonly recentOffers: ReadonlyMap<AgentId, Resources>;
+  recentOffersFor(grantee: FrameworkId | null): ReadonlyMap<AgentId, Resources>;
   searchWork: number;
 }
 
@@ -53,6 +53,8 @@ export class Turn {
   readonly #search: Search;
   readonly #kept: readonly Kept[];
   readonly #granted: Preemption[];
+  /** The resources in offers that are left to their frameworks. */
+  readonly #offers: ReadonlyMap<AgentId, Resources>;
   readonly #isHolder: boolean;
   readonly #isEntitled: boolean;
   readonly #holdsWorkBefore: number;
@@ -68,6 +70,8 @@ export class Turn {
     this.#granted = granted;
     this.#pass = pass;
     this.#waiting = waiting;
+    const usesOffers = waiting.demand.gang === undefined && waiting.reclaims === undefined;
+    this.#offers = pass.recentOffersFor(usesOffers ? waiting.framework.id : null);
     this.#search = searchFor(pass, waiting);
     this.#isHolder = pass.holds.of(waiting) !== undefined || this.#kept.length > 0;
     this.#isEntitled = waiting.mayPreempt && this.#search.claimant.isEntitled;
@@ -81,7 +85,7 @@ export class Turn {
    * than their predecessors had, so they pass the holds of the queue. Returns false if it has granted none.
    */
   restart(): boolean {
-    const { grants, holds, recentOffers: offers } = this.#pass;
+    const { grants, holds } = this.#pass;
     const count = grants.allowedCount(this.#waiting, coveredCount(this.#waiting, this.#kept));
     const chosen: Chosen[] = [];
     for (const { agentId } of this.#kept)
@@ -89,7 +93,7 @@ export class Turn {
     const room = findRoom(this.#search, {
       count: count - chosen.length,
       withheld: holds.none,
-      offers,
+      offers: this.#offers,
       victims: null,
     });
     this.#pass.searchWork += this.#search.work;
@@ -120,11 +124,11 @@ export class Turn {
 
   /** Frees a guarantee for a framework that states no demand. The allocator then offers it. */
   reclaim(): void {
-    const { grants, holds, recentOffers } = this.#pass;
+    const { grants, holds } = this.#pass;
     const room = findRoom(this.#search, {
       count: grants.allowedCount(this.#waiting, this.#waiting.count),
       withheld: holds.none,
-      offers: recentOffers,
+      offers: this.#offers,
       isUnusedTaken: true,
       victims: this.#victimSearch(),
     });
@@ -144,9 +148,9 @@ export class Turn {
 
   /** Grants held resources, on the condition that the tasks are preempted when a holder can start. */
   backfill(): void {
-    const { grants, holds, recentOffers } = this.#pass;
+    const { grants, holds } = this.#pass;
     const count = grants.allowedCount(this.#waiting, this.#waiting.count);
-    const room = findRoom(this.#search, { count, withheld: holds.none, offers: recentOffers, victims: null });
+    const room = findRoom(this.#search, { count, withheld: holds.none, offers: this.#offers, victims: null });
     this.#grant(this.#select(room, []), { until: null, backfillOf: holds.youngestId });
     this.#pass.searchWork += this.#search.work;
   }
@@ -157,10 +161,10 @@ export class Turn {
 
   #grantUnused(wanted: number): boolean {
     if (wanted <= 0) return false;
-    const { grants, holds, recentOffers: offers } = this.#pass;
+    const { grants, holds } = this.#pass;
     const { withheld, until } = holds.accessOf(this.#waiting);
     const count = grants.allowedCount(this.#waiting, wanted);
-    const room = findRoom(this.#search, { count, withheld, offers, victims: null });
+    const room = findRoom(this.#search, { count, withheld, offers: this.#offers, victims: null });
     return this.#grant(this.#select(room, []), { until, backfillOf: null });
   }
 
@@ -199,12 +203,12 @@ export class Turn {
   }
 
   #grantRoom(count: number, ordinary: Ordinary): boolean {
-    const { holds, recentOffers } = this.#pass;
+    const { holds } = this.#pass;
     const { withheld, until } = holds.accessOf(this.#waiting);
     const room = findRoom(this.#search, {
       count: count - ordinary.tasks.length,
       withheld,
-      offers: recentOffers,
+      offers: this.#offers,
       isUnusedTaken: ordinary.isExhaustive && withheld === holds.all,
       victims: this.#victimSearch(),
     });

@@ -1,11 +1,11 @@
 // The grants that one pass makes. The log records a grant as one preemption for each task, with or without victims.
-import { availableOn, contains, type Resources, sum } from "../../../allocator/index.ts";
+import { availableOn, contains, sum } from "../../../allocator/index.ts";
 import type { AgentId, FrameworkId, Millis, OfferId } from "../../../kernel/ids.ts";
 import { groupBy, pushAll } from "../../../kernel/lists.ts";
 import type { Event } from "../../events.ts";
 import { QUEUE_SINCE } from "../../format.ts";
 import { after } from "../../lookups.ts";
-import type { ClusterState } from "../../model.ts";
+import type { ClusterState, Offer } from "../../model.ts";
 import { isSameClient } from "../../namespaces/shared-maxima.ts";
 import { demandKey } from "../demand/demands.ts";
 import {
@@ -18,7 +18,7 @@ import {
 } from "../limits.ts";
 import type { Preemption } from "../model.ts";
 import type { Grant } from "../queue-model.ts";
-import { isOffered } from "../shares/lending.ts";
+import { isOffered, patientGranteeOf } from "../shares/lending.ts";
 import type { Waiting } from "../shares/waiting.ts";
 import { toVictims } from "../victims/candidates.ts";
 import { isRecentOffer } from "../victims/room.ts";
@@ -95,7 +95,7 @@ export class Grants {
   }
 
   /** Other frameworks must not launch into the held resources, so their offers are rescinded first. */
-  events(recentOffers: ReadonlyMap<AgentId, Resources>): readonly Event[] {
+  events(sparesRecent: boolean): readonly Event[] {
     const state = this.#state;
     const offerIds: OfferId[] = [];
     const all = groupBy([...state.preemption.active.values(), ...this.#started], ({ agentId }) => agentId);
@@ -103,9 +103,14 @@ export class Grants {
       const preemptions = all.get(agentId) ?? [];
       const held = sum(preemptions.filter((each) => !isOffered(state, each)).map((each) => each.held));
       const isFree = contains(availableOn(state.allocator, agentId), held);
-      const sparesRecent = recentOffers.has(agentId) && own.every(({ grant }) => grant?.hasVictims === false);
+      const isSpared = (offer: Offer) =>
+        sparesRecent &&
+        own.every(
+          (each) =>
+            each.grant?.hasVictims === false && isRecentOffer(offer, this.#now, patientGranteeOf(each)),
+        );
       const offers = ordinaryOffersOn(state, agentId, preemptions).filter(
-        (offer) => offer.optimistic || !(isFree || (sparesRecent && isRecentOffer(offer, this.#now))),
+        (offer) => offer.optimistic || !(isFree || isSpared(offer)),
       );
       pushAll(
         offerIds,

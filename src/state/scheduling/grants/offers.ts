@@ -24,7 +24,7 @@ import { HOLD_OFFER_INTERVAL_MS, HOLD_TIMEOUT_MS } from "../limits.ts";
 import type { Preemption } from "../model.ts";
 import { moveCreditOf } from "../restarts/moves.ts";
 import { increase } from "../shares/ledger.ts";
-import { awaitsResponses, isOffered } from "../shares/lending.ts";
+import { awaitsResponses, isOffered, patientGranteeOf, responseWaitMsOf } from "../shares/lending.ts";
 import { isRecentOffer } from "../victims/room.ts";
 
 /** Returns the id of the offer or inverse offer that follows `index` others of the same decision. */
@@ -146,9 +146,10 @@ export class HoldOffers {
     const ordinary = ordinaryOffersOn(state, agentId, open);
     // After a kill, only an offer in which the framework may be launching this very task is worth the wait.
     const isAwaited = (offer: Offer) =>
-      isRecentOffer(offer, this.#now) &&
+      isRecentOffer(offer, this.#now, patientGranteeOf(first)) &&
       (first.grant?.hasVictims === false || (offer.frameworkId === frameworkId && offer.role === role));
-    if (awaitsResponses(first, this.#now) && ordinary.some(isAwaited)) return null;
+    if (awaitsResponses(first, this.#now, responseWaitMsOf(state, first)) && ordinary.some(isAwaited))
+      return null;
     const unused = unusedOn(state, agentId, ordinary);
     const held = served.map((each) => each.held).reduce(addSharedOnce);
     if (!contains(unused, held)) return null;
@@ -198,17 +199,20 @@ export class HoldOffers {
       increase(charged, key, millis);
       const consumed = (consumedQuota(entry).get(name) ?? 0) + (this.#charged.get(key) ?? 0);
       if (consumed + (charged.get(key) ?? 0) <= limit + scalarOf(credit, name)) continue;
-      if (preemption.grant?.hasVictims !== false || !awaitsResponses(preemption, this.#now))
-        this.#rescindIn(limited);
+      this.#rescindIn(limited, preemption);
       return false;
     }
     for (const [key, millis] of charged) increase(this.#charged, key, millis);
     return true;
   }
 
-  #rescindIn(role: RoleName): void {
+  #rescindIn(role: RoleName, granted: Preemption): void {
+    if (granted.grant?.hasVictims === false && awaitsResponses(granted, this.#now)) return;
+    const isWaiting = awaitsResponses(granted, this.#now, responseWaitMsOf(this.#state, granted));
+    const spared = isWaiting ? patientGranteeOf(granted) : null;
     const held = new Set([...this.#state.preemption.active.values()].map(({ offer }) => offer?.id));
     for (const offer of this.#state.offers.values())
-      if (isInRoleSubtree(offer.role, role) && !held.has(offer.id)) this.#rescinded.add(offer.id);
+      if (isInRoleSubtree(offer.role, role) && !held.has(offer.id) && offer.frameworkId !== spared)
+        this.#rescinded.add(offer.id);
   }
 }

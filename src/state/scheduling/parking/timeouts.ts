@@ -10,6 +10,7 @@ import {
   OFFER_RESPONSE_MS,
   ORDINARY_OFFER_WAIT_MS,
   OVERRUN_MS,
+  OWN_OFFER_RESPONSE_MS,
   PROGRESS_MS,
   RIVALRY_MS,
   TIME_LIMIT_HORIZON_MS,
@@ -57,7 +58,8 @@ function* ofRestartHolds({ preemption }: ClusterState): Generator<number> {
 }
 
 function* ofOffers({ offers }: ClusterState): Generator<number> {
-  for (const { madeAt } of offers.values()) yield madeAt + OFFER_RESPONSE_MS;
+  for (const { madeAt } of offers.values())
+    yield* [madeAt + OFFER_RESPONSE_MS, madeAt + OWN_OFFER_RESPONSE_MS];
 }
 
 /** A hold ceases to be distant, and is then overdue. */

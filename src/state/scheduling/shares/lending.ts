@@ -5,7 +5,7 @@ import { SERVICES_FRAMEWORK } from "../../../kernel/built-in/frameworks.ts";
 import type { FrameworkId, Millis, RoleName } from "../../../kernel/ids.ts";
 import type { ClusterState, Framework } from "../../model.ts";
 import { regularDemands } from "../demand/demands.ts";
-import { HOLD_TIMEOUT_MS, OFFER_RESPONSE_MS } from "../limits.ts";
+import { HOLD_TIMEOUT_MS, OFFER_RESPONSE_MS, OWN_OFFER_WAIT_MS } from "../limits.ts";
 import type { Preemption } from "../model.ts";
 
 /** Marathon and older versions of `tepui services` state no budgets, but their tasks must keep running. */
@@ -18,9 +18,25 @@ export function isOffered({ offers }: ClusterState, { offer }: Preemption): bool
 }
 
 /** A hold lets frameworks respond to the agent's other offers, instead of rescinding them for their ports. */
-export function awaitsResponses({ grant, phase, offer, deadline }: Preemption, now: Millis): boolean {
+export function awaitsResponses(
+  { grant, phase, offer, deadline }: Preemption,
+  now: Millis,
+  waitMs: number = OFFER_RESPONSE_MS,
+): boolean {
   const isFirstOffer = phase === "holding" && offer === null;
-  return grant !== undefined && isFirstOffer && now < deadline - HOLD_TIMEOUT_MS + OFFER_RESPONSE_MS;
+  return grant !== undefined && isFirstOffer && now < deadline - HOLD_TIMEOUT_MS + waitMs;
+}
+
+/** Returns the framework whose offers the grant leaves alone for longer. A gang cannot start from those. */
+export function patientGranteeOf({ frameworkId, grant }: Preemption): FrameworkId | null {
+  return grant?.hasVictims === false && !grant.isGang ? frameworkId : null;
+}
+
+/** Returns for how long the grant may wait for responses. */
+export function responseWaitMsOf({ preemption }: ClusterState, granted: Preemption): number {
+  const isPatient =
+    patientGranteeOf(granted) !== null && preemption.statements.get(granted.frameworkId)?.isCurrent;
+  return isPatient ? OWN_OFFER_WAIT_MS : OFFER_RESPONSE_MS;
 }
 
 /** Resources in an outstanding offer are already allocated, so they are not held as well. */
@@ -31,7 +47,9 @@ export function holdsOf(state: ClusterState, now: Millis): readonly Hold[] {
       role: each.role,
       agentId: each.agentId,
       resources: isOffered(state, each) ? [] : each.held,
-      ...(awaitsResponses(each, now) && { withheld: state.allocator.agents.get(each.agentId)?.total ?? [] }),
+      ...(awaitsResponses(each, now, responseWaitMsOf(state, each)) && {
+        withheld: state.allocator.agents.get(each.agentId)?.total ?? [],
+      }),
     }));
 }
 

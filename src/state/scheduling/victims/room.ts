@@ -1,9 +1,9 @@
 // Finds room for the tasks of one demand, from the cheapest to the dearest: free resources, resources in recent offers,
 // and those of victims.
 import { add, exclusiveOf, NO_RESOURCES, type Resources } from "../../../allocator/index.ts";
-import type { AgentId, Millis } from "../../../kernel/ids.ts";
+import type { AgentId, FrameworkId, Millis } from "../../../kernel/ids.ts";
 import type { ClusterState, Offer } from "../../model.ts";
-import { OFFER_RESPONSE_MS } from "../limits.ts";
+import { OFFER_RESPONSE_MS, OWN_OFFER_RESPONSE_MS } from "../limits.ts";
 import type { Withheld } from "../shares/withheld.ts";
 import type { Chosen, Search } from "./search.ts";
 
@@ -59,20 +59,31 @@ export function fittingTasks(search: Search, max: number): number {
   );
 }
 
-/** Its framework may be launching tasks into it. A rescind would fail those launches. */
-export function isRecentOffer({ madeAt }: Offer, now: Millis): boolean {
-  return now - madeAt < OFFER_RESPONSE_MS;
+/**
+ * Its framework may be launching tasks into it. A rescind would fail those launches.
+ * @param grantee the framework that would get the room
+ */
+export function isRecentOffer(
+  { madeAt, frameworkId }: Offer,
+  now: Millis,
+  grantee: FrameworkId | null,
+): boolean {
+  return now - madeAt < (frameworkId === grantee ? OWN_OFFER_RESPONSE_MS : OFFER_RESPONSE_MS);
 }
 
 /** Returns the resources in recent offers by agent, except for those that preemptions hold. */
-export function recentOffers(state: ClusterState, now: Millis): ReadonlyMap<AgentId, Resources> {
+export function recentOffers(
+  state: ClusterState,
+  now: Millis,
+  grantee: FrameworkId | null,
+): ReadonlyMap<AgentId, Resources> {
   const held = new Set(
     [...state.preemption.active.values()].map(({ offer, outcome }) => outcome ?? offer?.id),
   );
   const recent = new Map<AgentId, Resources>();
   for (const offer of state.offers.values()) {
     const { id, agentId, resources, optimistic } = offer;
-    if (optimistic === true || held.has(id) || !isRecentOffer(offer, now)) continue;
+    if (optimistic === true || held.has(id) || !isRecentOffer(offer, now, grantee)) continue;
     recent.set(agentId, add(recent.get(agentId) ?? NO_RESOURCES, exclusiveOf(resources)));
   }
   return recent;
