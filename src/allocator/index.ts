@@ -75,6 +75,7 @@ export {
   type Lending,
   type OfferGate,
   type OfferRules,
+  type OfferSampler,
   type OutstandingOffer,
   type Quota,
   type Sorter,

@@ -236,6 +236,14 @@ export interface AllocateOptions extends OfferRules {
   /** By default, unused guarantees are not lent. */
   readonly lending?: Lending;
   readonly gate?: OfferGate;
+  readonly sampler?: OfferSampler;
+}
+
+/** Limits the offers of the clients that have asked for only a few. */
+export interface OfferSampler {
+  /** The next client is considered instead. */
+  skips(offer: Allocation): boolean;
+  onOffer(offer: Allocation): void;
 }
 
 /** Lets the queue decide among the clients whose waiting work it orders. */

@@ -59,6 +59,7 @@ import type { Policy } from "./policy.ts";
 import type { Inventory } from "./restore/inventory.ts";
 import type { PreemptionCommand } from "./scheduling/model.ts";
 import type { TaskTerms } from "./scheduling/queue-model.ts";
+import type { OfferSamples, SampleRequest } from "./scheduling/samples.ts";
 import type { SearchSchedule } from "./scheduling/schedule.ts";
 import type { ReencryptSecret } from "./secrets/types.ts";
 import type { StoreName, StoreValue } from "./stores.ts";
@@ -82,6 +83,8 @@ export interface Context {
   readonly cycles?: SlicedCycles;
   /** Paces the searches for victims. Without it, each `preempt` searches all agents for every demand. */
   readonly searches?: SearchSchedule;
+  /** Without it, a REVIVE that asks for a sample gets all offers. */
+  readonly samples?: OfferSamples;
 }
 
 /** Settings from the master's flags. Only the leader's apply, and events record their outcome. See also policy.ts. */
@@ -159,7 +162,12 @@ type CommandBody =
       readonly refuseMs: number;
     }
   /** Empty `roles` means all of the framework's roles. */
-  | { readonly kind: "revive"; readonly frameworkId: FrameworkId; readonly roles: readonly RoleName[] }
+  | {
+      readonly kind: "revive";
+      readonly frameworkId: FrameworkId;
+      readonly roles: readonly RoleName[];
+      readonly samples?: readonly SampleRequest[];
+    }
   | { readonly kind: "suppress"; readonly frameworkId: FrameworkId; readonly roles: readonly RoleName[] }
   | {
       readonly kind: "kill";

@@ -179,7 +179,7 @@ function dispatch(state: ClusterState, command: Command, context: Context): Deci
     case "decline":
       return decideDecline(state, command, context);
     case "revive":
-      return decideRevive(state, command);
+      return decideRevive(state, command, context);
     case "suppress":
       return decideSuppress(state, command);
     case "add-images":
@@ -355,7 +355,12 @@ function decideAllocate(state: ClusterState, context: Context): Decision {
   const { now } = context;
   const options = allocateOptions(state, context.constraintCache, now);
   const contest = context.searches && contestOptions(state, context, context.searches);
-  const limited = { ...options, ...contest, offersMax: OFFERS_PER_CYCLE_MAX };
+  const limited = {
+    ...options,
+    ...contest,
+    ...context.samples?.options(state, now),
+    offersMax: OFFERS_PER_CYCLE_MAX,
+  };
   const allocations =
     context.cycles?.next(state.allocator, now, limited, state.minted.offers) ??
     allocate(state.allocator, now, limited);

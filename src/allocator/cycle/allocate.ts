@@ -272,6 +272,7 @@ export class AllocationCycle {
     this.#work.done += GRANT_WORK;
     this.#observer?.onAllocated(remainder.agentId, client, resources);
     this.#charge(client.role, resources, remainder.agent);
+    this.#options.sampler?.onOffer(toAllocation(client, remainder.agentId, resources));
     const isWhole = resources === remainder.agent.free;
     if (this.#options.gate?.keeps(toAllocation(client, remainder.agentId, resources)) === true)
       this.#withhold(remainder.agentId, resources);
@@ -345,9 +346,10 @@ export class AllocationCycle {
     return isOnlySharedInUse(agent, eligible) ? NO_RESOURCES : eligible;
   }
 
-  /** Whether the offer passes the framework's requirements and offer filters. */
+  /** Whether the offer passes the framework's requirements, sample and offer filters. */
   #passesFilters(remainder: AgentRemainder, client: RankedClient, offer: Resources): boolean {
     const { agentId, agent, isOptimistic = false } = remainder;
+    if (this.#options.sampler?.skips(toAllocation(client, agentId, offer)) === true) return false;
     const isWhole = offer === agent.free && !isOptimistic;
     if (!(isWhole && this.#checker.isEmpty) && this.#checker.excludes(client.number, agentId, offer))
       return false;

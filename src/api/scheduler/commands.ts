@@ -59,7 +59,7 @@ export function toCommand(
     case "DECLINE_INVERSE_OFFERS":
       return inverseOffersCommand(frameworkId, "DECLINE", call.decline_inverse_offers);
     case "REVIVE":
-      return { kind: "revive", frameworkId, roles: roleNames(call.revive?.roles) };
+      return reviveOf(call, frameworkId);
     case "SUPPRESS":
       return { kind: "suppress", frameworkId, roles: roleNames(call.suppress?.roles) };
     case "RECONCILE":
@@ -246,4 +246,19 @@ function resizeIn({
 
 function roleNames(roles: readonly string[] | undefined): readonly RoleName[] {
   return (roles ?? []).map((role) => asId<RoleName>(role));
+}
+
+function reviveOf({ revive }: SchedulerCall, frameworkId: FrameworkId): Command {
+  const samples = (revive?.samples ?? []).map(({ role, agents_per_zone, cpus = 0, mem = 0 }) => ({
+    role: asId<RoleName>(role),
+    agentsPerZone: agents_per_zone,
+    cpus,
+    mem,
+  }));
+  return {
+    kind: "revive",
+    frameworkId,
+    roles: roleNames(revive?.roles),
+    ...(samples.length > 0 && { samples }),
+  };
 }

@@ -2392,6 +2392,14 @@ export interface SchedulerCallRequestRestarts {
 
 export interface SchedulerCallRevive {
   readonly roles?: readonly string[];
+  readonly samples?: readonly SchedulerCallReviveSample[];
+}
+
+export interface SchedulerCallReviveSample {
+  readonly role: string;
+  readonly agents_per_zone: number;
+  readonly cpus?: number;
+  readonly mem?: number;
 }
 
 export interface SchedulerCallShutdown {
@@ -3038,6 +3046,7 @@ export interface MessageShapes {
   readonly SchedulerCallRequestRestart: SchedulerCallRequestRestart;
   readonly SchedulerCallRequestRestarts: SchedulerCallRequestRestarts;
   readonly SchedulerCallRevive: SchedulerCallRevive;
+  readonly SchedulerCallReviveSample: SchedulerCallReviveSample;
   readonly SchedulerCallShutdown: SchedulerCallShutdown;
   readonly SchedulerCallSubscribe: SchedulerCallSubscribe;
   readonly SchedulerCallSuppress: SchedulerCallSuppress;

@@ -2117,6 +2117,13 @@ export const messageRows: Readonly<Record<string, MessageRow>> = {
   ]],
   SchedulerCallRevive: ["mesos.v1.scheduler.Call.Revive", [
     ["roles", 1, "repeated", "string"],
+    ["samples", 1001, "repeated", "SchedulerCallReviveSample"],
+  ]],
+  SchedulerCallReviveSample: ["mesos.v1.scheduler.Call.Revive.Sample", [
+    ["role", 1, "required", "string"],
+    ["agents_per_zone", 2, "required", "uint32"],
+    ["cpus", 3, "optional", "double"],
+    ["mem", 4, "optional", "double"],
   ]],
   SchedulerCallShutdown: ["mesos.v1.scheduler.Call.Shutdown", [
     ["executor_id", 1, "required", "ExecutorID"],

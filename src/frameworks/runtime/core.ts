@@ -6,6 +6,7 @@ import type { KillReason } from "../../kernel/declarations/kill-cause.ts";
 import type { Random } from "../../kernel/ports.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
 import type { Demand, DisruptionBudgets, PreemptionNotice } from "../sdk/scheduler/demand.ts";
+import type { OfferSample } from "../sdk/scheduler/offer-preferences.ts";
 import type { Quarantine } from "./records/quarantine.ts";
 import type { SteadyClock } from "./steady-time.ts";
 import type { Adopter, Restore } from "./survivors.ts";
@@ -134,7 +135,7 @@ export type SchedulerAction =
   | { readonly kind: "reconcile"; readonly tasks: readonly TaskRef[] }
   /** Sets the framework's roles (UPDATE_FRAMEWORK). Must precede the first `revive` in a new role. */
   | { readonly kind: "roles"; readonly roles: readonly string[]; readonly minimumOffers?: MinimumOffers }
-  | { readonly kind: "revive"; readonly roles: readonly string[] }
+  | { readonly kind: "revive"; readonly roles: readonly string[]; readonly samples?: readonly OfferSample[] }
   | { readonly kind: "suppress"; readonly roles: readonly string[] };
 
 export interface TaskRef {

@@ -3,13 +3,14 @@
 import { namespaceNameOf } from "../../contract/auth/namespaces.ts";
 import type { Offer } from "../../contract/types.ts";
 import { isDeepEqual } from "../../kernel/deep-equal.ts";
+import type { OfferSample } from "../sdk/pure.ts";
 import type { MinimumOffers, SchedulerAction } from "./core.ts";
 import { CALL_EFFECT_MS } from "./limits.ts";
 
 export interface OfferControlOptions {
   /** REVIVE is repeated after this long without an offer. */
   readonly repeatMs: number;
-  /** The least time between two REVIVE calls. */
+  /** The least time between two REVIVE calls for all offers. */
   readonly intervalMsMin?: number;
   /** A suppressed role does not wait for that interval. */
   readonly resumesAtOnce?: boolean;
@@ -24,6 +25,8 @@ interface Role {
   request: "new-work" | "always" | undefined;
   /** Proves that the master knows the role. */
   wasOffered: boolean;
+  /** The last REVIVE asked only for a sample, so most agents have not been offered. */
+  isSampled?: boolean;
 }
 
 const NEVER = Number.NEGATIVE_INFINITY;
@@ -138,23 +141,33 @@ export class OfferControl {
    * Returns the calls that are due. Call it at the end of every step.
    * @param needed the roles that have work for an offer
    * @param repeats false if that work only waits for new agents, such as one task for every agent
+   * @param sampleFor returns the offers that should suffice for a suppressed role. They are cheap, so it asks for them at once
    */
-  flush(needed: ReadonlySet<string>, nowMs: number, repeats = true): readonly SchedulerAction[] {
+  flush(
+    needed: ReadonlySet<string>,
+    nowMs: number,
+    repeats = true,
+    sampleFor?: (role: string) => OfferSample | undefined,
+  ): readonly SchedulerAction[] {
     this.#dueAt = Number.POSITIVE_INFINITY;
     if (!this.#isSubscribed) return [];
     for (const name of needed) this.addRole(name);
     const [idle, revived]: [string[], string[]] = [[], []];
+    const samples: OfferSample[] = [];
     for (const [name, role] of this.#roles) {
+      const sample = needed.has(name) && role.phase === "suppressed" ? sampleFor?.(name) : undefined;
+      if (sample !== undefined) samples.push(sample);
       if (!needed.has(name)) {
         if (role.phase !== "suppressed") idle.push(name);
         if (role.phase !== "suppressed") Object.assign(role, { phase: "suppressed", since: nowMs });
         role.request = undefined;
-      } else if (this.#reviveAt(role, repeats) <= nowMs) {
+      } else if (sample !== undefined || this.#reviveAt(role, repeats) <= nowMs) {
         revived.push(name);
         this.#markRevived(role, nowMs);
+        role.isSampled = sample !== undefined;
       }
     }
-    if (revived.length > 0) this.#revivedAt = nowMs;
+    if (revived.length > samples.length) this.#revivedAt = nowMs;
     for (const [name, role] of this.#roles)
       if (needed.has(name)) this.#dueAt = Math.min(this.#dueAt, this.#reviveAt(role, repeats));
     const calls: SchedulerAction[] = [];
@@ -166,15 +179,19 @@ export class OfferControl {
       });
     this.#rolesSentAt ??= nowMs;
     if (idle.length > 0) calls.push({ kind: "suppress", roles: idle });
-    if (revived.length > 0) calls.push({ kind: "revive", roles: revived });
+    if (revived.length > 0)
+      calls.push({ kind: "revive", roles: revived, ...(samples.length > 0 && { samples }) });
     return calls;
   }
 
-  #reviveAt({ phase, since, request }: Role, repeats: boolean): number {
+  #reviveAt({ phase, since, request, isSampled }: Role, repeats: boolean): number {
     const { repeatMs, intervalMsMin = 0, resumesAtOnce = false } = this.#options;
     const earliest = this.#revivedAt + intervalMsMin;
     if (phase === "suppressed") return resumesAtOnce ? NEVER : earliest;
     if (request === "always" || (request === "new-work" && phase === "offered")) return earliest;
+    if (isSampled === true && phase === "offered") return earliest;
+    // The sample's offers may be on their way, and may suffice for the new work too.
+    if (isSampled === true && request !== undefined) return Math.max(earliest, since + intervalMsMin);
     return repeats && this.isPeriodic ? Math.max(earliest, since + repeatMs) : Number.POSITIVE_INFINITY;
   }
 

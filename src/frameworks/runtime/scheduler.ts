@@ -161,7 +161,7 @@ export class Scheduler {
           ...(action.minimumOffers && { minimumOffers: action.minimumOffers }),
         });
       case "revive":
-        return framework.revive(action.roles);
+        return framework.revive(action.roles, action.samples);
       case "suppress":
         return framework.suppress(action.roles);
       default:

@@ -29,6 +29,7 @@ import { type Policy, policyChanges } from "../../state/policy.ts";
 import { ELECTION_AGENT_WAIT_MS } from "../../state/scheduling/limits.ts";
 import { Parking } from "../../state/scheduling/parking/parking.ts";
 import { hasDisconnectedAgents, hasPreemptionWork } from "../../state/scheduling/pass.ts";
+import { OfferSamples } from "../../state/scheduling/samples.ts";
 import { ALLOCATION_PAUSE_FACTOR, DEADLINE_CHECK_MS, IDLE_PASS_MS } from "../limits.ts";
 import type { MemberView } from "../members.ts";
 import type { CycleTimes } from "../metrics/cycle-times.ts";
@@ -72,6 +73,7 @@ export class LeaderTerm {
   private readonly allocation: AllocationSchedule;
   private readonly cycles: SlicedCycles = new SlicedCycles();
   private readonly parking: Parking = new Parking();
+  private readonly samples: OfferSamples = new OfferSamples();
   /** When the next preemption pass may start, on the monotonic clock. */
   private preemptAt = 0;
   private leadingSince = 0;
@@ -282,6 +284,7 @@ export class LeaderTerm {
       constraintCache,
       cycles: this.cycles,
       searches: this.parking.searches,
+      samples: this.samples,
       get newClusterId() {
         return asId<ClusterId>(randomUuid(random));
       },

@@ -189,11 +189,12 @@ export function decideTeardown(
 }
 
 /** Drops the whole call if it names a role that the framework does not have. */
-export function decideRevive(state: ClusterState, command: CommandOf<"revive">): Decision {
+export function decideRevive(state: ClusterState, command: CommandOf<"revive">, context: Context): Decision {
   const found = connectedFramework(state, command.frameworkId);
   if ("rejection" in found) return found.rejection;
   const roles = resolveRoles(found.framework, command.roles);
   if (roles.length === 0) return dropped();
+  context.samples?.onRevive(command.frameworkId, roles, command.samples ?? [], context.now);
   return accepted([{ kind: "FrameworkRevived", frameworkId: command.frameworkId, roles }]);
 }
 

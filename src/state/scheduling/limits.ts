@@ -47,6 +47,9 @@ export const LOST_WORK_FACTOR = 2;
 
 /** How long a task that fits into unused resources is left to ordinary offers. */
 export const ORDINARY_OFFER_WAIT_MS = 500;
+/** How long a role gets only its sample of the agents, and how long if no agent has had room. Then it gets all offers. */
+export const SAMPLE_MS = 5_000;
+export const EMPTY_SAMPLE_MS = 500;
 /** How long a preemption waits for its killed victims. */
 export const VICTIM_STOP_TIMEOUT_MS = 300_000;
 /** How long freed resources are held, and the interval at which they are offered again. */

@@ -15,6 +15,7 @@ import { evolve } from "../../state/evolve.ts";
 import { FORMAT_VERSION } from "../../state/format.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { type Policy, policyOf } from "../../state/policy.ts";
+import { OfferSamples } from "../../state/scheduling/samples.ts";
 import { createClusterState, decodeSnapshot, encodeSnapshot } from "../../state/snapshot.ts";
 import { EventLoop, type Incarnation } from "../virtual/event-loop.ts";
 import { LeaderTimers } from "./leader-timers.ts";
@@ -43,6 +44,7 @@ export class QuickCluster {
   readonly #timers: LeaderTimers;
   readonly #timersLife: Incarnation = { name: "leader", alive: true };
   #constraintCache = new ConstraintCache();
+  #samples = new OfferSamples();
 
   /**
    * Continues from a state, with its leader and its connections.
@@ -109,6 +111,7 @@ export class QuickCluster {
       settings: this.settings,
       constraintCache: this.#constraintCache,
       searches: this.#timers.searches,
+      samples: this.#samples,
     });
     if (decision.kind === "rejected") return decision;
     this.apply(decision.events);
@@ -132,6 +135,7 @@ export class QuickCluster {
   /** Starts a new term, which ends all connections. */
   elect(): void {
     this.#constraintCache = new ConstraintCache();
+    this.#samples = new OfferSamples();
     this.#timers.startTerm();
     const term = asTerm((this.state.leader?.term ?? 0) + 1);
     this.submit({ kind: "lead", memberId: asId("m1"), term });

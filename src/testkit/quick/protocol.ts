@@ -17,6 +17,13 @@ export function commandOf(
   const { id: frameworkId, spec } = framework;
   if (!("roles" in action)) return toCommand(callOf(action), frameworkId, state);
   const roles = action.roles.map((role) => asId<RoleName>(role));
+  if (action.kind === "revive" && action.samples !== undefined)
+    return {
+      kind: "revive",
+      frameworkId,
+      roles,
+      samples: action.samples.map((each) => ({ ...each, role: asId<RoleName>(each.role) })),
+    };
   if (action.kind !== "roles") return { kind: action.kind, frameworkId, roles };
   const suppressedRoles = framework.suppressedRoles.filter((role) => roles.includes(role));
   return { kind: "update-framework", frameworkId, spec: { ...spec, roles }, suppressedRoles };

@@ -32,7 +32,12 @@ import { DemandReporter } from "./demand-reporter.ts";
 import { HeldOffers } from "./held-offers.ts";
 import { readFrameworkId, writeFrameworkId } from "./id-file.ts";
 import { splitInverseOffers } from "./inverse-offers.ts";
-import { type OfferPreferences, toOfferConstraints, toOfferFilters } from "./offer-preferences.ts";
+import {
+  type OfferPreferences,
+  type OfferSample,
+  toOfferConstraints,
+  toOfferFilters,
+} from "./offer-preferences.ts";
 import { killRestartField } from "./restarts.ts";
 import { type SubscribeParams, Subscription } from "./subscription.ts";
 import { UnreachableWarning } from "./unreachable-warning.ts";
@@ -351,13 +356,18 @@ export class Framework {
     this.demandReporter.setBudgets(typeof budgets === "function" ? budgets : () => budgets);
   }
 
-  /** Resumes offers and clears the offer filters for the given roles, or for all roles by default. */
-  revive(roles: readonly string[] = []): Promise<void> {
-    return this.callOrder.afterFilterCalls(() => this.reviveNow(roles));
+  /**
+   * Resumes offers and clears the offer filters for the given roles, or for all roles by default.
+   * @param samples for the roles that need only a few offers
+   */
+  revive(roles: readonly string[] = [], samples: readonly OfferSample[] = []): Promise<void> {
+    return this.callOrder.afterFilterCalls(() => this.reviveNow(roles, samples));
   }
 
-  private async reviveNow(roles: readonly string[]): Promise<void> {
-    await this.call({ type: "REVIVE", ...(roles.length === 0 ? {} : { revive: { roles } }) });
+  private async reviveNow(roles: readonly string[], asked: readonly OfferSample[]): Promise<void> {
+    const samples = asked.map(({ agentsPerZone, ...rest }) => ({ ...rest, agents_per_zone: agentsPerZone }));
+    const revive = { roles, ...(samples.length > 0 && { samples }) };
+    await this.call({ type: "REVIVE", ...(roles.length + samples.length === 0 ? {} : { revive }) });
     const revived = roles.length === 0 ? subscribedRoles(this.options) : roles;
     const suppressedRoles = currentSuppressedRoles(this.options).filter((role) => !revived.includes(role));
     this.options = { ...this.options, suppressedRoles };

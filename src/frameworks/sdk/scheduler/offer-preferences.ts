@@ -37,6 +37,21 @@ export interface OfferPreferences {
   readonly revocableResources?: boolean;
 }
 
+/**
+ * Asks for the offers of only a few agents. The role gets all offers after another `revive`, or after a few seconds. Mesos
+ * and older masters ignore it.
+ */
+export interface OfferSample {
+  /** One of the revived roles. */
+  readonly role: string;
+  /** How many agents of each zone to offer. Agents with and without GPUs are counted separately. */
+  readonly agentsPerZone: number;
+  /** An agent counts only if it can offer this many CPUs. */
+  readonly cpus: number;
+  /** The same for memory, in MB. */
+  readonly mem: number;
+}
+
 /** A condition on an agent's attribute, hostname, region or zone, for example `{ attribute: "rack", equals: "r1" }`. */
 export type OfferConstraint = OfferConstraintSubject & OfferConstraintTest;
 

@@ -31,3 +31,12 @@ test("the latest roles go first, and no call names a role that was left", async 
 test("a call for all roles replaces the earlier ones and precedes the later ones", async () => {
   expect(await merged("suppress a", "revive", "suppress b")).toEqual(["revive", "suppress b"]);
 });
+
+test("keeps a role's sample only while its REVIVE is the latest call", () => {
+  const calls = new RoleCalls(() => new Promise(() => undefined));
+  const sampleOf = (role: string) => ({ role, agentsPerZone: 4, cpus: 1, mem: 32 });
+  calls.add({ kind: "suppress", roles: ["a"] });
+  calls.add({ kind: "revive", roles: ["a", "b"], samples: ["a", "b"].map(sampleOf) });
+  calls.add({ kind: "revive", roles: ["b"] });
+  expect(calls.take()).toEqual([{ kind: "revive", roles: ["a", "b"], samples: [sampleOf("a")] }]);
+});

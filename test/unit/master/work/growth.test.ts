@@ -66,10 +66,14 @@ it("does not search again for blocked work", () => {
   expect(large.blocked.taskReads).toBeLessThanOrEqual(small.blocked.taskReads);
 });
 
+it("makes at most 16 offers for a new instance", () => {
+  expect(Math.max(small.start.offers, large.start.offers)).toBeLessThanOrEqual(16);
+});
+
 it.each([
   ["deployment", ["events", "logBytes", "taskReads"]],
   ["update", ["events", "logBytes", "offers"]],
-  ["start", ["events", "taskReads"]],
+  ["start", ["events", "logBytes", "offers", "taskReads"]],
 ] as const)("does no more for each instance in a cluster of three times the size: %s", (phase, names) => {
   for (const name of names) expect(large[phase][name], name).toBeLessThanOrEqual(NOISE * small[phase][name]);
 });

@@ -22,7 +22,8 @@ it.each([
   const agentId = cluster.cpuAgent(4);
   const [slow, other] = [cluster.team("a"), cluster.team("b")];
   for (const role of ["a", "b"]) cluster.quota(role, { cpus: 1 });
-  cluster.request(isOwn ? slow : other, { demands: [demand(isOwn ? "a" : "b", 1)] });
+  cluster.offerOn(slow, agentId);
+  cluster.request(isOwn ? slow : other, { demands: [demand(isOwn ? "a" : "b", 1, { preemptible: true })] });
   const searches = new SearchSchedule();
   const rescindsAfter = (ms: number) => {
     cluster.wait(ms);

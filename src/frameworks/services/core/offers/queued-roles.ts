@@ -12,6 +12,10 @@ export class QueuedRoles {
     else if (ofRole.delete(specId) && ofRole.size === 0) this.#counts.delete(role);
   }
 
+  specsOf(role: string): Iterable<PathId> {
+    return this.#counts.get(role)?.keys() ?? [];
+  }
+
   /**
    * Yields the roles that have a launchable instance.
    * @param mayStart false for a run spec that is in backoff

@@ -5,6 +5,7 @@ import { type Core, sendCall } from "../core.ts";
 import { deploymentFor } from "../deployments/deployments.ts";
 import { mayLaunch } from "../instances/delays.ts";
 import { roleOf } from "../run-spec.ts";
+import { sampleFor } from "./sample.ts";
 
 /** Records that an instance of the run spec needs an offer. */
 export function requestOffers(core: Core, spec: RunSpec): void {
@@ -15,16 +16,22 @@ export function requestOffers(core: Core, spec: RunSpec): void {
 export function reviveOrSuppress(core: Core): void {
   if (!core.isSubscribed) return;
   const { offerControl } = core;
-  for (const call of offerControl.flush(rolesNeedingOffers(core), core.nowMs, core.launchQueue.size > 0)) {
+  const everywhere = rolesNeedingAllOffers(core);
+  const needed = new Set([
+    ...core.queuedRoles.launchable((specId) => mayLaunch(core, specId)),
+    ...everywhere,
+  ]);
+  const sampleOf = (role: string) => (everywhere.has(role) ? undefined : sampleFor(core, role));
+  for (const call of offerControl.flush(needed, core.nowMs, core.launchQueue.size > 0, sampleOf)) {
     if (call.kind === "revive") core.offerTallies.newRound(core.launchQueue.keys());
     sendCall(core, call);
   }
   core.timers.add(offerControl.dueAt);
 }
 
-/** Roles with a launchable instance, a run spec for every agent, or volumes to destroy. */
-function rolesNeedingOffers(core: Core): ReadonlySet<string> {
-  const roles = new Set(core.queuedRoles.launchable((specId) => mayLaunch(core, specId)));
+/** Roles with a run spec for every agent, or volumes to destroy. */
+function rolesNeedingAllOffers(core: Core): ReadonlySet<string> {
+  const roles = new Set<string>();
   for (const [id, spec] of core.everyAgentSpecs) {
     // The repairs of an update use the previous role.
     roles.add(roleOf(spec)).add(roleOf(deploymentFor(core, id)?.before.get(id) ?? spec));

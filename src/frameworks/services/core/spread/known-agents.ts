@@ -21,6 +21,11 @@ export class KnownAgents {
     return this.#allHaveGpus;
   }
 
+  get counts(): { readonly zones: number; readonly agents: number } {
+    const sizes = [...this.#byZone.values()].map(({ size }) => size);
+    return { zones: sizes.length, agents: sizes.reduce((sum, size) => sum + size, 0) };
+  }
+
   replace(agents: readonly KnownAgent[], nowMs: number): void {
     this.#byZone.clear();
     this.#allHaveGpus = true;

@@ -1,0 +1,53 @@
+// A small service starts from the offers of a few agents, and goes where it would go with all of them.
+import { expect, it } from "vitest";
+import type { Cluster } from "../../../../src/testkit/types.ts";
+import { inCluster } from "./meter.ts";
+import { agentsIn, appOf, ZONES } from "./workload.ts";
+
+const PER_ZONE = 8;
+
+function zonesOf(cluster: Cluster, id: string): readonly number[] {
+  const zones = cluster.service(id).agents.map((name) => Math.floor((Number(name.slice(1)) - 1) / PER_ZONE));
+  return ZONES.map((_, zone) => zones.filter((each) => each === zone).length);
+}
+
+it("spreads a growing service over the zones and the agents", () =>
+  inCluster(agentsIn(ZONES, PER_ZONE), async (cluster, meter) => {
+    await cluster.apply(appOf("/a/first", 1));
+    for (let instances = 1; instances <= 7; instances++) {
+      const { offers } = await meter.measure(() => cluster.apply(appOf("/a/web", instances)));
+      expect(offers).toBeLessThan(ZONES.length * PER_ZONE - 2);
+      expect(new Set(cluster.service("/a/web").agents).size).toBe(instances);
+      expect(Math.max(...zonesOf(cluster, "/a/web"))).toBe(Math.ceil(instances / ZONES.length));
+    }
+  }));
+
+it("skips the agents that are too full for the service", () =>
+  inCluster(agentsIn(ZONES, PER_ZONE), async (cluster, meter) => {
+    await cluster.apply(appOf("/a/first", 1));
+    await cluster.apply({ ...appOf("/b/large", 24), cpus: 3 });
+    const { offers } = await meter.measure(() => cluster.apply({ ...appOf("/a/web", 1), cpus: 2 }));
+    expect(offers).toBe(ZONES.length * PER_ZONE - 24);
+  }));
+
+it("gets all offers at once if no agent of the sample suits the service", () =>
+  inCluster([{ count: 15, disk: 100 }, { count: 1 }, { count: 20, disk: 100 }], async (cluster, meter) => {
+    await cluster.apply(appOf("/a/first", 1));
+    await cluster.run("1 s");
+    const app = { ...appOf("/a/web", 1), disk: 1_000 };
+    const { events } = await meter.measure(() =>
+      cluster.apply(app, { wait: false }).then(() => cluster.run("150 ms")),
+    );
+    const kinds = events.map(({ kind }) => kind).filter((kind) => /Revived|Launched/.test(kind));
+    expect(kinds).toEqual(["FrameworkRevived", "FrameworkRevived", "TaskLaunched"]);
+  }));
+
+it("does not pause between two small starts", () =>
+  inCluster(agentsIn(ZONES, PER_ZONE), async (cluster) => {
+    await cluster.apply(appOf("/a/first", 1));
+    for (let number = 1; number <= 4; number++) {
+      await cluster.apply(appOf(`/a/app${number}`, 1), { wait: false });
+      await cluster.run("100 ms");
+      expect(cluster.tasks()).toHaveLength(1 + number);
+    }
+  }));
