@@ -83,6 +83,7 @@ export class HistoryReader {
     segmentEvents: () => this.#newest().segmentEvents(),
   });
   #isPreparing = false;
+  #hasReadPast = false;
   #queue: Promise<unknown> = Promise.resolve();
 
   constructor(cache: SegmentCache, followers: readonly LogFollower[], indexer?: Indexer) {
@@ -103,6 +104,7 @@ export class HistoryReader {
     const { index, wall } = positionOf(point, LOG_END);
     const found = await (point.kind === "index" ? this.#withEntry(index) : this.#withTime(wall));
     if (found === undefined) return null;
+    this.#hasReadPast = true;
     return await this.#enqueue(async () => {
       const past = await this.#past.seek(found, index, wall);
       return past === null ? null : read({ ...past, isNow: false });
@@ -111,10 +113,11 @@ export class HistoryReader {
 
   /**
    * Creates checkpoints for the recent past, which make seeks there fast. Resolves at once if another call is at work.
+   * They need another copy of the state, so it does nothing until a past state has been read.
    * @param pause yields to the event loop between two slices
    */
   async prepareRecentPast(pause: () => Promise<unknown>): Promise<void> {
-    if (this.#isPreparing) return;
+    if (this.#isPreparing || !this.#hasReadPast) return;
     this.#isPreparing = true;
     try {
       do await pause();

@@ -204,3 +204,14 @@ test("routes requests to views by path", async () => {
   expect(await request("nothing")).toMatchObject({ status: 404 });
   expect(await request("why", { subject: "nobody" })).toMatchObject({ status: 404 });
 });
+
+test("makes no checkpoints of the recent past until a past state is read", async () => {
+  const reader = await createHistoryReader(sampleLog(), 5);
+  const pause = vi.fn(async () => undefined);
+  await reader.readState({ kind: "now" }, () => null);
+  await reader.prepareRecentPast(pause);
+  expect(pause).not.toHaveBeenCalled();
+  await reader.readState({ kind: "index", index: 3 }, () => null);
+  await reader.prepareRecentPast(pause);
+  expect(pause).toHaveBeenCalled();
+});
