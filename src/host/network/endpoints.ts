@@ -10,7 +10,7 @@ import { overlaps } from "../../kernel/cidr.ts";
 import type { EncodedMessage } from "../../kernel/encoded-message.ts";
 import type { AgentId, FrameworkId, TaskId } from "../../kernel/ids.ts";
 import { findTask } from "../../state/lookups.ts";
-import type { ClusterState, Framework } from "../../state/model.ts";
+import type { ClusterState, Framework, Task } from "../../state/model.ts";
 import type { TaskNetwork } from "../../state/network/model.ts";
 import { namespaceOfTask } from "../../state/network/task-namespace.ts";
 import { isTerminal } from "../../state/statuses.ts";
@@ -52,7 +52,7 @@ export function readEndpoint(
   const spec = state.frameworks.get(frameworkId)?.spec;
   if (task?.network === undefined || spec === undefined || isTerminal(task.state)) return null;
   const { network, agentId, executorId } = task;
-  const statuses = agentStatuses(task.statuses.map(encodedStatus));
+  const statuses = neededStatuses(state, task, network);
   const isReady =
     hasDnsRecords(task) &&
     // A draining agent kills its other tasks at once, without a kill request in the log.
@@ -83,6 +83,15 @@ export function readEndpoint(
     adoptedBy,
     changedContainer,
   };
+}
+
+/** Decoding is slow, and the newest status usually has both the health and the address. */
+function neededStatuses(state: ClusterState, task: Task, network: TaskNetwork): readonly TaskStatus[] {
+  const newest = agentStatuses(task.statuses.slice(-1).map(encodedStatus));
+  const subnet = state.network.agents.get(task.agentId)?.subnet ?? null;
+  const hasAddress = network.networks.length === 0 || containerAddresses(subnet, newest).length > 0;
+  if (newest.length > 0 && hasAddress && !network.isDelegated && network.isChanged !== true) return newest;
+  return [...newest, ...agentStatuses(task.statuses.slice(0, -1).map(encodedStatus))];
 }
 
 /** Whether a change of its framework or of the namespaces has affected the endpoint. It decodes no status. */
