@@ -3,10 +3,11 @@
 import { type Allocation, type OfferSampler, scalarOf } from "../../allocator/index.ts";
 import type { AgentId, FrameworkId, Millis, RoleName } from "../../kernel/ids.ts";
 import { zoneOf } from "../../placement/rank.ts";
+import { findMaintenance } from "../machines.ts";
 import type { ClusterState } from "../model.ts";
 import { EMPTY_SAMPLE_MS, SAMPLE_MS } from "./limits.ts";
 
-/** Asks for the first `agentsPerZone` agents of each zone that can offer these resources, with and without GPUs. */
+/** Asks for the first `agentsPerZone` agents of each zone that can offer these resources. */
 export interface SampleRequest {
   readonly role: RoleName;
   readonly agentsPerZone: number;
@@ -17,7 +18,7 @@ export interface SampleRequest {
 
 interface Sample extends SampleRequest {
   readonly startedAt: Millis;
-  /** By zone, and by whether they have GPUs. */
+  /** By zone, and by what makes an agent a last resort: GPUs, or a maintenance window. */
   readonly agents: Map<string, Set<AgentId>>;
 }
 
@@ -71,6 +72,8 @@ function admits(
 }
 
 function groupOf(state: ClusterState, agentId: AgentId): string {
-  const { region = null, zone = null } = state.agents.get(agentId)?.spec.facts ?? {};
-  return `${state.allocator.agents.get(agentId)?.gpu} ${zoneOf({ agentId, region, zone })}`;
+  const spec = state.agents.get(agentId)?.spec;
+  const { region = null, zone = null } = spec?.facts ?? {};
+  const hasWindow = spec !== undefined && findMaintenance(state, spec) !== undefined;
+  return `${state.allocator.agents.get(agentId)?.gpu} ${hasWindow} ${zoneOf({ agentId, region, zone })}`;
 }

@@ -44,7 +44,7 @@ export interface OfferPreferences {
 export interface OfferSample {
   /** One of the revived roles. */
   readonly role: string;
-  /** How many agents of each zone to offer. Agents with and without GPUs are counted separately. */
+  /** How many agents of each zone to offer. Agents with GPUs or a maintenance window are counted separately. */
   readonly agentsPerZone: number;
   /** An agent counts only if it can offer this many CPUs. */
   readonly cpus: number;

@@ -51,3 +51,18 @@ it("does not pause between two small starts", () =>
       expect(cluster.tasks()).toHaveLength(1 + number);
     }
   }));
+
+it("finds the one agent that has no maintenance window", () =>
+  inCluster([{ count: 36 }], async (cluster, { world }) => {
+    await cluster.apply(appOf("/first", 1));
+    const [free = "", ...others] = cluster
+      .service("/first")
+      .agents.concat(cluster.agents().map(({ name }) => name));
+    const machines = others.filter((name) => name !== free).map((hostname) => ({ hostname }));
+    const unavailability = { start: BigInt(world.state().wall + 86_400_000) * 1_000_000n, duration: null };
+    await world
+      .leader()
+      ?.master?.submit({ kind: "update-maintenance-schedule", windows: [{ machines, unavailability }] });
+    await cluster.apply(appOf("/web", 1));
+    expect(cluster.service("/web").agents).toEqual([free]);
+  }));
