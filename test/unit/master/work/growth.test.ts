@@ -70,9 +70,17 @@ it("makes at most 16 offers for a new instance", () => {
   expect(Math.max(small.start.offers, large.start.offers)).toBeLessThanOrEqual(16);
 });
 
+it.each(["deployment", "update"] as const)(
+  "makes a few offers for each instance of a large service: %s",
+  (phase) => {
+    // Timing decides how many rounds of offers it takes.
+    expect(Math.max(small[phase].offers, large[phase].offers)).toBeLessThan(5);
+  },
+);
+
 it.each([
   ["deployment", ["events", "logBytes", "taskReads"]],
-  ["update", ["events", "logBytes", "offers"]],
+  ["update", ["events", "logBytes"]],
   ["start", ["events", "logBytes", "offers", "taskReads"]],
 ] as const)("does no more for each instance in a cluster of three times the size: %s", (phase, names) => {
   for (const name of names) expect(large[phase][name], name).toBeLessThanOrEqual(NOISE * small[phase][name]);

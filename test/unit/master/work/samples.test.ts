@@ -1,5 +1,6 @@
 // A small service starts from the offers of a few agents, and goes where it would go with all of them.
 import { expect, it } from "vitest";
+import { machineOf } from "../../../../src/state/machines.ts";
 import type { Cluster } from "../../../../src/testkit/types.ts";
 import { inCluster } from "./meter.ts";
 import { agentsIn, appOf, ZONES } from "./workload.ts";
@@ -55,10 +56,11 @@ it("does not pause between two small starts", () =>
 it("finds the one agent that has no maintenance window", () =>
   inCluster([{ count: 36 }], async (cluster, { world }) => {
     await cluster.apply(appOf("/first", 1));
-    const [free = "", ...others] = cluster
-      .service("/first")
-      .agents.concat(cluster.agents().map(({ name }) => name));
-    const machines = others.filter((name) => name !== free).map((hostname) => ({ hostname }));
+    // The next cycle reaches this agent last.
+    const [free] = cluster.service("/first").agents;
+    const machines = [...world.state().agents.values()]
+      .map(({ spec }) => machineOf(spec))
+      .filter(({ hostname }) => hostname !== free);
     const unavailability = { start: BigInt(world.state().wall + 86_400_000) * 1_000_000n, duration: null };
     await world
       .leader()

@@ -107,7 +107,7 @@ async function runHistory(random: Random): Promise<CheckedLab> {
 
 it("misses no start, hold or release in random histories", async () => {
   let checks = 0;
-  for (let number = 0; number < someOf(160); number++) {
+  for (let number = 0; number < someOf(100); number++) {
     const lab = await runHistory(seededRandom(`${SEED} ${number}`));
     expect({ number, missed: lab.missed.slice(0, 3) }).toEqual({ number, missed: [] });
     checks += lab.checks;
