@@ -25,6 +25,7 @@ const LIMIT_SECONDS_MIN = 13;
 
 const options = parseOptions("Silences the leader's machine, and times the requests of users. Needs root.", {
   rounds: [10, "rounds for each fault and each placement"],
+  minutes: [12, "run fewer rounds if they take longer than this, including the setup"],
   only: ["", `clients to run, separated by commas: ${PARTS.join(", ")}`],
   faults: ["", `faults, separated by commas: ${FAULTS.join(", ")}`],
   placements: ["", `where the leader and the active services process are: ${PLACEMENTS.join(", ")}`],
@@ -66,7 +67,7 @@ async function measure(): Promise<void> {
   const user = await createUser(site);
   const clients = await Promise.all([...parts].map((part) => START[part](user)));
   const rounds = new Rounds(site, clients, 1_000 * options.limit);
-  for (let i = 0; i < options.rounds; i++)
+  for (let i = 0; i < options.rounds && performance.now() < 60_000 * options.minutes; i++)
     for (const plan of plans) {
       console.error(
         `round ${done.length + 1} of ${options.rounds * plans.length}: ${plan.fault}, ${plan.placement}`,
