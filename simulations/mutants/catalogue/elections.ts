@@ -16,7 +16,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     world: "raft",
     likely: ({ voterCrashProbability, faultEveryMs: { isolated, split, killed } }) =>
       voterCrashProbability > 0 && often(isolated, split, killed),
-    seed: 16,
+    seed: 21,
     ticks: 3_000,
   },
   {
@@ -100,7 +100,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
       options.members === 3 &&
       hasFixedMembers(options) &&
       often(options.faultEveryMs.isolated, options.faultEveryMs.split),
-    seed: 75,
+    seed: 1049,
     ticks: 500,
   },
   {
@@ -132,7 +132,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     world: "raft",
     likely: ({ leaderBias, cutMs, faultEveryMs: { isolated, split } }) =>
       leaderBias > 0 && cutMs.high >= 3_000 && often(isolated, split),
-    seed: 505,
+    seed: 531,
     ticks: 2_000,
   },
   {

@@ -47,7 +47,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
       cutMs.high >= 3_000 &&
       faultEveryMs["member-removed"] === 700 &&
       often(faultEveryMs.isolated, faultEveryMs.split),
-    seed: 326,
+    seed: 3103,
     ticks: 3_000,
   },
   {

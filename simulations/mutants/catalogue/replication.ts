@@ -40,7 +40,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
     world: "raft",
     likely: ({ newLeaderFaultProbability, client }) =>
       newLeaderFaultProbability > 0 && client.thinkMs.high <= 100,
-    seed: 68,
+    seed: 70,
     ticks: 3_000,
   },
   {
@@ -70,7 +70,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
       ...TRUSTS_HEARTBEATS,
     ],
     world: "raft",
-    seed: 16,
+    seed: 24,
     ticks: 3_000,
   },
   {
@@ -96,7 +96,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
       client.clients >= 4 &&
       faultEveryMs["disk-rolled-back"] !== undefined &&
       often(faultEveryMs.isolated),
-    seed: 973,
+    seed: 2352,
     ticks: 1_500,
   },
   {
@@ -126,7 +126,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
     world: "raft",
     likely: ({ faultEveryMs }) =>
       often(faultEveryMs["connection-broken"]) || often(faultEveryMs["path-slow"]),
-    seed: 406,
+    seed: 1000,
     ticks: 3_000,
   },
   {
@@ -163,7 +163,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
     world: "raft",
     likely: ({ snapshotEvery, raft, leaderBias, faultEveryMs: { isolated, split } }) =>
       snapshotEvery <= 50 && raft.trailingEntriesMax === 0 && leaderBias > 0 && often(isolated, split),
-    seed: 6292,
+    seed: 7530,
     ticks: 1_500,
   },
   {
@@ -179,7 +179,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
     world: "raft",
     likely: ({ client, disk, faultEveryMs: { transfer, stopped } }) =>
       client.clients > 10 && disk.syncLatencyMs.high >= 60 && often(transfer, stopped),
-    seed: 93,
+    seed: 1126,
     ticks: 3_000,
   },
   {
