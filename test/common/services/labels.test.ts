@@ -1,4 +1,5 @@
 // `--label` on services and jobs, and the warning for a TEPUI_ label that Tepui does not know.
+// Guards: nothing.
 import { expect } from "vitest";
 import { clusterTests } from "../cluster/tests.ts";
 import { podOf } from "./versions/observe.ts";

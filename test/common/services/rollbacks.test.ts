@@ -1,4 +1,5 @@
 // Rollbacks and canaries keep apart what runs, how many instances run, and how a version is rolled out.
+// Guards: data and access.
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect } from "vitest";
 import { clusterTests } from "../cluster/tests.ts";
@@ -50,6 +51,13 @@ test("a rollback skips restarts, and --to reaches a version that a rollback has 
   await kim.run("service rollback site");
   expect(await running("site")).toBe("good");
   await kim.run(`service rollback site --to ${version}`);
+  expect(await running("site")).toBe("bad");
+});
+
+test("only those who may change a service roll it back", async (cluster) => {
+  await cluster.createNamespace("bank");
+  for (const user of [await cluster.member("lee", "bank"), await cluster.member("vera", "shop", "viewer")])
+    expect([403, 404]).toContain((await user.request("POST", "/v2/rollbacks/shop/site")).status);
   expect(await running("site")).toBe("bad");
 });
 

@@ -1,12 +1,15 @@
-// Runs random sequences of commands on services, with failovers, and compares what a user sees with a model of the manual.
-// TEPUI_TEST_SEEDS=100-150 runs other sequences.
+// Runs random sequences of commands on services, with drains, maintenance windows and failovers, and compares what a user sees with a
+// model of the manual. TEPUI_TEST_SEEDS=100-150 runs other sequences.
+// Guards: a main workflow.
 import { describe, expect } from "vitest";
 import { chance, pick, seededRandom } from "../../../../src/kernel/random.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
 import { clusterTests } from "../../cluster/tests.ts";
 import { until } from "../../cluster/until.ts";
 import type { User } from "../../cluster/user.ts";
+import { startDatabase } from "../drains.ts";
 import { definitionOf, drawCommand, lineOf } from "./commands.ts";
+import { Machines } from "./machines.ts";
 import { Model, NAMES } from "./model.ts";
 import { observe } from "./observe.ts";
 
@@ -21,9 +24,10 @@ let kim: User;
 // A deleted service keeps its history, so each sequence has a cluster of its own.
 for (let seed = FIRST_SEED; seed <= LAST_SEED; seed++)
   describe(`seed ${seed}`, () => {
-    const test = clusterTests({ agents: [{}, {}] }, async (cluster) => {
+    const { inProcessOnly: test } = clusterTests({ agents: [{}, {}] }, async (cluster) => {
       await cluster.createNamespace("shop", "--max share=100");
       kim = await cluster.member("kim", "shop");
+      await startDatabase(cluster.admin);
     });
     test("the commands do what the manual says", async (cluster) => {
       const trace: string[] = [];
@@ -34,7 +38,7 @@ for (let seed = FIRST_SEED; seed <= LAST_SEED; seed++)
   });
 
 async function runSequence(cluster: Cluster, seed: number, trace: string[]): Promise<void> {
-  const [random, model] = [seededRandom(seed), new Model()];
+  const [random, model, machines] = [seededRandom(seed), new Model(), new Machines()];
   let secret = "s0";
   await kim.run("secret set password", secret);
   await kim.run(
@@ -42,13 +46,35 @@ async function runSequence(cluster: Cluster, seed: number, trace: string[]): Pro
     NAMES.map((name) => ({ ...definitionOf(name, "v0"), instances: 2 })),
   );
   let before = await observe(kim, NAMES);
+  async function settle(failover: Failover, restarted: readonly string[] = []): Promise<void> {
+    if (failover !== undefined) await failOver(cluster, cluster[failover]);
+    before = await until(async () => {
+      const seen = await observe(kim, NAMES);
+      expect(seen).toMatchObject(model.expected());
+      expect(seen.flatMap(({ tasks }) => tasks.map(({ host }) => host))).not.toContain(machines.closed);
+      for (const [at, service] of seen.entries()) {
+        const staying = before[at]?.tasks.filter(({ host }) => host !== machines.closed) ?? [];
+        expectSurvivors(staying, service, restarted);
+      }
+      await machines.expectDatabase(kim);
+      return seen;
+    });
+  }
+  const drawFailover = (): Failover =>
+    chance(random, 1 / 5) ? pick(random, ["masters", "services"] as const) : undefined;
   for (let step = 1; step <= STEPS; step++) {
+    if (chance(random, 1 / 5)) {
+      const [lines, failover] = [machines.draw(random), drawFailover()];
+      trace.push(`${lines.join("; ")} ${failover ?? ""}`);
+      for (const line of lines) await cluster.admin.run(line);
+      await settle(failover);
+    }
     if (chance(random, 1 / 5)) {
       secret = `s${step}`;
       await kim.run("secret set password", secret);
     }
     const command = drawCommand(random, model, step);
-    const failover = chance(random, 1 / 5) ? pick(random, ["masters", "services"] as const) : undefined;
+    const failover = drawFailover();
     const outcome = model.run(command);
     // A failover interrupts the deployment of a command that does not wait.
     const isDetached = outcome?.hangs === true || (failover !== undefined && chance(random, 1 / 2));
@@ -61,32 +87,38 @@ async function runSequence(cluster: Cluster, seed: number, trace: string[]): Pro
       const lines = (await kim.run(line, input)).match(RESULT_LINE) ?? [];
       expect(lines.toSorted()).toEqual(isDetached ? [] : outcome.lines.toSorted());
     }
-    if (failover !== undefined) await cluster.restart(cluster[failover]);
-    const old = before;
-    before = await until(async () => {
-      const seen = await observe(kim, NAMES);
-      expect(seen).toMatchObject(model.expected());
-      for (const [at, service] of seen.entries()) expectSurvivors(old[at], service, outcome?.restarted ?? []);
-      return seen;
-    });
+    await settle(failover, outcome?.restarted);
     for (const name of outcome?.restarted ?? [])
       expect(new Set((await kim.run(`service logs ${name}`)).match(/s\d+$/gm))).toEqual(new Set([secret]));
   }
 }
 
+/** `cluster.restart` would wait for a drained agent to become active. */
+async function failOver({ admin }: Cluster, daemons: Cluster["masters"]): Promise<void> {
+  for (const each of daemons) await each.stop("SIGKILL");
+  for (const each of daemons) each.start();
+  await until(async () => {
+    const agents: readonly { active: boolean; deactivated?: boolean }[] = JSON.parse(
+      await admin.get("/slaves"),
+    ).slaves;
+    expect(agents.map(({ active, deactivated }) => active || deactivated)).toEqual([true, true]);
+  });
+}
+
+type Failover = "masters" | "services" | undefined;
 type Seen = Awaited<ReturnType<typeof observe>>[number];
 
-/** Only a restart replaces an instance of the version that serves before and after the command. */
+/** On an open host, only a restart replaces an instance of the version that serves before and after the command. */
 function expectSurvivors(
-  old: Seen | undefined,
+  old: Seen["tasks"],
   { name, tasks, routes }: Seen,
   restarted: readonly string[],
 ): void {
-  const idsOf = (all: Seen["tasks"] = []) =>
+  const idsOf = (all: Seen["tasks"]) =>
     all.flatMap(({ id, version }) => (routes.includes(version) ? id : []));
-  const [earlier, now] = [idsOf(old?.tasks), idsOf(tasks)];
+  const [earlier, now] = [idsOf(old), idsOf(tasks)];
   const survivors = now.filter((id) => earlier.includes(id));
   if (restarted.includes(name))
-    expect(tasks.filter(({ id }) => old?.tasks.some((each) => each.id === id))).toEqual([]);
+    expect(tasks.filter(({ id }) => old.some((each) => each.id === id))).toEqual([]);
   else expect(survivors, name).toHaveLength(Math.min(earlier.length, now.length));
 }

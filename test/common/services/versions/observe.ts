@@ -55,6 +55,7 @@ export function podOf(name: string, version: string, fields: Fields = {}): objec
 interface RunningInstance {
   readonly id: string;
   readonly version: string;
+  readonly host?: string | undefined;
 }
 
 /** By user and path. What a version runs never changes. */
@@ -71,8 +72,8 @@ async function versionAt(user: User, path: string): Promise<string> {
 
 async function tasksOf(user: User, app: App): Promise<readonly RunningInstance[]> {
   const tasks: RunningInstance[] = [];
-  for (const { id, version } of app.tasks)
-    tasks.push({ id, version: await versionAt(user, `/v2/apps${app.id}/versions/${version}`) });
+  for (const { id, version, host } of app.tasks)
+    tasks.push({ id, host, version: await versionAt(user, `/v2/apps${app.id}/versions/${version}`) });
   return tasks;
 }
 
