@@ -1,6 +1,7 @@
 // Runs random sequences of commands on services, with drains, maintenance windows and failovers, and compares what a user sees with a
 // model of the manual. TEPUI_TEST_SEEDS=100-150 runs other sequences.
 // Guards: a main workflow.
+import { setTimeout as sleep } from "node:timers/promises";
 import { describe, expect } from "vitest";
 import { chance, pick, seededRandom } from "../../../../src/kernel/random.ts";
 import type { Cluster } from "../../cluster/cluster.ts";
@@ -48,6 +49,8 @@ async function runSequence(cluster: Cluster, seed: number, trace: string[]): Pro
   let before = await observe(kim, NAMES);
   async function settle(failover: Failover, restarted: readonly string[] = []): Promise<void> {
     if (failover !== undefined) await failOver(cluster, cluster[failover]);
+    // The old instances must not pass for their replacements.
+    await sleep(1_000);
     before = await until(async () => {
       const seen = await observe(kim, NAMES);
       expect(seen).toMatchObject(model.expected());

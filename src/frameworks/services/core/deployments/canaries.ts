@@ -21,17 +21,18 @@ export function stableVersionOf(core: Core, specId: PathId): RunSpec | undefined
   return canaries && core.state.versions.get(specId)?.get(canaries.stableVersion);
 }
 
-/** Call before `spec` becomes the desired version. Scaling keeps the canaries, and a restart replaces them. */
+/** Call before `spec` becomes the desired version. Scaling keeps the canaries, and a restart replaces them, but adds none. */
 export function planCanaries(core: Core, spec: RunSpec): Canaries | undefined {
   const { id } = spec.definition;
   const [old, existing] = [core.state.specs.get(id), canariesOf(core, id)];
   if (old && configVersionOf(old) === configVersionOf(spec)) return existing;
-  if (old && existing && isSameConfig(old, spec)) return { stableVersion: existing.stableVersion };
+  const pulls = spec.imagePolicy?.pulls === true || imagesOf(spec).some(({ isForced }) => isForced);
+  const isRestart = old !== undefined && isSameConfig(old, spec) && (existing !== undefined || !pulls);
+  if (isRestart) return existing && { stableVersion: existing.stableVersion };
   const { spec: running } = targetOf(core, id);
   if (running === undefined || instanceCountOf(running) === 0 || canaryCountOf(spec) === 0) return undefined;
   const stable = stableVersionOf(core, id) ?? lastHealthyVersion(core, spec) ?? running;
   if ((canaryObstacleOf(spec) ?? canaryObstacleOf(stable)) !== undefined) return undefined;
-  const pulls = spec.imagePolicy?.pulls === true || imagesOf(spec).some(({ isForced }) => isForced);
   return isSameConfig(stable, spec) && !pulls ? undefined : { stableVersion: versionOf(stable) };
 }
 
