@@ -33,7 +33,8 @@ export class Failovers {
   readonly #random: Random;
   readonly #clock: SimClock;
   readonly #store: Store;
-  #requests = 0;
+  /** Failed requests and new watches. */
+  #interruptions = 0;
   #writes = 0;
   #acknowledged = 0;
   #watched = 0;
@@ -46,8 +47,10 @@ export class Failovers {
     const transport = new SimTransport(network.port(life.name, life), clock);
     const counting: Transport = {
       request: (request) => {
-        if (!request.path.startsWith(LEADER_PATH)) this.#requests++;
-        return transport.request(request);
+        const response = transport.request(request);
+        if (request.isStream === true) this.#interruptions++;
+        else if (!request.path.startsWith(LEADER_PATH)) response.catch(() => this.#interruptions++);
+        return response;
       },
       close: () => transport.close(),
     };
@@ -107,7 +110,11 @@ export class Failovers {
   /** Raft's thread goes on, so there is no election. */
   async #stall(leader: MasterMachine): Promise<void> {
     const { view, guard } = this.#context;
-    const [before, requests, term] = [connectionsOf(leader), this.#requests, leader.master?.status().term];
+    const [before, interruptions, term] = [
+      connectionsOf(leader),
+      this.#interruptions,
+      leader.master?.status().term,
+    ];
     const ms = between(this.#random, 1_000, 5_000);
     leader.blockStateThread(ms);
     this.#write();
@@ -115,7 +122,7 @@ export class Failovers {
     if (this.#leader()?.master?.status().term !== term) return;
     const after = connectionsOf(leader);
     const lost = [...before].filter(([id, connection]) => after.get(id) !== connection).map(([id]) => id);
-    const client = [...this.#waiting(), ...(this.#requests > requests + 1 ? ["a repeated request"] : [])];
+    const client = [...this.#waiting(), ...(this.#interruptions > interruptions ? ["an interruption"] : [])];
     guard(() =>
       checkStay(lost.length + client.length === 0, "a busy leader lost clients", () => ({ lost, client })),
     );
