@@ -126,7 +126,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
     world: "raft",
     likely: ({ faultEveryMs }) =>
       often(faultEveryMs["connection-broken"]) || often(faultEveryMs["path-slow"]),
-    seed: 1000,
+    seed: 2980,
     ticks: 3_000,
   },
   {
@@ -163,7 +163,7 @@ export const REPLICATION_MUTANTS: readonly Mutant[] = [
     world: "raft",
     likely: ({ snapshotEvery, raft, leaderBias, faultEveryMs: { isolated, split } }) =>
       snapshotEvery <= 50 && raft.trailingEntriesMax === 0 && leaderBias > 0 && often(isolated, split),
-    seed: 7530,
+    seed: 7927,
     ticks: 1_500,
   },
   {
