@@ -95,6 +95,14 @@ test.each([
   );
 });
 
+test("a Ceph volume takes nothing of the agent's disk", async () => {
+  const { core, container, check } = watch("");
+  container("a", { volumes: ["ceph"] });
+  core.volumes.set("ceph", { rbd: {} } as never);
+  for (const freeMb of [700, 600]) await check("low", freeMb, { a: 0, ceph: 0 });
+  expect(await check("low", 500, { ceph: 100 })).toBe("");
+});
+
 test.each([{ runtime: {} }, { volumes: {} }])(
   "what cannot be measured counts as empty: %j",
   async (ports) => {
