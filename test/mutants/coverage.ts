@@ -36,14 +36,15 @@ export async function collectCoverage(targets: readonly Target[], reuses: boolea
   );
   const version = hash("sha1", [...sources.values()].join());
   const worker = new Worker(createSandbox(sources));
-  const measure = (file: string, source = "") =>
-    cachedJson(version + file + source, () => worker.run({ file, ...BASELINE_LIMITS }), reuses);
+  const measure = (file: string) => worker.run({ file, ...BASELINE_LIMITS });
+  // Never cached, because the next test file would be charged for loading the targets, and would exceed its budget.
   const load = await measure("test/mutants/load-targets.ts");
   if (load.failure !== undefined) throw new Error(`The targets do not load: ${load.failure.message}`);
   const atLoad = new Set(load.passed[0]?.covered);
   const tests: CoveringTest[] = [];
   for (const { file, source } of testFiles()) {
-    const { failure, passed, covered, setupMs = 0 } = await measure(file, source);
+    const result = await cachedJson(version + file + source, () => measure(file), reuses);
+    const { failure, passed, covered, setupMs = 0 } = result;
     if (failure !== undefined)
       process.stderr.write(`Skipping a test that fails without a mutant: ${file}: ${failure.message}\n`);
     const inSetup = covered.filter((probe) => !atLoad.has(probe));

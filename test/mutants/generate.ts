@@ -8,7 +8,7 @@ import { cachedJson } from "./cache.ts";
 import type { Branch, Span } from "./probes.ts";
 import { ROOT } from "./sandbox.ts";
 import { analyze, instrument, type Mutation } from "./stryker.ts";
-import { isInPopulation, targetFiles } from "./targets.ts";
+import { targetFiles } from "./targets.ts";
 
 export interface Target {
   readonly file: string;
@@ -38,7 +38,7 @@ export async function listPopulation() {
     const target = { file, source, branches, firstProbe };
     firstProbe += branches.length;
     targets.push(target);
-    mutants.push(identify(target, mutations).filter(({ mutatorName }) => isInPopulation(file, mutatorName)));
+    mutants.push(identify(target, mutations));
   }
   return { targets, mutants: mutants.flat() };
 }

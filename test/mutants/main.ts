@@ -10,10 +10,10 @@ import { Worker } from "./worker.ts";
 
 const HELP = `Usage: npm run test:mutants -- [options]
   --seed S          selects the sample (default: 1)
-  --count N         the size of the sample (default: 150)
+  --count N         the size of the sample (default: 100)
   --only ID,...     run these mutants instead of a sample
   --uncovered       list the mutants that no test reaches, and run none
-  --budget-s N      CPU seconds of tests for each mutant (default: 6)
+  --budget-s N      CPU seconds of tests for each mutant (default: 20)
   --reuse-coverage  measure the coverage of changed test files only, unless a target has changed
   --record          save the results in test/mutants/samples
 The command needs root to create its sandbox.`;
@@ -22,10 +22,10 @@ const print = (line: string) => process.stdout.write(`${line}\n`);
 const { values } = parseArgs({
   options: {
     seed: { type: "string", default: "1" },
-    count: { type: "string", default: "150" },
+    count: { type: "string", default: "100" },
     only: { type: "string" },
     uncovered: { type: "boolean", default: false },
-    "budget-s": { type: "string", default: "6" },
+    "budget-s": { type: "string", default: "20" },
     "reuse-coverage": { type: "boolean", default: false },
     record: { type: "boolean", default: false },
     help: { type: "boolean", default: false },

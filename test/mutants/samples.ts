@@ -7,6 +7,7 @@ import type { Verdict } from "./judge.ts";
 
 const SAMPLES = join(import.meta.dirname, "samples");
 const EXCERPT_CHARACTERS_MAX = 100;
+const Z_95 = 1.96;
 
 export interface Row extends Verdict {
   readonly id: string;
@@ -42,5 +43,15 @@ export function scoreText(rows: readonly Row[]): string {
   const killed = rows.filter(({ by }) => by !== undefined).length;
   const equivalent = rows.filter(({ id, by }) => by === undefined && id in reasons).length;
   const share = (total: number) => `${killed} of ${total} (${((100 * killed) / (total || 1)).toFixed(1)}%)`;
-  return `Killed ${share(rows.length)}; without the known equivalent mutants, ${share(rows.length - equivalent)}`;
+  const changing = rows.length - equivalent;
+  const interval = `95% confidence interval ${intervalText(killed, changing || 1)}`;
+  return `Killed ${share(rows.length)}; without the known equivalent mutants, ${share(changing)}, ${interval}`;
+}
+
+/** Wilson's score interval, which stays accurate near 100%. */
+function intervalText(killed: number, total: number): string {
+  const center = killed + Z_95 ** 2 / 2;
+  const margin = Z_95 * Math.sqrt((killed * (total - killed)) / total + Z_95 ** 2 / 4);
+  const percent = (count: number) => `${Math.round((100 * count) / (total + Z_95 ** 2))}%`;
+  return `${percent(center - margin)} to ${percent(center + margin)}`;
 }

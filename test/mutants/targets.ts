@@ -1,35 +1,64 @@
-// The rules that select the code that `npm run test:mutants` mutates, and the tests that must notice.
+// The code that `npm run test:mutants` mutates, and the tests that must notice.
 import { globSync } from "node:fs";
-import { createRequire } from "node:module";
 import { ROOT } from "./sandbox.ts";
 
-const IMPORT_RULES: readonly { name: string; from: { path: string[] } }[] = createRequire(import.meta.url)(
-  "../../.dependency-cruiser.cjs",
-).forbidden;
-const PURE = IMPORT_RULES.filter(({ name }) => name === "core-without-node")
-  .flatMap(({ from }) => from.path)
-  .map((path) => new RegExp(path));
-const API_AND_CLI = /^src\/(api|cli|frameworks\/[^/]+\/api)\//;
-/** Stryker's mutators that change a condition. */
-const DECISIONS = ["ConditionalExpression", "EqualityOperator", "LogicalOperator", "BooleanLiteral"];
+/** The code in which a bug costs most. A file belongs here if its main job is such a decision, whatever its score. */
+export const CRITICAL_CODE: Readonly<Record<string, readonly string[]>> = {
+  "stops or replaces tasks": [
+    "src/state/scheduling/victims/*.ts",
+    "src/state/scheduling/grants/advance.ts",
+    "src/state/decide/{tasks,retention,framework-removal}.ts",
+    "src/state/decide/agents/{reconcile,removal,removal-rate}.ts",
+    "src/{state/drains/decide,api/drains/runner}.ts",
+    "src/agents/supervisor/{termination,draining}.ts",
+    "src/agents/sandboxes/{disk-rules,disk-eviction,inode-eviction}.ts",
+    "src/agents/oversubscription/{policy,eviction}.ts",
+    "src/frameworks/services/core/instances/*.ts",
+    "src/frameworks/services/core/preemption/budgets.ts",
+    "src/frameworks/jobs/core/{runs,retry}.ts",
+    "src/frameworks/docker/core/lost-agents.ts",
+    "src/frameworks/kubernetes/core/orphans.ts",
+  ],
+  "holds resources": ["src/state/scheduling/{holds,restarts}/*.ts"],
+  "deletes data": [
+    "src/state/named-volumes/{decide,reclaim}.ts",
+    "src/api/{backups/retention,ceph/deletions,images/upload-sweeper}.ts",
+    "src/agents/{volumes/volumes,backups/prune}.ts",
+    "src/agents/sandboxes/{low-disk,log-limit}.ts",
+    "src/log/archive/archive.ts",
+    "src/kernel/retention/*.ts",
+    "src/frameworks/runtime/history-pruner.ts",
+    "src/frameworks/jobs/core/{history,submissions/retention}.ts",
+    "src/frameworks/docker/{core/removal,lifecycle/prune,uploads/collect}.ts",
+    "src/frameworks/{docker,services/core}/state/deleted-namespaces.ts",
+  ],
+  "grants access": [
+    "src/access/*.ts",
+    "src/state/visibility/*.ts",
+    "src/state/decide/{tokens,token-expiry}.ts",
+    "src/api/auth/*.ts",
+    "src/api/*/authorization.ts",
+    "src/frameworks/{shared,services/api}/auth/*.ts",
+    "src/frameworks/{jobs/api,kubernetes/api,docker/containers}/authorization.ts",
+  ],
+  "accounts for usage": ["src/{state,api}/accounting/*.ts"],
+};
 
-export const TESTS = ["test/{unit,scripts,common}/**/*.test.ts", "simulations/**/*.test.ts"];
+export const TESTS = ["test/{unit,common}/**/*.test.ts", "simulations/**/*.test.ts"];
 
 /** These test other code, or would not fit into a mutant's budget. An entry can only lower the score. */
 export const SKIPPED_TESTS = [
-  "test/unit/{agents,bench,dns,docs,http,suites,ui}/**",
-  "test/unit/frameworks/docker/uploads/**",
-  "simulations/mutants/**",
-  "test/unit/placement/agreement/**",
+  "test/unit/{allocator,bench,cli,contract,debugger,dns,docs,files,http,placement,raft,suites,testkit,ui,whatif}/**",
+  "test/unit/agents/{checks,cluster-network,fetcher,files,gpus,images,networks,runtimes,usage}/**",
+  "test/unit/host/{bundle,config,dns,doctor,log-tools,network,node,read-replica,tls}/**",
+  "test/unit/frameworks/{custom,sdk,docker/build,docker/streams,services/definitions}/**",
+  "test/unit/frameworks/docker/uploads/{faults,interleavings,kinds}.test.ts",
+  "test/unit/{frameworks/runtime/scheduler,state/checkpoint/walk,api/http/large-bodies}.test.ts",
+  "test/unit/frameworks/kubernetes/{control-plane,etcd,executors,load-balancers,network,node,pki}/**",
+  "simulations/{mutants,omega,soak}/**",
+  "simulations/worlds/{backups,ceph,raft,years}/**",
 ];
 
-const isPure = (file: string) => PURE.some((pattern) => pattern.test(file));
-
 export function targetFiles(): readonly string[] {
-  const files = globSync("src/**/*.ts", { cwd: ROOT, exclude: ["**/*.d.ts"] });
-  return files.filter((file) => isPure(file) || API_AND_CLI.test(file)).sort();
-}
-
-export function isInPopulation(targetFile: string, mutator: string): boolean {
-  return isPure(targetFile) || DECISIONS.includes(mutator);
+  return globSync(Object.values(CRITICAL_CODE).flat(), { cwd: ROOT }).sort();
 }

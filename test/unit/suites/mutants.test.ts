@@ -3,8 +3,9 @@
 import { globSync } from "node:fs";
 import { expect, test, vi } from "vitest";
 import { judge } from "../../mutants/judge.ts";
+import { type Row, scoreText } from "../../mutants/samples.ts";
 import { ROOT } from "../../mutants/sandbox.ts";
-import { isInPopulation, SKIPPED_TESTS, TESTS, targetFiles } from "../../mutants/targets.ts";
+import { CRITICAL_CODE, SKIPPED_TESTS, TESTS } from "../../mutants/targets.ts";
 import type { RunTrial } from "../../mutants/trial.ts";
 
 /** Each letter is one trial, which passes, fails or times out. */
@@ -50,14 +51,16 @@ test("the fastest tests run first, and neither a missing nor a skipped test kill
   expect(runners.mutated.mock.calls.map(([{ file }]) => file)).toEqual(["a", "b"]);
 });
 
-test("the population has every mutant of pure code, and the decisions of the APIs and the CLI", () => {
-  const targets = targetFiles();
-  const files = ["state/decide", "frameworks/jobs/core/runs", "api/api", "cli/program", "host/version"];
-  const mutatorsOf = (file: string) =>
-    ["EqualityOperator", "StringLiteral"].filter(
-      (each) => targets.includes(file) && isInPopulation(file, each),
-    );
-  expect(files.map((name) => mutatorsOf(`src/${name}.ts`).length)).toEqual([2, 2, 1, 1, 0]);
+test.each([
+  [90, 100, "83% to 94%"],
+  [96, 149, "56% to 72%"],
+  [10, 10, "72% to 100%"],
+])("%i kills of %i have the confidence interval %s", (killed, total, interval) => {
+  const rows = Array.from({ length: total }, (_, at): Row => {
+    const verdict = at < killed ? { outcome: "killed" as const, by: "a" } : { outcome: "survived" as const };
+    return { id: `${at}`, mutant: "", ...verdict };
+  });
+  expect(scoreText(rows)).toContain(`95% confidence interval ${interval}`);
 });
 
 test("no listed file has moved away", () => {
@@ -67,7 +70,7 @@ test("no listed file has moved away", () => {
       ?.split(",")
       .map((name) => pattern.replace(/\{.*?\}/, name)) ?? pattern;
   expect(
-    [...SKIPPED_TESTS, ...TESTS]
+    [...Object.values(CRITICAL_CODE).flat(), ...SKIPPED_TESTS, ...TESTS]
       .flatMap(expand)
       .filter((pattern) => globSync(pattern, { cwd: ROOT }).length === 0),
   ).toEqual([]);
