@@ -181,7 +181,7 @@ export class FrameworkRunner<Entry, Core> {
     if (attempt.isOver) return stop();
     pruner?.users.add(storeUser);
     scheduler = new Scheduler({
-      settings,
+      settings: { ...settings, beforeResubscribe: () => this.#confirmTerm(attempt, writer) },
       frameworkId,
       roles: recovered.roles,
       core: records.shield(core),
@@ -204,6 +204,14 @@ export class FrameworkRunner<Entry, Core> {
     this.#error = undefined;
     scheduler.start();
     logger.info("framework active", { framework: settings.name, keys: entries.length });
+  }
+
+  /** A process that returns from a partition or a freeze may not have heard of its successor yet. */
+  #confirmTerm(attempt: Attempt, writer: StoreWriter): Promise<void> {
+    return writer.confirm().catch((error: unknown) => {
+      if (error instanceof LeaseLost) this.#fail(attempt, error);
+      throw error;
+    });
   }
 
   /** A failed write ends the term. */

@@ -29,6 +29,8 @@ export interface Daemon {
   stop(signal: "SIGTERM" | "SIGKILL"): Promise<void>;
   /** The daemon stops responding and closes no connection, and an agent's tasks end. Send SIGKILL before `start`. */
   losePower(): Promise<void>;
+  /** The daemon hears nothing and reaches nobody. @returns a function that ends this */
+  cutOff(): () => void;
   log(): Promise<string>;
 }
 

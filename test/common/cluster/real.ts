@@ -47,6 +47,11 @@ export async function startRealBackend(options: BackendOptions): Promise<Backend
       sendSignal(member, "SIGSTOP");
       await killTasks(join(directory, member.name));
     },
+    cutOff() {
+      frozen.add(member);
+      sendSignal(member, "SIGSTOP");
+      return () => void (frozen.delete(member) && sendSignal(member, "SIGCONT"));
+    },
     log: () => readFile(join(directory, "logs", `${member.name}.log`), "utf8"),
   });
   return {

@@ -75,3 +75,15 @@ test.inProcessOnly("that takes at most 8 s if the active services process is los
   const member = await memberWithService(cluster, "takeover");
   expect(await slowAfterLoss(cluster, await chooseLeader(cluster, true), 8_000, workOf(member))).toEqual([]);
 });
+
+test.inProcessOnly("a services process that returns does not displace its successor", async (cluster) => {
+  for (let round = 0; round < 3; round++) {
+    const host = await chooseLeader(cluster, true);
+    const lost = [...cluster.masters, ...cluster.services].filter(({ api }) => hostOf(api) === host);
+    const heals = lost.map((each) => each.cutOff());
+    await cluster.admin.run(`job run during-${round} --cpus 0.1 -- true`);
+    for (const heal of heals) heal();
+    await new Promise((resolve) => setTimeout(resolve, 15_000));
+  }
+  for (const each of cluster.services) expect(await each.log()).not.toContain("Framework failed over");
+});

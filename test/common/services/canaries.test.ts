@@ -1,4 +1,4 @@
-// Guards: nothing beyond test/system/namespaces/isolation.test.ts.
+// Guards: access.
 import { expect, onTestFinished } from "vitest";
 import { clusterTests } from "../cluster/tests.ts";
 import { until } from "../cluster/until.ts";

@@ -1,5 +1,5 @@
 // Drains of an agent while the other one has no room.
-// Guards: nothing beyond test/system/namespaces/isolation.test.ts.
+// Guards: access.
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect } from "vitest";

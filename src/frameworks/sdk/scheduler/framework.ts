@@ -60,6 +60,11 @@ export interface FrameworkOptions extends OfferPreferences, Identity {
   readonly idFile?: string;
   /** How long the cluster keeps the tasks running after the scheduler disconnects, in seconds. Default: one week. */
   readonly failoverTimeoutSeconds?: number;
+  /**
+   * Called before the SDK subscribes again, which would displace another process that has taken the framework over. If it
+   * rejects, the SDK tries later. A scheduler with standbys checks here that it still leads.
+   */
+  readonly beforeResubscribe?: () => Promise<void>;
   /** Additional FrameworkInfo fields. They override the fields derived from other options. */
   readonly info?: Partial<FrameworkInfo>;
   /** Replaces the clock, randomness or network, for tests. Omitted parts are real, or simulated inside a simulation. */
@@ -155,6 +160,7 @@ export class Framework {
       platform,
       transport: platform.connect(identityTrust(options)),
       subscribeParams: () => subscribeParams(this.options),
+      beforeResubscribe: options.beforeResubscribe,
       onEvent: (event) => void this.dispatch(event),
       onAttemptFailed: (master, reason) => this.onAttemptFailed(master, reason),
       onBroken: (reason) => {

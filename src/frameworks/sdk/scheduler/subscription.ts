@@ -56,6 +56,7 @@ export interface SubscriptionOptions {
   readonly transport: Transport;
   /** Called for every SUBSCRIBE. */
   readonly subscribeParams: () => SubscribeParams;
+  readonly beforeResubscribe?: (() => Promise<void>) | undefined;
   readonly onEvent: (event: SchedulerEvent) => void;
   /** The next attempt follows automatically. */
   readonly onAttemptFailed: (master: string, reason: string) => void;
@@ -330,8 +331,14 @@ export class Subscription {
   }
 
   private scheduleRetry(): void {
-    if (!this.stopped)
-      void this.client.backOff(this.failures++, this.subscribing.signal).then(() => this.attempt());
+    if (this.stopped) return;
+    void this.client
+      .backOff(this.failures++, this.subscribing.signal)
+      .then(() => (this.stopped ? undefined : this.options.beforeResubscribe?.()))
+      .then(
+        () => this.attempt(),
+        () => this.scheduleRetry(),
+      );
   }
 }
 

@@ -34,6 +34,7 @@ export function toDaemon(
       heal = world.network.partition(new Set([machine.name]));
       machine.losePower();
     },
+    cutOff: () => world.network.partition(new Set([machine.name])),
     log: async () => lines.filter((line) => line.startsWith(`${machine.name} `)).join("\n"),
   };
 }
