@@ -18,6 +18,7 @@ import {
   unreachableTimeoutsOf,
   volumeRequestsOf,
 } from "../../frameworks/services/core/run-spec.ts";
+import { settingsOf } from "../../frameworks/services/core/settings/settings.ts";
 import { exclusiveStorageOf } from "../../frameworks/services/definitions/mounted-volumes.ts";
 import type { Delay, Deployment, Instance, RunSpec } from "../../frameworks/services/model.ts";
 import { describeInstance } from "../../frameworks/services/placement/demand.ts";
@@ -195,7 +196,7 @@ function healthCheckText(spec: RunSpec): string {
 }
 
 function readinessCheckText(spec: RunSpec): string {
-  const checks = spec.kind === "app" ? (spec.definition.readinessChecks ?? []) : [];
+  const checks = settingsOf(spec).readinessChecks;
   return checks.map(({ protocol = "HTTP", path = "/" }) => `${protocol} ${path}`).join(", ");
 }
 

@@ -19,6 +19,7 @@ import {
   priorityOf,
   volumeRequestsOf,
 } from "../core/run-spec.ts";
+import { settingsOf } from "../core/settings/settings.ts";
 import { usesVolumeOptions } from "../definitions/mounted-volumes.ts";
 import type { Instance, RunSpec } from "../model.ts";
 import { resourceRequestsOf, totalOf } from "./resources/requests.ts";
@@ -109,12 +110,9 @@ export function withPeers(demand: Demand, peers: Peers, valuesMax = EXCLUDED_VAL
   };
 }
 
-export function acceptedRolesOf({ kind, definition }: RunSpec): readonly string[] {
-  const roles =
-    kind === "app"
-      ? definition.acceptedResourceRoles
-      : definition.scheduling?.placement?.acceptedResourceRoles;
-  return roles === undefined || roles.length === 0 ? [UNRESERVED, definition.role] : roles;
+export function acceptedRolesOf(spec: RunSpec): readonly string[] {
+  const roles = settingsOf(spec).acceptedRoles;
+  return roles.length === 0 ? [UNRESERVED, spec.definition.role] : roles;
 }
 
 /** Undefined if the instance uses all that its role is offered. A nested role is also offered its ancestors' reservations. */

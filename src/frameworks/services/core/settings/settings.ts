@@ -28,6 +28,8 @@ interface FieldSettings {
   readonly unreachableStrategy: UnreachableStrategy | undefined;
   readonly isOldestFirst: boolean;
   readonly constraints: readonly (Constraint | AppConstraint)[];
+  /** The roles whose resources it may use. Empty means the default. */
+  readonly acceptedRoles: readonly string[];
   /** They pin each instance to an agent. */
   readonly persistentVolumes: readonly PersistentVolume[];
   /** With RELAUNCH_AFTER_TIMEOUT: how long an instance waits for its persistent volumes before it is replaced. */
@@ -99,6 +101,7 @@ function parseApp(app: AppDefinition): FieldSettings {
     unreachableStrategy: app.unreachableStrategy,
     isOldestFirst: app.killSelection === "OLDEST_FIRST",
     constraints: app.constraints ?? [],
+    acceptedRoles: app.acceptedResourceRoles ?? [],
     persistentVolumes: (container?.volumes ?? []).flatMap((volume) =>
       "persistent" in volume
         ? { containerPath: volume.containerPath, mode: volume.mode, info: volume.persistent }
@@ -129,6 +132,7 @@ function parsePod({ containers, scheduling, volumes = [] }: PodDefinition): Fiel
     unreachableStrategy: scheduling?.unreachableStrategy,
     isOldestFirst: scheduling?.killSelection === "OLDEST_FIRST",
     constraints: scheduling?.placement?.constraints ?? [],
+    acceptedRoles: scheduling?.placement?.acceptedResourceRoles ?? [],
     // Containers mount the volume from the pod's sandbox.
     persistentVolumes: volumes.flatMap((volume) =>
       "persistent" in volume
