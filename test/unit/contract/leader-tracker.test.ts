@@ -14,7 +14,12 @@ function cluster(addresses = ["a", "b", "c"]) {
     ["a", "b", "c"].map((name) => {
       const status = { leader: "a" as string | null, ...inTerm(5) };
       const master = { status: () => status } as unknown as Master;
-      const reports = new LeaderReports({ master, clock, memberApiAddress: (id) => id, isLeading: () => false });
+      const reports = new LeaderReports({
+        master,
+        clock,
+        memberApiAddress: (id) => id,
+        isLeading: () => false,
+      });
       return [name, { status, reports }];
     }),
   );
