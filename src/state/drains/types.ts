@@ -20,7 +20,7 @@ export interface DrainTerms extends DrainConsent {
   readonly requester?: Omit<Holder, "parentTokenId" | "certificateId" | "ticketId">;
 }
 
-interface DrainOrder extends DrainTerms {
+export interface DrainOrder extends DrainTerms {
   /** For the step `tasks`. */
   readonly config: DrainConfig;
 }

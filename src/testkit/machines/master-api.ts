@@ -7,7 +7,7 @@ import type { BackupScheduler } from "../../api/backups/scheduler.ts";
 import type { VolumeBackupParts } from "../../api/backups/volume-backups.ts";
 import type { BaseContext } from "../../api/base-context.ts";
 import { DrainRunner } from "../../api/drains/runner.ts";
-import { LeaderReports } from "../../api/endpoints/tepui/leader.ts";
+import { LeaderReports } from "../../api/leader-reports.ts";
 import type { MemberId } from "../../kernel/ids.ts";
 import type { EffectSink } from "../../master/types.ts";
 import type { Effect } from "../../state/effects.ts";

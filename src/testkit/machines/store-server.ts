@@ -4,7 +4,7 @@
 import { pack, unpack } from "msgpackr";
 import { ALLOW_ALL_GATE } from "../../api/auth/gate.ts";
 import type { BaseContext } from "../../api/base-context.ts";
-import type { LeaderReports } from "../../api/endpoints/tepui/leader.ts";
+import type { LeaderReports } from "../../api/leader-reports.ts";
 import { HEARTBEAT_INTERVAL_MS } from "../../api/limits.ts";
 import { parseAttempt, parseStoreChange, parseStoreName } from "../../api/store/request.ts";
 import type { SecretBox } from "../../api/store/secrets.ts";

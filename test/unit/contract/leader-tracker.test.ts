@@ -1,6 +1,6 @@
 // When a client leaves a master, and what that costs the other masters.
 import { expect, test } from "vitest";
-import { LeaderReports } from "../../../src/api/endpoints/tepui/leader.ts";
+import { LeaderReports } from "../../../src/api/leader-reports.ts";
 import { type AskLeader, LeaderTracker } from "../../../src/contract/election/tracker.ts";
 import type { Master } from "../../../src/master/types.ts";
 import { VirtualClock } from "../raft/support/virtual-clock.ts";

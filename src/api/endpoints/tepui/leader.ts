@@ -1,67 +1,9 @@
-// Tells clients who leads, and holds their requests for the next leader. It reads only Raft's status, so it works during an
-// election.
-import { LEADER_HOLD_MS } from "../../../contract/election/limits.ts";
-import { formatTerm, type LeaderReport } from "../../../contract/election/protocol.ts";
-import type { BaseContext } from "../../base-context.ts";
-import type { ApiContext } from "../../context.ts";
+// The endpoint at which clients find the leader, or wait for the next one.
+import type { LeaderReport } from "../../../contract/election/protocol.ts";
 import { badRequest, legacyJson, type Reply } from "../../http/reply.ts";
 import type { EndpointHandler } from "../request.ts";
 
-type Context = Pick<BaseContext, "master" | "clock" | "memberApiAddress" | "isLeading">;
-
-export class LeaderReports {
-  readonly #context: Context;
-  readonly #waiting = new Map<() => void, number>();
-  /** While this master leads. Every request reads it. */
-  #ownTerm: string | undefined;
-
-  constructor(context: Context) {
-    this.#context = context;
-  }
-
-  /** The value of `TERM_HEADER`. Undefined without a leader. */
-  term(): string | undefined {
-    return this.#ownTerm ?? termOfLeader(this.#context);
-  }
-
-  /** @returns a function that drops the request */
-  respondAfter(term: number, respond: (report: LeaderReport) => void): () => void {
-    const drop = (): void => {
-      timer.cancel();
-      this.#waiting.delete(finish);
-    };
-    const finish = (): void => {
-      drop();
-      respond(this.current());
-    };
-    const timer = this.#context.clock.after(LEADER_HOLD_MS, finish);
-    this.#waiting.set(finish, term);
-    if (isNews(this.current(), term)) finish();
-    return drop;
-  }
-
-  current(): LeaderReport {
-    const { leader, term, groupId } = this.#context.master.status();
-    return { leader: leader === null ? null : this.#context.memberApiAddress(leader), term, groupId };
-  }
-
-  onLeaderChange(): void {
-    this.#ownTerm = this.#context.isLeading() ? termOfLeader(this.#context) : undefined;
-    const report = this.current();
-    for (const [finish, after] of this.#waiting) if (isNews(report, after)) finish();
-  }
-}
-
-export function termOfLeader({ master }: Pick<Context, "master">): string | undefined {
-  const status = master.status();
-  return status.leader === null ? undefined : formatTerm(status);
-}
-
-function isNews({ leader, term }: LeaderReport, after: number): boolean {
-  return leader !== null && term > after;
-}
-
-export const getLeader: EndpointHandler = ({ leaderReports }: ApiContext, { query }, { response }) => {
+export const getLeader: EndpointHandler = ({ leaderReports }, { query }, { response }) => {
   const after = query.get("after")?.trim();
   if (after === undefined) return toReply(leaderReports.current());
   if (!/^\d{1,15}$/.test(after)) return badRequest("The parameter 'after' must be a term, such as 7");
