@@ -7,7 +7,13 @@ import { LongestFirst, ShuffledByCommit } from "./test/suites/durations.ts";
 import { filesOf } from "./test/suites/parts.ts";
 import { ProgressReporter } from "./test/suites/progress.ts";
 import { openResults } from "./test/suites/results.ts";
-import { fileId, LOAD_TESTS, REAL_BACKEND_PROJECT, testFiles } from "./test/suites/shards.ts";
+import {
+  fileId,
+  LOAD_TESTS,
+  REAL_BACKEND_PROJECT,
+  realBackendFiles,
+  testFiles,
+} from "./test/suites/shards.ts";
 import { COMPILE_CACHE, CONCURRENT_FILES } from "./test/suites/workers.ts";
 
 const RESULTS = openResults(import.meta.dirname);
@@ -95,7 +101,7 @@ export default defineConfig({
       { test: { ...project("system", ["test/{system,conformance}/**"], LOAD_TESTS), ...AS_ROOT } },
       {
         test: {
-          ...project(REAL_BACKEND_PROJECT, ["test/common/**"]),
+          ...project(REAL_BACKEND_PROJECT, realBackendFiles()),
           ...AS_ROOT,
           env: { TEPUI_TEST_BACKEND: process.env.TEPUI_TEST_BACKEND ?? "real" },
         },

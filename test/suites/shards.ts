@@ -1,5 +1,6 @@
 // The test files and their shards. Every test file is in exactly one shard, so all shards together are the full suite.
-import { globSync } from "node:fs";
+import { globSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import { SHARING_FILES } from "../shared/files.ts";
 import { ROOT } from "./recorded-durations.ts";
 
@@ -47,6 +48,13 @@ export function pathOf(id: string): string {
   return id.replace(/#.*/, "");
 }
 
+/** A module mock cannot reach a real daemon, and needs Vite. */
+export function realBackendFiles(): readonly string[] {
+  return testFiles(["test/common/**"]).filter(
+    (path) => !readFileSync(join(ROOT, path), "utf8").includes("vi.mock("),
+  );
+}
+
 export function testFiles(patterns: readonly string[]): readonly string[] {
   return globSync(patterns, { cwd: ROOT })
     .filter((path) => path.endsWith(".test.ts"))
@@ -56,7 +64,7 @@ export function testFiles(patterns: readonly string[]): readonly string[] {
 /** Returns the ids of each shard's files. The files that share a cluster run as part of test/shared. */
 export function filesByShard(): ReadonlyMap<string, readonly string[]> {
   const taken = new Set(SHARING_FILES);
-  const onRealBackend = testFiles(["test/common/**"]).map((path) => fileId(REAL_BACKEND_PROJECT, path));
+  const onRealBackend = realBackendFiles().map((path) => fileId(REAL_BACKEND_PROJECT, path));
   const shards = new Map<string, readonly string[]>();
   for (const [name, patterns] of Object.entries(SHARDS)) {
     const files = testFiles(patterns).filter((path) => !taken.has(path));
