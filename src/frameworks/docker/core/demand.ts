@@ -22,6 +22,9 @@ export function describeWaiting(context: Context, container: Tracked, volumes: V
     return "cannot join network of a container on another agent than its files or volumes";
   const agentIds = shared === undefined ? eligible : [shared.agentId];
   const [agentId, other] = agentIds ?? [];
+  // The SDK gathers volumes on the demand's agent. Docker's CLI sends mounts in any order, so the first must not decide.
+  const isPinned = (shared ?? container.home ?? container.definition.agentIds) !== undefined;
+  const hasOneAgent = other === undefined && (isPinned || builder.volumesOf(container).length < 2);
   // A layer that the container has left on an agent must be removed before it gets a new one there.
   const left =
     container.launches === 0
@@ -33,7 +36,7 @@ export function describeWaiting(context: Context, container: Tracked, volumes: V
     name: container.name,
     role: roleOf(container),
     ...(agentIds && { agentIds }),
-    ...(agentId !== undefined && other === undefined && { agentId }),
+    ...(agentId !== undefined && hasOneAgent && { agentId }),
     excludedAgentIds: [...left, ...former].map((each) => each.agentId),
   };
 }

@@ -60,3 +60,11 @@ test("an offer from an agent in maintenance does not fail a start that waits for
   await world.advance(10_000);
   expect(world.overdue.at(-1)).toMatchObject({ id: "second", wasRejected: true, reason: undefined });
 });
+
+test("a new container with several volumes leaves the choice of those that move to the SDK", async () => {
+  const world = await withoutOffers();
+  void world.run("backup", { volumes: ["data", "archive"] });
+  await world.advance(500);
+  const [demand] = world.core.demand(dataOn("a2"));
+  expect([demand?.agentIds, demand?.agentId]).toEqual([["a2"], undefined]);
+});
