@@ -1,5 +1,5 @@
 // A namespace's developer uses volumes on a real Ceph from Compose, a stack, a job and a service. The tests run in order.
-// Guards: nothing beyond test/system/volumes/ceph/backups.test.ts.
+// Guards: data.
 
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { VolumeListing } from "../../src/contract/named-volumes.ts";

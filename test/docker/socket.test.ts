@@ -1,6 +1,6 @@
 // The namespace's Docker socket on a secured cluster, with the real Traefik and docker CLI inside containers, and what
 // must survive restarts of the agents and the services.
-// Guards: nothing beyond test/unit/frameworks/docker/containers/socket.test.ts.
+// Guards: access.
 import { dirname, join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { eventually } from "../support/cluster.ts";

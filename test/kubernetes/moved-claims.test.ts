@@ -1,5 +1,5 @@
 // A StatefulSet's claim follows its named volume through a drain.
-// Guards: nothing beyond test/system/volumes/moving.test.ts.
+// Guards: data.
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { assertDefined } from "../../src/kernel/assert.ts";
 import { CREATE, type KubernetesSite, startKubernetesSite } from "./cluster.ts";

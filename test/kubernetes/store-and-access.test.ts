@@ -1,6 +1,6 @@
 // Claims, a full store, and the loss of the kubeconfig's machine. The tests run in order, on one cluster. The third server has
 // no agent, and starts as the leader of the services.
-// Guards: nothing beyond test/unit/frameworks/kubernetes/hosting/authorization.test.ts.
+// Guards: access.
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { assertDefined } from "../../src/kernel/assert.ts";
 import { eventually } from "../support/cluster.ts";

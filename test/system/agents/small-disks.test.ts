@@ -1,5 +1,5 @@
 // Finished work gives way on real file systems that are short of inodes or space. The tests wait for its minimum age.
-// Guards: nothing beyond test/e2e/uploads.test.ts.
+// Guards: data.
 import { mkdir, mkdtemp, readdir, rm, statfs, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

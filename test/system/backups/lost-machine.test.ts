@@ -1,6 +1,6 @@
 // The machine with the volumes of a service, a job, a container and a pod dies. A developer gets the remedy from
 // `tepui why`, and no restore falls back to an older backup by itself.
-// Guards: nothing beyond test/system/backups/postgres.test.ts.
+// Guards: data.
 
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";

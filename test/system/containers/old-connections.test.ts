@@ -1,5 +1,5 @@
 // Connections whose server has vanished without closing them. The tests share two hosts and run in order.
-// Guards: nothing beyond test/system/network/namespaces.test.ts.
+// Guards: access.
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { VXLAN_DEVICE } from "../../../src/agents/cluster-network/limits.ts";
 import { POLICY_MARK } from "../../../src/frameworks/kubernetes/network/policy/guard.ts";

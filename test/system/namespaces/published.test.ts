@@ -1,5 +1,5 @@
 // Two teams compete for ports and host names on a secured cluster, with Docker's CLI and the real Traefik.
-// Guards: nothing beyond test/unit/state/decide/claims.test.ts.
+// Guards: access.
 import { realpath } from "node:fs/promises";
 import { expect, test, vi } from "vitest";
 import type { DockerClient } from "../../docker/client.ts";

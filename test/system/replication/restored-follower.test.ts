@@ -1,6 +1,6 @@
 // A follower is restored from a disk snapshot that holds uncommitted entries of an older term. It applies none of them, the
 // leader repairs its log, and no master exits: also when the leader or the follower still runs the previous release.
-// Guards: nothing beyond test/unit/raft/repair/disk-rollback.test.ts.
+// Guards: data.
 import { cp, mkdtemp, readFile, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,7 +1,7 @@
 // A `tepui setup` cluster outlives its certificates with the steps of "Renew certificates" in the installation guide: once
 // in time, and once too late. Their lifetime is short because `tepui setup` issues them on a clock that is a year behind.
 // The third machine has a master and an invited agent, and is switched off while the first certificates expire.
-// Guards: nothing beyond test/system/security/rotation.test.ts.
+// Guards: access.
 import { X509Certificate } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";

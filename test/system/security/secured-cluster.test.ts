@@ -1,5 +1,5 @@
 // What works after `npm start` also works on a secured cluster of three machines whose hostnames do not resolve.
-// Guards: nothing beyond test/system/security/authorization.test.ts.
+// Guards: access.
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";

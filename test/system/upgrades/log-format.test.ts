@@ -1,6 +1,6 @@
 // A rolling upgrade from the version before log format 4. Frameworks keep launching tasks, running tasks are recovered,
 // and the log format is raised after the last old master stops.
-// Guards: nothing beyond test/system/upgrades/round-trip.test.ts.
+// Guards: data.
 import { mkdtemp, rename, rm, symlink } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,6 +1,6 @@
 // A secured three-machine cluster of the previous release, with services, jobs, a secret and a persistent volume, is upgraded one
 // process at a time. Everything is created by that release's CLI, and no task restarts.
-// Guards: nothing beyond test/system/upgrades/round-trip.test.ts.
+// Guards: data.
 
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -1,5 +1,5 @@
 // Updates, moves, drains and restores of a real Postgres on a secured cluster, while its replacement cannot start.
-// Guards: nothing beyond test/system/volumes/moving.test.ts.
+// Guards: data.
 import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, expect, test, vi } from "vitest";
 import type { VolumeInfo } from "../../../src/contract/named-volumes.ts";

@@ -1,5 +1,5 @@
 // Tests the web UI in Chromium as members of a namespace.
-// Guards: nothing beyond test/system/namespaces/isolation.test.ts.
+// Guards: access.
 import { readFile } from "node:fs/promises";
 import { type Browser, chromium, type Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";

@@ -1,5 +1,5 @@
 // The real `BlockStorage` against a real Ceph, on one machine and without a cluster.
-// Guards: nothing beyond test/system/volumes/ceph/power-loss.test.ts.
+// Guards: data.
 import { join } from "node:path";
 import { afterAll, beforeAll, test } from "vitest";
 import { createSite, type Site } from "../../../machines/site.ts";

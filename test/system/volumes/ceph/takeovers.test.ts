@@ -1,5 +1,5 @@
 // A real Postgres on a Ceph volume goes through each way of losing a machine, and each lost machine returns.
-// Guards: nothing beyond test/system/volumes/ceph/power-loss.test.ts.
+// Guards: data.
 import { afterAll, beforeAll, expect, test } from "vitest";
 import type { SetupCluster } from "../../../machines/setup-cluster.ts";
 import { Database, startClusterForCeph, TAKEOVER_MS_MAX } from "./database.ts";
