@@ -16,6 +16,7 @@ import {
   type HttpResponse,
   isAccessDenied,
   isConnectionRefused,
+  isTimeout,
   RejectedError,
   type RequestOptions,
   Retry,
@@ -110,7 +111,8 @@ export async function fetchAnyStatus(masters: readonly string[]): Promise<Master
   }
   const reasons = [...mastersByFailure].map(([reason, failed]) => `${failed.join(", ")}: ${reason}`);
   if (errors.some((error) => error instanceof UnverifiedError)) throw new UnverifiedError(reasons.join("; "));
-  const hint = errors.some(isConnectionRefused) ? "check that one has started, or " : "";
+  const ifSilent = errors.some(isTimeout) ? "list all masters in case one hangs, or " : "";
+  const hint = errors.some(isConnectionRefused) ? "check that one has started, or " : ifSilent;
   throw new Error(
     `cannot reach a master (${reasons.join("; ")}); ${hint}set its address with --master host:port`,
   );

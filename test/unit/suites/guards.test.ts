@@ -6,6 +6,7 @@ import { SHARING_FILES } from "../../shared/files.ts";
 import { guardsNothing, guardViolations } from "../../suites/guards.ts";
 import { filesOf } from "../../suites/parts.ts";
 import { ROOT } from "../../suites/recorded-durations.ts";
+import { realBackendFiles } from "../../suites/shards.ts";
 
 /** These files name the ways to leave a case out. old-version.ts only repeats cases from older releases. */
 const EXEMPT = /^test\/((unit\/)?suites\/|support\/(thorough|old-version)\.ts)/;
@@ -15,10 +16,11 @@ const SOURCES = new Map(
     .map((path) => [path, readFileSync(join(ROOT, path), "utf8")]),
 );
 const FIXED = new Set([...filesOf("quick"), ...filesOf("main")]);
+const ON_REAL_BACKEND = realBackendFiles();
 
 function isFixed(path: string): boolean {
   if (SHARING_FILES.includes(path)) return FIXED.has("test/shared/all.test.ts");
-  return FIXED.has(path) && (!path.startsWith("test/common/") || FIXED.has(`${path}#real`));
+  return FIXED.has(path) && (!ON_REAL_BACKEND.includes(path) || FIXED.has(`${path}#real`));
 }
 
 function violations(source: string, isInCi: boolean, path = "a.test.ts"): string {
