@@ -1,4 +1,5 @@
 // Measures what users notice when the leader's whole machine goes silent. See docs/reference/performance.md.
+import "./use-bundle.ts";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { startKubernetesSite } from "../../test/kubernetes/cluster.ts";
