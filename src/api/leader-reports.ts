@@ -33,7 +33,7 @@ export class LeaderReports {
     };
     const timer = this.#context.clock.after(LEADER_HOLD_MS, finish);
     this.#waiting.set(finish, term);
-    if (isNews(this.current(), term)) finish();
+    if (hasLaterLeader(this.current(), term)) finish();
     return drop;
   }
 
@@ -45,7 +45,7 @@ export class LeaderReports {
   onLeaderChange(): void {
     this.#ownTerm = this.#context.isLeading() ? termOfLeader(this.#context) : undefined;
     const report = this.current();
-    for (const [finish, after] of this.#waiting) if (isNews(report, after)) finish();
+    for (const [finish, after] of this.#waiting) if (hasLaterLeader(report, after)) finish();
   }
 }
 
@@ -54,6 +54,6 @@ function termOfLeader({ master }: Pick<Context, "master">): string | undefined {
   return status.leader === null ? undefined : formatTerm(status);
 }
 
-function isNews({ leader, term }: LeaderReport, after: number): boolean {
+function hasLaterLeader({ leader, term }: LeaderReport, after: number): boolean {
   return leader !== null && term > after;
 }

@@ -158,7 +158,7 @@ export class LeaderTracker {
     }
   }
 
-  /** The term after which a report from this master would be news to some exchange. Infinity if none needs it. */
+  /** The term after which a report from this master matters to some exchange. Infinity if none needs it. */
   #wantedAfter(master: string): number {
     let after = Number.POSITIVE_INFINITY;
     for (const exchange of this.#overdue) {
