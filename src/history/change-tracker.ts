@@ -1,22 +1,11 @@
 // Tracks which parts of the cluster state have changed, so that the web UI refetches only the affected views.
+import { EVENT_READERS } from "../state/event-kinds/readers.ts";
 import type { Event } from "../state/events.ts";
 import type { LogFollower } from "./follower.ts";
 import { writesKubernetesObjects } from "./kubernetes-objects.ts";
 import { toMarks } from "./timeline/to-marks.ts";
 
-type StatePart =
-  | "cluster"
-  | "frameworks"
-  | "agents"
-  | "tasks"
-  | "offers"
-  | "roles"
-  | "maintenance"
-  | "stores"
-  | "volumes"
-  | "networks"
-  | "images"
-  | "marks";
+type StatePart = NonNullable<(typeof EVENT_READERS)[Event["kind"]]["view"]> | "marks";
 
 /** The changes that were committed since the previous notification. */
 export interface ChangeNotification {
@@ -41,7 +30,7 @@ export class ChangeTracker {
     this.#follower = follower;
     follower.watch((event) => {
       if (writesKubernetesObjects(event)) return;
-      const part = PART_BY_EVENT[event.kind];
+      const part = EVENT_READERS[event.kind].view;
       if (part !== null) this.#touched.add(part);
       const isMark = !this.#touched.has("marks") && toMarks(event, NO_POSITION, follower.state).length > 0;
       if (isMark) this.#touched.add("marks");
@@ -74,160 +63,3 @@ export class ChangeTracker {
 
 /** A placeholder: only the existence of a mark matters here. */
 const NO_POSITION = { index: 0, wall: 0 };
-
-/** Null for events that affect no view. */
-const PART_BY_EVENT: { readonly [Kind in Event["kind"]]: StatePart | null } = {
-  ClusterFounded: "cluster",
-  FormatRaised: null,
-  ClusterRestored: "cluster",
-  CountersAdvanced: "cluster",
-  AgentInventoryChanged: "cluster",
-  ExecutorAdopted: "tasks",
-  RestoreCompleted: "cluster",
-  LeaderElected: "cluster",
-  PolicyChanged: "cluster",
-  DigestRecorded: null,
-  TokenCreated: null,
-  TokensAged: "cluster",
-  TokenRevoked: "cluster",
-  NamespaceCreated: "cluster",
-  NamespacePolicyChanged: "cluster",
-  NamespaceDeleted: "cluster",
-  NamespaceMemberSet: "cluster",
-  NamespaceMemberRemoved: "cluster",
-  NamespacePrincipalsRecorded: null,
-  BuiltInPrincipalRecorded: "stores",
-  PrincipalsConfined: null,
-  PrincipalReleased: null,
-  CertificateSeen: "cluster",
-  CertificateRevoked: "cluster",
-  NetworkRangesSet: null,
-  AgentNetworkChanged: null,
-  NetworkEncryptionChanged: "agents",
-  NetworkCreated: "networks",
-  NetworkDeleted: "networks",
-  VirtualAddressAssigned: null,
-  BackendsDeclared: null,
-  VirtualAddressesRenewed: null,
-  VirtualAddressesReleased: null,
-  FenceRaised: null,
-  FencesLifted: null,
-  TaskNetworkAttached: null,
-  TaskNetworksChanged: "networks",
-  DemandStated: "frameworks",
-  TaskHealthChanged: null,
-  TaskTimeLimitExtended: "frameworks",
-  PreemptionStarted: "tasks",
-  PreemptionBackedOff: null,
-  PreemptionAccepted: null,
-  PreemptionAdvanced: null,
-  PreemptionReleased: null,
-  PreemptionEnded: "tasks",
-  HoldPlaced: "frameworks",
-  HoldReleased: "frameworks",
-  RestartHoldsPlaced: "frameworks",
-  RestartHoldsReleased: "frameworks",
-  CrashRecorded: null,
-  TasksRelaunched: null,
-  AgentClaimed: null,
-  AgentReleased: null,
-  VolumeCreated: "volumes",
-  VolumeMounted: "volumes",
-  VolumeInitialized: "volumes",
-  VolumeAdopted: "volumes",
-  VolumeResized: "volumes",
-  VolumeMoveStarted: "volumes",
-  VolumeFrozen: "volumes",
-  VolumeMoved: "volumes",
-  VolumeMoveEnded: "volumes",
-  VolumeReclaimed: "volumes",
-  VolumeRemoved: "volumes",
-  CephConfigured: "volumes",
-  RbdAssigned: "volumes",
-  RbdHolderChanged: "volumes",
-  RbdProblemChanged: "volumes",
-  RbdImageDiscarded: "volumes",
-  RbdDeletionEnded: "volumes",
-  BackupRepositoryChanged: "volumes",
-  BackupPruneRequested: "volumes",
-  BackupPruneStarted: "volumes",
-  BackupPruneFinished: "volumes",
-  BackupRepositoryReplaced: "volumes",
-  BackupCheckRequested: "volumes",
-  BackupCheckFinished: "volumes",
-  BackupDamageChanged: "volumes",
-  VolumeVerificationRequested: "volumes",
-  VolumeVerificationFinished: "volumes",
-  VolumeVerificationCanceled: "volumes",
-  VolumeSizeAccepted: "volumes",
-  BackupsMeasured: "volumes",
-  VolumeBackupsDeleted: "volumes",
-  VolumeBackupConfigured: "volumes",
-  VolumeBackupRequested: "volumes",
-  VolumeBackupFinished: "volumes",
-  VolumeRestoreStarted: "volumes",
-  VolumeRestoreFailed: "volumes",
-  VolumeRestored: "volumes",
-  ImageAdded: "images",
-  ImageTagged: "images",
-  ImageUntagged: "images",
-  ImageRemoved: "images",
-  ImageRefused: "agents",
-  ConditionRaised: "cluster",
-  ConditionCleared: "cluster",
-  ActionSkipped: "cluster",
-  SecretReencrypted: null,
-  WeightsUpdated: "roles",
-  QuotasUpdated: "roles",
-  FiltersExpired: "offers",
-  StoreChanged: "stores",
-  StoreRemoved: "stores",
-  StoreAdopted: "stores",
-  SecretsMoved: "stores",
-  FrameworkSubscribed: "frameworks",
-  FrameworkUpdated: "frameworks",
-  FrameworkDisconnected: "frameworks",
-  FrameworkRemoved: "frameworks",
-  FrameworkSuppressed: "frameworks",
-  FrameworkRevived: "frameworks",
-  AgentRegistered: "agents",
-  AgentReregistered: "agents",
-  AgentResumed: "agents",
-  AgentDisconnected: "agents",
-  AgentUnreachable: "agents",
-  AgentCorrected: "agents",
-  AgentHistoryForgotten: null,
-  AgentRemoved: "agents",
-  AgentDeactivated: "agents",
-  AgentReactivated: "agents",
-  AgentDrainStarted: "agents",
-  AgentDrained: "agents",
-  DrainRequested: "agents",
-  DrainAdvanced: "agents",
-  WindowDrainSet: "maintenance",
-  OversubscriptionChanged: "agents",
-  AgentResourcesConverted: "agents",
-  MaintenanceScheduled: "maintenance",
-  MaintenanceStarted: "maintenance",
-  MaintenanceStopped: "maintenance",
-  InverseOffersMade: "maintenance",
-  InverseOffersAnswered: "maintenance",
-  InverseOffersRescinded: "maintenance",
-  OffersMade: "offers",
-  OffersAccepted: "offers",
-  OffersDeclined: "offers",
-  OffersDiscarded: "offers",
-  OffersRescinded: "offers",
-  OperationAcknowledged: null,
-  OperationsTold: null,
-  OperationRefused: null,
-  TaskRefused: "tasks",
-  TaskUnreachable: "tasks",
-  TaskRecovered: "tasks",
-  TaskStatusAcknowledged: "tasks",
-  TaskKillRequested: "tasks",
-  TaskLaunched: "tasks",
-  TaskGroupLaunched: "tasks",
-  TaskStatusUpdated: "tasks",
-  ExecutorExited: "tasks",
-};

@@ -8,6 +8,7 @@ import { familiarName, shortId } from "../../kernel/images/short-names.ts";
 import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
 import { isBuiltInPrincipal } from "../../state/built-in/principal.ts";
 import { changeText } from "../../state/drains/events.ts";
+import { type EventFor, isFor } from "../../state/event-kinds/readers.ts";
 import type { Event, EventOf, RoleQuota } from "../../state/events.ts";
 import { auditSubjects } from "../../state/evolve/audit-log.ts";
 import { CONDITION_PREDICATES } from "../../state/health/conditions.ts";
@@ -21,26 +22,35 @@ import { atPath, hostOf, ownedFramework } from "./subjects.ts";
 type Content = Pick<MarkContent, "subject" | "action"> & Partial<MarkContent>;
 
 export function clusterMark(event: Event, state: ClusterState): MarkContent | null {
-  const content =
-    masterContent(event, state) ??
-    conditionContent(event, state) ??
-    agentContent(event, state) ??
-    frameworkContent(event, state) ??
-    policyContent(event, state) ??
-    storageContent(event, state) ??
-    skippedContent(event) ??
-    otherAction(event, state);
+  const content = ownContent(event, state) ?? otherAction(event, state);
   if (content === null) return null;
   const access = { kind: event.kind, about: auditSubjects(event) ?? [] };
   return { kind: "order", severity: "neutral", by: event.askedBy, access, ...content };
+}
+
+function ownContent(event: Event, state: ClusterState): Content | null {
+  if (isFor(event, "timeline", "agent")) return agentContent(event, state);
+  if (isFor(event, "timeline", "policy")) return policyContent(event, state);
+  if (isFor(event, "timeline", "storage")) return storageContent(event, state);
+  if (!isFor(event, "timeline", "cluster")) return null;
+  switch (event.kind) {
+    case "LeaderElected":
+      return masterContent(event, state);
+    case "ConditionRaised":
+    case "ConditionCleared":
+      return conditionContent(event, state);
+    case "FrameworkRemoved":
+      return frameworkContent(event, state);
+    case "ActionSkipped":
+      return skippedContent(event);
+  }
 }
 
 function named(type: Subject["type"], id: string, name = id): Subject {
   return { type, id, name };
 }
 
-function masterContent(event: Event, { leader }: ClusterState): Content | null {
-  if (event.kind !== "LeaderElected") return null;
+function masterContent(event: EventOf<"LeaderElected">, { leader }: ClusterState): Content {
   const isNewLeader = leader !== null && leader.memberId !== event.memberId;
   return {
     kind: "election",
@@ -51,8 +61,10 @@ function masterContent(event: Event, { leader }: ClusterState): Content | null {
   };
 }
 
-function conditionContent(event: Event, state: ClusterState): Content | null {
-  if (event.kind !== "ConditionRaised" && event.kind !== "ConditionCleared") return null;
+function conditionContent(
+  event: EventOf<"ConditionRaised" | "ConditionCleared">,
+  state: ClusterState,
+): Content {
   const { subject, id, type } = event.condition;
   const severity = ["down", "disk-full", "cannot-launch", "store-key-missing"].includes(type)
     ? "critical"
@@ -81,8 +93,7 @@ function agentName({ agents }: ClusterState, event: Extract<Event, { readonly ag
   return spec.port === AGENT_PORT_DEFAULT ? spec.hostname : `${spec.hostname}:${spec.port}`;
 }
 
-function agentContent(event: Event, state: ClusterState): Content | null {
-  if (!("agentId" in event)) return null;
+function agentContent(event: EventFor<"timeline", "agent">, state: ClusterState): Content | null {
   const { agentId } = event;
   const mark = (action: string, severity: MarkContent["severity"] = "neutral"): Content => ({
     kind: "agent",
@@ -127,13 +138,10 @@ function agentContent(event: Event, state: ClusterState): Content | null {
       return mark("deactivated");
     case "AgentReactivated":
       return mark(event.cancelsDrain ? "drain canceled" : "reactivated");
-    default:
-      return null;
   }
 }
 
-function frameworkContent(event: Event, { frameworks }: ClusterState): Content | null {
-  if (event.kind !== "FrameworkRemoved") return null;
+function frameworkContent(event: EventOf<"FrameworkRemoved">, { frameworks }: ClusterState): Content | null {
   const framework = frameworks.get(event.frameworkId);
   if (framework === undefined) return null;
   const isExpired = event.cause === "failover-timeout";
@@ -151,7 +159,7 @@ function memberName({ tokens }: ClusterState, member: MemberRef): string {
   return (member.kind === "token" ? tokens.get(member.name)?.principal : undefined) ?? formatMember(member);
 }
 
-function policyContent(event: Event, state: ClusterState): Content | null {
+function policyContent(event: EventFor<"timeline", "policy">, state: ClusterState): Content | null {
   const namespace = (name: string, action: string): Content => ({
     subject: named("namespace", name, `Namespace ${name}`),
     action,
@@ -180,8 +188,6 @@ function policyContent(event: Event, state: ClusterState): Content | null {
       return maintenanceContent("started", event.machines);
     case "MaintenanceStopped":
       return maintenanceContent("ended", event.machines);
-    default:
-      return null;
   }
 }
 
@@ -212,7 +218,7 @@ function maintenanceContent(action: string, machines: readonly MachineId[]): Con
   return { subject: named("maintenance", "", "Maintenance"), action, detail: hosts.join(", ") };
 }
 
-function storageContent(event: Event, state: ClusterState): Content | null {
+function storageContent(event: EventFor<"timeline", "storage">, state: ClusterState): Content | null {
   switch (event.kind) {
     case "ImageAdded": {
       const { id, tags, origin } = event.image;
@@ -263,13 +269,10 @@ function storageContent(event: Event, state: ClusterState): Content | null {
           };
     case "VolumeRemoved":
       return volumeContent(event.name, "removed");
-    default:
-      return null;
   }
 }
 
-function skippedContent(event: Event): Content | null {
-  if (event.kind !== "ActionSkipped") return null;
+function skippedContent(event: EventOf<"ActionSkipped">): Content {
   const content = skipContent(skipAt(0, event.reason, event.about));
   if (event.volume !== undefined) return { ...volumeContent(event.volume.name, content.action), ...content };
   // A user who may see that agents have disconnected may see why nothing follows.

@@ -6,7 +6,8 @@ import { isTerminal } from "../../kernel/task-states.ts";
 import { formatCount } from "../../kernel/text/format-count.ts";
 import { isKilledByDrain, isRevoked } from "../../state/declarations/kills.ts";
 import { oomKillsIn, oomKillsOf } from "../../state/declarations/oom-kills.ts";
-import type { Event, EventOf, TaskRef } from "../../state/events.ts";
+import type { EventFor } from "../../state/event-kinds/readers.ts";
+import type { EventOf, TaskRef } from "../../state/events.ts";
 import type { ClusterState, Task } from "../../state/model.ts";
 import { preemptionMessage } from "../../state/scheduling/grants/status.ts";
 import { frameworkAclObject } from "../../state/visibility/acl-objects.ts";
@@ -14,7 +15,7 @@ import type { NamedWork } from "../../state/visibility/unfiltered.ts";
 import type { MarkContent } from "./model.ts";
 import { atPath, hostOf, type Owned, ownedFramework, ownedJob, ownerOfTask } from "./subjects.ts";
 
-export function taskMark(event: Event, state: ClusterState): MarkContent | null {
+export function taskMark(event: EventFor<"timeline", "task">, state: ClusterState): MarkContent | null {
   switch (event.kind) {
     case "TaskStatusUpdated":
       if (event.status.state === "TASK_RUNNING") return oomMark(event, state);
@@ -27,8 +28,6 @@ export function taskMark(event: Event, state: ClusterState): MarkContent | null 
       return preemptorMark(event, state);
     case "PreemptionBackedOff":
       return backoffMark(event, state);
-    default:
-      return null;
   }
 }
 

@@ -1,4 +1,5 @@
 // Derives the marks of an event.
+import { isFor } from "../../state/event-kinds/readers.ts";
 import type { Event } from "../../state/events.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { MARK_TEXT_CHARACTERS_MAX } from "../limits.ts";
@@ -11,8 +12,9 @@ const NONE: readonly Mark[] = [];
 
 /** @param state the state before the event */
 export function toMarks(event: Event, at: LogPosition, state: ClusterState): readonly Mark[] {
-  if (event.kind === "StoreChanged") return storeMarks(event, state).map((each) => toMark(each, at));
-  const content = taskMark(event, state) ?? clusterMark(event, state);
+  if (isFor(event, "timeline", "store")) return storeMarks(event, state).map((each) => toMark(each, at));
+  const content =
+    (isFor(event, "timeline", "task") ? taskMark(event, state) : null) ?? clusterMark(event, state);
   return content === null ? NONE : [toMark(content, at)];
 }
 

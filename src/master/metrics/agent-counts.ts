@@ -2,7 +2,8 @@
 
 import type { AgentId } from "../../kernel/ids.ts";
 import { openRevocable } from "../../state/agent-resources.ts";
-import type { AgentRemoved, Event } from "../../state/events.ts";
+import type { CountedEvent } from "../../state/event-kinds/readers.ts";
+import type { AgentRemoved } from "../../state/events.ts";
 import type { Agent, ClusterState } from "../../state/model.ts";
 import { ScalarSums } from "./scalar-sums.ts";
 
@@ -36,13 +37,13 @@ export class AgentCounts {
     this.#countAll(state);
   }
 
-  before(state: ClusterState, event: Event): void {
+  before(state: ClusterState, event: CountedEvent): void {
     const agent = affectedAgent(state, event);
     if (agent !== undefined) this.#count(agent, -1);
   }
 
   /** @param isNew false for a replayed event, which updates gauges but not counters */
-  after(state: ClusterState, event: Event, isNew: boolean): void {
+  after(state: ClusterState, event: CountedEvent, isNew: boolean): void {
     if (event.kind === "LeaderElected") {
       this.#disconnectAll();
       return;
@@ -64,7 +65,7 @@ export class AgentCounts {
     this.#scheduled.clear();
   }
 
-  #countEvent(event: Event): void {
+  #countEvent(event: CountedEvent): void {
     switch (event.kind) {
       case "AgentRegistered":
         this.registered += 1;
@@ -112,12 +113,12 @@ function kindOf({ connection, deactivation }: Agent): AgentKind {
   return deactivation === undefined ? "active" : "deactivated";
 }
 
-function affectedAgent(state: ClusterState, event: Event): Agent | undefined {
+function affectedAgent(state: ClusterState, event: CountedEvent): Agent | undefined {
   return changesAgent(event) ? state.agents.get(event.agentId) : undefined;
 }
 
 /** True if the event may change an agent's state or resources. */
-function changesAgent(event: Event): event is Extract<Event, { readonly agentId: AgentId }> {
+function changesAgent(event: CountedEvent): event is Extract<CountedEvent, { readonly agentId: AgentId }> {
   switch (event.kind) {
     case "AgentRegistered":
     case "AgentReregistered":

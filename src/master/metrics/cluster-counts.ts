@@ -1,6 +1,8 @@
 // Cluster gauges and counters that every replica updates incrementally with each event, so that reading them is O(1).
 // They are not part of the replicated state.
+
 import type { LogIndex } from "../../kernel/ids.ts";
+import { isFor } from "../../state/event-kinds/readers.ts";
 import type { Event } from "../../state/events.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { AgentCounts } from "./agent-counts.ts";
@@ -33,6 +35,7 @@ export class ClusterCounts {
 
   /** Call before applying the event, and call `after` afterwards. */
   before(state: ClusterState, event: Event): void {
+    if (!isFor(event, "metrics", true)) return;
     this.tasks.before(state, event);
     this.agents.before(state, event);
     this.offers.before(state, event);
@@ -40,6 +43,7 @@ export class ClusterCounts {
 
   /** @param index the entry's index, or null if the event has not been proposed yet */
   after(state: ClusterState, event: Event, index: LogIndex | null): void {
+    if (!isFor(event, "metrics", true)) return;
     const isNew = index === null || index > this.#counted;
     this.tasks.after(state, event, isNew);
     this.agents.after(state, event, isNew);

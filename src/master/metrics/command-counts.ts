@@ -1,9 +1,11 @@
 // Counts commands by kind and outcome, and events sent to frameworks. Covers only the terms in which this process was
 // the leader.
+
 import type { FrameworkId } from "../../kernel/ids.ts";
 import type { Command } from "../../state/commands.ts";
 import type { Decision } from "../../state/decide.ts";
 import type { FrameworkEvent } from "../../state/effects.ts";
+import type { CountedEvent } from "../../state/event-kinds/readers.ts";
 import type { Event } from "../../state/events.ts";
 import type { ClusterState } from "../../state/model.ts";
 
@@ -56,7 +58,7 @@ export class CommandCounts {
     for (const id of this.byFramework.keys()) if (!frameworks.has(id)) this.byFramework.delete(id);
   }
 
-  after(event: Event): void {
+  after(event: CountedEvent): void {
     if (event.kind === "FrameworkRemoved") this.byFramework.delete(event.frameworkId);
   }
 

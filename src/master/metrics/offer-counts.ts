@@ -1,6 +1,7 @@
 // Tracks the resources in outstanding offers, and counts offers by outcome, in total and per framework.
+
 import type { FrameworkId, OfferId } from "../../kernel/ids.ts";
-import type { Event } from "../../state/events.ts";
+import type { CountedEvent } from "../../state/event-kinds/readers.ts";
 import type { ClusterState, Offer } from "../../state/model.ts";
 import { ScalarSums } from "./scalar-sums.ts";
 
@@ -25,7 +26,7 @@ export class OfferCounts {
     for (const offer of state.offers.values()) this.#hold(offer, 1);
   }
 
-  before(state: ClusterState, event: Event): void {
+  before(state: ClusterState, event: CountedEvent): void {
     for (const offerId of offersRemovedBy(state, event)) {
       const offer = state.offers.get(offerId);
       if (offer !== undefined) this.#hold(offer, -1);
@@ -33,13 +34,13 @@ export class OfferCounts {
   }
 
   /** @param isNew false for a replayed event, which updates gauges but not counters */
-  after(event: Event, isNew: boolean): void {
+  after(event: CountedEvent, isNew: boolean): void {
     if (event.kind === "OffersMade") for (const offer of event.offers) this.#hold(offer, 1);
     if (isNew) this.#countEvent(event);
     if (event.kind === "FrameworkRemoved") this.byFramework.delete(event.frameworkId);
   }
 
-  #countEvent(event: Event): void {
+  #countEvent(event: CountedEvent): void {
     switch (event.kind) {
       case "OffersMade":
         for (const { frameworkId } of event.offers) this.#add(frameworkId, "made", 1);
@@ -73,7 +74,7 @@ function noOffers(): OfferTotals {
   return { made: 0, accepted: 0, declined: 0, rescinded: 0 };
 }
 
-function offersRemovedBy(state: ClusterState, event: Event): Iterable<OfferId> {
+function offersRemovedBy(state: ClusterState, event: CountedEvent): Iterable<OfferId> {
   switch (event.kind) {
     case "OffersAccepted":
     case "OffersDeclined":

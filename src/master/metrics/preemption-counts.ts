@@ -1,5 +1,5 @@
 // Counts preemptions by outcome, and their victims by reason, since the process started.
-import type { Event } from "../../state/events.ts";
+import type { CountedEvent } from "../../state/event-kinds/readers.ts";
 import type { ClusterState } from "../../state/model.ts";
 import type { Outcome, Reason } from "../../state/scheduling/model.ts";
 
@@ -22,7 +22,7 @@ export class PreemptionCounts {
     "time-limit": 0,
   };
 
-  after({ preemption }: ClusterState, event: Event): void {
+  after({ preemption }: ClusterState, event: CountedEvent): void {
     if (event.kind === "PreemptionEnded") this.ended[event.outcome] += 1;
     if (event.kind !== "PreemptionAdvanced" || event.phase !== "stopping") return;
     for (const { reason, taskIds } of preemption.active.get(event.id)?.victims ?? [])

@@ -1,7 +1,8 @@
 // Counts live tasks by state and finished tasks by terminal state. Each event adjusts only the counts of the tasks that
 // it affects.
+
 import type { AgentId, FrameworkId, TaskId } from "../../kernel/ids.ts";
-import type { Event } from "../../state/events.ts";
+import type { CountedEvent } from "../../state/event-kinds/readers.ts";
 import { UNREACHABLE_TASKS_MAX } from "../../state/limits.ts";
 import { agentOf, frameworkOf } from "../../state/lookups.ts";
 import type { ClusterState, Framework, Task, TaskStateName, TaskStatus } from "../../state/model.ts";
@@ -67,14 +68,14 @@ export class TaskCounts implements TaskTotals {
     }
   }
 
-  before(state: ClusterState, event: Event): void {
+  before(state: ClusterState, event: CountedEvent): void {
     // Setting the length to 0 would free the array's storage at every event.
     while (this.#affected.length > 0) this.#affected.pop();
     collectAffected(state, event, this.#affected);
   }
 
   /** @param isNew false for a replayed event, which updates gauges but not counters */
-  after(state: ClusterState, event: Event, isNew: boolean): void {
+  after(state: ClusterState, event: CountedEvent, isNew: boolean): void {
     if (event.kind === "TaskLaunched" || event.kind === "TaskGroupLaunched") {
       const count = event.kind === "TaskLaunched" ? 1 : event.tasks.length;
       this.#countLive(event.frameworkId, "TASK_STAGING", state.wall, count);
@@ -126,7 +127,7 @@ export class TaskCounts implements TaskTotals {
   }
 }
 
-function statusIn(event: Event): TaskStatus | null {
+function statusIn(event: CountedEvent): TaskStatus | null {
   return event.kind === "TaskStatusUpdated" || event.kind === "TaskUnreachable" ? event.status : null;
 }
 
@@ -148,7 +149,7 @@ function locationOf({ tasks, unreachableTasks }: Framework, task: Task): TaskLoc
 }
 
 /** Collects the existing tasks whose state or location the event may change. */
-function collectAffected(state: ClusterState, event: Event, affected: AffectedTask[]): void {
+function collectAffected(state: ClusterState, event: CountedEvent, affected: AffectedTask[]): void {
   switch (event.kind) {
     case "TaskStatusUpdated":
     case "TaskStatusAcknowledged":

@@ -1,25 +1,14 @@
 // The events that a replay repeats, because they come from operators, machines or outside frameworks.
+
 import { traitsOfResource } from "../../placement/resources/metadata.ts";
+import { isFor } from "../../state/event-kinds/readers.ts";
 import type { Event } from "../../state/events.ts";
 import { NAMED_VOLUMES_ROLE } from "../../state/named-volumes/model.ts";
 import type { BuiltIns } from "./built-ins.ts";
 
-const ALWAYS: ReadonlySet<Event["kind"]> = new Set<Event["kind"]>([
-  ...(["LeaderElected", "FormatRaised", "BuiltInPrincipalRecorded"] as const),
-  ...(["WeightsUpdated", "QuotasUpdated", "PolicyChanged"] as const),
-  ...(["NamespaceCreated", "NamespacePolicyChanged", "NamespaceDeleted"] as const),
-  ...(["FrameworkSubscribed", "FrameworkDisconnected", "FrameworkRemoved"] as const),
-  ...(["AgentRegistered", "AgentReregistered", "AgentResumed"] as const),
-  ...(["AgentDisconnected", "AgentUnreachable", "AgentRemoved"] as const),
-  ...(["AgentDeactivated", "AgentReactivated", "AgentDrainStarted", "OversubscriptionChanged"] as const),
-  ...(["MaintenanceScheduled", "MaintenanceStarted", "MaintenanceStopped"] as const),
-  ...(["NetworkRangesSet", "AgentNetworkChanged", "NetworkCreated"] as const),
-  ...(["ImageAdded", "ImageTagged", "ImageUntagged", "ImageRemoved", "ImageRefused"] as const),
-  ...(["VolumeResized", "VolumeRemoved", "VolumeMoved", "CephConfigured"] as const),
-]);
-
 /** @param batch the events of its log entry */
 export function isReplayed(event: Event, batch: readonly Event[], { kinds }: BuiltIns): boolean {
+  if (!isFor(event, "whatif", "sometimes")) return isFor(event, "whatif", "always");
   switch (event.kind) {
     case "FrameworkUpdated":
     case "FrameworkSuppressed":
@@ -44,7 +33,5 @@ export function isReplayed(event: Event, batch: readonly Event[], { kinds }: Bui
       );
       return !isNamedVolume && (event.by === null || !kinds.has(event.by.frameworkId));
     }
-    default:
-      return ALWAYS.has(event.kind);
   }
 }
