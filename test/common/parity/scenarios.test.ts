@@ -248,8 +248,9 @@ test.real("a bundle names the cause of an out-of-memory loop", async (cluster) =
 test.real("the removal of one service that cannot start does not finish the other", async () => {
   await kim.run("service apply -d -", [sleeper("one", 5), sleeper("two", 5)]);
   await kim.run("service rm one");
-  await kim.shows("events two", "shop/two deployment superseded");
-  expect(await kim.run("events two")).not.toContain("finished");
+  await kim.shows("events one", "shop/one deleted");
+  expect(await kim.run("events two")).not.toContain("deployment");
+  expect(JSON.parse(await kim.get("/v2/deployments"))).toMatchObject([{ affectedApps: ["/shop/two"] }]);
   await expectWhy(kim, "two", ["Service /shop/two: 0 of 1 running.", TOO_LARGE]);
 });
 

@@ -17,7 +17,7 @@ const test = clusterTests({ agents: [{}] }, async (cluster) => {
 });
 
 test("the removal of one stuck service does not finish the deployment of another", async () => {
-  const stuck = ["one", "two"].map((name) => ({
+  const stuck = ["one", "two", "three"].map((name) => ({
     id: `/shop/${name}`,
     ...SLEEP,
     cmd: "sleep 900; touch ready",
@@ -26,6 +26,10 @@ test("the removal of one stuck service does not finish the deployment of another
   await kim.run("service apply -d -", [...stuck, { id: "/shop/fine", ...SLEEP }]);
   await kim.shows("why fine", "1 of 1 running");
   await kim.run("service rm one");
+  await kim.shows("events one", "shop/one deleted");
+  expect(await kim.run("events two")).not.toContain("deployment");
+  // Marathon's route replaces the whole deployment.
+  await kim.request("DELETE", "/v2/apps/shop/three");
   await kim.shows("events two", "shop/two deployment superseded");
   expect(await kim.run("events two")).not.toContain("finished");
   expect(await kim.run("events fine")).toContain("shop/fine deployment finished");
