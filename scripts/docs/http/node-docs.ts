@@ -154,6 +154,7 @@ export const AGENT_DOCS: RouteDocs<AgentRoute> = {
     query: { gpu: [STRING, "The GPU's name or id."] },
     required: ["gpu"],
   }),
+  "GET /tepui/v1/agent/task-metrics": ok("Get the tasks' resource usage in Prometheus format", TEXT),
   "GET /tepui/v1/agent/reachability": ok(
     "Test TCP connections from this agent to its masters",
     typed("Reachability"),

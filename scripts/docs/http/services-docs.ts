@@ -209,6 +209,11 @@ export const SERVICES_DOCS: RouteDocs = {
     "List targets for Prometheus' HTTP service discovery",
     typed("TargetGroupList"),
   ),
+  "GET /v2/discovery/agents": ok(
+    "List the agents that run the client's tasks, as targets for Prometheus",
+    typed("TargetGroupList"),
+  ),
+  "GET /v2/metrics": ok("Get the state of services, jobs and containers in Prometheus format", TEXT),
   "GET /v2/discovery/errors": ok("List errors in Traefik and Prometheus labels", typed("LabelErrorList"), {
     query: { id: [STRING, "Lists only the errors of this app, such as `/shop/web`."] },
   }),

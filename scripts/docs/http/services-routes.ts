@@ -4,6 +4,7 @@ import { JOB_ROUTES } from "../../../src/frameworks/jobs/api/routes.ts";
 import { KUBERNETES_ROUTES } from "../../../src/frameworks/kubernetes/api/routes.ts";
 import { PROCESS_ROUTES, SERVICE_ROUTES } from "../../../src/frameworks/services/api/routes.ts";
 import type { RouteSpec } from "../../../src/frameworks/shared/api/route.ts";
+import { METRICS_ROUTES } from "../../../src/frameworks/shared/metrics/routes.ts";
 
 export const SERVICES_ROUTES: readonly RouteSpec[] = [
   ...PROCESS_ROUTES,
@@ -11,4 +12,5 @@ export const SERVICES_ROUTES: readonly RouteSpec[] = [
   ...JOB_ROUTES,
   ...KUBERNETES_ROUTES,
   ...DOCKER_ROUTES,
+  ...METRICS_ROUTES,
 ];

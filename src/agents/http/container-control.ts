@@ -67,7 +67,7 @@ function handler(permission: Permission, act: Action) {
   };
 }
 
-function rootOf(api: AgentApi, container: ContainerRecord): ContainerRecord {
+export function rootOf(api: AgentApi, container: ContainerRecord): ContainerRecord {
   const parent = container.parent && api.agent.state.containers.get(container.parent);
   return parent ? rootOf(api, parent) : container;
 }

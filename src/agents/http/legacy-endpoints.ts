@@ -20,6 +20,7 @@ import { serveLogs } from "./logs-endpoint.ts";
 import { metricsSnapshot, metricsText } from "./metrics.ts";
 import { serveSandboxArchive } from "./sandbox-archive.ts";
 import { sandboxSubject } from "./subjects.ts";
+import { serveTaskMetrics } from "./task-metrics.ts";
 import { serveTunnel } from "./tunnel-endpoint.ts";
 import { UPLOAD_HANDLERS } from "./upload-endpoints.ts";
 
@@ -58,6 +59,7 @@ export const PATH_HANDLERS: Readonly<Record<AgentPath, PathHandler>> = {
   ...UPLOAD_HANDLERS,
   "/tepui/v1/agent/logs": serveLogs,
   "/tepui/v1/agent/sandbox-archive": serveSandboxArchive,
+  "/tepui/v1/agent/task-metrics": serveTaskMetrics,
   "/tepui/v1/agent/tunnel": serveTunnel,
   "/tepui/v1/agent/reachability": json(({ prober, masters = [] }) => prober.probe(masters)),
   "/tepui/v1/agent/state": json(({ agent, version }) => ({ version, ...agent.status() })),

@@ -81,7 +81,7 @@ export class Sampler {
   }
 }
 
-function liveTasks(state: SampledState, { containerId }: ContainerRecord): readonly SampledTask[] {
+export function liveTasks(state: SampledState, { containerId }: ContainerRecord): readonly SampledTask[] {
   return [...(state.tasksOf.get(containerId) ?? [])].flatMap((key) => {
     const task = state.tasks.get(key);
     const framework = task && state.frameworks.get(task.frameworkId);

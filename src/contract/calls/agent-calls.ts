@@ -114,6 +114,7 @@ export const AGENT_PATHS = [
   /** A task's output, with timestamps. */
   { path: "/tepui/v1/agent/logs", needs: ["access_sandboxes"] },
   { path: "/tepui/v1/agent/sandbox-archive", needs: ["access_sandboxes"] },
+  { path: "/tepui/v1/agent/task-metrics", needs: ["view_tasks", "view_containers"], ...PER_OBJECT },
   containerPath(CONTROL_PATHS.signal, "POST", "kill_nested_containers"),
   containerPath(CONTROL_PATHS.pause, "POST", "kill_nested_containers"),
   containerPath(CONTROL_PATHS.resume, "POST", "kill_nested_containers"),

@@ -147,6 +147,10 @@ export interface Container extends Skewed {
   /** The code of `error`, if that comes from the status of a task. Older releases did not record it. */
   readonly cause?: EndCode;
   readonly isOomKilled: boolean;
+  /** The runs that ran out of memory. */
+  readonly oomKills?: number;
+  /** It has failed and is not restarted. The exit code cannot tell this from a stop by its user. */
+  readonly hasFailed?: true;
   /** `skewMs` applies to this time. */
   readonly startedAt?: number;
   readonly finishedAt?: number;

@@ -247,6 +247,9 @@ export interface TaskFailure extends Skewed, TaskEnd {
   readonly launchFailure?: LaunchFailureCode;
   readonly specVersion: string;
   readonly at: number;
+  /** Over all versions of the run spec: the failures that its tasks caused, and those that were for lack of memory. */
+  readonly crashes?: number;
+  readonly oomKills?: number;
 }
 
 /** What the scheduler has decided not to do for a run spec. */

@@ -6,6 +6,7 @@ import { isPermanent } from "../../explain/causes/model.ts";
 import { jobDiagnosis, unspreadServices } from "../../explain/stores/diagnoses.ts";
 import { type Inflate, readRecords } from "../../explain/stores/store-records.ts";
 import { unreadableProblems } from "../../explain/stores/unreadable-records.ts";
+import { rolloutWaits } from "../../frameworks/services/rollout-waits.ts";
 import { SERVICES_FRAMEWORK } from "../../kernel/built-in/frameworks.ts";
 import { jobName } from "../../kernel/built-in/task-ids.ts";
 import { asId } from "../../kernel/ids.ts";
@@ -406,13 +407,10 @@ function storeKeyProblems(state: ClusterState): readonly Problem[] {
 
 /** Each service has at most one problem: a failure also explains why its deployment is stuck. */
 function serviceProblems(state: ClusterState, wallMs: number, inflate: Inflate): readonly Problem[] {
+  const deployments = Array.from(readRecords(state, "marathon", "deployment/", inflate), ([, each]) => each);
   const stuckSince = new Map<string, number>();
-  for (const [, deployment] of readRecords(state, "marathon", "deployment/", inflate)) {
-    const { steps, step, startedAt, canaries, pausedAt, pausedMs = 0 } = deployment;
-    if (pausedAt !== undefined || wallMs - startedAt - pausedMs < DEPLOYMENT_STUCK_MS) continue;
-    for (const { specId } of steps[step] ?? [])
-      if (canaries?.[specId]?.healthySince === undefined) stuckSince.set(specId, startedAt);
-  }
+  for (const [id, { startedAt, waitedMs }] of rolloutWaits(deployments, wallMs))
+    if (waitedMs >= DEPLOYMENT_STUCK_MS) stuckSince.set(id, startedAt);
   const diagnoses = diagnoseByName(state, "", inflate);
   const own = diagnoses.flatMap(
     (diagnosis) =>

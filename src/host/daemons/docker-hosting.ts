@@ -14,6 +14,7 @@ import {
 } from "../../frameworks/docker/framework.ts";
 import { DockerApi, type DockerListeners } from "../../frameworks/docker/hosting/docker-api.ts";
 import type { DemandDiagnosis } from "../../frameworks/docker/lifecycle/overdue-starts.ts";
+import { measuredContainers } from "../../frameworks/docker/monitoring/metrics.ts";
 import type { ForwarderOptions } from "../../frameworks/docker/ports/forwarder.ts";
 import { engineRoutes } from "../../frameworks/docker/routes.ts";
 import { systemRoutes } from "../../frameworks/docker/system/routes.ts";
@@ -21,6 +22,7 @@ import { fetchWhy } from "../../frameworks/runtime/master-queries.ts";
 import type { FrameworkRuntime } from "../../frameworks/runtime/runtime.ts";
 import { Store } from "../../frameworks/sdk/index.ts";
 import { type Authorizer, Gate } from "../../frameworks/shared/auth/gate.ts";
+import type { MeasuredWorkload } from "../../frameworks/shared/metrics/workloads.ts";
 import { isDocker } from "../../kernel/built-in/frameworks.ts";
 import type { PortRange } from "../../placement/resources/ports.ts";
 import type { CompanionPlace } from "../companion/attach.ts";
@@ -50,6 +52,8 @@ type Runtime = Pick<FrameworkRuntime<unknown, unknown>, "add" | "leader">;
 
 export interface DockerHosting {
   readonly api: DockerApi;
+  /** Undefined while the framework is not active. */
+  workloads(): readonly MeasuredWorkload[] | undefined;
   /**
    * Adds the framework to a runtime that has not started, and listens.
    * @param address `host:port` of this process's services API
@@ -83,6 +87,7 @@ export async function hostDocker(options: DockerHostingOptions): Promise<DockerH
   options.tlsFiles?.onChange(() => api.renewCertificate());
   return {
     api,
+    workloads: () => runner?.core && measuredContainers(runner.core.containers.all()),
     async start(runtime, scheduler, address) {
       const ownPorts = async (): Promise<readonly number[]> => {
         const agents = (await runner?.core?.agents.list()) ?? [];

@@ -12,6 +12,7 @@ import type { DockerListeners } from "../../frameworks/docker/hosting/docker-api
 import { mountJobRoutes } from "../../frameworks/jobs/api/routes.ts";
 import type { RunningJobs } from "../../frameworks/jobs/core/ports.ts";
 import { jobsFramework } from "../../frameworks/jobs/framework.ts";
+import { measuredJobs } from "../../frameworks/jobs/metrics.ts";
 import { JOBS_STORE } from "../../frameworks/jobs/place-task.ts";
 import { mountKubernetesRoutes } from "../../frameworks/kubernetes/api/routes.ts";
 import { Clusters } from "../../frameworks/kubernetes/hosting/clusters.ts";
@@ -36,6 +37,7 @@ import { createProber } from "../../frameworks/services/checks/prober.ts";
 import type { DefinitionSettings } from "../../frameworks/services/definitions/index.ts";
 import { servicesFramework } from "../../frameworks/services/framework.ts";
 import type { Leadership } from "../../frameworks/services/interfaces.ts";
+import { measuredServices } from "../../frameworks/services/metrics.ts";
 import { placeInstance } from "../../frameworks/services/placement/place-instance.ts";
 import { Gate } from "../../frameworks/shared/auth/gate.ts";
 import { createMasterAuthorizer } from "../../frameworks/shared/auth/master-authorizer.ts";
@@ -45,6 +47,7 @@ import {
   LOAD_BALANCER_PORTS_DEFAULT,
   PUBLISHED_PORTS_DEFAULT,
 } from "../../frameworks/shared/definitions/published-ports.ts";
+import { mountMetricsRoutes } from "../../frameworks/shared/metrics/routes.ts";
 import { SERVICES_STORE } from "../../frameworks/shared/tasks/secrets.ts";
 import { trustFromEnvironment, withoutCertificate } from "../../http/client.ts";
 import type { AllowedHost } from "../../http/origin-guard.ts";
@@ -153,11 +156,25 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
         : undefined,
       spare: spare && { port: spare.port, setPublished: spare.addPublisher() },
     }));
+  const workloads = () => {
+    const core = leadership.now().services;
+    return {
+      service: core && measuredServices(core.state(), nodeClock.wallMs()),
+      job: jobs?.core && measuredJobs(jobs.core.state(), nodeClock.wallMs()),
+      ...(docker && { container: docker.workloads() }),
+    };
+  };
+  const sources = {
+    workloads,
+    isLeader: () => leadership.now().isLeader === true,
+    agents: () => fetchAgents(masters, platform),
+  };
   const api: ServicesApi = createServicesApi({
     otherRoutes: [
       ...mountJobRoutes(() => jobs?.core),
       ...mountKubernetesRoutes(() => (kubernetes.isStarted ? kubernetes : undefined), nodeClock),
       ...mountDockerRoutes(docker?.api),
+      ...mountMetricsRoutes(sources, nodeClock),
     ],
     namespaces,
     secretStore: store,

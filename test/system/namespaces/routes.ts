@@ -265,7 +265,7 @@ export function agentPaths(work: Work): Probes {
   const container = `?container=${work.containerId}`;
   return {
     ...all("filtered", "/health, /version, /state, /containers, /monitor/statistics, /files/debug"),
-    ...all("filtered", "/monitor/statistics.json, /tepui/v1/agent/state"),
+    ...all("filtered", "/monitor/statistics.json, /tepui/v1/agent/state, /tepui/v1/agent/task-metrics"),
     ...all("other", "/metrics, /metrics/snapshot, /system/stats.json, /tepui/v1/agent/reachability"),
     ...all(
       "cluster",

@@ -64,10 +64,15 @@ export async function readCounters(
   const cpuCount = cpus().length;
   return {
     inactiveFileBytes: memory.get("total_inactive_file") ?? memory.get("inactive_file") ?? 0,
-    interfaces: (await hasOwnNetwork(pid)) ? parseInterfaces(await textOf(`/proc/${pid}/net/dev`)) : {},
+    interfaces: await readInterfaces(pid),
     disks: ioFile === undefined ? [] : parseDisks(await textOf(ioFile)),
     host: { cpus: cpuCount, cpuSeconds: uptime() * cpuCount, memoryBytes: totalmem() },
   };
+}
+
+/** Empty on the host's network, whose traffic is not the container's. */
+export async function readInterfaces(pid: number): Promise<ContainerStatistics["interfaces"]> {
+  return (await hasOwnNetwork(pid)) ? parseInterfaces(await textOf(`/proc/${pid}/net/dev`)) : {};
 }
 
 async function hasOwnNetwork(pid: number): Promise<boolean> {

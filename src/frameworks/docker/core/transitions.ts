@@ -43,6 +43,7 @@ export function markRunning(step: Step, container: Tracked, task: Task, runs: Tr
     exitCode: 0,
     error: "",
     isOomKilled: false,
+    hasFailed: undefined,
     startedAt: step.wallMs,
     runs,
     skewMs: withSkew({}, step).skewMs,
@@ -73,6 +74,8 @@ export function markExited(step: Step, container: Tracked, task: Task, exit: Exi
     status: "exited",
     exitCode,
     isOomKilled,
+    ...(isOomKilled && { oomKills: (container.oomKills ?? 0) + 1 }),
+    hasFailed: (exitCode !== 0 && next === undefined && !task.isStoppedByUser) || undefined,
     error,
     cause: error === "" ? undefined : exit.cause,
     task: undefined,
@@ -117,7 +120,7 @@ export function failGoal(step: Step, container: Tracked, failure: StartFailure):
   const skip = goal === "restart" && retry === undefined && skipping(step, container, reason);
   const failed = save(step, container, {
     ...(retry ?? abandonGoal(container)),
-    ...skip,
+    ...(skip && { ...skip, hasFailed: true }),
     exitCode,
     error: message,
     cause: failure.cause,

@@ -104,6 +104,8 @@ const state = record<StoredState>(
     task,
     restartDelayMs: number,
     restartAt: number,
+    oomKills: number,
+    hasFailed: flag,
     cause: code(),
     skips,
   },

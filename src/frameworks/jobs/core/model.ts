@@ -66,6 +66,8 @@ export interface JobProgress {
   /** Includes the stopped runs, as in Metronome. */
   readonly failureCount: number;
   readonly stoppedCount?: number;
+  /** The tasks that ran out of memory. */
+  readonly oomKills?: number;
   readonly lastSuccessAt?: number;
   readonly lastFailureAt?: number;
   readonly skips?: readonly Skip[];

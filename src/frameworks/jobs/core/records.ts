@@ -72,6 +72,7 @@ const progress = record<JobProgress>(
   {
     metRuns: list(pair),
     stoppedCount: number,
+    oomKills: number,
     lastSuccessAt: number,
     lastFailureAt: number,
     createdBy: string,

@@ -30,7 +30,7 @@ import {
   stopRun,
 } from "./runs.ts";
 import { recordRunSkip } from "./skips.ts";
-import { parseTaskId, type Step, saveTask, setAlarm, taskIdOf } from "./step.ts";
+import { parseTaskId, type Step, saveProgress, saveTask, setAlarm, taskIdOf } from "./step.ts";
 
 const SECOND_MS = 1_000;
 const UNSTARTED = { isUnstarted: true } as const;
@@ -220,10 +220,16 @@ function handleTerminalStatus(step: Step, runState: RunState, task: Task, status
     },
     step,
   );
+  if (ended.killCause === "out-of-memory") countOomKill(step, runState);
   if (state === "TASK_FINISHED") succeed(step, runState, ended);
   else if (runState.run.stopping !== undefined) finishAttempt(step, runState, { ...ended, phase: "stopped" });
   else if (runState.run.work.gang === true) breakGang(step, runState, ended, status);
   else finishAttempt(step, runState, afterFailure(step, runState, ended, status));
+}
+
+function countOomKill(step: Step, { run }: RunState): void {
+  const job = run.isSubmission ? undefined : step.state.jobs.get(run.jobId);
+  if (job !== undefined) saveProgress(step, job, { oomKills: (job.progress.oomKills ?? 0) + 1 });
 }
 
 /** Adds the attempt that has just been preempted. */

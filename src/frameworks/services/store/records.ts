@@ -230,6 +230,8 @@ const failure = record<StoredFailure>(
     peakMemoryBytes: number,
     launchFailure: code(),
     neverStarted: flag,
+    crashes: number,
+    oomKills: number,
   },
 );
 

@@ -7,10 +7,10 @@ export interface Reply {
   readonly content?: Content;
 }
 
-/** `pieces` is JSON that is rendered incrementally, since a list can have ten thousand entries. */
+/** `pieces` is rendered incrementally, since a list can have ten thousand entries. It is JSON by default. */
 export type Content =
   | { readonly kind: "json"; readonly value: unknown }
-  | { readonly kind: "pieces"; readonly pieces: Iterable<string> }
+  | { readonly kind: "pieces"; readonly type?: string; readonly pieces: Iterable<string> }
   | { readonly kind: "text"; readonly type: string; readonly text: string };
 
 export function json(value: unknown, status = 200, headers: Reply["headers"] = {}): Reply {

@@ -30,7 +30,7 @@ export async function send(response: ServerResponse, { status, headers, content 
 }
 
 function typeOf(content: Content): string {
-  return content.kind === "text" ? content.type : "application/json";
+  return (content.kind === "json" ? undefined : content.type) ?? "application/json";
 }
 
 async function piecesOf(content: Content): Promise<readonly Uint8Array[]> {

@@ -30,7 +30,10 @@ const TASK_CAUSED_STATES: ReadonlySet<string> = new Set([
 export function recordFailure(
   core: Core,
   instance: Instance,
-  termination: Pick<TaskFailure, "taskId" | "state" | "message" | "launchFailure" | "cause" | "exitCode">,
+  termination: Pick<
+    TaskFailure,
+    "taskId" | "state" | "message" | "launchFailure" | "cause" | "killCause" | "exitCode"
+  >,
 ): void {
   const { specId, specVersion, place, condition } = instance;
   const before: RecordedFailure | undefined = core.state.lastFailures.get(specId);
@@ -52,6 +55,8 @@ export function recordFailure(
       ...location,
       specVersion,
       at: core.wallMs,
+      crashes: (before?.crashes ?? 0) + Number(TASK_CAUSED_STATES.has(termination.state)),
+      oomKills: (before?.oomKills ?? 0) + Number(termination.killCause === "out-of-memory"),
       ...(neverStarted ? { neverStarted } : {}),
     },
     core,

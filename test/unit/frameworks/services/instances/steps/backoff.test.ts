@@ -160,6 +160,8 @@ describe("a failure", () => {
       host: "h1",
       specVersion: "v2",
       at: NOW,
+      crashes: 1,
+      oomKills: 0,
       streak,
     };
     expect(fail()).toStrictEqual(value);
