@@ -136,6 +136,8 @@ export class LaunchQueue {
     if (!this.#shouldLaunch(launch)) return { kind: "launch-cancelled", id };
     try {
       if (policy?.violation != null) throw new Error(policy.violation);
+      const hostUser = this.#directoryUserOf(launch);
+      if (hostUser !== undefined) await this.#waitForUser(hostUser, withoutSlot);
       if (container.spec.gpus !== undefined) await this.#checkGpus(container.spec);
       // A command that runs inside another container uses that container's sandbox.
       if (container.spec.inside === undefined)
@@ -159,6 +161,21 @@ export class LaunchQueue {
         ? toFailure(id, error)
         : await this.#failWithGpus(container, error);
     }
+  }
+
+  /** An image has its own users. A check or an exec uses the account that its task got, and does not wait. */
+  #directoryUserOf({ container: { spec }, policy }: Launch): string | undefined {
+    const user = policy?.boundUser ?? (spec.image === undefined ? spec.user : undefined);
+    return user !== undefined && spec.inside === undefined && this.#options.shares?.isDirectoryUser(user)
+      ? user
+      : undefined;
+  }
+
+  async #waitForUser(user: string, withoutSlot: WithoutSlot): Promise<void> {
+    const ended = new AbortController();
+    await withoutSlot(async () => this.#options.shares?.waitForUser(user, ended.signal)).finally(() =>
+      ended.abort(),
+    );
   }
 
   async #checkGpus(spec: ContainerSpec): Promise<void> {

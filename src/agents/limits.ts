@@ -187,7 +187,5 @@ export const GPU_SCAN_MS = 2_000;
 export const GPU_REDUCTION_RETRY_MS_MAX = 60_000;
 /** The length of an operator's reason for withdrawing a GPU. */
 export const GPU_REASON_CHARACTERS_MAX = 100;
-/** How long the groups that the directory service gives a local user are cached. */
-export const USER_GROUPS_AGE_MS_MAX = 30_000;
 /** How long a launch searches for its program. After that, the task's own process searches. */
 export const COMMAND_LOOKUP_TIMEOUT_MS = 1_000;

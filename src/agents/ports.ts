@@ -191,6 +191,10 @@ export interface Shares {
    * @returns an idempotent function that releases the slot
    */
   acquire(paths: readonly string[], signal: AbortSignal): Promise<() => void>;
-  /** Describes the shares that do not respond, if there are any. */
+  /** Whether only the machine's directory service, such as LDAP, could know the user. */
+  isDirectoryUser(user: string): boolean;
+  /** Waits until that service responds. Rejects with the signal's reason. */
+  waitForUser(user: string, signal: AbortSignal): Promise<void>;
+  /** Describes the shares and the directory service that do not respond, if there are any. */
   problem(): string | undefined;
 }

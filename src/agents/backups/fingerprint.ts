@@ -1,8 +1,5 @@
-// Summarizes a directory's metadata with find and getfattr. restic verifies the contents of files, but it drops or alters
-// some metadata without an error, and cannot notice that itself.
-import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
-import { once } from "node:events";
+import { ProgramFailure, splitRecords, streamOutput } from "../programs/run.ts";
 import { DEFAULT_PATH, findInstalled } from "../runtimes/programs.ts";
 import type { Fingerprint } from "./ports.ts";
 import type { RunOptions } from "./restic.ts";
@@ -72,18 +69,13 @@ async function forEachEntry(
   separator: string,
   visit: (entry: string) => void,
 ): Promise<boolean> {
-  const [program = "", ...args] = [...prefix, ...command];
   const env = { PATH: `${process.env.PATH ?? ""}:${DEFAULT_PATH}`, LC_ALL: "C" };
-  const child = spawn(program, args, { cwd, env, signal, stdio: ["ignore", "pipe", "ignore"] });
-  let rest = "";
-  child.stdout.setEncoding("latin1").on("data", (text: string) => {
-    const entries = (rest + text).split(separator);
-    rest = entries.pop() ?? "";
-    for (const entry of entries) visit(entry);
-  });
-  const [code] = await once(child, "close").catch((error: unknown) => {
-    signal?.throwIfAborted();
+  const output = streamOutput([...prefix, ...command], { cwd, env, signal });
+  try {
+    for await (const entry of splitRecords(output, separator)) visit(entry);
+    return true;
+  } catch (error) {
+    if (error instanceof ProgramFailure) return false;
     throw error;
-  });
-  return code === 0;
+  }
 }

@@ -1,12 +1,12 @@
 // Starts restic. Secrets reach it only through its environment, which other users cannot read.
-import { type ChildProcess, execFile, spawn } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdir, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { promisify } from "node:util";
 import type { RepositoryAccess } from "../../contract/backups/frames.ts";
 import type { Clock, Timer } from "../../kernel/ports.ts";
+import { run } from "../programs/run.ts";
 import { taskOomScoreAdj } from "../runtimes/oom-score.ts";
 import { DEFAULT_PATH } from "../runtimes/programs.ts";
 import {
@@ -46,7 +46,7 @@ export class ResticProcesses implements ResticProgram {
 
   canSetHostname(): Promise<boolean> {
     const probe = ["--uts", ...WITHOUT_PROCESSES, ...SET_HOSTNAME, "tepui", "true"];
-    this.#canSetHostname ??= promisify(execFile)("unshare", probe).then(
+    this.#canSetHostname ??= run(["unshare", ...probe]).then(
       () => true,
       () => false,
     );

@@ -1,7 +1,5 @@
-// Finds restic, and refuses a version that cannot read the repository.
-import { execFile } from "node:child_process";
 import { stat } from "node:fs/promises";
-import { promisify } from "node:util";
+import { run } from "../programs/run.ts";
 import { findInstalled } from "../runtimes/programs.ts";
 
 /** The first that reads repositories with compression, which later versions create. */
@@ -23,7 +21,7 @@ export async function findRestic(): Promise<{ readonly path: string; readonly ve
 
 /** The first version number that the program prints. */
 export async function versionOf(program: string, argument: string): Promise<string> {
-  const { stdout } = await promisify(execFile)(program, [argument]);
+  const stdout = await run([program, argument]);
   return /\d+(\.\d+)+/.exec(stdout)?.[0] ?? "0";
 }
 

@@ -1,12 +1,11 @@
 // Fills a new volume from a backup, or scratch space for a verification.
 
-import { execFile } from "node:child_process";
 import { mkdir, rename, statfs } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { promisify } from "node:util";
 import { inodePressureOf } from "../../contract/metrics/disk-pressure.ts";
 import { measureDisk } from "../../contract/metrics/disk-space.ts";
 import { syncDir } from "../../files/replace.ts";
+import { BULK, run } from "../programs/run.ts";
 import { takeFingerprint } from "./fingerprint.ts";
 import { VERIFICATION_RESERVE_BYTES_MAX, VERIFICATION_RESERVE_FRACTION } from "./limits.ts";
 import type { Fingerprint } from "./ports.ts";
@@ -30,7 +29,7 @@ export async function restoreVolume(
   if (!(await hasData(volumeDir)))
     await withDirectory(join(volumeDir, "restoring"), async (staging) => {
       await extract(restic, staging, backupId, []);
-      await promisify(execFile)("sync", ["-f", staging]);
+      await run(["sync", "-f", staging], BULK);
       await rename(join(staging, "data"), join(volumeDir, "data"));
       await syncDir(volumeDir);
     });
@@ -64,7 +63,7 @@ export async function restoreToScratch(
 
 async function withDirectory<Result>(path: string, work: (path: string) => Promise<Result>): Promise<Result> {
   // On a Ceph volume that hangs, Node's own removal would block all of its threads.
-  const remove = () => promisify(execFile)("rm", ["-rf", "--", path]);
+  const remove = () => run(["rm", "-rf", "--", path], BULK);
   await remove();
   await mkdir(path, { mode: 0o700 });
   return await work(path).finally(remove);

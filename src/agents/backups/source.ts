@@ -1,15 +1,11 @@
-// The directory that restic reads: a Btrfs snapshot of the volume, or the volume itself behind a restricted mount.
-import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import { mkdir, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { promisify } from "node:util";
 import type { Clock } from "../../kernel/ports.ts";
+import { BULK, run } from "../programs/run.ts";
 import { DEFAULT_PATH } from "../runtimes/programs.ts";
 import { isSubvolume } from "../volumes/quotas.ts";
 import type { RunOptions } from "./restic.ts";
-
-const run = promisify(execFile);
 
 const MOUNT = `mount -n --bind -o ro,nosymfollow "$1" "$2" && findmnt -no OPTIONS "$2" | grep -q nosymfollow &&
 cd "$2" && shift 2 && exec "$@"`;
@@ -27,7 +23,7 @@ export interface Source extends Pick<RunOptions, "cwd" | "prefix"> {
 export async function openSource(dir: string, mountPoint: string): Promise<Source> {
   await mkdir(mountPoint, { recursive: true, mode: 0o700 });
   const args = ["--mount", "--propagation=slave", "sh", "-c", MOUNT, "sh", dir, mountPoint];
-  return await run("unshare", [...args, "true"]).then(
+  return await run(["unshare", ...args, "true"]).then(
     () => ({ prefix: ["unshare", ...args], isConfined: true }),
     // An agent that is not root reads nothing that its tasks cannot.
     () => ({ cwd: dir, isConfined: process.getuid?.() !== 0 }),
@@ -51,7 +47,7 @@ export async function withSnapshot<Result>(
   work: () => Promise<Result>,
 ): Promise<Result> {
   await removeSnapshot(snapshot);
-  await run("btrfs", ["subvolume", "snapshot", "-r", volumeDir, snapshot]);
+  await run(["btrfs", "subvolume", "snapshot", "-r", volumeDir, snapshot], BULK);
   try {
     return await work();
   } finally {
@@ -60,7 +56,7 @@ export async function withSnapshot<Result>(
 }
 
 export async function removeSnapshot(snapshot: string): Promise<void> {
-  if (existsSync(snapshot)) await run("btrfs", ["subvolume", "delete", snapshot]);
+  if (existsSync(snapshot)) await run(["btrfs", "subvolume", "delete", snapshot], BULK);
 }
 
 export async function hasData(volumeDir: string): Promise<boolean> {
@@ -72,7 +68,7 @@ const SUBVOLUME_STUB_INODE = "2";
 
 export async function refuseSubvolumes(snapshot: string): Promise<void> {
   const stub = ["-type", "d", "-inum", SUBVOLUME_STUB_INODE, "-printf", "%P", "-quit"];
-  const { stdout: path } = await run("find", [join(snapshot, "data"), ...stub]);
+  const path = await run(["find", join(snapshot, "data"), ...stub], BULK);
   if (path !== "")
     throw new Error(`a snapshot would leave out the subvolume ${path}: use --consistency pause`);
 }
@@ -87,10 +83,12 @@ const TIME_GRANULARITY_SECONDS = 1;
  */
 export async function trackChanges(volumeDir: string, clock: Clock): Promise<() => Promise<void>> {
   const since = `@${clock.wallMs() / 1_000 - TIME_GRANULARITY_SECONDS}`;
-  await run("sync", ["-f", volumeDir]);
+  await run(["sync", "-f", volumeDir], BULK);
   // With -execdir, no symlink that a task creates meanwhile is followed. It refuses a PATH with relative entries.
   const args = ["data", "-type", "f", "-newerct", since, "-execdir", "touch", "-hac", "{}", "+"];
   // find fails if a file vanishes.
   return async () =>
-    void (await run("find", args, { cwd: volumeDir, env: { PATH: DEFAULT_PATH } }).catch(() => null));
+    void (await run(["find", ...args], { ...BULK, cwd: volumeDir, env: { PATH: DEFAULT_PATH } }).catch(
+      () => null,
+    ));
 }

@@ -4,9 +4,9 @@ import { open } from "node:fs/promises";
 import { basename } from "node:path";
 import { Readable } from "node:stream";
 import zlib from "node:zlib";
+import { plainEnvironment, streamOutput } from "../programs/run.ts";
 import { extractTar } from "./extract-tar.ts";
 import { extractZip } from "./extract-zip.ts";
-import { programOutput } from "./program-output.ts";
 import type { SandboxWriter } from "./sandbox-writer.ts";
 
 /**
@@ -78,7 +78,7 @@ async function* decompressWithProgram(
 ): AsyncGenerator<Uint8Array> {
   const file = await open(path);
   try {
-    yield* programOutput([program, "-dc"], file.fd, signal);
+    yield* streamOutput([program, "-dc"], { env: plainEnvironment(), input: file.fd, signal });
   } finally {
     await file.close();
   }

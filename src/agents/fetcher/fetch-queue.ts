@@ -27,7 +27,7 @@ interface Fetch {
   readonly container: ContainerRecord;
   readonly policy: LaunchPolicy | undefined;
   readonly abortController: AbortController;
-  /** The fetch gets no slot until the shares of its files have responded. */
+  /** The fetch gets no slot until the shares of its files and the lookup of its user have responded. */
   isBlocked: boolean;
 }
 
@@ -46,14 +46,21 @@ export class FetchQueue {
     this.#abortControllers.set(container.containerId, abortController);
     const { shares } = this.#options;
     const files = (container.uris ?? []).flatMap(({ value }) => localPath(value) ?? []);
-    const isBlocked = shares !== undefined && files.length > 0 && policy?.violation == null;
+    const { user } = container.spec;
+    const needsLookup = user !== undefined && shares?.isDirectoryUser(user) === true;
+    const isBlocked = shares !== undefined && (files.length > 0 || needsLookup) && policy?.violation == null;
     const fetch = { container, policy, abortController, isBlocked };
     const unblock = () => {
       fetch.isBlocked = false;
       this.#startNext();
     };
     this.#waiting.push(fetch);
-    if (isBlocked) shares.untilResponsive(files, abortController.signal).then(unblock, unblock);
+    const { signal } = abortController;
+    if (isBlocked)
+      Promise.all([
+        shares.untilResponsive(files, signal),
+        needsLookup && shares.waitForUser(user, signal),
+      ]).then(unblock, unblock);
     else this.#startNext();
   }
 

@@ -5,11 +5,11 @@ import { type FileHandle, open, stat } from "node:fs/promises";
 import { addAbortSignal } from "node:stream";
 import { O_PATH } from "../files/file-tree.ts";
 import { allowedDirectories, withHostPath } from "../policy/host-checks.ts";
+import { plainEnvironment, streamOutput } from "../programs/run.ts";
 import type { LaunchPolicy } from "../runtime.ts";
 import type { Account } from "../runtimes/accounts.ts";
 import { findHostUser } from "../runtimes/host-users.ts";
 import { findShare } from "../shares/find-share.ts";
-import { programOutput } from "./program-output.ts";
 
 /** A user that exists only in the image reads host files as `nobody`. */
 const NOBODY: Account = { uid: 65_534, gid: 65_534, groups: [65_534] };
@@ -53,7 +53,7 @@ async function* readAsAgent(
   const file = await withHostPath(policy, path, (found) => openRegularFile(found, isOnShare ? O_PATH : "r"));
   if (!isOnShare) return yield* addAbortSignal(signal, file.createReadStream());
   try {
-    yield* programOutput(["cat", "/proc/self/fd/0"], file.fd, signal);
+    yield* streamOutput(["cat", "/proc/self/fd/0"], { env: plainEnvironment(), input: file.fd, signal });
   } finally {
     await file.close();
   }
@@ -81,5 +81,5 @@ async function* readAs(
   const command = allowed.includes("/")
     ? ["cat", "--", path]
     : ["sh", "-c", READ_WITHIN, "sh", path, ...allowed];
-  yield* programOutput(["setpriv", ...identityArgs, "--", ...command], null, signal);
+  yield* streamOutput(["setpriv", ...identityArgs, "--", ...command], { env: plainEnvironment(), signal });
 }

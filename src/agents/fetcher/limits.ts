@@ -18,5 +18,3 @@ export const FETCH_DISK_FREE_BYTES_MIN = 64 * 1024 * 1024;
 export const FETCH_DISK_CHECK_BYTES = 4 * 1024 * 1024;
 /** Size of the LRU cache for URIs with `cache` set (Mesos: `--fetcher_cache_size`). */
 export const FETCH_CACHE_BYTES_MAX = 2 * 1024 * 1024 * 1024;
-/** Maximum number of characters of a helper program's stderr in an error message. */
-export const FETCH_STDERR_LENGTH_MAX = 500;

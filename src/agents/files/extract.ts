@@ -1,6 +1,3 @@
-// Extracts an archive into a container as Docker does: with the archive's owners, modes and times, merging directories
-// and replacing everything else.
-import { execFile } from "node:child_process";
 import {
   chmod,
   chown,
@@ -17,7 +14,7 @@ import {
   writeFile,
 } from "node:fs/promises";
 import { posix } from "node:path";
-import { promisify } from "node:util";
+import { run } from "../programs/run.ts";
 import { checkArchive } from "./check-archive.ts";
 import { atPath, FileError } from "./file-error.ts";
 import {
@@ -125,7 +122,7 @@ class Extractor {
       case "directory":
         return await mkdir(path, 0o700);
       case "fifo":
-        await promisify(execFile)("mkfifo", [path.replace("self", `${process.pid}`)]);
+        await run(["mkfifo", path.replace("self", `${process.pid}`)]);
         return;
       case "symlink":
         await symlink(entry.target, path);

@@ -1,7 +1,3 @@
-// Operations on a task's `stdout` or `stderr`. The task can replace the file and, in a nested sandbox, its directory,
-// so the agent acts only on a descriptor that it has opened without following symlinks.
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import {
   closeSync,
   constants,
@@ -15,7 +11,7 @@ import {
   watch,
 } from "node:fs";
 import { dirname, relative } from "node:path";
-import { text } from "node:stream/consumers";
+import { run } from "../programs/run.ts";
 import { outermostSandbox } from "../sandboxes/layout.ts";
 import { Cursor } from "../volumes/uploads/cursor.ts";
 import { LOG_LINE_BYTES_MAX } from "./limits.ts";
@@ -90,7 +86,5 @@ export function lineStart(fd: number, offset: number, start: number): number {
 /** Frees the disk space before an offset. The file keeps its size, and concurrent appends are unaffected. */
 export async function punchHole(fd: number, end: number): Promise<void> {
   const args = ["--punch-hole", "--offset", "0", "--length", String(end), "/proc/self/fd/3"];
-  const child = spawn("fallocate", args, { stdio: ["ignore", "ignore", "pipe", fd] });
-  const [[code], message] = await Promise.all([once(child, "close"), child.stderr && text(child.stderr)]);
-  if (code !== 0) throw new Error(message?.trim() || `fallocate exited with ${code}`);
+  await run(["fallocate", ...args], { fd });
 }

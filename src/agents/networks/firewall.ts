@@ -1,9 +1,11 @@
 // The default bridge's iptables rules. They let containers work where the FORWARD or INPUT policy is DROP, as on hosts
 // with Docker or ufw. Each bridge has its own chains, and no other rule is changed. Like the bridge, they outlive its
 // containers.
+
+import type { ProgramResult } from "../programs/run.ts";
 import type { Bridge } from "./default-bridge.ts";
 import { RULES_OUTPUT_BYTES_MAX } from "./limits.ts";
-import { type ProgramResult, runProgram } from "./programs.ts";
+import { runProgram } from "./programs.ts";
 
 export interface Chain {
   readonly table: "filter" | "nat";

@@ -1,22 +1,11 @@
-// Finds and runs CNI plugins and Linux networking commands.
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { access, constants } from "node:fs/promises";
 import { join } from "node:path";
-import { hasCode } from "../../kernel/errors.ts";
+import { attempt, OutputTooLarge, type ProgramResult, ProgramTimeout } from "../programs/run.ts";
 import { DEFAULT_PATH } from "../runtimes/programs.ts";
 import { PLUGIN_MS_MAX, PLUGIN_OUTPUT_BYTES_MAX } from "./limits.ts";
 
 export const CNI_PACKAGE = "containernetworking-plugins";
 export const CNI_RELEASES = "https://github.com/containernetworking/plugins/releases";
-
-export interface ProgramResult {
-  readonly succeeded: boolean;
-  readonly stdout: string;
-  readonly stderr: string;
-  /** The exit code or signal, formatted for error messages. */
-  readonly exitDescription: string;
-}
 
 /**
  * Rejects if the program is not found.
@@ -28,31 +17,13 @@ export async function runProgram(
   input = "",
   outputBytesMax = PLUGIN_OUTPUT_BYTES_MAX,
 ): Promise<ProgramResult> {
-  const [program = "", ...rest] = argv;
-  const child = spawn(program, rest, {
-    env: { PATH: process.env.PATH ?? DEFAULT_PATH, LC_ALL: "C", ...environment },
-    stdio: ["pipe", "pipe", "pipe"],
-    timeout: PLUGIN_MS_MAX,
-    killSignal: "SIGKILL",
-  });
-  // Ignore EPIPE: if the program exits without reading its input, the exit status decides.
-  child.stdin.on("error", () => undefined).end(input);
-  const output = { stdout: "", stderr: "" };
-  for (const name of ["stdout", "stderr"] as const) {
-    child[name].setEncoding("utf8").on("data", (text: string) => {
-      output[name] += text;
-      if (output[name].length > outputBytesMax) child.kill("SIGKILL");
-    });
-  }
-  try {
-    const [code, signal] = (await once(child, "close")) as [number | null, NodeJS.Signals | null];
-    const exitDescription =
-      signal === null ? `exit code ${code}` : `killed by ${signal} (the timeout is ${PLUGIN_MS_MAX} ms)`;
-    return { ...output, succeeded: code === 0, exitDescription };
-  } catch (error) {
-    if (hasCode(error, "ENOENT")) throw new Error(`the program "${program}" was not found on the agent`);
-    throw error;
-  }
+  const env = { PATH: process.env.PATH ?? DEFAULT_PATH, LC_ALL: "C", ...environment };
+  return await attempt(argv, { env, input, outputBytesMax, timeoutMs: PLUGIN_MS_MAX }).catch(
+    (error: unknown) => {
+      if (!(error instanceof ProgramTimeout || error instanceof OutputTooLarge)) throw error;
+      return { code: null, succeeded: false, stdout: "", stderr: "", exitDescription: error.message };
+    },
+  );
 }
 
 /** Returns the standard output. Rejects with the error output if the program fails. */

@@ -1,5 +1,4 @@
-// Measures a directory's disk usage with du(1), without following symlinks or crossing file systems.
-import { execFile } from "node:child_process";
+import { attempt, BULK } from "../programs/run.ts";
 
 /** Returns bytes. Ignores files that are deleted during the scan. */
 export async function diskUsage(dir: string): Promise<number> {
@@ -10,12 +9,9 @@ export function inodeUsage(dir: string): Promise<number> {
   return du("--inodes", dir);
 }
 
-function du(unit: string, dir: string): Promise<number> {
-  return new Promise((resolve, reject) => {
-    execFile("du", ["-sx", unit, "--", dir], (error, stdout) => {
-      const total = Number.parseInt(stdout, 10);
-      if (Number.isNaN(total)) reject(error ?? new Error(`du reported no size for ${dir}`));
-      else resolve(total);
-    });
-  });
+async function du(unit: string, dir: string): Promise<number> {
+  const { stdout, stderr } = await attempt(["du", "-sx", unit, "--", dir], BULK);
+  const total = Number.parseInt(stdout, 10);
+  if (Number.isNaN(total)) throw new Error(stderr.trim() || `du reported no size for ${dir}`);
+  return total;
 }

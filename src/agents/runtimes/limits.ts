@@ -145,5 +145,10 @@ export const UNMOUNT_TIMEOUT_MS = 10_000;
 
 /** How long such a connection waits for the framework, for example during a failover. */
 export const SOCKET_CLIENT_WAIT_MS_MAX = 60_000;
-/** How long the machine's directory service may take to look up a user. */
-export const USER_LOOKUP_TIMEOUT_MS = 5_000;
+/** The machine's directory service counts as unresponsive when a query has been running for this long. */
+export const USER_LOOKUP_RESPONSE_MS = 5_000;
+/** After this time, a query is abandoned and repeated. */
+export const USER_LOOKUP_MS_MAX = 120_000;
+/** How long the responses are cached, and how many. */
+export const USER_LOOKUP_AGE_MS_MAX = 30_000;
+export const USER_LOOKUPS_MAX = 10_000;

@@ -1,13 +1,9 @@
-// Named pipes (FIFOs) between a container and the agent.
-import { execFile } from "node:child_process";
 import { constants, openSync } from "node:fs";
 import { mkdir, rm } from "node:fs/promises";
 import { Socket } from "node:net";
 import { join } from "node:path";
 import type { Readable, Writable } from "node:stream";
-import { promisify } from "node:util";
-
-const run = promisify(execFile);
+import { run } from "../programs/run.ts";
 
 export interface NamedPipes {
   readonly stdin: string;
@@ -31,7 +27,7 @@ export async function createPipes(dir: string, hasTerminal: boolean): Promise<Na
  */
 export async function createFifos(dir: string, paths: readonly string[]): Promise<void> {
   await mkdir(dir, { recursive: true, mode: 0o700 });
-  await run("mkfifo", ["-m", "600", ...paths]);
+  await run(["mkfifo", "-m", "600", ...paths]);
 }
 
 export async function removePipes(dir: string): Promise<void> {

@@ -1,6 +1,8 @@
 // Admits the work that uses shares. A share can hang right after its probe, so such work has slots of its own. They bound
 // the threads that it can block: a quarter for one share, and half for all of them.
 import type { Shares } from "../ports.ts";
+import { directoryProblem } from "../runtimes/directory-service.ts";
+import { isDirectoryUser, waitForUser } from "../runtimes/host-users.ts";
 import { untilAborted } from "../until-aborted.ts";
 import { findShares, type PathOnShare } from "./find-share.ts";
 import { SHARE_RECHECK_MS } from "./limits.ts";
@@ -14,10 +16,15 @@ interface Claim {
 }
 
 export class HostShares implements Shares {
-  readonly problem = shareProblem;
+  readonly isDirectoryUser = isDirectoryUser;
+  readonly waitForUser = waitForUser;
   readonly #threads = Number(process.env.UV_THREADPOOL_SIZE) || NODE_THREADS_DEFAULT;
   readonly #waiting = new Set<Claim>();
   readonly #holders = new Set<Claim>();
+
+  problem(): string | undefined {
+    return [shareProblem(), directoryProblem()].filter(Boolean).join(", and ") || undefined;
+  }
 
   async isAnyOnShare(paths: readonly string[]): Promise<boolean> {
     return (await findShares(paths)).length > 0;

@@ -1,7 +1,5 @@
-// Node has only a few threads for all file system calls, and cannot interrupt them. So before the agent touches a path on
-// a share, a child process does. All callers that wait for one path use the same process.
-import { spawn } from "node:child_process";
 import { setTimeout as sleep } from "node:timers/promises";
+import { attempt } from "../programs/run.ts";
 import { RuntimeFailure } from "../runtime.ts";
 import type { MountEntry } from "../runtimes/mount-points.ts";
 import { findShare, isCephVolume, listShares, type PathOnShare } from "./find-share.ts";
@@ -44,30 +42,29 @@ export function probe(wanted: PathOnShare): Probe {
  * statfs(2) asks the server even if the path is cached, and it triggers an automount. A file system on a block device
  * responds to it from memory, so there only a direct read reaches the server.
  */
-function commandOf({ share, path }: PathOnShare): readonly [string, readonly string[]] {
-  if (isCephVolume(share)) return ["dd", [`if=${share.source}`, "iflag=direct", "bs=4096", "count=1"]];
+function commandOf({ share, path }: PathOnShare): readonly string[] {
+  if (isCephVolume(share)) return ["dd", `if=${share.source}`, "iflag=direct", "bs=4096", "count=1"];
   const paths = path.startsWith(`${share.point}/`) ? [share.point, path] : [path];
-  return ["stat", ["-f", "--", ...paths]];
+  return ["stat", "-f", "--", ...paths];
 }
 
 function start({ share, path }: PathOnShare): Probe {
-  const [program, args] = commandOf({ share, path });
-  const child = spawn(program, args, { cwd: "/", stdio: "ignore" });
-  const response = new Promise<boolean>((resolve) => {
-    const finish = (hasResponded: boolean) => {
+  const unmounted = new AbortController();
+  const timer = setInterval(async () => {
+    if (!(await listShares()).some(({ device }) => device === share.device)) unmounted.abort();
+  }, SHARE_RECHECK_MS).unref();
+  const options = { cwd: "/", timeoutMs: Number.POSITIVE_INFINITY, signal: unmounted.signal };
+  const response = attempt(commandOf({ share, path }), options)
+    .then(
+      ({ code }) => code !== null,
+      () => !unmounted.signal.aborted,
+    )
+    .finally(() => {
       clearInterval(timer);
       running.delete(started);
-      child.kill("SIGKILL");
-      resolve(hasResponded);
-    };
-    const timer = setInterval(async () => {
-      child.unref();
-      if (!(await listShares()).some(({ device }) => device === share.device)) finish(false);
-    }, SHARE_RECHECK_MS).unref();
-    child.on("error", () => finish(true)).on("exit", (code) => finish(code !== null));
-  });
+    });
   const timelyResponse = Promise.race([response, sleep(SHARE_RESPONSE_MS, false, { ref: false })]);
-  const started = { share, path, response, timelyResponse, startedAt: performance.now() };
+  const started: Probe = { share, path, response, timelyResponse, startedAt: performance.now() };
   running.add(started);
   return started;
 }

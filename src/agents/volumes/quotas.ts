@@ -1,15 +1,10 @@
-// Holds a directory to a size by its file system: with a project quota on XFS and ext4, or a qgroup on Btrfs. The
-// operator turns quotas on. Without them, or if a program fails, only the agent's measurements enforce the size.
-import { execFile } from "node:child_process";
 import { createHash } from "node:crypto";
 import { readFile, stat, statfs } from "node:fs/promises";
 import { dirname } from "node:path";
-import { promisify } from "node:util";
 import { errorMessage } from "../../kernel/errors.ts";
 import type { Logger } from "../../kernel/ports.ts";
+import { run } from "../programs/run.ts";
 import { mountPoints } from "../runtimes/mount-points.ts";
-
-const run = promisify(execFile);
 
 const BTRFS_MAGIC = 0x9123683e;
 const SUBVOLUME_INODE = 256n;
@@ -30,7 +25,7 @@ export class Quotas {
     return this.#attempt(dir, async () => {
       const parent = dirname(dir);
       if ((await isBtrfs(parent)) && (await hasQgroups(parent)))
-        await run("btrfs", ["subvolume", "create", dir]);
+        await run(["btrfs", "subvolume", "create", dir]);
     });
   }
 
@@ -39,7 +34,7 @@ export class Quotas {
     return this.#attempt(dir, async () => {
       const { dev, ino } = await stat(dir, { bigint: true });
       if ((await this.#projectMount(dir, dev)) !== undefined)
-        await run("chattr", ["-R", "+P", "-p", `${projectId(ino)}`, dir]);
+        await run(["chattr", "-R", "+P", "-p", `${projectId(ino)}`, dir]);
     });
   }
 
@@ -50,9 +45,9 @@ export class Quotas {
       const size = `${Math.ceil(megabytes * 1024)}k`;
       const mount = await this.#projectMount(dir, dev);
       if (mount !== undefined)
-        await run("xfs_quota", ["-x", "-f", "-c", `limit -p bhard=${size} ${projectId(ino)}`, mount]);
+        await run(["xfs_quota", "-x", "-f", "-c", `limit -p bhard=${size} ${projectId(ino)}`, mount]);
       else if (await isSubvolume(dir))
-        await run("btrfs", ["qgroup", "limit", megabytes === 0 ? "none" : size, dir]);
+        await run(["btrfs", "qgroup", "limit", megabytes === 0 ? "none" : size, dir]);
     });
   }
 
@@ -85,7 +80,7 @@ async function isBtrfs(dir: string): Promise<boolean> {
 }
 
 function hasQgroups(dir: string): Promise<boolean> {
-  return run("btrfs", ["qgroup", "show", "-f", dir]).then(
+  return run(["btrfs", "qgroup", "show", "-f", dir]).then(
     () => true,
     () => false,
   );

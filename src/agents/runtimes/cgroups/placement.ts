@@ -1,13 +1,6 @@
-// Decides below which cgroup an agent may create its tasks' cgroups. Nothing in this file changes the host.
-//
-// On cgroup v2, systemd is the only writer of the tree, except below a unit with Delegate=yes. A cgroup that enables
-// controllers for its children cannot contain processes, so systemd cannot start the agent again in such a cgroup while
-// tasks run (status 219/CGROUP). The agent therefore uses its own unit only if systemd starts it in a subgroup
-// (DelegateSubgroup=, systemd 254). Otherwise it asks for a scope, in which systemd never starts a process.
-import { execFile } from "node:child_process";
 import { accessSync, constants, existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { promisify } from "node:util";
+import { run } from "../../programs/run.ts";
 import { SYSTEMD_TIMEOUT_MS } from "../limits.ts";
 import { controllersIn, detectHierarchies, readText } from "./cgroups.ts";
 import {
@@ -123,8 +116,8 @@ export function canWrite(dir: string): boolean {
 /** Assumes so if systemd does not respond, because an agent that cannot restart is worse than one without limits. */
 async function keepsProcesses(service: string): Promise<boolean> {
   const args = ["show", "--property=KillMode", "--value", "--", service];
-  return await promisify(execFile)("systemctl", args, { timeout: SYSTEMD_TIMEOUT_MS }).then(
-    ({ stdout }) => !["control-group", "mixed"].includes(stdout.trim()),
+  return await run(["systemctl", ...args], { timeoutMs: SYSTEMD_TIMEOUT_MS }).then(
+    (stdout) => !["control-group", "mixed"].includes(stdout.trim()),
     () => true,
   );
 }

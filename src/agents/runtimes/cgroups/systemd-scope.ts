@@ -1,7 +1,6 @@
-// Starts and stops the transient systemd scope that delegates a cgroup subtree to an agent.
-import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
 import { basename, dirname } from "node:path";
+import { run } from "../../programs/run.ts";
 import { SYSTEMD_TIMEOUT_MS } from "../limits.ts";
 import type { CgroupLocation } from "./placement.ts";
 
@@ -33,22 +32,22 @@ export async function startScope({ base, manager }: Scope, stateDir: string): Pr
     ...["/bin/sh", "-s"],
   ];
   // A new session protects the placeholder from the signals of the agent's terminal.
-  await run("setsid", ["--wait", ...argv], { STATE_DIR: stateDir }, PLACEHOLDER);
+  await askSystemd("setsid", ["--wait", ...argv], { STATE_DIR: stateDir }, PLACEHOLDER);
   if (!existsSync(base)) throw new Error(`systemd did not create the cgroup ${base}`);
 }
 
 /** Kills all processes in the scope. */
 export async function stopScope({ base, manager }: Scope): Promise<void> {
-  await run("systemctl", [`--${manager}`, "--no-ask-password", "stop", basename(base)], {}, "");
+  await askSystemd("systemctl", [`--${manager}`, "--no-ask-password", "stop", basename(base)], {}, "");
 }
 
-function run(program: string, args: readonly string[], variables: NodeJS.ProcessEnv, input: string) {
+async function askSystemd(
+  program: string,
+  args: readonly string[],
+  variables: NodeJS.ProcessEnv,
+  input: string,
+) {
   const { PATH, XDG_RUNTIME_DIR = `/run/user/${process.getuid?.()}` } = process.env;
-  const options = { cwd: "/", env: { PATH, XDG_RUNTIME_DIR, ...variables }, timeout: SYSTEMD_TIMEOUT_MS };
-  return new Promise<void>((resolve, reject) => {
-    const child = execFile(program, args, options, (error, _stdout, stderr) =>
-      error === null ? resolve() : reject(new Error(stderr.trim() || error.message)),
-    );
-    child.stdin?.on("error", () => undefined).end(input);
-  });
+  const env = { PATH, XDG_RUNTIME_DIR, ...variables };
+  await run([program, ...args], { cwd: "/", env, input, timeoutMs: SYSTEMD_TIMEOUT_MS });
 }

@@ -1,13 +1,11 @@
 // The stdio streams of a process that is attached to the agent.
 
-import { type ChildProcess, execFile } from "node:child_process";
+import type { ChildProcess } from "node:child_process";
 import { readlink } from "node:fs/promises";
 import { PassThrough, type Readable, type Writable } from "node:stream";
-import { promisify } from "node:util";
+import { run } from "../../programs/run.ts";
 import { type ContainerStreams, RuntimeFailure, type TerminalSize } from "../../runtime.ts";
 import { readStat } from "../proc.ts";
-
-const run = promisify(execFile);
 
 export interface AttachedPipes {
   readonly stdin: Writable;
@@ -45,5 +43,5 @@ export async function resize(pid: number, { rows, columns }: TerminalSize): Prom
   const terminal = shim > 1 ? await readlink(`/proc/${shim}/fd/0`).catch(() => "") : "";
   if (!/^\/dev\/pts\/\d+$/.test(terminal)) return;
   const args = ["-F", terminal, "rows", String(rows), "cols", String(columns)];
-  await run("stty", args).catch(() => undefined);
+  await run(["stty", ...args]).catch(() => undefined);
 }

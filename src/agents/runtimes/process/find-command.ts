@@ -1,10 +1,7 @@
-// Finds a plain process's program. The agent itself looks only into the system's directories and the sandbox, which its user
-// may not own yet. A process of the task's user searches all others, because a share can deny root access, or hang.
-import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { promisify } from "node:util";
 import { COMMAND_LOOKUP_TIMEOUT_MS } from "../../limits.ts";
+import { run } from "../../programs/run.ts";
 import { type ContainerSpec, RuntimeFailure } from "../../runtime.ts";
 import { candidatesOf, DEFAULT_PATH, isExecutable } from "../programs.ts";
 import { setprivLine } from "./shim-script.ts";
@@ -44,9 +41,7 @@ async function searchAs(
 ): Promise<string | undefined> {
   if (files.length === 0) return undefined;
   const asUser = identity === undefined ? [] : setprivLine(identity.setpriv, identity.account);
-  const [program = "", ...args] = [...asUser, "/bin/sh", "-c", SEARCH, "tepui-lookup", ...files];
-  // The option `timeout` would wait for a process that cannot be killed.
-  const signal = AbortSignal.timeout(COMMAND_LOOKUP_TIMEOUT_MS);
-  const { stdout } = await promisify(execFile)(program, args, { cwd: "/", env: {}, signal });
+  const argv = [...asUser, "/bin/sh", "-c", SEARCH, "tepui-lookup", ...files];
+  const stdout = await run(argv, { cwd: "/", env: {}, timeoutMs: COMMAND_LOOKUP_TIMEOUT_MS });
   return files.find((file) => file === stdout);
 }

@@ -1,10 +1,7 @@
-// The shim as one Perl process, which a long-lived helper forks. It does the work of scripts/shim.sh, and
-// writes the same files. A shell needs five processes and six more execs for that, because it can neither start a session
-// nor wait for two pipes and a child at once.
-import { execFile } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { INHERITED_UMASK } from "../../../files/umask.ts";
 import { assert } from "../../../kernel/assert.ts";
+import { run } from "../../programs/run.ts";
 import { DISK_FULL_NOTICE } from "../copy-functions.ts";
 import { OUTPUT_BLOCK_BYTES, OUTPUT_DRAIN_BLOCKS_MAX, SHIM_START_TIMEOUT_MS } from "../limits.ts";
 import { findProgram } from "../programs.ts";
@@ -22,10 +19,10 @@ const HELPER = readFileSync(new URL("./scripts/shim.pl", import.meta.url), "utf8
 export async function findShimPerl(): Promise<string | undefined> {
   const perl = await findProgram("perl", undefined, "/", undefined);
   if (perl === undefined) return undefined;
-  return await new Promise((resolve) => {
-    const options = { env: {}, timeout: SHIM_START_TIMEOUT_MS };
-    execFile(perl, ["-e", HELPER], options, (error) => resolve(error === null ? perl : undefined));
-  });
+  return await run([perl, "-e", HELPER], { env: {}, timeoutMs: SHIM_START_TIMEOUT_MS }).then(
+    () => perl,
+    () => undefined,
+  );
 }
 
 export function perlHelperCommand(perl: string): readonly string[] {

@@ -1,13 +1,9 @@
-// Fills an empty volume from an image, and chooses its owner. Other containers may have the directory mounted, so it is
-// never replaced: a complete copy is made elsewhere, and its entries are moved in. Meanwhile the volume holds a marker,
-// by which a later launch knows to finish an interrupted fill.
-import { execFile } from "node:child_process";
 import { createHash, randomUUID } from "node:crypto";
 import { constants, type Stats } from "node:fs";
 import { type FileHandle, mkdir, mkdtemp, open, readdir, rename, rm, rmdir, stat } from "node:fs/promises";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import type { Owner } from "../../files/file-tree.ts";
+import { BULK, run } from "../../programs/run.ts";
 import { emptyDir } from "../empty-dir.ts";
 import { DIR_MODE, exists, inside, orElse, PERMISSION_BITS } from "./handles.ts";
 import { merge, type Ownership, setOwnership } from "./merge.ts";
@@ -54,7 +50,7 @@ export async function fillIfEmpty(volume: FileHandle, fill: Fill): Promise<void>
 async function fillFrom(staged: string, dir: FileHandle, fill: Fill): Promise<void> {
   const image = await stat(staged).catch(() => undefined);
   if (image === undefined || (await readdir(staged)).length === 0) return await chooseOwner(dir, image, fill);
-  await promisify(execFile)("sync", ["-f", staged]);
+  await run(["sync", "-f", staged], BULK);
   // A running task may have written to the volume during the copy.
   if (!(await needsFill(dir, fill))) return;
   const marker = markerOf(dir, fill);

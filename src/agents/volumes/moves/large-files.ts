@@ -1,15 +1,9 @@
-// Updates the large files that have changed between the passes of a move. rsync would read both copies and search them at every offset, at about
-// 100 MB/s. Here the target computes its digests while the tasks still run, so only the source reads the file, once.
-//
-// The target sends the key and its digests. The source responds with a record for each block that differs: its index,
-// its length, its digest and its bytes. A record of length 0 ends the response.
-import { spawn } from "node:child_process";
 import { createSecretKey, type KeyObject, randomBytes } from "node:crypto";
-import { once } from "node:events";
 import { constants } from "node:fs";
 import type { FileHandle } from "node:fs/promises";
 import type { Duplex } from "node:stream";
 import { pipeline } from "node:stream/promises";
+import { run } from "../../programs/run.ts";
 import { type Block, DIGEST_BYTES, digestOf, KEY_BYTES, openPlainFile, readBlocks } from "./block-digests.ts";
 import { BLOCK_BYTES, DIGESTED_BLOCKS_MAX } from "./limits.ts";
 import type { LargeFile } from "./manifest.ts";
@@ -137,11 +131,10 @@ async function writeBlocks(socket: Duplex, copy: FileHandle, key: KeyObject): Pr
   }
 }
 
-/** rsync compares nanoseconds, and Node sets only microseconds. `touch -` changes its standard output. */
+/** rsync compares nanoseconds, and Node sets only microseconds. */
 async function setModificationTime(file: FileHandle, seconds: string): Promise<void> {
-  const touch = spawn("touch", ["-m", "-d", `@${seconds}`, "-"], { stdio: ["ignore", file.fd, "ignore"] });
   // If this fails, rsync compares the file itself.
-  await once(touch, "close");
+  await run(["touch", "-m", "-d", `@${seconds}`, "/proc/self/fd/3"], { fd: file.fd }).catch(() => undefined);
 }
 
 function encodeCount(count: number): Buffer {

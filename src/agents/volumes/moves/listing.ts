@@ -1,11 +1,8 @@
-// Lists all that a move must preserve besides the files' contents. It uses find and getfattr, because rsync skips some
-// things without an error, such as device files or the attributes `system.*`, and would skip them in a comparison too.
-import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
-import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { lstat } from "node:fs/promises";
 import { join } from "node:path";
+import { ProgramFailure, plainEnvironment, splitRecords, streamOutput } from "../../programs/run.ts";
 
 /**
  * Attributes that belong to one file system, as rsync patterns. XFS shows each ACL a second time in its own format, and
@@ -92,26 +89,17 @@ function unquote(text: string): string {
 }
 
 async function* outputOf(
-  [program = "", ...args]: readonly string[],
+  argv: readonly string[],
   cwd: string,
   separator: string,
   signal: AbortSignal,
-  goodCodes: readonly number[] = [0],
+  goodCodes: readonly (number | null)[] = [0],
 ): AsyncGenerator<string> {
-  const env = { PATH: process.env.PATH, LC_ALL: "C" };
-  const child = spawn(program, args, { cwd, env, signal, stdio: ["ignore", "pipe", "ignore"] });
-  const closed = once(child, "close");
-  closed.catch(() => undefined);
-  yield* splitRecords(child.stdout, separator);
-  const [code] = await closed;
-  if (!goodCodes.includes(code)) throw new Error(`${program} cannot read all files of the volume`);
-}
-
-async function* splitRecords(chunks: AsyncIterable<Buffer>, separator: string): AsyncGenerator<string> {
-  let rest = "";
-  for await (const chunk of chunks) {
-    const records = (rest + chunk.toString("latin1")).split(separator);
-    rest = records.pop() ?? "";
-    yield* records;
+  try {
+    yield* splitRecords(streamOutput(argv, { cwd, env: plainEnvironment(), signal }), separator);
+  } catch (error) {
+    if (!(error instanceof ProgramFailure)) throw error;
+    if (!goodCodes.includes(error.exitCode))
+      throw new Error(`${argv[0]} cannot read all files of the volume`);
   }
 }

@@ -1,8 +1,5 @@
-// Finds the files that have changed between two passes. rsync goes by size and modification time, which misses a file
-// whose time was set back, two files that were swapped, and a write in the clock tick of its own read. An inode's change
-// time cannot be set, so the source lists it, and the target makes rsync compare each file for which it differs.
-import { spawn } from "node:child_process";
 import { lutimes, unlink } from "node:fs/promises";
+import { ProgramFailure, streamOutput } from "../../programs/run.ts";
 import { LARGE_FILE_BYTES_MIN, MANIFEST_FILES_MAX } from "./limits.ts";
 
 /** A file that has changed this recently may change again without getting a new time. */
@@ -49,12 +46,12 @@ export async function* writeManifest(
 ): AsyncGenerator<Buffer> {
   yield Buffer.from(`${startedMs / 1_000}\0`);
   const format = String.raw`%i %C@ %n %b %s %T@ %P\0`;
-  const find = spawn("find", [dir, "-type", "f", "-printf", format], {
-    stdio: ["ignore", "pipe", "ignore"],
-    signal,
-  });
-  find.on("error", (error) => find.stdout.destroy(error));
-  yield* find.stdout;
+  try {
+    yield* streamOutput(["find", dir, "-type", "f", "-printf", format], { signal });
+  } catch (error) {
+    // find fails if a file vanishes.
+    if (!(error instanceof ProgramFailure)) throw error;
+  }
   yield Buffer.from(`${END}\0`);
 }
 

@@ -1,6 +1,5 @@
 // Copies named volumes between agents with rsync, over the source's HTTP port and with its ticket as the only credential.
 
-import { execFile } from "node:child_process";
 import { createHash, randomBytes } from "node:crypto";
 import { setMaxListeners } from "node:events";
 import { existsSync } from "node:fs";
@@ -8,12 +7,12 @@ import { readFile, writeFile } from "node:fs/promises";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { join, resolve } from "node:path";
 import { pipeline } from "node:stream/promises";
-import { promisify } from "node:util";
 import { measureDisk } from "../../../contract/metrics/disk-space.ts";
 import type { Trust } from "../../../http/client.ts";
 import { reservedOwner } from "../../../http/connections/owners.ts";
 import { connections } from "../../../http/connections/process-pool.ts";
 import { sendText } from "../../../http/responses.ts";
+import { BULK, run } from "../../programs/run.ts";
 import { findProgram } from "../../runtimes/programs.ts";
 import { LargeFileCopies, serveChangedBlocks } from "./large-files.ts";
 import { type Manifest, markStale, readManifest, writeManifest } from "./manifest.ts";
@@ -21,8 +20,6 @@ import { connectToSource, keepAlive, MOVE_TICKET_HEADER, type PeerRead } from ".
 import { daemonConfig, runRsync, serveRsync } from "./rsync.ts";
 import type { CopyPass, CopyRequest, MovedVolume, Share, VolumeTransfers } from "./types.ts";
 import { compareWithSource, writeSummary } from "./verification.ts";
-
-const run = promisify(execFile);
 
 const CONFIG_FILE = "rsyncd.conf";
 const BYTES_PER_MB = 2 ** 20;
@@ -130,7 +127,7 @@ export class RsyncTransfers implements VolumeTransfers {
       if (isFinal && !(await compareWithSource(dir, connect, signal)))
         await compareWithRsync(await connect({ read: "rsync" }), dir);
       // A live pass syncs too, so that the final one has little left to write.
-      await run("sync", ["-f", dir], { signal });
+      await run(["sync", "-f", dir], { ...BULK, signal });
       if (!isFinal) await largeFiles.prepare(manifest.largeFiles, signal);
     };
   }
@@ -139,7 +136,7 @@ export class RsyncTransfers implements VolumeTransfers {
 /** After a sync, the next write to a file that a task has mapped into its memory updates the file's times again. */
 async function* listFiles(dir: string, { isFinal, signal }: Shared): AsyncGenerator<Buffer> {
   const startedMs = Date.now();
-  if (!isFinal) await run("sync", ["-f", dir], { signal });
+  if (!isFinal) await run(["sync", "-f", dir], { ...BULK, signal });
   yield* writeManifest(dir, startedMs, signal);
 }
 

@@ -1,6 +1,3 @@
-// Moves a staged upload into place. The upload counts once its journal is on the disk, and every step can be repeated, so
-// the next request or launch completes what a crash has interrupted. Without a journal, the staged files are dropped.
-import { execFile } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import {
   createReadStream,
@@ -20,6 +17,7 @@ import { isUploadPath, lineageOf, UPLOAD_ROOT } from "../../../contract/uploads/
 import { UPLOAD_RECORD_BYTES_MAX } from "../../../contract/uploads/limits.ts";
 import { pacer } from "../../../contract/uploads/pacer.ts";
 import { concurrentChange } from "../../files/file-tree.ts";
+import { BULK, run } from "../../programs/run.ts";
 import { orElse, PERMISSION_BITS } from "../contents/handles.ts";
 import { emptyDir } from "../empty-dir.ts";
 import { Cursor, lstatAt, unless } from "./cursor.ts";
@@ -64,10 +62,7 @@ export async function prepareJournal(volume: Cursor, record: string, journal: Jo
 
 export async function syncStaged(volume: Cursor, staged: readonly string[]): Promise<void> {
   if (staged.length > SYNCED_ENTRIES_MAX)
-    return void (await promisify(execFile)("sync", [
-      "-f",
-      `/proc/${process.pid}/fd/${volume.directory("")}`,
-    ]));
+    return void (await run(["sync", "-f", `/proc/${process.pid}/fd/${volume.directory("")}`], BULK));
   for (const path of new Set(staged.flatMap(lineageOf))) await sync(volume, `${STAGED}/${path}`);
 }
 

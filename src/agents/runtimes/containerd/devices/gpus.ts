@@ -1,21 +1,16 @@
-// Adds and removes the GPUs of a running executor container as its tasks start and finish. The device cgroup allows all
-// candidate GPUs from the start. Access is controlled by the device nodes in the container's /dev, which the container
-// cannot create itself.
-import { execFile } from "node:child_process";
 import { lchown, readdir, readFile, unlink } from "node:fs/promises";
 import { basename, dirname } from "node:path";
-import { promisify } from "node:util";
 import { capabilitiesOf } from "../../../../contract/container-options/capabilities.ts";
 import type { LinuxOptions } from "../../../../contract/container-options/types.ts";
 import { readCdi } from "../../../../contract/devices/cdi-specs.ts";
 import { describeGpus } from "../../../gpus/specs.ts";
+import { run } from "../../../programs/run.ts";
 import { type ContainerSpec, RuntimeFailure } from "../../../runtime.ts";
 import { assertEnoughGpus } from "../../validate-spec.ts";
 import { openBelow } from "../../volumes.ts";
 import { type DeviceOwner, findGpus, nodesOf, usableDevices } from "./cdi.ts";
 import type { OciDevice } from "./host-devices.ts";
 
-const run = promisify(execFile);
 const MKNOD = "CAP_MKNOD";
 
 export function withoutMknod(linux: LinuxOptions): LinuxOptions {
@@ -70,7 +65,7 @@ async function setDeviceNode(pid: number, device: OciDevice, isVisible: boolean)
     if (exists || !isVisible) return;
     // `mknod -m` sets the mode in a second step, which may follow a symlink.
     const script = `umask ${(~fileMode & 0o777).toString(8)} && exec mknod "$@"`;
-    await run("/bin/sh", ["-c", script, "sh", file, type, `${major}`, `${minor}`]);
+    await run(["/bin/sh", "-c", script, "sh", file, type, `${major}`, `${minor}`]);
     await lchown(file, uid, gid);
   } finally {
     await dir.close();

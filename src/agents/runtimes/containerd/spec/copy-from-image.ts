@@ -1,15 +1,13 @@
 // Copies a directory of an image for an empty volume. The layers are mounted in a private mount namespace, so the
 // kernel applies whiteouts and opaque directories, and no mount survives a crash.
 
-import { execFile } from "node:child_process";
 import { mkdir, symlink } from "node:fs/promises";
 import { join } from "node:path";
-import { promisify } from "node:util";
+import { BULK, run } from "../../../programs/run.ts";
 import type { WithRoom } from "../../../runtime.ts";
 import type { Mount } from "../client/methods.ts";
 import { layersOf, resolveInImage } from "./image-paths.ts";
 
-const run = promisify(execFile);
 const COPY = 'if [ -d "$1" ]; then cp -aT -- "$1" "$2"; fi';
 const MEASURE = 'if [ -d "$1" ]; then du -sk -- "$1"; fi';
 const MOUNT = 'mount -t overlay -o "$3" overlay root';
@@ -29,15 +27,24 @@ export async function copyFromImage(
   const options = layers.length === 1 ? undefined : await prepareMount(root, layers, scratch);
   const execute = (script: string) =>
     options === undefined
-      ? run("sh", ["-c", script, "sh", hostPath, destination])
+      ? run(["sh", "-c", script, "sh", hostPath, destination], BULK)
       : run(
-          "unshare",
-          ["--mount", "sh", "-c", `${MOUNT} && ${script}`, "sh", `root${source.path}`, destination, options],
-          { cwd: scratch },
+          [
+            "unshare",
+            "--mount",
+            "sh",
+            "-c",
+            `${MOUNT} && ${script}`,
+            "sh",
+            `root${source.path}`,
+            destination,
+            options,
+          ],
+          { ...BULK, cwd: scratch },
         );
   const copy = async () => void (await execute(COPY));
   if (withRoom === undefined) return await copy();
-  const kibibytes = Number.parseInt((await execute(MEASURE)).stdout, 10) || 0;
+  const kibibytes = Number.parseInt(await execute(MEASURE), 10) || 0;
   await withRoom(kibibytes * 1024, copy);
 }
 

@@ -1,15 +1,11 @@
-// The IPC namespace and /dev/shm that a pod's containers share, created on first use. A bind mount keeps the namespace
-// alive without a process.
-import { execFile } from "node:child_process";
 import { access, mkdir, rm, rmdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { promisify } from "node:util";
 import type { PodIpcOptions } from "../../../../contract/container-options/types.ts";
 import type { ContainerId } from "../../../../kernel/ids.ts";
+import { run } from "../../../programs/run.ts";
 import { isMountPoint } from "../../mount-points.ts";
 import type { PodIpc, Session } from "../session.ts";
 
-const run = promisify(execFile);
 /** The usual default of container runtimes. */
 export const SHM_BYTES = 64 * 1024 * 1024;
 
@@ -28,7 +24,8 @@ async function createIpc(session: Session, { pod, shmBytes = SHM_BYTES }: PodIpc
   await session.records.create(pod);
   await mkdir(ipc.memory, { recursive: true });
   if (!(await isMountPoint(ipc.memory))) {
-    await run("mount", [
+    await run([
+      "mount",
       "-t",
       "tmpfs",
       "-o",
@@ -38,7 +35,7 @@ async function createIpc(session: Session, { pod, shmBytes = SHM_BYTES }: PodIpc
     ]);
   }
   await writeFile(ipc.namespace, "", { flag: "a" });
-  if (!(await isMountPoint(ipc.namespace))) await run("unshare", [`--ipc=${ipc.namespace}`, "true"]);
+  if (!(await isMountPoint(ipc.namespace))) await run(["unshare", `--ipc=${ipc.namespace}`, "true"]);
   return ipc;
 }
 
@@ -57,7 +54,7 @@ export async function removePodIpc(session: Session, pod: ContainerId): Promise<
   );
   if (!exists) return;
   for (const path of [namespace, memory]) {
-    while (await isMountPoint(path)) await run("umount", ["-l", path]);
+    while (await isMountPoint(path)) await run(["umount", "-l", path]);
   }
   await rm(namespace, { force: true });
   await rmdir(memory);

@@ -1,11 +1,7 @@
-// Mounts that the agent makes on the host for runc to bind into a container: a source that no rename can replace, or shared
-// storage. They are in a directory of their own, which is never deleted recursively, so no cleanup can reach their data.
-import { spawn } from "node:child_process";
-import { once } from "node:events";
 import { type FileHandle, mkdir, readdir, rmdir, stat, unlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { text } from "node:stream/consumers";
 import { hasCode } from "../../../../kernel/errors.ts";
+import { attempt, plainEnvironment } from "../../../programs/run.ts";
 import { orElse } from "../../../volumes/contents/handles.ts";
 import { exclusively } from "../../../volumes/named-data.ts";
 import { UNMOUNT_TIMEOUT_MS } from "../../limits.ts";
@@ -43,16 +39,11 @@ export async function pinTree(source: string, path: string): Promise<string> {
 export async function runMount(
   program: "mount" | "umount",
   args: readonly string[],
-  { handle, signal }: { readonly handle?: FileHandle; readonly signal?: AbortSignal } = {},
+  { handle, timeoutMs }: { readonly handle?: FileHandle; readonly timeoutMs?: number } = {},
 ): Promise<void> {
-  const child = spawn(program, ["--no-canonicalize", "--internal-only", ...args], {
-    stdio: ["ignore", "ignore", "pipe", handle?.fd ?? "ignore"],
-    env: { PATH: process.env.PATH, LC_ALL: "C" },
-    killSignal: "SIGKILL",
-    signal,
-  });
-  const [[code], output] = await Promise.all([once(child, "close"), child.stderr && text(child.stderr)]);
-  const [line = ""] = (output ?? "").split("\n");
+  const options = { env: plainEnvironment(), fd: handle?.fd, timeoutMs };
+  const { code, stderr } = await attempt([program, "--no-canonicalize", "--internal-only", ...args], options);
+  const [line = ""] = stderr.split("\n");
   if (code !== 0) throw new Error(line.replace(/^\w+: (?:\/.*?: )?/, "").replace(/\.$/, ""));
 }
 
@@ -81,7 +72,6 @@ async function removePin(path: string): Promise<void> {
   )
     return;
   // If only the release of the file system hangs, the mount is detached already.
-  const signal = AbortSignal.timeout(UNMOUNT_TIMEOUT_MS);
-  await runMount("umount", ["--lazy", path], { signal }).catch(() => undefined);
+  await runMount("umount", ["--lazy", path], { timeoutMs: UNMOUNT_TIMEOUT_MS }).catch(() => undefined);
   await remove();
 }

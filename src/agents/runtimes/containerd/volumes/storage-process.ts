@@ -2,8 +2,8 @@
 // agent never touches shared storage itself: each launch has a child process for that, which is killed after a timeout.
 import { type ChildProcess, fork } from "node:child_process";
 import type { Clock } from "../../../../kernel/ports.ts";
+import { abandon } from "../../../programs/abandon.ts";
 import { STORAGE_FILL_TIMEOUT_MS, STORAGE_TIMEOUT_MS } from "../../limits.ts";
-import { sendSignal } from "../../proc.ts";
 import type { STORAGE_JOBS } from "./storage-jobs.ts";
 
 const PROGRAM = new URL("./storage-main.ts", import.meta.url);
@@ -54,8 +54,6 @@ export class StorageProcess {
   /** Kills the process with its children, and does not wait for them. */
   close(): void {
     this.#isClosed = true;
-    const { pid, exitCode, signalCode } = this.#child ?? {};
-    if (pid !== undefined && exitCode === null && signalCode === null) sendSignal([-pid], "SIGKILL");
-    this.#child?.unref();
+    if (this.#child !== undefined) abandon(this.#child);
   }
 }

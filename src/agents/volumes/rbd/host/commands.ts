@@ -1,6 +1,5 @@
-// Runs the programs that wait for Ceph. One that waits in the kernel survives SIGKILL, so a timeout does not wait for its exit.
-import { execFile } from "node:child_process";
 import type { CephAccess } from "../../../../kernel/volumes/rbd.ts";
+import { attempt, ProgramFailure, ProgramTimeout } from "../../../programs/run.ts";
 import { DEFAULT_PATH } from "../../../runtimes/programs.ts";
 import { CephTimeoutError } from "../block-storage.ts";
 import { CEPH_COMMAND_MS_MAX, CEPH_OUTPUT_BYTES_MAX, CEPH_RESPONSE_SECONDS_MAX } from "./limits.ts";
@@ -11,31 +10,15 @@ interface CommandOptions {
 }
 
 export class Commands {
-  /** The commands that were killed and have not exited. A retry would only add another process. */
-  readonly #stuck = new Set<string>();
-
   /** @returns the standard output @throws Error with the reason that the program printed */
-  run(argv: readonly string[], { access, timeoutMs = CEPH_COMMAND_MS_MAX }: CommandOptions = {}) {
-    const [program = "", ...args] = argv;
-    const line = argv.join(" ");
-    const timeout = new CephTimeoutError(`${program} timed out, because Ceph does not respond`);
-    if (this.#stuck.has(line)) return Promise.reject(timeout);
-    return new Promise<string>((resolve, reject) => {
-      const options = { cwd: "/", env: environment(access), maxBuffer: CEPH_OUTPUT_BYTES_MAX };
-      const child = execFile(program, args, options, (error, stdout, stderr) => {
-        clearTimeout(timer);
-        this.#stuck.delete(line);
-        if (error === null) resolve(stdout);
-        else
-          reject(new Error(reasonIn(stderr, access) || `${program} failed (${error.code ?? error.signal})`));
-      });
-      child.stdin?.end();
-      const timer = setTimeout(() => {
-        this.#stuck.add(line);
-        child.kill("SIGKILL");
-        reject(timeout);
-      }, timeoutMs);
+  async run(argv: readonly string[], { access, timeoutMs = CEPH_COMMAND_MS_MAX }: CommandOptions = {}) {
+    const options = { cwd: "/", env: environment(access), timeoutMs, outputBytesMax: CEPH_OUTPUT_BYTES_MAX };
+    const result = await attempt(argv, options).catch((error: unknown) => {
+      if (!(error instanceof ProgramTimeout)) throw error;
+      throw new CephTimeoutError(`${argv[0]} timed out, because Ceph does not respond`);
     });
+    if (result.succeeded) return result.stdout;
+    throw new ProgramFailure(argv, { ...result, stderr: reasonIn(result.stderr, access) });
   }
 }
 

@@ -1,9 +1,7 @@
-// Reads registry credentials from Docker's config.json, as written by `docker login`, or from a credential helper that
-// it names.
-import { type ExecFileException, execFile } from "node:child_process";
 import { readFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { join } from "node:path";
+import { attempt, ProgramTimeout } from "../../../../programs/run.ts";
 import { CREDENTIAL_HELPER_MS } from "../../../limits.ts";
 
 export type Credentials =
@@ -89,17 +87,18 @@ const HELPER_MESSAGE_CHARS_MAX = 500;
  */
 async function runCredentialHelper(name: string, address: string): Promise<Credentials | null> {
   const program = `docker-credential-${name}`;
-  const { error, stdout, stderr } = await runHelper(program, address);
-  if (error !== null) {
+  const options = { input: address, timeoutMs: CREDENTIAL_HELPER_MS };
+  const { succeeded, stdout, stderr, exitDescription } = await attempt([program, "get"], options).catch(
+    (error: Error) => {
+      throw error instanceof ProgramTimeout ? error : new Error(`cannot run ${program}: ${error.message}`);
+    },
+  );
+  if (!succeeded) {
     if (stdout.trim() === NOT_FOUND) return null;
-    if (typeof error.code === "string") throw new Error(`cannot run ${program}: ${error.message}`);
-    if (error.killed === true)
-      throw new Error(`${program} timed out after ${CREDENTIAL_HELPER_MS / 1_000} s`);
     // A helper that fails after printing its result must not leak the secret to the task's owner.
     const output = `${/"secret"/i.test(stdout) ? "" : stdout} ${stderr}`.replace(/\s+/g, " ").trim();
-    const exit = error.signal ?? `exit code ${error.code}`;
     throw new Error(
-      `${program} failed (${exit}): ${output.slice(0, HELPER_MESSAGE_CHARS_MAX) || "no error message"}`,
+      `${program} failed (${exitDescription}): ${output.slice(0, HELPER_MESSAGE_CHARS_MAX) || "no error message"}`,
     );
   }
   const { Username: user, Secret: secret } = parseConfig(stdout, `the output of ${program}`);
@@ -107,20 +106,6 @@ async function runCredentialHelper(name: string, address: string): Promise<Crede
   return user === "<token>"
     ? { kind: "identity", token: secret }
     : { kind: "password", user, password: secret };
-}
-
-function runHelper(
-  program: string,
-  address: string,
-): Promise<{ error: ExecFileException | null; stdout: string; stderr: string }> {
-  return new Promise((resolve) => {
-    const options = { timeout: CREDENTIAL_HELPER_MS, killSignal: "SIGKILL" } as const;
-    const child = execFile(program, ["get"], options, (error, stdout, stderr) =>
-      resolve({ error, stdout, stderr }),
-    );
-    // Ignore EPIPE: if the helper exits without reading its input, the exit code and output decide.
-    child.stdin?.on("error", () => undefined).end(address);
-  });
 }
 
 function isNonEmptyString(value: unknown): value is string {
