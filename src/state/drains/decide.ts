@@ -46,9 +46,11 @@ function advance(
   context: Context,
 ): Decision {
   const action = actionOf(state, agentId, run, change, context);
-  return action.kind === "rejected"
-    ? advance(state, agentId, run, { step: "failed", failure: [action.rejection.message] }, context)
-    : { ...action, events: [{ kind: "DrainAdvanced", agentId, change }, ...action.events] };
+  if (action.kind === "rejected")
+    return advance(state, agentId, run, { step: "failed", failure: [action.rejection.message] }, context);
+  const moveId = action.events.find((event) => event.kind === "VolumeMoveStarted")?.moveId;
+  const advanced = { kind: "DrainAdvanced", agentId, change, ...(moveId && { moveId }) } as const;
+  return { ...action, events: [advanced, ...action.events] };
 }
 
 function actionOf(

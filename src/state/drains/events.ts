@@ -32,9 +32,10 @@ export const DRAIN_EVENTS = {
   },
   DrainAdvanced: {
     ...COMMON,
-    evolve: (state, { agentId, change }) => {
+    evolve: (state, { agentId, change, moveId }) => {
       const agent = agentOf(state, agentId);
-      agent.drainRun = withChange(assertDefined(agent.drainRun, "DrainAdvanced without a drain"), change);
+      const run = assertDefined(agent.drainRun, "DrainAdvanced without a drain");
+      agent.drainRun = { ...withChange(run, change), ...(moveId && { moveId }) };
     },
     preserve: (cow, { agentId }) => preserveAgent(cow, agentId),
     text: ({ agentId, change }) => `${agentId} ${changeText(change)}`,
@@ -65,6 +66,7 @@ function drainRequested(state: ClusterState, event: EventOf<"DrainRequested">, w
     step: before?.step ?? "batch-tasks",
     deadline: before?.step === "volumes" ? (before.deadline ?? deadline) : deadline,
     moves: before?.moves ?? [],
+    ...(before?.moveId && { moveId: before.moveId }),
     ...(window !== undefined && { isForWindow: true }),
   };
   if (window !== undefined) agent.drainedFor = window;

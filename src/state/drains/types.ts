@@ -34,6 +34,8 @@ export interface DrainRun extends DrainOrder, DrainProgress {
   readonly hasDeactivated: boolean;
   /** The end of the maintenance then reactivates it too. */
   readonly isForWindow?: true;
+  /** The last move that the drain has started. It only waits for a move that a user has started. */
+  readonly moveId?: string;
 }
 
 /** A maintenance window drains its machine this long before its start. */
@@ -77,4 +79,9 @@ export type DrainEvent =
       readonly deadline: Millis;
       readonly window?: string;
     }
-  | { readonly kind: "DrainAdvanced"; readonly agentId: AgentId; readonly change: DrainChange };
+  | {
+      readonly kind: "DrainAdvanced";
+      readonly agentId: AgentId;
+      readonly change: DrainChange;
+      readonly moveId?: string;
+    };

@@ -1,6 +1,6 @@
 // Operator calls that deactivate, reactivate or drain an agent, or mark it gone. Error messages follow Mesos.
 
-import { type DrainMove, isPreparing } from "../../../kernel/agents/drain-run.ts";
+import { isPreparing } from "../../../kernel/agents/drain-run.ts";
 import type { AgentId, WallMillis } from "../../../kernel/ids.ts";
 import { pushAll } from "../../../kernel/lists.ts";
 import type { Command, Context, MarkAgentGone } from "../../commands.ts";
@@ -10,6 +10,7 @@ import { TASKS_AT_ONCE_MAX } from "../../limits.ts";
 import { agentOf } from "../../lookups.ts";
 import { findMaintenance, machineText } from "../../machines.ts";
 import type { Agent, ClusterState, DrainConfig } from "../../model.ts";
+import { findNamedVolume } from "../../named-volumes/model.ts";
 import { decideCancel } from "../../named-volumes/moves/decide.ts";
 import { accepted, type Decision, dropped, partiallyAccepted, rejected } from "../decision.ts";
 import { NOT_FINALIZED } from "../format.ts";
@@ -43,16 +44,20 @@ export function decideReactivate(
   const run = drainRun !== undefined && isPreparing(drainRun) ? drainRun : undefined;
   const isRecorded = (isDraining || run !== undefined) && state.format >= WAITING_DRAINS_SINCE;
   return accepted([
-    ...cancelMoveEvents(state, run?.moves.at(-1)),
+    ...cancelMoveEvents(state, run),
     { kind: "AgentReactivated", agentId, ...(isRecorded && { cancelsDrain: true }) },
   ]);
 }
 
-/** The move would still stop its tasks. One that has switched goes on. */
-function cancelMoveEvents(state: ClusterState, move: DrainMove | undefined): readonly Event[] {
-  const volume = move?.phase === "moving" ? move.volumes[0] : undefined;
-  const decision = volume && decideCancel(state, volume);
-  return decision === undefined || decision.kind === "rejected" ? [] : decision.events;
+/** The drain's own move would still stop its tasks. One that has switched continues. */
+function cancelMoveEvents(state: ClusterState, run: Agent["drainRun"]): readonly Event[] {
+  if (run?.moveId === undefined) return [];
+  const volume = run.moves
+    .at(-1)
+    ?.volumes.find((each) => findNamedVolume(state, each)?.move?.id === run.moveId);
+  if (volume === undefined) return [];
+  const decision = decideCancel(state, volume);
+  return decision.kind === "rejected" ? [] : decision.events;
 }
 
 /**

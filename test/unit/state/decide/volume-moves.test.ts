@@ -81,6 +81,29 @@ test.each([
   expect([copies(), launch("again", source)]).toEqual([[1, 0], true]);
 });
 
+test.each([
+  ["the drain", false],
+  ["a user before the drain", true],
+  ["a user in place of the drain's", true],
+])("canceling a drain during a move started by %s: the move continues: %s", (who, continues) => {
+  const { cluster, source: agentId, target, move, volume } = setUp();
+  if (who.includes("before")) cluster.do(move());
+  const order = { config: { maxGraceNanos: null, markGone: false } };
+  const request = () => cluster.do({ kind: "request-drain", agentId, order, batchMs: 0 });
+  request();
+  const id = agentOf(cluster.state, agentId).drainRun?.id ?? 0;
+  const planned = { volumes: [DATA], agentId: target, hostname: "", running: 1, phase: "moving" } as const;
+  cluster.do({ kind: "advance-drain", agentId, id, change: { step: "volumes", move: planned } });
+  if (who.includes("in place")) {
+    cluster.do({ kind: "cancel-move", ...DATA });
+    cluster.do(move());
+  }
+  request();
+  expect(volume()?.move).toBeDefined();
+  cluster.do({ kind: "reactivate-agent", agentId });
+  expect(volume()?.move !== undefined).toBe(continues);
+});
+
 test("a volume returns to its source if the target is removed before it confirms the switch", () => {
   const { cluster, frameworkId, source, target, move, volume } = setUp();
   cluster.do(move());
