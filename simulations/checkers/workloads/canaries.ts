@@ -80,6 +80,8 @@ export class Canaries {
       view.note("a canary starts");
       check(staying.length < paused.canary.count, "more instances start than the canaries", details);
     } else if (event.kind === "TaskKillRequested" && staying.some(({ id }) => id === event.taskId)) {
+      // A scale-down can stop an instance before the next sample.
+      view.healthyVersions.update(paused);
       const stable = view.healthyVersions.of(paused);
       const isNeeded = stable?.work === work && staying.length <= (stable?.count ?? 0);
       check(!isNeeded, "an old instance stops before the promotion", details);

@@ -9,6 +9,7 @@ import { WorkloadsWorld } from "./world.ts";
 const RUNS: readonly (readonly [Preset, seed: string, Situation])[] = [
   ["queue", "1", "resources are held"],
   ["preemption", "1", "a task of an SDK framework starts"],
+  ["rollouts", "14", "a canary starts"],
   ["rollouts", "246", "a canary starts"],
   ["failover", "1", "clients leave a silent leader"],
   ["failover", "2", "a busy leader keeps its clients"],
