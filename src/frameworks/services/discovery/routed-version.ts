@@ -2,9 +2,7 @@
 // the site down.
 
 import type { PathId } from "../../shared/definitions/types.ts";
-import { instancesOf, specOf } from "../api/render/specs.ts";
-import { isServing } from "../core/instances/serving.ts";
-import { configVersionOf, versionOf } from "../core/run-spec.ts";
+import { servingPredecessorOf } from "../core/instances/serving.ts";
 import type { AppDefinition } from "../definitions/types.ts";
 import type { RunSpec, ServicesState } from "../model.ts";
 
@@ -22,22 +20,6 @@ export function routedVersions(state: ServicesState): ReadonlyMap<PathId, RunSpe
     }
   }
   return routed;
-}
-
-function servingPredecessorOf(state: ServicesState, spec: RunSpec): RunSpec | undefined {
-  let newest: RunSpec | undefined;
-  for (const instance of instancesOf(state, spec.definition.id)) {
-    const own = specOf(state, instance);
-    if (own === undefined || !isServing(own, instance)) continue;
-    if (configVersionOf(own) === configVersionOf(spec)) return undefined;
-    if (newest === undefined || isPreferred(own, newest)) newest = own;
-  }
-  return newest;
-}
-
-/** An instance of an abandoned canary may still serve. */
-function isPreferred(a: RunSpec, b: RunSpec): boolean {
-  return a.wasHealthy === b.wasHealthy ? versionOf(a) > versionOf(b) : a.wasHealthy === true;
 }
 
 /** @param all the unrestricted state, because a client may see an app without seeing its deployment */

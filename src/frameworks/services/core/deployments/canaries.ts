@@ -6,6 +6,7 @@ import type { Canaries, RunSpec } from "../../model.ts";
 import { canaryCountOf, canaryObstacleOf, promoteAfterSecondsOf } from "../canary-policy.ts";
 import { type Core, emitEvent } from "../core.ts";
 import { lastHealthyVersion } from "../instances/repairs.ts";
+import { servingPredecessorOf } from "../instances/serving.ts";
 import { PROMOTION_AFTER_FAILOVER_MS_MIN } from "../limits.ts";
 import { configVersionOf, imagesOf, instanceCountOf, isSameConfig, versionOf } from "../run-spec.ts";
 import { storeVersion, withVersion } from "../state/versions.ts";
@@ -31,7 +32,11 @@ export function planCanaries(core: Core, spec: RunSpec): Canaries | undefined {
   if (isRestart) return existing && { stableVersion: existing.stableVersion };
   const { spec: running } = targetOf(core, id);
   if (running === undefined || instanceCountOf(running) === 0 || canaryCountOf(spec) === 0) return undefined;
-  const stable = stableVersionOf(core, id) ?? lastHealthyVersion(core, spec) ?? running;
+  const stable =
+    stableVersionOf(core, id) ??
+    lastHealthyVersion(core, spec) ??
+    servingPredecessorOf(core.state, running) ??
+    running;
   if ((canaryObstacleOf(spec) ?? canaryObstacleOf(stable)) !== undefined) return undefined;
   return isSameConfig(stable, spec) && !pulls ? undefined : { stableVersion: versionOf(stable) };
 }

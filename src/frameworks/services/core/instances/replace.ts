@@ -4,6 +4,7 @@ import type { KillReason } from "../../../../kernel/declarations/kill-cause.ts";
 import type { ReplacementCheck } from "../../interfaces.ts";
 import type { Instance, RunSpec } from "../../model.ts";
 import type { Core } from "../core.ts";
+import { noticeOf } from "../preemption/notice.ts";
 import { healthyMinOf, instanceCountOf, isOnEveryAgent, isResident, versionOf } from "../run-spec.ts";
 import { settingsOf } from "../settings/settings.ts";
 import { instancesByGoal, isCurrent } from "./by-goal.ts";
@@ -70,9 +71,10 @@ function replacementReason(core: Core, spec: RunSpec, instance: Instance): KillR
   return { cause: instance.isMoving === true ? "rebalance" : "drain" };
 }
 
+/** The master spares an instance with a preemption notice if the minimum needs it, so only the master stops it. */
 function withinSpare(core: Core, old: readonly Instance[], spare: number): readonly Instance[] {
   let remaining = spare;
-  return old.filter((each) => !isReady(core, each) || remaining-- > 0);
+  return old.filter((each) => (isReady(core, each) ? remaining-- > 0 : noticeOf(each) === undefined));
 }
 
 /** The checks that a rolling update to `spec` would begin with. */

@@ -1,6 +1,6 @@
 // Decides whether an instance may receive traffic. Shared by deployments and the ingress.
-import type { Instance, RunSpec } from "../../model.ts";
-import { containerHasHealthCheck, hasReadinessChecks } from "../run-spec.ts";
+import type { Instance, RunSpec, ServicesState } from "../../model.ts";
+import { configVersionOf, containerHasHealthCheck, hasReadinessChecks, versionOf } from "../run-spec.ts";
 
 /**
  * True if the instance is running and passes all health and readiness checks of `spec`, the version that it was
@@ -14,4 +14,22 @@ export function isServing(spec: RunSpec, { condition, tasks }: Instance): boolea
       (!needsReadiness || isReady === true) &&
       (!(hasImageCheck || containerHasHealthCheck(spec, container)) || health?.isHealthy === true),
   );
+}
+
+/** The version that serves instead of `spec`. Undefined once `spec` serves. */
+export function servingPredecessorOf(state: ServicesState, spec: RunSpec): RunSpec | undefined {
+  let newest: RunSpec | undefined;
+  for (const id of state.instancesOf.get(spec.definition.id) ?? []) {
+    const instance = state.instances.get(id);
+    const own = state.versions.get(spec.definition.id)?.get(instance?.specVersion ?? "") ?? spec;
+    if (instance === undefined || !isServing(own, instance)) continue;
+    if (configVersionOf(own) === configVersionOf(spec)) return undefined;
+    if (newest === undefined || isPreferred(own, newest)) newest = own;
+  }
+  return newest;
+}
+
+/** An instance of an abandoned canary may still serve. */
+function isPreferred(a: RunSpec, b: RunSpec): boolean {
+  return a.wasHealthy === b.wasHealthy ? versionOf(a) > versionOf(b) : a.wasHealthy === true;
 }

@@ -1,7 +1,7 @@
 // An update with canaries pauses beside the stable version until it is promoted or rolled back.
 import { expect, test } from "vitest";
 import { commandsOf, failOver, SECOND, web } from "../core/scenario.ts";
-import type { World } from "../core/world.ts";
+import { World } from "../core/world.ts";
 import { CHECKED, crashOld, type Fields, healthy, launched, NO_SURGE, serving, update } from "./versions.ts";
 
 const canary = (labels = {}): Fields => ({ cmd: "new", labels: { TEPUI_CANARY: "1", ...labels } });
@@ -113,4 +113,29 @@ test("a new service and a restart do not pause", async () => {
   await world.change({}, { restart: ["/web"] });
   await world.settle(20 * SECOND);
   expect(launched(world, "new")).toHaveLength(4);
+});
+
+/** One of two instances fits, so the version serves but is never recorded as healthy. Then a broken update follows. */
+async function halfDeployed(): Promise<World> {
+  const world = new World({ agents: 1 });
+  await update(world, { cmd: "old", cpus: 2.5 });
+  await update(world, { cmd: "broken", cpus: 0.1, ...CHECKED });
+  expect(commands(world)).toBe("broken broken old");
+  return world;
+}
+
+test("without a healthy version, the stable one is the one that serves", async () => {
+  const world = await halfDeployed();
+  await update(world, { ...canary(), cpus: 0.1 });
+  expect(commands(world)).toBe("new old");
+});
+
+test("an update does not stop an instance during a preemption notice, which the master may rescind", async () => {
+  const world = await halfDeployed();
+  const taskIds = serving(world).map(({ id }) => id);
+  const notice = { inverseOfferId: "i", taskIds, killAtMs: world.clock.wallMs() + 30 * SECOND };
+  await world.runUntilSettled(world.services.handle({ kind: "preemption", notice }));
+  await world.runUntilSettled(world.services.handle({ kind: "rescinded", offerId: "i" }));
+  await world.clock.advance(60 * SECOND);
+  expect(serving(world).map(({ id }) => id)).toEqual(taskIds);
 });
