@@ -4,7 +4,7 @@ import type { Run } from "../../frameworks/jobs/core/model.ts";
 import { exitOfRun } from "../../frameworks/jobs/core/summary.ts";
 import { hasDisabledDependency } from "../../frameworks/jobs/definitions/dependencies.ts";
 import { volumeRequestsOfJob } from "../../frameworks/jobs/definitions/volumes.ts";
-import { volumeRequestsOf } from "../../frameworks/services/core/run-spec.ts";
+import { settingsOf } from "../../frameworks/services/core/settings/settings.ts";
 import type { Instance } from "../../frameworks/services/model.ts";
 import type { StoredDeployment } from "../../frameworks/services/store/records.ts";
 import { groupBy } from "../../kernel/lists.ts";
@@ -62,7 +62,7 @@ export function serviceDiagnoser(state: ClusterState, inflate: Inflate, wallMs?:
     );
     const autoscaler = autoscalers.get(id);
     const autoscaling = autoscaler && { autoscaling: autoscalingLines(autoscaler) };
-    const volumes = volumeRequestsOf(spec);
+    const volumes = settingsOf(spec).namedVolumes;
     const own = withSkips(state, withPreemption(diagnosis), skips.get(id)?.skips, volumes);
     const withVolumes = withVolumeCauses(state, own, volumes, wallMs);
     return describeDiagnosis({ ...withOomKills(withConflicts(withVolumes, id)), ...autoscaling });

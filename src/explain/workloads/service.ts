@@ -16,13 +16,11 @@ import {
   isPinned,
   stopsFirst,
   unreachableTimeoutsOf,
-  volumeRequestsOf,
 } from "../../frameworks/services/core/run-spec.ts";
 import { settingsOf } from "../../frameworks/services/core/settings/settings.ts";
 import { exclusiveStorageOf } from "../../frameworks/services/definitions/mounted-volumes.ts";
 import type { Delay, Deployment, Instance, RunSpec } from "../../frameworks/services/model.ts";
 import { describeInstance } from "../../frameworks/services/placement/demand.ts";
-import { volumesOf } from "../../frameworks/services/placement/resources/volumes.ts";
 import { countsLeavingPeers, peersAmong } from "../../frameworks/services/placement/spec-constraints.ts";
 import { partition } from "../../kernel/lists.ts";
 import { formatCount } from "../../kernel/text/format-count.ts";
@@ -113,7 +111,9 @@ function absenceCauses(spec: RunSpec, lost: readonly Instance[], environment: En
   return lost.flatMap((instance) => {
     const agent = absenceOf(instance, environment);
     const kind =
-      isResident(instance) || volumeRequestsOf(spec).length > 0 ? "volume-agent-absent" : "agent-unreachable";
+      isResident(instance) || settingsOf(spec).namedVolumes.length > 0
+        ? "volume-agent-absent"
+        : "agent-unreachable";
     return agent === null ? [] : [{ kind, agent, taskIds }];
   });
 }
@@ -319,7 +319,7 @@ function taskOf(service: PlacedService, resident: Instance | undefined): Waiting
     each.condition !== "UnreachableInactive" &&
     isCurrent(service, each.specVersion);
   const peers = peersAmong(spec, instances.filter(isPeer));
-  const volumes = resident === undefined ? volumesOf(spec).map(({ info }) => info) : [];
+  const volumes = resident === undefined ? settingsOf(spec).persistentVolumes.map(({ info }) => info) : [];
   const otherDisks = volumes.filter((each) => !isOnRootDisk(each, matchRegex));
   return {
     demand: {

@@ -3,12 +3,14 @@
 
 import { hasClusterAddress } from "../../shared/placement/networks.ts";
 import type { Place } from "../../shared/placement/place.ts";
+import { type ServiceSettings, settingsOf } from "../core/settings/settings.ts";
 import type { AppCheck, AppDefinition, AppHealthCheck, ReadinessCheck } from "../definitions/types.ts";
+import type { RunSpec } from "../model.ts";
 import { hasCustomExecutor } from "../placement/resources/requests.ts";
-import { type AppPorts, isHostNetwork, portsOfApp } from "../placement/spec-ports.ts";
+import { isHostNetwork } from "../placement/spec-ports.ts";
 import { isRunByAgent } from "../placement/task-info/checks.ts";
 
-type CheckedApp = AppPorts & Pick<AppDefinition, "healthChecks" | "readinessChecks" | "check">;
+type Checked = Pick<ServiceSettings, "networks" | "ports" | "healthChecks" | "readinessChecks" | "check">;
 type Agent = Pick<Place, "attributes">;
 
 /** Unlike the scheduler, an agent does not check more often during startup, and deployments wait for the first success. */
@@ -16,28 +18,28 @@ const INTERVAL_SECONDS_MAX = 5;
 const DELAY_SECONDS = 1;
 const LOCAL_NETWORKS: ReadonlySet<string> = new Set(["bridge", "none"]);
 
-/** Returns the app as the agent and the scheduler check it. Health checks keep their indexes. */
-export function withDelegatedChecks(app: AppDefinition, agent: Agent | undefined): AppDefinition {
+/** Returns the checks as the agent and the scheduler run them. Health checks keep their indexes. */
+export function checksOn(spec: RunSpec, agent: Agent | undefined): Checked {
+  const app = settingsOf(spec);
   if (agent === undefined || !hasClusterAddress(app.networks, agent)) return app;
-  const { healthChecks = [] } = app;
   const delegated = delegableHealthCheck(app);
   const readiness = delegatedReadinessCheck(app, agent);
   return {
     ...app,
-    healthChecks: healthChecks.map((check) => (check === delegated ? toAgentHealthCheck(check) : check)),
+    healthChecks: app.healthChecks.map((check) => (check === delegated ? toAgentHealthCheck(check) : check)),
     ...(readiness === undefined ? {} : { check: toAgentCheck(app, readiness), readinessChecks: [] }),
   };
 }
 
 /** The readiness check whose result arrives as the task's check status. */
-export function delegatedReadinessCheck(app: AppDefinition, agent: Agent): ReadinessCheck | undefined {
+export function delegatedReadinessCheck(app: Checked, agent: Agent): ReadinessCheck | undefined {
   return hasClusterAddress(app.networks, agent) ? delegableReadinessCheck(app) : undefined;
 }
 
 /** The fields with a check of an unpublished port that the agent cannot take over. */
-export function undelegableChecks(app: CheckedApp): readonly string[] {
+export function undelegableChecks(app: Checked): readonly string[] {
   const delegated = delegableHealthCheck(app);
-  const health = (app.healthChecks ?? []).some(
+  const health = app.healthChecks.some(
     (check) => check !== delegated && !isRunByAgent(check) && isUnpublished(app, check),
   );
   const readiness = unpublishedReadinessCheck(app) !== delegableReadinessCheck(app);
@@ -48,40 +50,41 @@ export function undelegableChecks(app: CheckedApp): readonly string[] {
  * The fields with a check for which the scheduler could connect to something other than the task: to a port of the
  * agent, to a bridge address, which every agent reuses, or to an address that a custom executor reports.
  */
-export function checksBeyondTask(app: AppDefinition): readonly string[] {
+export function checksBeyondTask(definition: AppDefinition): readonly string[] {
+  const app = settingsOf({ kind: "app", definition });
   const hasOwnAddress =
     isHostNetwork(app.networks) || app.networks.every(({ name = "bridge" }) => !LOCAL_NETWORKS.has(name));
   const isBeyond = (check: AppHealthCheck): boolean =>
-    hasCustomExecutor(app) || (isUnpublished(app, check) && (!hasOwnAddress || check.ipProtocol === "IPv6"));
-  const health = app.healthChecks?.some((check) => !isRunByAgent(check) && isBeyond(check));
-  const readiness = app.readinessChecks?.some((check) => isBeyond({ portIndex: portIndexOf(app, check) }));
-  return [...(health === true ? ["healthChecks"] : []), ...(readiness === true ? ["readinessChecks"] : [])];
+    hasCustomExecutor(definition) ||
+    (isUnpublished(app, check) && (!hasOwnAddress || check.ipProtocol === "IPv6"));
+  const health = app.healthChecks.some((check) => !isRunByAgent(check) && isBeyond(check));
+  const readiness = app.readinessChecks.some((check) => isBeyond({ portIndex: portIndexOf(app, check) }));
+  return [...(health ? ["healthChecks"] : []), ...(readiness ? ["readinessChecks"] : [])];
 }
 
-function delegableHealthCheck(app: CheckedApp): AppHealthCheck | undefined {
-  const { healthChecks = [] } = app;
-  return healthChecks.some(isRunByAgent)
+function delegableHealthCheck(app: Checked): AppHealthCheck | undefined {
+  return app.healthChecks.some(isRunByAgent)
     ? undefined
-    : healthChecks.find((check) => isUnpublished(app, check));
+    : app.healthChecks.find((check) => isUnpublished(app, check));
 }
 
 /** General checks do not support HTTPS. */
-function delegableReadinessCheck(app: CheckedApp): ReadinessCheck | undefined {
+function delegableReadinessCheck(app: Checked): ReadinessCheck | undefined {
   const check = unpublishedReadinessCheck(app);
   return check?.protocol === "HTTPS" || app.check !== undefined ? undefined : check;
 }
 
-function unpublishedReadinessCheck(app: CheckedApp): ReadinessCheck | undefined {
-  return app.readinessChecks?.find((check) => isUnpublished(app, { portIndex: portIndexOf(app, check) }));
+function unpublishedReadinessCheck(app: Checked): ReadinessCheck | undefined {
+  return app.readinessChecks.find((check) => isUnpublished(app, { portIndex: portIndexOf(app, check) }));
 }
 
-export function portIndexOf(app: AppPorts, { portName = "http-api" }: ReadinessCheck): number {
-  return portsOfApp(app).findIndex(({ name }) => name === portName);
+export function portIndexOf(app: Checked, { portName = "http-api" }: ReadinessCheck): number {
+  return app.ports.findIndex(({ name }) => name === portName);
 }
 
 /** An explicit `port` is always a port of the container. */
-function isUnpublished(app: AppPorts, { port = 0, portIndex = 0 }: AppHealthCheck): boolean {
-  const mapping = portsOfApp(app)[portIndex];
+function isUnpublished(app: Checked, { port = 0, portIndex = 0 }: AppHealthCheck): boolean {
+  const mapping = app.ports[portIndex];
   return port > 0 || (mapping?.hostPort === undefined && (mapping?.containerPort ?? 0) > 0);
 }
 
@@ -98,7 +101,7 @@ function toAgentHealthCheck(check: AppHealthCheck): AppHealthCheck {
   };
 }
 
-function toAgentCheck(app: AppDefinition, check: ReadinessCheck): AppCheck {
+function toAgentCheck(app: Checked, check: ReadinessCheck): AppCheck {
   const { path = "/", intervalSeconds = 30, timeoutSeconds = 10 } = check;
   return {
     http: { portIndex: portIndexOf(app, check), path },

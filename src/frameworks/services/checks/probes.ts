@@ -3,10 +3,11 @@
 
 import { ipVersionOf } from "../../../kernel/address.ts";
 import type { Place } from "../../shared/placement/place.ts";
-import type { AppDefinition, AppHealthCheck } from "../definitions/types.ts";
+import { settingsOf } from "../core/settings/settings.ts";
+import type { AppHealthCheck } from "../definitions/types.ts";
 import type { InstanceTask, RunSpec } from "../model.ts";
-import { isHostNetwork, portsOfApp } from "../placement/spec-ports.ts";
-import { portIndexOf, withDelegatedChecks } from "./delegation.ts";
+import { isHostNetwork } from "../placement/spec-ports.ts";
+import { checksOn, portIndexOf } from "./delegation.ts";
 
 /** The target is always the instance itself. */
 export interface Probe {
@@ -34,11 +35,10 @@ export interface ReadinessProbe extends Probe {
 }
 
 export function healthProbes(spec: RunSpec, task: InstanceTask, place: Place): readonly HealthProbe[] {
-  if (spec.kind === "pod") return [];
-  return (withDelegatedChecks(spec.definition, place).healthChecks ?? []).flatMap((check, index) => {
+  return checksOn(spec, place).healthChecks.flatMap((check, index) => {
     const { protocol = "HTTP" } = check;
     if (protocol !== "HTTP" && protocol !== "HTTPS" && protocol !== "TCP") return [];
-    const target = addressOf(spec.definition, task, place, check);
+    const target = addressOf(spec, task, place, check);
     if (target === undefined) return [];
     return {
       ...target,
@@ -56,10 +56,9 @@ export function healthProbes(spec: RunSpec, task: InstanceTask, place: Place): r
 }
 
 export function readinessProbes(spec: RunSpec, task: InstanceTask, place: Place): readonly ReadinessProbe[] {
-  if (spec.kind === "pod") return [];
-  return (withDelegatedChecks(spec.definition, place).readinessChecks ?? []).flatMap((check) => {
-    const index = portIndexOf(spec.definition, check);
-    const target = addressOf(spec.definition, task, place, { portIndex: index });
+  return checksOn(spec, place).readinessChecks.flatMap((check) => {
+    const index = portIndexOf(settingsOf(spec), check);
+    const target = addressOf(spec, task, place, { portIndex: index });
     if (target === undefined) return [];
     return {
       ...target,
@@ -78,20 +77,21 @@ export function readinessProbes(spec: RunSpec, task: InstanceTask, place: Place)
  * port.
  */
 function addressOf(
-  app: AppDefinition,
+  spec: RunSpec,
   { hostPorts, ipAddresses }: InstanceTask,
   place: Place,
   { port = 0, portIndex = 0, ipProtocol = "IPv4" }: AppHealthCheck,
 ): { readonly host: string; readonly port: number } | undefined {
+  const { networks, ports } = settingsOf(spec);
   const { address = place.host } = place;
   // An agent advertises one address. If that is IPv4, only its hostname can resolve to an IPv6 address.
   const host = ipProtocol === "IPv6" && ipVersionOf(address) === 4 ? place.host : address;
   const taskAddress = ipAddresses.find(({ protocol }) => protocol === ipProtocol)?.ipAddress ?? host;
-  const isBridged = app.networks.some(({ mode }) => mode === "container/bridge");
+  const isBridged = networks.some(({ mode }) => mode === "container/bridge");
   if (port > 0) return { host: isBridged ? host : taskAddress, port };
   const hostPort = hostPorts[portIndex] ?? 0;
   // On the host network, the task reports the host's IP addresses, which need no DNS lookup.
-  if (hostPort > 0) return { host: isHostNetwork(app.networks) ? taskAddress : host, port: hostPort };
-  const { containerPort = 0 } = portsOfApp(app)[portIndex] ?? {};
+  if (hostPort > 0) return { host: isHostNetwork(networks) ? taskAddress : host, port: hostPort };
+  const { containerPort = 0 } = ports[portIndex] ?? {};
   return containerPort > 0 ? { host: taskAddress, port: containerPort } : undefined;
 }

@@ -1,17 +1,13 @@
 // Questions about a version of an app or a pod: its identity and count, and what follows from its settings.
 
 import { splitRolloutLabels } from "../../../contract/labels.ts";
-import type { VolumeRequest } from "../../../contract/named-volumes.ts";
 import { isDeepEqual } from "../../../kernel/deep-equal.ts";
-import { maxOf } from "../../../kernel/lists.ts";
 import { sharesVolumes } from "../../shared/definitions/one-writer.ts";
-import type { PathId } from "../../shared/definitions/types.ts";
 import {
   exclusiveStorageOf,
   exclusiveVolumesOf,
   hasLocalVolume,
   hasWritableVolume,
-  namedVolumesOf,
   writableStorageOf,
 } from "../definitions/mounted-volumes.ts";
 import { RESIDENT_HEALTH_CAPACITY } from "../definitions/normalization/defaults.ts";
@@ -116,10 +112,6 @@ function healthCapacityOf(spec: RunSpec): number {
   return isDefault ? RESIDENT_HEALTH_CAPACITY : minimumHealthCapacity;
 }
 
-export function priorityOf(spec: RunSpec): number {
-  return settingsOf(spec).priority;
-}
-
 /** Undefined if the strategy is disabled, so that unreachable instances are never replaced. */
 export function unreachableTimeoutsOf(spec: RunSpec): UnreachableTimeouts | undefined {
   const strategy = settingsOf(spec).unreachableStrategy;
@@ -136,14 +128,6 @@ export function isResident(spec: RunSpec): boolean {
   return settingsOf(spec).persistentVolumes.length > 0;
 }
 
-/** Every attempt to place an instance asks for these. */
-const NAMED_VOLUMES = new WeakMap<RunSpec["definition"], readonly VolumeRequest[]>();
-
-export function volumeRequestsOf({ definition }: RunSpec): readonly VolumeRequest[] {
-  if (!NAMED_VOLUMES.has(definition)) NAMED_VOLUMES.set(definition, namedVolumesOf(definition));
-  return NAMED_VOLUMES.get(definition) ?? [];
-}
-
 /** True if no other agent can reach the instances' data. */
 export function hasLocalData(spec: RunSpec): boolean {
   return isResident(spec) || hasLocalVolume(spec.definition);
@@ -151,14 +135,14 @@ export function hasLocalData(spec: RunSpec): boolean {
 
 /** True if a volume of any kind ties running instances to their agent. They leave it together, when the volume moves. */
 export function isPinned(spec: RunSpec): boolean {
-  return isResident(spec) || volumeRequestsOf(spec).length > 0;
+  return isResident(spec) || settingsOf(spec).namedVolumes.length > 0;
 }
 
 /** True if an instance must exit before its replacement starts, because both would write to one named volume. */
 export function stopsFirst(spec: RunSpec): boolean {
   return (
     settingsOf(spec).upgrade.maximumOverCapacity === 0 &&
-    (volumeRequestsOf(spec).some(({ readOnly }) => readOnly !== true) || hasExclusiveStorage(spec))
+    (settingsOf(spec).namedVolumes.some(({ readOnly }) => readOnly !== true) || hasExclusiveStorage(spec))
   );
 }
 
@@ -182,19 +166,10 @@ export function hasReadinessChecks(spec: RunSpec): boolean {
   return settingsOf(spec).readinessChecks.length > 0;
 }
 
-/** For a pod, the longest grace period of its containers. */
 export function graceSecondsOf(spec: RunSpec): number {
-  if (spec.kind === "app") {
-    const { container, taskKillGracePeriodSeconds } = spec.definition;
-    const isAsInDocker = spec.imagePolicy?.hasImageDefaults === true && container?.type === "DOCKER";
-    return (
-      taskKillGracePeriodSeconds ?? (isAsInDocker ? IMAGE_KILL_GRACE_SECONDS : KILL_GRACE_SECONDS_DEFAULT)
-    );
-  }
-  return maxOf(
-    spec.definition.containers.map(({ lifecycle }) => lifecycle?.killGracePeriodSeconds ?? 0),
-    KILL_GRACE_SECONDS_DEFAULT,
-  );
+  const { graceSeconds, isDocker } = settingsOf(spec);
+  const isAsInDocker = isDocker && spec.imagePolicy?.hasImageDefaults;
+  return graceSeconds ?? (isAsInDocker ? IMAGE_KILL_GRACE_SECONDS : KILL_GRACE_SECONDS_DEFAULT);
 }
 
 interface SpecImage {
@@ -209,10 +184,6 @@ export function imagesOf(spec: RunSpec): readonly SpecImage[] {
   return settingsOf(spec).containers.flatMap(({ name, image }) =>
     image === undefined ? [] : { ...image, ...(name !== undefined && { container: name }) },
   );
-}
-
-export function dependenciesOf(spec: RunSpec): readonly PathId[] {
-  return settingsOf(spec).dependencies;
 }
 
 /** An old version may damage the data that a new one has written. */

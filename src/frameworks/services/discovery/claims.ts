@@ -2,10 +2,9 @@
 
 import type { WorkloadClaims } from "../../runtime/claim-registry.ts";
 import { settingsOf } from "../core/settings/settings.ts";
-import { ServicePorts, servicePortsOf } from "../core/state/service-ports.ts";
+import { ServicePorts } from "../core/state/service-ports.ts";
 import { changedKeys } from "../definitions/edits/overlay-map.ts";
 import type { DesiredState, RunSpec, ServicesState } from "../model.ts";
-import { portsOf } from "../placement/spec-ports.ts";
 import { routedVersions } from "./routed-version.ts";
 import { hostNamesOf } from "./traefik-hosts.ts";
 
@@ -14,7 +13,7 @@ const cache = new WeakMap<RunSpec, WorkloadClaims>();
 function claimsOf(spec: RunSpec): WorkloadClaims {
   const claims = cache.get(spec) ?? {
     path: spec.definition.id,
-    ports: [...portsOf(spec).map(({ hostPort = 0 }) => hostPort), ...ingressPortsOf(spec)]
+    ports: [...settingsOf(spec).ports.map(({ hostPort = 0 }) => hostPort), ...ingressPortsOf(spec)]
       .filter((port) => port > 0 && port <= 65_535)
       .map(String),
     hostNames: spec.kind === "app" ? hostNamesOf(spec.definition) : [],
@@ -24,7 +23,7 @@ function claimsOf(spec: RunSpec): WorkloadClaims {
 }
 
 function ingressPortsOf(spec: RunSpec): readonly number[] {
-  return settingsOf(spec).hasIngress ? servicePortsOf(spec) : [];
+  return settingsOf(spec).hasIngress ? settingsOf(spec).servicePorts : [];
 }
 
 /** A deployment can be rolled back, so the previous versions keep their claims until it ends. */

@@ -1,11 +1,11 @@
 // Resolves a port label to the addresses of an app's ready instances.
 import { formatAddress } from "../../../kernel/address.ts";
 import { backendsOf } from "../api/render/backends.ts";
-import { instancesOf, servicePortsOf, specOf } from "../api/render/specs.ts";
+import { instancesOf, specOf } from "../api/render/specs.ts";
 import { isServing } from "../core/instances/serving.ts";
 import type { AppDefinition } from "../definitions/types.ts";
 import type { ServicesState } from "../model.ts";
-import { portsOfApp } from "../placement/spec-ports.ts";
+import { portsOfApp, servicePortsOfApp } from "../placement/spec-ports.ts";
 
 /** A port that the app declares, or a number on which its instances listen without declaring it. */
 export type SelectedPort =
@@ -23,7 +23,7 @@ export const NO_SUCH_PORT =
 /** @param label a number, a name, `name:NAME` or `index:N`; the default is the first port */
 export function selectPort(app: AppDefinition, label = "index:0"): SelectedPort | undefined {
   const text = label.trim();
-  const servicePort = servicePortsOf(app)[portIndex(app, text)];
+  const servicePort = servicePortsOfApp(app)[portIndex(app, text)];
   if (servicePort !== undefined) return { kind: "declared", servicePort };
   const port = /^\d+$/.test(text) ? Number(text) : 0;
   // Other machines reach a container on the bridge only through a published port.
@@ -38,7 +38,7 @@ function portIndex(app: AppDefinition, text: string): number {
     return portsOfApp(app).findIndex(({ name }) => name === text.replace(/^name:/, ""));
   if (Number(text) === 0) return -1;
   const mapped = portsOfApp(app).findIndex(({ containerPort }) => containerPort === Number(text));
-  return mapped >= 0 ? mapped : servicePortsOf(app).indexOf(Number(text));
+  return mapped >= 0 ? mapped : servicePortsOfApp(app).indexOf(Number(text));
 }
 
 /** Returns `host:port` of each ready instance. */

@@ -11,21 +11,12 @@ import { needsOf, portDemandOf } from "../../sdk/placement/needs.ts";
 import type { Demand, OfferConstraint } from "../../sdk/pure.ts";
 import { networkNamesOf } from "../../shared/placement/networks.ts";
 import { agentConstraintsOf } from "../../shared/placement/offer-constraints.ts";
-import {
-  imagesOf,
-  isOnEveryAgent,
-  isPinned,
-  isResident,
-  priorityOf,
-  volumeRequestsOf,
-} from "../core/run-spec.ts";
+import { imagesOf, isOnEveryAgent, isPinned, isResident } from "../core/run-spec.ts";
 import { settingsOf } from "../core/settings/settings.ts";
 import { usesVolumeOptions } from "../definitions/mounted-volumes.ts";
 import type { Instance, RunSpec } from "../model.ts";
-import { resourceRequestsOf, totalOf } from "./resources/requests.ts";
-import { volumesOf } from "./resources/volumes.ts";
-import { constraintsOf, hasRegionConstraint } from "./spec-constraints.ts";
-import { portsOf } from "./spec-ports.ts";
+import { totalOf } from "./resources/requests.ts";
+import { hasRegionConstraint } from "./spec-constraints.ts";
 import { pinnedReference } from "./task-info/image-policy.ts";
 
 /** The master evaluates each excluded value on each agent. Further values are excluded by agent id only. */
@@ -40,19 +31,22 @@ const GPU_LABEL = "GPU_SCHEDULING_BEHAVIOR";
  */
 export function describeInstance(spec: RunSpec, homeRegion: string | undefined, hasVolumes = false): Demand {
   const { id, role, networks, labels } = spec.definition;
-  const newVolumes = hasVolumes ? [] : volumesOf(spec).filter(({ info }) => isOnRootDisk(info, matchRegex));
+  const settings = settingsOf(spec);
+  const newVolumes = hasVolumes
+    ? []
+    : settings.persistentVolumes.filter(({ info }) => isOnRootDisk(info, matchRegex));
   const acceptedRoles = usableRolesOf(spec);
   const containerImages = imagesOf(spec).map(({ name }) => pinnedReference(name, spec.imagePolicy));
   return {
     name: id,
     role,
-    priority: priorityOf(spec),
-    resources: totalOf([...resourceRequestsOf(spec), ...newVolumes.map(({ info }) => ({ disk: info.size }))]),
-    ...portDemandOf(portsOf(spec).map(({ hostPort }) => hostPort)),
-    constraints: inRegion(agentConstraintsOf(constraintsOf(spec), networks), spec, homeRegion),
+    priority: settings.priority,
+    resources: totalOf([...settings.requests, ...newVolumes.map(({ info }) => ({ disk: info.size }))]),
+    ...portDemandOf(settings.ports.map(({ hostPort }) => hostPort)),
+    constraints: inRegion(agentConstraintsOf(settingsOf(spec).constraints, networks), spec, homeRegion),
     networks: networkNamesOf(networks),
     ...(containerImages.length > 0 && { containerImages }),
-    namedVolumes: volumeRequestsOf(spec),
+    namedVolumes: settingsOf(spec).namedVolumes,
     usesVolumeOptions: usesVolumeOptions(spec.definition),
     // In the first two cases, the instance has no other agent to go to.
     usesGpuReserve:

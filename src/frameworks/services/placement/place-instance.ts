@@ -9,14 +9,14 @@ import { checkOffer, type OfferRefusal, type OpenOffer } from "../../sdk/placeme
 import { placeOf } from "../../shared/placement/place-of.ts";
 import { roleOf } from "../../shared/placement/reservations.ts";
 import { secretsOf } from "../../shared/tasks/secrets.ts";
-import { withDelegatedChecks } from "../checks/delegation.ts";
 import { REJECT_REASONS } from "../core/offers/offer-tally.ts";
 import { hasReadinessChecks, isResident } from "../core/run-spec.ts";
+import { settingsOf } from "../core/settings/settings.ts";
 import type { InstanceMatch, PlacementRequest } from "../interfaces.ts";
 import type { RejectReason } from "../model.ts";
 import { acceptedRolesOf, needsOfInstance } from "./demand.ts";
 import { allocate } from "./resources/allocate.ts";
-import { findVolumes, volumesOf } from "./resources/volumes.ts";
+import { findVolumes } from "./resources/volumes.ts";
 import { launchApp } from "./task-info/app-task.ts";
 import { launchPod } from "./task-info/pod-tasks.ts";
 
@@ -71,7 +71,7 @@ function disksOf(
   if (own.length > 0) return findVolumes(own, room) ?? "NoCorrespondingReservationFound";
   if (!isResident(spec)) return [];
   const disks = selectDisks(
-    volumesOf(spec).map(({ info }) => info),
+    settingsOf(spec).persistentVolumes.map(({ info }) => info),
     room,
     matchRegex,
   );
@@ -87,10 +87,7 @@ function placeAt(
   const place = placeOf(offer, site);
   const secretOf = secretsOf(spec.definition.secrets, request.secret);
   const grant = { ...allocation, offer, place, request, secretOf };
-  const launch =
-    spec.kind === "app"
-      ? launchApp(withDelegatedChecks(spec.definition, place), grant)
-      : launchPod(spec.definition, grant);
+  const launch = spec.kind === "app" ? launchApp(spec.definition, grant) : launchPod(spec.definition, grant);
   // Persisted before the launch, so that DNS never sees a running task without its readiness state.
   const readiness = hasReadinessChecks(spec) ? { isReady: false } : {};
   return {

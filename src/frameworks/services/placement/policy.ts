@@ -16,7 +16,6 @@ import { roleOf } from "../core/run-spec.ts";
 import { settingsOf } from "../core/settings/settings.ts";
 import type { PlaceInstance } from "../interfaces.ts";
 import type { Instance, RunSpec } from "../model.ts";
-import { portsOf } from "./spec-ports.ts";
 import { launchApp } from "./task-info/app-task.ts";
 import type { Grant } from "./task-info/launch.ts";
 import { launchPod } from "./task-info/pod-tasks.ts";
@@ -111,7 +110,9 @@ function sampleGrant(spec: RunSpec, secret: FindSecret): Grant {
     resources: [],
     volumes: [],
     ports: [],
-    hostPorts: portsOf(spec).map(({ hostPort }, at) => (hostPort === 0 ? SAMPLE_PORT + at : (hostPort ?? 0))),
+    hostPorts: settingsOf(spec).ports.map(({ hostPort }, at) =>
+      hostPort === 0 ? SAMPLE_PORT + at : (hostPort ?? 0),
+    ),
     secretOf: secretsOf(secrets, secret),
   };
 }

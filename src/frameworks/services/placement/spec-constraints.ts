@@ -3,7 +3,6 @@
 import type { PeerRule } from "../../../placement/constraints/model.ts";
 import { Peers } from "../../../placement/peers.ts";
 import { selectorOf } from "../../sdk/placement/needs.ts";
-import type { AppConstraint, Constraint } from "../../shared/definitions/types.ts";
 import { partsOf, subjectOf } from "../../shared/placement/offer-constraints.ts";
 import { siteOfPlace } from "../../shared/placement/place-of.ts";
 import { configVersionOf, isResident } from "../core/run-spec.ts";
@@ -12,13 +11,13 @@ import type { Instance, RunSpec } from "../model.ts";
 
 /** Run specs without a region constraint run only in the masters' region. */
 export function hasRegionConstraint(spec: RunSpec): boolean {
-  return constraintsOf(spec).some((constraint) => partsOf(constraint)[0] === "@region");
+  return settingsOf(spec).constraints.some((constraint) => partsOf(constraint)[0] === "@region");
 }
 
 const PEER_OPERATORS = ["UNIQUE", "MAX_PER", "GROUP_BY", "CLUSTER"] as const;
 
 export function peerRulesOf(spec: RunSpec): readonly PeerRule[] {
-  return constraintsOf(spec).flatMap((constraint) => {
+  return settingsOf(spec).constraints.flatMap((constraint) => {
     const [field = "", name, value = ""] = partsOf(constraint);
     const operator = PEER_OPERATORS.find((each) => each === name);
     // CLUSTER with a value means IS.
@@ -34,10 +33,6 @@ export function peersAmong(spec: RunSpec, instances: readonly Instance[]): Peers
     place === undefined || specVersion < since ? [] : siteOfPlace(place),
   );
   return new Peers(peerRulesOf(spec), sites);
-}
-
-export function constraintsOf(spec: RunSpec): readonly (Constraint | AppConstraint)[] {
-  return settingsOf(spec).constraints;
 }
 
 /** GROUP_BY balances the instances that remain after a drain. Hard limits also count those that are leaving. */

@@ -8,7 +8,6 @@ import type {
   PodDefinition,
   PortDefinition,
 } from "../definitions/types.ts";
-import type { RunSpec } from "../model.ts";
 
 export interface SpecPort extends MappedPort {
   readonly name?: string;
@@ -23,21 +22,23 @@ export function isHostNetwork(networks: readonly Network[] = []): boolean {
   return networks.every(({ mode = "container" }) => mode === "host");
 }
 
-export function portsOf({ kind, definition }: RunSpec): readonly SpecPort[] {
-  return kind === "app" ? portsOfApp(definition) : portsOfPod(definition);
-}
-
 export function portsOfPod({ containers, networks }: PodDefinition): readonly SpecPort[] {
   return containers.flatMap((container) => portsOfContainer(container, networks));
 }
 
-export type AppPorts = Pick<AppDefinition, "networks" | "container" | "portDefinitions" | "requirePorts">;
+type AppPorts = Pick<AppDefinition, "networks" | "container" | "portDefinitions" | "requirePorts">;
 
 export function portsOfApp(app: AppPorts): readonly SpecPort[] {
   if (isHostNetwork(app.networks))
     return (app.portDefinitions ?? []).map((port) => portOnHost(port, app.requirePorts));
   const isBridge = app.networks.some(({ mode }) => mode === "container/bridge");
   return (app.container?.portMappings ?? []).map((mapping) => mappedPort(mapping, isBridge));
+}
+
+/** The ports on which load balancers expose the app. */
+export function servicePortsOfApp({ container, portDefinitions = [] }: AppPorts): readonly number[] {
+  const mapped = (container?.portMappings ?? []).map(({ servicePort = 0 }) => servicePort);
+  return [...portDefinitions.map(({ port = 0 }) => port), ...mapped];
 }
 
 /** `port` is the service port. It is also the host port only with `requirePorts`. */

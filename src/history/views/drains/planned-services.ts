@@ -5,12 +5,8 @@ import { workOf } from "../../../explain/stores/environment.ts";
 import type { Inflate } from "../../../explain/stores/store-records.ts";
 import { replacementTask } from "../../../explain/workloads/service.ts";
 import { runsAtMostOnce } from "../../../frameworks/services/core/restart-policy.ts";
-import {
-  isOnEveryAgent,
-  isPinned,
-  priorityOf,
-  stopsFirst,
-} from "../../../frameworks/services/core/run-spec.ts";
+import { isOnEveryAgent, isPinned, stopsFirst } from "../../../frameworks/services/core/run-spec.ts";
+import { settingsOf } from "../../../frameworks/services/core/settings/settings.ts";
 import type { Instance, RunSpec } from "../../../frameworks/services/model.ts";
 import type { Place } from "../../../frameworks/shared/placement/place.ts";
 import { formatAddress } from "../../../kernel/address.ts";
@@ -47,7 +43,7 @@ export function plannedServices(
 ): readonly DrainedWorkload[] {
   const planner = new MovePlanner(state);
   return [...leavingInstances(state, tasks, inflate)]
-    .sort((a, b) => priorityOf(b.spec) - priorityOf(a.spec))
+    .sort((a, b) => settingsOf(b.spec).priority - settingsOf(a.spec).priority)
     .map((each) => ({
       kind: "service",
       name: each.instance.specId,
@@ -113,7 +109,7 @@ function moveOf(state: ClusterState, source: AgentId, leaving: Leaving): Planned
         check: (site) => (site.agentId === source ? { kind: "other-agent" } : (work.check?.(site) ?? null)),
       },
       name: instance.specId,
-      priority: priorityOf(spec),
+      priority: settingsOf(spec).priority,
       outgoing,
       replicas: elsewhere.flatMap(({ place }) => (place === undefined ? [] : asId<AgentId>(place.agentId))),
       stopsFirst: stopsFirst(spec),

@@ -10,7 +10,7 @@ import { deferralOf } from "../../../explain/workloads/job.ts";
 import type { Run, Task } from "../../../frameworks/jobs/core/model.ts";
 import { queuedAt } from "../../../frameworks/jobs/core/queue/run-group.ts";
 import type { PendingPods } from "../../../frameworks/kubernetes/core/summary.ts";
-import { priorityOf } from "../../../frameworks/services/core/run-spec.ts";
+import { settingsOf } from "../../../frameworks/services/core/settings/settings.ts";
 import { isBuiltIn, JOBS_FRAMEWORK } from "../../../kernel/built-in/frameworks.ts";
 import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import { asId } from "../../../kernel/ids.ts";
@@ -89,7 +89,7 @@ function* services(context: Context): Generator<QueueRow> {
     const message = decidingCause(causes)?.text ?? NOT_STATED;
     const reason = limit === undefined ? "not-stated" : "at-limit";
     const spec = findSpec(state, name, inflate);
-    const terms = spec && { owner: spec.createdBy ?? null, priority: priorityOf(spec) };
+    const terms = spec && { owner: spec.createdBy ?? null, priority: settingsOf(spec).priority };
     yield rowOf({ kind: "service", name, role, count, resources: { cpus, mem }, reason, message, ...terms });
   }
 }

@@ -3,13 +3,13 @@ import { expect, test } from "vitest";
 import { DEFAULT_WORKLOAD_POLICY } from "../../../../src/access/workload-policy.ts";
 import { admitJob } from "../../../../src/frameworks/jobs/api/namespaces.ts";
 import { checkNamespaceRules } from "../../../../src/frameworks/services/api/guards/namespaces.ts";
+import { settingsOf } from "../../../../src/frameworks/services/core/settings/settings.ts";
 import {
   changeApp,
   createPod,
   defaultSettings,
 } from "../../../../src/frameworks/services/definitions/index.ts";
 import type { DesiredState } from "../../../../src/frameworks/services/model.ts";
-import { portsOf } from "../../../../src/frameworks/services/placement/spec-ports.ts";
 import { isRedacted, redacted } from "../../../../src/frameworks/shared/auth/redaction.ts";
 import { admitAll } from "../../../../src/host/definitions/job-plan.ts";
 import { previewChanges } from "../../../../src/host/definitions/preview.ts";
@@ -234,7 +234,7 @@ test("a new namespace publishes only the ports that a definition asks for", () =
   const namespaces = { ...SHOP, policies: new Map([["shop", policy]]) };
   const hostPorts = (body: object, options = { namespaces }) => {
     const spec = accepted("/shop/db", body, options).specs.get("/shop/db");
-    return spec && portsOf(spec).map(({ hostPort }) => hostPort);
+    return spec && settingsOf(spec).ports.map(({ hostPort }) => hostPort);
   };
   const mapped = image({ portMappings: [{ containerPort: 5432 }, { containerPort: 80, hostPort: 0 }] });
   expect(hostPorts(mapped)).toEqual([undefined, 0]);

@@ -11,7 +11,7 @@ import { parentsOf } from "../../../shared/definitions/paths.ts";
 import { createRejection, type Rejection } from "../../../shared/definitions/rejection.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import { rollbackTargets } from "../../core/deployments/rollback-targets.ts";
-import { dependenciesOf } from "../../core/run-spec.ts";
+import { settingsOf } from "../../core/settings/settings.ts";
 import { changedKeys } from "../../definitions/edits/overlay-map.ts";
 import type {
   CancelOptions,
@@ -232,7 +232,7 @@ export class RestrictedServices implements HandlerServices {
 
 function dependenciesIn({ specs, groups }: DesiredState, id: PathId): readonly PathId[] {
   const spec = specs.get(id);
-  return spec === undefined ? (groups.get(id)?.dependencies ?? []) : dependenciesOf(spec);
+  return spec === undefined ? (groups.get(id)?.dependencies ?? []) : settingsOf(spec).dependencies;
 }
 
 function actionOf(desired: DesiredState, next: DesiredState): string {

@@ -9,7 +9,7 @@ import type { Rejection } from "../../../shared/definitions/rejection.ts";
 import { atMost, toRejection, type Violations } from "../../../shared/definitions/violations.ts";
 import { SERVICE_INSTANCES_MAX } from "../../core/limits.ts";
 import { healthChecksOf, instanceCountOf } from "../../core/run-spec.ts";
-import { servicePortsOf } from "../../core/state/service-ports.ts";
+import { settingsOf } from "../../core/settings/settings.ts";
 import { changedKeys } from "../../definitions/edits/overlay-map.ts";
 import {
   HEALTH_CHECKS_MAX,
@@ -19,8 +19,6 @@ import {
   PORTS_PER_SERVICE_MAX,
 } from "../../definitions/limits.ts";
 import type { DesiredState, RunSpec } from "../../model.ts";
-import { constraintsOf } from "../../placement/spec-constraints.ts";
-import { portsOf } from "../../placement/spec-ports.ts";
 import { CHANGED_IDS_BYTES_MAX } from "../../store/limits.ts";
 
 type Count<Subject> = readonly [
@@ -38,15 +36,15 @@ const SPEC_COUNTS: readonly Count<RunSpec>[] = [
     { SERVICE_INSTANCES_MAX },
     ({ definition }) => definition.autoscaling?.maxInstances ?? 0,
   ],
-  [
-    "/containers",
-    "containers",
-    { POD_CONTAINERS_MAX },
-    ({ kind, definition }) => (kind === "pod" ? definition.containers.length : 1),
-  ],
-  ["", "ports", { PORTS_PER_SERVICE_MAX }, (spec) => portsOf(spec).length],
+  ["/containers", "containers", { POD_CONTAINERS_MAX }, (spec) => settingsOf(spec).containers.length],
+  ["", "ports", { PORTS_PER_SERVICE_MAX }, (spec) => settingsOf(spec).ports.length],
   ["/healthChecks", "health checks", { HEALTH_CHECKS_MAX }, (spec) => healthChecksOf(spec).length],
-  ["/constraints", "constraints", { PLACEMENT_CONSTRAINTS_MAX }, (spec) => constraintsOf(spec).length],
+  [
+    "/constraints",
+    "constraints",
+    { PLACEMENT_CONSTRAINTS_MAX },
+    (spec) => settingsOf(spec).constraints.length,
+  ],
 ];
 
 interface Contents {
@@ -56,7 +54,12 @@ interface Contents {
 
 const NAMESPACE_COUNTS: readonly Count<Contents>[] = [
   ["", "apps, pods and groups", { NAMESPACE_SERVICES_MAX }, ({ specs, groups }) => specs.length + groups],
-  ["", "service ports", { NAMESPACE_SERVICE_PORTS_MAX }, ({ specs }) => specs.flatMap(servicePortsOf).length],
+  [
+    "",
+    "service ports",
+    { NAMESPACE_SERVICE_PORTS_MAX },
+    ({ specs }) => specs.flatMap((each) => settingsOf(each).servicePorts).length,
+  ],
 ];
 
 /** @param next the result of a change to `desired` */

@@ -14,7 +14,7 @@ import {
   roleOf,
   withInstanceCount,
 } from "../../core/run-spec.ts";
-import { servicePortsOf } from "../../core/state/service-ports.ts";
+import { settingsOf } from "../../core/settings/settings.ts";
 import { changedKeys } from "../../definitions/edits/overlay-map.ts";
 import { routesOfApp } from "../../discovery/traefik-app.ts";
 import { rulesWithoutHost } from "../../discovery/traefik-hosts.ts";
@@ -112,12 +112,12 @@ function* validateRole(spec: RunSpec, old: RunSpec | undefined, namespaces: Name
 function* validateServicePorts(spec: RunSpec, { specs }: DesiredState, namespaces: Namespaces): Violations {
   const { id } = spec.definition;
   const old = specs.get(id);
-  const before = old === undefined ? [] : servicePortsOf(old);
-  const added = servicePortsOf(spec).filter((port) => port !== 0 && !before.includes(port));
+  const before = old === undefined ? [] : settingsOf(old).servicePorts;
+  const added = settingsOf(spec).servicePorts.filter((port) => port !== 0 && !before.includes(port));
   if (added.length === 0) return;
   const namespace = namespaceOf(id, namespaces);
   const others = [...specs].filter(([otherId]) => namespaceOf(otherId, namespaces) !== namespace);
-  const taken = new Set(others.flatMap(([, other]) => servicePortsOf(other)));
+  const taken = new Set(others.flatMap(([, other]) => settingsOf(other).servicePorts));
   for (const port of added)
     yield* when(
       taken.has(port),

@@ -13,10 +13,11 @@ import { type ApiRequest, bodyOf, idParam, queryFlag } from "../../../shared/api
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { KillOptions } from "../../interfaces.ts";
 import type { Condition, Instance, ServicesState } from "../../model.ts";
+import { servicePortsOfApp } from "../../placement/spec-ports.ts";
 import { type ApiContext, currentTimestamp } from "../context.ts";
 import { changeErrorReply, deploymentReply } from "../deployment-replies.ts";
 import { treeOf } from "../group-tree.ts";
-import { instancesOf, servicePortsOf } from "../render/specs.ts";
+import { instancesOf } from "../render/specs.ts";
 import { renderAppTasks, renderTasks } from "../render/tasks.ts";
 import { instanceOfTask } from "../task-ids.ts";
 import { appOf } from "./apply-edit.ts";
@@ -33,7 +34,7 @@ export function listTasks({ services }: ApiContext, { query }: ApiRequest): Repl
 function* tasksIn(state: ServicesState, conditions: ReadonlySet<Condition>): Iterable<object> {
   for (const spec of state.desired.specs.values()) {
     if (spec.kind !== "app") continue;
-    const servicePorts = servicePortsOf(spec.definition);
+    const servicePorts = servicePortsOfApp(spec.definition);
     for (const instance of instancesOf(state, spec.definition.id)) {
       if (conditions.size > 0 && !conditions.has(instance.condition)) continue;
       for (const task of renderTasks(state, instance)) yield { ...task, servicePorts };

@@ -4,8 +4,8 @@ import { json, notFound, type Reply } from "../../../shared/api/reply.ts";
 import { type ApiRequest, idParam } from "../../../shared/api/request.ts";
 import { isWithin } from "../../../shared/definitions/paths.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
+import { settingsOf } from "../../core/settings/settings.ts";
 import type { Instance, ServicesState } from "../../model.ts";
-import { volumesOf } from "../../placement/resources/volumes.ts";
 import type { ApiContext } from "../context.ts";
 import { changeErrorReply } from "../deployment-replies.ts";
 import { specOf } from "../render/specs.ts";
@@ -49,7 +49,9 @@ function volumeViews(state: ServicesState, instance: Instance): readonly VolumeV
     service: specId,
     containerPath,
     persistenceId,
-    size: spec && volumesOf(spec).find((each) => each.containerPath === containerPath)?.info.size,
+    size:
+      spec &&
+      settingsOf(spec).persistentVolumes.find((each) => each.containerPath === containerPath)?.info.size,
     agentId: place.agentId,
     host: place.host,
     state: goal === "Stopped" ? "retained" : "in use",

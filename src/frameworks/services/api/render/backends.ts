@@ -2,11 +2,11 @@
 
 import { hasClusterAddress } from "../../../shared/placement/networks.ts";
 import { isServing } from "../../core/instances/serving.ts";
+import { settingsOf } from "../../core/settings/settings.ts";
 import type { AppDefinition } from "../../definitions/types.ts";
 import type { Instance, ServicesState } from "../../model.ts";
 import { agentAddressOf } from "../../placement/agent-address.ts";
-import { portsOfApp } from "../../placement/spec-ports.ts";
-import { instancesOf, servicePortsOf, specOf } from "./specs.ts";
+import { instancesOf, specOf } from "./specs.ts";
 
 export interface Backend {
   readonly servicePort: number;
@@ -27,14 +27,12 @@ function backendsOfInstance(state: ServicesState, instance: Instance): readonly 
   const spec = specOf(state, instance);
   const { place } = instance;
   const [task] = Object.values(instance.tasks);
-  if (spec?.kind !== "app" || place === undefined || task === undefined) return [];
+  if (spec === undefined || place === undefined || task === undefined) return [];
   if (!isServing(spec, instance)) return [];
   const host = agentAddressOf(spec, task, place);
-  const address = hasClusterAddress(spec.definition.networks, place)
-    ? task.ipAddresses[0]?.ipAddress
-    : undefined;
-  const ports = portsOfApp(spec.definition);
-  return servicePortsOf(spec.definition).flatMap((servicePort, at) => {
+  const { networks, ports, servicePorts } = settingsOf(spec);
+  const address = hasClusterAddress(networks, place) ? task.ipAddresses[0]?.ipAddress : undefined;
+  return servicePorts.flatMap((servicePort, at) => {
     const hostPort = task.hostPorts[at] ?? 0;
     if (hostPort > 0) return { servicePort, host, port: hostPort, taskId: task.id };
     // Every agent reaches an unpublished port at the container's address.

@@ -1,6 +1,7 @@
 // Renders pod instances for the response to a kill request.
 
 import { maxOf } from "../../../../kernel/lists.ts";
+import { settingsOf } from "../../core/settings/settings.ts";
 import type { UnreachableStrategy } from "../../definitions/types.ts";
 import type { Instance, RunSpec, ServicesState } from "../../model.ts";
 import { specOf } from "./specs.ts";
@@ -38,9 +39,6 @@ export function renderInstance(state: ServicesState, instance: Instance): object
 }
 
 function strategyOf(spec: RunSpec | undefined): UnreachableStrategy {
-  const strategy =
-    spec?.kind === "pod"
-      ? spec.definition.scheduling.unreachableStrategy
-      : spec?.definition.unreachableStrategy;
+  const strategy = spec && settingsOf(spec).unreachableStrategy;
   return strategy ?? { inactiveAfterSeconds: 0, expungeAfterSeconds: 0 };
 }

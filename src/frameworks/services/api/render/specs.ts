@@ -1,7 +1,6 @@
 // Lookups of run specs and instances that several renderers share.
 
 import type { PathId } from "../../../shared/definitions/types.ts";
-import type { AppDefinition } from "../../definitions/types.ts";
 import type { Instance, RunSpec, ServicesState } from "../../model.ts";
 
 /** The digests that a version is pinned to, by image name; no field if there are none. */
@@ -22,12 +21,4 @@ export function specOf({ versions, desired }: ServicesState, instance: Instance)
 /** In creation order. */
 export function instancesOf({ instances, instancesOf }: ServicesState, specId: PathId): readonly Instance[] {
   return [...(instancesOf.get(specId) ?? [])].flatMap((id) => instances.get(id) ?? []);
-}
-
-/** The ports on which load balancers expose the app. */
-export function servicePortsOf({ container, portDefinitions = [] }: AppDefinition): readonly number[] {
-  const { portMappings } = container ?? {};
-  return portMappings === undefined
-    ? portDefinitions.map(({ port = 0 }) => port)
-    : portMappings.map(({ servicePort = 0 }) => servicePort);
 }

@@ -14,7 +14,6 @@ import { placeOf } from "../../../shared/placement/place-of.ts";
 import { ownerOf, roleOf } from "../../../shared/placement/reservations.ts";
 import { usesCeph } from "../../definitions/mounted-volumes.ts";
 import type { Instance, InstanceTask, RunSpec } from "../../model.ts";
-import { portsOfApp, portsOfContainer, type SpecPort } from "../../placement/spec-ports.ts";
 import { toVariableName } from "../../placement/task-info/environment.ts";
 import { type Core, instancesOf } from "../core.ts";
 import { changeDesiredState } from "../deployments/change.ts";
@@ -28,6 +27,7 @@ import {
   retireInstance,
 } from "../instances/instances.ts";
 import { instanceCountOf, isOnEveryAgent, versionOf, withInstanceCount } from "../run-spec.ts";
+import { settingsOf } from "../settings/settings.ts";
 import { instanceIdOf } from "../tasks/find-task.ts";
 import { activeTasks } from "../tasks/reconcile.ts";
 import { runsDefinition } from "./compare.ts";
@@ -124,14 +124,12 @@ function taskOf(spec: RunSpec, task: Survivor, isVersionLost: boolean): Instance
 
 /** A task's environment has its ports. */
 function hostPortsOf(spec: RunSpec, task: Survivor): readonly number[] {
-  const numberOf = ({ hostPort }: SpecPort, variable: string): number =>
-    hostPort === undefined ? 0 : Number(variableOf(task, variable) ?? 0) || 0;
-  if (spec.kind === "app") return portsOfApp(spec.definition).map((port, at) => numberOf(port, `PORT${at}`));
-  const { containers, networks } = spec.definition;
-  const container = containers.find(({ name }) => name === partsOf(task).container);
-  return (container === undefined ? [] : portsOfContainer(container, networks)).map((port) =>
-    numberOf(port, `EP_HOST_${toVariableName(port.name ?? "")}`),
-  );
+  const { container } = partsOf(task);
+  const own = settingsOf(spec).containers.find(({ name = container }) => name === container);
+  return (own?.ports ?? []).map(({ name = "", hostPort }, at) => {
+    const variable = own?.name === undefined ? `PORT${at}` : `EP_HOST_${toVariableName(name)}`;
+    return hostPort === undefined ? 0 : Number(variableOf(task, variable) ?? 0) || 0;
+  });
 }
 
 /** Named volumes have no owner label. */

@@ -3,63 +3,32 @@
 import type { CommandInfo, TaskInfo } from "../../../../contract/types.ts";
 import { isDeepEqual } from "../../../../kernel/deep-equal.ts";
 import type { Survivor } from "../../../runtime/survivors.ts";
-import type { KVLabels } from "../../../shared/definitions/types.ts";
-import { commandInfoOf } from "../../../shared/tasks/command.ts";
 import type { EnvVars } from "../../definitions/types.ts";
 import type { RunSpec } from "../../model.ts";
-import { volumesOf } from "../../placement/resources/volumes.ts";
-import { commandOfContainer } from "../../placement/task-info/command.ts";
 import { APP_CONTAINER } from "../../placement/task-info/task-id.ts";
+import { settingsOf } from "../settings/settings.ts";
 
 /** The variables that a launch adds. */
 const GENERATED_VARIABLE = /^(MESOS_|MARATHON_|PORT|ENDPOINT_|EP_|HOST$)/;
 /** A service that Docker's clients create again gets a new id. */
 const GENERATED_LABEL = /^TEPUI_DOCKER_/;
-const NO_ENVIRONMENT = { variables: [] };
-
-interface Expected {
-  readonly command: CommandInfo;
-  readonly image: string | undefined;
-  readonly variables: EnvVars;
-  readonly labels: KVLabels;
-  readonly cpus: number;
-  readonly mem: number;
-}
 
 /** Compares the command, image, environment, labels, CPUs, memory and persistent volumes. */
 export function runsDefinition(spec: RunSpec, container: string, task: Survivor): boolean {
   const { info, executor } = task;
-  const expected = expectedOf(spec, container);
+  const { containers, persistentVolumes } = settingsOf(spec);
+  const expected = containers.find(({ name = APP_CONTAINER }) => name === container);
   if (expected === undefined) return false;
   const { command, image, variables, labels, cpus, mem } = expected;
   const resources = [...(info.resources ?? []), ...(executor?.resources ?? [])];
   return (
     // A custom executor has a generated command.
     (info.command === undefined || (isSameCommand(command, info.command) && hasVariables(info, variables))) &&
-    isSameImage(image, task) &&
+    isSameImage(image?.name, task) &&
     Object.entries(labels).every(([key, value]) => GENERATED_LABEL.test(key) || hasLabel(info, key, value)) &&
     hasAmount(info, "cpus", cpus) &&
     hasAmount(info, "mem", mem) &&
-    resources.filter(({ disk }) => disk?.persistence !== undefined).length >= volumesOf(spec).length
-  );
-}
-
-function expectedOf({ kind, definition }: RunSpec, name: string): Expected | undefined {
-  if (kind === "app") {
-    const { container, env = {}, labels, cpus, mem } = definition;
-    const command = commandInfoOf(definition, NO_ENVIRONMENT);
-    const image = container?.docker?.image;
-    return name === APP_CONTAINER ? { command, image, variables: env, labels, cpus, mem } : undefined;
-  }
-  const container = definition.containers.find((each) => each.name === name);
-  return (
-    container && {
-      command: commandOfContainer(definition, container, NO_ENVIRONMENT),
-      image: container.image?.id,
-      variables: { ...definition.environment, ...container.environment },
-      labels: container.labels ?? {},
-      ...container.resources,
-    }
+    resources.filter(({ disk }) => disk?.persistence !== undefined).length >= persistentVolumes.length
   );
 }
 

@@ -2,7 +2,8 @@
 // scale and restart in dependency order.
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { DeploymentAction, DeploymentActionName, DesiredState, Group, RunSpec } from "../../model.ts";
-import { configVersionOf, dependenciesOf, instanceCountOf } from "../run-spec.ts";
+import { configVersionOf, instanceCountOf } from "../run-spec.ts";
+import { settingsOf } from "../settings/settings.ts";
 
 type Specs = ReadonlyMap<PathId, RunSpec | undefined>;
 type Verb = "Start" | "Stop" | "Scale" | "Restart";
@@ -115,7 +116,10 @@ class DependencyGraph {
     const spec = this.desired.specs.get(id);
     if (spec === undefined) return [];
     const groups = ancestorsOf(id).flatMap((each) => this.desired.groups.get(each) ?? []);
-    const declared = [...dependenciesOf(spec), ...groups.flatMap(({ dependencies }: Group) => dependencies)];
+    const declared = [
+      ...settingsOf(spec).dependencies,
+      ...groups.flatMap(({ dependencies }: Group) => dependencies),
+    ];
     return declared.flatMap((each) => this.expand(each)).filter((each) => each !== id);
   }
 

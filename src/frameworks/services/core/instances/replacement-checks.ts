@@ -10,14 +10,8 @@ import type { Instance, RunSpec } from "../../model.ts";
 import { type CheckState, type Core, specOf } from "../core.ts";
 import { deploymentFor, putDeployment } from "../deployments/deployments.ts";
 import { CHECK_PENDING_RETRY_MS, CHECK_REFUSED_RETRY_MS, HELD_SPECS_RECORDED_MAX } from "../limits.ts";
-import {
-  configVersionOf,
-  instanceCountOf,
-  isResident,
-  stopsFirst,
-  versionOf,
-  volumeRequestsOf,
-} from "../run-spec.ts";
+import { configVersionOf, instanceCountOf, isResident, stopsFirst, versionOf } from "../run-spec.ts";
+import { settingsOf } from "../settings/settings.ts";
 import { recordSkip } from "../state/skips.ts";
 import { isCurrent } from "./by-goal.ts";
 import { isReady } from "./instances.ts";
@@ -71,9 +65,10 @@ function mayReturn(core: Core, spec: RunSpec, instance: Instance): boolean {
 }
 
 function keepsAgent(core: Core, spec: RunSpec, instance: Instance): boolean {
-  const names = volumeRequestsOf(specOf(core, instance) ?? spec).map(({ name }) => name);
+  const names = settingsOf(specOf(core, instance) ?? spec).namedVolumes.map(({ name }) => name);
   return (
-    isResident(spec) || volumeRequestsOf(spec).some((each) => !isOnCeph(each) && names.includes(each.name))
+    isResident(spec) ||
+    settingsOf(spec).namedVolumes.some((each) => !isOnCeph(each) && names.includes(each.name))
   );
 }
 

@@ -2,6 +2,8 @@
 import type { Instance, RunSpec, ServicesState } from "../../model.ts";
 import { configVersionOf, containerHasHealthCheck, hasReadinessChecks, versionOf } from "../run-spec.ts";
 
+type State = { readonly [Key in "instances" | "instancesOf" | "versions"]: Pick<ServicesState[Key], "get"> };
+
 /**
  * True if the instance is running and passes all health and readiness checks of `spec`, the version that it was
  * launched with.
@@ -17,7 +19,7 @@ export function isServing(spec: RunSpec, { condition, tasks }: Instance): boolea
 }
 
 /** The version that serves instead of `spec`. Undefined once `spec` serves. */
-export function servingPredecessorOf(state: ServicesState, spec: RunSpec): RunSpec | undefined {
+export function servingPredecessorOf(state: State, spec: RunSpec): RunSpec | undefined {
   let newest: RunSpec | undefined;
   for (const id of state.instancesOf.get(spec.definition.id) ?? []) {
     const instance = state.instances.get(id);

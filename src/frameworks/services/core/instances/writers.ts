@@ -4,7 +4,8 @@ import { sharesVolumes } from "../../../shared/definitions/one-writer.ts";
 import { writableStorageOf } from "../../definitions/mounted-volumes.ts";
 import type { Instance, RunSpec } from "../../model.ts";
 import { type Core, instancesOf, specOf } from "../core.ts";
-import { hasExclusiveStorage, hasLocalData, stopsFirst, volumeRequestsOf } from "../run-spec.ts";
+import { hasExclusiveStorage, hasLocalData, stopsFirst } from "../run-spec.ts";
+import { settingsOf } from "../settings/settings.ts";
 
 /**
  * Whether the instance may write to shared storage that its replacement needs for itself. The instance's own version
@@ -54,7 +55,7 @@ export function holdsVolumes({ condition }: Instance): boolean {
 export function hasLostVolume(core: Core, instance: Instance): boolean {
   const namesOf = (each: Instance) => {
     const spec = specOf(core, each);
-    return spec === undefined ? [] : volumeRequestsOf(spec).map(({ name }) => name);
+    return spec === undefined ? [] : settingsOf(spec).namedVolumes.map(({ name }) => name);
   };
   const isElsewhere = (each: Instance) =>
     holdsVolumes(each) && each.place?.agentId !== instance.place?.agentId;

@@ -4,7 +4,8 @@ import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Instance, RunSpec } from "../../model.ts";
 import { addTo, type Core, specOf } from "../core.ts";
 import { isDelayed, isOutgoing, mayLaunch, repairsDelayedUntil } from "../instances/delays.ts";
-import { configVersionOf, priorityOf } from "../run-spec.ts";
+import { configVersionOf } from "../run-spec.ts";
+import { settingsOf } from "../settings/settings.ts";
 
 type QueuedGroup = readonly [RunSpec, readonly Instance[]];
 
@@ -17,12 +18,13 @@ export function* inLaunchOrder(
   for (const specId of core.launchQueue.keys()) {
     if (!mayLaunch(core, specId)) continue;
     for (const version of core.state.versions.get(specId)?.values() ?? [])
-      addTo(byPriority, priorityOf(version), specId);
+      addTo(byPriority, settingsOf(version).priority, specId);
   }
   for (const [priority, specIds] of [...byPriority].sort(([a], [b]) => b - a)) {
     for (const specId of specIds) {
       if (isSkipped(specId)) continue;
-      for (const group of launchableGroups(core, specId)) if (priorityOf(group[0]) === priority) yield group;
+      for (const group of launchableGroups(core, specId))
+        if (settingsOf(group[0]).priority === priority) yield group;
     }
   }
 }

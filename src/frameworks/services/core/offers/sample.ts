@@ -3,16 +3,16 @@
 import { scalarOf } from "../../../../placement/resources/resources.ts";
 import type { OfferSample } from "../../../sdk/pure.ts";
 import { needsOfSpec } from "../../placement/demand.ts";
-import { constraintsOf } from "../../placement/spec-constraints.ts";
 import type { Core } from "../core.ts";
 import { SAMPLE_OFFERS_MAX, SAMPLE_OFFERS_MIN } from "../limits.ts";
 import { isPinned } from "../run-spec.ts";
+import { settingsOf } from "../settings/settings.ts";
 
 /** Returns undefined if the role needs the offers of all agents, or if a sample would not be much smaller. */
 export function sampleFor(core: Core, role: string): OfferSample | undefined {
   const [specId, other] = core.queuedRoles.specsOf(role);
   const spec = specId === undefined || other !== undefined ? undefined : core.state.specs.get(specId);
-  if (spec === undefined || isPinned(spec) || constraintsOf(spec).length > 0) return undefined;
+  if (spec === undefined || isPinned(spec) || settingsOf(spec).constraints.length > 0) return undefined;
   const { resources } = needsOfSpec(spec, core.homeRegion);
   const { zones, agents } = core.agents.counts;
   const agentsPerZone = Math.max(

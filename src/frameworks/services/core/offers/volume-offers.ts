@@ -6,18 +6,19 @@ import { needsOfInstance } from "../../placement/demand.ts";
 import { type Core, instancesOf, specOf } from "../core.ts";
 import { countsAsWriter, holdsVolumes, mustStopFirst } from "../instances/writers.ts";
 import { REFUSE_VOLUME_BUSY_SECONDS, REFUSE_VOLUME_SECONDS } from "../limits.ts";
-import { instanceCountOf, volumeRequestsOf } from "../run-spec.ts";
+import { instanceCountOf } from "../run-spec.ts";
+import { settingsOf } from "../settings/settings.ts";
 import { instanceIdOf } from "../tasks/find-task.ts";
 
 /** Whether a queued instance has a named volume. */
 export function needsVolumes(core: Core): boolean {
   for (const [specId, ids] of core.launchQueue) {
     const versions = [...(core.state.versions.get(specId)?.values() ?? [])];
-    if (versions.every((spec) => volumeRequestsOf(spec).length === 0)) continue;
+    if (versions.every((spec) => settingsOf(spec).namedVolumes.length === 0)) continue;
     for (const id of ids) {
       const instance = core.state.instances.get(id);
       const spec = instance && specOf(core, instance);
-      if (spec !== undefined && volumeRequestsOf(spec).length > 0) return true;
+      if (spec !== undefined && settingsOf(spec).namedVolumes.length > 0) return true;
     }
   }
   return false;
@@ -49,7 +50,7 @@ export class VolumeOffers {
 
   /** The listing may lack a volume that a launch in progress creates. Other instances follow that launch. */
   followLaunches(spec: RunSpec): void {
-    if (volumeRequestsOf(spec).length === 0) return;
+    if (settingsOf(spec).namedVolumes.length === 0) return;
     for (const instance of instancesOf(this.#core, spec.definition.id)) {
       const launched = holdsVolumes(instance) ? specOf(this.#core, instance) : undefined;
       if (launched !== undefined) this.claim(launched, instance);
@@ -57,13 +58,13 @@ export class VolumeOffers {
   }
 
   claim(spec: RunSpec, { place }: Instance): void {
-    const requests = volumeRequestsOf(spec);
+    const requests = settingsOf(spec).namedVolumes;
     if (place !== undefined && requests.length > 0)
       this.#placement.claim(requests, { agent_id: { value: place.agentId }, hostname: place.host });
   }
 
   allows(spec: RunSpec, instance: Instance, open: OpenOffer): boolean {
-    const requests = volumeRequestsOf(spec);
+    const requests = settingsOf(spec).namedVolumes;
     if (requests.length === 0)
       return freeWritersOf(this.#core, spec) > 0 || this.#refuse(REFUSE_VOLUME_BUSY_SECONDS);
     const offer = offerForVolumes(open, needsOfInstance(spec, this.#core.homeRegion, instance));
@@ -92,7 +93,7 @@ export class VolumeOffers {
   }
 
   #volumesOf(spec: RunSpec): VolumeListing["volumes"] {
-    const names = volumeRequestsOf(spec).map(({ name }) => name);
+    const names = settingsOf(spec).namedVolumes.map(({ name }) => name);
     return names.length === 0
       ? []
       : (this.#listing?.volumes ?? []).filter(({ name }) => names.includes(name));

@@ -8,6 +8,7 @@ import { type Core, instancesOf, specOf } from "../core.ts";
 import { targetOf } from "../deployments/deployments.ts";
 import { instanceIdPrefix, isReady } from "../instances/instances.ts";
 import { healthChecksOf, healthyMinOf, instanceCountOf, isOnEveryAgent, isResident } from "../run-spec.ts";
+import { settingsOf } from "../settings/settings.ts";
 import { noticeOf } from "./notice.ts";
 import { restartsOf } from "./stated-restarts.ts";
 
@@ -52,7 +53,7 @@ function isSettled({ state, readyCounts }: Core, specId: PathId, tasksPerInstanc
 }
 
 function taskCountOf(spec: RunSpec | undefined): number {
-  return spec?.kind === "pod" ? spec.definition.containers.length : 1;
+  return spec === undefined ? 1 : settingsOf(spec).containers.length;
 }
 
 /** The master does not see readiness, the scheduler's health checks, or a check that has no result yet. */

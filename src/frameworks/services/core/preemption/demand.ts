@@ -10,14 +10,13 @@ import { DEMANDS_MAX, type Demand } from "../../../sdk/pure.ts";
 import { namespaceOf } from "../../../shared/definitions/namespaces.ts";
 import type { RunSpec } from "../../model.ts";
 import { describeInstance, needsOfSpec, withPeers } from "../../placement/demand.ts";
-import { volumesOf } from "../../placement/resources/volumes.ts";
 import { type Core, instancesOf } from "../core.ts";
 import { isDelayed } from "../instances/delays.ts";
 import { hasVolumes, isIdle } from "../instances/instances.ts";
 import { peersOf } from "../instances/peers.ts";
 import { inLaunchOrder } from "../offers/launch-order.ts";
 import { freeWritersOf } from "../offers/volume-offers.ts";
-import { volumeRequestsOf } from "../run-spec.ts";
+import { settingsOf } from "../settings/settings.ts";
 import { sourcesToAvoid } from "../spread/moves.ts";
 import { protectedCountOf } from "./budgets.ts";
 import { vacantAgentsOf } from "./restarts.ts";
@@ -36,7 +35,7 @@ export function demandOf(core: Core): readonly Demand[] {
     const waiting = queued.filter((each) => !hasVolumes(each)).length;
     const own = demandOfSpec(core, spec, Math.min(waiting, freeWritersOf(core, spec)));
     pushAll(demands, own);
-    if (volumeRequestsOf(spec).length === 0)
+    if (settingsOf(spec).namedVolumes.length === 0)
       counts.set(namespaceOf(id, core.namespaces), countOf(id) + own.length);
   }
   for (const spec of core.everyAgentSpecs.values()) {
@@ -50,7 +49,8 @@ export function demandOf(core: Core): readonly Demand[] {
 /** Instances up to the healthy minimum and those above it are separate demands, because only the latter can borrow. */
 function demandOfSpec(core: Core, spec: RunSpec, queued: number): readonly Demand[] {
   // Preemption cannot free a MOUNT or PATH disk.
-  if (queued === 0 || volumesOf(spec).some(({ info }) => !isOnRootDisk(info, matchRegex))) return [];
+  if (queued === 0 || settingsOf(spec).persistentVolumes.some(({ info }) => !isOnRootDisk(info, matchRegex)))
+    return [];
   const peers = peersOf(core, spec);
   const {
     count = queued,

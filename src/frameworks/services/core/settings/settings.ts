@@ -1,21 +1,40 @@
 // The one form in which the scheduler reads a definition, whether it is an app or a pod, and whether a field or a label sets a value.
 
 import { readLabel } from "../../../../contract/labels.ts";
+import type { VolumeRequest } from "../../../../contract/named-volumes.ts";
+import type { CommandInfo } from "../../../../contract/types.ts";
 import { HANDOVER_LABEL } from "../../../../kernel/declarations/handover-label.ts";
+import { maxOf } from "../../../../kernel/lists.ts";
 import type {
   AppConstraint,
   Constraint,
+  KVLabels,
+  Network,
   PathId,
   PersistentVolumeInfo,
   ReadMode,
 } from "../../../shared/definitions/types.ts";
+import { commandInfoOf } from "../../../shared/tasks/command.ts";
+import { namedVolumesOf } from "../../definitions/mounted-volumes.ts";
 import type {
   AppDefinition,
   AppHealthCheck,
+  EnvVars,
+  PodContainer,
   PodDefinition,
   UnreachableStrategy,
 } from "../../definitions/types.ts";
 import type { RunSpec } from "../../model.ts";
+import { hasCustomExecutor, type ResourceRequest } from "../../placement/resources/requests.ts";
+import {
+  portsOfApp,
+  portsOfContainer,
+  portsOfPod,
+  type SpecPort,
+  servicePortsOfApp,
+} from "../../placement/spec-ports.ts";
+import { commandOfContainer } from "../../placement/task-info/command.ts";
+import { KILL_GRACE_SECONDS_DEFAULT } from "../limits.ts";
 import { type LabelSettings, parseLabels } from "./labels.ts";
 
 export type ServiceSettings = LabelSettings & FieldSettings;
@@ -23,6 +42,14 @@ export type ServiceSettings = LabelSettings & FieldSettings;
 interface FieldSettings {
   /** An app has one. */
   readonly containers: readonly ContainerSettings[];
+  /** An app's task and then its custom executor, or a pod's executor and then its containers. */
+  readonly requests: readonly ResourceRequest[];
+  readonly networks: readonly Network[];
+  readonly ports: readonly SpecPort[];
+  readonly namedVolumes: readonly VolumeRequest[];
+  /** For a pod, the longest grace period of its containers. */
+  readonly graceSeconds: number | undefined;
+  readonly isDocker?: boolean;
   readonly upgrade: Upgrade;
   readonly backoff: Backoff;
   readonly unreachableStrategy: UnreachableStrategy | undefined;
@@ -38,6 +65,8 @@ interface FieldSettings {
   readonly dependencies: readonly PathId[];
   readonly healthChecks: readonly AppHealthCheck[];
   readonly readinessChecks: NonNullable<AppDefinition["readinessChecks"]>;
+  readonly check?: AppDefinition["check"];
+  readonly servicePorts: readonly number[];
 }
 
 interface ContainerSettings {
@@ -45,7 +74,12 @@ interface ContainerSettings {
   readonly name?: string;
   /** `isForced`: the definition asks for a pull at every launch. */
   readonly image: { readonly name: string; readonly isForced: boolean } | undefined;
+  readonly command: CommandInfo;
+  readonly variables: EnvVars;
+  readonly labels: KVLabels;
+  readonly cpus: number;
   readonly mem: number;
+  readonly ports: readonly SpecPort[];
   readonly hasHealthCheck: boolean;
   /** Overrides that of the service. */
   readonly handoverSeconds?: number | undefined;
@@ -68,6 +102,8 @@ export interface PersistentVolume {
   readonly info: PersistentVolumeInfo;
 }
 
+const NO_ENVIRONMENT = { variables: [] };
+
 /** Definitions are immutable, and each step reads the settings of many. */
 const PARSED = new WeakMap<RunSpec["definition"], ServiceSettings>();
 
@@ -85,13 +121,22 @@ export function settingsOf({ kind, definition }: RunSpec): ServiceSettings {
 }
 
 function parseApp(app: AppDefinition): FieldSettings {
-  const { container, residency, healthChecks = [] } = app;
+  const { container, residency, healthChecks = [], env: variables = {}, labels, cpus, mem } = app;
+  const [command, ports] = [commandInfoOf(app, NO_ENVIRONMENT), portsOfApp(app)];
   const image = container?.docker && {
     name: container.docker.image,
     isForced: container.docker.forcePullImage === true,
   };
   return {
-    containers: [{ image, mem: app.mem, hasHealthCheck: healthChecks.length > 0 }],
+    containers: [
+      { image, command, variables, labels, cpus, mem, ports, hasHealthCheck: healthChecks.length > 0 },
+    ],
+    requests: hasCustomExecutor(app) ? [app, app.executorResources ?? {}] : [app],
+    networks: app.networks,
+    ports,
+    namedVolumes: namedVolumesOf(app),
+    graceSeconds: app.taskKillGracePeriodSeconds,
+    isDocker: container?.type === "DOCKER",
     upgrade: parseUpgrade(app.upgradeStrategy),
     backoff: {
       ms: app.backoffSeconds * 1_000,
@@ -114,19 +159,22 @@ function parseApp(app: AppDefinition): FieldSettings {
     dependencies: app.dependencies ?? [],
     healthChecks,
     readinessChecks: app.readinessChecks ?? [],
+    check: app.check,
+    servicePorts: servicePortsOfApp(app),
   };
 }
 
-function parsePod({ containers, scheduling, volumes = [] }: PodDefinition): FieldSettings {
+function parsePod(pod: PodDefinition): FieldSettings {
+  const { containers, scheduling, networks = [], volumes = [] } = pod;
+  const gracePeriods = containers.map(({ lifecycle }) => lifecycle?.killGracePeriodSeconds ?? 0);
   const { backoff = 1, backoffFactor = 1.15, maxLaunchDelay = 300 } = scheduling?.backoff ?? {};
   return {
-    containers: containers.map(({ name, image, resources, healthCheck, labels }) => ({
-      name,
-      image: image && { name: image.id, isForced: image.forcePull === true },
-      mem: resources.mem,
-      hasHealthCheck: healthCheck !== undefined,
-      handoverSeconds: readLabel(labels, HANDOVER_LABEL),
-    })),
+    containers: containers.map((each) => parseContainer(pod, each)),
+    requests: [pod.executorResources, ...containers.map(({ resources }) => resources)],
+    networks,
+    ports: portsOfPod(pod),
+    namedVolumes: namedVolumesOf(pod),
+    graceSeconds: maxOf(gracePeriods, KILL_GRACE_SECONDS_DEFAULT),
     upgrade: parseUpgrade(scheduling?.upgrade),
     backoff: { ms: backoff * 1_000, factor: backoffFactor, msMax: maxLaunchDelay * 1_000 },
     unreachableStrategy: scheduling?.unreachableStrategy,
@@ -142,6 +190,23 @@ function parsePod({ containers, scheduling, volumes = [] }: PodDefinition): Fiel
     dependencies: [],
     healthChecks: [],
     readinessChecks: [],
+    servicePorts: [],
+  };
+}
+
+function parseContainer(pod: PodDefinition, container: PodContainer): ContainerSettings {
+  const { name, image, resources, labels = {} } = container;
+  return {
+    name,
+    image: image && { name: image.id, isForced: image.forcePull === true },
+    command: commandOfContainer(pod, container, NO_ENVIRONMENT),
+    variables: { ...pod.environment, ...container.environment },
+    labels,
+    cpus: resources.cpus,
+    mem: resources.mem,
+    ports: portsOfContainer(container, pod.networks),
+    hasHealthCheck: container.healthCheck !== undefined,
+    handoverSeconds: readLabel(labels, HANDOVER_LABEL),
   };
 }
 

@@ -13,7 +13,8 @@ import { needsOfSpec } from "../../placement/demand.ts";
 import type { Core } from "../core.ts";
 import { withWindow } from "../instances/leaving-agents.ts";
 import { SILENT_AGENT_MS, SPREAD_EXTRA_AGENTS, SPREAD_WAIT_MS } from "../limits.ts";
-import { roleOf, volumeRequestsOf } from "../run-spec.ts";
+import { roleOf } from "../run-spec.ts";
+import { settingsOf } from "../settings/settings.ts";
 import type { KnownAgent, KnownAgents } from "./known-agents.ts";
 import { sourcesToAvoid } from "./moves.ts";
 import { isSuitable, replicasOf } from "./replicas.ts";
@@ -88,7 +89,7 @@ export class SpreadOffers {
   /** The cost follows the size of the service, and not that of the cluster. */
   #awaitable(spec: RunSpec, total: number, needs: Needs): readonly Candidate<never>[] {
     const core = this.#core;
-    if (total < 2 || volumeRequestsOf(spec).length > 0 || this.#hasWaited(spec)) return [];
+    if (total < 2 || settingsOf(spec).namedVolumes.length > 0 || this.#hasWaited(spec)) return [];
     return this.#absentFor(roleOf(spec))
       .first(total + SPREAD_EXTRA_AGENTS)
       .filter((agent) => fitsInto(needs, agent.room) && isSuitable(core, spec, agent))

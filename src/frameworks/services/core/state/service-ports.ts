@@ -3,6 +3,7 @@
 import type { AppDefinition } from "../../definitions/types.ts";
 import type { RunSpec } from "../../model.ts";
 import { SERVICE_PORT_MAX, SERVICE_PORT_MIN } from "../limits.ts";
+import { settingsOf } from "../settings/settings.ts";
 
 export class ServicePorts {
   /** Reference counts, because two apps can request the same port explicitly. */
@@ -11,7 +12,7 @@ export class ServicePorts {
   private lowest = SERVICE_PORT_MIN;
 
   use(spec: RunSpec): void {
-    this.reserve(servicePortsOf(spec));
+    this.reserve(settingsOf(spec).servicePorts);
   }
 
   reserve(ports: readonly number[]): void {
@@ -19,7 +20,7 @@ export class ServicePorts {
   }
 
   free(spec: RunSpec): void {
-    for (const port of servicePortsOf(spec)) {
+    for (const port of settingsOf(spec).servicePorts) {
       const count = (this.refCounts.get(port) ?? 0) - 1;
       if (count > 0) this.refCounts.set(port, count);
       else {
@@ -35,8 +36,8 @@ export class ServicePorts {
    */
   assign(spec: RunSpec, old: RunSpec | undefined): RunSpec {
     if (spec.kind === "pod") return spec;
-    const before = old === undefined ? [] : servicePortsOf(old);
-    const taken = new Set(servicePortsOf(spec));
+    const before = old === undefined ? [] : settingsOf(old).servicePorts;
+    const taken = new Set(settingsOf(spec).servicePorts);
     const portAt = (index: number): number => {
       const previous = before[index] ?? 0;
       const port = previous >= SERVICE_PORT_MIN && !taken.has(previous) ? previous : this.nextFree(taken);
@@ -71,11 +72,4 @@ function withPorts(definition: AppDefinition, portAt: (index: number) => number)
       ? {}
       : { container: { ...container, portMappings: mappings } }),
   };
-}
-
-export function servicePortsOf(spec: RunSpec): readonly number[] {
-  if (spec.kind === "pod") return [];
-  const { portDefinitions = [], container } = spec.definition;
-  const ports = portDefinitions.map(({ port = 0 }) => port);
-  return [...ports, ...(container?.portMappings ?? []).map(({ servicePort = 0 }) => servicePort)];
 }

@@ -3,13 +3,14 @@
 
 import type { TaskStatus } from "../../../../contract/types.ts";
 import { killReason } from "../../../../kernel/declarations/kill-cause.ts";
-import { delegatedReadinessCheck, withDelegatedChecks } from "../../checks/delegation.ts";
+import { checksOn, delegatedReadinessCheck } from "../../checks/delegation.ts";
 import type { Health, Instance, InstanceTask } from "../../model.ts";
 import { isRunByAgent } from "../../placement/task-info/checks.ts";
 import { type Core, emitEvent, specOf } from "../core.ts";
 import { recordFailure } from "../instances/failures.ts";
 import { killInstance, putInstance, putInstanceInMemory } from "../instances/instances.ts";
 import { healthChecksOf } from "../run-spec.ts";
+import { settingsOf } from "../settings/settings.ts";
 import { recordSkip } from "../state/skips.ts";
 import { findTask } from "./find-task.ts";
 
@@ -64,8 +65,7 @@ export function withHealth(
 ): InstanceTask {
   if (isHealthy === undefined) return task;
   const spec = specOf(core, instance);
-  const app = spec?.kind === "app" ? withDelegatedChecks(spec.definition, instance.place) : undefined;
-  const check = Math.max(0, (app?.healthChecks ?? []).findIndex(isRunByAgent));
+  const check = Math.max(0, spec ? checksOn(spec, instance.place).healthChecks.findIndex(isRunByAgent) : 0);
   const isKnown = healthOfCheck(task, check)?.isHealthy === isHealthy;
   if (isKnown && (isHealthy || reason === "REASON_RECONCILIATION")) return task;
   return applyResult(core, instance, task, { taskId: task.id, check, isHealthy });
@@ -81,7 +81,7 @@ export function withReadiness(
   const code = check_status?.http?.status_code;
   if (code === undefined || task.isReady !== false || instance.place === undefined) return task;
   const spec = specOf(core, instance);
-  const check = spec?.kind === "app" ? delegatedReadinessCheck(spec.definition, instance.place) : undefined;
+  const check = spec && delegatedReadinessCheck(settingsOf(spec), instance.place);
   if (check === undefined) return task;
   return (check.httpStatusCodesForReady ?? [200]).includes(code) ? { ...task, isReady: true } : task;
 }

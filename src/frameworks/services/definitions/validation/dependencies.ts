@@ -3,6 +3,7 @@
 
 import { isWithin, parentsOf } from "../../../shared/definitions/paths.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
+import { settingsOf } from "../../core/settings/settings.ts";
 import type { DesiredState } from "../../model.ts";
 
 /** @param changed ids of the new or modified run specs and groups; any new cycle passes through one of them */
@@ -50,7 +51,7 @@ const GROUP_NODE_PREFIX = "all in ";
 function edgesOf(node: string, desired: DesiredState): readonly string[] {
   if (node.startsWith(GROUP_NODE_PREFIX)) return membersOf(node.slice(GROUP_NODE_PREFIX.length), desired);
   const spec = desired.specs.get(node);
-  const own = spec?.kind === "app" ? (spec.definition.dependencies ?? []) : [];
+  const own = spec === undefined ? [] : settingsOf(spec).dependencies;
   const inherited = parentsOf(node).flatMap((group) => desired.groups.get(group)?.dependencies ?? []);
   return [...own, ...inherited].map((id) => (desired.specs.has(id) ? id : `${GROUP_NODE_PREFIX}${id}`));
 }

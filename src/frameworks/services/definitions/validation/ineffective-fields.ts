@@ -2,6 +2,7 @@
 import { CLUSTER_NETWORK } from "../../../../contract/cluster-network.ts";
 import type { IgnoredField } from "../../../shared/definitions/combinators.ts";
 import { undelegableChecks } from "../../checks/delegation.ts";
+import { portsOfApp } from "../../placement/spec-ports.ts";
 import { implicitlyPublished, withNamespaceNetwork } from "../namespaces.ts";
 import { isNonEmpty, migratePartialApp, usesHostNetwork } from "../normalization/legacy-fields.ts";
 import type { DefinitionSettings } from "../settings.ts";
@@ -17,12 +18,15 @@ export function ineffectiveFields(app: Partial<App>, settings: DefinitionSetting
   const { id } = app;
   const connected = id === undefined ? app : withNamespaceNetwork({ ...app, id }, settings.namespaces);
   const migrated = migratePartialApp(connected, settings);
-  const { container, networks = [], readinessChecks = [] } = migrated;
+  const { container, networks = [], healthChecks = [], readinessChecks = [], check } = migrated;
   const isOnCluster = networks.some(({ name }) => name === CLUSTER_NETWORK);
-  const checks = isOnCluster ? undelegableChecks({ ...migrated, networks, requirePorts: false }) : [];
+  const ports = portsOfApp({ ...migrated, networks, requirePorts: false });
+  const checks = isOnCluster
+    ? undelegableChecks({ networks, ports, healthChecks, readinessChecks, check })
+    : [];
   const hasMappings = isNonEmpty(container?.portMappings) && usesHostNetwork(networks);
   const isPrivileged = container?.type === "MESOS" && container.docker?.privileged === true;
-  const preserves = readinessChecks.some((check) => check.preserveLastResponse === true);
+  const preserves = readinessChecks.some((each) => each.preserveLastResponse === true);
   const rows = [
     [hasMappings, "/container", "portMappings", "has no effect on the host network"],
     [isPrivileged, "/container/docker", "privileged", "needs the container type DOCKER"],

@@ -1,7 +1,7 @@
 // Marathon's rule for resident apps and pods: an update may not add, drop or alter a persistent volume.
 import { isDeepEqual } from "../../../../kernel/deep-equal.ts";
+import { settingsOf } from "../../core/settings/settings.ts";
 import type { RunSpec } from "../../model.ts";
-import { volumesOf } from "../../placement/resources/volumes.ts";
 import { diskType } from "./volumes.ts";
 
 /** Also compares the role, because volumes are reserved for it and offered to no other role. */
@@ -12,13 +12,15 @@ export function hasSameVolumes(a: RunSpec, b: RunSpec): boolean {
 
 /** For example, `data (500 MB) in role shop`, or `none`. */
 export function describeVolumes(spec: RunSpec): string {
-  const volumes = volumesOf(spec).map(({ containerPath, info }) => `${containerPath} (${info.size} MB)`);
+  const volumes = settingsOf(spec).persistentVolumes.map(
+    ({ containerPath, info }) => `${containerPath} (${info.size} MB)`,
+  );
   return volumes.length === 0 ? "none" : `${volumes.join(", ")} in role ${spec.definition.role}`;
 }
 
 function comparable(spec: RunSpec): readonly object[] {
-  return volumesOf(spec)
-    .toSorted((a, b) => (a.containerPath < b.containerPath ? -1 : 1))
+  return settingsOf(spec)
+    .persistentVolumes.toSorted((a, b) => (a.containerPath < b.containerPath ? -1 : 1))
     .map(({ containerPath, info }) => ({
       containerPath,
       ...info,

@@ -19,11 +19,11 @@ import {
 import type { LocalVolume } from "../../../shared/placement/place.ts";
 import { reservedFor, roleOf } from "../../../shared/placement/reservations.ts";
 import type { PersistentVolume } from "../../core/settings/settings.ts";
+import { settingsOf } from "../../core/settings/settings.ts";
 import type { PlacementRequest } from "../../interfaces.ts";
-import { portsOf } from "../spec-ports.ts";
 import type { Grant } from "../task-info/launch.ts";
-import { resourceRequestsOf, totalOf } from "./requests.ts";
-import { createVolume, volumesOf } from "./volumes.ts";
+import { totalOf } from "./requests.ts";
+import { createVolume } from "./volumes.ts";
 
 export interface Allocation extends Pick<Grant, "resources" | "volumes" | "ports" | "hostPorts"> {
   /** RESERVE and CREATE for new reservations and volumes. */
@@ -48,7 +48,7 @@ export function allocate(
     rest = taken.rest;
     return taken;
   };
-  const requests = resourceRequestsOf(spec);
+  const { requests } = settingsOf(spec);
   const [fixedPorts, scalars] = partition(needs.resources, ({ name }) => name === "ports");
   const isWhole = requests.length === 1 && disks.length === 0;
   const resources = requests.map(
@@ -56,7 +56,7 @@ export function allocate(
   );
   const ports = take(fixedPorts, needs.dynamicPorts);
   const hostPorts = hostPortsOf(
-    portsOf(spec).map(({ hostPort }) => hostPort),
+    settingsOf(spec).ports.map(({ hostPort }) => hostPort),
     ports.dynamicPorts,
   );
   const localVolumes = instance.place?.volumes ?? [];
@@ -67,7 +67,10 @@ export function allocate(
   const newDisks =
     volumes.length > 0
       ? []
-      : volumesOf(spec).map((volume, at) => ({ volume, disk: assertDefined(offered[at], "disk") }));
+      : settingsOf(spec).persistentVolumes.map((volume, at) => ({
+          volume,
+          disk: assertDefined(offered[at], "disk"),
+        }));
   return { allocation: reserve(allocation, newDisks, open.offer, request), rest };
 }
 

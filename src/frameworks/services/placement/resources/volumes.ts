@@ -4,12 +4,8 @@ import type { Resource } from "../../../../contract/types.ts";
 import { parseMeta } from "../../../../placement/resources/metadata.ts";
 import type { Resources } from "../../../../placement/resources/resources.ts";
 import type { LocalVolume } from "../../../shared/placement/place.ts";
-import { type PersistentVolume, settingsOf } from "../../core/settings/settings.ts";
-import type { Instance, RunSpec } from "../../model.ts";
-
-export function volumesOf(spec: RunSpec): readonly PersistentVolume[] {
-  return settingsOf(spec).persistentVolumes;
-}
+import type { PersistentVolume } from "../../core/settings/settings.ts";
+import type { Instance } from "../../model.ts";
 
 /** Returns the part of the room for each volume, or null if any is missing. */
 export function findVolumes(volumes: readonly LocalVolume[], room: Resources): Resources[number][] | null {

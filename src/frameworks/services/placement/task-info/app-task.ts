@@ -7,9 +7,9 @@ import { commandInfoOf } from "../../../shared/tasks/command.ts";
 import { containerInfoOf } from "../../../shared/tasks/container.ts";
 import { killPolicyOf } from "../../../shared/tasks/kill-policy.ts";
 import { omitUndefined } from "../../../shared/tasks/omit-undefined.ts";
+import { checksOn } from "../../checks/delegation.ts";
 import type { AppDefinition, ResourceLimits } from "../../definitions/types.ts";
 import { hasCustomExecutor } from "../resources/requests.ts";
-import { portsOfApp } from "../spec-ports.ts";
 import { checkOfApp, healthCheckOfApp } from "./checks.ts";
 import { discoveryOf } from "./discovery.ts";
 import { environmentOfApp } from "./environment.ts";
@@ -20,7 +20,7 @@ import { APP_CONTAINER, taskIdOf } from "./task-id.ts";
 
 export function launchApp(app: AppDefinition, grant: Grant): Launch {
   const { offer, request, hostPorts, secretOf } = grant;
-  const ports = portsOfApp(app);
+  const { ports, healthChecks, check } = checksOn(request.spec, grant.place);
   const id = taskIdOf(request.instance, APP_CONTAINER);
   const published = { ports, hostPorts };
   const info = containerInfoOf(app, id, published, secretOf);
@@ -41,8 +41,8 @@ export function launchApp(app: AppDefinition, grant: Grant): Launch {
     ...killPolicyOf(app.taskKillGracePeriodSeconds),
     ...limitsOf(app.resourceLimits),
     ...omitUndefined({
-      health_check: healthCheckOfApp(app.healthChecks, published),
-      check: app.check === undefined ? undefined : checkOfApp(app.check, published),
+      health_check: healthCheckOfApp(healthChecks, published),
+      check: check === undefined ? undefined : checkOfApp(check, published),
     }),
   };
   return {

@@ -9,7 +9,7 @@ import { placementLabelFor } from "../../../sdk/placement/label.ts";
 import { workloadLabel } from "../../../sdk/pure.ts";
 import type { KVLabels } from "../../../shared/definitions/types.ts";
 import { labelsOf } from "../../../shared/tasks/labels.ts";
-import { isOnEveryAgent, isPinned, priorityOf, volumeRequestsOf } from "../../core/run-spec.ts";
+import { isOnEveryAgent, isPinned } from "../../core/run-spec.ts";
 import { settingsOf } from "../../core/settings/settings.ts";
 import type { PlacementRequest } from "../../interfaces.ts";
 import { describeInstance } from "../demand.ts";
@@ -19,12 +19,14 @@ export function taskLabelsOf(
   { spec, homeRegion }: PlacementRequest,
   own: KVLabels | undefined,
 ): { readonly labels?: Labels } {
-  const priority = priorityOf(spec);
+  const { priority } = settingsOf(spec);
   // A task with a lower priority than its demand would be preempted by its own service.
   const isLabeled = priority !== 0 || own?.[PRIORITY_LABEL] !== undefined;
   const { key, value } = workloadLabel({ kind: "service", path: spec.definition.id });
   const placement =
-    volumeRequestsOf(spec).length === 0 ? undefined : placementLabelFor(describeInstance(spec, homeRegion));
+    settingsOf(spec).namedVolumes.length === 0
+      ? undefined
+      : placementLabelFor(describeInstance(spec, homeRegion));
   // A definition cannot put its usage on another user.
   const { [CREATOR_LABEL]: _, ...others } = own ?? {};
   const labels: KVLabels = {

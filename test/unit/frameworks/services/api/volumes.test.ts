@@ -31,7 +31,9 @@ function setUp(result: object = { ok: true }) {
     containerPath,
     persistent: { size },
   }));
-  const specs = new Map([["/shop/db", { kind: "app", definition: { container: { volumes } } }]]);
+  const specs = new Map([
+    ["/shop/db", { kind: "app", definition: { id: "/shop/db", container: { volumes } } }],
+  ]);
   const state = () => ({ instances: new Map(INSTANCES.entries()), versions: new Map(), desired: { specs } });
   const kill = vi.fn(async () => result);
   const context = { services: { state, kill } } as never;
