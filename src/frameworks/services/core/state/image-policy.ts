@@ -42,23 +42,23 @@ export function withImagePolicy(core: Core, next: RunSpec, { requested, old, isP
   return { ...next, imagePolicy };
 }
 
-/** The older version that a change returns to. A pod has no rollback request, so it is found by its definition. */
+/** The older version that a change returns to. Marathon's route for pods names no version, so the definition identifies it. */
 export function rollbackSource(
   core: Core,
   requested: RunSpec,
   old: RunSpec | undefined,
 ): RunSpec | undefined {
   if (old === undefined || versionOf(requested) === versionOf(old)) return undefined;
-  if (requested.kind === "app") return stored(core, requested);
-  if (isSameConfig(requested, old)) return undefined;
+  const named = stored(core, requested);
+  if (named !== undefined || requested.kind === "app" || isSameConfig(requested, old)) return named;
   const history = [...(core.state.versions.get(old.definition.id)?.values() ?? [])];
   return history.findLast((each) => isSameConfig(each, requested));
 }
 
-/** Whether a change returns an app to a version with other digests, which needs a restart even if nothing else differs. */
+/** Whether a change returns a service to a version with other digests, which needs a restart even if nothing else differs. */
 export function restoresDigests(core: Core, desired: DesiredState, next: DesiredState, id: PathId): boolean {
   const [old, requested] = [desired.specs.get(id), next.specs.get(id)];
-  if (old === undefined || requested?.kind !== "app") return false;
+  if (old === undefined || requested === undefined) return false;
   const digests = rollbackSource(core, requested, old)?.imagePolicy?.digests;
   return digests !== undefined && !isDeepEqual(digests, stored(core, old)?.imagePolicy?.digests);
 }

@@ -8,13 +8,16 @@ import {
 } from "../../../../../src/contract/image-labels.ts";
 import type { TaskInfo } from "../../../../../src/contract/types.ts";
 import type { AppDefinition } from "../../../../../src/frameworks/services/definitions/types.ts";
-import { definitionOf, deployed, failOver, SECOND, taskIdsOf, web, webPod } from "./scenario.ts";
+import { deployed, failOver, SECOND, taskIdsOf, web, webPod } from "./scenario.ts";
 import { World } from "./world.ts";
 
 const PULL = { restart: ["/web"], pull: true };
 const docker = (image = "app:latest", forcePullImage = false) =>
   ({ container: { type: "DOCKER", docker: { image, forcePullImage }, volumes: [] } }) as const;
 const service = (overrides: Partial<AppDefinition> = {}) => web({ ...docker(), instances: 3, ...overrides });
+const containers = [
+  { name: "one", image: { kind: "DOCKER", id: "app" }, resources: { cpus: 1, mem: 32 } },
+] as const;
 
 /** Agents with a cached copy of the tag each, and a registry. */
 function imageWorld(cached: Record<string, string> = {}) {
@@ -23,7 +26,8 @@ function imageWorld(cached: Record<string, string> = {}) {
   const started = new Map<string, string>();
   const resolve = ({ container, agent_id: { value: agent } }: TaskInfo): string => {
     const [, pinned] = (container?.docker?.image ?? container?.mesos?.image?.docker?.name ?? "").split("@");
-    const isForced = container?.docker?.force_pull_image === true;
+    const isForced =
+      container?.docker?.force_pull_image === true || container?.mesos?.image?.cached === false;
     if (pinned === undefined && (isForced || cached[agent] === undefined)) cached[agent] = registry.digest;
     return pinned ?? cached[agent] ?? "";
   };
@@ -70,16 +74,19 @@ test("no launch waits for the first digest", async () => {
   expect(taskIdsOf(world)).toHaveLength(30);
 });
 
-test("a pull deploys the registry's digest, and a rollback of the same definition returns to the old one", async () => {
+test.each([
+  ["an app", service()],
+  ["a pod", webPod({ containers, scaling: { kind: "fixed", instances: 3 } })],
+])("a pull of %s deploys the registry's digest, and a rollback returns to the old one", async (_, specs) => {
   const { world, registry, digests } = imageWorld();
-  await deployed(service(), world);
-  const definition = definitionOf(world);
+  await deployed(specs, world);
+  const first = Object.fromEntries(world.services.state().desired.specs);
   registry.digest = "two";
   await world.change({}, { restart: ["/web"] });
   expect(await digests()).toEqual(["one", "one", "one"]);
   await world.change({}, PULL);
   expect(await digests()).toEqual(["two", "two", "two"]);
-  await world.change({ "/web": { kind: "app", definition } });
+  await world.change(first);
   expect(await digests()).toEqual(["one", "one", "one"]);
 });
 
@@ -95,9 +102,6 @@ test("forcePullImage resolves the tag once per version", async () => {
 
 test("a pod is pinned too, and TEPUI_PIN_IMAGE=false leaves each agent its copy", async () => {
   const pod = imageWorld({ a0: "x", a1: "y" });
-  const containers = [
-    { name: "one", image: { kind: "DOCKER", id: "app" }, resources: { cpus: 1, mem: 32 } },
-  ] as const;
   await pod.world.change(webPod({ containers, scaling: { kind: "fixed", instances: 2 } }));
   expect(await pod.digests()).toEqual(["x", "x"]);
   const { world, digests } = imageWorld({ a0: "x", a1: "y" });
