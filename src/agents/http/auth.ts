@@ -14,6 +14,7 @@ import type { Principal } from "../../access/principal.ts";
 import { filterResponse } from "../../access/response-filter.ts";
 import { isMember } from "../../access/workloads.ts";
 import { requestCredential } from "../../contract/auth/request-credential.ts";
+import { TASK_METRICS_PATH } from "../../contract/calls/agent-calls.ts";
 import type { OpenResponses } from "../../http/open-responses.ts";
 import type { TextResponse } from "../../http/responses.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
@@ -26,10 +27,12 @@ export type AgentRealm = "readonly" | "readwrite" | "executor";
 export interface AgentAccess {
   /** Whether each realm requires authentication. */
   readonly requiresAuthentication: Readonly<Record<AgentRealm, boolean>>;
+  /** @param isScrape asks a follower first, because a scrape of all agents would cost the leader a TLS handshake for each */
   admit(
     credential: RequestCredential,
     isAuthRequired: boolean,
     worksWithoutMasters?: (principal: Principal) => boolean,
+    isScrape?: boolean,
   ): AuthenticationResult | Promise<AuthenticationResult>;
   acls(): Acls | null;
   /** Whether an admitted principal has lost rights since. Rejects if no master can tell. */
@@ -118,7 +121,7 @@ export async function authenticate(
   // A health check must not wait for the masters.
   const credential = isPublic && realm !== "executor" ? "missing" : requestCredential(request);
   const admission = await Promise.resolve(
-    access.admit(credential, isAuthRequired, worksWithoutMasters),
+    access.admit(credential, isAuthRequired, worksWithoutMasters, request.url === TASK_METRICS_PATH),
   ).catch(() => null);
   if (admission === null) return err(NO_MASTER_REACHABLE);
   if (admission.isAccepted) return ok(new ApiClient(access, admission.principal));

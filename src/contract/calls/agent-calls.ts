@@ -85,6 +85,8 @@ export interface AgentPathSpec extends AgentSpec {
 const PER_OBJECT = { filtersResponse: true, requiresRecovery: true } as const;
 const CONTAINER_FILES = { needs: ["launch_nested_container_sessions"], ...PER_OBJECT } as const;
 
+export const TASK_METRICS_PATH = "/tepui/v1/agent/task-metrics";
+
 export const AGENT_PATHS = [
   { path: "/health", needs: [], isPublic: true },
   { path: "/version", needs: [], isPublic: true },
@@ -114,7 +116,7 @@ export const AGENT_PATHS = [
   /** A task's output, with timestamps. */
   { path: "/tepui/v1/agent/logs", needs: ["access_sandboxes"] },
   { path: "/tepui/v1/agent/sandbox-archive", needs: ["access_sandboxes"] },
-  { path: "/tepui/v1/agent/task-metrics", needs: ["view_tasks", "view_containers"], ...PER_OBJECT },
+  { path: TASK_METRICS_PATH, needs: ["view_tasks", "view_containers"], ...PER_OBJECT },
   containerPath(CONTROL_PATHS.signal, "POST", "kill_nested_containers"),
   containerPath(CONTROL_PATHS.pause, "POST", "kill_nested_containers"),
   containerPath(CONTROL_PATHS.resume, "POST", "kill_nested_containers"),

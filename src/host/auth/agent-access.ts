@@ -90,8 +90,12 @@ export async function openAgentAccess(
   // Separate, so that a flood of unknown credentials does not end the sessions of known clients.
   const askAsClient = createWhoamiClient(contact);
   const ask = createWhoamiClient(contact);
-  const authenticateRemotely = withPrincipalCache((header) =>
+  const authenticateClient = withPrincipalCache((header) =>
     askAsClient({ path: WHOAMI_PATH, authorization: header }),
+  );
+  const askFollower = createWhoamiClient(contact, true);
+  const authenticateScrape = withPrincipalCache((header) =>
+    askFollower({ path: WHOAMI_PATH, authorization: header }),
   );
   const authorization = () =>
     credentialFile === null ? undefined : formatAuthorization(credentialFile.content());
@@ -112,15 +116,20 @@ export async function openAgentAccess(
         (await verifyJwt(token, executorKey)) ?? (key === null ? null : await verifyJwt(token, key));
       return claims === null ? null : principalFromClaims(claims);
     }),
-    authenticateRemotely: (presented) => authenticateRemotely(formatAuthorization(presented)),
   };
   const isConfigured = Object.keys(paths).length > 0 || Object.values(requiresAuthentication).includes(true);
   const access: AgentAccess = {
     requiresAuthentication,
-    admit(presented, isRequired, worksWithoutMasters) {
+    admit(presented, isRequired, worksWithoutMasters, isScrape) {
+      const authenticateRemotely: Authenticator["authenticateRemotely"] = (each) =>
+        (isScrape ? authenticateScrape : authenticateClient)(formatAuthorization(each));
       const withMemberships = (principal: Principal) =>
         confirm(principal, worksWithoutMasters?.(principal) === true);
-      return authenticateRequest({ ...authenticator, withMemberships }, presented, isRequired);
+      return authenticateRequest(
+        { ...authenticator, authenticateRemotely, withMemberships },
+        presented,
+        isRequired,
+      );
     },
     acls: files.acls,
     isRevoked: (principal) => isRevoked(principal, lookUp),
@@ -218,11 +227,18 @@ interface WhoamiRequest {
 }
 
 /** The returned function rejects if no master with a current state responds. */
-function createWhoamiClient(masters: MastersContact): (whoami: WhoamiRequest) => Promise<Principal | null> {
+function createWhoamiClient(
+  masters: MastersContact,
+  isLeaderLast = false,
+): (whoami: WhoamiRequest) => Promise<Principal | null> {
   let inFlight = 0;
   let lastToRespond: string | null = null;
   return async (whoami) => {
-    const all = [masters.leader(), lastToRespond, ...masters.addresses].filter((each) => each !== null);
+    const leader = masters.leader();
+    const followers = [lastToRespond, ...masters.addresses].filter((each) => each !== leader);
+    const all = (isLeaderLast ? [...followers, leader] : [leader, ...followers]).filter(
+      (each) => each !== null,
+    );
     if (all.length === 0) throw new Error("no masters are configured");
     if (inFlight >= ACCESS_LOOKUPS_MAX) throw new Error("too many requests wait for the masters");
     inFlight++;

@@ -49,10 +49,13 @@ async function serve(tasks: readonly (readonly [role: string, framework: string,
     workDirectory: "/tmp",
     access: {
       requiresAuthentication: { readonly: true, readwrite: true, executor: true },
-      admit: () => ({
-        isAccepted: true,
-        principal: { name: "kim", role: "member", memberships: [{ namespace, role: "viewer" }] },
-      }),
+      admit(_credential, _isRequired, _worksWithoutMasters, isScrape) {
+        expect(isScrape).toBe(true);
+        return {
+          isAccepted: true,
+          principal: { name: "kim", role: "member", memberships: [{ namespace, role: "viewer" }] },
+        };
+      },
       acls: () => null,
     },
   });

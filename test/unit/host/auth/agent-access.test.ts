@@ -27,7 +27,7 @@ test("an executor token is valid after an agent restart, and not on other agents
   expect((await stat(join(dirs[0] ?? "", "executor-token-key"))).mode & 0o077).toBe(0);
 });
 
-test("a busy master does not make authentication fail, and the leader is asked first", async () => {
+test("a busy master does not make authentication fail, and the leader is asked first, or last for a scrape", async () => {
   const dir = await mkdtemp(join(tmpdir(), "tepui-agent-asks-"));
   const responses = [
     [429, "Too many calls"],
@@ -59,6 +59,10 @@ test("a busy master does not make authentication fail, and the leader is asked f
   const [, leader = "", follower = ""] = addresses;
   const found = await (await open([follower, leader], leader)).access?.admit(presented, true);
   expect(found).toMatchObject({ principal: { name: "kim" } });
+  const scrape = async (other = "") =>
+    (await open([leader, other], leader)).access?.admit(presented, true, undefined, true);
+  expect(await scrape(follower)).toMatchObject({ isAccepted: false });
+  expect(await scrape(addresses[0])).toMatchObject({ isAccepted: true });
 });
 
 test.each([
