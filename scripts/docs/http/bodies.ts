@@ -283,7 +283,10 @@ export interface Bodies {
   App: App;
   AppUpdate: Partial<App>;
   AppStatus: App & Returned<AppRenderer["render"]>;
-  AppResponse: { app: Bodies["AppStatus"] } | { "*": Bodies["AppStatus"][] };
+  AppResponse: {
+    /** For `GROUP/*`, the response instead has a list of apps in a property named `*`. */
+    app?: Bodies["AppStatus"];
+  };
   AppList: { apps: Bodies["AppStatus"][] };
   AppTask: Returned<typeof renderTask>;
   AppTaskList: { tasks: Bodies["AppTask"][] };

@@ -4,18 +4,18 @@ import { join } from "node:path";
 import type ts from "typescript";
 import { ROOT } from "../program.ts";
 import { type Schema, STRING } from "./operation.ts";
+import { portableSchemas } from "./portable-schemas.ts";
 import type { Operation, Server } from "./servers.ts";
 import { bodySchemas, mesosSchemas } from "./type-schemas.ts";
 
 const DESCRIPTION =
-  "The HTTP APIs of masters, agents, the services scheduler and the DNS server. Each path names its server. " +
+  "The HTTP APIs of masters, agents, the services scheduler and the DNS server. Each operation's id starts with its server. " +
   "A path that several servers share is listed under its alias, `/master/…` or `/slave(1)/…`, on all but one of them. " +
-  "See http-api.md for authentication, content types and redirects.";
+  "See http-api.md for client certificates, content types and redirects.";
 
 const SECURITY_SCHEMES = {
   secret: { type: "http", scheme: "basic", description: "A principal and its secret." },
   token: { type: "http", scheme: "bearer", description: "An access token." },
-  certificate: { type: "mutualTLS", description: "A client certificate signed by the cluster's CA." },
 };
 
 export function openApiJson(servers: readonly Server[], program: ts.Program): string {
@@ -29,7 +29,14 @@ export function openApiJson(servers: readonly Server[], program: ts.Program): st
       description: DESCRIPTION,
       license: { name: license, identifier: license },
     },
-    // The empty requirement stands for a cluster without authentication.
+    // In a generated client, the server of a path would override the address that its user has set.
+    servers: servers.map(({ name, port }) => ({
+      url: "{scheme}://{host}:{port}",
+      description: name,
+      variables: serverVariables(port),
+    })),
+    // The empty requirement stands for a cluster without authentication, and for a client certificate, because
+    // openapi-generator does not know the scheme `mutualTLS`.
     security: [{}, ...Object.keys(SECURITY_SCHEMES).map((name) => ({ [name]: [] }))],
     tags: servers.flatMap(({ groups }) =>
       groups.map(({ title, intro }) => ({ name: title, description: intro })),
@@ -37,7 +44,7 @@ export function openApiJson(servers: readonly Server[], program: ts.Program): st
     paths,
     components: {
       securitySchemes: SECURITY_SCHEMES,
-      schemas: referencedSchemas(paths, { ...mesosSchemas(), ...bodySchemas(program) }),
+      schemas: referencedSchemas(paths, portableSchemas({ ...mesosSchemas(), ...bodySchemas(program) })),
     },
   };
   return `${format(JSON.parse(JSON.stringify(document)), "")}\n`;
@@ -46,14 +53,13 @@ export function openApiJson(servers: readonly Server[], program: ts.Program): st
 /** OpenAPI allows one server-independent entry per path, so a path that is taken gets the server's alias prefix. */
 function pathItems(servers: readonly Server[]): Readonly<Record<string, object>> {
   const paths: Record<string, object> = {};
-  for (const { name, port, aliasPrefix, groups } of servers.toSorted(byAlias)) {
+  for (const { name, aliasPrefix, groups } of servers.toSorted(byAlias)) {
     const taken = new Set(Object.keys(paths));
-    const url = { url: "{scheme}://{host}:{port}", description: name, variables: serverVariables(port) };
     for (const { title, operations } of groups)
       for (const operation of operations) {
         const path = taken.has(operation.path) ? `${aliasPrefix}${operation.path}` : operation.path;
         const method = operation.method.toLowerCase();
-        paths[path] = { servers: [url], ...paths[path], [method]: operationObject(name, title, operation) };
+        paths[path] = { ...paths[path], [method]: operationObject(name, title, operation) };
       }
   }
   return paths;

@@ -10,7 +10,7 @@ import type { CallSpec } from "../../../src/contract/calls/call-spec.ts";
 import { MASTER_CALLS, MASTER_PATHS, SCHEDULER_CALLS } from "../../../src/contract/calls/master-calls.ts";
 import { DNS_HTTP_PATHS } from "../../../src/dns/http-api.ts";
 import { HISTORY_PATHS } from "../../../src/history/handler.ts";
-import { DEFAULT_PORTS } from "../../../src/kernel/address.ts";
+import { DEFAULT_PORTS, SERVICES_PORT_OFFSET_WITH_DOCKER } from "../../../src/kernel/address.ts";
 import { code, row, table } from "../markdown.ts";
 import { AGENT_SUMMARIES, EXECUTOR_SUMMARIES, MASTER_SUMMARIES, SCHEDULER_SUMMARIES } from "./calls.ts";
 import { DNS_DOCS } from "./dns-docs.ts";
@@ -169,7 +169,7 @@ export function servers(): readonly Server[] {
   return [
     { name: "master", port: DEFAULT_PORTS.api, aliasPrefix: "/master", groups: master },
     { name: "agent", port: DEFAULT_PORTS.agent, aliasPrefix: "/slave(1)", groups: agent },
-    { name: "services", port: DEFAULT_PORTS.services, groups: services },
+    { name: "services", port: DEFAULT_PORTS.api + SERVICES_PORT_OFFSET_WITH_DOCKER, groups: services },
     { name: "dns", port: DNS_HTTP_PORT, groups: dns },
   ];
 }
