@@ -1,5 +1,6 @@
 # Example Prometheus configuration. Replace the targets with your hosts. The alerts and the dashboard rely on the job names.
 # With the cluster's DNS, this follows replaced masters: dns_sd_configs: [{ names: [master.mesos], type: A, port: 5050 }]
+# To monitor the workloads too, add the jobs and the alerts of team/prometheus.yml.
 global:
   scrape_interval: 15s
 

@@ -12,7 +12,7 @@ export function panelQueries(dashboard: string): readonly (readonly [title: stri
   const { panels } = JSON.parse(dashboard) as Dashboard;
   return panels.flatMap(({ title, targets = [] }) =>
     targets.map(({ expr }) => {
-      const query = expr.replaceAll("$__rate_interval", "1m").replaceAll("$role", ".*");
+      const query = expr.replaceAll("$__rate_interval", "1m").replaceAll(/\$(role|namespace|name)\b/g, ".*");
       // Drops the `> 0` filter, which usually matches nothing.
       return [title, query.replace(/ > 0(?=\)?$)/, "")] as const;
     }),

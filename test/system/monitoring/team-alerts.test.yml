@@ -1,0 +1,46 @@
+# Checks the timing of monitoring/team/alerts.yml, which team.test.ts shortens, and the cases that must not alert. Run by promtool.
+rule_files:
+  - ../../../monitoring/team/alerts.yml
+
+evaluation_interval: 1m
+
+tests:
+  - name: everyday events
+    interval: 1m
+    input_series:
+      - { series: 'up{job="tepui-workloads", instance="m1"}', values: "0x60" }
+      - { series: 'up{job="tepui-workloads", instance="m2"}', values: "1x60" }
+      - { series: 'tepui_workloads_up{kind="job"}', values: "1x10 0 1x50" }
+      - { series: 'tepui_workload_instances_desired{name="stopped"}', values: "0x60" }
+      - { series: 'tepui_workload_instances_healthy{name="stopped"}', values: "0x60" }
+      - { series: 'tepui_workload_instances_desired{name="new"}', values: "1x60" }
+      - { series: 'tepui_workload_instances_healthy{name="new"}', values: "0 0 1x58" }
+      - { series: 'tepui_workload_restarts_total{name="burst"}', values: "0x10 100x50" }
+      - { series: 'tepui_job_scheduled{name="manual"}', values: "0x60" }
+      - { series: 'tepui_job_last_run_failed{name="manual"}', values: "1x60" }
+      - { series: 'tepui_job_scheduled{name="caught-up"}', values: "1x60" }
+      - { series: 'tepui_job_last_missed_timestamp_seconds{name="caught-up"}', values: "60x60" }
+      - { series: 'tepui_job_last_success_timestamp_seconds{name="caught-up"}', values: "0x5 360x55" }
+    promql_expr_test:
+      - { expr: 'count_over_time(ALERTS{alertstate="firing"}[1h])', eval_time: 1h, exp_samples: [] }
+
+  - name: failures
+    interval: 1m
+    input_series:
+      - { series: 'tepui_workload_instances_desired{name="loop"}', values: "1x30" }
+      - { series: 'tepui_workload_instances_healthy{name="loop"}', values: "0x24 1 0 0 1 0 0" }
+      - { series: 'tepui_workload_restarts_total{name="loop", instance="m1"}', values: "0x5 1x5 2x5 3x5 4x5 5" }
+      - { series: 'tepui_workload_restarts_total{name="loop", instance="m2"}', values: "0x5 1x5 2x5 3x5 4x5 5" }
+      - { series: 'tepui_job_scheduled{name="skipped"}', values: "1x30" }
+      - { series: 'tepui_job_last_missed_timestamp_seconds{name="skipped"}', values: "120x30" }
+      - { series: 'tepui_job_last_success_timestamp_seconds{name="skipped"}', values: "60x30" }
+      - { series: 'tepui_workloads_up{kind="job"}', values: "0x30" }
+      - { series: 'tepui_tasks_omitted{namespace="shop"}', values: "1x30" }
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 30m
+        exp_samples:
+          - { labels: '{alertname="TepuiWorkloadDown"}', value: 1 }
+          - { labels: '{alertname="TepuiWorkloadCrashLoop"}', value: 1 }
+          - { labels: '{alertname="TepuiJobMissed"}', value: 1 }
+          - { labels: '{alertname="TepuiWorkloadMetricsMissing"}', value: 2 }
