@@ -38,7 +38,7 @@ import { dependsOnState, mayDiagnose, withCurrentState } from "./auth/current-ga
 import { ALLOW_ALL_GATE, requestsForAll, whenAuthenticated } from "./auth/gate.ts";
 import { withRateLimits } from "./auth/rate-limited-gate.ts";
 import { StateAge } from "./auth/state-age.ts";
-import { createVolumeBackups } from "./backups/volume-backups.ts";
+import { createVolumeBackups, type VolumeBackupParts } from "./backups/volume-backups.ts";
 import type { BaseContext } from "./base-context.ts";
 import type { ApiContext } from "./context.ts";
 import { DrainRunner } from "./drains/runner.ts";
@@ -50,7 +50,7 @@ import { redirectToUi } from "./endpoints/ui/files.ts";
 import { LiveUpdates } from "./endpoints/ui/live-updates.ts";
 import { ResponseCache } from "./endpoints/ui/response-cache.ts";
 import { fetchDiskPressure } from "./health/master-disks.ts";
-import { HealthMonitor } from "./health/monitor.ts";
+import { type AgentHealth, HealthMonitor } from "./health/monitor.ts";
 import { NamespaceReports } from "./health/namespace-reports.ts";
 import { Backlog } from "./http/backlog.ts";
 import { Compressor } from "./http/compressor.ts";
@@ -83,8 +83,19 @@ const AUTHENTICATION_PATH = /^\/tepui\/v1\/(whoami|can-i)(\?|$)/;
 
 const LEADER_ROUTE = findRoute(LEADER_PATH)?.route;
 
+type Health = AgentHealth & Pick<HealthMonitor, "start" | "stop">;
+
+interface Options extends ApiOptions {
+  /** The parts that a simulated master replaces. */
+  readonly simulation?: {
+    health(context: BaseContext): Health;
+    /** Without it, the leader schedules no backups. */
+    readonly volumeBackups: ((context: BaseContext) => VolumeBackupParts) | undefined;
+  };
+}
+
 /** Creates the API without listening yet. The caller attaches the result to the master. */
-export function createApi(options: ApiOptions): Api {
+export function createApi(options: Options): Api {
   return new HttpApi(options);
 }
 
@@ -98,8 +109,9 @@ class HttpApi implements Api {
   private readonly frameworks: FrameworkSessions;
   private readonly operators: OperatorStreams;
   private readonly agents: AgentSessions;
-  /** Undefined without a disk gauge, as in simulations. */
-  private readonly health: HealthMonitor | undefined;
+  /** Undefined without a disk gauge. */
+  private readonly health: Health | undefined;
+  private readonly schedulesBackups: boolean;
   private uiListener: TcpServer | null = null;
   private readonly scheduler: SchedulerEndpoint;
   private readonly operator: OperatorEndpoint;
@@ -116,7 +128,7 @@ class HttpApi implements Api {
   private leading = false;
   private drains: DrainRunner | undefined;
 
-  constructor(options: ApiOptions) {
+  constructor(options: Options) {
     this.advertised = options.advertised;
     this.openResponses = new OpenResponses(options.clock, options.logger);
     this.throttle = new MemberThrottle({
@@ -127,13 +139,16 @@ class HttpApi implements Api {
     this.context = this.createContext(options);
     this.frameworks = new FrameworkSessions(this.context, (agentId) => this.agents.takesRunOptions(agentId));
     this.operators = new OperatorStreams(this.context);
+    const { simulation } = options;
+    this.schedulesBackups = simulation === undefined || simulation.volumeBackups !== undefined;
     this.health =
-      options.disk &&
-      new HealthMonitor({
-        ...this.context,
-        diskPressureOf: (member) => fetchDiskPressure(this.context, member),
-        mastersLackingKeys: () => this.context.storeKeys.check(),
-      });
+      simulation?.health(this.context) ??
+      (options.disk &&
+        new HealthMonitor({
+          ...this.context,
+          diskPressureOf: (member) => fetchDiskPressure(this.context, member),
+          mastersLackingKeys: () => this.context.storeKeys.check(),
+        }));
     this.agents = new AgentSessions(this.context, this.health);
     this.scheduler = new SchedulerEndpoint(this.context, this.frameworks, this.agents);
     this.operator = new OperatorEndpoint(this.context, this.operators);
@@ -169,6 +184,15 @@ class HttpApi implements Api {
 
   acceptAgent(connection: Connection): ConnectionHandler {
     return this.agents.accept(connection);
+  }
+
+  serve(exchange: PathExchange): void {
+    const { request, response } = exchange;
+    const routed = findRoute(request.url ?? "/");
+    this.reportMasters(request, response);
+    if (routed === null) this.reply(response, notFound());
+    // A simulation fails on an internal error.
+    else this.dispatch(exchange, routed, (error) => void Promise.reject(error));
   }
 
   async close(): Promise<void> {
@@ -228,7 +252,7 @@ class HttpApi implements Api {
     this.context.storeKeys.reset();
     this.context.returningAgents.onLeading();
     this.health?.start();
-    this.context.volumeBackups.scheduler.start();
+    if (this.schedulesBackups) this.context.volumeBackups.scheduler.start();
     this.drains = new DrainRunner(this.context);
     this.context.logger.debug("api is accepting calls", { term });
   }
@@ -247,7 +271,7 @@ class HttpApi implements Api {
     this.agents.redirectAll(leader);
   }
 
-  private createContext(options: ApiOptions): ApiContext {
+  private createContext(options: Options): ApiContext {
     const { master, clock, random, logger, history, flags = {}, logFile = null } = options;
     const base: BaseContext = {
       master,
@@ -271,7 +295,11 @@ class HttpApi implements Api {
       memberApiAddress: (memberId) => options.memberApiAddress(memberId),
     };
     const unsentBytesMax = options.limits?.allUnsentBytesMax ?? limits.ALL_UNSENT_BYTES_MAX;
-    const backlog = new Backlog(unsentBytesMax, logger);
+    const backlog = new Backlog(
+      unsentBytesMax,
+      logger,
+      options.simulation && ((action) => clock.after(0, action)),
+    );
     const operatorStreams = () => this.operators.count;
     const trust = () => options.trust?.() ?? null;
     const storeKeys = new StoreKeys({
@@ -279,10 +307,11 @@ class HttpApi implements Api {
       file: options.secrets ?? null,
       fetchKeys: (member) => fetchStoreKeyIds(member, trust()),
     });
-    const volumeBackups = createVolumeBackups(base, storeKeys.box);
+    const volumeBackups =
+      options.simulation?.volumeBackups?.(base) ?? createVolumeBackups(base, storeKeys.box);
     const backupCounts = () => volumeBackups.scheduler.counts();
     const metrics = new MasterMetrics({ ...options, context: base, backlog, operatorStreams, backupCounts });
-    const admission = options.admission ?? new Admission(base, storeKeys.box);
+    const admission = new Admission(base, storeKeys.box);
     const leaderCommit = new LeaderCommit({ ...base, trust });
     const stateAge = new StateAge(base, leaderCommit);
     const gate = options.gate === undefined ? ALLOW_ALL_GATE : withCurrentState(options.gate, stateAge, base);

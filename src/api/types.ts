@@ -1,5 +1,7 @@
 // The interfaces between the API and the composition root.
 
+import type { IncomingMessage, ServerResponse } from "node:http";
+import type { Principal } from "../access/principal.ts";
 import type { RateLimiter } from "../access/rate-limits.ts";
 import type { DnsContact } from "../contract/agent-protocol.ts";
 import type { Chunks } from "../contract/codec/composer.ts";
@@ -16,7 +18,6 @@ import type { Result } from "../kernel/result.ts";
 import type { EffectSink, Master } from "../master/types.ts";
 import type { Expiry } from "../state/health/expiries.ts";
 import type { NetworkRanges } from "../state/network/model.ts";
-import type { Admission } from "./admission/admission.ts";
 import type { CallObserver, Gate } from "./auth/gate.ts";
 import type { ViewFilter } from "./lists/filter-list.ts";
 import type { ListQuery } from "./lists/queries.ts";
@@ -163,8 +164,6 @@ export type OwnCertificate = Pick<Trust, "cert" | "key">;
 export interface ApiOptions {
   /** Shared with the network feed. */
   readonly agentLinks?: AgentLinks;
-  /** Shared with the simulated API of `tepui simulate`. */
-  readonly admission?: Admission;
   readonly master: Master;
   readonly clock: Clock;
   readonly random: Random;
@@ -270,6 +269,12 @@ export interface Api extends EffectSink {
   listen(host: string, port: number): Promise<{ readonly host: string; readonly port: number }>;
   /** Accepts an agent's connection over any transport that carries frames, including HTTP upgrades. */
   acceptAgent(connection: Connection): ConnectionHandler;
+  /** Serves a request of a simulated client, which needs no authentication. */
+  serve(exchange: {
+    readonly request: IncomingMessage;
+    readonly response: ServerResponse;
+    readonly principal: Principal | null;
+  }): void;
   /** Ends every stream and connection and stops listening. */
   close(): Promise<void>;
 }

@@ -1,6 +1,7 @@
 // A simulated framework: a correct client of the scheduler API whose database survives crashes. It also deliberately
 // sends some late, duplicate and invalid calls.
 import { pack, unpack } from "msgpackr";
+import { CONTENT_TYPES, type Format as Encoding } from "../../../src/api/http/formats.ts";
 import type {
   FrameworkInfo,
   Offer,
@@ -14,12 +15,20 @@ import { launchGroup } from "../../../src/frameworks/sdk/tasks/pod.ts";
 import type { Clock, Connection, Network, Random, Timer } from "../../../src/kernel/ports.ts";
 import { below, between, chance, pick } from "../../../src/kernel/random.ts";
 import { isTerminal } from "../../../src/state/statuses.ts";
-import type { CallFrame, Encoding, ResponseFrame } from "../../../src/testkit/machines/scheduler-server.ts";
+import {
+  type RequestFrame,
+  type ResponseFrame,
+  SCHEDULER_PATH,
+} from "../../../src/testkit/machines/http-frames.ts";
 import type { Range } from "../../../src/testkit/virtual/sim-disk.ts";
 import type { OfferBehavior, Workload } from "../../worlds/cluster/options.ts";
 import { invalidCall } from "./invalid-calls.ts";
 import { decodeEvent, encodeCall, killPolicy, scalarOf, taskInfo } from "./messages.ts";
 import { drawOperations, type OwnReservations, onOperationStatus } from "./operations.ts";
+
+const STREAM_ID = "mesos-stream-id";
+/** Ends the length of a record. */
+const NEWLINE = 0x0a;
 
 export interface FrameworkTask {
   readonly id: string;
@@ -107,7 +116,7 @@ export class SimFramework {
   #isPausing = false;
   #nextMaster = 0;
   /** Calls from earlier streams, to be sent late. */
-  readonly #lateCalls: CallFrame[] = [];
+  readonly #lateCalls: RequestFrame[] = [];
 
   constructor(deps: SimFrameworkOptions) {
     this.#deps = deps;
@@ -174,10 +183,7 @@ export class SimFramework {
 
   #onSubscribeFailed(status: number, text: string): void {
     if (status === 307) this.#onConnectionLost(text === "" ? null : text);
-    else {
-      if (status === 400) this.#resetIdentity();
-      this.#onConnectionLost();
-    }
+    else this.#onConnectionLost();
   }
 
   #info(): FrameworkInfo {
@@ -202,15 +208,18 @@ export class SimFramework {
   }
 
   #receive(session: Session, frame: ResponseFrame): void {
-    if (frame[0] === "answer") {
-      const [, number, status, text] = frame;
+    if (frame[0] === "response") {
+      const [, number, status, { location }, body] = frame;
+      // For a redirect, the text is the name of the leader.
+      const text = location === undefined ? String(Buffer.from(body)) : new URL(`http:${location}`).hostname;
       const pending = session.pending.get(number);
       session.pending.delete(number);
       pending?.timer.cancel();
       pending?.done(status, text);
       return;
     }
-    const [, stream, body] = frame;
+    const [stream = "", record] = frame[0] === "stream" ? [frame[1][STREAM_ID], frame[2]] : ["", frame[1]];
+    const body = record.subarray(record.indexOf(NEWLINE) + 1);
     this.#onEvent(session, stream, decodeEvent(this.#deps.encoding, body));
   }
 
@@ -231,6 +240,7 @@ export class SimFramework {
         return;
       case "ERROR":
         // Another subscription took over, or this one was rejected because the framework was removed.
+        if (session.stream === null) this.#resetIdentity();
         this.#onConnectionLost();
         return;
       default:
@@ -456,7 +466,13 @@ export class SimFramework {
       this.#ifCurrent(session, () => this.#onConnectionLost()),
     );
     session.pending.set(number, { timer, done });
-    const frame: CallFrame = [number, session.stream, encoding, encodeCall(encoding, call)];
+    const type = CONTENT_TYPES[encoding];
+    const headers = {
+      "content-type": type,
+      accept: type,
+      ...(session.stream !== null && { [STREAM_ID]: session.stream }),
+    };
+    const frame: RequestFrame = [number, "POST", SCHEDULER_PATH, headers, encodeCall(encoding, call)];
     session.connection.send(pack(frame));
     if (chance(random, workload.lateCalls) && this.#lateCalls.length < LATE_CALLS_MAX)
       this.#lateCalls.push(frame);
@@ -465,7 +481,7 @@ export class SimFramework {
   /** The master must reject calls that carry an earlier stream id. */
   #sendLateCalls(session: Session): void {
     for (const frame of this.#lateCalls.splice(0))
-      if (frame[1] !== null) session.connection.send(pack(frame));
+      if (STREAM_ID in frame[3]) session.connection.send(pack(frame));
   }
 
   #later(range: Range, action: () => void): void {

@@ -2,7 +2,7 @@
 import type { Clock, Random } from "../../../src/kernel/ports.ts";
 import { type ClusterEnvironment, Machine } from "../../../src/testkit/machines/machine.ts";
 import { membersOf } from "../../../src/testkit/machines/master-machine.ts";
-import { FRAMEWORK_PORT } from "../../../src/testkit/machines/ports.ts";
+import { httpAddressOf } from "../../../src/testkit/machines/ports.ts";
 import type { Incarnation } from "../../../src/testkit/virtual/event-loop.ts";
 import type { SimOptions } from "../../worlds/cluster/options.ts";
 import { type FrameworkObserver, type FrameworkStore, SimFramework } from "./framework.ts";
@@ -43,7 +43,7 @@ export class FrameworkMachine extends Machine {
       clock,
       random,
       network: network.port(this.name, life),
-      masters: new Map(membersOf(options).map(({ id }) => [id, `${id}:${FRAMEWORK_PORT}`])),
+      masters: new Map(membersOf(options).map(({ id, apiAddress }) => [id, httpAddressOf(apiAddress)])),
       workload: options.workload,
       offerBehavior: options.offerBehaviors[this.#number % options.offerBehaviors.length] ?? "normal",
       observer: this.#observer,

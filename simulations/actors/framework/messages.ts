@@ -1,4 +1,6 @@
 // Builds, encodes and decodes a simulated framework's messages.
+
+import type { Format as Encoding } from "../../../src/api/http/formats.ts";
 import { decodeJson, decodeProtobuf, encodeJson, encodeProtobuf } from "../../../src/contract/codec/codec.ts";
 import { messageTypes } from "../../../src/contract/message-types.ts";
 import type {
@@ -10,7 +12,6 @@ import type {
 } from "../../../src/contract/types.ts";
 import type { Random } from "../../../src/kernel/ports.ts";
 import { below, between, chance } from "../../../src/kernel/random.ts";
-import type { Encoding } from "../../../src/testkit/machines/scheduler-server.ts";
 import { COMMAND_VARIABLES } from "../../../src/testkit/virtual/sim-runtime.ts";
 import type { Workload } from "../../worlds/cluster/options.ts";
 

@@ -20,7 +20,10 @@ export interface BacklogReader {
   disconnect(reason: string): void;
 }
 
+type Defer = (action: () => void) => void;
+
 export class Backlog {
+  readonly #defer: Defer;
   readonly #bytesMax: number;
   readonly #logger: Logger;
   readonly #readers = new Set<BacklogReader>();
@@ -32,7 +35,9 @@ export class Backlog {
   #progress = 0;
   #isScheduled = false;
 
-  constructor(bytesMax: number, logger: Logger) {
+  /** @param defer runs an action in a later event-loop tick */
+  constructor(bytesMax: number, logger: Logger, defer: Defer = (action) => setImmediate(action)) {
+    this.#defer = defer;
     this.#bytesMax = bytesMax;
     this.#logger = logger;
   }
@@ -61,7 +66,7 @@ export class Backlog {
     this.#scheduled.add(reader);
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    setImmediate(() => this.#writeScheduled());
+    this.#defer(() => this.#writeScheduled());
   }
 
   advanceProgress(): number {

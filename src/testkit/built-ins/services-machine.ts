@@ -22,7 +22,7 @@ import type { Clock, Logger, Network, Random } from "../../kernel/ports.ts";
 import { FORMAT_VERSION } from "../../state/format.ts";
 import { type ClusterEnvironment, Machine } from "../machines/machine.ts";
 import { membersOf } from "../machines/master-machine.ts";
-import { SimTransport } from "../machines/sdk-transport.ts";
+import { SimTransport, withPrincipal } from "../machines/sdk-transport.ts";
 import { SimulatedSwarm, type SwarmPorts } from "../stacks/swarm.ts";
 import type { Incarnation } from "../virtual/event-loop.ts";
 
@@ -106,7 +106,12 @@ export class ServicesMachine extends Machine {
       fetchUsage = async () => ({}),
     }: ServicesParts = this.#partsOf(ports);
     const { principal } = this.world.options;
-    const scheduler = { masters, platform, gpus: true, info: { ...info, ...(principal && { principal }) } };
+    const scheduler = {
+      masters,
+      platform: withPrincipal(platform, principal),
+      gpus: true,
+      info: { ...info, ...(principal && { principal }) },
+    };
     const services = servicesFramework({
       logger,
       store,

@@ -1,10 +1,12 @@
 // Takes the place of a recorded framework. It subscribes with that framework's id, acknowledges status updates, and repeats
 // the recorded launches and kills. It decides nothing, so it does not replace a task that a fault ends.
+
 import { contains } from "../../allocator/index.ts";
 import { resourcesFromWire } from "../../api/convert/resources.ts";
 import type { Offer } from "../../contract/types.ts";
 import { Framework } from "../../frameworks/sdk/index.ts";
 import type { Platform } from "../../frameworks/sdk/platform.ts";
+import { withPrincipal } from "../machines/sdk-transport.ts";
 import { REPLAY_RETRY_MS } from "./limits.ts";
 import type { OutsideFramework, RecordedLaunch } from "./outside-frameworks.ts";
 
@@ -26,7 +28,7 @@ export class ReplayScheduler {
     const { name, user } = spec;
     this.#framework = new Framework({
       masters,
-      platform,
+      platform: withPrincipal(platform, spec.principal),
       name,
       user,
       frameworkId: id,

@@ -45,10 +45,7 @@ export interface MasterListeners {
   /** The real `host:port` of a master's API. */
   address(name: string): string;
   /** Resolves when the API accepts requests. */
-  open(
-    name: string,
-    deps: Pick<ApiOptions, "master" | "clock" | "random" | "logger" | "admission">,
-  ): Promise<Api>;
+  open(name: string, deps: Pick<ApiOptions, "master" | "clock" | "random" | "logger">): Promise<Api>;
 }
 
 /** Gives each process that starts its part in the backups of volumes. */

@@ -1,121 +1,59 @@
-// The API of a simulated master, without HTTP. Agent sessions use the production code; frameworks exchange frames.
+// The production API on a simulated master.
 
-import { Admission } from "../../api/admission/admission.ts";
-import { AgentSessions } from "../../api/agents/sessions.ts";
-import { ALLOW_ALL_GATE } from "../../api/auth/gate.ts";
-import type { BackupScheduler } from "../../api/backups/scheduler.ts";
+import { createApi } from "../../api/api.ts";
 import type { VolumeBackupParts } from "../../api/backups/volume-backups.ts";
 import type { BaseContext } from "../../api/base-context.ts";
-import { DrainRunner } from "../../api/drains/runner.ts";
-import { LeaderReports } from "../../api/leader-reports.ts";
-import type { MemberId } from "../../kernel/ids.ts";
-import type { EffectSink } from "../../master/types.ts";
-import type { Effect } from "../../state/effects.ts";
+import { send, text } from "../../api/http/reply.ts";
+import type { SecretBox } from "../../api/store/secrets.ts";
+import type { Api, ApiOptions } from "../../api/types.ts";
+import type { Connection, ConnectionHandler } from "../../kernel/ports.ts";
+import type { Master } from "../../master/types.ts";
+import { builtInPrincipalOf } from "../../state/built-in/principal.ts";
 import { createGpuHealth } from "./gpu-health.ts";
+import { acceptRequests, PRINCIPAL_HEADER, SCHEDULER_PATH } from "./http-frames.ts";
 import { AGENT_PORT } from "./ports.ts";
-import { SchedulerServer } from "./scheduler-server.ts";
-import { PLAINTEXT, StoreServer } from "./store-server.ts";
 
-export class SimMasterApi implements EffectSink {
-  readonly admission: Admission;
-  readonly agents: AgentSessions;
-  readonly leaderReports: LeaderReports;
-  readonly frameworks: SchedulerServer;
-  readonly stores: StoreServer;
-  readonly #backupScheduler: BackupScheduler | undefined;
-  readonly #health: ReturnType<typeof createGpuHealth>;
-  readonly #context: BaseContext;
-  #drains: DrainRunner | undefined;
-  #leading = false;
+/** Simulated masters store secret values unencrypted. */
+export const PLAINTEXT: SecretBox = {
+  keyIds: () => [],
+  seal: (value) => value,
+  sealDeterministically: (value) => value,
+  open: (value) => value,
+};
 
-  constructor(
-    deps: Pick<BaseContext, "master" | "clock" | "random" | "logger"> & { readonly name: string },
-    backups: (context: BaseContext) => VolumeBackupParts | undefined,
-  ) {
-    const { name, ...ports } = deps;
-    const advertised = { id: name, host: name, port: AGENT_PORT, version: "0.0.0" };
-    this.admission = new Admission(ports, PLAINTEXT);
-    const context: BaseContext = {
-      ...ports,
-      limits: { streamUnsentBytesMax: 1 << 24, requestBodyBytesMax: 1 << 23, operatorStreamsMax: 1 },
-      admission: this.admission,
-      flags: {},
-      startedAt: deps.clock.wallMs(),
-      isLeading: () => this.#leading,
-      date: () => "",
-      advertised: () => advertised,
-      memberApiAddress: (id) => `${id}:${AGENT_PORT}`,
-    };
-    this.#context = context;
-    const volumeBackups = backups(context);
-    this.#backupScheduler = volumeBackups?.scheduler;
-    this.#health = createGpuHealth(context);
-    this.agents = new AgentSessions(
-      {
-        ...context,
-        secrets: PLAINTEXT,
-        ...(volumeBackups && { volumeBackups }),
-      },
-      this.#health,
-    );
-    this.frameworks = new SchedulerServer(context);
-    this.leaderReports = new LeaderReports(context);
-    this.stores = new StoreServer(context, this.leaderReports);
-  }
+/** The resources under /tepui/v1 whose handlers open no real connection, neither to another master nor to an agent. */
+const RESOURCES = [
+  ...["leader", "committed", "whoami", "can-i", "stores", "namespaces", "admission", "inventory", "drains"],
+  ...["networks", "virtual-addresses", "task-networks", "task-time-limits"],
+  ...["volumes", "rbd-volumes", "images(?!/tickets)"],
+];
+const SERVED_PATH = new RegExp(`^(${SCHEDULER_PATH}|/slaves|/tepui/v1/(${RESOURCES.join("|")}))([/?]|$)`);
 
-  deliver(effect: Effect): void {
-    if (effect.to === "framework") this.frameworks.deliver(effect.frameworkId, effect.event);
-    else if (effect.to === "stream") this.frameworks.endStream(effect.streamId, effect.error);
-    else if (effect.to === "watchers") this.stores.deliver(effect.storeId, effect.change);
-    else if (effect.to === "agent") this.agents.deliverToAgent(effect.agentId, effect.message);
-    else if (effect.to === "policy") this.agents.deliverPolicy(effect.namespace);
-    else if (effect.to === "connection") this.agents.deliverToConnection(effect.connectionId, effect.message);
-  }
-
-  onLeading(): void {
-    this.startServing();
-    this.#drains = new DrainRunner({ ...this.#context, gate: ALLOW_ALL_GATE });
-  }
-
-  /** Beside the real API, which runs the drains. */
-  startServing(): void {
-    this.#leading = true;
-    this.leaderReports.onLeaderChange();
-    this.#backupScheduler?.start();
-  }
-
-  onNotLeading(leader: MemberId | null): void {
-    this.#leading = false;
-    this.leaderReports.onLeaderChange();
-    this.#backupScheduler?.stop();
-    this.#drains?.stop();
-    this.#health.stop();
-    this.frameworks.endAll();
-    this.stores.endAll();
-    this.agents.redirectAll(leader);
-  }
+export function createSimulatedApi(
+  name: string,
+  ports: Pick<ApiOptions, "master" | "clock" | "random" | "logger">,
+  volumeBackups?: (context: BaseContext) => VolumeBackupParts,
+): Api {
+  return createApi({
+    ...ports,
+    advertised: { id: name, host: name, port: AGENT_PORT, version: "0.0.0" },
+    memberApiAddress: (id) => `${id}:${AGENT_PORT}`,
+    secrets: PLAINTEXT,
+    simulation: { volumeBackups, health: (context) => ({ ...createGpuHealth(context), start() {} }) },
+  });
 }
 
-/** The sink of a master that serves both real clients and simulated ones. */
-export function sinkOfBoth(real: EffectSink, simulated: SimMasterApi): EffectSink {
-  return {
-    deliver(effect) {
-      // An API reports a subscription as disconnected if it does not know its stream.
-      if (effect.to === "framework" && effect.event.kind === "subscribed") {
-        (simulated.frameworks.isWaiting(effect.event.streamId) ? simulated : real).deliver(effect);
-        return;
-      }
-      real.deliver(effect);
-      if (effect.to === "framework" || effect.to === "stream" || effect.to === "watchers")
-        simulated.deliver(effect);
-    },
-    onLeading(term) {
-      real.onLeading(term);
-      simulated.startServing();
-    },
-    onNotLeading(leader) {
-      real.onNotLeading(leader);
-      simulated.onNotLeading(leader);
-    },
-  };
+/** Simulated clients do not authenticate. In a fork of a cluster with authentication, they use the services' stores. */
+export function acceptClient(
+  api: Api,
+  master: Pick<Master, "state">,
+  connection: Connection,
+): ConnectionHandler {
+  return acceptRequests(connection, (request, response) => {
+    const { method, url = "", headers } = request;
+    const name =
+      url === SCHEDULER_PATH ? headers[PRINCIPAL_HEADER]?.toString() : builtInPrincipalOf(master.state());
+    if (SERVED_PATH.test(url)) api.serve({ request, response, principal: name ? { name } : null });
+    else send(response, text(404, `A simulated master does not serve ${method} ${url.split("?")[0]}`), "");
+  });
 }

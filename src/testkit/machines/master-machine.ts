@@ -1,16 +1,15 @@
 // A machine that runs a master with its log on the simulated disk.
 import type { Api } from "../../api/types.ts";
 import { asId, type MemberId } from "../../kernel/ids.ts";
-import type { Clock, Connection, Logger, Network, Random } from "../../kernel/ports.ts";
+import type { Clock, Logger, Network, Random } from "../../kernel/ports.ts";
 import { readHardStateFile } from "../../log/index.ts";
 import { createMaster, type MasterMember, type MasterOptions } from "../../master/master.ts";
 import type { Incarnation } from "../virtual/event-loop.ts";
 import { IDENTITY_COMPRESSOR } from "../virtual/identity-compressor.ts";
 import { SimClock } from "../virtual/sim-clock.ts";
 import { type ClusterOptions, Machine, type MasterListeners } from "./machine.ts";
-import { SimMasterApi, sinkOfBoth } from "./master-api.ts";
-import { AGENT_PORT, FRAMEWORK_PORT, RAFT_PORT, SDK_PORT, STORE_PORT } from "./ports.ts";
-import { reportingTerm } from "./sdk-transport.ts";
+import { acceptClient, createSimulatedApi } from "./master-api.ts";
+import { AGENT_PORT, httpAddressOf, RAFT_PORT } from "./ports.ts";
 
 export const LOG_DIRECTORY = "log";
 
@@ -52,7 +51,8 @@ export class MasterMachine extends Machine {
   damage: "none" | "suspected" | "healing" | "amnesia" | "rolled-back" = "amnesia";
 
   #foundDamage = false;
-  #api: Api | null = null;
+  /** An API with a real port, which the end of the process must close. */
+  #exposedApi: Api | undefined;
 
   /** Cuts the power and corrupts one sector of a file, or wipes the disk. */
   loseData(loss: "sector" | "all"): void {
@@ -104,8 +104,8 @@ export class MasterMachine extends Machine {
 
   protected releaseProcess(): void {
     this.master = null;
-    void this.#api?.close();
-    this.#api = null;
+    void this.#exposedApi?.close();
+    this.#exposedApi = undefined;
   }
 
   async #boot(life: Incarnation, clock: Clock, random: Random): Promise<void> {
@@ -151,48 +151,27 @@ export class MasterMachine extends Machine {
     };
     const master = await createMaster(masterOptions, clock);
     const deps = { master, clock: stateClock, random, logger };
-    if (this.world.listeners === undefined) await this.#listen(deps, port);
-    else await this.#serve(this.world.listeners, deps, port, life);
+    await this.#serve(deps, port, life);
     if (isSuspected && !this.#foundDamage && !(await this.#isRepairing())) this.damage = "none";
     this.master = master;
     await master.start();
   }
 
-  #openSimulatedApi(deps: ListenerDeps, port: Network): SimMasterApi {
-    const api = new SimMasterApi({ ...deps, name: this.name }, (context) =>
-      this.world.backups?.forMaster(this, context),
-    );
-    const withTerm = (connection: Connection) => reportingTerm(connection, api.leaderReports.term());
-    void port.listen(`${this.name}:${SDK_PORT}`, (connection) =>
-      api.frameworks.accept(withTerm(connection), true),
-    );
-    void port.listen(`${this.name}:${STORE_PORT}`, (connection) => api.stores.accept(withTerm(connection)));
-    return api;
-  }
-
-  async #listen(deps: ListenerDeps, port: Network): Promise<void> {
-    const api = this.#openSimulatedApi(deps, port);
-    deps.master.attach(api);
-    await port.listen(`${this.name}:${AGENT_PORT}`, (connection) => api.agents.accept(connection));
-    await port.listen(`${this.name}:${FRAMEWORK_PORT}`, (connection) => api.frameworks.accept(connection));
-  }
-
-  /** Other frameworks connect over the real network; agents, services and jobs over the simulated one. */
-  async #serve(
-    listeners: MasterListeners,
-    deps: ListenerDeps,
-    port: Network,
-    life: Incarnation,
-  ): Promise<void> {
-    const simulated = this.#openSimulatedApi(deps, port);
-    const api = await listeners.open(this.name, { ...deps, admission: simulated.admission });
+  async #serve(deps: ListenerDeps, port: Network, life: Incarnation): Promise<void> {
+    const { listeners, backups } = this.world;
+    const exposed = await listeners?.open(this.name, deps);
     if (!life.alive) {
-      await api.close();
+      await exposed?.close();
       return;
     }
-    this.#api = api;
-    deps.master.attach(sinkOfBoth(api, simulated));
-    await port.listen(`${this.name}:${AGENT_PORT}`, (connection) => api.acceptAgent(connection));
+    this.#exposedApi = exposed;
+    const api =
+      exposed ??
+      createSimulatedApi(this.name, deps, backups && ((context) => backups.forMaster(this, context)));
+    const address = `${this.name}:${AGENT_PORT}`;
+    deps.master.attach(api);
+    await port.listen(address, (connection) => api.acceptAgent(connection));
+    await port.listen(httpAddressOf(address), (connection) => acceptClient(api, deps.master, connection));
   }
 
   /** The process may have died after it reported the log as repaired but before that was durable. */

@@ -1,36 +1,33 @@
 // The SDK's transport to simulated masters. Each request has its own connection, and frames replace HTTP.
 import { pack, unpack } from "msgpackr";
-import { encodeRecord } from "../../contract/codec/record-io.ts";
-import { TERM_HEADER } from "../../contract/election/protocol.ts";
+import { MASTERS_HEADER } from "../../contract/known-masters.ts";
 import { FrameworkError } from "../../frameworks/sdk/errors.ts";
 import type {
   BodyReader,
+  Platform,
   Transport,
   TransportRequest,
   TransportResponse,
 } from "../../frameworks/sdk/platform.ts";
 import type { Clock, Connection, Network } from "../../kernel/ports.ts";
-import { AGENT_PORT, SDK_PORT, STORE_PORT } from "./ports.ts";
-import type { CallFrame, ResponseFrame } from "./scheduler-server.ts";
-import type { StoreFrame } from "./store-server.ts";
+import { type Headers, PRINCIPAL_HEADER, type RequestFrame, type ResponseFrame } from "./http-frames.ts";
+import { httpAddressOf } from "./ports.ts";
 
-const SCHEDULER_PATH = "/api/v1/scheduler";
-const STREAM_ID = "Mesos-Stream-Id";
-
-/** Stands for TERM_HEADER, and wraps the first frame of a response. */
-type TermFrame = readonly [kind: "term", term: string, frame: Uint8Array];
-
-/** The master's end of a request's connection. */
-export function reportingTerm(connection: Connection, term: string | undefined): Connection {
-  let unsent = term;
-  return {
-    send(frame) {
-      connection.send(unsent === undefined ? frame : pack(["term", unsent, frame] satisfies TermFrame));
-      unsent = undefined;
-    },
-    bufferedBytes: () => connection.bufferedBytes(),
-    close: () => connection.close(),
+/** Authenticates the scheduler calls of a platform's transports. */
+export function withPrincipal<Some extends Platform>(
+  platform: Some,
+  principal: string | null | undefined,
+): Some {
+  if (!principal) return platform;
+  const connect: Platform["connect"] = (trust) => {
+    const transport = platform.connect(trust);
+    return {
+      request: (request) =>
+        transport.request({ ...request, headers: { ...request.headers, [PRINCIPAL_HEADER]: principal } }),
+      close: () => transport.close(),
+    };
   };
+  return { ...platform, connect };
 }
 
 export class SimTransport implements Transport {
@@ -84,13 +81,11 @@ interface ExchangeCallbacks {
 /** One request and its response. */
 class Exchange {
   readonly #callbacks: ExchangeCallbacks;
-  readonly #isStoreRequest: boolean;
   readonly #connection: Connection;
   #reader: BodyReader | null = null;
   /** Chunks received before a reader was attached. */
   #unread: Uint8Array[] = [];
   #hasHead = false;
-  #term: string | undefined;
   /** Undefined until the response has ended. */
   #result: { readonly error: Error | undefined } | undefined;
 
@@ -100,15 +95,15 @@ class Exchange {
     callbacks: ExchangeCallbacks,
   ) {
     this.#callbacks = callbacks;
-    this.#isStoreRequest = !path.startsWith(SCHEDULER_PATH);
-    const [host] = master.split(":");
-    this.#connection = network.dial(`${host}:${this.#isStoreRequest ? STORE_PORT : SDK_PORT}`, {
+    this.#connection = network.dial(httpAddressOf(master), {
       onFrame: (frame) => this.#onFrame(frame),
       onClose: (reason) => this.end(reason),
     });
-    const storeRequest: StoreFrame = [method, path, body];
-    const call: CallFrame = [0, headers[STREAM_ID] ?? null, "json", new TextEncoder().encode(body)];
-    this.#connection.send(pack(this.#isStoreRequest ? storeRequest : call));
+    const sent: Record<string, string> = { [MASTERS_HEADER]: "1" };
+    // A credential from the environment must not change the trace.
+    for (const [name, value] of Object.entries(headers))
+      if (!/^authorization$/i.test(name)) sent[name.toLowerCase()] = value;
+    this.#connection.send(pack([0, method, path, sent, Buffer.from(body)] satisfies RequestFrame));
   }
 
   end(reason: string): void {
@@ -127,31 +122,25 @@ class Exchange {
 
   #onFrame(bytes: Uint8Array): void {
     if (this.#result !== undefined) return;
-    const frame = unpack(bytes) as ResponseFrame | TermFrame;
-    if (frame[0] === "term") {
-      this.#term = frame[1];
-      this.#onFrame(frame[2]);
-      return;
+    const frame = unpack(bytes) as ResponseFrame;
+    if (frame[0] === "chunk") this.#emitBody(frame[1]);
+    else if (frame[0] === "stream") {
+      this.#emitHeaders(200, frame[1]);
+      this.#emitBody(frame[2]);
+    } else {
+      const [, , status, headers, body] = frame;
+      this.#emitHeaders(status, headers);
+      this.#emitBody(body);
+      this.#finish(undefined);
     }
-    if (frame[0] === "event") {
-      const [, streamId, body] = frame;
-      this.#emitHeaders(200, { "mesos-stream-id": streamId });
-      this.#emitBody(this.#isStoreRequest ? body : encodeRecord(body));
-      return;
-    }
-    const [, , status, text] = frame;
-    const isRedirect = status === 307 && text !== "";
-    this.#emitHeaders(status, isRedirect ? { location: `//${text}:${AGENT_PORT}/` } : {});
-    this.#emitBody(new TextEncoder().encode(text));
-    this.#finish(undefined);
   }
 
-  #emitHeaders(status: number, headers: Readonly<Record<string, string>>): void {
+  #emitHeaders(status: number, headers: Headers): void {
     if (this.#hasHead) return;
     this.#hasHead = true;
     this.#callbacks.head({
       status,
-      header: (name) => (name === TERM_HEADER ? this.#term : headers[name]),
+      header: (name) => headers[name],
       read: (reader) => this.#read(reader),
       close: () => this.#finish(new Error("closed")),
     });

@@ -14,7 +14,8 @@ import { type PlannedFault, planFaults } from "../faults/plan.ts";
 import { FaultSchedule } from "../faults/schedule.ts";
 import type { Fork } from "../fork/fork.ts";
 import type { MasterListeners } from "../machines/machine.ts";
-import { PLAINTEXT } from "../machines/store-server.ts";
+import { PLAINTEXT } from "../machines/master-api.ts";
+import { AGENT_PORT, httpAddressOf } from "../machines/ports.ts";
 import { findingsOf } from "../report/findings.ts";
 import type { SimulationFindings } from "../report/types.ts";
 import type { Fault, SimulationOptions } from "../types.ts";
@@ -73,7 +74,12 @@ export class ServedCluster {
     this.#world = new ClusterWorld({ ...world, listeners: this.#listeners(options) }, options.onError);
     const schedulers = () => this.#world.builtIns.machines.map(({ name }) => name);
     this.#schedule = new FaultSchedule({ world: this.#world, schedulers, killScheduler }, this.seed);
-    this.addresses.forEach((address, i) => void this.#world.network.aliases.set(address, `m${i + 1}:5050`));
+    for (const [i, address] of this.addresses.entries()) {
+      const simulated = `m${i + 1}:${AGENT_PORT}`;
+      this.#world.network.aliases
+        .set(address, simulated)
+        .set(httpAddressOf(address), httpAddressOf(simulated));
+    }
   }
 
   /** Resolves when the cluster is ready. @throws Error if a port is in use */

@@ -7,8 +7,8 @@ import { createMasterAuthenticator, openMasterAccess } from "../../../../src/hos
 import { buildVersion } from "../../../../src/host/version.ts";
 import { silentLogger } from "../../../../src/kernel/ports.ts";
 import type { MasterListeners } from "../../../../src/testkit/machines/machine.ts";
+import { PLAINTEXT } from "../../../../src/testkit/machines/master-api.ts";
 import { AGENT_PORT as API_PORT } from "../../../../src/testkit/machines/ports.ts";
-import { PLAINTEXT } from "../../../../src/testkit/machines/store-server.ts";
 import { openHistory } from "../../../../src/testkit/served/history.ts";
 import type { NodeProcess } from "./node-process.ts";
 
@@ -47,6 +47,7 @@ export async function masterListeners(
       return {
         listen: (host, port) => owner.enter(() => api.listen(host, port)),
         acceptAgent: (connection) => owner.enter(() => api.acceptAgent(connection)),
+        serve: (exchange) => owner.enter(() => api.serve(exchange)),
         deliver: (effect) => owner.enter(() => api.deliver(effect)),
         onLeading: (term) => owner.enter(() => api.onLeading(term)),
         onNotLeading: (leader) => owner.enter(() => api.onNotLeading(leader)),

@@ -3,6 +3,7 @@
 
 import { DEFAULT_WORKLOAD_POLICY } from "../../../../src/access/workload-policy.ts";
 import { schedulerEvent } from "../../../../src/api/scheduler/events.ts";
+import type { Api } from "../../../../src/api/types.ts";
 import type { Attribute, Resource } from "../../../../src/contract/types.ts";
 import type { Platform } from "../../../../src/frameworks/sdk/platform.ts";
 import type { Namespaces } from "../../../../src/frameworks/shared/definitions/namespaces.ts";
@@ -14,8 +15,7 @@ import type { Command } from "../../../../src/state/commands.ts";
 import type { Effect } from "../../../../src/state/effects.ts";
 import type { Event } from "../../../../src/state/events.ts";
 import { policyOf } from "../../../../src/state/policy.ts";
-import { SimMasterApi } from "../../../../src/testkit/machines/master-api.ts";
-import { STORE_PORT } from "../../../../src/testkit/machines/ports.ts";
+import { acceptClient, createSimulatedApi } from "../../../../src/testkit/machines/master-api.ts";
 import { SimTransport } from "../../../../src/testkit/machines/sdk-transport.ts";
 import { LocalMaster } from "../../api/support/local-master.ts";
 import { ManualClock } from "../../api/support/manual-clock.ts";
@@ -34,7 +34,7 @@ const ROUND_MS = 500;
 const QUIET_MS = 3_500;
 const TRIAL_MS_MAX = 25_000;
 const NS_PER_MS = 1_000_000n;
-const POLICY = { ...DEFAULT_WORKLOAD_POLICY, hostNetwork: true, privileged: true };
+const POLICY = { ...DEFAULT_WORKLOAD_POLICY, hostNetwork: true, privileged: true, plainProcesses: true };
 
 export class Trial {
   readonly clock = new ManualClock();
@@ -43,7 +43,7 @@ export class Trial {
   readonly platform: Platform = {
     clock: this.clock,
     random: this.random,
-    connect: () => new SimTransport({ dial: (address, client) => this.#dial(address, client) }, this.clock),
+    connect: () => new SimTransport({ dial: (_, client) => this.#dial(client) }, this.clock),
   };
   readonly cluster: ClusterSpec;
   readonly namespaces: Namespaces;
@@ -58,7 +58,7 @@ export class Trial {
   readonly persisted: unknown[] = [];
   onRunning: (task: AgentTask) => void = noop;
   readonly #master = new LocalMaster(this.clock);
-  readonly #api: SimMasterApi;
+  readonly #api: Api;
   readonly #agents = new Map<string, ScriptedAgent>();
   #activeAt = this.clock.wallMs();
 
@@ -71,13 +71,13 @@ export class Trial {
       policies: new Map(cluster.hasNamespace ? [["team", POLICY]] : []),
       hasClusterNetwork: true,
     };
-    this.#api = new SimMasterApi({ master, clock, random, logger, name: "m1" }, noop);
+    this.#api = createSimulatedApi("m1", { master, clock, random, logger });
     master.allocates = false;
     master.network = { range: "10.240.0.0/12", virtualRange: "198.18.0.0/15" };
     master.afterEvent = (event) => this.#onEvent(event);
     master.attach({
       deliver: (effect) => this.#deliver(effect),
-      onLeading: () => this.#api.onLeading(),
+      onLeading: (term) => this.#api.onLeading(term),
       onNotLeading: noop,
     });
     master.winLeadership();
@@ -139,14 +139,17 @@ export class Trial {
     if (state === "TASK_ERROR" || state === "TASK_DROPPED") this.refusals.push(message);
   }
 
-  #dial(address: string, client: ConnectionHandler): Connection {
+  #dial(client: ConnectionHandler): Connection {
     const to = (peer: () => ConnectionHandler): Connection => ({
       send: (frame) => queueMicrotask(() => peer().onFrame(frame)),
       close: () => queueMicrotask(() => peer().onClose("closed")),
       bufferedBytes: () => 0,
     });
-    const { stores, frameworks } = this.#api;
-    const server = (address.endsWith(`:${STORE_PORT}`) ? stores : frameworks).accept(to(() => client));
+    const server = acceptClient(
+      this.#api,
+      this.#master,
+      to(() => client),
+    );
     return to(() => server);
   }
 
