@@ -2,6 +2,7 @@
 // them at once.
 import type { Random } from "../../src/kernel/ports.ts";
 import { below, between, chance, pick, seededRandom } from "../../src/kernel/random.ts";
+import { MOMENTS, type Moments, SIDES } from "../../src/testkit/faults/moments.ts";
 import type { AgentMachine } from "../../src/testkit/machines/agent-machine.ts";
 import type { Machine } from "../../src/testkit/machines/machine.ts";
 import type { MasterMachine } from "../../src/testkit/machines/master-machine.ts";
@@ -20,6 +21,7 @@ export interface FaultContext {
   readonly loop: EventLoop;
   readonly random: Random;
   readonly network: SimNetwork;
+  readonly moments: Moments;
   readonly trace: Trace;
   readonly operator: Operator;
   readonly masters: readonly MasterMachine[];
@@ -38,6 +40,21 @@ const BUSY_MS = [20, 100, 500, 500, 2_000, 8_000];
 const CLOCK_ERRORS_MS = [0, 0, 0, 3_600_000, -3_600_000, 2 * 86_400_000, -2 * 86_400_000];
 /** Maximum free space on a nearly full disk. */
 const FREE_BYTES_MAX = 20_000;
+/** The faults that can wait for a moment, and whether they then lose its request or response. */
+const AIMED: Readonly<Partial<Record<FaultKind, boolean>>> = {
+  "master-killed": false,
+  "master-power-lost": false,
+  "master-paused": false,
+  "master-isolated": false,
+  "agent-killed": false,
+  "agent-power-lost": false,
+  "agent-cut-off": false,
+  "framework-crashes": true,
+  "framework-cut-off": true,
+  "connection-broken": true,
+};
+/** A fault whose moment has not come by then is injected anyway. */
+const AIM_WAIT_US = 5_000_000;
 
 export class Faults {
   /** Number of injections by kind. */
@@ -48,6 +65,9 @@ export class Faults {
   readonly #clockErrorMs = new Map<Machine, number>();
   /** A separate generator, so that clock faults do not change the other choices of recorded seeds. */
   readonly #clocks: Random;
+  readonly #aims: Random;
+  /** The participants of the moment at which a fault is being injected. */
+  #targets: readonly unknown[] = [];
   readonly #rollback: DiskRollback<MasterMachine>;
   readonly #inject: Readonly<Record<FaultKind, () => void>>;
 
@@ -55,6 +75,7 @@ export class Faults {
     const { masters, agents, frameworks, operator } = deps;
     this.#deps = deps;
     this.#clocks = seededRandom(`${deps.options.seed} clocks`);
+    this.#aims = seededRandom(`${deps.options.seed} aims`);
     this.#rollback = new DiskRollback({
       seed: deps.options.seed,
       loop: deps.loop,
@@ -107,7 +128,10 @@ export class Faults {
     const { counts } = this;
     if (!this.#life.alive) this.#life = { name: "faults", alive: true };
     const schedule = { loop, random, counts, everyMs: options.faultEveryMs, life: this.#life };
-    scheduleFaults({ ...schedule, inject: this.#inject }, FAULT_KINDS);
+    scheduleFaults(
+      { ...schedule, inject: this.#inject, aim: (kind: FaultKind) => this.#aim(kind) },
+      FAULT_KINDS,
+    );
     if (options.faultEveryMs["master-disk-rolled-back"] !== undefined)
       this.#rollback.start(this.#life, () => this.#rollBackDisk());
   }
@@ -132,8 +156,25 @@ export class Faults {
     loop.schedule(between(random, range.low, range.high) * 1_000, this.#life, action);
   }
 
-  #pick<Item>(items: readonly Item[]): Item {
-    return pick(this.#deps.random, items);
+  /** Lets half of the suitable faults wait for a moment, which keeps their rates. */
+  #aim(kind: FaultKind): boolean {
+    if (!(kind in AIMED) || chance(this.#aims, 1 / 2)) return false;
+    const [life, moment, side] = [this.#life, pick(this.#aims, MOMENTS), pick(this.#aims, SIDES)];
+    const strike = (targets: readonly unknown[]): boolean => {
+      this.#targets = targets;
+      if (life.alive) this.#inject[kind]();
+      this.#targets = [];
+      return life.alive && AIMED[kind] === true;
+    };
+    const stop = this.#deps.moments.watch((at) =>
+      at.moment === moment && at.side === side ? () => strike([at.master, at.client, at.agent]) : undefined,
+    );
+    this.#deps.loop.schedule(AIM_WAIT_US, AFTER_FAULT_PHASE, () => void (stop() && strike([])));
+    return true;
+  }
+
+  #pick<Item extends { readonly name: string }>(items: readonly Item[]): Item {
+    return items.find(({ name }) => this.#targets.includes(name)) ?? pick(this.#deps.random, items);
   }
 
   #down<Some extends Machine>(machines: readonly Some[], end: (machine: Some) => void): void {

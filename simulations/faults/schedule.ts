@@ -13,6 +13,8 @@ export interface FaultSchedule<Kind extends string> {
   /** Number of injections by kind. */
   readonly counts: Map<Kind, number>;
   readonly inject: Readonly<Record<Kind, () => void>>;
+  /** Returns true if it will inject the fault itself, at a better moment. */
+  aim?(kind: Kind): boolean;
 }
 
 export function scheduleFaults<Kind extends string>(
@@ -29,7 +31,7 @@ function scheduleNext<Kind extends string>(schedule: FaultSchedule<Kind>, kind: 
   const wait = -Math.log(1 - below(random, 1_000_000) / 1_000_000) * mean;
   loop.schedule(wait * 1_000, life, () => {
     counts.set(kind, (counts.get(kind) ?? 0) + 1);
-    inject[kind]();
+    if (!schedule.aim?.(kind)) inject[kind]();
     scheduleNext(schedule, kind);
   });
 }

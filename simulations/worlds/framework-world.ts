@@ -3,6 +3,7 @@
 import { describeEvent } from "../../src/debugger/describe.ts";
 import { seededRandom } from "../../src/kernel/random.ts";
 import type { HistoryEntry } from "../../src/master/types.ts";
+import { Moments } from "../../src/testkit/faults/moments.ts";
 import { AgentMachine, type AgentMachineOptions } from "../../src/testkit/machines/agent-machine.ts";
 import type { ClusterEnvironment, Machine } from "../../src/testkit/machines/machine.ts";
 import { MasterMachine } from "../../src/testkit/machines/master-machine.ts";
@@ -51,7 +52,9 @@ export abstract class FrameworkWorld {
     const { loop } = this;
     const trace = new Trace(print === null ? null : (...line) => print(this.tick(), ...line));
     const network = new SimNetwork({ loop, trace, random: seededRandom(`${seed} network`), options });
+    const moments = new Moments(loop);
     const environment: ClusterEnvironment = {
+      moments,
       options,
       loop,
       network,
@@ -78,6 +81,7 @@ export abstract class FrameworkWorld {
     this.operator = new Operator({ ...shared, random: seededRandom(`${seed} operator`) });
     this.#faultContext = {
       ...shared,
+      moments,
       options,
       network,
       agents,

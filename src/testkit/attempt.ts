@@ -26,6 +26,7 @@ export interface Attempt {
   /** The error thrown by the test, or an uncaught error of a scheduler. Undefined if the test passed. */
   readonly failure: { readonly error: unknown } | undefined;
   readonly faults: readonly InjectedFault[];
+  readonly situations: ReadonlyMap<string, boolean>;
   /** The real (not simulated) I/O that the test used. */
   readonly realIo: readonly string[];
   readonly world: ClusterWorld;
@@ -52,7 +53,12 @@ export async function attempt({
   if (signal?.aborted === true) onAbort();
   signal?.addEventListener("abort", onAbort);
   await bootstrap(world, options, () => failure !== undefined);
-  const cluster = new SimulatedCluster({ world, seed, shouldInject });
+  const cluster = new SimulatedCluster({
+    world,
+    seed,
+    shouldInject,
+    aimsFaults: options.aimFaults !== false,
+  });
   const process = world.startProcess(TEST);
   if (failure === undefined) {
     world.loop.schedule(0, process.life, () => {
@@ -85,6 +91,7 @@ export async function attempt({
     failure,
     world,
     faults: cluster.faults,
+    situations: cluster.situations,
     realIo: [...world.realIo.used],
   };
 }

@@ -15,9 +15,9 @@ import type {
 } from "./built-ins/types.ts";
 import { WorkloadViews } from "./built-ins/views.ts";
 import { durationToMs, formatVirtualDuration } from "./durations.ts";
-import type { ActiveFault, FaultyCluster } from "./faults/injector.ts";
-import { type PlannedFault, planFaults } from "./faults/plan.ts";
-import { FaultSchedule } from "./faults/schedule.ts";
+import type { FaultyCluster } from "./faults/injector.ts";
+import { planAimedFaults, planFaults } from "./faults/plan.ts";
+import { FaultSchedule, type StartedFault } from "./faults/schedule.ts";
 import { Invariants } from "./invariants.ts";
 import { committedEvents } from "./master-log.ts";
 import { checkOptions } from "./options.ts";
@@ -46,7 +46,7 @@ import {
 import type { ClusterWorld } from "./world.ts";
 
 /** A fault that was injected, with the position that identifies it during shrinking. */
-export interface InjectedFault extends PlannedFault, Pick<ActiveFault, "drains"> {
+export interface InjectedFault extends StartedFault {
   /** The call of `run` or `until` that planned it, counted from 1. */
   readonly run: number;
   /** Position in that run's plan. */
@@ -56,6 +56,7 @@ export interface InjectedFault extends PlannedFault, Pick<ActiveFault, "drains">
 export interface SimulatedClusterOptions {
   readonly world: ClusterWorld;
   readonly seed: string;
+  readonly aimsFaults: boolean;
   /** Selects the planned faults to inject. @param run counted from 1 @param number position in that run's plan */
   readonly shouldInject: (run: number, number: number) => boolean;
 }
@@ -70,6 +71,8 @@ export class SimulatedCluster implements Cluster {
   readonly seed: string;
   /** In order of injection. */
   readonly faults: InjectedFault[] = [];
+  /** Whether this run has reached each situation of `sometimes`. */
+  readonly situations = new Map<string, boolean>();
   readonly schedule: FaultSchedule;
   readonly invariants: Invariants;
   readonly #workloads: WorkloadViews;
@@ -77,9 +80,11 @@ export class SimulatedCluster implements Cluster {
   readonly #shouldInject: SimulatedClusterOptions["shouldInject"];
   readonly #starts = new Map<string, (connection: SimulatedConnection) => unknown>();
   readonly #startedAtUs: number;
+  readonly #aimsFaults: boolean;
   #runs = 0;
 
-  constructor({ world, seed, shouldInject }: SimulatedClusterOptions) {
+  constructor({ world, seed, aimsFaults, shouldInject }: SimulatedClusterOptions) {
+    this.#aimsFaults = aimsFaults;
     this.seed = seed;
     this.#world = world;
     this.#shouldInject = shouldInject;
@@ -114,6 +119,22 @@ export class SimulatedCluster implements Cluster {
 
   always(condition: () => unknown): () => void {
     return this.invariants.add(condition);
+  }
+
+  sometimes(situation: string, condition: boolean | (() => boolean)): void {
+    if (typeof situation !== "string" || !["boolean", "function"].includes(typeof condition))
+      throw new Error(
+        'cluster.sometimes() needs a name and a condition, such as ("a task is retried", () => retries > 0)',
+      );
+    const note = (): void => {
+      if (this.situations.get(situation) === true) return;
+      const result: unknown = typeof condition === "function" ? condition() : condition;
+      if (result instanceof Promise)
+        throw new Error("the condition of cluster.sometimes() must not be async");
+      this.situations.set(situation, Boolean(result));
+    };
+    if (typeof condition === "function") this.invariants.add(note);
+    else note();
   }
 
   service(path: string): ServiceView {
@@ -233,7 +254,9 @@ export class SimulatedCluster implements Cluster {
   #plan(faults: readonly Fault[], runMs: number): void {
     const run = ++this.#runs;
     const seed = `${this.seed} run ${run}`;
-    planFaults(faults, runMs, seed).forEach((planned, number) => {
+    const timed = planFaults(faults, runMs, seed);
+    const aimed = this.#aimsFaults ? planAimedFaults(faults, runMs, seed) : [];
+    [...timed, ...aimed].forEach((planned, number) => {
       if (!this.#shouldInject(run, number)) return;
       this.schedule.add(planned, seed, (fault) => void this.faults.push({ ...fault, run, number }));
     });

@@ -20,6 +20,9 @@ export interface FailureDetails {
   readonly isMinimal: boolean;
   /** The same seed produced a different run. */
   readonly isNondeterministic: boolean;
+  /** Of the run before shrinking. */
+  readonly neverHappened: readonly string[];
+  readonly story: readonly string[];
   readonly logDir: string;
 }
 
@@ -85,6 +88,8 @@ function formatReport({
   faultsBefore,
   isMinimal,
   isNondeterministic,
+  neverHappened,
+  story,
   logDir,
 }: FailureDetails): string {
   const { report, faults, realIo: used } = attempt;
@@ -100,6 +105,10 @@ function formatReport({
     ...(isMinimal || faults.length < 2 ? [] : [SHRINK_HINT]),
     ...(isNondeterministic ? [formatNondeterminism(used)] : []),
     ...findingLines({ warnings: report.warnings, ...(report.fork && { assumptions: report.assumptions }) }),
+    // A test that fails without any fault may have relied on one.
+    ...(faults.length === 0
+      ? findingLines({ neverHappened: [...new Set(neverHappened)] })
+      : ["what happened:", ...story]),
     `master log: npx tepui log cat ${shellWord(logDir)}`,
   ].join("\n");
 }

@@ -24,6 +24,7 @@ export type {
   FaultName,
   FaultSpec,
   FrameworkView,
+  Moment,
   OfferView,
   RoleSpec,
   RunOptions,

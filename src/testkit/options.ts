@@ -33,6 +33,8 @@ const KNOWN = {
     ceph: true,
     seed: true,
     seeds: true,
+    searchFor: true,
+    aimFaults: true,
     tasks: true,
     shrinkFor: true,
     logDir: true,
@@ -66,7 +68,15 @@ const KNOWN = {
     usage: true,
   }),
   "a task's usage": namesOf<TaskUsage>({ cpus: true, mem: true }),
-  "a fault": namesOf<FaultSpec>({ fault: true, at: true, for: true, on: true }),
+  "a fault": namesOf<FaultSpec>({
+    fault: true,
+    at: true,
+    for: true,
+    on: true,
+    before: true,
+    after: true,
+    nth: true,
+  }),
   "cluster.run()": namesOf<RunOptions>({ faults: true }),
   "cluster.until()": namesOf<UntilOptions>({ faults: true, within: true }),
   "cluster.apply()": namesOf<ApplyOptions>({
@@ -123,10 +133,11 @@ export function checkSimulationOptions(options: SimulationOptions): void {
     if (!Number.isInteger(count) || count < 1)
       throw new Error(`"${name}" must be a positive integer, got ${JSON.stringify(count)}`);
   checkFork(options);
-  if (options.seed !== undefined && options.seeds !== undefined)
-    throw new Error(
-      '"seed" and "seeds" cannot be combined; to reproduce a failure, replace "seeds" with its "seed"',
-    );
+  for (const name of ["seeds", "searchFor"] as const)
+    if (options.seed !== undefined && options[name] !== undefined)
+      throw new Error(
+        `"seed" and "${name}" cannot be combined; to reproduce a failure, replace "${name}" with its "seed"`,
+      );
 }
 
 function checkFork(options: SimulationOptions): void {

@@ -1,15 +1,19 @@
 // Runs a test in a simulated cluster. If it fails, reruns it to find a minimal list of faults.
 
-import { type Attempt, type AttemptOptions, attempt, randomSeed } from "./attempt.ts";
+import { assertDefined } from "../kernel/assert.ts";
+import { type Attempt, type AttemptOptions, attempt } from "./attempt.ts";
 import type { InjectedFault } from "./cluster.ts";
 import { durationToMs } from "./durations.ts";
 import { annotateError, writeLog } from "./failure.ts";
-import { loadFork } from "./fork/fork.ts";
 import { checkSimulationOptions } from "./options.ts";
 import { withoutOtherListeners } from "./process/uncaught.ts";
 import { currentProcess } from "./process/user-process.ts";
 import { combineFindings, findingLines, formatSeeds } from "./report/format.ts";
-import { shrink } from "./shrink.ts";
+import { storyOf } from "./report/story.ts";
+import { isSameFailure } from "./search/same-failure.ts";
+import { searchSeeds } from "./search/search.ts";
+import { loadScenario, type SeedResults } from "./search/seeds.ts";
+import { shrink } from "./search/shrink.ts";
 import type { Cluster, SimulationOptions, SimulationReport } from "./types.ts";
 
 /** In real time. */
@@ -24,32 +28,31 @@ const SHRINK_WITH_SEEDS_MS = 20_000;
  *
  * If the test fails, it is rerun with fewer faults (see `shrinkFor`), so it must not keep state between runs.
  * @param options the cluster's size and the seed
- * @param test receives the cluster; may be async
+ * @param test receives the cluster; may be async. To run the seeds on all cores, pass the URL of a module that exports
+ * `test`, and optionally `tasks`
  * @returns the seed, the trace hash and the elapsed virtual time; with `seeds`, those of the last run. The findings cover
  * all runs, and are also printed to standard error
  * @throws the test's error, or a scheduler's uncaught error, with the seed and the faults appended to its message
  */
 export async function simulate(
   options: SimulationOptions,
-  test: (cluster: Cluster) => unknown,
+  test: ((cluster: Cluster) => unknown) | URL,
 ): Promise<SimulationReport> {
   if (currentProcess() !== undefined) throw new Error("simulate() cannot be called inside a simulation");
   checkSimulationOptions(options);
-  const { from, at, masters } = options;
-  const fork = from === undefined ? undefined : await loadFork(from, at, masters);
-  const shared = { options, fork, test, stackCache: new Map() };
-  const run = async (seed: string): Promise<SimulationReport> => {
-    const first = await attempt({ seed, ...shared, shouldInject: () => true });
-    if (first.failure === undefined) return first.report;
-    throw await new FailureAnalysis({ seed, ...shared }, first).explain();
-  };
+  const module = test instanceof URL ? test : undefined;
+  if (module !== undefined && options.tasks !== undefined)
+    throw new Error(
+      'a function cannot be sent to other threads: export "tasks" from the test module instead',
+    );
+  const scenario = await loadScenario(options, test);
   return withoutOtherListeners(async () => {
-    const { seed, seeds } = options;
-    const runs: SimulationReport[] = [];
-    for (let number = 1; number < (seeds ?? 1); number++) runs.push(await run(String(number)));
-    const last = await run(String(seeds ?? seed ?? randomSeed()));
-    runs.push(last);
-    const report = { ...last, ...combineFindings(runs) };
+    const { passed, failed } = await searchSeeds(scenario, module);
+    if (failed !== undefined)
+      throw await new FailureAnalysis({ ...scenario, seed: failed.report.seed }, failed).explain();
+    const runs = passed.map(({ report }) => report);
+    const report = { ...assertDefined(runs.at(-1), "the last run"), ...combineFindings(runs) };
+    checkSituations(passed, report);
     if (options.quiet !== true)
       printFindings(
         report,
@@ -57,6 +60,16 @@ export async function simulate(
       );
     return report;
   });
+}
+
+/** @throws Error if no run has reached a situation of `cluster.sometimes` */
+function checkSituations(passed: SeedResults["passed"], { faults, neverHappened }: SimulationReport): void {
+  const names = new Set(passed.flatMap(({ situations }) => [...situations.keys()]));
+  const seeds = formatSeeds(passed.map(({ report }) => report.seed));
+  const missed = [...names]
+    .filter((name) => !passed.some(({ situations }) => situations.get(name)))
+    .map((name) => `cluster.sometimes(): "${name}" never happened with ${seeds}`);
+  if (missed.length > 0) throw new Error([...missed, ...findingLines({ faults, neverHappened })].join("\n"));
 }
 
 function printFindings(report: SimulationReport, seeds: readonly string[]): void {
@@ -72,7 +85,7 @@ class FailureAnalysis {
   readonly #run: Run;
   readonly #options: SimulationOptions;
   readonly #first: Attempt;
-  /** The most recent failing attempt. */
+  /** The most recent attempt that failed like the first. */
   #failing: Attempt;
 
   constructor(run: Run, first: Attempt) {
@@ -85,7 +98,8 @@ class FailureAnalysis {
   async explain(): Promise<Error> {
     const {
       seeds,
-      shrinkFor = seeds === undefined ? SHRINK_MS : SHRINK_WITH_SEEDS_MS,
+      searchFor,
+      shrinkFor = (seeds ?? searchFor) === undefined ? SHRINK_MS : SHRINK_WITH_SEEDS_MS,
       signal,
     } = this.#options;
     const { faults } = this.#first;
@@ -105,6 +119,8 @@ class FailureAnalysis {
       isNondeterministic,
       isMinimal,
       faultsBefore: faults.length,
+      neverHappened: this.#first.report.neverHappened,
+      story: await storyOf(attempt),
       logDir: dir,
     });
   }
@@ -114,7 +130,7 @@ class FailureAnalysis {
     let hadTime = true;
     await shrink(this.#first.faults, async (subset) => {
       hadTime = performance.now() <= deadline && this.#options.signal?.aborted !== true;
-      return hadTime ? (await this.#try(subset)).failure !== undefined : undefined;
+      return hadTime ? (await this.#try(subset)) === this.#failing : undefined;
     });
     return hadTime;
   }
@@ -125,7 +141,8 @@ class FailureAnalysis {
       ...this.#run,
       shouldInject: (run, number) => selected.has(`${run} ${number}`),
     });
-    if (result.failure !== undefined) this.#failing = result;
+    if (result.failure !== undefined && isSameFailure(this.#first.failure?.error, result.failure.error))
+      this.#failing = result;
     return result;
   }
 }

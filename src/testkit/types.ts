@@ -47,6 +47,10 @@ export interface SimulationOptions {
   readonly ceph?: boolean;
   /** Runs the test with each seed from 1 to this number, and stops at the first failure. Default: one run, with `seed`. */
   readonly seeds?: number;
+  /** Runs seeds from 1 on until this much real time has passed, up to `seeds`. Default: no time limit. */
+  readonly searchFor?: Duration;
+  /** Also injects the faults that are given by name just before or after a `Moment`. Default: true. */
+  readonly aimFaults?: boolean;
   /** The same seed reproduces the same run. Default: a random seed, which is reported on failure. */
   readonly seed?: string | number;
   /**
@@ -57,7 +61,7 @@ export interface SimulationOptions {
   readonly tasks?: (task: StartingTask) => TaskBehavior | undefined;
   /**
    * Real time to spend rerunning a failed test to find a minimal list of faults. 0 disables shrinking. Default: 3
-   * seconds, which fits within the 5-second timeout of common test runners; with `seeds`, 20 seconds.
+   * seconds, which fits within the 5-second timeout of common test runners; with many seeds, 20 seconds.
    */
   readonly shrinkFor?: Duration;
   /** Directory that receives the master's log if the test fails. Default: a new temporary directory. */
@@ -210,12 +214,24 @@ export type FaultName =
   /** @deprecated Use `"scheduler partition"`. */
   | "scheduler cut off";
 
+/**
+ * An event at which a fault can be aimed. Before a call, the leader has not yet read it. After it, the leader has committed
+ * it, but has not yet responded. Before an election, a master has become a candidate. After it, the winner starts to serve.
+ */
+export type Moment = "launch" | "kill" | "store write" | "acknowledgement" | "election";
+
 /** A fault with an explicit start time, duration or target. The seed determines the omitted fields. */
 export interface FaultSpec {
   /** The fault to inject. */
   readonly fault: FaultName;
   /** Start time, relative to the call of `run` or `until`. */
   readonly at?: Duration;
+  /** The fault starts just before this moment, and by default affects a machine that takes part in it. */
+  readonly before?: Moment;
+  /** The same, just after the moment. */
+  readonly after?: Moment;
+  /** Which occurrence of the moment, counted from `at` or from the start of the run. Default: 1. */
+  readonly nth?: number;
   /** How long the fault lasts. */
   readonly for?: Duration;
   /** The target machines or zones, separated by spaces or commas: `"a7"`, `"m1 a3"`. */
@@ -277,6 +293,12 @@ export interface Cluster {
    * @returns a function that ends the checks
    */
   always(condition: () => unknown): () => void;
+
+  /**
+   * Fails the test at its end unless the condition was true in at least one seed. A function is checked as often as those of `always`.
+   * @param situation names the condition in the error
+   */
+  sometimes(situation: string, condition: boolean | (() => boolean)): void;
 
   /** Returns a service by its path, such as `shop/web`. @throws Error if there is no such service */
   service(path: string): ServiceView;

@@ -8,6 +8,7 @@ import { DEFAULT_POLICY } from "../state/policy.ts";
 import type { Hardware } from "./agent-specs.ts";
 import { BuiltIns } from "./built-ins/built-ins.ts";
 import { DEFAULT_SETTINGS, SETUP_POLICY, SETUP_SETTINGS } from "./built-ins/setup-settings.ts";
+import { Moments } from "./faults/moments.ts";
 import { type Fork, startFork } from "./fork/fork.ts";
 import type { ForkReport } from "./fork/types.ts";
 import { createAgentFakes, fakeClusterNetwork } from "./machines/agent-fakes.ts";
@@ -69,6 +70,7 @@ const LAUNCH_MS: Range = { low: 10, high: 500 };
 
 export class ClusterWorld {
   readonly loop = new EventLoop();
+  readonly moments = new Moments(this.loop);
   readonly trace: Trace;
   readonly network: SimNetwork;
   readonly transfers: SimTransfers;
@@ -122,6 +124,7 @@ export class ClusterWorld {
       loop,
       trace,
       network: this.network,
+      moments: this.moments,
       get options() {
         return current;
       },

@@ -1,9 +1,11 @@
 // The cluster world: a whole cluster in one process, in virtual time. A run has three phases. In the fault phase, only
 // safety is checked. Then a core is healed and must converge while the rest stays broken. Finally everything is healed
 // and must converge.
+
 import { describeEvent } from "../../../src/debugger/describe.ts";
 import { seededRandom } from "../../../src/kernel/random.ts";
 import { ENTRY_BYTES_MAX } from "../../../src/raft/index.ts";
+import { Moments } from "../../../src/testkit/faults/moments.ts";
 import { AgentMachine } from "../../../src/testkit/machines/agent-machine.ts";
 import type { ClusterEnvironment, Machine } from "../../../src/testkit/machines/machine.ts";
 import { LOG_DIRECTORY, MasterMachine } from "../../../src/testkit/machines/master-machine.ts";
@@ -81,6 +83,7 @@ const POLL_TICKS = 50;
 export class World {
   readonly options: SimOptions;
   readonly loop = new EventLoop();
+  readonly #moments = new Moments(this.loop);
   readonly trace: Trace;
   readonly network: SimNetwork;
   readonly masters: readonly MasterMachine[];
@@ -165,6 +168,7 @@ export class World {
           });
     this.#faultContext = {
       ...shared,
+      moments: this.#moments,
       options,
       operator: this.#operator,
       network: this.network,
@@ -363,6 +367,7 @@ export class World {
   #environment(): ClusterEnvironment {
     const { options, loop, network, trace } = this;
     return {
+      moments: this.#moments,
       options,
       loop,
       network,

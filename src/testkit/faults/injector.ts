@@ -6,6 +6,7 @@ import type { Machine } from "../machines/machine.ts";
 import { suggest } from "../options.ts";
 import type { Range } from "../virtual/sim-disk.ts";
 import type { ClusterWorld } from "../world.ts";
+import { describeAim } from "./aims.ts";
 import { Drain } from "./drain.ts";
 import type { FaultKind } from "./names.ts";
 import type { PlannedFault } from "./plan.ts";
@@ -22,7 +23,7 @@ export interface FaultyCluster {
 const SLOW_DISK_MS: Range = { low: 20, high: 400 };
 const CLOCK_JUMPS_MS = [1_000, 60_000, 3_600_000, 86_400_000];
 
-interface Injection extends Pick<PlannedFault, "durationMs" | "isDurationStated"> {
+interface Injection extends Pick<PlannedFault, "durationMs" | "isDurationStated" | "aim"> {
   readonly cluster: FaultyCluster;
   /** The machines that the test named, if any. */
   readonly on: readonly string[];
@@ -111,11 +112,12 @@ const INJECTORS: Readonly<Record<FaultKind, Injector>> = {
     step(jumpMs);
     return { on: namesOf(machines), end: () => step(-jumpMs) };
   },
-  "message lost": ({ cluster, on, random }) => {
+  "message lost": ({ cluster, on, random, aim }) => {
     const hosts = [...cluster.schedulers(), ...namesOf(cluster.world.masters)];
     const host = on[0] ?? pick(random, hosts);
     checkNames([host], [...hosts, ...namesOf(cluster.world.agents)]);
-    cluster.world.network.breakOne(host);
+    // An aimed fault resets the connection of its own request.
+    if (aim === undefined || aim.moment === "election") cluster.world.network.breakOne(host);
     return { on: [host] };
   },
   "scheduler dies": ({ cluster, on, random }) => {
@@ -128,8 +130,8 @@ const INJECTORS: Readonly<Record<FaultKind, Injector>> = {
 
 /** @throws Error if the cluster has no target for the fault */
 export function injectFault(cluster: FaultyCluster, planned: PlannedFault, seed: string): ActiveFault {
-  const { name, atMs } = planned;
-  const random = seededRandom(`${seed} ${name} ${atMs} whom`);
+  const { name, atMs, aim } = planned;
+  const random = seededRandom(`${seed} ${name} ${atMs}${describeAim(aim)} whom`);
   const detailRandom = seededRandom(`${seed} ${name} ${atMs} how`);
   return INJECTORS[name]({ ...planned, cluster, random, detailRandom });
 }

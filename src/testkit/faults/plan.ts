@@ -5,6 +5,7 @@ import { between, seededRandom } from "../../kernel/random.ts";
 import { durationToMs, formatVirtualDuration } from "../durations.ts";
 import { checkOptions } from "../options.ts";
 import type { Fault, FaultName, FaultSpec } from "../types.ts";
+import { AIMED_AT, type Aim, drawAim, drawLogUniform, statedAim } from "./aims.ts";
 import { type FaultKind, toFaultKind, toFaultName } from "./names.ts";
 
 export interface PlannedFault {
@@ -16,12 +17,16 @@ export interface PlannedFault {
   readonly isDurationStated: boolean;
   /** Empty if the targets are picked at injection. */
   readonly on: readonly string[];
+  /** From `atMs` on, the fault waits for this moment. */
+  readonly aim?: Aim | undefined;
 }
 
 /** Random faults start only in this fraction of a run, so that cluster and scheduler can recover before it ends. */
 const FAULT_WINDOW_FRACTION = 2 / 3;
 /** A fault without `at` is injected at most once per this many milliseconds, on average. */
 const FAULT_INTERVAL_MS = 120_000;
+/** The aimed injections that are planned for each named fault. Many of their moments never come. */
+const AIMS_PER_FAULT = 6;
 /** Range of each fault's default duration, in milliseconds. */
 const DURATIONS_MS: Readonly<Record<FaultKind, readonly [number, number]>> = {
   "leader dies": [1_000, 30_000],
@@ -60,12 +65,33 @@ export function planFaults(faults: readonly Fault[], runMs: number, seed: string
   return planned.sort((a, b) => a.atMs - b.atMs);
 }
 
+/** Plans further injections of the faults that are given by name. Their numbers follow those of `planFaults`. */
+export function planAimedFaults(
+  faults: readonly Fault[],
+  runMs: number,
+  seed: string,
+): readonly PlannedFault[] {
+  const kinds = faults.flatMap((spec) => (typeof spec === "string" ? toFaultKind(spec) : []));
+  const lastMs = runMs * FAULT_WINDOW_FRACTION;
+  return [...new Set(kinds)]
+    .filter((name) => name in AIMED_AT)
+    .flatMap((name) => {
+      const random = seededRandom(`${seed} aimed ${name}`);
+      return Array.from({ length: between(random, 0, AIMS_PER_FAULT) }, () => {
+        const durationMs = drawLogUniform(random, DURATIONS_MS[name][0], DURATIONS_MS[name][1]);
+        const aim = drawAim(random, Math.min(lastMs, lastMs + runMs / 10 - durationMs));
+        return { name, atMs: 0, durationMs, isDurationStated: false, on: [], aim };
+      });
+    });
+}
+
 function planOne(
   spec: FaultSpec & { readonly fault: FaultKind },
   runMs: number,
   random: Random,
 ): readonly PlannedFault[] {
-  const { fault: name, at, on = "" } = spec;
+  const aim = statedAim(spec);
+  const { fault: name, at = aim && 0, on = "" } = spec;
   const intervals =
     at === undefined && !INJECTED_ONCE.has(name)
       ? Math.max(1, Math.floor((runMs * FAULT_WINDOW_FRACTION) / FAULT_INTERVAL_MS))
@@ -83,6 +109,7 @@ function planOne(
       name,
       atMs,
       durationMs,
+      aim,
       isDurationStated: spec.for !== undefined,
       on: on.split(/[\s,]+/).filter((word) => word !== ""),
     };
@@ -90,10 +117,11 @@ function planOne(
 }
 
 /** Formats a fault as an object literal that can be pasted into a test. */
-export function formatFault({ name, atMs, durationMs, on }: PlannedFault): string {
+export function formatFault({ name, atMs, durationMs, on, aim }: PlannedFault): string {
   const parts = [
     `fault: "${toFaultName(name)}"`,
-    `at: "${formatVirtualDuration(atMs)}"`,
+    ...(aim !== undefined && atMs === 0 ? [] : [`at: "${formatVirtualDuration(atMs)}"`]),
+    ...(aim === undefined ? [] : [`${aim.side}: "${aim.moment}"`, `nth: ${aim.nth}`]),
     ...(durationMs === 0 ? [] : [`for: "${formatVirtualDuration(durationMs)}"`]),
     ...(on.length === 0 ? [] : [`on: "${on.join(" ")}"`]),
   ];

@@ -2,11 +2,13 @@
 import type { SimulationFindings } from "../report/types.ts";
 import type { Incarnation } from "../virtual/event-loop.ts";
 import type { ClusterWorld } from "../world.ts";
+import { AIMED_AT, type Aim, describeAim } from "./aims.ts";
 import { type ActiveFault, type FaultyCluster, injectFault } from "./injector.ts";
+import type { Occurrence } from "./moments.ts";
 import { type FaultKind, toFaultName } from "./names.ts";
 import type { PlannedFault } from "./plan.ts";
 
-interface StartedFault extends Omit<PlannedFault, "on">, ActiveFault {
+export interface StartedFault extends Omit<PlannedFault, "on">, ActiveFault {
   /** From the creation of the schedule. */
   readonly startedAtMs: number;
   readonly hasMissedTasks: boolean;
@@ -24,8 +26,11 @@ export class FaultSchedule {
   readonly #cluster: FaultyCluster;
   readonly #seed: string;
   readonly #createdAtUs: number;
-  readonly #pending = new Set<PlannedFault>();
+  /** The faults that the test expects, with their earliest start. */
+  readonly #pending = new Map<PlannedFault, number>();
   readonly #started: StartedFault[] = [];
+  /** The last moment that has got a fault. */
+  #struck: Occurrence | undefined;
   #isFinishing = false;
 
   constructor(cluster: FaultyCluster, seed: string) {
@@ -38,15 +43,16 @@ export class FaultSchedule {
   add(
     planned: PlannedFault,
     seed: string,
-    onInjected: (fault: PlannedFault & Pick<ActiveFault, "drains">) => void,
+    onInjected: (fault: StartedFault) => void,
     onReverted?: (fault: PlannedFault) => void,
   ): void {
     const { loop, trace } = this.#cluster.world;
     const life: Incarnation = { name: "faults", alive: true };
-    this.#pending.add(planned);
-    loop.schedule(planned.atMs * 1_000, life, () => {
+    if (planned.aim?.latestMs === undefined) this.#pending.set(planned, this.#nowMs() + planned.atMs);
+    const inject = (due: PlannedFault): void => {
       if (this.#isFinishing) return;
-      const fault = this.#start(planned, seed);
+      const fault = this.#start(due, seed);
+      this.#pending.delete(planned);
       const { name, on, durationMs, end } = fault;
       trace.line("faults", `${name}: ${on.join(" ")}`);
       onInjected(fault);
@@ -56,7 +62,50 @@ export class FaultSchedule {
         onReverted?.(fault);
         end();
       });
+    };
+    if (planned.aim === undefined) loop.schedule(planned.atMs * 1_000, life, () => inject(planned));
+    else this.#aim(planned, planned.aim, inject);
+  }
+
+  /** Waiting schedules no event, so a run is the same without the faults that never struck. */
+  #aim(planned: PlannedFault, aim: Aim, inject: (due: PlannedFault) => void): void {
+    const plannedAtMs = this.#nowMs();
+    let count = 0;
+    const stop = this.#cluster.world.moments.watch((occurrence) => {
+      const elapsedMs = this.#nowMs() - plannedAtMs;
+      if (elapsedMs > (aim.latestMs ?? Infinity)) return void stop();
+      if (elapsedMs < planned.atMs || !this.#matches(planned, occurrence) || ++count < aim.nth)
+        return undefined;
+      if (aim.latestMs !== undefined && (occurrence === this.#struck || this.#wouldOverlap(planned)))
+        return void stop();
+      this.#struck = occurrence;
+      const role = AIMED_AT[planned.name];
+      const target = role && occurrence[role];
+      const on = planned.on.length > 0 || target === undefined ? planned.on : [target];
+      return () => {
+        inject({ ...planned, on });
+        return role === "client" && on.includes(target ?? "");
+      };
     });
+  }
+
+  #matches({ name, aim }: PlannedFault, { side, moment, client }: Occurrence): boolean {
+    if (side !== aim?.side || moment !== aim.moment) return false;
+    if (client === undefined || AIMED_AT[name] !== "client") return true;
+    return name === "services process dies"
+      ? this.#cluster.world.builtIns.machines.some((each) => each.name === client)
+      : this.#cluster.schedulers().includes(client);
+  }
+
+  /** A test that survives the loss of one agent or master has not asked for two at once. */
+  #wouldOverlap({ name, durationMs }: PlannedFault): boolean {
+    const now = this.#nowMs();
+    const isAlike = (other: PlannedFault): boolean =>
+      AIMED_AT[other.name] === AIMED_AT[name] || (AGENT_FAULTS.has(name) && AGENT_FAULTS.has(other.name));
+    return (
+      this.#started.some((other) => isAlike(other) && other.startedAtMs + other.durationMs >= now) ||
+      [...this.#pending].some(([other, startMs]) => isAlike(other) && startMs <= now + durationMs)
+    );
   }
 
   /** Starts no more faults, and waits for the drains. @throws Error if a drain cannot finish */
@@ -78,14 +127,16 @@ export class FaultSchedule {
         durationMs,
       })),
       unfinished: [
-        ...lasting.map((fault) => `${describe(fault)} has not ended`),
+        ...lasting.map((fault) => `${describeFault(fault)} has not ended`),
         ...this.#drains().flatMap(({ problems }) => problems),
       ],
       neverHappened: [
-        ...[...this.#pending].map((fault) => `a planned ${describe(fault)} was not injected before the end`),
+        ...[...this.#pending.keys()].map(
+          (fault) => `a planned ${describeFault(fault)} was not injected before the end`,
+        ),
         ...this.#started
-          .filter(({ hasMissedTasks }) => hasMissedTasks)
-          .map((fault) => `${describe(fault)} affected no task`),
+          .filter(({ hasMissedTasks, aim }) => hasMissedTasks && aim === undefined)
+          .map((fault) => `${describeFault(fault)} affected no task`),
       ],
     };
   }
@@ -95,7 +146,6 @@ export class FaultSchedule {
     const active = injectFault(this.#cluster, planned, seed);
     const hasMissedTasks = used !== undefined && !active.on.some((name) => used.has(name));
     const fault = { ...planned, ...active, startedAtMs: this.#nowMs(), hasMissedTasks };
-    this.#pending.delete(planned);
     this.#started.push(fault);
     return fault;
   }
@@ -116,6 +166,6 @@ function placesWithTasks({ agents }: ClusterWorld): ReadonlySet<string | undefin
   );
 }
 
-function describe({ name, on }: PlannedFault): string {
-  return `"${toFaultName(name)}"${on.length === 0 ? "" : ` on ${on.join(" ")}`}`;
+export function describeFault({ name, on, aim }: PlannedFault): string {
+  return `"${toFaultName(name)}"${on.length === 0 ? "" : ` on ${on.join(" ")}`}${describeAim(aim)}`;
 }

@@ -80,7 +80,7 @@ export async function loadFork(
  * @param platform for the replayed frameworks
  * @returns a function that reports on the simulation so far
  */
-export function startFork(fork: Fork, world: ForkedWorld, platform: Partial<Platform>): () => ForkReport {
+export function startFork(fork: Fork, world: ForkedWorld, platform: Platform): () => ForkReport {
   startMasters(fork, world);
   restoreCeph(world.ceph, fork.recording.state, fork.agents);
   for (const [i, { name, contents, startsAfterMs, hasLostPower }] of fork.agents.entries()) {

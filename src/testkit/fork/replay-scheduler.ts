@@ -18,7 +18,7 @@ export class ReplayScheduler {
   #isStopped = false;
 
   /** Call at the moment of the fork. */
-  constructor(recorded: OutsideFramework, masters: readonly string[], platform: Partial<Platform>) {
+  constructor(recorded: OutsideFramework, masters: readonly string[], platform: Platform) {
     const { id, spec, launches } = recorded;
     const roles = [...new Set([...spec.roles, ...launches.map(({ role }) => role)])];
     const capabilities = [...new Set([...spec.capabilities, "MULTI_ROLE" as const])].map((type) => ({

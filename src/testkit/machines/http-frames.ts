@@ -24,9 +24,16 @@ export type ResponseFrame =
   | readonly [kind: "stream", headers: Headers, first: Uint8Array]
   | readonly [kind: "chunk", bytes: Uint8Array];
 
+/** Holds a request before it is served, and again before its response is sent. A lost message resets the connection. */
+export type Interceptor = (request: RequestFrame) => Hold | undefined;
+type Hold = (side: "before" | "after", proceed: (isLost: boolean) => void) => void;
+
+const NO_HOLD: Hold = (_, proceed) => proceed(false);
+
 export function acceptRequests(
   connection: Connection,
   serve: (request: IncomingMessage, response: ServerResponse) => void,
+  intercept?: Interceptor,
 ): ConnectionHandler {
   const open = new Set<FrameResponse>();
   const onClose = (): void => {
@@ -40,9 +47,14 @@ export function acceptRequests(
     onClose,
     onFrame(bytes) {
       const frame = unpack(bytes) as RequestFrame;
-      const response = new FrameResponse(frame, { send: (each) => connection.send(pack(each)), close });
+      const hold = intercept?.(frame) ?? NO_HOLD;
+      const send: Peer["send"] = (each) =>
+        hold("after", (isLost) => (isLost ? close() : connection.send(pack(each))));
+      const response = new FrameResponse(frame, { send, close });
       open.add(response.once("close", () => open.delete(response)));
-      serve(response.req, response as unknown as ServerResponse);
+      hold("before", (isLost) =>
+        isLost ? close() : serve(response.req, response as unknown as ServerResponse),
+      );
     },
   };
 }

@@ -11,6 +11,7 @@ import type { LogLimits } from "../../log/index.ts";
 import type { RaftTuning } from "../../raft/index.ts";
 import type { Settings } from "../../state/commands.ts";
 import type { Policy } from "../../state/policy.ts";
+import type { Moments } from "../faults/moments.ts";
 import type { EventLoop, Incarnation } from "../virtual/event-loop.ts";
 import { type Oscillator, SimClock } from "../virtual/sim-clock.ts";
 import { type DiskFaults, SimDisk } from "../virtual/sim-disk.ts";
@@ -71,6 +72,7 @@ export interface ClusterEnvironment extends MachineEnvironment {
   readonly options: ClusterOptions;
   /** Exposes the masters on real ports. Without it, they are reachable only inside the simulation. */
   readonly listeners?: MasterListeners;
+  readonly moments?: Moments;
   readonly backups?: SimulatedBackups;
   onUnexpectedExit(machine: Machine, reason: string): void;
 }

@@ -1,5 +1,6 @@
 // The production API on a simulated master.
 
+import type { IncomingMessage, ServerResponse } from "node:http";
 import { createApi } from "../../api/api.ts";
 import type { VolumeBackupParts } from "../../api/backups/volume-backups.ts";
 import type { BaseContext } from "../../api/base-context.ts";
@@ -10,7 +11,7 @@ import type { Connection, ConnectionHandler } from "../../kernel/ports.ts";
 import type { Master } from "../../master/types.ts";
 import { builtInPrincipalOf } from "../../state/built-in/principal.ts";
 import { createGpuHealth } from "./gpu-health.ts";
-import { acceptRequests, PRINCIPAL_HEADER, SCHEDULER_PATH } from "./http-frames.ts";
+import { acceptRequests, type Interceptor, PRINCIPAL_HEADER, SCHEDULER_PATH } from "./http-frames.ts";
 import { AGENT_PORT } from "./ports.ts";
 
 /** Simulated masters store secret values unencrypted. */
@@ -48,12 +49,14 @@ export function acceptClient(
   api: Api,
   master: Pick<Master, "state">,
   connection: Connection,
+  intercept?: Interceptor,
 ): ConnectionHandler {
-  return acceptRequests(connection, (request, response) => {
+  const serve = (request: IncomingMessage, response: ServerResponse): void => {
     const { method, url = "", headers } = request;
     const name =
       url === SCHEDULER_PATH ? headers[PRINCIPAL_HEADER]?.toString() : builtInPrincipalOf(master.state());
     if (SERVED_PATH.test(url)) api.serve({ request, response, principal: name ? { name } : null });
     else send(response, text(404, `A simulated master does not serve ${method} ${url.split("?")[0]}`), "");
-  });
+  };
+  return acceptRequests(connection, serve, intercept);
 }

@@ -1,15 +1,17 @@
 // A machine that runs a master with its log on the simulated disk.
 import type { Api } from "../../api/types.ts";
 import { asId, type MemberId } from "../../kernel/ids.ts";
-import type { Clock, Logger, Network, Random } from "../../kernel/ports.ts";
+import type { Clock, Connection, Logger, Network, Random } from "../../kernel/ports.ts";
 import { readHardStateFile } from "../../log/index.ts";
 import { createMaster, type MasterMember, type MasterOptions } from "../../master/master.ts";
 import type { Incarnation } from "../virtual/event-loop.ts";
 import { IDENTITY_COMPRESSOR } from "../virtual/identity-compressor.ts";
 import { SimClock } from "../virtual/sim-clock.ts";
+import type { Interceptor } from "./http-frames.ts";
 import { type ClusterOptions, Machine, type MasterListeners } from "./machine.ts";
 import { acceptClient, createSimulatedApi } from "./master-api.ts";
 import { AGENT_PORT, httpAddressOf, RAFT_PORT } from "./ports.ts";
+import { momentOf } from "./request-moments.ts";
 
 export const LOG_DIRECTORY = "log";
 
@@ -171,7 +173,25 @@ export class MasterMachine extends Machine {
     const address = `${this.name}:${AGENT_PORT}`;
     deps.master.attach(api);
     await port.listen(address, (connection) => api.acceptAgent(connection));
-    await port.listen(httpAddressOf(address), (connection) => acceptClient(api, deps.master, connection));
+    await port.listen(httpAddressOf(address), (connection) =>
+      acceptClient(api, deps.master, connection, this.#interceptor(deps, connection)),
+    );
+  }
+
+  #interceptor({ master }: ListenerDeps, connection: Connection): Interceptor {
+    const { moments, network } = this.world;
+    const life = this.#stateThread;
+    return (request) => {
+      if (!moments?.isWatched || life === null || !master.status().ready) return undefined;
+      const found = momentOf(request, master.state());
+      const participants = { master: this.name, client: network.peerOf(connection) };
+      return found && ((side, proceed) => moments.reach({ ...found, ...participants, side }, life, proceed));
+    };
+  }
+
+  #reachElection(side: "before" | "after"): void {
+    if (this.life !== null)
+      this.world.moments?.reach({ side, moment: "election", master: this.name }, this.life);
   }
 
   /** The process may have died after it reported the log as repaired but before that was durable. */
@@ -192,6 +212,8 @@ export class MasterMachine extends Machine {
       info: (event, fields) => {
         if (ROLE_EVENTS.has(event)) this.roleChanged = true;
         if (event === "raft.log-repaired" || fields?.role === "leader") this.damage = "none";
+        if (event === "raft.role" && fields?.role === "candidate") this.#reachElection("before");
+        if (event === "leading") this.#reachElection("after");
         logger.info(event, fields);
       },
       error: (event, fields) => {

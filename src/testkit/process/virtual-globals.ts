@@ -31,7 +31,9 @@ export function setUpGlobals(): void {
   replace(globalThis, "fetch", (process, ...args: Parameters<typeof fetch>) =>
     virtualFetch(process, fetch, ...args),
   );
-  define(globalThis, SIMULATED_PLATFORM, () => currentProcess()?.platform);
+  // A worker thread has a bundle of its own, and its test may import a second copy of this module.
+  const earlier: (() => unknown) | undefined = Reflect.get(globalThis, SIMULATED_PLATFORM);
+  define(globalThis, SIMULATED_PLATFORM, () => currentProcess()?.platform ?? earlier?.());
   syncBuiltinESMExports();
 }
 

@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { type Document, isMap, parseDocument, visit } from "yaml";
+import { type Document, isMap, isScalar, isSeq, type Node, parseDocument, visit } from "yaml";
 import { readText, toFilePath } from "../../host/config/text-files.ts";
 import { type Fields, isComposeFile } from "../../host/definitions/definition-files.ts";
 import { isObject } from "../../kernel/is-object.ts";
@@ -59,6 +59,12 @@ function projectNameOf(directory: string): string {
 /** Changes the document. @returns what it has changed */
 function adapt(document: Document, services: Fields, stack: string): readonly string[] {
   const adapted = new Set(document.delete("name") ? ['the top-level key "name"'] : []);
+  if (Object.values(services).some((each) => isObject(each) && each.profiles !== undefined)) {
+    const omitted = selectProfiles(document, services);
+    adapted.add(
+      `"profiles"${omitted.length === 0 ? "" : `; COMPOSE_PROFILES does not enable ${omitted.join(", ")}`}`,
+    );
+  }
   visit(document, {
     Pair(_, { key, value }) {
       if (String(key) !== "depends_on" || !isMap(value) || value.anchor !== undefined) return undefined;
@@ -74,6 +80,30 @@ function adapt(document: Document, services: Fields, stack: string): readonly st
     adapted.add(`the service ${name}, which has "build" but no "image"`);
   }
   return [...adapted];
+}
+
+/** Keeps the services that Compose would start. @returns the names of the others */
+function selectProfiles(document: Document, services: Fields): readonly string[] {
+  const enabled = (process.env.COMPOSE_PROFILES ?? "").split(",").map((name) => name.trim());
+  const omitted = Object.entries(services).flatMap(([name, service]) => {
+    const profiles = isObject(service) ? [service.profiles ?? []].flat().map(String) : [];
+    return profiles.length === 0 || [...profiles, "*"].some((each) => enabled.includes(each)) ? [] : name;
+  });
+  // An omitted service may have an anchor that another one uses.
+  const copies = new Map<unknown, Node>();
+  visit(document, { Alias: (_, alias) => void copies.set(alias, alias.resolve(document) ?? alias) });
+  visit(document, { Alias: (_, alias) => copies.get(alias) });
+  for (const name of Object.keys(services)) removeProfiles(document.getIn(["services", name]));
+  for (const name of omitted) document.deleteIn(["services", name]);
+  return omitted;
+}
+
+/** Also from the mappings that are merged into the node. */
+function removeProfiles(node: unknown): void {
+  if (isSeq(node)) node.items.forEach(removeProfiles);
+  if (!isMap(node)) return;
+  node.delete("profiles");
+  for (const { key, value } of node.items) if (isScalar(key) && key.source === "<<") removeProfiles(value);
 }
 
 /** The docker CLI does not mention these. */

@@ -41,6 +41,10 @@ interface Endpoint {
   stalled: boolean;
 }
 
+interface SimConnection extends Connection {
+  readonly peerHost: string;
+}
+
 interface OpenPort {
   readonly life: Incarnation;
   readonly host: string;
@@ -86,6 +90,11 @@ export class SimNetwork {
       dial: (address, handler) => this.#dial(host, life, address, handler),
       listen: (address, accept) => this.#listen(host, life, address, accept),
     };
+  }
+
+  /** The host at the other end of one of this network's connections. */
+  peerOf(connection: Connection): string {
+    return (connection as SimConnection).peerHost;
   }
 
   /** Cuts the path in one direction only. */
@@ -233,8 +242,9 @@ export class SimNetwork {
     dialer.handler.onClose(reason, isRefused);
   }
 
-  #connection(endpoint: Endpoint): Connection {
+  #connection(endpoint: Endpoint): SimConnection {
     return {
+      peerHost: endpoint.peerHost,
       send: (frame) => {
         if (endpoint.state === "closed") return;
         const bytes = frame.slice();

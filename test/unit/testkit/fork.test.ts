@@ -60,7 +60,7 @@ test("the application is redeployed with its secret, survives a zone, and dials 
   vi.spyOn(SimNetwork.prototype, "port").mockImplementation(function (this: SimNetwork, ...args) {
     const network = port.apply(this, args);
     const dial: typeof network.dial = (address, handler) => {
-      dialed.add(address.replace(/\d:\d+$/, ""));
+      dialed.add(address.replace(/\d:\d+(\/http)?$/, ""));
       return network.dial(address, handler);
     };
     return { ...network, dial };

@@ -1,6 +1,6 @@
 // Shrinking reduces a list of faults to a minimal one with which the run still fails.
 import { expect, test } from "vitest";
-import { shrink } from "../../../src/testkit/shrink.ts";
+import { shrink } from "../../../src/testkit/search/shrink.ts";
 
 const ALL = [1, 2, 3, 4, 5, 6, 7];
 
