@@ -312,7 +312,8 @@ class HttpApi implements Api {
     const backupCounts = () => volumeBackups.scheduler.counts();
     const metrics = new MasterMetrics({ ...options, context: base, backlog, operatorStreams, backupCounts });
     const admission = new Admission(base, storeKeys.box);
-    const leaderCommit = new LeaderCommit({ ...base, trust });
+    // A simulated follower must not open a real connection, so it redirects instead.
+    const leaderCommit = new LeaderCommit({ ...base, trust }, options.simulation && (async () => null));
     const stateAge = new StateAge(base, leaderCommit);
     const gate = options.gate === undefined ? ALLOW_ALL_GATE : withCurrentState(options.gate, stateAge, base);
     return {

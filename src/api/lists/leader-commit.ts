@@ -12,12 +12,16 @@ export interface LeaderCommitIndex {
   readonly requestedAt: number;
 }
 
+type FetchIndex = (leader: Failover) => Promise<number | null>;
+
 export class LeaderCommit {
+  readonly #fetchIndex: FetchIndex;
   readonly #options: UpstreamContext;
   #cached: LeaderCommitIndex | null = null;
   #inFlight: Promise<void> | null = null;
 
-  constructor(options: UpstreamContext) {
+  constructor(options: UpstreamContext, fetchIndex: FetchIndex = fetchCommitIndex) {
+    this.#fetchIndex = fetchIndex;
     this.#options = options;
   }
 
@@ -47,7 +51,7 @@ export class LeaderCommit {
     const abort = new AbortController();
     const timer = clock.after(TIMEOUT_MS, () => abort.abort());
     // The callers decide how long to wait for an election.
-    const index = await fetchCommitIndex({ ...toLeader(this.#options), waitMs: 0, signal: abort.signal });
+    const index = await this.#fetchIndex({ ...toLeader(this.#options), waitMs: 0, signal: abort.signal });
     timer.cancel();
     if (index !== null) this.#cached = { index, requestedAt };
   }

@@ -7,6 +7,7 @@ import type { BaseContext } from "../../api/base-context.ts";
 import { send, text } from "../../api/http/reply.ts";
 import type { SecretBox } from "../../api/store/secrets.ts";
 import type { Api, ApiOptions } from "../../api/types.ts";
+import { LEADER_PATH } from "../../contract/election/protocol.ts";
 import type { Connection, ConnectionHandler } from "../../kernel/ports.ts";
 import type { Master } from "../../master/types.ts";
 import { builtInPrincipalOf } from "../../state/built-in/principal.ts";
@@ -55,7 +56,8 @@ export function acceptClient(
     const { method, url = "", headers } = request;
     const name =
       url === SCHEDULER_PATH ? headers[PRINCIPAL_HEADER]?.toString() : builtInPrincipalOf(master.state());
-    if (SERVED_PATH.test(url)) api.serve({ request, response, principal: name ? { name } : null });
+    if (SERVED_PATH.test(url))
+      api.serve({ request, response, principal: name && !url.startsWith(LEADER_PATH) ? { name } : null });
     else send(response, text(404, `A simulated master does not serve ${method} ${url.split("?")[0]}`), "");
   };
   return acceptRequests(connection, serve, intercept);

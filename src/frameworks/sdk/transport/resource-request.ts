@@ -19,7 +19,8 @@ export async function requestResource(
     beforeRetry,
     isSentOnce,
     path: `/tepui/v1/${resource}?${new URLSearchParams(query)}`,
-    mayBeMissing: method === "DELETE" || resource === "task-networks" || resource === "task-time-limits",
+    // Only a list cannot be missing. Its 404 comes from a master of an older release, so another one is asked.
+    mayBeMissing: method !== "GET" || resource.includes("/"),
     ...(body === undefined ? {} : { body }),
   });
   if (status !== 200) throw new FrameworkError("refused", text, status);
