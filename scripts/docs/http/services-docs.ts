@@ -75,6 +75,10 @@ export const SERVICES_DOCS: RouteDocs = {
       cmd: [STRING, "Selects the apps whose command contains this text."],
       label: [STRING, "A label selector, such as `tier==web`."],
       routed: [BOOLEAN, "Lists the versions whose routes apply, such as the stable version beside canaries."],
+      ingressDigest: [
+        STRING,
+        "For `tepui ingress`: lists only ports, backends and tasks, with a `digest`. Omits `apps` if the digest is this one.",
+      ],
       ...EMBED_APPS,
     },
   }),

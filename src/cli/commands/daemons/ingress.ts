@@ -17,12 +17,7 @@ import {
   INGRESS_START_MS_MAX,
   INGRESS_STOP_SECONDS,
 } from "../../../frameworks/services/ingress/limits.ts";
-import {
-  INGRESS_PATH,
-  type IngressApp,
-  liveTasksOf,
-  targetsOf,
-} from "../../../frameworks/services/ingress/targets.ts";
+import { appsPoller, liveTasksOf, targetsOf } from "../../../frameworks/services/ingress/targets.ts";
 import { EXIT } from "../../../host/exit-codes.ts";
 import type { LogLevel } from "../../../host/logging/levels.ts";
 import { createLogger } from "../../../host/logging/pino-logger.ts";
@@ -99,8 +94,9 @@ async function run(flags: IngressFlags): Promise<void> {
   for (;;) {
     try {
       const client = await createServicesClient(flags, undefined, INGRESS_DISCOVERY_MS);
+      const poll = appsPoller((path) => client.get(path));
       for (;;) {
-        const { apps } = await client.get<{ readonly apps: readonly IngressApp[] }>(INGRESS_PATH);
+        const apps = await poll();
         if (isStopping) return;
         ingress.setTargets(targetsOf(apps));
         ingress.disconnectEndedTasks(liveTasksOf(apps));

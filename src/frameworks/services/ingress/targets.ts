@@ -41,6 +41,23 @@ export type LiveTasks = ReadonlyMap<string | undefined, ReadonlySet<string | und
 /** Lists the apps that have the ingress label. */
 export const INGRESS_PATH = `/v2/apps?label=${INGRESS_LABEL}==true&embed=apps.tasks&embed=apps.backends&routed=true`;
 
+interface Listing {
+  /** Absent if the list is unchanged. */
+  readonly apps?: readonly IngressApp[];
+  /** Absent if the leader runs an older release, which always sends the whole list. */
+  readonly digest?: string;
+}
+
+/** Returns a function that fetches the current apps. */
+export function appsPoller(get: (path: string) => Promise<Listing>): () => Promise<readonly IngressApp[]> {
+  let known: Required<Listing> = { apps: [], digest: "" };
+  return async () => {
+    const { apps = known.apps, digest = "" } = await get(`${INGRESS_PATH}&ingressDigest=${known.digest}`);
+    known = { apps, digest };
+    return apps;
+  };
+}
+
 export function targetsOf(apps: readonly IngressApp[]): Targets {
   const targets = new Map<number, Target[]>();
   for (const app of apps) {

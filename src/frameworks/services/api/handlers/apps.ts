@@ -10,6 +10,7 @@ import { routedApps } from "../../discovery/routed-version.ts";
 import type { ApiContext } from "../context.ts";
 import { treeOf } from "../group-tree.ts";
 import { type AppPart, AppRenderer, appParts } from "../render/apps.ts";
+import { ingressReply } from "../render/ingress-apps.ts";
 import { appOf } from "./apply-edit.ts";
 
 const LIST_EMBEDS: readonly AppPart[] = ["counts", "deployments"];
@@ -25,6 +26,9 @@ export function listApps(context: ApiContext, request: ApiRequest): Reply {
   const apps = queryFlag(request, "routed")
     ? routedApps(state, desired, context.services.unrestrictedState?.())
     : desired;
+  const digest = query.get("ingressDigest");
+  if (digest !== null)
+    return ingressReply(context.services.unrestrictedState?.() ?? state, apps.filter(filter.value), digest);
   return appListReply(
     context,
     apps.filter(filter.value),

@@ -1,0 +1,56 @@
+// The short list of apps that an ingress polls. Every agent may run one, so the work is shared, and a list is sent only once.
+import { createHash } from "node:crypto";
+import { json, jsonPieces, type Reply } from "../../../shared/api/reply.ts";
+import type { AppDefinition } from "../../definitions/types.ts";
+import type { ServicesState } from "../../model.ts";
+import { backendsOf } from "./backends.ts";
+import { instancesOf } from "./specs.ts";
+import { taskStateOf } from "./tasks.ts";
+
+interface Rendered {
+  readonly text: string;
+  readonly digest: string;
+}
+
+/** By the app's id and version. A state is immutable. */
+const RENDERED = new WeakMap<ServicesState, Map<string, Rendered>>();
+
+/**
+ * @param state unrestricted, because all clients share it
+ * @param apps those that the client may view
+ * @param known the digest of the list that the client has
+ */
+export function ingressReply(state: ServicesState, apps: readonly AppDefinition[], known: string): Reply {
+  const cache = RENDERED.get(state) ?? new Map<string, Rendered>();
+  RENDERED.set(state, cache);
+  const all = apps.map((app) => {
+    const key = `${app.id} ${app.version}`;
+    const rendered = cache.get(key) ?? render(state, app);
+    cache.set(key, rendered);
+    return rendered;
+  });
+  const digest = digestOf(all.map((each) => each.digest).join());
+  if (digest === known) return json({ digest });
+  return jsonPieces([`{"digest":"${digest}","apps":[`, all.map(({ text }) => text).join(), "]}"]);
+}
+
+function render(state: ServicesState, app: AppDefinition): Rendered {
+  const { id, container, portDefinitions = [] } = app;
+  const ports = container?.portMappings?.map(({ servicePort, protocol }) => ({
+    port: servicePort,
+    protocol,
+  }));
+  const text = JSON.stringify({
+    id,
+    portDefinitions: ports ?? portDefinitions.map(({ port, protocol }) => ({ port, protocol })),
+    backends: backendsOf(state, app),
+    tasks: instancesOf(state, id)
+      .flatMap(({ place, tasks }) => (place === undefined ? [] : Object.values(tasks)))
+      .map((task) => ({ id: task.id, state: taskStateOf(task) })),
+  });
+  return { text, digest: digestOf(text) };
+}
+
+function digestOf(text: string): string {
+  return createHash("sha256").update(text).digest("hex");
+}
