@@ -24,7 +24,9 @@ export function validateOfferFilters({ offer_filters = {} }: FrameworkInfo): str
 }
 
 /** Requires a valid FrameworkInfo. An empty list of quantities overrides the cluster's minimum with no minimum. */
-export function minimumsOf({ offer_filters = {} }: FrameworkInfo): Pick<FrameworkSpec, "minimums"> {
+export function minimumsOf({
+  offer_filters = {},
+}: Pick<FrameworkInfo, "offer_filters">): Pick<FrameworkSpec, "minimums"> {
   const minimums = Object.entries(offer_filters).flatMap(([role, { min_allocatable_resources }]) => {
     if (min_allocatable_resources === undefined) return [];
     return [{ role: asId<RoleName>(role), minimum: minimumOf(min_allocatable_resources) }];

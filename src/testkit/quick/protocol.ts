@@ -1,9 +1,11 @@
 // Converts between a core's inputs and actions and the master's events and commands, through the scheduler API's code.
+import { minimumsOf } from "../../api/convert/offer-filters.ts";
 import { toCommand } from "../../api/scheduler/commands.ts";
 import type { SchedulerEvent } from "../../contract/types.ts";
 import { callOf } from "../../frameworks/runtime/calls.ts";
 import type { SchedulerAction, SchedulerInput } from "../../frameworks/runtime/core.ts";
 import { splitInverseOffers } from "../../frameworks/sdk/scheduler/inverse-offers.ts";
+import { toOfferFilters } from "../../frameworks/sdk/scheduler/offer-preferences.ts";
 import { asId, type FrameworkId, type RoleName } from "../../kernel/ids.ts";
 import type { Command } from "../../state/commands.ts";
 import type { FrameworkEvent } from "../../state/effects.ts";
@@ -26,7 +28,8 @@ export function commandOf(
     };
   if (action.kind !== "roles") return { kind: action.kind, frameworkId, roles };
   const suppressedRoles = framework.suppressedRoles.filter((role) => roles.includes(role));
-  return { kind: "update-framework", frameworkId, spec: { ...spec, roles }, suppressedRoles };
+  const minimums = action.minimumOffers && { minimums: [], ...minimumsOf(toOfferFilters(action)) };
+  return { kind: "update-framework", frameworkId, spec: { ...spec, roles, ...minimums }, suppressedRoles };
 }
 
 /** Covers the events about offers and tasks. */

@@ -271,7 +271,7 @@ export class QuickScheduler<Entry extends { readonly value: unknown }, Api> {
       .map((role) => asId<RoleName>(role))
       .filter((role) => role === "*" || state.policy.listedRoles?.has(role) !== false);
     this.#roles = [...new Set([...framework.spec.roles, ...allowed])];
-    return commandOf({ kind: "roles", roles: this.#roles }, framework, state);
+    return commandOf({ ...action, roles: this.#roles }, framework, state);
   }
 
   /** A core revives offers for new work, so the end of a long filter only repeats an offer that it declines again. */
