@@ -105,9 +105,11 @@ export class LogFollower {
 
   /** The number of events in a full segment, at the cluster's current size. */
   segmentEvents(): number {
-    const { agents, frameworks } = this.state;
+    const { agents, frameworks, stores } = this.state;
     const objects = [...frameworks.values()].reduce((sum, { tasks }) => sum + tasks.size, agents.size);
-    return Math.max(SEGMENT_EVENTS_MIN, objects * SEGMENT_EVENTS_PER_OBJECT);
+    // Each segment begins with the whole state, and the frameworks' records can be most of that.
+    const records = [...stores.all.values()].reduce((sum, { entries }) => sum + entries.size, 0);
+    return Math.max(SEGMENT_EVENTS_MIN, objects * SEGMENT_EVENTS_PER_OBJECT + records);
   }
 
   /** Closes the current segment. @param continues starts the next one, which encodes the whole state */
