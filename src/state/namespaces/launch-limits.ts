@@ -7,7 +7,7 @@ import type { ClusterState } from "../model.ts";
 import type { AttachContext } from "../network/attach.ts";
 import { pairsOf } from "../pairs.ts";
 import type { Demand } from "../scheduling/model.ts";
-import { type KeptCounts, keptCounts } from "../scheduling/restarts/counts.ts";
+import { type KeptCounts, keptCounts, keptCountsAtMost } from "../scheduling/restarts/counts.ts";
 import { launchedGroupOf } from "../scheduling/restarts/lookups.ts";
 import { creditsIn } from "../scheduling/restarts/moves.ts";
 import { addResources, addressesOf, NOTHING_HELD, topLevelRole } from "./held.ts";
@@ -41,16 +41,22 @@ export function holdWithinLimits(context: LimitContext, events: readonly Event[]
   const needed = withLaunch(NOTHING_HELD, events);
   const inCall = withLaunch(context.held, events);
   const needsAddress = needed.addresses > 0 || events.some(({ kind }) => kind === "VirtualAddressAssigned");
-  const isPlain =
-    context.state.preemption.restartHolds.size + creditsIn(context.state, context.role).length === 0;
+  const { state, role } = context;
+  const isPlain = state.preemption.restartHolds.size === 0 && creditsIn(state, role).length === 0;
   const groups = isPlain ? [] : events.map(launchedGroupOf);
-  const kept = keptCounts(
-    context.state,
-    context.role,
-    ({ key }) => groups.includes(key) || context.restartGroups?.has(key) === true,
-  );
-  const message =
+  const check = (kept: KeptCounts) =>
     checkHeld(context, inCall, needed, kept) ?? (needsAddress ? checkAddresses(context, inCall, kept) : null);
+  // The exact counts are slow during a large update, and matter only near a limit.
+  const message =
+    !isPlain && check(keptCountsAtMost(state)) === null
+      ? null
+      : check(
+          keptCounts(
+            state,
+            role,
+            ({ key }) => groups.includes(key) || context.restartGroups?.has(key) === true,
+          ),
+        );
   if (message !== null) return { limitReached: message };
   context.held = inCall;
   for (const group of groups) context.restartGroups = (context.restartGroups ?? new Set()).add(group);

@@ -39,6 +39,16 @@ export function keptCounts(state: ClusterState, role: string, isOwn: IsOwn): Kep
   return { tasks: net("tasks"), addresses: net("addresses"), hostPorts: net("hostPorts") };
 }
 
+/** A bound on `keptCounts` that reads no task. It does not count host ports. */
+export function keptCountsAtMost({ preemption }: ClusterState): KeptCounts {
+  const counts = { tasks: 0, addresses: 0, hostPorts: Number.POSITIVE_INFINITY };
+  for (const { taskIds, addresses } of preemption.restartHolds.values()) {
+    counts.tasks += taskIds.length;
+    counts.addresses += addresses;
+  }
+  return counts;
+}
+
 function countsOf(tasks: readonly Task[]): KeptCounts {
   const counts = { ...NOTHING_HELD, tasks: tasks.length };
   for (const { resources, network } of tasks) {
