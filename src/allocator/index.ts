@@ -69,6 +69,7 @@ export {
   type AllocateOptions,
   type Allocation,
   type AllocatorState,
+  type ClientNumber,
   createAllocatorState,
   type FrameworkSettings,
   type Hold,

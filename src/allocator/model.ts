@@ -243,7 +243,9 @@ export interface AllocateOptions extends OfferRules {
 export interface OfferSampler {
   /** The next client is considered instead. */
   skips(offer: Allocation): boolean;
-  onOffer(offer: Allocation): void;
+  onOffer(offer: Allocation, client: ClientNumber): void;
+  /** The clients that have had offers, and take none of this agent. */
+  satisfiedOn(agentId: AgentId): readonly ClientNumber[];
 }
 
 /** Lets the queue decide among the clients whose waiting work it orders. */

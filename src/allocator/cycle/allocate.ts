@@ -22,9 +22,9 @@ import {
 } from "../drf/sorter.ts";
 import type { CycleObserver } from "../explain/cycle-observer.ts";
 import { type ObstacleContext, obstaclesTo } from "../explain/obstacles.ts";
-import { offerable } from "../filters/blocking.ts";
+import { contenderCount, offerable } from "../filters/blocking.ts";
 import { GRANT_WORK, OFFERS_PER_CYCLE_MAX, OPTIMISTIC_OFFERS_PER_CYCLE_MAX } from "../limits.ts";
-import { agentOf, clientOf } from "../lookups.ts";
+import { agentOf, clientOf, frameworkOf } from "../lookups.ts";
 import type { AgentEntry, AllocateOptions, Allocation, AllocatorState, ClientNumber } from "../model.ts";
 import type { OptimisticCursor, SliceResult } from "../optimistic/cursor.ts";
 import { clientsIn, type OptimisticContext, OptimisticOffers } from "../optimistic/offers.ts";
@@ -257,6 +257,7 @@ export class AllocationCycle {
       this.#observer?.onAgentSkipped(remainder.agentId, { kind: "cycle-full" });
       return true;
     }
+    if (this.#isOutsideAllSamples(remainder)) return true;
     const workMax = this.#work.done + this.#agentWorkMax;
     while (remainder.resources.length > 0) {
       if (this.#work.done >= workMax) return false;
@@ -268,11 +269,23 @@ export class AllocationCycle {
     return true;
   }
 
+  /** Without this, one sample would make the cycle consider every client for every agent. */
+  #isOutsideAllSamples({ agentId, agent }: AgentRemainder): boolean {
+    const satisfied = this.#options.sampler?.satisfiedOn(agentId).filter((number) => {
+      const client = this.#s.clients.get(number);
+      const competes = client?.live === true && isEligible(frameworkOf(this.#s, client.frameworkId), agent);
+      return competes && !this.#checker.excludes(number, agentId, agent.free);
+    });
+    if (satisfied === undefined || satisfied.length === 0) return false;
+    const contenders = contenderCount(this.#s, agent);
+    return satisfied.length + this.#checker.countExcluded(agentId, agent, contenders) >= contenders;
+  }
+
   #recordGrant(remainder: AgentRemainder, { client, resources }: Grant): void {
     this.#work.done += GRANT_WORK;
     this.#observer?.onAllocated(remainder.agentId, client, resources);
     this.#charge(client.role, resources, remainder.agent);
-    this.#options.sampler?.onOffer(toAllocation(client, remainder.agentId, resources));
+    this.#options.sampler?.onOffer(toAllocation(client, remainder.agentId, resources), client.number);
     const isWhole = resources === remainder.agent.free;
     if (this.#options.gate?.keeps(toAllocation(client, remainder.agentId, resources)) === true)
       this.#withhold(remainder.agentId, resources);
@@ -331,10 +344,13 @@ export class AllocationCycle {
         : resources.filter((item) => !isAlreadyCharged(this.#s, agent, item, competitor));
   }
 
-  /** Returns the resources that the client is eligible for, before quota, requirements and filters are applied. */
+  /** Returns the resources that the client is eligible for, before quota and filters are applied. */
   #eligibleResources({ agentId, agent, resources }: AgentRemainder, client: RankedClient): Resources {
     this.#work.done++;
     if (!isEligible(client, agent)) return NO_RESOURCES;
+    // No part meets a minimum that the whole does not, and the result for the whole is shared by all clients.
+    if (!this.#checker.isEmpty && this.#checker.excludes(client.number, agentId, resources))
+      return NO_RESOURCES;
     const held = this.#held.size === 0 ? undefined : this.#held.get(agentId);
     const open = held === undefined ? resources : without(resources, held);
     const eligible = offerable(

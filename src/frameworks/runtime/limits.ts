@@ -88,3 +88,9 @@ export const CLAIMS_SYNC_MS = 5_000;
 export const CLAIMS_WATCH_RETRY_MS = 1_000;
 /** Workloads whose claims are recorded in one store change. */
 export const CLAIMS_PER_CHANGE_MAX = 20;
+
+/** A small start asks for this many offers. One that would need more than the maximum asks for all. */
+export const SAMPLE_OFFERS_MIN = 16;
+export const SAMPLE_OFFERS_MAX = 128;
+/** A role with more waiting services, runs or containers asks for all offers. */
+export const SAMPLED_WORKLOADS_MAX = 16;

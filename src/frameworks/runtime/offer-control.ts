@@ -6,6 +6,7 @@ import { isDeepEqual } from "../../kernel/deep-equal.ts";
 import type { OfferSample } from "../sdk/pure.ts";
 import type { MinimumOffers, SchedulerAction } from "./core.ts";
 import { CALL_EFFECT_MS } from "./limits.ts";
+import { type ClusterSize, OfferedAgents } from "./offer-sample.ts";
 
 export interface OfferControlOptions {
   /** REVIVE is repeated after this long without an offer. */
@@ -37,6 +38,7 @@ export class OfferControl {
   readonly #options: OfferControlOptions;
   /** A role is removed only with its namespace, because other work may need it soon. */
   readonly #roles = new Map<string, Role>();
+  readonly #offered = new OfferedAgents();
   #namespaces: ReadonlyMap<string, unknown> = new Map();
   #isSubscribed = false;
   /** Undefined if the master may not know all roles. */
@@ -123,8 +125,9 @@ export class OfferControl {
   }
 
   onOffers(offers: readonly Offer[], nowMs: number): void {
-    for (const { allocation_info } of offers) {
-      const role = this.#roles.get(allocation_info?.role ?? "*");
+    for (const offer of offers) {
+      this.#offered.add(offer);
+      const role = this.#roles.get(offer.allocation_info?.role ?? "*");
       if (role === undefined) continue;
       role.wasOffered = true;
       if (role.phase === "suppressed") {
@@ -147,7 +150,7 @@ export class OfferControl {
     needed: ReadonlySet<string>,
     nowMs: number,
     repeats = true,
-    sampleFor?: (role: string) => OfferSample | undefined,
+    sampleFor?: (role: string, offered: ClusterSize) => OfferSample | undefined,
   ): readonly SchedulerAction[] {
     this.#dueAt = Number.POSITIVE_INFINITY;
     if (!this.#isSubscribed) return [];
@@ -155,7 +158,8 @@ export class OfferControl {
     const [idle, revived]: [string[], string[]] = [[], []];
     const samples: OfferSample[] = [];
     for (const [name, role] of this.#roles) {
-      const sample = needed.has(name) && role.phase === "suppressed" ? sampleFor?.(name) : undefined;
+      const maySample = needed.has(name) && this.#maySample(role, nowMs);
+      const sample = maySample ? sampleFor?.(name, this.#offered.size) : undefined;
       if (sample !== undefined) samples.push(sample);
       if (!needed.has(name)) {
         if (role.phase !== "suppressed") idle.push(name);
@@ -182,6 +186,13 @@ export class OfferControl {
     if (revived.length > 0)
       calls.push({ kind: "revive", roles: revived, ...(samples.length > 0 && { samples }) });
     return calls;
+  }
+
+  /** A sample that a busy master has yet to offer has not failed, so new work only renews it. */
+  #maySample(role: Role, nowMs: number): boolean {
+    const { phase, isSampled, request } = role;
+    const isRenewed = isSampled === true && phase === "revived" && request === "new-work";
+    return phase === "suppressed" || (isRenewed && this.#reviveAt(role, false) <= nowMs);
   }
 
   #reviveAt({ phase, since, request, isSampled }: Role, repeats: boolean): number {

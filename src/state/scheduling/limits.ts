@@ -26,11 +26,13 @@ export const PASS_WORK_MAX = 25_000;
 /** The agents whose sums are read for one unit of work. */
 export const AGENTS_PER_WORK = 2;
 /** The tasks whose priorities are read for one unit of work. They are read in sequence, without a lookup. */
-export const PRIORITIES_PER_WORK = 2;
+export const PRIORITIES_PER_WORK = 8;
 /** A framework with more tasks is searched agent by agent, because its priorities would take half of a pass. */
-export const PRIORITIES_READ_MAX = 25_000;
+export const PRIORITIES_READ_MAX = 100_000;
 /** The tasks that are read to find out whether a demand could ever start outside the reserves for GPUs. */
 export const GPU_RESERVE_TASKS_READ_MAX = 2_000;
+/** An agent's other tasks are checked first if one framework has more than this many on it. */
+export const FEW_TASKS_MAX = 8;
 /** The work of considering a task as a victim. */
 export const CANDIDATE_WORK = 4;
 /** A search that started nothing is repeated after one millisecond per this much work, within the bounds below. */
@@ -50,6 +52,8 @@ export const ORDINARY_OFFER_WAIT_MS = 500;
 /** How long a role gets only its sample of the agents, and how long if no agent has had room. Then it gets all offers. */
 export const SAMPLE_MS = 5_000;
 export const EMPTY_SAMPLE_MS = 500;
+/** The samples in the cluster. Further roles get all offers. */
+export const SAMPLES_MAX = 128;
 /** How long a preemption waits for its killed victims. */
 export const VICTIM_STOP_TIMEOUT_MS = 300_000;
 /** How long freed resources are held, and the interval at which they are offered again. */

@@ -1,11 +1,18 @@
 // Limits the offers after a REVIVE that asks for a *sample* of the agents, so that a small start does not log an offer of
 // every agent. A framework that needs more sends another REVIVE. Only the leader knows the samples.
-import { type Allocation, type OfferSampler, scalarOf } from "../../allocator/index.ts";
+import {
+  type Allocation,
+  type ClientNumber,
+  type OfferSampler,
+  type Resources,
+  scalarOf,
+} from "../../allocator/index.ts";
 import type { AgentId, FrameworkId, Millis, RoleName } from "../../kernel/ids.ts";
 import { zoneOf } from "../../placement/rank.ts";
 import { findMaintenance } from "../machines.ts";
 import type { ClusterState } from "../model.ts";
-import { EMPTY_SAMPLE_MS, SAMPLE_MS } from "./limits.ts";
+import { setPair } from "../pairs.ts";
+import { EMPTY_SAMPLE_MS, SAMPLE_MS, SAMPLES_MAX } from "./limits.ts";
 
 /** Asks for the first `agentsPerZone` agents of each zone that can offer these resources. */
 export interface SampleRequest {
@@ -19,7 +26,9 @@ export interface SampleRequest {
 interface Sample extends SampleRequest {
   readonly startedAt: Millis;
   /** By zone, and by what makes an agent a last resort: GPUs, or a maintenance window. */
-  readonly agents: Map<string, Set<AgentId>>;
+  readonly agents: Map<string, Map<AgentId, true>>;
+  /** Known from its first offer. */
+  client?: ClientNumber;
 }
 
 export class OfferSamples {
@@ -36,37 +45,61 @@ export class OfferSamples {
     const byRole = new Map(requests.map((request) => [request.role, request]));
     for (const role of roles) {
       const request = byRole.get(role);
-      if (request === undefined) this.#samples.delete(`${id} ${role}`);
+      if (request === undefined || this.#samples.size >= SAMPLES_MAX) this.#samples.delete(`${id} ${role}`);
       else this.#samples.set(`${id} ${role}`, { ...request, startedAt: now, agents: new Map() });
     }
   }
 
   /** Returns the options to add to one slice of an allocation cycle. */
   options(state: ClusterState, now: Millis): { readonly sampler?: OfferSampler } {
-    for (const [key, { startedAt, agents }] of this.#samples)
-      if (now - startedAt >= (agents.size === 0 ? EMPTY_SAMPLE_MS : SAMPLE_MS)) this.#samples.delete(key);
+    for (const [key, sample] of this.#samples) if (hasEnded(state, sample, now)) this.#samples.delete(key);
     if (this.#samples.size === 0) return {};
+    const all = [...this.#samples.values()].filter(
+      ({ client }) => client === undefined || state.allocator.clients.get(client)?.live === true,
+    );
     const sampleOf = ({ frameworkId, role }: Allocation) => this.#samples.get(`${frameworkId} ${role}`);
     return {
       sampler: {
-        skips: (offer) => !admits(state, sampleOf(offer), offer),
-        onOffer: (offer) => {
-          const [sample, group] = [sampleOf(offer), groupOf(state, offer.agentId)];
-          sample?.agents.set(group, (sample.agents.get(group) ?? new Set<AgentId>()).add(offer.agentId));
+        skips: (offer) => {
+          const sample = sampleOf(offer);
+          return (
+            sample !== undefined &&
+            !(isEnough(offer.resources, sample) && admits(state, sample, offer.agentId))
+          );
         },
+        onOffer: (offer, client) => {
+          const sample = sampleOf(offer);
+          if (sample === undefined) return;
+          sample.client = client;
+          setPair(sample.agents, groupOf(state, offer.agentId), offer.agentId, true);
+        },
+        satisfiedOn: (agentId) =>
+          all.flatMap((each) =>
+            each.client === undefined || admits(state, each, agentId) ? [] : each.client,
+          ),
       },
     };
   }
 }
 
-function admits(
-  state: ClusterState,
-  sample: Sample | undefined,
-  { agentId, resources }: Allocation,
-): boolean {
-  if (sample === undefined) return true;
-  const lacks = (name: "cpus" | "mem") => scalarOf(resources, name) < Math.round(1_000 * sample[name]);
-  if (lacks("cpus") || lacks("mem")) return false;
+/** In a busy cluster, all room may be in other offers for a while. Offering every agent would then add to the load. */
+function hasEnded({ offers, allocator }: ClusterState, sample: Sample, now: Millis): boolean {
+  if (now - sample.startedAt >= SAMPLE_MS) return true;
+  if (sample.agents.size > 0 || now - sample.startedAt < EMPTY_SAMPLE_MS) return false;
+  for (const { resources } of offers.values()) if (isEnough(resources, sample)) return false;
+  for (const { active, free } of allocator.agents.values())
+    if (active && isEnough(free, sample)) return false;
+  return true;
+}
+
+function isEnough(resources: Resources, { cpus, mem }: Sample): boolean {
+  return (
+    scalarOf(resources, "cpus") >= Math.round(1_000 * cpus) &&
+    scalarOf(resources, "mem") >= Math.round(1_000 * mem)
+  );
+}
+
+function admits(state: ClusterState, sample: Sample, agentId: AgentId): boolean {
   const agents = sample.agents.get(groupOf(state, agentId));
   return (agents?.size ?? 0) < sample.agentsPerZone || agents?.has(agentId) === true;
 }

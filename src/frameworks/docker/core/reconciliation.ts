@@ -2,6 +2,8 @@
 
 import { minOf } from "../../../kernel/lists.ts";
 import type { TaskRef } from "../../runtime/core.ts";
+import { type ClusterSize, type SampledWork, sampleOf } from "../../runtime/offer-sample.ts";
+import { needsOf } from "../../sdk/placement/needs.ts";
 import { describeWaiting } from "./demand.ts";
 import {
   CHECKS_PER_STEP_MAX,
@@ -13,6 +15,7 @@ import {
 import { FORMER_SUFFIX, probeAgent } from "./lost-agents.ts";
 import type { CoreState, Tracked, Wait } from "./model.ts";
 import { awaitsFiles } from "./moved-volumes.ts";
+import { replicaSetOf } from "./replicas.ts";
 import { sendKillIfDue } from "./status-updates.ts";
 import { call, type Step, schedule } from "./step.ts";
 import { FRAMEWORK_KEY } from "./store-entries.ts";
@@ -42,7 +45,28 @@ export function sendDueCalls(step: Step): void {
     [...state.containers.all(), ...state.leftovers.values()].flatMap(({ id }) => taskRefOf(state, id) ?? []);
   for (const action of state.reconciler.flush(liveTasks, nowMs)) call(step, action);
   const needed = new Set([...state.waiting.values()].map(({ role }) => role));
-  for (const action of state.offerControl.flush(needed, nowMs)) offerCalls.push(action);
+  const sampleFor = (role: string, size: ClusterSize) => sampleOf(role, size, waitingIn(step, role));
+  for (const action of state.offerControl.flush(needed, nowMs, true, sampleFor)) offerCalls.push(action);
+}
+
+function* waitingIn(step: Step, role: string): Generator<SampledWork | undefined> {
+  for (const [id, wait] of step.state.waiting) {
+    const container = step.state.containers.get(id);
+    if (wait.role === role && container !== undefined)
+      yield step.guard(
+        () => `container ${container.name} (${id})`,
+        () => sampledWorkOf(step, container),
+      );
+  }
+}
+
+/** Replicas need the offers of each other's agents, which tell their zones. */
+function sampledWorkOf(step: Step, container: Tracked): SampledWork | undefined {
+  const { replicaSets, volumes } = step.state;
+  const replicas = replicaSets.get(replicaSetOf(container) ?? "")?.size ?? 1;
+  if (replicas > 1 || step.builder.volumesOf(container).length > 0) return undefined;
+  const demand = describeWaiting(step, container, volumes);
+  return typeof demand === "string" ? undefined : { needs: needsOf(demand), replicas };
 }
 
 /** When the next step is due, or infinity. Checks are suspended while the framework is disconnected. */

@@ -14,6 +14,7 @@ import { handleOffers, needsVolumes } from "./offers.ts";
 import { defineJob, markSucceeded, removeJob, startJob, stopJobRun, submitRun } from "./operations.ts";
 import type { JobsInput, JobsPorts, RunningJobs } from "./ports.ts";
 import { minimumOffersOf } from "./queue/minimum-offers.ts";
+import { sampleFor } from "./queue/sample.ts";
 import { liveTasks, onSubscribed } from "./reconciliation.ts";
 import { restoreJobsState } from "./restore.ts";
 import { retryRun } from "./retry.ts";
@@ -52,7 +53,10 @@ export function startJobs(ports: JobsPorts, entries: Iterable<JobsStoreEntry>): 
       finish: ({ writes, actions, nowMs }) => {
         const reconciles = reconciler.flush(() => liveTasks(state), nowMs);
         offerControl.setMinimumOffers(minimumOffersOf(state.waiting.groups()));
-        const calls = [...actions, ...reconciles, ...offerControl.flush(state.wantedRoles, nowMs)];
+        const roleCalls = offerControl.flush(state.wantedRoles, nowMs, true, (role, size) =>
+          sampleFor(state, role, size),
+        );
+        const calls = [...actions, ...reconciles, ...roleCalls];
         return transactionsOf(writes).map((entries, at, all) => ({
           entries,
           actions: at === all.length - 1 ? calls : [],

@@ -47,9 +47,6 @@ export const REFUSE_IDLE_SECONDS = 3_600;
 
 /** Minimum interval between REVIVE calls. */
 export const REVIVE_INTERVAL_MS_MIN = 500;
-/** A small service asks for this many offers. One that would need more than the maximum asks for all. */
-export const SAMPLE_OFFERS_MIN = 16;
-export const SAMPLE_OFFERS_MAX = 128;
 
 /** Revive again if instances are queued and no offer arrived for this long. Must exceed REFUSE_WAITING_SECONDS. */
 export const OFFER_TIMEOUT_MS = 150_000;

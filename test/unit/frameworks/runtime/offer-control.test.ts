@@ -13,7 +13,7 @@ import { Reconciler } from "../../../../src/frameworks/runtime/reconciler.ts";
 
 describe("offer control", () => {
   const [NONE, A] = [new Set<string>(), new Set(["a"])];
-  const offers = [{ allocation_info: { role: "a" } } as Offer];
+  const offers = [{ agent_id: { value: "a1" }, allocation_info: { role: "a" } } as Offer];
   const [revive, suppress, roles] = ["revive", "suppress", "roles"].map((kind) => ({ kind, roles: ["a"] }));
 
   function subscribed(needed: ReadonlySet<string>, options: Partial<OfferControlOptions> = {}): OfferControl {

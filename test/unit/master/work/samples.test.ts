@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { machineOf } from "../../../../src/state/machines.ts";
 import type { Cluster } from "../../../../src/testkit/types.ts";
 import { inCluster } from "./meter.ts";
-import { agentsIn, appOf, ZONES } from "./workload.ts";
+import { agentsIn, appOf, jobOf, ZONES } from "./workload.ts";
 
 const PER_ZONE = 8;
 
@@ -68,3 +68,37 @@ it("finds the one agent that has no maintenance window", () =>
     await cluster.apply(appOf("/web", 1));
     expect(cluster.service("/web").agents).toEqual([free]);
   }));
+
+it("starts several small services of one namespace from a sample", () =>
+  inCluster(agentsIn(ZONES, PER_ZONE), async (cluster, meter) => {
+    await cluster.apply(appOf("/a/first", 1));
+    const { offers } = await meter.measure(() => cluster.apply([appOf("/a/web", 4), appOf("/a/db", 1)]));
+    expect(offers).toBe(16);
+    expect(zonesOf(cluster, "/a/web")).toEqual([1, 1, 1, 1]);
+  }));
+
+async function startRun(cluster: Cluster, id: string, run: object = {}): Promise<void> {
+  await cluster.apply({ id, run: { ...jobOf(id, 1).run, mem: 32, ...run } });
+  await cluster.startJob(id);
+  await cluster.run("150 ms");
+}
+
+it("starts a job at once that no agent of its sample suits", () =>
+  inCluster([{ count: 20, disk: 100 }, { count: 1 }, { count: 20, disk: 100 }], async (cluster) => {
+    await startRun(cluster, "a.first");
+    await startRun(cluster, "a.large", { disk: 1_000 });
+    expect(cluster.tasks()).toHaveLength(2);
+  }));
+
+it("starts small jobs from a sample, on the same agents as with all offers", async () => {
+  const runAll = (constraints: readonly object[]) =>
+    inCluster([{ count: 37 }], async (cluster, meter) => {
+      const start = (number: number) => startRun(cluster, `job${number}`, { placement: { constraints } });
+      for (let number = 0; number < 5; number++) await start(number);
+      const { offers } = await meter.measure(() => start(5));
+      return { offers, agents: cluster.tasks().map(({ agent }) => agent) };
+    });
+  const all = await runAll([{ attribute: "@hostname", operator: "LIKE", value: ".*" }]);
+  expect([all.offers, all.agents.length]).toEqual([37, 6]);
+  expect(await runAll([])).toEqual({ offers: 16, agents: all.agents });
+});
