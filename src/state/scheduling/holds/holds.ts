@@ -21,9 +21,9 @@
 // In the example of ../pass.ts, the hold of "train" starts at 100 s, and is a senior of "long" and "short". `accessOf`
 // withholds it from "long". It withholds nothing from "short", whose time limit ends in time, and sets `until` to 100 s.
 
-import type { ConstraintCache } from "../../../allocator/index.ts";
+import type { AgentEntry, ConstraintCache } from "../../../allocator/index.ts";
 import type { AgentId, Millis } from "../../../kernel/ids.ts";
-import { maxOf, minOf } from "../../../kernel/lists.ts";
+import { maxOf, minOf, partition } from "../../../kernel/lists.ts";
 import { endsWithin } from "../../../placement/feasible.ts";
 import type { Context } from "../../commands.ts";
 import { QUEUE_SINCE } from "../../format.ts";
@@ -60,6 +60,19 @@ export interface Access {
   readonly withheld: Withheld;
   /** Set if it may use others only because its time limit ends before this time. */
   readonly until: Millis | null;
+}
+
+/** The agents that some rivals can use and do not avoid, and the others. */
+interface Division {
+  readonly taken: ReadonlySet<AgentId>;
+  readonly rest: readonly (readonly [AgentId, AgentEntry])[];
+  /** The divisions with one more rival. */
+  readonly next: Map<string, Division>;
+}
+
+/** Whether the task could run on the agent if that were empty. */
+function canUse(placement: DemandFit, [agentId, agent]: Division["rest"][number]): boolean {
+  return placement.fitsInto(agent.total) && placement.allows(agentId, agent);
 }
 
 /** Returns the holds whose demand has launched a task, is gone, or backs off. */
@@ -104,7 +117,7 @@ export class Holds {
   readonly #served = new Set<Waiting>();
   /** By the ids of the holds. */
   readonly #withheld = new Map<string, Withheld>();
-  readonly #usable = new Map<Waiting, readonly AgentId[]>();
+  #undivided: Division | undefined;
   readonly #claimants = new Map<Waiting, Claimant>();
   /** The candidates for `rivalsOf`, until a hold changes or a demand is served. */
   #rivals: readonly Waiting[] | undefined;
@@ -184,11 +197,8 @@ export class Holds {
     if (this.#byKey.size === 0 || !isRun(waiting.demand) || this.of(waiting) !== undefined) return false;
     const holders = this.rivalsOf(waiting).filter((each) => this.of(each) !== undefined);
     if (holders.length === 0) return false;
-    const { size } = this.#shares.ledger.state.allocator.agents;
-    if (holders.some((each) => this.#usableBy(each).length === size)) return true;
-    this.work += size / AGENTS_PER_WORK;
-    const taken = new Set(holders.flatMap((each) => this.#usableBy(each)));
-    return this.#usableBy(waiting).every((agentId) => taken.has(agentId));
+    const { rest } = this.#divide(holders.map((each) => ({ ...each, avoided: [] })));
+    return rest.length === 0 || !this.#canUseAny(this.#placementOf(waiting), rest);
   }
 
   /** Whether `onStarted` was called for the demand. */
@@ -219,7 +229,7 @@ export class Holds {
     if (this.#shares.ledger.state.format < QUEUE_SINCE || demand.wait === undefined) return;
     this.#releaseIfOvertaken(waiting);
     const previous = this.of(waiting);
-    const plan = this.#hasRoomFor(waiting) ? this.plan(waiting, cursor, this.#excludedFor(waiting)) : null;
+    const plan = this.#hasRoomFor(waiting) ? this.#planBesideRivals(waiting, cursor) : null;
     if (plan === "undecided") return;
     if (plan === null) {
       if (previous !== undefined) this.#release(previous);
@@ -249,11 +259,11 @@ export class Holds {
    * @returns null if it finds no plan, or "undecided" while the demand's constraints are still being evaluated
    */
   plan(waiting: Waiting, cursor: PlanCursor, excluded: ReadonlySet<AgentId>): HoldPlan | null | "undecided" {
-    const { framework, demand } = waiting;
+    const { demand } = waiting;
     const { state } = this.#shares.ledger;
     if (excluded.size === state.allocator.agents.size) return null;
     const previous = this.of(waiting);
-    const placement = new DemandFit(state, framework, demand, this.#cache, this.#context.now);
+    const placement = this.#placementOf(waiting);
     const planner = new Planner({
       shares: this.#shares,
       occupancy: this.#occupancy,
@@ -313,29 +323,50 @@ export class Holds {
     if ([...this.#byKey.values()].some(isBetween)) this.#release(own);
   }
 
-  /** Returns the agents that the demand avoids, and those that a rival can use and does not avoid. */
-  #excludedFor(waiting: Waiting): ReadonlySet<AgentId> {
-    const excluded = new Set(waiting.avoided.map(({ agentId }) => agentId));
-    for (const rival of this.rivalsOf(waiting)) {
-      if (excluded.size === this.#shares.ledger.state.allocator.agents.size) break;
-      const avoided = new Set(rival.avoided.map(({ agentId }) => agentId));
-      for (const agentId of this.#usableBy(rival)) if (!avoided.has(agentId)) excluded.add(agentId);
-    }
-    this.work += excluded.size / AGENTS_PER_WORK;
-    return excluded;
+  /** Plans without the agents that the demand avoids, and those that go to its rivals. */
+  #planBesideRivals(waiting: Waiting, cursor: PlanCursor): HoldPlan | null | "undecided" {
+    const avoided = waiting.avoided.map(({ agentId }) => agentId);
+    const rivals = this.rivalsOf(waiting);
+    if (rivals.length === 0) return this.plan(waiting, cursor, new Set(avoided));
+    const { taken, rest } = this.#divide(rivals);
+    if (rest.length === 0) return null;
+    const placement = this.#placementOf(waiting);
+    if (!this.#canUseAny(placement, rest)) return placement.isBehind ? "undecided" : null;
+    return this.plan(waiting, cursor, avoided.length === 0 ? taken : new Set([...taken, ...avoided]));
   }
 
-  /** Returns the agents on which a task of the demand could run if they were empty. */
-  #usableBy(waiting: Waiting): readonly AgentId[] {
-    const known = this.#usable.get(waiting);
-    if (known !== undefined) return known;
-    const { state } = this.#shares.ledger;
-    const placement = new DemandFit(state, waiting.framework, waiting.demand, this.#cache, this.#context.now);
-    const usable = [...state.allocator.agents].flatMap(([agentId, agent]) =>
-      placement.fitsInto(agent.total) && placement.allows(agentId, agent) ? agentId : [],
-    );
-    this.#usable.set(waiting, usable);
-    return usable;
+  /** Most demands have the same rivals, so the result is cached. */
+  #divide(rivals: readonly Waiting[]): Division {
+    const { agents } = this.#shares.ledger.state.allocator;
+    let division = this.#undivided ?? { taken: new Set<AgentId>(), rest: [...agents], next: new Map() };
+    this.#undivided = division;
+    for (const rival of rivals) {
+      if (division.rest.length === 0) break;
+      const key = `${rival.avoided.length} ${rival.key}`;
+      const next: Division = division.next.get(key) ?? this.#withRival(division, rival);
+      division.next.set(key, next);
+      division = next;
+    }
+    return division;
+  }
+
+  #withRival(division: Division, rival: Waiting): Division {
+    const placement = this.#placementOf(rival);
+    const avoided = new Set(rival.avoided.map(({ agentId }) => agentId));
+    const [own, rest] = partition(division.rest, (each) => !avoided.has(each[0]) && canUse(placement, each));
+    this.work += division.rest.length / AGENTS_PER_WORK;
+    if (own.length === 0) return division;
+    return { taken: new Set([...division.taken, ...own.map(([agentId]) => agentId)]), rest, next: new Map() };
+  }
+
+  #canUseAny(placement: DemandFit, agents: Division["rest"]): boolean {
+    const at = agents.findIndex((each) => canUse(placement, each));
+    this.work += (at < 0 ? agents.length : at) / AGENTS_PER_WORK;
+    return at >= 0;
+  }
+
+  #placementOf({ framework, demand }: Waiting): DemandFit {
+    return new DemandFit(this.#shares.ledger.state, framework, demand, this.#cache, this.#context.now);
   }
 
   /** Whether the limits on the number of holds allow one for this demand. */

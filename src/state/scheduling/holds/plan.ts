@@ -212,14 +212,13 @@ export class Planner {
     this.work += 1 / AGENTS_PER_WORK;
     if (agent === undefined || excluded.has(agentId)) return [];
     if (!placement.fitsInto(agent.total) || !placement.allows(agentId, agent)) return [];
-    this.work += occupancy.on(agentId).length;
+    const occupants = occupancy.endingOn(agentId);
+    this.work += occupants.length;
     let room = shares.ledger.room(agentId, agent.free);
-    if (latest !== undefined && !this.#mayFitBy(latest, room, occupancy.on(agentId))) return [];
+    if (latest !== undefined && !this.#mayFitBy(latest, room, occupants)) return [];
     const seniors = this.#seniors.get(agentId) ?? [];
     const ends = inOrder([
-      ...occupancy
-        .on(agentId)
-        .map((each) => ({ resources: each.resources, end: this.#endOf(each), isSenior: false })),
+      ...occupants.map((each) => ({ resources: each.resources, end: this.#endOf(each), isSenior: false })),
       ...seniors.map(({ hold, resources }) => ({ resources, end: this.#endOfHolder(hold), isSenior: true })),
     ]);
     const slots: Slot[] = [];

@@ -43,19 +43,23 @@ export function nextReorderAt(state: ClusterState, now: number): number {
 /** Returns when one usage first passes a multiple of another, from `fromMs` on. It may be too early, but never too late. */
 function firstPassingMs(usages: readonly (readonly Trend[])[], fromMs: number): number {
   if (usages.length > COMPARED_USERS_MAX) return fromMs + SEARCH_PAUSE_MS_MAX;
-  const trends = usages.flatMap((own, user) => own.map((trend) => ({ ...trend, user })));
+  const trends = usages.flatMap((own, user) =>
+    own.filter(({ perMs }) => perMs > 0).map(({ hours, perMs }) => ({ hours, perMs, user })),
+  );
   let first = Number.POSITIVE_INFINITY;
   for (const [user, own] of usages.entries()) {
     // A usage is never below the trend that dominates it at the start.
     const lead = (a: Trend, b: Trend) =>
       a.hours - b.hours + fromMs * (a.perMs - b.perMs) || a.perMs - b.perMs;
     const ahead = own.reduce((a, b) => (lead(a, b) < 0 ? b : a));
-    for (const behind of trends)
-      for (const factor of behind.user === user ? [] : FACTORS) {
+    for (const behind of trends) {
+      if (behind.user === user) continue;
+      for (const factor of FACTORS) {
         const gain = behind.perMs - factor * ahead.perMs;
         const ms = (factor * ahead.hours - behind.hours) / gain;
         if (gain > 0 && ms > fromMs - 1) first = Math.min(first, ms);
       }
+    }
   }
   return first;
 }

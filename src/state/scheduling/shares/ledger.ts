@@ -3,6 +3,7 @@
 // its choices, so that no resource is counted twice.
 
 import {
+  type AgentEntry,
   add,
   availableOn,
   consumedQuota,
@@ -49,6 +50,8 @@ export class Ledger {
   /** The tasks that preemptions already wait for. */
   readonly victims: Set<Task> = new Set();
   readonly restarts: RestartRoom;
+  /** By `taskSizeKey`: the only agents whose room is large enough, once a search has seen all of them. */
+  readonly agentsWithRoom: Map<string, ReadonlyMap<AgentId, AgentEntry>> = new Map();
   readonly #nodes = new Map<RoleName, RoleNode>();
   readonly #paths = new Map<RoleName, readonly RoleNode[]>();
   readonly #budgets = new Map<FrameworkId, Budgets>();
@@ -97,6 +100,8 @@ export class Ledger {
   }
 
   withhold(agentId: AgentId, resources: Resources, sign: 1 | -1): void {
+    for (const [size, agents] of sign < 0 ? this.agentsWithRoom : [])
+      if (!agents.has(agentId)) this.agentsWithRoom.delete(size);
     this.#rooms.set(agentId, (sign > 0 ? without : add)(this.room(agentId), exclusiveOf(resources)));
   }
 

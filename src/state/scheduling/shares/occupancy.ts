@@ -6,7 +6,9 @@ import { isRevocable } from "../../../placement/resources/revocable.ts";
 import { findExecutor } from "../../lookups.ts";
 import type { ClusterState, Framework, Task } from "../../model.ts";
 import { evictionOf } from "../demand/terms.ts";
+import { PRIORITIES_READ_MAX } from "../limits.ts";
 import type { Preemption } from "../model.ts";
+import { runsServices } from "./order.ts";
 
 /** A task, an executor with tasks, or resources that a task is about to get. */
 export interface Occupant {
@@ -29,6 +31,14 @@ function isInTheWay({ resources, executorId }: Task): boolean {
   return executorId !== null || !resources.every(isRevocable);
 }
 
+/** Reading the tasks in sequence is much faster than looking them up agent by agent. */
+function hasOnlyEndlessTasks(framework: Framework): boolean {
+  if (!runsServices(framework) || framework.tasks.size > PRIORITIES_READ_MAX) return false;
+  for (const { deadline, terms } of framework.tasks.values())
+    if (deadline !== undefined || terms?.backfillOf !== undefined) return false;
+  return true;
+}
+
 export class Occupancy {
   readonly state: ClusterState;
   readonly now: Millis;
@@ -37,6 +47,8 @@ export class Occupancy {
   readonly #victims: ReadonlySet<Task>;
   readonly #granted: Map<AgentId, Preemption[]>;
   readonly #known = new Map<AgentId, readonly Occupant[]>();
+  readonly #knownEnding = new Map<AgentId, readonly Occupant[]>();
+  readonly #isEndless = new Map<Framework, boolean>();
 
   /** @param victims tasks whose resources are promised to others already */
   constructor(state: ClusterState, now: Millis, victims: ReadonlySet<Task> = new Set()) {
@@ -49,15 +61,26 @@ export class Occupancy {
   add(preemption: Preemption): void {
     const { agentId, victims } = preemption;
     this.#granted.set(agentId, [...(this.#granted.get(agentId) ?? []), preemption]);
-    for (const each of [preemption, ...victims]) this.#known.delete(each.agentId ?? agentId);
+    for (const each of [preemption, ...victims])
+      for (const cache of [this.#known, this.#knownEnding]) cache.delete(each.agentId ?? agentId);
   }
 
   on(agentId: AgentId): readonly Occupant[] {
-    const known = this.#known.get(agentId);
+    return this.#list(agentId, false);
+  }
+
+  /** May leave out tasks that never end, which are most tasks in a cluster of services. */
+  endingOn(agentId: AgentId): readonly Occupant[] {
+    return this.#list(agentId, true);
+  }
+
+  #list(agentId: AgentId, skipsEndless: boolean): readonly Occupant[] {
+    const cache = skipsEndless ? this.#knownEnding : this.#known;
+    const known = cache.get(agentId);
     if (known !== undefined) return known;
-    const occupants = this.#running(agentId);
+    const occupants = this.#running(agentId, skipsEndless);
     if (this.#granted.has(agentId)) pushAll(occupants, this.#starting(agentId));
-    this.#known.set(agentId, occupants);
+    cache.set(agentId, occupants);
     return occupants;
   }
 
@@ -71,11 +94,17 @@ export class Occupancy {
     };
   }
 
-  #running(agentId: AgentId): Occupant[] {
+  #neverEnds(framework: Framework): boolean {
+    const isEndless = this.#isEndless.get(framework) ?? hasOnlyEndlessTasks(framework);
+    this.#isEndless.set(framework, isEndless);
+    return isEndless;
+  }
+
+  #running(agentId: AgentId, skipsEndless: boolean): Occupant[] {
     const occupants: Occupant[] = [];
     for (const [frameworkId, taskIds] of this.state.agents.get(agentId)?.tasks ?? []) {
       const framework = this.state.frameworks.get(frameworkId);
-      if (framework === undefined) continue;
+      if (framework === undefined || (skipsEndless && this.#neverEnds(framework))) continue;
       this.work += taskIds.size;
       const tasks: Task[] = [];
       for (const id of taskIds.keys()) {

@@ -16,7 +16,7 @@ import { agentOf, frameworkOf, taskOf } from "../../lookups.ts";
 import type { Framework, Task } from "../../model.ts";
 import { pairsOf, setPair } from "../../pairs.ts";
 import { agentPropertiesOf } from "../../requirements.ts";
-import { backoffOf, wholeOf } from "../demand/demands.ts";
+import { backoffOf, coversScalars, taskSizeKey, wholeOf } from "../demand/demands.ts";
 import { DemandFit } from "../demand/fit.ts";
 import { evictionOf } from "../demand/terms.ts";
 import { agentsUsedBy } from "../holds/plan.ts";
@@ -35,6 +35,7 @@ import { protectsOtherTasks } from "../shares/lending.ts";
 import { type Shares, topOf } from "../shares/shares.ts";
 import type { Withheld } from "../shares/withheld.ts";
 import { addCandidates, type Candidate, toVictims } from "./candidates.ts";
+import { isBlockedByLargeTasks } from "./large-tasks.ts";
 import { chooseVictims, comparePlans, type Plan, sortCandidates, taskCount } from "./victims.ts";
 
 export interface Chosen extends Plan {
@@ -120,16 +121,22 @@ export class Search {
     weightOf?: (agentId: AgentId) => number,
   ): ReadonlyMap<AgentId, number> {
     const counts = new Map<AgentId, number>();
+    const { ledger } = this.#shares;
+    const [size, withRoom] = [taskSizeKey(this.#demand), new Map<AgentId, AgentEntry>()];
     let found = 0;
-    for (const [agentId, agent] of this.#shares.ledger.state.allocator.agents) {
-      if (found >= enough) break;
+    for (const [agentId, agent] of ledger.agentsWithRoom.get(size) ?? ledger.state.allocator.agents) {
+      if (found >= enough) return counts;
       this.work += 1 / AGENTS_PER_WORK;
-      if (!this.placement.fitsInto(this.#shares.ledger.room(agentId, agent.free))) continue;
+      const room = ledger.room(agentId, agent.free);
+      if (!coversScalars(room, this.#demand.resources)) continue;
+      withRoom.set(agentId, agent);
+      if (!this.placement.fitsInto(room)) continue;
       const count = this.#allows(agentId, agent) ? this.placement.countIn(this.#room(agentId)) : 0;
       if (count === 0) continue;
       counts.set(agentId, count);
       found += weightOf?.(agentId) ?? count;
     }
+    ledger.agentsWithRoom.set(size, withRoom);
     return counts;
   }
 
@@ -343,6 +350,9 @@ export class Search {
     const isReclaim = this.#options.shortfall !== undefined;
     if (this.#isRuledOut(agentId) || demand.resources.length === 0) return null;
     if (this.placement.closesSoon(agentId)) return null;
+    // The report on a demand that is not entitled needs to know whether there is any candidate.
+    const maySkip = !isReclaim && (this.hasCandidates || this.claimant.isEntitled);
+    if (maySkip && isBlockedByLargeTasks(this, agentId, this.#options)) return null;
     const all = this.#candidatesOn(agentId);
     const fitsWith = (freed: Resources, held: Resources) =>
       this.placement.fitsInto(without(add(this.#shares.ledger.room(agentId), freed), held));
