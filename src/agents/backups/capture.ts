@@ -1,6 +1,7 @@
-// Saves a volume's data as it is at one instant: from a Btrfs snapshot, or while its tasks are paused.
+// Saves a volume's data as it is at one instant: from a snapshot on Ceph or Btrfs, or while its tasks are paused.
 import { join } from "node:path";
 import type { ContainerRecord } from "../checkpoints/records.ts";
+import { isRbdVolume } from "../volumes/rbd/assignments.ts";
 import { type Backup as BackupContext, waitUntil } from "./context.ts";
 import { takeFingerprint } from "./fingerprint.ts";
 import { findFreezer, findNestedFreezer, isFrozen, whileFrozen } from "./freezer.ts";
@@ -16,6 +17,7 @@ import {
   type Source,
   snapshotPathOf,
   trackChanges,
+  trackChangesForSnapshot,
   withSnapshot,
 } from "./source.ts";
 import { isSteady, taskCgroupsOf, usersOf } from "./users.ts";
@@ -30,16 +32,27 @@ export async function captureVolume(backup: Backup): Promise<Capture> {
   const dir = core.settings.absoluteVolume(path);
   if (!(await hasData(dir))) throw new Error("the volume's data directory is missing");
   const { consistency } = policy;
-  const usesSnapshot = ["auto", "snapshot"].includes(consistency) && (await canSnapshot(dir));
+  const open = (from: string) => openSource(from, join(backup.directory, "source"));
+  const saveSnapshot = async (snapshot: string) => {
+    const source = await open(snapshot);
+    return await restic.withRetries(() => save(backup, "snapshot", source));
+  };
+  const wantsSnapshot = ["auto", "snapshot"].includes(consistency);
+  const [record, snapshots] = [core.volumes.get(path), backup.holders?.snapshots];
+  if (wantsSnapshot && isRbdVolume(record) && snapshots !== undefined) {
+    const markChanged = await trackChangesForSnapshot(dir, backup.clock, backup.signal);
+    const at = Math.floor(backup.clock.wallMs());
+    const work = (snapshot: string) => markChanged(snapshot).then(() => saveSnapshot(snapshot));
+    return { ...(await snapshots.use(record, backup.signal, work)), at };
+  }
+  const usesSnapshot = wantsSnapshot && (await canSnapshot(dir));
   if (consistency === "snapshot" && !usesSnapshot)
     throw new Error("the volume is not a Btrfs subvolume, so it has no snapshots: use --consistency pause");
-  const open = (from: string) => openSource(from, join(backup.directory, "source"));
   if (usesSnapshot) {
     const snapshot = snapshotPathOf(dir, persistenceId);
     return await withSnapshot(dir, snapshot, async () => {
       await refuseSubvolumes(snapshot);
-      const source = await open(snapshot);
-      return await restic.withRetries(() => save(backup, "snapshot", source));
+      return await saveSnapshot(snapshot);
     });
   }
   const source = await open(dir);

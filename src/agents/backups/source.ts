@@ -1,4 +1,4 @@
-import { existsSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { mkdir, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { Clock } from "../../kernel/ports.ts";
@@ -9,6 +9,8 @@ import type { RunOptions } from "./restic.ts";
 
 const MOUNT = `mount -n --bind -o ro,nosymfollow "$1" "$2" && findmnt -no OPTIONS "$2" | grep -q nosymfollow &&
 cd "$2" && shift 2 && exec "$@"`;
+
+const MARK_CHANGED = readFileSync(new URL("./mark-changed.sh", import.meta.url), "utf8");
 
 export interface Source extends Pick<RunOptions, "cwd" | "prefix"> {
   /** False if a running task could lead restic out of the volume. */
@@ -82,8 +84,7 @@ const TIME_GRANULARITY_SECONDS = 1;
  * @returns a function that gives those files a new change time, for restic to read them again
  */
 export async function trackChanges(volumeDir: string, clock: Clock): Promise<() => Promise<void>> {
-  const since = `@${clock.wallMs() / 1_000 - TIME_GRANULARITY_SECONDS}`;
-  await run(["sync", "-f", volumeDir], BULK);
+  const since = await syncVolume(volumeDir, clock);
   // With -execdir, no symlink that a task creates meanwhile is followed. It refuses a PATH with relative entries.
   const args = ["data", "-type", "f", "-newerct", since, "-execdir", "touch", "-hac", "{}", "+"];
   // find fails if a file vanishes.
@@ -91,4 +92,22 @@ export async function trackChanges(volumeDir: string, clock: Clock): Promise<() 
     void (await run(["find", ...args], { ...BULK, cwd: volumeDir, env: { PATH: DEFAULT_PATH } }).catch(
       () => null,
     ));
+}
+
+/**
+ * Like `trackChanges`, for a snapshot of a block device, which can have a file's new data with its old times. The marks are
+ * only in the snapshot, so restic reads those files in the next backup too.
+ */
+export async function trackChangesForSnapshot(volumeDir: string, clock: Clock, signal: AbortSignal) {
+  const since = await syncVolume(volumeDir, clock, signal);
+  const options = { ...BULK, env: { PATH: DEFAULT_PATH, LC_ALL: "C" }, signal };
+  return (snapshot: string) =>
+    run(["bash", "-c", MARK_CHANGED, "tepui-mark", volumeDir, snapshot, since], options);
+}
+
+/** @returns a time for find(1), before which all changes are durable */
+async function syncVolume(volumeDir: string, clock: Clock, signal?: AbortSignal): Promise<string> {
+  const since = `@${clock.wallMs() / 1_000 - TIME_GRANULARITY_SECONDS}`;
+  await run(["sync", "-f", volumeDir], { ...BULK, signal });
+  return since;
 }

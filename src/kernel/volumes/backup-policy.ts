@@ -1,6 +1,6 @@
 // How and when a named volume is backed up. The log, the API and the agents share these types.
 
-/** `auto` is `snapshot` where the volume is a Btrfs subvolume, and otherwise `pause`. */
+/** `auto` is `snapshot` where the volume is on Ceph or a Btrfs subvolume, and otherwise `pause`. */
 export const CONSISTENCIES = ["auto", "snapshot", "pause", "none"] as const;
 
 export type Consistency = (typeof CONSISTENCIES)[number];

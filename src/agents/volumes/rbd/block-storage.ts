@@ -71,4 +71,22 @@ export interface BlockStorage {
   unmount(image: BlockImage, dir: string, isForced: boolean): Promise<void>;
   /** Ends the client, which never writes afterwards. Succeeds if there is none. @param isForced as for `unmount` */
   detach(image: BlockImage, isForced: boolean): Promise<void>;
+  readonly snapshots?: SnapshotSteps;
+}
+
+/** The snapshots for backups. These steps may run beside the others. */
+export interface SnapshotSteps {
+  /**
+   * Takes a snapshot of the image that is mounted at `liveDir`, without delaying its writes, and mounts a clone of it at `dir`.
+   * @returns the clone, which has what a power loss would have left
+   */
+  mount(
+    access: CephAccess,
+    image: BlockImage,
+    place: Record<"liveDir" | "dir" | "id", string>,
+  ): Promise<BlockImage>;
+  /** Unmounts and detaches the image's clones on this machine. Succeeds if there are none. */
+  unmount(image: BlockImage, dir: string): Promise<void>;
+  /** Succeeds if the image does not exist. Rejects while a machine has a clone attached. */
+  removeAll(access: CephAccess, image: BlockImage): Promise<void>;
 }

@@ -4,8 +4,10 @@ import type { RbdReport } from "../../../kernel/volumes/rbd.ts";
 import { isRbdVolume, type RbdVolume } from "./assignments.ts";
 import { Holder, type HolderOptions } from "./holder.ts";
 import { RBD_RELEASE_MS_MAX } from "./limits.ts";
+import { Snapshots } from "./snapshots.ts";
 
 export class Holders {
+  readonly snapshots: Snapshots | undefined;
   readonly #options: HolderOptions;
   readonly #holders = new Map<RbdVolume, Holder>();
   /** The recent releases with their times. Another agent may be waiting for one that no leader has received. */
@@ -13,6 +15,7 @@ export class Holders {
 
   constructor(options: HolderOptions) {
     this.#options = options;
+    this.snapshots = options.storage.snapshots && new Snapshots(options, options.storage.snapshots);
   }
 
   /** Call at the start, and when new assignments are checkpointed. */
@@ -21,6 +24,7 @@ export class Holders {
       if (!isRbdVolume(record) || this.#holders.has(record)) continue;
       const holder = new Holder({ ...this.#options, send: (report) => this.#send(report) }, record);
       this.#holders.set(record, holder);
+      this.snapshots?.sweepLater(record);
       void holder.run().then(() => this.#holders.delete(record));
     }
   }
@@ -45,6 +49,7 @@ export class Holders {
   }
 
   stop(): void {
+    this.snapshots?.stop();
     for (const holder of this.#holders.values()) holder.stop();
   }
 

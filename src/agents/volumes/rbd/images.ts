@@ -63,6 +63,7 @@ export async function runCephTask(
   }
   const found = await findImage(storage, access, task);
   for (const address of found === null ? [] : clientsOf(found)) await storage.fence(access, address);
+  if (found !== null) await storage.snapshots?.removeAll(access, blockImageOf(task));
   // An interrupted removal leaves data of an image that can no longer be opened.
   await storage.remove(access, blockImageOf(task));
   return {};

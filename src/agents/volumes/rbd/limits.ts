@@ -1,5 +1,7 @@
 // Limits for the agent's use of Ceph volumes. Each name includes its unit.
 
+/** The delay before a search for the snapshots that a crash has left, and before its repetition after a failure. */
+export const RBD_SWEEP_DELAY_MS = 10_000;
 /** How long a holder has to release its volume or to send a heartbeat, before it is fenced. */
 export const RBD_RELEASE_MS_MAX = 30_000;
 /** The interval of the heartbeats that a holder sends while it writes its cached data. */

@@ -67,7 +67,7 @@ function addBackup(parent: Command): Command {
     .addOption(
       new Option(
         "--consistency <method>",
-        "auto is a snapshot on Btrfs, and otherwise a pause (default: auto)",
+        "auto is a snapshot on Ceph or Btrfs, and otherwise a pause (default: auto)",
       ).choices(CONSISTENCIES),
     )
     .option(

@@ -53,7 +53,8 @@ export function warnOfPause({ policy, newest }: VolumeBackupStatus): void {
   if (policy === null || !["auto", "pause"].includes(policy.consistency)) return;
   const pausedMs = newest?.pausedMs ?? 0;
   const limit = `up to ${formatSeconds(policy.pauseMsMax)}`;
-  const subject = policy.consistency === "auto" ? "Unless the volume is on Btrfs, a backup" : "A backup";
+  const subject =
+    policy.consistency === "auto" ? "Unless the volume is on Ceph or Btrfs, a backup" : "A backup";
   printNotice(
     pausedMs > 0
       ? `The last backup paused the volume's tasks for ${formatSeconds(pausedMs)}; each may take ${limit}.`

@@ -23,10 +23,48 @@ afterAll(() => cluster?.destroy());
 
 const images = () => db.ceph.run("rbd ls volumes");
 
-test("a backup under writes passes its verification, and its restore replaces the image", async () => {
+const snapshots = async () => (await db.ceph.run("rbd ls --long volumes")).match(/tepui-backup-/g) ?? [];
+
+test("Postgres serves while a backup reads its snapshot, which the agent removes after a crash", async () => {
+  const host = await db.writer();
+  const restic = `#!/bin/sh
+    if [ "$1" = backup ] && [ -e data/PG_VERSION ] && mkdir /run/reading 2> /dev/null; then exec sleep 600; fi
+    exec /run/restic "$@"`;
+  await host.run('cp "$(command -v restic)" /run/restic');
+  await host.write("/usr/local/bin/restic", restic, 0o755);
+  const backup = db.run("tepui volume backup pgdata").catch(() => undefined);
+  await expect.poll(() => host.run("ls /run"), POLL).toContain("reading");
+  await db.writer([host]);
+  expect(await snapshots()).not.toEqual([]);
+  await cluster.stop(host, "agent", "SIGKILL");
+  // Otherwise the leader repeats the backup, which removes leftovers too.
+  await db.run("tepui volume backup pgdata --cancel");
+  await cluster.start(host, "agent");
+  await expect.poll(snapshots, POLL).toEqual([]);
+  expect(await host.run("cat /proc/mounts")).not.toContain("-backup ");
+  await backup;
+});
+
+test("a backup under writes pauses nothing, passes its verification, and its restore replaces the image", async () => {
   const [host, former] = [await db.writer(), await images()];
+  await db.sql(
+    host,
+    "alter table rows add at timestamptz; alter table rows alter at set default clock_timestamp()",
+  );
+  // The second backup reads only the files that have changed.
+  await db.run("tepui volume backup pgdata");
   const acknowledged = db.acknowledgedBy(host);
-  await db.run("tepui volume backup pgdata; tepui volume backups pgdata --verify");
+  await db.run("tepui volume backup pgdata");
+  const gap = await db.sql(
+    host,
+    "select max(gap) from (select at - lag(at) over (order by at) gap from rows) gaps",
+  );
+  process.stdout.write(`The longest time between two rows during two backups was ${gap}`);
+  expect(await snapshots()).toEqual([]);
+  const listed = await db.run("tepui volume backups pgdata --json");
+  expect(listed).toContain('"consistency": "snapshot"');
+  expect(listed).not.toMatch(/"pausedMs": [1-9]/);
+  await db.run("tepui volume backups pgdata --verify");
   await db.sql(host, "create table later ()");
   await db.run("tepui service scale db 0; tepui volume restore pgdata --replace; tepui service scale db 1");
   const next = await db.writer();

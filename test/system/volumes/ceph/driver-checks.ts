@@ -112,6 +112,29 @@ async function release(): Promise<void> {
   copy.stdin.end();
 }
 
+async function snapshots(): Promise<void> {
+  const steps = assertDefined(storage.snapshots, "the steps for snapshots");
+  const rbd = (line: string) => new Commands().run(["rbd", ...line.split(" ")], { access });
+  const volume = await mount("saved");
+  const dir = `${volume.dir}-backup`;
+  await rbd("snap create volumes/saved@operator");
+  await writeFile(volume.file, "before", { flush: true });
+  const clone = await steps.mount(access, volume.image, { liveDir: volume.dir, dir, id: "1" });
+  await writeFile(volume.file, "after!", { flag: "r+", flush: true });
+  await assert.rejects(steps.removeAll(access, volume.image), /watchers/);
+  assert.equal(await readFile(`${dir}/file`, "utf8"), "before");
+  await steps.unmount(volume.image, dir);
+  assert.equal(await storage.inspect(clone, dir), null);
+  // One leftover is in the trash, and the other has no clone.
+  await rbd(`snap rm volumes/saved@${clone.name}`);
+  await rbd(`snap create volumes/saved@${clone.name}2`);
+  await steps.removeAll(access, volume.image);
+  assert.deepEqual((await rbd("snap ls --all volumes/saved")).match(/operator|tepui/g), ["operator"]);
+  assert.equal(await storage.describe(access, clone), null);
+  await volume.release();
+  await steps.removeAll(access, { pool: "volumes", name: "missing" });
+}
+
 /** Only the kernel's client notices a new size. */
 async function growth(): Promise<void> {
   const volume = await mount("grown");
@@ -124,5 +147,5 @@ async function growth(): Promise<void> {
   await volume.release();
 }
 
-const CHECKS = { images, errors, fencing, release, growth };
+const CHECKS = { images, errors, fencing, release, growth, snapshots };
 for (const name of process.argv.slice(2)) await CHECKS[name as keyof typeof CHECKS]();

@@ -17,6 +17,7 @@ afterAll(() => site?.destroy());
 
 test.each([
   ["each step on an image can be repeated, and none shrinks it", "images"],
+  ["a snapshot keeps its data, and the removal of leftovers spares an operator's snapshot", "snapshots"],
   ["an error is not taken for a missing image, and does not have the key", "errors"],
   ["a fence stops the writes of one client for decades", "fencing"],
   ["a release writes cached data, although another mount namespace has a copy of the mount", "release"],

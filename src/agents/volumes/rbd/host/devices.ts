@@ -15,6 +15,8 @@ interface Device {
   readonly path: string;
   /** `major:minor` */
   readonly number: string;
+  /** In `RBD_DEVICES`. */
+  readonly id: string;
   readonly address: string;
   readonly sizeMb: number;
 }
@@ -59,6 +61,15 @@ export async function devicesOf(image: BlockImage): Promise<readonly Device[]> {
   return (await Promise.all(devices)).filter((device) => device !== null);
 }
 
+/** Of all attached images, in any pool. */
+export async function attachedNames(): Promise<readonly string[]> {
+  const ids = await readdir(RBD_DEVICES).catch(orElse([], "ENOENT"));
+  const names = ids.map((id) =>
+    readFile(`${RBD_DEVICES}/${id}/name`, "utf8").catch(orElse("", "ENOENT", "ENODEV")),
+  );
+  return (await Promise.all(names)).map((name) => name.trim());
+}
+
 /** The kernel has these attributes in memory. */
 async function readDevice(id: string, image: BlockImage): Promise<Device | null> {
   const read = async (name: string) => (await readFile(`${RBD_DEVICES}/${id}/${name}`, "utf8")).trim();
@@ -68,6 +79,7 @@ async function readDevice(id: string, image: BlockImage): Promise<Device | null>
   return {
     path: `/dev/${basename(await readlink(`/sys/dev/block/${number}`))}`,
     number,
+    id,
     address: await read("client_addr"),
     sizeMb: Number(await readFile(`/sys/dev/block/${number}/size`, "utf8")) / SECTORS_PER_MB,
   };

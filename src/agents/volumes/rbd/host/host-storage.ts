@@ -6,6 +6,7 @@ import { Commands } from "./commands.ts";
 import { deviceSteps, RBD_DEVICES } from "./devices.ts";
 import { fileSystemSteps } from "./file-systems.ts";
 import { imageSteps } from "./images.ts";
+import { snapshotSteps } from "./snapshots.ts";
 
 const PACKAGES = {
   rbd: "ceph-common",
@@ -19,7 +20,8 @@ export async function openBlockStorage(): Promise<BlockStorage | undefined> {
   if (process.getuid?.() !== 0 || (await missingCephPackages()).length > 0 || !(await hasKernelClient()))
     return undefined;
   const commands = new Commands();
-  return { ...imageSteps(commands), ...deviceSteps(commands), ...fileSystemSteps(commands) };
+  const storage = { ...imageSteps(commands), ...deviceSteps(commands), ...fileSystemSteps(commands) };
+  return { ...storage, snapshots: snapshotSteps(commands, storage) };
 }
 
 export async function missingCephPackages(): Promise<readonly string[]> {

@@ -10,9 +10,9 @@ const CLIENT_ADDRESS = /^(?:[\d.]+|\[[\da-f:.]+\]):\d+\/[1-9]\d*$/;
 /** Clients have the port 0. */
 const UNUSED_ADDRESS = "127.0.0.1:1/1";
 /** The exit code is the same for a missing pool. */
-const NO_IMAGE = /rbd: (?:error opening image \S+|delete error): \(2\)/;
+export const NO_IMAGE = /rbd: (?:error opening image \S+|delete error): \(2\)/;
 /** With `exclusive-lock`, clients would blocklist each other by their own decision, and only for an hour. */
-const FEATURES = "--image-feature=layering";
+export const FEATURES = "--image-feature=layering";
 
 export function imageSteps(commands: Commands) {
   const ceph = (access: CephAccess, args: readonly string[]) => commands.run(["ceph", ...args], { access });
@@ -81,7 +81,7 @@ export function specOf({ pool, name }: BlockImage): string {
   return `${pool}/${name}`;
 }
 
-function nullIf(reason: RegExp): (error: unknown) => null {
+export function nullIf(reason: RegExp): (error: unknown) => null {
   return (error) => {
     if (reason.test(errorMessage(error))) return null;
     throw error;
