@@ -1,3 +1,5 @@
+// Summarizes a directory's metadata with find and getfattr. restic verifies the contents of files, but it drops or alters
+// some metadata without an error, and cannot notice that itself.
 import { createHash } from "node:crypto";
 import { ProgramFailure, splitRecords, streamOutput } from "../programs/run.ts";
 import { DEFAULT_PATH, findInstalled } from "../runtimes/programs.ts";

@@ -1,3 +1,4 @@
+// Finds restic, and refuses a version that cannot read the repository.
 import { stat } from "node:fs/promises";
 import { run } from "../programs/run.ts";
 import { findInstalled } from "../runtimes/programs.ts";

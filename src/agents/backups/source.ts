@@ -1,3 +1,4 @@
+// The directory that restic reads: a snapshot of the volume, or the volume itself behind a restricted mount.
 import { existsSync, readFileSync } from "node:fs";
 import { mkdir, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";

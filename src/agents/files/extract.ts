@@ -1,3 +1,5 @@
+// Extracts an archive into a container as Docker does: with the archive's owners, modes and times, merging directories
+// and replacing everything else.
 import {
   chmod,
   chown,

@@ -1,3 +1,5 @@
+// Operations on a task's `stdout` or `stderr`. The task can replace the file and, in a nested sandbox, its directory,
+// so the agent acts only on a descriptor that it has opened without following symlinks.
 import {
   closeSync,
   constants,

@@ -1,3 +1,4 @@
+// Finds and runs CNI plugins and Linux networking commands.
 import { access, constants } from "node:fs/promises";
 import { join } from "node:path";
 import { attempt, OutputTooLarge, type ProgramResult, ProgramTimeout } from "../programs/run.ts";

@@ -1,3 +1,4 @@
+// Measures a directory's disk usage with du(1), without following symlinks or crossing file systems.
 import { attempt, BULK } from "../programs/run.ts";
 
 /** Returns bytes. Ignores files that are deleted during the scan. */

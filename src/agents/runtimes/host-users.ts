@@ -1,3 +1,5 @@
+// Looks up a user of the agent's machine: in its files, and in its directory service, such as LDAP or sssd. Node cannot
+// query the name service switch, but getent(1) and id(1) do.
 import { readFileSync } from "node:fs";
 import { isUnixUserName } from "../../access/unix-users.ts";
 import { untilAborted } from "../until-aborted.ts";

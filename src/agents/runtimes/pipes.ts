@@ -1,3 +1,4 @@
+// Named pipes (FIFOs) between a container and the agent.
 import { constants, openSync } from "node:fs";
 import { mkdir, rm } from "node:fs/promises";
 import { Socket } from "node:net";

@@ -1,3 +1,5 @@
+// Node has only a few threads for all file system calls, and cannot interrupt them. So before the agent touches a path on
+// a share, a child process does. All callers that wait for one path use the same process.
 import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../programs/run.ts";
 import { RuntimeFailure } from "../runtime.ts";

@@ -1,3 +1,5 @@
+// Holds a directory to a size by its file system: with a project quota on XFS and ext4, or a qgroup on Btrfs. The
+// operator turns quotas on. Without them, or if a program fails, only the agent's measurements enforce the size.
 import { createHash } from "node:crypto";
 import { readFile, stat, statfs } from "node:fs/promises";
 import { dirname } from "node:path";

@@ -1,3 +1,9 @@
+// Decides below which cgroup an agent may create its tasks' cgroups. Nothing in this file changes the host.
+//
+// On cgroup v2, systemd is the only writer of the tree, except below a unit with Delegate=yes. A cgroup that enables
+// controllers for its children cannot contain processes, so systemd cannot start the agent again in such a cgroup while
+// tasks run (status 219/CGROUP). The agent therefore uses its own unit only if systemd starts it in a subgroup
+// (DelegateSubgroup=, systemd 254). Otherwise it asks for a scope, in which systemd never starts a process.
 import { accessSync, constants, existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { run } from "../../programs/run.ts";

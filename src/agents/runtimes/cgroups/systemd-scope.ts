@@ -1,3 +1,4 @@
+// Starts and stops the transient systemd scope that delegates a cgroup subtree to an agent.
 import { existsSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { run } from "../../programs/run.ts";

@@ -1,3 +1,5 @@
+// Finds a plain process's program. The agent itself looks only into the system's directories and the sandbox, which its user
+// may not own yet. A process of the task's user searches all others, because a share can deny root access, or hang.
 import { readFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { COMMAND_LOOKUP_TIMEOUT_MS } from "../../limits.ts";

@@ -1,3 +1,6 @@
+// The shim as one Perl process, which a long-lived helper forks. It does the work of scripts/shim.sh, and
+// writes the same files. A shell needs five processes and six more execs for that, because it can neither start a session
+// nor wait for two pipes and a child at once.
 import { readFileSync } from "node:fs";
 import { INHERITED_UMASK } from "../../../files/umask.ts";
 import { assert } from "../../../kernel/assert.ts";

@@ -1,3 +1,6 @@
+// Fills an empty volume from an image, and chooses its owner. Other containers may have the directory mounted, so it is
+// never replaced: a complete copy is made elsewhere, and its entries are moved in. Meanwhile the volume holds a marker,
+// by which a later launch knows to finish an interrupted fill.
 import { createHash, randomUUID } from "node:crypto";
 import { constants, type Stats } from "node:fs";
 import { type FileHandle, mkdir, mkdtemp, open, readdir, rename, rm, rmdir, stat } from "node:fs/promises";

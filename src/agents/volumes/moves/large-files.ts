@@ -1,3 +1,8 @@
+// Updates the large files that have changed between the passes of a move. rsync would read both copies and search them at every offset, at about
+// 100 MB/s. Here the target computes its digests while the tasks still run, so only the source reads the file, once.
+//
+// The target sends the key and its digests. The source responds with a record for each block that differs: its index,
+// its length, its digest and its bytes. A record of length 0 ends the response.
 import { createSecretKey, type KeyObject, randomBytes } from "node:crypto";
 import { constants } from "node:fs";
 import type { FileHandle } from "node:fs/promises";

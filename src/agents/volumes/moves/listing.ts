@@ -1,3 +1,5 @@
+// Lists all that a move must preserve besides the files' contents. It uses find and getfattr, because rsync skips some
+// things without an error, such as device files or the attributes `system.*`, and would skip them in a comparison too.
 import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { lstat } from "node:fs/promises";

@@ -1,3 +1,6 @@
+// Finds the files that have changed between two passes. rsync goes by size and modification time, which misses a file
+// whose time was set back, two files that were swapped, and a write in the clock tick of its own read. An inode's change
+// time cannot be set, so the source lists it, and the target makes rsync compare each file for which it differs.
 import { lutimes, unlink } from "node:fs/promises";
 import { ProgramFailure, streamOutput } from "../../programs/run.ts";
 import { LARGE_FILE_BYTES_MIN, MANIFEST_FILES_MAX } from "./limits.ts";

@@ -1,3 +1,5 @@
+// Moves a staged upload into place. The upload counts once its journal is on the disk, and every step can be repeated, so
+// the next request or launch completes what a crash has interrupted. Without a journal, the staged files are dropped.
 import { randomUUID } from "node:crypto";
 import {
   createReadStream,

@@ -1,3 +1,6 @@
+// Adds and removes the GPUs of a running executor container as its tasks start and finish. The device cgroup allows all
+// candidate GPUs from the start. Access is controlled by the device nodes in the container's /dev, which the container
+// cannot create itself.
 import { lchown, readdir, readFile, unlink } from "node:fs/promises";
 import { basename, dirname } from "node:path";
 import { capabilitiesOf } from "../../../../contract/container-options/capabilities.ts";

@@ -1,3 +1,5 @@
+// The IPC namespace and /dev/shm that a pod's containers share, created on first use. A bind mount keeps the namespace
+// alive without a process.
 import { access, mkdir, rm, rmdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { PodIpcOptions } from "../../../../contract/container-options/types.ts";

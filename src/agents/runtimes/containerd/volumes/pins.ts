@@ -1,3 +1,5 @@
+// Mounts that the agent makes on the host for runc to bind into a container: a source that no rename can replace, or shared
+// storage. They are in a directory of their own, which is never deleted recursively, so no cleanup can reach their data.
 import { type FileHandle, mkdir, readdir, rmdir, stat, unlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { hasCode } from "../../../../kernel/errors.ts";

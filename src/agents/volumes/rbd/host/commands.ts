@@ -1,3 +1,4 @@
+// Runs the programs that wait for Ceph.
 import type { CephAccess } from "../../../../kernel/volumes/rbd.ts";
 import { attempt, ProgramFailure, ProgramTimeout } from "../../../programs/run.ts";
 import { DEFAULT_PATH } from "../../../runtimes/programs.ts";

@@ -1,3 +1,5 @@
+// Reads registry credentials from Docker's config.json, as written by `docker login`, or from a credential helper that
+// it names.
 import { readFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { join } from "node:path";
