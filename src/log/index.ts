@@ -1,5 +1,6 @@
 // The public interface of the write-ahead log (WAL) and its snapshots. The format is in docs/internals/log-format.md.
 export type { ArchiveOptions } from "./archive/archive.ts";
+export { GAP_FILE } from "./archive/gap.ts";
 export type { ArchiveHealth } from "./archive/health.ts";
 export { ChunkCompressor, type Compressor, decompressChunks } from "./compression.ts";
 export { crc32c } from "./crc32c.ts";

@@ -114,6 +114,11 @@ function raftMetrics({
       "1 if archiving of old log segments is failing.",
       status.archive?.kind === "failing" ? 1 : 0,
     ),
+    gauge(
+      "tepui_log_archive_gap",
+      "1 if history was deleted before its retention had ended, until an operator acknowledges that.",
+      status.archive?.gapUntilMs === undefined ? 0 : 1,
+    ),
   ];
 }
 

@@ -1,5 +1,6 @@
 // The parts of the GET /tepui/v1/status response that the CLI reads.
 import type { BackupStatus } from "../../contract/metrics/backup-status.ts";
+import type { ArchiveHealth } from "../../log/index.ts";
 
 export interface MasterStatus {
   readonly self: string;
@@ -20,10 +21,7 @@ export interface MasterStatus {
   /** Why this master cannot become a candidate, or null if it can. Omitted by older masters. */
   readonly impediment?: string | null;
   /** State of this master's log archive. Omitted by older masters. */
-  readonly archive?:
-    | { readonly kind: "working" }
-    | { readonly kind: "failing"; readonly why: string; readonly sinceMs: number; readonly tries: number }
-    | null;
+  readonly archive?: ArchiveHealth | null;
   /** Why the cluster accepts unauthenticated clients, or null if it is secured. Omitted by older masters. */
   readonly openness?: string | null;
   /**

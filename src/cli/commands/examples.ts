@@ -379,6 +379,9 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   "certificates revoke": [["Revoke an agent's certificate", "tepui certificates revoke agent:a3"]],
   "log ls": [["List snapshots and segments", "tepui log ls /var/lib/tepui/master"]],
   "log cat": [["Print the events of the last ten minutes", "tepui log cat /var/lib/tepui/master --from 10m"]],
+  "log acknowledge-gap": [
+    ["End the warning about deleted history", "tepui log acknowledge-gap /var/lib/tepui/master"],
+  ],
   "log verify": [["Check the log for corruption", "tepui log verify /var/lib/tepui/master"]],
   "log export": [["Back up the log", "tepui log export /var/lib/tepui/master backup.tepui"]],
   "log import": [

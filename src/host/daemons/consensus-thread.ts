@@ -2,7 +2,7 @@
 // consensus-link.ts starts it, and it exits with the process.
 
 import { parentPort, workerData } from "node:worker_threads";
-import { DISK_FULL_BYTES } from "../../contract/limits.ts";
+import { DISK_FULL_BYTES, DISK_RECOVERY_FACTOR } from "../../contract/limits.ts";
 import { diskSpace } from "../../contract/metrics/machine.ts";
 import { THREAD_POOL_SHARE } from "../../http/connections/limits.ts";
 import { connections } from "../../http/connections/process-pool.ts";
@@ -55,7 +55,7 @@ async function open(config: ConsensusConfig): Promise<StartupResult> {
         ...archive,
         compressor: compressors()[0],
         clock: nodeClock,
-        needsRoom: () => isNearlyFull(config),
+        shortages: () => shortagesOf(config),
       },
       raftListenAddress: raft.listenAddress,
       lag: startLagMonitor().lag,
@@ -72,10 +72,12 @@ async function open(config: ConsensusConfig): Promise<StartupResult> {
   return { kind: "opened", opened: { snapshotIndex: member.snapshotIndex, status: member.status } };
 }
 
-/** The margin lets the archive shrink before the master refuses work. A low disk only raises a warning. */
-async function isNearlyFull({ dataDirectory }: ConsensusConfig): Promise<boolean> {
+/** At the first level, a master that has refused work accepts it again. The second is a margin. */
+async function shortagesOf({ dataDirectory }: ConsensusConfig): Promise<readonly number[]> {
   const space = await diskSpace(dataDirectory);
-  return space !== null && space.freeBytes < 2 * DISK_FULL_BYTES;
+  return space === null
+    ? []
+    : [DISK_RECOVERY_FACTOR, 2].map((factor) => factor * DISK_FULL_BYTES - space.freeBytes);
 }
 
 function openDisk({ dataDirectory, reserveBytes = 0 }: ConsensusConfig, logger: Logger): Disk {

@@ -1,6 +1,7 @@
-// Evaluates the cluster's problem list and the masters' backups.
+// Evaluates the cluster's problem list and the masters' backups and archives.
 import type { BackupStatus } from "../../contract/metrics/backup-status.ts";
 import type { Problem } from "../../history/views/problems.ts";
+import type { ArchiveHealth } from "../../log/index.ts";
 import { type Finding, finding, listNames, orOk } from "./finding.ts";
 
 /** The log does not have the state of the backups, so their problems come from the masters' statuses. */
@@ -69,6 +70,19 @@ export function checkBackups(masters: readonly MasterBackups[]): readonly Findin
   );
   const names = listNames(scheduled.map(({ self }) => self));
   return orOk(problems, "backups", `backups are on schedule on ${names}`);
+}
+
+export function checkArchives(
+  masters: readonly { readonly self: string; readonly archive?: ArchiveHealth | null }[],
+): readonly Finding[] {
+  return masters.flatMap(({ self, archive }) => {
+    if (archive?.gapUntilMs === undefined) return [];
+    const message = `master ${self} has deleted history and audit records from before ${new Date(archive.gapUntilMs).toISOString()}, because its disk was nearly full or failing`;
+    return finding("disk", "warning", message, {
+      fix: "Another master may still have them. Make room on this one, and then acknowledge the gap on its machine.",
+      commands: ["sudo tepui log acknowledge-gap /var/lib/tepui/master"],
+    });
+  });
 }
 
 const UNSCHEDULED = finding("backups", "warning", "no master has scheduled backups", {

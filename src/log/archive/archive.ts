@@ -1,8 +1,8 @@
 // Archives the files that compaction would otherwise delete. They are moved to the archive directory immediately and
-// compressed in the background. The oldest are deleted when the size or age limit is exceeded, or the disk is nearly
-// full. An archive error can lose history but never affects the log, and is retried (health.ts).
+// compressed in the background. The oldest are deleted when the size or age limit is exceeded, or if that ends a
+// shortage of disk space. An archive error can lose history but never affects the log, and is retried (health.ts).
 
-import { maxOf } from "../../kernel/lists.ts";
+import { maxOf, pushAll } from "../../kernel/lists.ts";
 import type { Clock, Disk, Logger, Timer } from "../../kernel/ports.ts";
 import { type RemovalCause, removalCause } from "../../kernel/retention/removal.ts";
 import type { Compressor } from "../compression.ts";
@@ -13,6 +13,7 @@ import type { LogPoint } from "../types.ts";
 import { compressFile, fileSize, withFile } from "./compress-file.ts";
 import type { ArchivedFile } from "./files.ts";
 import { ARCHIVE_DIR, archivedName, listArchive } from "./files.ts";
+import { ArchiveGap } from "./gap.ts";
 import { type ArchiveHealth, ArchiveHealthTracker, isNoSpaceError } from "./health.ts";
 
 export interface ArchiveOptions {
@@ -20,8 +21,8 @@ export interface ArchiveOptions {
   readonly bytesMax: number;
   /** How long a file is retained after it was archived. */
   readonly ageMsMax: number;
-  /** Whether the disk is so full that the master will soon refuse work. Must not reject. */
-  readonly needsRoom?: () => Promise<boolean>;
+  /** The bytes that the disk lacks for each level of free space that the master needs. Must not reject. */
+  readonly shortages?: () => Promise<readonly number[]>;
   readonly compressor: Compressor;
   readonly clock: Clock;
 }
@@ -45,6 +46,7 @@ export class Archive {
   readonly #context: ArchiveContext;
   readonly #options: ArchiveOptions;
   readonly #health: ArchiveHealthTracker;
+  readonly #gap: ArchiveGap;
   #files: SizedFile[] = [];
   /** True once the existing files have been listed. */
   #isListed = false;
@@ -55,6 +57,7 @@ export class Archive {
   private constructor(context: ArchiveContext, options: ArchiveOptions) {
     this.#context = context;
     this.#options = options;
+    this.#gap = new ArchiveGap(context.disk, this.#dir);
     this.#health = new ArchiveHealthTracker(options.clock, context.logger, () => this.#schedulePass());
   }
 
@@ -66,13 +69,15 @@ export class Archive {
     } catch (error) {
       archive.#health.recordFailure(error);
     }
+    await archive.#gap.sync();
     archive.#schedulePass();
-    if (options.needsRoom !== undefined) archive.#checkLater();
+    if (options.shortages !== undefined) archive.#checkLater();
     return archive;
   }
 
   get health(): ArchiveHealth {
-    return this.#health.health;
+    const gapUntilMs = this.#gap.untilMs;
+    return { ...this.#health.health, ...(gapUntilMs !== undefined && { gapUntilMs }) };
   }
 
   /** Moves a segment out of the log's directory. The move is durable when this resolves. */
@@ -124,8 +129,9 @@ export class Archive {
     const bytes = await this.#move(path, file.path);
     if (bytes === undefined) await disk.remove(path);
     await disk.syncDirectory(directory);
-    if (bytes === undefined) return;
-    this.#add({ file, bytes });
+    if (bytes !== undefined) this.#add({ file, bytes });
+    else if (kind === "segment" && this.#options.bytesMax > 0) this.#gap.extend(sinceMs);
+    else return;
     this.#schedulePass();
   }
 
@@ -146,7 +152,7 @@ export class Archive {
   /** A failing archive may be unable to free space, so it accepts files only while within its limits. */
   #canAccept(): boolean {
     if (!this.#isListed || this.#options.bytesMax === 0 || this.#health.isDiskFull) return false;
-    return !this.#health.isFailing || this.#removalCause(false) === undefined;
+    return !this.#health.isFailing || this.#removalCause() === undefined;
   }
 
   #add(sized: SizedFile): void {
@@ -168,6 +174,7 @@ export class Archive {
 
   /** Runs one pass of compression and retention. */
   async #runPass(): Promise<void> {
+    if (this.#gap.untilMs !== undefined) await this.#gap.sync();
     if (this.#isStopped) return;
     try {
       const { isFailing, canAttempt } = this.#health;
@@ -248,42 +255,59 @@ export class Archive {
     logger.debug("log.archived", { path, bytes });
   }
 
-  /** Deletes the oldest files until the limits are met, along with snapshots whose following segments are gone. */
   async #enforceRetention(): Promise<void> {
-    while (this.#files.length > 0) {
-      const needsRoom = this.#options.needsRoom !== undefined && (await this.#options.needsRoom());
-      const [oldest, cause] = [this.#oldest(), this.#removalCause(needsRoom)];
-      if (oldest === undefined || cause === undefined) return;
-      if (needsRoom)
-        this.#context.logger.warn("log.archiveShortened", {
-          path: oldest.file.path,
-          why: "the disk is nearly full",
-        });
-      await this.#drop(oldest);
-      const next = this.#files.find(({ file }) => file.kind === "segment");
-      const firstUsefulIndex = next === undefined ? 0 : next.file.detail - 1;
-      for (const sized of this.#files.filter(
-        ({ file }) => file.kind === "snapshot" && file.order < firstUsefulIndex,
-      ))
-        await this.#drop(sized);
+    while (this.#files.length > 0 && this.#removalCause() !== undefined)
+      await this.#drop(oldestOf(this.#files));
+    if (this.#options.shortages === undefined) return;
+    const files = this.#filesThatEnd(await this.#options.shortages());
+    if (files.length === 0) return;
+    for (const { file } of files) {
+      if (file.kind === "segment") this.#gap.extend(file.sinceMs);
+      this.#context.logger.warn("log.archiveShortened", { path: file.path, why: "the disk is nearly full" });
+    }
+    await this.#gap.sync();
+    await this.#drop(files);
+  }
+
+  /** The fewest old files whose deletion ends as many of the shortages as possible. None if it would end none. */
+  #filesThatEnd(shortages: readonly number[]): readonly SizedFile[] {
+    const latestMs = this.#options.clock.wallMs() - ARCHIVE_AGE_MS_MIN;
+    const taken: SizedFile[] = [];
+    let [rest, open, count] = [this.#files, shortages.filter((bytes) => bytes > 0), 0];
+    while (open.length > 0) {
+      const oldest = oldestOf(rest);
+      if (oldest[0] === undefined || oldest[0].file.sinceMs > latestMs) break;
+      pushAll(taken, oldest);
+      rest = rest.filter((each) => !oldest.includes(each));
+      const left = open.filter((bytes) => bytes > bytesOf(taken));
+      if (left.length < open.length) [open, count] = [left, taken.length];
+    }
+    return taken.slice(0, count);
+  }
+
+  async #drop(files: readonly SizedFile[]): Promise<void> {
+    for (const sized of files) {
+      await this.#context.disk.remove(sized.file.path);
+      this.#files = this.#files.filter((each) => each !== sized);
     }
   }
 
-  async #drop(sized: SizedFile): Promise<void> {
-    await this.#context.disk.remove(sized.file.path);
-    this.#files = this.#files.filter((each) => each !== sized);
-  }
-
-  /** Returns the first segment, or the first snapshot if there are no segments. */
-  #oldest(): SizedFile | undefined {
-    return this.#files.find(({ file }) => file.kind === "segment") ?? this.#files[0];
-  }
-
-  #removalCause(needsRoom: boolean): RemovalCause | undefined {
+  #removalCause(): RemovalCause | undefined {
     const { clock, bytesMax, ageMsMax } = this.#options;
-    const bytes = this.#files.reduce((sum, sized) => sum + sized.bytes, 0);
-    const ageMs = clock.wallMs() - (this.#oldest()?.file.sinceMs ?? Number.POSITIVE_INFINITY);
-    const isInTheWay = bytes > bytesMax || (needsRoom && ageMs >= ARCHIVE_AGE_MS_MIN);
-    return removalCause({ ageMsMax, needsRoom: () => isInTheWay }, ageMs, this.#files.length);
+    const bytes = bytesOf(this.#files);
+    const ageMs = clock.wallMs() - (oldestOf(this.#files)[0]?.file.sinceMs ?? Number.POSITIVE_INFINITY);
+    return removalCause({ ageMsMax, needsRoom: () => bytes > bytesMax }, ageMs, this.#files.length);
   }
+}
+
+/** The first segment, with the snapshots that no other segment follows. Without segments, the first snapshot. */
+function oldestOf(files: readonly SizedFile[]): readonly SizedFile[] {
+  const [first, next] = files.filter(({ file }) => file.kind === "segment");
+  if (first === undefined) return files.slice(0, 1);
+  const firstUsefulIndex = next === undefined ? 0 : next.file.detail - 1;
+  return [first, ...files.filter(({ file }) => file.kind === "snapshot" && file.order < firstUsefulIndex)];
+}
+
+function bytesOf(files: readonly SizedFile[]): number {
+  return files.reduce((sum, { bytes }) => sum + bytes, 0);
 }

@@ -5,10 +5,17 @@ import { errorMessage } from "../../kernel/errors.ts";
 import type { Clock, Logger, Timer } from "../../kernel/ports.ts";
 import { ARCHIVE_RETRY_MS_MAX, ARCHIVE_RETRY_MS_MIN } from "../limits.ts";
 
+/** `gapUntilMs` is the Unix time up to which history was deleted early, unless an operator has acknowledged that. */
 export type ArchiveHealth =
-  | { readonly kind: "working" }
+  | { readonly kind: "working"; readonly gapUntilMs?: number }
   /** `sinceMs` is the Unix time of the first error, and `why` is the message of the latest one. */
-  | { readonly kind: "failing"; readonly why: string; readonly sinceMs: number; readonly tries: number };
+  | {
+      readonly kind: "failing";
+      readonly why: string;
+      readonly sinceMs: number;
+      readonly tries: number;
+      readonly gapUntilMs?: number;
+    };
 
 interface FailureState {
   readonly sinceMs: number;

@@ -11,7 +11,6 @@ import {
   type MembershipChange,
   MembershipError,
   type RaftNode,
-  type RaftStatus,
   type RoleStatus,
   type SnapshotMeta,
 } from "../../raft/index.ts";
@@ -84,7 +83,7 @@ class Member {
   #closeSequence = 0;
   #isClosed = true;
   #changes = 0;
-  #sentStatus: RaftStatus | null = null;
+  #sentStatus: MemberStatus | null = null;
   readonly #watchdog: MainThreadWatchdog;
 
   constructor(
@@ -288,6 +287,8 @@ class Member {
       before?.leader !== status.leader ||
       before.membership !== status.membership ||
       before.groupId !== status.groupId ||
+      before.archive?.kind !== status.archive?.kind ||
+      before.archive?.gapUntilMs !== status.archive?.gapUntilMs ||
       before.healing !== status.healing ||
       before.impediment !== status.impediment;
     if (!hasChanged) return;

@@ -24,7 +24,7 @@ function sizesDisk() {
       new Uint8Array(Math.min(length, (sizes.get(path) ?? 0) - offset)),
     write: (offset: number, bytes: Uint8Array) =>
       run(`write ${path}`, () => sizes.set(path, offset + bytes.length)),
-    sync: () => run(`sync ${path}`, () => {}),
+    sync: () => run(`sync ${path}`, () => sizes.set(path, sizes.get(path) ?? 0)),
     close: async () => {},
     truncate: async () => {},
   });
@@ -78,6 +78,7 @@ async function open(
   /** A file that is not compressed has a star. */
   const files = () =>
     [...rig.sizes.keys()]
+      .filter((path) => !path.endsWith(".gap"))
       .map((path) => /archive\/(\w+)-.*\.(log|snap)(\.gz)?$/.exec(path))
       .map((match) =>
         match === null
@@ -96,7 +97,7 @@ async function open(
 }
 
 const WEEK = ARCHIVE_AGE_MS_MIN;
-const SHORT_OF_ROOM = { needsRoom: async () => true };
+const SHORT_OF_ROOM = { shortages: async () => [1] };
 
 test.each<[Record<string, number>, Partial<ArchiveOptions>, string]>([
   [{ s1: 0, s2: 0 }, { bytesMax: 2 * BYTES }, "s1 s2"],
@@ -106,7 +107,8 @@ test.each<[Record<string, number>, Partial<ArchiveOptions>, string]>([
   [{ p1: 5, p2: 4 }, { ageMsMax: 5 }, "p2"],
   [{ s1: 5, p3: 0, p4: 0, s5: 0 }, { ageMsMax: 5 }, "p4 s5"],
   [{ s1: 5, p3: 0 }, { ageMsMax: 5 }, "p3"],
-  [{ s1: WEEK, s2: WEEK - 1 }, { needsRoom: async () => false }, "s1 s2"],
+  [{ s1: WEEK, s2: WEEK - 1 }, { shortages: async () => [0] }, "s1 s2"],
+  [{ s1: WEEK, s2: WEEK - 1 }, { shortages: async () => [BYTES + 1] }, "s1 s2"],
   [{ s1: WEEK, s2: WEEK - 1 }, SHORT_OF_ROOM, "s2"],
 ])("of %j, the limits %j leave %s", async (existing, options, expected) => {
   const { files, logger } = await open(existing, options);
@@ -115,6 +117,36 @@ test.each<[Record<string, number>, Partial<ArchiveOptions>, string]>([
     { path: expect.stringContaining("archive/0000000000000001-"), why: "the disk is nearly full" },
   ];
   expect([files(), logger.warn.mock.calls]).toEqual([expected, options === SHORT_OF_ROOM ? [warning] : []]);
+});
+
+test.each([
+  [[BYTES], "p5 s5 s9"],
+  [[2 * BYTES + 1], "s9"],
+  [[BYTES, 4 * BYTES], "s9"],
+  [[BYTES, 4 * BYTES + 1], "p5 s5 s9"],
+  [[-1, 4 * BYTES + 1], "p2 p5 s1 s5 s9"],
+])("the shortages %j leave %s", async (shortages, expected) => {
+  const { files } = await open(
+    { s1: WEEK, p2: WEEK, s5: WEEK, p5: WEEK, s9: 0 },
+    { shortages: async () => shortages },
+  );
+  expect(files()).toBe(expected);
+});
+
+test("a gap is reported even if it cannot be saved at first, and outlasts a restart until its file is removed", async () => {
+  const first = await open({ s1: WEEK }, SHORT_OF_ROOM, ({ fault }) =>
+    Object.assign(fault, { pattern: /gap/ }),
+  );
+  const health = { kind: "working", gapUntilMs: first.clock.wallMs() - WEEK };
+  expect([first.sizes.size, first.archive.health]).toEqual([0, health]);
+  first.fault.pattern = /^$/;
+  await first.clock.advance(ARCHIVE_CHECK_MS);
+  const second = await open({}, SHORT_OF_ROOM, ({ sizes }) => sizes.set([...first.sizes.keys()].join(), 0));
+  await second.clock.advance(ARCHIVE_CHECK_MS);
+  expect(second.archive.health).toEqual(health);
+  second.sizes.clear();
+  await second.clock.advance(ARCHIVE_CHECK_MS);
+  expect(second.archive.health).toEqual({ kind: "working" });
 });
 
 test("the room on the disk is checked periodically, until the archive is closed", async () => {
@@ -136,7 +168,7 @@ test("a segment is moved durably, then compressed, and counts with its new size"
   const { add, operations, logger } = await open({ s1: 0 }, { bytesMax: 2 * BYTES }, ({ sizes }) =>
     sizes.set("log/archive/old.tmp", 1),
   );
-  expect(operations.splice(0)).toEqual(["create log/archive", "list", "remove log/archive/old.tmp"]);
+  expect(operations.splice(0)).toEqual(["create log/archive", "list", "remove log/archive/old.tmp", "list"]);
   expect(await add(2)).toBe("s1 s2");
   const steps = operations
     .map((each) => each.replace(/\/0.*\.log/, "/X"))
@@ -182,7 +214,15 @@ describe("a failing archive", () => {
     ];
     immovable.fault.pattern = /rename/;
     for (const { add, operations } of [off, unlisted, immovable])
-      expect([await add(1), operations.slice(-2)]).toEqual(["", ["remove log/segment", "sync log"]]);
+      expect([await add(1), operations.join()]).toEqual([
+        "",
+        expect.stringContaining("remove log/segment,sync log"),
+      ]);
+    expect([off, unlisted, immovable].map(({ archive }) => "gapUntilMs" in archive.health)).toEqual([
+      false,
+      true,
+      true,
+    ]);
     expect([off, unlisted, immovable].map(({ archive }) => archive.health.kind)).toEqual([
       "working",
       "failing",

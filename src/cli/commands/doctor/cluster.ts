@@ -10,6 +10,7 @@ import { probeApi, tlsFinding, unreachableFinding } from "../../../host/doctor/p
 import { readProblemList } from "../../../host/doctor/problem-list.ts";
 import {
   backupProblems,
+  checkArchives,
   checkBackups,
   checkProblems,
   type ListedProblem,
@@ -102,6 +103,7 @@ export async function checkCluster(
       ? checkProblems(listed.value)
       : [finding("problems", "skipped", `cannot read the problem list: ${listed.error}`)]),
     ...checkBackups(statuses),
+    ...checkArchives(statuses),
     ...checkStoreKeys(
       await (leaderApi === undefined ? err("no leader responds") : read(leaderApi, "/tepui/v1/store-keys")),
     ),

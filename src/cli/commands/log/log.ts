@@ -22,6 +22,7 @@ import { type LogPosition, POSITION_FORMATS, parseLogPosition } from "../../flag
 import { withSourceArgument } from "../../flags/log-source.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
+import { acknowledgeGapCommand } from "./acknowledge-gap.ts";
 import { exportCommand, importCommand } from "./export-import.ts";
 import { verifyCommand } from "./verify.ts";
 
@@ -40,7 +41,8 @@ export function logCommand(): Command {
     .option("--json", "print each event as JSON, with its index, term and time")
     .option("--patches", "also print each event's changes to the state as JSON patches")
     .action((path: string, flags) => withLogSource(path, (source) => cat(source, flags)));
-  for (const each of [verifyCommand(), exportCommand(), importCommand()]) command.addCommand(each);
+  for (const each of [verifyCommand(), exportCommand(), importCommand(), acknowledgeGapCommand()])
+    command.addCommand(each);
   return command;
 }
 
