@@ -131,6 +131,10 @@ export interface CephInfo {
     readonly fsid: string;
   } | null;
   readonly volumes: number;
+  /** The limit on the sum of the sizes of one namespace's Ceph volumes. Older masters omit it. */
+  readonly namespaceMb?: number | null;
+  /** How many namespaces have neither that limit nor a quota with a disk limit. */
+  readonly unlimitedNamespaces?: number;
   /** The images of removed volumes that no agent has deleted yet. */
   readonly pendingDeletions: readonly { readonly image: string; readonly problem?: string }[];
   /** Only with `?orphans=true`: this cluster's images that no volume has, or why no agent could list them. */

@@ -2,12 +2,13 @@
 
 import type { AgentVerdict } from "../../contract/admission/frames.ts";
 import type { CephInfo } from "../../contract/named-volumes.ts";
-import type { CephAccess } from "../../kernel/volumes/rbd.ts";
+import { CEPH_NOT_CONFIGURED, type CephAccess } from "../../kernel/volumes/rbd.ts";
 import { NOT_FINALIZED } from "../../state/decide/format.ts";
 import { isConnected } from "../../state/lookups.ts";
 import type { Agent, ClusterState } from "../../state/model.ts";
 import { cannotAttachText } from "../../state/named-volumes/rbd/decide.ts";
 import { allImages, RBD_SINCE } from "../../state/named-volumes/rbd/model.ts";
+import { namespacesWithoutCephLimit } from "../../state/named-volumes/rbd/namespace-limit.ts";
 import type { CephConfig } from "../../state/named-volumes/types.ts";
 import type { BaseContext } from "../base-context.ts";
 import { type ApiContext, confirmReply, replyToOutcome } from "../context.ts";
@@ -22,6 +23,7 @@ import {
   CEPH_CHECK_MS_MAX,
   CEPH_TRIAL_MS_MAX,
 } from "./limits.ts";
+import { withNamespaceLimit } from "./namespace-limit.ts";
 import { findOrphans } from "./orphans.ts";
 
 type Context = BaseContext & Pick<ApiContext, "secrets">;
@@ -63,6 +65,10 @@ function checkAgents(context: Context, config: CephConfig, access: CephAccess): 
 
 /** Saves nothing unless an agent can use the pool. */
 export async function setCeph(context: Context, request: PathRequest): Promise<Reply> {
+  if (Object.keys(parseJsonFields(request.body)).join() === "namespaceLimit") {
+    const config = context.master.state().ceph?.config;
+    return config ? await configure(context, request, config) : text(409, CEPH_NOT_CONFIGURED);
+  }
   const { secrets, master } = context;
   const parsed = parseCephAccess(parseJsonFields(request.body));
   if (!parsed.ok) return badRequest(parsed.error);
@@ -98,9 +104,12 @@ async function check(
 
 async function configure(
   context: Context,
-  { target }: PathRequest,
-  config: CephConfig | null,
+  { target, body }: PathRequest,
+  settings: CephConfig | null,
 ): Promise<Reply> {
+  const config =
+    settings && withNamespaceLimit(context.master.state(), settings, parseJsonFields(body).namespaceLimit);
+  if (typeof config === "string") return badRequest(config);
   const outcome = await context.master.submit({ kind: "configure-ceph", config });
   return await replyToOutcome(context, outcome, infoReply(context.master.state()), target);
 }
@@ -111,6 +120,8 @@ function infoReply(state: ClusterState, findings?: Pick<CephInfo, "agents" | "or
     config: config && { monitors: config.monitors, pool: config.pool, user: config.user, fsid: config.fsid },
     volumes: allImages(state).length,
     pendingDeletions: discarded.map(({ image, problem }) => ({ image, ...(problem && { problem }) })),
+    namespaceMb: config?.namespaceMb ?? null,
+    unlimitedNamespaces: namespacesWithoutCephLimit(state).length,
     ...findings,
   };
   return legacyJson(JSON.stringify(info), null);

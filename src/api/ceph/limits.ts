@@ -1,5 +1,7 @@
 // Limits of the leader's work with Ceph.
 
+/** What each namespace may have in a newly configured pool. */
+export const CEPH_NAMESPACE_MB_DEFAULT = 100 * 1024;
 /** The monitors in the configuration of Ceph. */
 export const CEPH_MONITORS_MAX = 16;
 /** The agents that try a new configuration of Ceph, or search for orphaned images. One of them must succeed. */

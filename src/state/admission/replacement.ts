@@ -8,6 +8,7 @@ import type { VolumeTask } from "../named-volumes/launch.ts";
 import { resolveUses } from "../named-volumes/launch.ts";
 import { findNamedVolume, isFree, liveUsers } from "../named-volumes/model.ts";
 import { checkRbdSupport } from "../named-volumes/rbd/decide.ts";
+import { checkCephLimit } from "../named-volumes/rbd/namespace-limit.ts";
 import type { NamedVolume, VolumeUser } from "../named-volumes/types.ts";
 import { maintenanceOf } from "../placement/sites.ts";
 import { Fit } from "./fit.ts";
@@ -41,6 +42,13 @@ export function selectReplacementAgent(
   const uses = volumeUsesOf(state, replacement);
   const mistaken = uses.find(({ driver, existing }) => driver === "rbd" && existing && !existing.rbd);
   if (mistaken !== undefined) return notOnCephText(mistaken);
+  const added = uses.filter(({ driver, existing }) => driver === "rbd" && !existing);
+  const excess = checkCephLimit(
+    state,
+    added[0]?.namespace,
+    added.reduce((sum, { sizeMb }) => sum + sizeMb, 0),
+  );
+  if (excess !== null) return excess;
   const needsCeph = uses.some(({ driver, existing }) => driver ?? existing?.rbd);
   const shared = uses.find(({ existing }) => existing?.rbd && hasOtherUsers(state, existing, replaced));
   const agentId = replacement.agentId ?? shared?.existing?.agentId ?? null;

@@ -25,6 +25,7 @@ import {
 } from "../named-volumes/model.ts";
 import { checkNamespaceVolumes, namespaceOfVolume } from "../named-volumes/namespaces.ts";
 import { checkRbdCount, checkRbdSupport, discardEvents, newRbdPlace } from "../named-volumes/rbd/decide.ts";
+import { checkCephLimit } from "../named-volumes/rbd/namespace-limit.ts";
 import { reserveDisk } from "../named-volumes/reserve-disk.ts";
 import type { NamedVolume, VolumeName, VolumePlace } from "../named-volumes/types.ts";
 import { fenceTasks } from "../network/fences.ts";
@@ -121,7 +122,11 @@ function checkRoom(
     return `Volume "${name}" cannot belong to ${owner}: the namespace '${prefixOf(name)}' does not exist`;
   // A namespace that is over its limit, for example by the copy that an earlier restore kept, must still recover.
   const grows = volume === undefined || sizeMb > volume.sizeMb;
-  return namespace !== undefined && grows ? checkNamespaceVolumes(state, namespace, [sizeMb], volume) : null;
+  const cephMb = command.driver === "rbd" ? sizeMb - (volume?.rbd ? volume.sizeMb : 0) : 0;
+  return (
+    (namespace !== undefined && grows ? checkNamespaceVolumes(state, namespace, [sizeMb], volume) : null) ??
+    checkCephLimit(state, namespace, cephMb)
+  );
 }
 
 /**

@@ -36,6 +36,7 @@ import { endEvents } from "./moves/decide.ts";
 import { isMoving } from "./moves/model.ts";
 import { checkNamespaceVolumes, namespaceOfVolume } from "./namespaces.ts";
 import { checkRbdCount, checkRbdSupport, discardEvents, newRbdPlace } from "./rbd/decide.ts";
+import { checkCephLimit } from "./rbd/namespace-limit.ts";
 import { reserveDisk } from "./reserve-disk.ts";
 import type { RemoveVolume, VolumeCommand } from "./types.ts";
 
@@ -95,7 +96,10 @@ function createOnCeph(state: ClusterState, { owner, name, sizeMb, agentId }: Cre
     return conflict(
       agentId === null ? "No active agent can attach Ceph volumes" : `Agent ${agentId} is not connected`,
     );
-  const error = checkRbdSupport(state, agent) ?? checkRbdCount(state, 1);
+  const error =
+    checkRbdSupport(state, agent) ??
+    checkRbdCount(state, 1) ??
+    checkCephLimit(state, namespacesOfOwner(owner)[0], sizeMb);
   if (error !== null) return conflict(error);
   return accepted([
     { kind: "VolumeCreated", owner, name, ...newRbdPlace(state, agent, { owner, name, sizeMb }, 0) },
@@ -132,7 +136,11 @@ export function decideResizeVolume(state: ClusterState, command: ResizeVolume, {
     ]);
   }
   const namespace = namespaceOfVolume(state, volume);
-  const excess = namespace === undefined ? null : checkNamespaceVolumes(state, namespace, [sizeMb], volume);
+  const excess =
+    namespace === undefined
+      ? null
+      : (checkNamespaceVolumes(state, namespace, [sizeMb], volume) ??
+        checkCephLimit(state, namespace, volume.rbd ? addedMb : 0));
   if (excess !== null) return conflict(excess);
   if (volume.rbd !== undefined) return accepted([resized]);
   const agent = agentOf(state, volume.agentId);

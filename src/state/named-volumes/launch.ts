@@ -22,6 +22,7 @@ import { findNamedVolume, isFree, NAMED_VOLUMES_SINCE, namedVolumeId, volumeStat
 import { checkNamespaceVolumes, findNamespaceVolume, resolveVolume } from "./namespaces.ts";
 import { assignEvents, checkRbdCount, checkRbdSupport, newRbdPlace } from "./rbd/decide.ts";
 import { rbdVolumesOn } from "./rbd/model.ts";
+import { checkCephLimit } from "./rbd/namespace-limit.ts";
 import type { NamedVolume, VolumeName, VolumeSpec } from "./types.ts";
 
 export interface VolumeTask {
@@ -145,11 +146,21 @@ function checkPlacement(launch: LaunchContext, uses: readonly VolumeUse[]): stri
   return checkAgentSupport(agent) ?? (isInNamespace ? checkNamespaceSupport(agent) : null);
 }
 
-function checkQuota({ state, newVolumes }: LaunchContext, missing: readonly VolumeUse[]): string | null {
+function checkQuota(
+  { state, newVolumes, rbdVolumes }: LaunchContext,
+  missing: readonly VolumeUse[],
+): string | null {
   const namespace = missing[0]?.namespace;
   if (namespace === undefined) return null;
   const earlierMb = [...newVolumes.values()].filter((sizeMb) => sizeMb > 0);
-  return checkNamespaceVolumes(state, namespace, [...earlierMb, ...missing.map(({ sizeMb }) => sizeMb)]);
+  const cephMb = rbdVolumes.reduce(
+    (sum, id) => sum + (newVolumes.get(id) ?? 0),
+    totalMb(missing.filter(({ driver }) => driver === "rbd")),
+  );
+  return (
+    checkNamespaceVolumes(state, namespace, [...earlierMb, ...missing.map(({ sizeMb }) => sizeMb)]) ??
+    checkCephLimit(state, namespace, cephMb)
+  );
 }
 
 function checkCeph({ state, agentId, newVolumes }: LaunchContext, uses: readonly VolumeUse[]): string | null {

@@ -59,6 +59,8 @@ export interface CephConfig extends Omit<RbdImage, "image"> {
   readonly user: string;
   /** The user's key, encrypted with the store key. */
   readonly sealed: string;
+  /** The limit on the sum of the sizes of one namespace's volumes. Since format 15. */
+  readonly namespaceMb?: number;
 }
 
 /** An image that a user has given up, and that no agent has deleted yet. */

@@ -3,8 +3,10 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect } from "vitest";
+import { checkCeph } from "../../../src/cli/commands/doctor/ceph.ts";
 import { Volumes } from "../../../src/frameworks/sdk/index.ts";
 import { assertDefined } from "../../../src/kernel/assert.ts";
+import { ok } from "../../../src/kernel/result.ts";
 import type { Cluster } from "../cluster/cluster.ts";
 import { clusterTests } from "../cluster/tests.ts";
 import { until } from "../cluster/until.ts";
@@ -64,6 +66,10 @@ test("what cannot work is refused by name, and stops nothing", async (cluster) =
   const kim = await freshMember(cluster);
   await admin.run("job wait early");
   await kim.fails(CONFIGURE, KEY);
+  expect(await kim.fails("volume create huge --driver rbd --size 1000T")).toContain(
+    "limit in the pool is 102400 MB",
+  );
+  await admin.run("volume ceph --namespace-limit none");
   expect(await admin.run("volume ceph")).toContain("user tepui: 1 volume");
   expect(JSON.parse(await admin.run("volume ceph --json")).orphans).toEqual({ count: 0, images: [] });
   expect(await kim.fails("volume create data --driver cinder")).toContain("Cinder");
@@ -190,4 +196,27 @@ test("a service waits for its agent unless all its mounts name the driver", asyn
   expect(await kim.fails("volume restore data --driver local")).toContain("Remove the driver");
   await kim.run("service update db --volume-driver local");
   expect(await kim.get("/v2/apps/shop/db")).not.toContain('"rbd"');
+});
+
+test("the pool's limit bounds a namespace's new volumes, resizes and launches, unless it has a disk quota", async (cluster) => {
+  const { admin } = cluster;
+  await cluster.createNamespace("lab");
+  await admin.run("namespace update lab --max share=100");
+  const lee = await cluster.member("lee", "lab");
+  const doctor = async () => JSON.stringify(await checkCeph(async (path) => ok(await admin.get(path))));
+  expect(await doctor()).toContain("no limit in the Ceph pool");
+  await lee.fails("volume ceph --namespace-limit 1T");
+  expect(await admin.fails("volume ceph --namespace-limit much")).toContain("a size such as");
+  await admin.run("volume ceph --namespace-limit 2g");
+  expect(await admin.run(CONFIGURE, KEY)).toContain("2048 MB");
+  expect(await doctor()).not.toContain("no limit in the Ceph pool");
+  await lee.run("volume create first --driver rbd --size 2G");
+  await lee.run("volume create local --size 10");
+  const refusal = "limit in the pool is 2048 MB";
+  expect(await lee.fails("volume create second --driver rbd --size 16")).toContain(refusal);
+  expect(await lee.fails("volume resize first 2049")).toContain(refusal);
+  await lee.run("job run late -d -v second:data --volume-driver rbd -- true");
+  await lee.shows("why late", refusal);
+  await admin.run("quota set lab --limit disk:5000");
+  await lee.run("job wait late");
 });

@@ -14,6 +14,7 @@ import { print, printJson, printNotice } from "../../output/terminal.ts";
 const PATH = "/tepui/v1/ceph";
 
 interface CephFlags extends OperatorFlags {
+  readonly namespaceLimit?: string;
   readonly pool?: string;
   readonly cephUser?: string;
   readonly keyFile?: string;
@@ -26,10 +27,15 @@ export function addCephCommand(parent: Command): void {
     .description("show or set the Ceph pool for volumes with the driver rbd")
     .argument("[monitors]", "the addresses of Ceph's monitors, separated by commas")
     .option("--pool <pool>", "an existing RBD pool")
+    .option(
+      "--namespace-limit <size>",
+      "the total size of each namespace's volumes, or none (default for a new pool: 100G)",
+    )
     .option("--ceph-user <name>", "a Ceph user with the profile rbd on the monitors and the pool")
     .option("--key-file <path>", "that user's key or keyring; - for standard input")
     .addOption(
       new Option("--remove", "forget the pool and its key; fails while it has volumes").conflicts([
+        "namespaceLimit",
         "pool",
         "cephUser",
         "keyFile",
@@ -41,11 +47,16 @@ export function addCephCommand(parent: Command): void {
 
 async function run(monitors: string | undefined, flags: CephFlags): Promise<void> {
   const info = (await send(monitors, flags)) as CephInfo;
+  if (flags.namespaceLimit !== undefined && info.namespaceMb === undefined)
+    throw new Error("the leader is of an earlier release, and has saved the pool without a limit");
   if (flags.json === true) return printJson(info);
   const { config, volumes, pendingDeletions, orphans } = info;
   if (config === null) return print("Ceph is not configured.");
   print(
     `Ceph pool ${config.pool} at ${config.monitors.join(",")}, user ${config.user}: ${formatCount(volumes, "volume")}.`,
+  );
+  print(
+    `Limit for each namespace without a disk quota: ${info.namespaceMb == null ? "none" : `${info.namespaceMb} MB`}.`,
   );
   for (const { image, problem } of pendingDeletions)
     printNotice(`The image ${image} of a removed volume is not deleted yet${problem ? `: ${problem}` : "."}`);
@@ -55,11 +66,13 @@ async function run(monitors: string | undefined, flags: CephFlags): Promise<void
 }
 
 async function send(list: string | undefined, flags: CephFlags): Promise<unknown> {
-  const { pool, cephUser, keyFile, remove } = flags;
-  if ((list ?? pool ?? cephUser ?? keyFile) === undefined)
+  const { pool, cephUser, keyFile, namespaceLimit, remove } = flags;
+  if ((list ?? pool ?? cephUser ?? keyFile) === undefined) {
+    if (namespaceLimit !== undefined) return await sendChange(flags, "PUT", PATH, { namespaceLimit });
     return await (remove
       ? sendChange(flags, "DELETE", PATH)
       : queryLeader(`${PATH}?orphans=true`, clusterTarget(flags)));
+  }
   if (remove) throw new Error("--remove takes no monitors");
   if (list === undefined || pool === undefined || cephUser === undefined || keyFile === undefined)
     throw new Error("to set the pool, pass the monitors, --pool, --ceph-user and --key-file together");
@@ -71,7 +84,7 @@ async function send(list: string | undefined, flags: CephFlags): Promise<unknown
       .replace(/\[(v[12]:\S*?\d)\](?!:)/g, "$1")
       .replaceAll("/0", "")
       .match(/[^\s,;]+/g) ?? [];
-  return await sendChange(flags, "PUT", PATH, { monitors, pool, user, key });
+  return await sendChange(flags, "PUT", PATH, { monitors, pool, user, key, namespaceLimit });
 }
 
 /** @param file the output of `ceph auth get-key`, or a keyring, which may have other users too */

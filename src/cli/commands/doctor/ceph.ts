@@ -30,13 +30,23 @@ export async function checkCeph(
   if (!checked.ok)
     return [finding("volumes", "skipped", `cannot check the Ceph pool: ${checked.error}`), ...deletions];
   const info: CephInfo = JSON.parse(checked.value);
-  return [checkAgents(config.pool, info), ...checkOrphans(info), ...deletions];
+  return [checkAgents(config.pool, info), ...checkLimit(info), ...checkOrphans(info), ...deletions];
 }
 
 function checkOrphans(info: CephInfo): readonly Finding[] {
   if (info.orphans && "error" in info.orphans)
     return [finding("volumes", "skipped", `cannot search for orphaned Ceph images. ${info.orphans.error}`)];
   return describeOrphans(info).map((line) => finding("volumes", "warning", line, { fix: ORPHANS_ADVICE }));
+}
+
+function checkLimit({ unlimitedNamespaces = 0 }: CephInfo): readonly Finding[] {
+  if (unlimitedNamespaces === 0) return [];
+  return [
+    finding("limits", "warning", `namespaces that have no limit in the Ceph pool: ${unlimitedNamespaces}`, {
+      fix: "One of them can fill the pool, which blocks the writes of all. A limit leaves the existing volumes as they are.",
+      commands: ["tepui volume ceph --namespace-limit 100G"],
+    }),
+  ];
 }
 
 function checkAgents(pool: string, { agents = [] }: CephInfo): Finding {

@@ -96,6 +96,11 @@ export async function checkCluster(
     }),
   ]);
   const versions = await listVersions(leaderApi);
+  const limits =
+    leaderApi === undefined
+      ? []
+      : await adviseOnLimits(leaderApi, agents.probed, reports, production !== undefined);
+  const ceph = leaderApi === undefined ? [] : await checkCeph((path) => read(leaderApi, path));
   const findings = [
     ...checkQuorum(members, statuses),
     ...agents.findings,
@@ -107,11 +112,11 @@ export async function checkCluster(
     ...checkStoreKeys(
       await (leaderApi === undefined ? err("no leader responds") : read(leaderApi, "/tepui/v1/store-keys")),
     ),
-    ...(leaderApi === undefined
-      ? []
-      : await adviseOnLimits(leaderApi, agents.probed, reports, production !== undefined)),
+    ...(ceph.some(({ check }) => check === "limits")
+      ? limits.filter(({ status }) => status !== "ok")
+      : limits),
     ...(leaderApi === undefined ? [] : checkTokenPrincipals(await read(leaderApi, "/tepui/v1/tokens"))),
-    ...(leaderApi === undefined ? [] : await checkCeph((path) => read(leaderApi, path))),
+    ...ceph,
     ...checkProcesses(reports, Date.now(), versions.ok ? versions.value.processes : []),
     ...checkFinalization(versions),
     ...own,

@@ -11,6 +11,7 @@ import { checkVolumeTotal } from "../disk.ts";
 import { RBD_VOLUMES_MAX } from "../limits.ts";
 import type { CephConfig, NamedVolume, RbdCommand, RbdEvent, VolumeName, VolumePlace } from "../types.ts";
 import { allImages, imagesOn, isAssigned, RBD_SINCE, type RbdPlace, volumeImagePrefix } from "./model.ts";
+import { CEPH_LIMIT_SINCE } from "./namespace-limit.ts";
 
 export function decideRbd(state: ClusterState, command: RbdCommand): Decision {
   if (state.format < RBD_SINCE) return mastersTooOld();
@@ -26,6 +27,7 @@ export function decideRbd(state: ClusterState, command: RbdCommand): Decision {
 
 /** The monitors, the user and the key may change at any time. */
 function decideConfiguration(state: ClusterState, config: CephConfig | null): Decision {
+  if (config?.namespaceMb !== undefined && state.format < CEPH_LIMIT_SINCE) return mastersTooOld();
   const stranded = allImages(state).find(
     ({ place: { rbd } }) => rbd.fsid !== config?.fsid || rbd.pool !== config.pool,
   );
