@@ -112,13 +112,14 @@ test("blocked ports are found in each direction, and the printed commands open t
   expect(fixed.flatMap(({ problems }) => problems)).toEqual([]);
 });
 
-test("each master has a private backup, and a failed backup and stopped services are found", async () => {
+test("each master has a private backup, and a failed backup, deleted history and stopped services are found", async () => {
   const backups = "/var/lib/tepui/backups";
   for (const n of [1, 2, 3])
     expect(await host(n).run(`stat -c %a ${backups} ${backups}/tepui-*-m${n}-*-1.backup`)).toBe("700\n600\n");
   for (const n of [1, 2, 3]) await stop(`host-${n}/tepui-services`);
   await stop("host-2/tepui-master");
   await host(2).run(`mv ${backups} ${backups}.moved && touch ${backups}`);
+  await host(2).run("touch /var/lib/tepui/master/log/archive/0.gap");
   const start = async (n: number, unit: string) =>
     restarted.set(`host-${n}/${unit}`, await startUnit(host(n), `/etc/tepui-master/${unit}.service`));
   await start(2, "tepui-master");
@@ -127,11 +128,16 @@ test("each master has a private backup, and a failed backup and stopped services
   expect((await checkCluster()).problems).toEqual([
     "failure services: the services process is down: nothing restarts failed instances or starts jobs",
     expect.stringMatching(/^warning backups: the last backup of master m2 failed: ENOTDIR/),
+    expect.stringMatching(/^warning disk: master m2 has deleted history .* before 1970/),
   ]);
+  await host(2).run("tepui log acknowledge-gap /var/lib/tepui/master");
   await host(2).run(`rm ${backups} && mv ${backups}.moved ${backups}`);
   await start(1, "tepui-services");
   await expect.poll(kinds, { timeout: 60_000 }).toEqual([]);
   expect(await host(2).run(`ls ${backups} | wc -l`)).toBe("1\n");
+  await expect
+    .poll(async () => (await checkCluster()).problems.join(), { timeout: 60_000 })
+    .not.toContain("history");
 });
 
 test("a shifted clock, an expiring certificate and a certificate for another address are found", async () => {

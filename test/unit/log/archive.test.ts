@@ -99,11 +99,13 @@ describe("the archive", () => {
     await machine.run(first.close());
     await pause(machine, 8 * 86_400_000);
     let filesMax = Infinity;
-    const log = await open(machine, { needsRoom: async () => archived(machine).length > filesMax });
+    const log = await open(machine, {
+      shortages: async () => (archived(machine).length > filesMax ? [1] : []),
+    });
     await appendAndCompact(machine, log, 61, 120);
     const firstIndexWithin = async (files: number) => {
       filesMax = files;
-      await pause(machine, 11_000);
+      await pause(machine, 101_000);
       return indexes(await records(machine))[0] ?? 0;
     };
     const shortened = await firstIndexWithin(archived(machine).length - 1);
