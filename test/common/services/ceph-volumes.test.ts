@@ -218,5 +218,5 @@ test("the pool's limit bounds a namespace's new volumes, resizes and launches, u
   await lee.run("job run late -d -v second:data --volume-driver rbd -- true");
   await lee.shows("why late", refusal);
   await admin.run("quota set lab --limit disk:5000");
-  await lee.run("job wait late");
+  await lee.run("job run later -v second:data --volume-driver rbd -- true");
 });
