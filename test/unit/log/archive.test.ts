@@ -19,7 +19,7 @@ const compressors = [gzip];
 interface Bounds {
   readonly bytesMax?: number;
   readonly ageMsMax?: number;
-  readonly needsRoom?: () => Promise<boolean>;
+  readonly shortages?: () => Promise<readonly number[]>;
 }
 
 async function open(
