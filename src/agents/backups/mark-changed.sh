@@ -1,6 +1,7 @@
 #!/bin/bash
 # Gives each file of a snapshot a new change time, unless the live volume has that file unchanged since a time.
 # Arguments: the live directory, the snapshot's directory, and the time.
+# shellcheck disable=SC2039,SC3040 # bash runs this script.
 set -eo pipefail
 cd "$2"
 {

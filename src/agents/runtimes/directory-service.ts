@@ -14,7 +14,7 @@ const PROBLEM = "the directory service for users does not respond";
 export class SlowDirectory extends RuntimeFailure {}
 
 /** What a caller does once the query is overdue. */
-export type Patience = "wait" | "use-last" | "fail";
+export type WhenOverdue = "wait" | "use-last" | "fail";
 
 /** These belong to the process. A result is undefined after a timeout. */
 const running = new Map<
@@ -36,7 +36,7 @@ export function directoryProblem(): string | undefined {
  */
 export async function queryDirectory(
   argv: readonly string[],
-  patience: Patience,
+  whenOverdue: WhenOverdue,
   version = "",
 ): Promise<string> {
   const [key, now] = [[...argv, version].join(" "), performance.now()];
@@ -47,8 +47,8 @@ export async function queryDirectory(
   const query = running.get(key) ?? { result: ask(argv, key).finally(() => running.delete(key)), overdueAt };
   running.set(key, query);
   const overdue = () => sleep(Math.max(0, query.overdueAt - now), undefined, { ref: false });
-  const response = await (patience === "wait" ? query.result : Promise.race([query.result, overdue()]));
-  const text = response ?? (patience === "use-last" ? last?.text : undefined);
+  const response = await (whenOverdue === "wait" ? query.result : Promise.race([query.result, overdue()]));
+  const text = response ?? (whenOverdue === "use-last" ? last?.text : undefined);
   if (text === undefined)
     throw new SlowDirectory("launch-failed", `cannot look up "${argv.at(-1)}": ${PROBLEM}`);
   return text;

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { isUnixUserName } from "../../access/unix-users.ts";
 import { untilAborted } from "../until-aborted.ts";
 import { type Account, findAccount, findLogin, type Login } from "./accounts.ts";
-import { type Patience, queryDirectory, SlowDirectory } from "./directory-service.ts";
+import { queryDirectory, SlowDirectory, type WhenOverdue } from "./directory-service.ts";
 
 export interface HostUser extends Account {
   /** Absent for a numeric user without an entry. */
@@ -58,13 +58,13 @@ function readAccounts(path: string): string {
   }
 }
 
-async function findDirectoryUser(user: string, patience: Patience): Promise<HostUser | undefined> {
-  const entry = await queryDirectory(["getent", "passwd", user], patience);
+async function findDirectoryUser(user: string, whenOverdue: WhenOverdue): Promise<HostUser | undefined> {
+  const entry = await queryDirectory(["getent", "passwd", user], whenOverdue);
   // The service may return another form of the name, for example with its domain.
   const [name = ""] = entry.split(":");
   const account = findAccount(name, entry, "");
   return (
-    account && { ...withGroups(account, await queryGroups(user, patience)), login: findLogin(name, entry) }
+    account && { ...withGroups(account, await queryGroups(user, whenOverdue)), login: findLogin(name, entry) }
   );
 }
 
@@ -72,6 +72,10 @@ function withGroups(account: Account, more: readonly number[]): Account {
   return { ...account, groups: [...new Set([...account.groups, ...more])].sort((a, b) => a - b) };
 }
 
-async function queryGroups(name: string, patience: Patience, version?: string): Promise<readonly number[]> {
-  return ((await queryDirectory(["id", "-G", name], patience, version)).match(/\d+/g) ?? []).map(Number);
+async function queryGroups(
+  name: string,
+  whenOverdue: WhenOverdue,
+  version?: string,
+): Promise<readonly number[]> {
+  return ((await queryDirectory(["id", "-G", name], whenOverdue, version)).match(/\d+/g) ?? []).map(Number);
 }
