@@ -22,8 +22,9 @@ skip() {
 copy() {
   file=/proc/self/fd/$1
   missing=0
-  # dd does not report how much of its last block was lost, so count one byte.
-  while ! dd bs="$OUTPUT_BLOCK_BYTES" 2>/dev/null; do
+  # The Rust dd would truncate the file at its end, or with conv=notrunc hold output back until a block is full.
+  while ! cat 2>/dev/null; do
+    # cat does not report how much of its last block was lost, so count one byte.
     missing=$((missing + 1))
     while :; do
       skip || break 2

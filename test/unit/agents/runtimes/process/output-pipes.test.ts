@@ -68,6 +68,11 @@ describe.each(PERL === undefined ? ["shell"] : ["shell", "Perl"])("a %s shim", (
     expect([read("stdout"), read("stderr")]).toEqual(["1\n2\n3\n", "a\nb\n3\n"]);
   });
 
+  test("output arrives at once, and what others append to the files stays", async () => {
+    await run("printf 1; until [ -s stdout ]; do sleep 0.01; done; echo 2 >>stdout; echo pull >>stderr");
+    expect([read("stdout"), read("stderr")]).toEqual(["12\n", "pull\n"]);
+  });
+
   test("a task inherits none of the shim's other descriptors", async () => {
     await run("ls /proc/$$/fd; true");
     expect(read("stdout").match(/^\d$/gm)).toEqual(["0", "1", "2"]);
