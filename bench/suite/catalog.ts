@@ -134,6 +134,12 @@ export const BENCHMARKS: readonly Benchmark[] = [
     tables: ["connections"],
     runsOtherSources: true,
   },
+  {
+    name: "log-forwarding",
+    about: "the CPU time of log forwarding",
+    seconds: 30,
+    tables: ["log-forwarding"],
+  },
   { name: "dns", about: "the DNS server", seconds: 15, tables: ["dns"] },
   {
     name: "agent",

@@ -30,7 +30,10 @@ import type { Core } from "./supervisor/core.ts";
 import { runCephTask } from "./volumes/rbd/images.ts";
 import { findNamedVolume } from "./volumes/volumes.ts";
 
-type Options = Pick<AgentOptions, "clock" | "runtime" | "volumes" | "boundPorts" | "blockStorage">;
+type Options = Pick<
+  AgentOptions,
+  "clock" | "runtime" | "volumes" | "boundPorts" | "blockStorage" | "logForwarder"
+>;
 
 type Findings = Pick<AgentVerdict, "usedBytes" | "fsid" | "orphans">;
 
@@ -63,7 +66,9 @@ export class AgentAdmission {
     return { kind: "admission-result", id: query.id, ...verdict, reason };
   }
 
-  async #check({ ports, bytes, images, measured, incoming, ceph }: AdmissionQuery): Promise<AgentVerdict> {
+  async #check(query: AdmissionQuery): Promise<AgentVerdict> {
+    const { ports, bytes, images, measured, incoming, ceph, logCollector } = query;
+    if (logCollector !== undefined) return await this.#testCollector(logCollector);
     if (ceph !== undefined) return await this.#askCeph(ceph);
     if (measured.length > 0) return await this.#measure(measured);
     const bound = ports.length === 0 ? [] : ((await this.#options.boundPorts?.()) ?? []);
@@ -95,6 +100,17 @@ export class AgentAdmission {
     return result.ok
       ? { status: "passed", reason: "", ...result.value }
       : refused(`cannot use Ceph: ${result.error}`);
+  }
+
+  async #testCollector(collector: NonNullable<AdmissionQuery["logCollector"]>): Promise<AgentVerdict> {
+    const result = await this.#await(JSON.stringify(collector), "log collector", async () => {
+      await this.#options.logForwarder?.check(collector, this.#core.settings.info.hostname);
+      return {};
+    });
+    if (result === null) return { status: "pending", reason: "gets no response from the collector" };
+    return result.ok
+      ? { status: "passed", reason: "" }
+      : refused(`cannot send a test record: ${result.error}`);
   }
 
   /** Passes if the measurement is slow, because the write checks the room again. */

@@ -19,6 +19,7 @@ import {
   EXECUTOR_REREGISTRATION_MS_MAX,
   SANDBOX_RETENTION_MS,
 } from "./limits.ts";
+import type { LogForwarder } from "./logs/forwarding/forwarder.ts";
 import type { MasterLinkStatus } from "./master-link.ts";
 import type { OversubscriptionOptions } from "./oversubscription/monitor.ts";
 import type {
@@ -66,6 +67,7 @@ export interface AgentOptions {
   readonly sandboxes: Sandboxes;
   /** If omitted, output is neither indexed nor rotated. */
   readonly logs?: ContainerLogs;
+  readonly logForwarder?: LogForwarder;
   readonly volumes: Volumes;
   /** If omitted, the agent moves no volumes. */
   readonly transfers?: VolumeTransfers | undefined;

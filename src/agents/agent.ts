@@ -260,6 +260,7 @@ class AgentDriver implements Agent {
     await this.#checkCompatibility();
     await this.#options.images?.start(this.#options.runtime.images, this.#lowDisk.makeRoom);
     const found = await this.#recoverContainers();
+    this.#options.logForwarder?.start();
     this.#phase = "running";
     this.#core.now = this.#readClocks();
     sweepSandboxes(this.#core);
@@ -305,6 +306,7 @@ class AgentDriver implements Agent {
     await this.#fetches.stop();
     await this.#options.backups?.stop();
     await this.#options.usageHistory?.stop();
+    if (this.#options.logForwarder) await this.#options.logForwarder.stop();
     for (const stream of this.#streams.values()) stream.close();
     await this.#options.runtime.stop();
     await this.#checkpoints?.close();
@@ -511,6 +513,7 @@ class AgentDriver implements Agent {
       const { changes, effects } = this.#step();
       await this.#save(changes);
       this.#options.backups?.wake();
+      this.#options.logForwarder?.wake();
       for (const effect of effects) this.#perform(effect);
       this.#holders?.wake();
       if (this.#gpus?.isOutdated && this.#core.shutdown === null) this.#link.registerAgain();
@@ -608,12 +611,14 @@ class AgentDriver implements Agent {
     await this.#options.clusterNetwork
       ?.leave()
       .catch((error: unknown) => this.#options.logger.warn("cluster-network.not-removed", { error }));
-    if (!isPausing(this.#core)) {
+    const isLeaving = !isPausing(this.#core);
+    if (isLeaving) {
       forgetAll(this.#core);
       await this.#save(takeOutput(this.#core).changes);
       if (!shutdown.byMaster) await this.#link.unregister();
     }
     this.#halt();
+    if (this.#options.logForwarder) await this.#options.logForwarder.stop(isLeaving);
     await this.#options.runtime.stop();
     for (const resolve of this.#exitWaiters) resolve();
     const { reason } = shutdown;

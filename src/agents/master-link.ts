@@ -29,6 +29,7 @@ import {
   REGISTRATION_MS_MIN,
   UNREGISTER_MS_MAX,
 } from "./limits.ts";
+import type { LogForwarder } from "./logs/forwarding/forwarder.ts";
 import type { Shares } from "./ports.ts";
 import { type Resumable, toResumeFrame } from "./resumption.ts";
 import type { MasterFrame } from "./supervisor/effects.ts";
@@ -57,6 +58,7 @@ export interface MasterLinkOptions {
   /** Reported with every pong. */
   readonly launchProblem?: () => string | undefined;
   readonly shares?: Pick<Shares, "problem">;
+  readonly logForwarder?: Pick<LogForwarder, "configure" | "problem">;
   /** Reported with every pong. */
   readonly gpuReport?: () => { readonly gpuProblem: string; readonly usableGpus: number } | undefined;
   /** The master refused the registration. Returns true if the next one will differ, so that it is sent at once. */
@@ -285,6 +287,7 @@ export class MasterLink {
     }
     if (frame.kind === "ping") {
       if (frame.names !== undefined) this.#options.onDnsConfig?.(frame.names);
+      if (frame.logCollector !== undefined) this.#options.logForwarder?.configure(frame.logCollector);
       this.#onPing(frame.silenceMsMax);
       return;
     }
@@ -338,6 +341,7 @@ export class MasterLink {
     const disk = this.#options.diskStatus?.()?.pressure ?? "none";
     const dns = this.#options.isDnsBlocked?.() === true ? ({ isDnsBlocked: true } as const) : {};
     const shareProblem = this.#options.shares?.problem();
+    const logProblem = this.#options.logForwarder?.problem();
     const launchProblem = this.#options.launchProblem?.();
     const namespaceUsage = this.#options.namespaceUsage?.() ?? [];
     this.#write({
@@ -346,6 +350,7 @@ export class MasterLink {
       ...dns,
       ...(launchProblem !== undefined && { launchProblem }),
       ...(shareProblem !== undefined && { shareProblem }),
+      ...(logProblem !== undefined && { logProblem }),
       ...this.#options.gpuReport?.(),
       ...(namespaceUsage.length > 0 && { namespaceUsage }),
     });
@@ -362,6 +367,7 @@ export class MasterLink {
     const { agentId, registration, silenceMsMax, statusesMax = 1, reconnectDelayMs = 0 } = frame;
     this.#resumable = registration === undefined ? null : { agentId, registration };
     this.#reconnectDelayMs = reconnectDelayMs;
+    this.#options.logForwarder?.configure(frame.logCollector ?? null);
     this.#registered = true;
     this.#wasRegistered = true;
     this.#statusesMax = statusesMax;

@@ -23,6 +23,7 @@ import type {
 import type { ImageOrder, ImageReport, LaunchImages } from "./images/frames.ts";
 import type { InventoryFrame, InventoryRequestFrame } from "./inventory.ts";
 import type { NetworkTableFrame, TableResponse } from "./network-table/frames.ts";
+import type { CollectorUpdate } from "./task-logs.ts";
 import type {
   AgentInfo,
   DurationInfo,
@@ -87,6 +88,8 @@ export type FromAgent =
       readonly launchProblem?: string;
       /** Which of its network file systems do not respond. */
       readonly shareProblem?: string;
+      /** Null if log forwarding works. Omitted while it is off, and by older agents. */
+      readonly logProblem?: string | null;
       /** Which GPUs the agent does not offer, and why. */
       readonly gpuProblem?: string;
       /** With `gpuProblem`: how many GPUs are not withdrawn. */
@@ -274,6 +277,8 @@ export type ToAgent =
       readonly takesOversubscription?: true;
       /** The master supports `retained` frames. */
       readonly takesRetained?: boolean;
+      /** Omitted while log forwarding is off. */
+      readonly logCollector?: CollectorUpdate;
     }
   /**
    * The master does not admit the agent and closes the connection. Either it is not the leader (`leader` is the
@@ -351,6 +356,8 @@ export type ToAgent =
   | {
       readonly kind: "ping";
       readonly silenceMsMax?: number;
+      /** Only after a change. */
+      readonly logCollector?: CollectorUpdate;
       /** This and `names` replace those of `registered` after a membership change. */
       readonly masters?: readonly string[];
       readonly names?: DnsContact;

@@ -24,3 +24,27 @@ export interface LogChunk {
   /** Base64. */
   readonly data: string;
 }
+
+export const LOG_FORWARDING_PATH = "/tepui/v1/log-forwarding";
+
+/** Where agents forward the output of tasks. */
+export interface LogCollector {
+  /** `http` or `https` for OTLP; `syslog+tcp` or `syslog+tls`. */
+  readonly url: string;
+  /** Only for OTLP. */
+  readonly headers?: Readonly<Record<string, string>>;
+  /** PEM. Trusted in addition to the system's CAs. */
+  readonly ca?: string;
+  /** A client certificate, as PEM. */
+  readonly cert?: string;
+  readonly key?: string;
+}
+
+/** Null turns forwarding off. A master that cannot decrypt the setting sends `unchanged`. */
+export type CollectorUpdate = LogCollector | null | "unchanged";
+
+export interface LogForwardingInfo {
+  /** Without its credentials and query. Null if forwarding is off. */
+  readonly url: string | null;
+  readonly problems: readonly { readonly agentId: string; readonly text: string; readonly since: number }[];
+}

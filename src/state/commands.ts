@@ -29,6 +29,7 @@ import type { DrainCommand, WindowDrain } from "./drains/types.ts";
 import type { AgentCorrections, QuotaAmounts, RoleWeight } from "./events.ts";
 import type { RecordSkip, SetCondition } from "./health/types.ts";
 import type { ImageCommand, RefuseImage } from "./images/types.ts";
+import type { ConfigureLogForwarding } from "./log-forwarding/types.ts";
 import type {
   AccessToken,
   AgentSpec,
@@ -301,6 +302,7 @@ type CommandBody =
   | VolumeBackupCommand
   | BackupCheckCommand
   | SetCondition
+  | ConfigureLogForwarding
   | RecordSkip
   | ReencryptSecret
   | { readonly kind: "release-agent"; readonly agentId: AgentId }

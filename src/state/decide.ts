@@ -142,6 +142,8 @@ function dispatch(state: ClusterState, command: Command, context: Context): Deci
       return decideLead(state, command, context);
     case "record-skip":
       return decideRecordSkip(state, command, context.wall);
+    case "configure-log-forwarding":
+      return accepted([{ kind: "LogForwardingConfigured", logForwarding: command.logForwarding }]);
     case "set-condition":
       return decideSetCondition(state, command);
     case "request-backup-check":

@@ -198,6 +198,8 @@ export type AgentMessage =
     }
   /** An image of the agent awaits deletion. The leader may have any agent delete it. */
   | { readonly kind: "rbd-discarded" }
+  /** The leader sends its current log collector, decrypted. */
+  | { readonly kind: "log-collector" }
   /** Kill all tasks and accept no new ones. A null `config` ends the drain. */
   | { readonly kind: "drain"; readonly config: DrainConfig | null };
 

@@ -23,6 +23,7 @@ import type { VolumeBackupEvent } from "./backups/types.ts";
 import type { DrainEvent, RecordedWindowDrain } from "./drains/types.ts";
 import type { ActionSkipped, ConditionEvent } from "./health/types.ts";
 import type { ImageEvent, ImageRefused } from "./images/types.ts";
+import type { LogForwardingConfigured } from "./log-forwarding/types.ts";
 import type {
   AccessToken,
   AgentSpec,
@@ -72,6 +73,7 @@ type EventBody =
   | ImageRefused
   | OversubscriptionChanged
   | ConditionEvent
+  | LogForwardingConfigured
   | ActionSkipped
   | SecretReencrypted
   | OperationEvent

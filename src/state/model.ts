@@ -38,6 +38,7 @@ import type { BackupRepository } from "./backups/types.ts";
 import type { DrainConfig, DrainRun, RecordedWindowDrain } from "./drains/types.ts";
 import type { RecordedCondition } from "./health/types.ts";
 import type { ImageCatalog, RefusedImage } from "./images/types.ts";
+import type { LogForwarding } from "./log-forwarding/types.ts";
 import type { CephState, NamedVolume } from "./named-volumes/types.ts";
 import type { DeletedNamespace, Held } from "./namespaces/model.ts";
 import type { NetworkState, TaskNetwork } from "./network/model.ts";
@@ -123,6 +124,8 @@ export interface ClusterState {
   backupRepository?: BackupRepository;
   /** Omitted if Ceph was never configured. Since format 14. */
   ceph?: CephState;
+  /** Omitted while it is off. Since format 15. */
+  logForwarding?: LogForwarding;
   /** Cluster images by owner. Since format 10. */
   images: Map<string, ImageCatalog>;
   /** The lasting problems of masters and agents, by `conditionKey`. Since format 10. */

@@ -133,9 +133,9 @@ export class ReadFilter {
       ),
     );
     const operatorActions = state.orders.filter((action) => this.at(action.at).canViewOperatorAction(action));
-    const { backupRepository: _, ceph: _ceph, ...withoutStorage } = state;
+    const { backupRepository: _, ceph: _ceph, logForwarding: _logs, ...withoutSettings } = state;
     const visible = {
-      ...(this.#isMember ? withoutStorage : state),
+      ...(this.#isMember ? withoutSettings : state),
       orders: operatorActions,
       images: new Map([...state.images].filter(([owner]) => this.#canViewImages(state, owner))),
       stores: { ...state.stores, all, recent: new Map() },

@@ -35,6 +35,7 @@ import { Cluster, frameworkSpec, taskSpec } from "../unit/state/support/cluster.
 import { useConditions } from "../unit/state/support/conditions.ts";
 import { failDrainOnce } from "../unit/state/support/drains.ts";
 import { useImage } from "../unit/state/support/images.ts";
+import { useLogForwarding } from "../unit/state/support/log-forwarding.ts";
 import { createMemberToken, createNamespace } from "../unit/state/support/namespaces.ts";
 import {
   changeTaskNetworks,
@@ -157,6 +158,7 @@ function simulate(seed: string): History {
   }
   cluster.do({ kind: "set-policy", policy: { ...cluster.state.policy, whitelist: null } });
   useRbdVolumes(cluster);
+  useLogForwarding(cluster);
   restoreOnce(cluster);
   return { entries: cluster.log, snapshotAfter, snapshot: snapshot ?? new Uint8Array(0) };
 }

@@ -29,6 +29,7 @@ import type {
   NetworkListing,
   VirtualAddressInfo,
 } from "../../../src/contract/network-listing.ts";
+import type { LogCollector, LogForwardingInfo } from "../../../src/contract/task-logs.ts";
 import type { AccountingReport } from "../../../src/contract/usage/accounting.ts";
 import type { Readable, WhyReport } from "../../../src/explain/cluster/why.ts";
 import type { IssuedCertificate } from "../../../src/frameworks/docker/hosting/issuer.ts";
@@ -188,6 +189,8 @@ export interface Bodies {
   NamedVolumeMoveRequest: { agent?: string; dryRun?: boolean };
   NamedVolumeSize: { size: number | string };
   NamedVolumeRequest: { name: string; size?: number | string; agent?: string };
+  LogForwarding: LogForwardingInfo;
+  LogForwardingRequest: LogCollector;
   Ceph: CephInfo;
   CephRequest: { monitors: string[]; pool: string; user: string; key: string };
   BackupRepository: BackupRepositoryInfo;

@@ -425,6 +425,20 @@ export const VOLUME_DOCS: RouteDocs = {
     body: typed("NamedVolumeRequest"),
     responses: { 409: ["The volume exists with another size or driver, or Ceph is not configured.", TEXT] },
   }),
+  "GET /tepui/v1/log-forwarding": ok(
+    "Get the log collector, without its credentials",
+    typed("LogForwarding"),
+  ),
+  "PUT /tepui/v1/log-forwarding": ok(
+    "Forward the output of all tasks to a collector",
+    typed("LogForwarding"),
+    {
+      query: { force: [STRING, "`true` sends no test record."] },
+      body: typed("LogForwardingRequest"),
+      responses: { 409: ["An agent cannot send a test record.", TEXT] },
+    },
+  ),
+  "DELETE /tepui/v1/log-forwarding": ok("Stop forwarding logs", typed("LogForwarding")),
   "GET /tepui/v1/ceph": ok("Get the configuration of Ceph, without its key", typed("Ceph"), {
     query: {
       check: [STRING, "`true` also has up to 100 connected agents check the pool."],

@@ -12,6 +12,7 @@ import { FIXED_VERBOSITY, type Verbosity } from "../../http/verbosity.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import type { Agent } from "../agent-types.ts";
 import type { ImageEndpoint } from "../images/endpoint.ts";
+import type { LogForwarder } from "../logs/forwarding/forwarder.ts";
 import type { TaskLogs } from "../logs/task-logs.ts";
 import type { ContainerPath } from "../supervisor/container-call-types.ts";
 import type { RsyncTransfers } from "../volumes/moves/rsync-transfers.ts";
@@ -35,6 +36,7 @@ export interface AgentHttpOptions {
   readonly workDirectory: string;
   /** If omitted, task output is served without an index. */
   readonly logs?: TaskLogs;
+  readonly logForwarder?: LogForwarder;
   /** If omitted, the agent transfers no cluster images. */
   readonly clusterImages?: ImageEndpoint;
   /** If omitted, the agent serves no volumes to other agents. */

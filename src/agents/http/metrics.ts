@@ -29,7 +29,7 @@ export function metricsSnapshot(api: AgentApi, request: IncomingMessage, respons
 
 /** Serves the metrics in the Prometheus text format. */
 export async function metricsText(
-  { agent, version, workDirectory, metricsRenderer, callTimes }: AgentApi,
+  { agent, version, workDirectory, metricsRenderer, callTimes, logForwarder }: AgentApi,
   _request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
@@ -37,6 +37,7 @@ export async function metricsText(
   const { contentType, text } = await metricsRenderer.render([
     ...agentMetrics(agent.state, { version, isRegistered }),
     callTimes.metric(),
+    ...(logForwarder?.metrics() ?? []),
     ...connectionMetrics(),
     ...machinePrometheusMetrics(machineLoad(), await diskSpace(workDirectory)),
   ]);

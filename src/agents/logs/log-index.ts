@@ -2,7 +2,7 @@
 // `stdout` and `stderr` at that time. The first row instead has the offsets at which the retained output starts.
 // Calls are synchronous: they do not wait for the disk, and the order of the rows must be that of the calls.
 
-import { closeSync, mkdirSync, openSync, readFileSync, writeSync } from "node:fs";
+import { closeSync, fstatSync, mkdirSync, openSync, readSync, writeSync } from "node:fs";
 import { dirname } from "node:path";
 import type { LogOffsets } from "../../contract/task-logs.ts";
 import { replaceFileSync } from "../../files/replace.ts";
@@ -62,12 +62,21 @@ export class IndexSnapshot {
 
 export const EMPTY_INDEX = new IndexSnapshot(Buffer.alloc(0));
 
-/** Returns null if there is no index. */
-export function readIndex(path: string): IndexSnapshot | null {
+/** Returns null if there is no index. @param recordsMax omits the older records */
+export function readIndex(path: string, recordsMax = Number.POSITIVE_INFINITY): IndexSnapshot | null {
+  let fd: number | undefined;
   try {
-    return new IndexSnapshot(readFileSync(path));
+    fd = openSync(path, "r");
+    const end = Math.max(1, Math.floor(fstatSync(fd).size / ROW_BYTES)) * ROW_BYTES;
+    const length = Math.min(end - ROW_BYTES, recordsMax * ROW_BYTES);
+    const bytes = Buffer.alloc(ROW_BYTES + length);
+    readSync(fd, bytes, 0, ROW_BYTES, 0);
+    readSync(fd, bytes, ROW_BYTES, length, end - length);
+    return new IndexSnapshot(bytes);
   } catch {
     return null;
+  } finally {
+    if (fd !== undefined) closeSync(fd);
   }
 }
 

@@ -52,13 +52,13 @@ export class TaskLogs implements ContainerLogs {
 
   launched(spec: LoggedSpec): void {
     if (!writesOwnFiles(spec)) return;
-    const path = this.#indexPath(this.#realPath(spec.sandbox));
+    const path = this.#indexPath(this.realPath(spec.sandbox));
     this.#open(spec, (createIndex(path) ? null : readIndex(path)) ?? EMPTY_INDEX);
   }
 
   /** A container that an earlier release launched has no index. Its output is not rotated. */
   recovered(spec: LoggedSpec): void {
-    const index = writesOwnFiles(spec) ? readIndex(this.#indexPath(this.#realPath(spec.sandbox))) : null;
+    const index = writesOwnFiles(spec) ? readIndex(this.#indexPath(this.realPath(spec.sandbox))) : null;
     if (index !== null) this.#open(spec, index);
   }
 
@@ -83,7 +83,7 @@ export class TaskLogs implements ContainerLogs {
   }
 
   async remove(sandbox: string): Promise<void> {
-    const realPath = this.#realPath(sandbox);
+    const realPath = this.realPath(sandbox);
     this.#close(realPath);
     await rm(this.#indexPath(realPath), { force: true });
     // The indexes of nested containers.
@@ -94,11 +94,16 @@ export class TaskLogs implements ContainerLogs {
     for (const sandbox of [...this.#logs.keys()]) this.#close(sandbox);
   }
 
-  /** @param sandbox absolute, without symlinks */
-  view(sandbox: string): LogView {
+  /** Holds for LOG_HOLD_MS. @param sandbox absolute, without symlinks */
+  holdBriefly(sandbox: string, offsets: Readonly<LogOffsets>): void {
+    this.#logs.get(sandbox)?.hold(offsets)();
+  }
+
+  /** @param sandbox absolute, without symlinks @param recordsMax see readIndex */
+  view(sandbox: string, recordsMax?: number): LogView {
     const log = this.#logs.get(sandbox);
     log?.sample();
-    const index = readIndex(this.#indexPath(sandbox)) ?? EMPTY_INDEX;
+    const index = readIndex(this.#indexPath(sandbox), recordsMax) ?? EMPTY_INDEX;
     return {
       index,
       start: log?.start ?? index.start,
@@ -109,7 +114,7 @@ export class TaskLogs implements ContainerLogs {
 
   #open(spec: LoggedSpec, index: IndexSnapshot): void {
     const { clock, logger, rotation: defaults = DEFAULT_ROTATION } = this.#options;
-    const sandbox = this.#realPath(spec.sandbox);
+    const sandbox = this.realPath(spec.sandbox);
     const rotation = spec.logRotation === undefined ? defaults : { ...defaults, ...spec.logRotation };
     // A standalone container may reuse the sandbox of an earlier one.
     this.#close(sandbox);
@@ -137,7 +142,7 @@ export class TaskLogs implements ContainerLogs {
   }
 
   /** Resolves only the part of the path that no task can change. */
-  #realPath(sandbox: string): string {
+  realPath(sandbox: string): string {
     const [root = "", ...rest] = relative(this.#options.workDirectory, sandbox).split("/");
     return join(this.#root(root), rest.join("/"));
   }
@@ -165,6 +170,6 @@ export class TaskLogs implements ContainerLogs {
   }
 }
 
-function writesOwnFiles({ inside, io }: LoggedSpec): boolean {
+export function writesOwnFiles({ inside, io }: LoggedSpec): boolean {
   return inside === undefined && io === undefined;
 }

@@ -30,7 +30,7 @@ export type RunMessage = Extract<AgentMessage, { readonly kind: "run" }>;
 /** The messages whose frames need nothing from the session. */
 export type PlainMessage = Exclude<
   AgentMessage,
-  { readonly kind: "network-config" | "rbd-volumes" | "rbd-discarded" }
+  { readonly kind: "network-config" | "rbd-volumes" | "rbd-discarded" | "log-collector" }
 >;
 
 type RunGroupMessage = Extract<AgentMessage, { readonly kind: "run-group" }>;

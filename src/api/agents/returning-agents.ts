@@ -10,6 +10,7 @@ const NEEDS_AGENTS: ReadonlySet<PathName | undefined> = new Set<PathName>([
   "POST /tepui/v1/volumes",
   "POST /tepui/v1/rbd-volumes",
   "PUT /tepui/v1/ceph",
+  "PUT /tepui/v1/log-forwarding",
   "POST /tepui/v1/volumes/move",
   "POST /tepui/v1/drains",
   "PUT /tepui/v1/task-networks",

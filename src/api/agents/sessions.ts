@@ -55,6 +55,7 @@ import {
   AGENT_UNSENT_BYTES_MAX,
   INVENTORY_KNOWN_IMAGES_MAX,
 } from "../limits.ts";
+import { forwardingProblem, openCollector } from "../log-forwarding/collector.ts";
 import { type AgentLink, AgentLinks } from "../network/agent-links.ts";
 import { Barriers } from "../network/barriers.ts";
 import { mayHaveScope, withScope } from "../network/task-scope.ts";
@@ -230,6 +231,15 @@ export class AgentSessions {
     }
     const session = this.byAgent.get(agentId);
     if (session === undefined) return;
+    if (message.kind === "log-collector") {
+      // Older agents ignore a new field, and would close the connection on a new kind of frame.
+      session.liveness.recordPing();
+      this.sendTo(session, {
+        kind: "ping",
+        logCollector: openCollector(this.context.master.state(), this.secrets),
+      });
+      return;
+    }
     if (message.kind === "rbd-volumes") {
       const { config, ...list } = message;
       this.sendTo(session, { ...list, access: openCephAccess(config, this.secrets) });
@@ -508,6 +518,7 @@ export class AgentSessions {
       isDnsBlocked,
       launchProblem,
       shareProblem,
+      logProblem,
       gpuProblem,
       usableGpus,
       namespaceUsage,
@@ -516,6 +527,7 @@ export class AgentSessions {
       isDnsBlocked?: unknown;
       launchProblem?: unknown;
       shareProblem?: unknown;
+      logProblem?: unknown;
       gpuProblem?: unknown;
       usableGpus?: unknown;
       namespaceUsage?: unknown;
@@ -528,6 +540,8 @@ export class AgentSessions {
       this.health?.reportProblem("cannot-launch", session.agentId, launchProblem);
       this.health?.reportProblem("share-unresponsive", session.agentId, shareProblem);
       this.health?.reportProblem("gpus-withdrawn", session.agentId, gpuProblem, usableGpus);
+      const forwarding = forwardingProblem(this.context.master.state(), logProblem);
+      this.health?.reportProblem("logs-not-forwarded", session.agentId, forwarding);
       this.context.namespaceReports?.report(session.agentId, namespaceUsage);
     }
     const { registration } = session;
@@ -631,6 +645,7 @@ export class AgentSessions {
     session.timer?.cancel();
     session.pinger = new Pinger(this.pingerPorts, session, session.takesPingIntervals);
     const registration = this.registrationOf(session, agentId);
+    const logCollector = openCollector(this.context.master.state(), this.secrets);
     this.sendTo(session, {
       kind: "registered",
       agentId,
@@ -646,6 +661,7 @@ export class AgentSessions {
       takesOversubscription: true,
       ...this.changedMasters(session),
       takesRetained: true,
+      ...(logCollector !== null && { logCollector }),
       ...(session.takesPolicies && this.policies.fieldsFor(namespaces, session.policiesDigest)),
     });
     this.sendRevoked(session, [...this.context.master.state().revokedCertificates.keys()]);

@@ -38,6 +38,7 @@ import {
 } from "../images/catalog-endpoints.ts";
 import { issueImageTicket, registerImages } from "../images/transfer-endpoints.ts";
 import type { BuildResult } from "../lists/build-queue.ts";
+import { getLogForwarding, removeLogForwarding, setLogForwarding } from "../log-forwarding/endpoints.ts";
 import { versionInfo } from "../master-info.ts";
 import { visibleMetrics } from "../metrics/member-metrics.ts";
 import { expositionReply, snapshotReply } from "../metrics/replies.ts";
@@ -201,6 +202,9 @@ export const PATH_HANDLERS: Readonly<Record<Exclude<PathName, CallPath>, Endpoin
   "DELETE /tepui/v1/volumes/move": cancelMove,
   "DELETE /tepui/v1/volumes": removeVolume,
   "POST /tepui/v1/rbd-volumes": createRbdVolume,
+  "GET /tepui/v1/log-forwarding": getLogForwarding,
+  "PUT /tepui/v1/log-forwarding": setLogForwarding,
+  "DELETE /tepui/v1/log-forwarding": removeLogForwarding,
   "GET /tepui/v1/ceph": getCeph,
   "PUT /tepui/v1/ceph": setCeph,
   "DELETE /tepui/v1/ceph": removeCeph,

@@ -1,5 +1,5 @@
 // Passes on only the changes of conditions that last, so that a flapping master or disk does not fill the log.
-import { conditionKey, isRecorded } from "../../state/health/conditions.ts";
+import { conditionKey, isAgentProblem, isRecorded } from "../../state/health/conditions.ts";
 import type { Condition, SetCondition } from "../../state/health/types.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { CONDITION_CLEAR_MS, CONDITION_RAISE_MS, LAUNCH_CONDITION_CLEAR_MS } from "../limits.ts";
@@ -31,7 +31,5 @@ export class ConditionFilter {
 
 function delayMs({ type }: Condition, isRaised: boolean): number {
   if (isRaised) return CONDITION_RAISE_MS;
-  return type === "cannot-launch" || type === "gpus-withdrawn" || type === "share-unresponsive"
-    ? LAUNCH_CONDITION_CLEAR_MS
-    : CONDITION_CLEAR_MS;
+  return isAgentProblem(type) ? LAUNCH_CONDITION_CLEAR_MS : CONDITION_CLEAR_MS;
 }

@@ -4,6 +4,7 @@ import { type AgentId, asId } from "../../kernel/ids.ts";
 import type { MemberView } from "../../master/members.ts";
 import { TimerGroup } from "../../master/timers.ts";
 import { GPU_CONDITION_SINCE } from "../../state/format.ts";
+import { isAgentProblem, type ProblemType } from "../../state/health/conditions.ts";
 import {
   CONDITIONS_SINCE,
   type Condition,
@@ -17,8 +18,6 @@ import { CONDITION_CHECK_MS, CONDITION_REASON_CHARACTERS_MAX, MASTER_DISK_POLL_M
 import { ConditionFilter } from "./condition-filter.ts";
 
 type Subject = Condition["subject"];
-/** The conditions for which an agent reports a reason. */
-type ProblemType = "cannot-launch" | "gpus-withdrawn" | "share-unresponsive";
 
 export interface HealthMonitorOptions extends Pick<BaseContext, "master" | "clock"> {
   /** Resolves to null if the master does not respond. */
@@ -42,6 +41,7 @@ export class HealthMonitor {
     "cannot-launch": new Map(),
     "gpus-withdrawn": new Map(),
     "share-unresponsive": new Map(),
+    "logs-not-forwarded": new Map(),
   };
   #lackingKeys: readonly string[] = [];
   /** The commit index at the previous check. A follower that does not have it yet is lagging. */
@@ -59,8 +59,7 @@ export class HealthMonitor {
       if (type === "disk-full" || (type === "disk-low" && !this.#disks[subject].has(id)))
         this.reportDisk(subject, id, type === "disk-full" ? "full" : "low");
       else if (type === "dns-blocked") this.#dnsBlocked.add(id);
-      else if (type === "cannot-launch" || type === "gpus-withdrawn" || type === "share-unresponsive")
-        this.reportProblem(type, id, reason, usableGpus);
+      else if (isAgentProblem(type)) this.reportProblem(type, id, reason, usableGpus);
     this.#lackingKeys = [...this.#options.master.state().conditions.values()]
       .filter(({ type }) => type === "store-key-missing")
       .map(({ id }) => id);
@@ -124,6 +123,7 @@ export class HealthMonitor {
       ...(state.format < SHARE_CONDITION_SINCE
         ? []
         : this.#problemConditions("share-unresponsive", state.agents)),
+      ...(state.logForwarding ? this.#problemConditions("logs-not-forwarded", state.agents) : []),
       ...(state.format < STORE_KEY_CONDITION_SINCE ? [] : this.#lackingKeys).map(
         (id) => ({ subject: "master", id, type: "store-key-missing" }) as const,
       ),

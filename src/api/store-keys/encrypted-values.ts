@@ -9,6 +9,7 @@ import { encryptionNameOf } from "../../state/secrets/store.ts";
 import type { LaunchId, Reencryption } from "../../state/secrets/types.ts";
 import { REPOSITORY_SECRET_LOCATION } from "../backups/secrets.ts";
 import { CEPH_SECRET_LOCATION } from "../ceph/access.ts";
+import { COLLECTOR_SECRET_LOCATION } from "../log-forwarding/collector.ts";
 import { keyIdOf, type SecretBox, secretLocation } from "../store/secrets.ts";
 import { ciphertextOf, MARKER_TEXT, openValue, sealValue } from "../task-secrets/sealed-values.ts";
 
@@ -25,9 +26,11 @@ export function* encryptedValues({
   frameworks,
   backupRepository,
   ceph,
+  logForwarding,
 }: ClusterState): Generator<EncryptedValue> {
   if (backupRepository !== undefined) yield settingValue(backupRepository.sealed, REPOSITORY_SECRET_LOCATION);
   if (ceph?.config) yield settingValue(ceph.config.sealed, CEPH_SECRET_LOCATION);
+  if (logForwarding) yield settingValue(logForwarding.sealed, COLLECTOR_SECRET_LOCATION);
   for (const [storeId, store] of stores.all)
     for (const { key, value, version, secret } of store.entries.values()) {
       if (secret !== true) continue;

@@ -218,6 +218,11 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ["Give web four times the share of batch", "tepui weights set web=2 batch=0.5"],
     ["Restore the default weight", "tepui weights set web=1"],
   ],
+  "log-forwarding": [
+    ["Forward over OTLP", "tepui log-forwarding https://collector.example.com:4318"],
+    ["Forward to a syslog server", "tepui log-forwarding syslog+tls://logs.example.com"],
+    ["Show the setting and its problems", "tepui log-forwarding"],
+  ],
   "docker context": [
     ["Point the docker CLI at your namespace", "tepui docker context --namespace shop"],
     ["Print the variables for Docker's SDKs and Testcontainers", "tepui docker context --env"],

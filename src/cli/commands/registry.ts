@@ -183,13 +183,18 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
       },
       {
         name: "usage",
-        summary: "show the CPU, memory and GPU hours of namespaces, users or jobs",
+        summary: "show CPU, memory and GPU hours by namespace, user or job",
         load: async () => (await import("./cluster/usage.ts")).usageCommand(),
       },
       {
         name: "weights",
         summary: "manage the fair-share weights of roles",
         load: async () => (await import("./cluster/weights.ts")).weightsCommand(),
+      },
+      {
+        name: "log-forwarding",
+        summary: "send the output of all tasks to an OTLP or syslog collector",
+        load: async () => (await import("./task/log-forwarding.ts")).logForwardingCommand(),
       },
       {
         name: "store",

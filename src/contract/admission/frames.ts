@@ -3,6 +3,7 @@
 import { isObject } from "../../kernel/is-object.ts";
 import type { CephAccess, CephTask, OrphanImages } from "../../kernel/volumes/rbd.ts";
 import type { LaunchImages } from "../images/frames.ts";
+import type { LogCollector } from "../task-logs.ts";
 
 export const ADMISSION_REASON_CHARACTERS_MAX = 700;
 
@@ -38,6 +39,8 @@ export interface AdmissionQuery {
   readonly images: readonly ImagePull[];
   /** Named volumes on the agent whose size the leader needs. */
   readonly measured: readonly { readonly owner: string; readonly name: string }[];
+  /** Must accept a test record. Older agents ignore it. */
+  readonly logCollector?: LogCollector;
   /** Requires `takesRbd`. */
   readonly ceph?: CephTask & { readonly access: CephAccess };
 }

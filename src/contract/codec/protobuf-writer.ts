@@ -59,6 +59,11 @@ export class ProtobufWriter {
     this.#at = this.#bytes.writeDoubleLE(value, this.#at);
   }
 
+  fixed64(value: bigint): void {
+    this.#reserve(8);
+    this.#at = this.#bytes.writeBigUInt64LE(value, this.#at);
+  }
+
   /** Writes length-prefixed bytes. */
   bytes(value: Uint8Array): void {
     this.uint(value.length);

@@ -24,6 +24,7 @@ const ACTION_TEXTS: Readonly<Record<string, string>> = {
   VolumeMoveStarted: "started moving volume",
   VolumeRemoved: "removed volume",
   RbdAssigned: "moved volume",
+  LogForwardingConfigured: "changed log forwarding",
   CephConfigured: "changed the configuration of Ceph",
   BackupRepositoryChanged: "changed the backup repository",
   BackupPruneRequested: "pruned the backup repository",

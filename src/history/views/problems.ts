@@ -19,6 +19,7 @@ import { gpuConditions } from "../../state/health/gpus.ts";
 import { shareProblemOf } from "../../state/health/shares.ts";
 import { imagesOf } from "../../state/images/catalog.ts";
 import { REMOVAL_PAUSE_AGENTS_MIN } from "../../state/limits.ts";
+import { logForwardingProblems } from "../../state/log-forwarding/setting.ts";
 import type { Agent, ClusterState } from "../../state/model.ts";
 import {
   isBeingRestored,
@@ -83,6 +84,7 @@ const KINDS = {
   "volume-drained": ["volumes", "volumes are on a drained agent"],
   "agent-disconnected": ["agents", "agents are disconnected"],
   "dns-blocked": ["agents", "agents cannot serve DNS to their containers"],
+  "logs-not-forwarded": ["agents", "agents have a problem with log forwarding"],
   "share-unresponsive": ["agents", "agents have a file system that does not respond"],
   "gpus-withdrawn": ["agents", "agents have a problem with their GPUs"],
   "deployment-stuck": ["services", "services have a stuck deployment"],
@@ -152,6 +154,15 @@ export function problemsView(
     ...launchProblems(state),
     ...dnsProblems(state),
     ...shareProblems(state),
+    ...logForwardingProblems(state).map(
+      ({ agentId: id, ...problem }): Problem => ({
+        kind: "logs-not-forwarded",
+        severity: "warning",
+        view: "agents",
+        id,
+        ...problem,
+      }),
+    ),
     ...gpuProblems(state),
     ...volumeProblems(state),
     ...drainedVolumeProblems(state),

@@ -16,6 +16,8 @@ import { type DetectedMachine, detectMachine } from "../../agents/detect-machine
 import { createFetcher } from "../../agents/fetcher/fetcher.ts";
 import { type AgentHttp, startAgentHttp } from "../../agents/http/server.ts";
 import type { ImagePeers } from "../../agents/images/local-images.ts";
+import { liveSources } from "../../agents/logs/forwarding/discovery.ts";
+import { LogForwarder } from "../../agents/logs/forwarding/forwarder.ts";
 import { TaskLogs } from "../../agents/logs/task-logs.ts";
 import { monitorFirewall } from "../../agents/networks/firewall-monitor.ts";
 import { interfaceOf } from "../../agents/networks/host-interfaces.ts";
@@ -199,12 +201,21 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
     clock: nodeClock,
     logger: config.logger,
   });
+  const logForwarder: LogForwarder = new LogForwarder({
+    workDirectory,
+    logs,
+    clock: nodeClock,
+    logger: config.logger,
+    environment: process.env,
+    liveSources: () => liveSources(agent.state),
+  });
   const transfers = await openRsyncTransfers(workDirectory, () => tls?.files.current() ?? null);
   const agent = buildAgent(config, {
     transfers,
     blockStorage: await openBlockStorage(),
     images: clusterImages.images,
     logs,
+    logForwarder,
     machine,
     emulates: await emulatedArchitectures(),
     workDirectory,
@@ -227,6 +238,7 @@ export async function runAgent(config: AgentConfig): Promise<RunningAgent> {
     transfers,
     agent,
     logs,
+    logForwarder,
     version: buildVersion(),
     logger: config.logger,
     host: config.listenHost,
@@ -306,6 +318,7 @@ interface AgentParts
     AgentOptions,
     | "runtime"
     | "images"
+    | "logForwarder"
     | "transfers"
     | "blockStorage"
     | "networks"

@@ -86,6 +86,7 @@ function headOf(state: ClusterState): unknown {
     ...(state.skips === undefined ? {} : { skips: state.skips }),
     ...(state.backupRepository === undefined ? {} : { backupRepository: state.backupRepository }),
     ...(state.ceph === undefined ? {} : { ceph: state.ceph }),
+    ...(state.logForwarding === undefined ? {} : { logForwarding: state.logForwarding }),
     ...(state.restore === undefined ? {} : { restore: state.restore }),
     ...(state.builtInPrincipal === undefined ? {} : { builtInPrincipal: state.builtInPrincipal }),
     ...(format < WALL_TIME_SINCE ? {} : { wall }),

@@ -7,6 +7,7 @@ import { CONDITION_EVENTS } from "../health/conditions.ts";
 import { SKIP_EVENTS } from "../health/skips.ts";
 import { IMAGE_EVENTS } from "../images/events.ts";
 import { IMAGE_REFUSAL_EVENTS } from "../images/refusals.ts";
+import { LOG_FORWARDING_EVENTS } from "../log-forwarding/setting.ts";
 import { VOLUME_EVENTS } from "../named-volumes/events.ts";
 import { NAMESPACE_EVENTS } from "../namespaces/events.ts";
 import { OVERSUBSCRIPTION_EVENTS } from "../oversubscription/gate.ts";
@@ -50,6 +51,7 @@ export const EVENT_KINDS: EventKinds = {
   ...OVERSUBSCRIPTION_EVENTS,
   ...VOLUME_BACKUP_EVENTS,
   ...CONDITION_EVENTS,
+  ...LOG_FORWARDING_EVENTS,
   ...SKIP_EVENTS,
   ...RESTORE_EVENTS,
   ...REENCRYPTION_EVENTS,

@@ -82,6 +82,7 @@ export const EVENT_READERS = {
   VolumeMoveEnded: { view: "volumes", timeline: "audit", metrics: false, whatif: "never" },
   VolumeReclaimed: { view: "volumes", timeline: "audit", metrics: false, whatif: "never" },
   VolumeRemoved: { view: "volumes", timeline: "storage", metrics: false, whatif: "always" },
+  LogForwardingConfigured: { view: "agents", timeline: "audit", metrics: false, whatif: "never" },
   CephConfigured: { view: "volumes", timeline: "audit", metrics: false, whatif: "always" },
   RbdAssigned: { view: "volumes", timeline: "storage", metrics: false, whatif: "sometimes" },
   RbdHolderChanged: { view: "volumes", timeline: "audit", metrics: false, whatif: "never" },

@@ -8,13 +8,26 @@ import { noEffects } from "../event-kinds/receivers.ts";
 import type { Agent, ClusterState } from "../model.ts";
 import { CONDITIONS_SINCE, type Condition, type ConditionEvent, type SetCondition } from "./types.ts";
 
+const AGENT_PROBLEMS = [
+  "cannot-launch",
+  "gpus-withdrawn",
+  "share-unresponsive",
+  "logs-not-forwarded",
+] as const;
+/** The conditions for which an agent reports a reason. */
+export type ProblemType = (typeof AGENT_PROBLEMS)[number];
+
+export function isAgentProblem(type: Condition["type"]): type is ProblemType {
+  return AGENT_PROBLEMS.some((each) => each === type);
+}
+
 export function conditionKey({ subject, id, type }: Condition): string {
   return `${subject}/${type}/${id}`;
 }
 
 export function isRecorded({ conditions }: Pick<ClusterState, "conditions">, condition: Condition): boolean {
   const recorded = conditions.get(conditionKey(condition));
-  const tracksReason = condition.type === "gpus-withdrawn" || condition.type === "share-unresponsive";
+  const tracksReason = isAgentProblem(condition.type) && condition.type !== "cannot-launch";
   if (tracksReason && recorded?.reason !== condition.reason) return false;
   if (recorded?.usableGpus !== condition.usableGpus) return false;
   return recorded !== undefined && recorded.voters?.join() === condition.voters?.join();
@@ -78,6 +91,10 @@ export const CONDITION_PREDICATES: Readonly<
   "share-unresponsive": {
     ConditionRaised: "has a file system that does not respond",
     ConditionCleared: "no longer waits for a file system",
+  },
+  "logs-not-forwarded": {
+    ConditionRaised: "has a problem with log forwarding",
+    ConditionCleared: "no longer has a problem with log forwarding",
   },
   "store-key-missing": {
     ConditionRaised: "lacks a store key that secrets are encrypted with",

@@ -24,6 +24,7 @@ export interface Condition {
     | "dns-blocked"
     | "gpus-withdrawn"
     | "share-unresponsive"
+    | "logs-not-forwarded"
     | "store-key-missing"
     | "cannot-launch";
   /** For `cannot-launch`: the cause that the agent reported first. For the others: the current causes. */

@@ -19,7 +19,9 @@ import {
 export function decideReencryptSecret(state: ClusterState, { secret }: ReencryptSecret): Decision {
   if ("sealed" in secret)
     return accepted(
-      [state.backupRepository?.sealed, state.ceph?.config?.sealed].includes(secret.sealedBefore)
+      [state.backupRepository?.sealed, state.ceph?.config?.sealed, state.logForwarding?.sealed].includes(
+        secret.sealedBefore,
+      )
         ? [{ kind: "SecretReencrypted", secret }]
         : [],
     );
@@ -38,6 +40,8 @@ export const REENCRYPTION_EVENTS = {
       else if ("frameworkId" in secret) reencryptLaunch(state, secret);
       else if (state.ceph?.config?.sealed === secret.sealedBefore)
         state.ceph = { ...state.ceph, config: { ...state.ceph.config, sealed: secret.sealed } };
+      else if (state.logForwarding?.sealed === secret.sealedBefore)
+        state.logForwarding = { ...state.logForwarding, sealed: secret.sealed };
       else if (state.backupRepository !== undefined)
         state.backupRepository = { ...state.backupRepository, sealed: secret.sealed };
     },
@@ -52,7 +56,7 @@ export const REENCRYPTION_EVENTS = {
     },
     effects: noEffects,
     text: ({ secret }) => {
-      if ("sealed" in secret) return "the backup repository or Ceph";
+      if ("sealed" in secret) return "the backup repository, Ceph or the log collector";
       return "storeId" in secret
         ? `${secret.storeId}: ${secret.key}`
         : `${"taskId" in secret ? secret.taskId : secret.executorId} of ${secret.frameworkId}`;

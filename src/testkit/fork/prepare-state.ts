@@ -26,6 +26,7 @@ export function prepareState(state: ClusterState, idleMs: number): void {
   for (const framework of [...state.frameworks.values(), ...state.completedFrameworks.values()])
     prepareFramework(framework);
   delete state.backupRepository;
+  delete state.logForwarding;
   state.digests = [];
 }
 

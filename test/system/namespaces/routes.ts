@@ -118,6 +118,8 @@ export function masterPaths(work: Work): Probes {
     ...all("cluster", "DELETE /tepui/v1/backup-repository, POST /tepui/v1/backup-prune"),
     ...all("other", "GET /tepui/v1/volume-backups, POST /tepui/v1/volume-backups"),
     ...all("cluster", "POST /tepui/v1/backup-check"),
+    ...all("cluster", "GET /tepui/v1/log-forwarding, PUT /tepui/v1/log-forwarding"),
+    ...all("cluster", "DELETE /tepui/v1/log-forwarding"),
     ...all("cluster", "GET /tepui/v1/ceph, PUT /tepui/v1/ceph, DELETE /tepui/v1/ceph"),
     ...all("other", "POST /tepui/v1/rbd-volumes"),
     ...all("other", "DELETE /tepui/v1/volume-backups"),

@@ -112,6 +112,7 @@ class Host {
         effect.to !== "agent" ||
         effect.agentId !== this.id ||
         effect.message.kind === "network-config" ||
+        effect.message.kind === "log-collector" ||
         effect.message.kind === "rbd-volumes" ||
         effect.message.kind === "rbd-discarded"
       )

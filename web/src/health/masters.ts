@@ -54,6 +54,7 @@ export interface MastersView {
       | "dns-blocked"
       | "gpus-withdrawn"
       | "share-unresponsive"
+      | "logs-not-forwarded"
       | "store-key-missing"
       | "cannot-launch";
     readonly since: number;

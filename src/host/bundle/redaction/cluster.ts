@@ -36,7 +36,8 @@ const audit = allow("kind by via principal", {
 });
 
 const GENERAL = `kind id ids name names type key state status attempt phase cause outcome owner namespace role roles principal user askedBy
-  clusterId memberId leader domain region zone minted condition conditions subject voters store restore inventory about`;
+  clusterId memberId leader domain region zone minted condition conditions subject voters store restore inventory about
+  logForwarding`;
 const RESOURCES = `resources meta ranges consumed converted conversions from to unused operation operations
   operationId by feedback told offer offers offerId offerIds weights quota quotas guarantees limits
   policy changes minimum minimums listedRoles whitelist fairShareExcluded roleSorter frameworkSorter regexLimits`;

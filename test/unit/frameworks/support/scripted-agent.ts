@@ -154,6 +154,7 @@ export class ScriptedAgent {
     if (
       this.status !== "up" ||
       message.kind === "network-config" ||
+      message.kind === "log-collector" ||
       message.kind === "rbd-volumes" ||
       message.kind === "rbd-discarded"
     )

@@ -1,0 +1,59 @@
+// Finds the containers and pods that write output. Their attributes come only from the agent's records.
+import { parseExecutorLabels, taskCgroupOf } from "../../../contract/executor-labels.ts";
+import { workloadInId } from "../../../kernel/built-in/task-ids.ts";
+import { readWorkloadLabel } from "../../../kernel/declarations/workload.ts";
+import { type ContainerRecord, isTerminal, kindOf, type TaskRecord } from "../../checkpoints/records.ts";
+import { policyOf } from "../../policy/launch-policy.ts";
+import { type AgentState, tasksWithin } from "../../views/agent-state.ts";
+import { writesOwnFiles } from "../task-logs.ts";
+import { FORWARD_ATTRIBUTE_CHARACTERS_MAX } from "./limits.ts";
+import type { Attributes, SourceState } from "./model.ts";
+
+/** By ids that are valid file names. Only a new source is described. */
+export type LiveSources = ReadonlyMap<string, () => Omit<SourceState, "positions">>;
+
+/** A pod's task declares the pod's cgroup, and has the pod's name. */
+const POD = /^pod([\da-f-]{36}) ([a-z\d-]{1,63})\/([a-z\d.-]{1,253})$/;
+
+export function liveSources(state: AgentState): LiveSources {
+  const sources = new Map<string, () => Omit<SourceState, "positions">>();
+  for (const container of state.containers.values()) {
+    const { containerId, phase, spec, executor } = container;
+    if (phase === "ended" || kindOf(container) === "pod" || !writesOwnFiles(spec)) continue;
+    const { sandbox } = spec;
+    sources.set(containerId, () => ({ sandbox, resource: describe(state, container) }));
+    if (executor === null || !parseExecutorLabels(executor).delegatesCgroup) continue;
+    for (const task of tasksWithin(state, containerId)) {
+      const [, uid, namespace = "", name = ""] =
+        POD.exec(`${taskCgroupOf(task.info)} ${task.info.name}`) ?? [];
+      if (uid === undefined || isTerminal(task.state)) continue;
+      const pod = { "k8s.namespace.name": namespace, "k8s.pod.name": name, "k8s.pod.uid": uid };
+      sources.set(`${containerId}.${uid}`, () => ({
+        sandbox,
+        podLogs: `log/pods/${namespace}_${name}_${uid}`,
+        resource: { ...describe(state, container, task), ...pod },
+      }));
+    }
+  }
+  return sources;
+}
+
+/** An executor and its nested containers count toward the workload of its first task. */
+function describe(state: AgentState, container: ContainerRecord, pod?: TaskRecord): Attributes {
+  const { containerId, parent = containerId, executorId, frameworkId } = container;
+  const task = pod ?? tasksWithin(state, containerId)[0] ?? tasksWithin(state, parent)[0];
+  const framework = state.frameworks.get(frameworkId) ?? { name: "standalone" };
+  const declared =
+    task && (readWorkloadLabel({ labels: task.info.labels }) ?? workloadInId(framework, task.taskId));
+  const { kind, path } = declared ?? { kind: "framework", path: `/${framework.name}` };
+  const namespace = container.namespace ?? policyOf(state, container)?.name;
+  const prefix = namespace !== undefined && path.startsWith(`/${namespace}/`) ? `/${namespace}/` : "/";
+  const instance = (kindOf(container) === "member" ? task : pod)?.taskId ?? (executorId || containerId);
+  return {
+    ...(namespace !== undefined && { "service.namespace": namespace }),
+    "service.name": path.slice(prefix.length).slice(0, FORWARD_ATTRIBUTE_CHARACTERS_MAX),
+    "service.instance.id": instance.slice(-FORWARD_ATTRIBUTE_CHARACTERS_MAX),
+    "tepui.workload.kind": kind,
+    "host.name": state.settings.info.hostname,
+  };
+}

@@ -1,0 +1,28 @@
+// The cluster's log collector: its event, and the problems that agents have with it.
+import { asId } from "../../kernel/ids.ts";
+import { type EventKinds, preserveNothing } from "../event-kinds/event-kind.ts";
+import type { ClusterState } from "../model.ts";
+import { LOG_FORWARDING_SINCE } from "./types.ts";
+
+export const LOG_FORWARDING_EVENTS = {
+  LogForwardingConfigured: {
+    since: LOG_FORWARDING_SINCE,
+    evolve: (state, { logForwarding }) => {
+      if (logForwarding === null) delete state.logForwarding;
+      else state.logForwarding = logForwarding;
+    },
+    preserve: preserveNothing,
+    effects: (_, { agents }) =>
+      [...agents.keys()].map((agentId) => ({ to: "agent", agentId, message: { kind: "log-collector" } })),
+    text: ({ logForwarding }) => logForwarding?.location ?? "turned off",
+    subjects: () => [],
+  },
+} satisfies Partial<EventKinds>;
+
+export function logForwardingProblems({ conditions, agents }: ClusterState) {
+  return [...conditions.values()].flatMap(({ type, id, reason, since }) => {
+    const agent = type === "logs-not-forwarded" ? agents.get(asId(id)) : undefined;
+    const isConnected = agent?.connection.kind === "connected";
+    return isConnected ? [{ agentId: id, text: `Agent ${agent.spec.hostname} ${reason}.`, since }] : [];
+  });
+}
