@@ -65,6 +65,7 @@ groups:
       - alert: TepuiWorkloadMetricsMissing
         expr: |
           max by (job) (up{job=~"tepui-workloads|tepui-tasks"}) == 0
+          or (absent(up{job="tepui-tasks"}) and on () tepui_workload_instances_running > 0)
           or max by (job, kind) (tepui_workloads_up) == 0
           or max by (job, namespace) (tepui_workloads_omitted or tepui_tasks_omitted) > 0
         for: 5m

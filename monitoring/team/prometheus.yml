@@ -11,7 +11,8 @@ scrape_configs:
   - job_name: tepui-workloads
     scheme: https
     metrics_path: /v2/metrics
-    authorization: &token { credentials_file: tepui-token }
+    # In a discovery, Prometheus 2.42 has no default for the type.
+    authorization: &token { type: Bearer, credentials_file: tepui-token }
     tls_config: &tls { ca_file: tepui-ca.pem }
     static_configs:
       - targets: ["10.0.0.1:5059", "10.0.0.2:5059", "10.0.0.3:5059"]

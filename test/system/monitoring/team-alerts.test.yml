@@ -35,6 +35,7 @@ tests:
       - { series: 'tepui_job_last_missed_timestamp_seconds{name="skipped"}', values: "120x30" }
       - { series: 'tepui_job_last_success_timestamp_seconds{name="skipped"}', values: "60x30" }
       - { series: 'tepui_workloads_up{kind="job"}', values: "0x30" }
+      - { series: 'tepui_workload_instances_running{name="undiscovered"}', values: "1x30" }
       - { series: 'tepui_tasks_omitted{namespace="shop"}', values: "1x30" }
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
@@ -43,4 +44,4 @@ tests:
           - { labels: '{alertname="TepuiWorkloadDown"}', value: 1 }
           - { labels: '{alertname="TepuiWorkloadCrashLoop"}', value: 1 }
           - { labels: '{alertname="TepuiJobMissed"}', value: 1 }
-          - { labels: '{alertname="TepuiWorkloadMetricsMissing"}', value: 2 }
+          - { labels: '{alertname="TepuiWorkloadMetricsMissing"}', value: 3 }
