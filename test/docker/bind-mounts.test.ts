@@ -170,6 +170,21 @@ test("docker run shares a source between users, follows no link in it, and sees 
   );
 });
 
+test("docker run --rm brings its output back, overwrites no edit, and leaves no volume", async () => {
+  await expectOnBoth(
+    `mkdir ~/build; cd ~/build; before=$(docker volume ls -q)
+    docker run --rm -v "$PWD/out:/out" busybox sh -c 'echo one > /out/a; ln -s a /out/link; exit 3' 2>&1 || echo $?
+    cat out/link; cd out
+    docker run --rm -v "$PWD:/out" busybox sh -c 'echo two >> /out/a; rm /out/link; echo printed' > log
+    cat *; [ "$before" = "$(docker volume ls -q)" ] && echo same`,
+    ["3", "one", "one", "two", "printed", "same"],
+  );
+  const conflict = await run(`cd ~/build; { soon written cat log > /dev/null; echo mine > out/a; } |
+    docker run --rm -i -v "$PWD/out:/out" busybox sh -c 'echo theirs > /out/a; echo written; cat' > log 2>&1 || echo $?
+    tepui docker download out other > /dev/null; cat out/a other/a log`);
+  expect(conflict).toMatch(/^125\nmine\ntheirs\n.*both changed \S+out\/a/s);
+});
+
 test(".dockerignore does not apply to a mount, and tepui docker mounts shows what .tepuiignore omits", async ({
   skip,
 }) => {

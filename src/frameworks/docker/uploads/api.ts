@@ -4,7 +4,10 @@ import type { CopyState } from "../../../contract/uploads/api.ts";
 export const UPLOAD_ROUTES = {
   /** POST with a ResolveRequest. */
   resolve: "/tepui/uploads/resolve",
-  /** GET returns a MountState, and PUT is as on agents. The query has `volume`, `path`, and for PUT `mode` and `container`, which places a new volume. */
+  /**
+   * GET returns a MountState, and PUT is as on agents. The query has `volume`, `path`, and for PUT `mode` and `container`, which
+   * places a new volume. DELETE removes the volume if it is an unused mirror without changes by containers.
+   */
   copy: "/tepui/uploads/copy",
   /** GET, a list of CopyInfo. */
   copies: "/tepui/uploads/copies",
@@ -43,6 +46,7 @@ export type CopyKind = "source" | "data" | "undecided";
 /** The kind of a copy follows from the reason for it. */
 export const KINDS = {
   tracked: "source",
+  // Also for the output of a foreground container. The next mount for another reason decides the kind.
   "read-only": "source",
   "chosen-source": "source",
   empty: "data",

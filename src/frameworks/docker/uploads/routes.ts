@@ -16,6 +16,7 @@ import { EngineError } from "../http/errors.ts";
 import type { Call, Reply, Route } from "../http/route.ts";
 import { requestAgent } from "./agent-requests.ts";
 import { type CopyInfo, KINDS, type MountState, type Reason, UPLOAD_ROUTES } from "./api.ts";
+import { collectMirror } from "./collect.ts";
 import { allCopies, copyAt, innerSubpaths, saveCopy } from "./copies.ts";
 import { isSource } from "./matching.ts";
 import type { Copy } from "./model.ts";
@@ -32,6 +33,7 @@ export const uploadRoutes: readonly Route[] = [
   { method: "GET", path: UPLOAD_ROUTES.copies, access: "change", handle: list },
   { method: "GET", path: UPLOAD_ROUTES.copy, access: "change", handle: showState },
   { method: "PUT", path: UPLOAD_ROUTES.copy, access: "change", handle: upload },
+  { method: "DELETE", path: UPLOAD_ROUTES.copy, access: "change", handle: collect },
   { method: "PUT", path: UPLOAD_ROUTES.mounts, access: "change", handle: replaceMounts },
   { method: "GET", path: UPLOAD_ROUTES.uploads, access: "change", handle: showOlderState },
   { method: "PUT", path: UPLOAD_ROUTES.uploads, access: "change", handle: uploadFromOlder },
@@ -99,6 +101,12 @@ async function upload(call: Call): Promise<Reply> {
   // The workstation has filled the empty directory before any container did.
   if (mode === "seed" && result.hasFiles) await revise(call, "empty", "unknown");
   return { status: 200, body: result };
+}
+
+async function collect({ engine, caller, query }: Call): Promise<Reply> {
+  const volume = (await engine.volumes.list(caller)).find(({ name }) => name === query.get("volume"));
+  if (volume !== undefined) await collectMirror(engine, caller, volume);
+  return { status: 204 };
 }
 
 async function revise(call: Call, from: Reason, reason: Reason): Promise<void> {

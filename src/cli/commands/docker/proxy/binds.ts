@@ -10,6 +10,8 @@ export interface Bind {
   readonly source: string;
   readonly target: string;
   readonly isReadOnly: boolean;
+  /** What the container writes there is downloaded when it exits. */
+  readonly isOutput?: boolean | undefined;
   /** Docker refuses a missing source, instead of creating a directory. */
   readonly mustExist: boolean;
   /** The paths in the source that other mounts cover, such as `node_modules`. */

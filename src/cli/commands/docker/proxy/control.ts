@@ -15,7 +15,7 @@ import type { PathStatus } from "./tracker.ts";
 /** GET returns a ProxyStatus. POST first reads the certificates again, and has all paths compared again. */
 export const CONTROL_PATH = "/tepui/proxy";
 /** A proxy with another one is replaced, also within one version of the package. */
-export const PROXY_PROTOCOL = 2;
+export const PROXY_PROTOCOL = 3;
 const POLL_MS = 50;
 
 export interface ProxyStatus {

@@ -1,5 +1,6 @@
 // Creates a container or a service whose bind mounts are uploaded.
 
+import { mkdir } from "node:fs/promises";
 import type { IncomingMessage } from "node:http";
 import type { UploadedMount } from "../../../../frameworks/docker/uploads/api.ts";
 import { pushAll } from "../../../../kernel/lists.ts";
@@ -7,8 +8,9 @@ import { bindsOf, fieldsOf, type LocalBind, lookUp } from "./binds.ts";
 import type { Occasion } from "./copies/round.ts";
 import { type Synced, syncCopy } from "./copies/sync.ts";
 import { looksLikeFile, type Notice } from "./copies/warnings.ts";
+import { isForeground, isOutput } from "./foreground.ts";
 import { type Call, readObject, relay, respond, send } from "./forward.ts";
-import { type Plan, planMounts, removeNewVolumes, type Scope } from "./plan.ts";
+import { type Plan, planWithOutputs, removeNewVolumes, type Scope } from "./plan.ts";
 import { withPrivateCopies } from "./private-copies.ts";
 import { type Upload, uploadError, type VolumeUpload } from "./upload.ts";
 import { readJson } from "./upstream.ts";
@@ -16,22 +18,25 @@ import { readJson } from "./upstream.ts";
 export async function createContainer(call: Call): Promise<void> {
   const { response, tracker, reports } = call;
   const { bytes, body } = await readObject(call);
-  const binds = await lookUp(bindsOf(body));
-  if (binds.length === 0) return await relay(call, await send(call, bytes));
+  const found = await lookUp(bindsOf(body));
+  if (found.length === 0) return await relay(call, await send(call, bytes));
   const [Project, ProjectDirectory] = ["project", "project.working_dir"]
     .map((name) => fieldsOf(body.Labels)[`com.docker.compose.${name}`])
     .map((label) => (typeof label === "string" && label !== "" ? label : undefined));
   const scope = { Project, ProjectDirectory };
+  const hasOutput = Project === undefined && isForeground(body);
+  const binds = found.map((bind) => ({ ...bind, isOutput: hasOutput && !bind.isReadOnly }));
   const { plan, received } = await sendWithUploads(call, binds, scope, ({ mounts }) =>
     mounts.length === 0 ? bytes : Buffer.from(JSON.stringify({ ...body, TepuiUploads: mounts })),
   );
   if (plan.mounts.length === 0 || !isSuccess(received)) return await relay(call, received);
   const { Id, Warnings } = await readJson<{ Id: string; Warnings: readonly string[] }>(received);
   const request = {
-    binds: plan.binds.map(({ source, target, isReadOnly, hidden }) => ({
+    binds: plan.binds.map(({ source, target, isReadOnly, isOutput, hidden }) => ({
       source,
       target,
       isReadOnly,
+      isOutput,
       hidden,
       mustExist: false,
     })),
@@ -68,7 +73,7 @@ export function sendWithUploads(
 ): Promise<{ readonly plan: Plan; readonly received: IncomingMessage }> {
   const { upstream, planning } = call;
   const attempt = async (notices: readonly Notice[]) => {
-    const plan = await planMounts(call, binds, scope);
+    const plan = await planWithOutputs(call, binds, scope);
     pushAll(plan.notices, notices);
     let body: Uint8Array;
     try {
@@ -87,6 +92,9 @@ export function sendWithUploads(
 }
 
 async function check(call: Call, plan: Plan, upload: VolumeUpload, { service }: Scope): Promise<void> {
+  // As dockerd does. Otherwise the container would see the earlier output that the user has deleted.
+  if (upload.reason === "read-only" && isOutput(upload, plan.binds) && !looksLikeFile(upload.source))
+    await mkdir(upload.real, { recursive: true }).catch(() => undefined);
   const { notices, hadFiles } = await syncPlanned(call, upload, { purpose: "create" });
   pushAll(plan.notices, notices);
   const { source, stats, isReadOnly } = plan.binds.find((bind) => bind.source === upload.source) ?? {};

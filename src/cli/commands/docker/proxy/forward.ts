@@ -68,10 +68,14 @@ export function send({ upstream, request, response }: Exchange, body?: Uint8Arra
   });
 }
 
-export async function relay({ response }: Exchange, received: IncomingMessage): Promise<void> {
-  // `docker run` starts its container only when the headers of its wait request have arrived.
+/** `docker run` starts its container only when the headers of its wait request have arrived. */
+export function relayHead({ response }: Exchange, received: IncomingMessage): void {
   response.writeHead(received.statusCode ?? 502, endToEnd(received.headers)).flushHeaders();
-  await pipeline(received, response).catch(() => undefined);
+}
+
+export async function relay(exchange: Exchange, received: IncomingMessage): Promise<void> {
+  relayHead(exchange, received);
+  await pipeline(received, exchange.response).catch(() => undefined);
 }
 
 /** @param headers of the cluster's response, whose body the value replaces */

@@ -14,6 +14,7 @@ import {
   type UploadedMount,
 } from "../../../../frameworks/docker/uploads/api.ts";
 import { TIME_FILES, TIMEZONE } from "../../../../frameworks/docker/uploads/system-paths.ts";
+import { pushAll } from "../../../../kernel/lists.ts";
 import { directLength, ifMissing, type LocalBind, resolveLinks } from "./binds.ts";
 import { hasTaskChanges } from "./copies/data.ts";
 import { readIgnoreList } from "./copies/ignore.ts";
@@ -46,6 +47,37 @@ interface Observed extends LocalBind {
   readonly reason: Reason;
 }
 
+/** Output is downloaded only from a mirror of this machine. Any other path is planned as for a detached container. */
+export async function planWithOutputs(
+  workstation: Workstation,
+  binds: readonly LocalBind[],
+  scope: Scope,
+): Promise<Plan> {
+  const first = await planMounts(workstation, binds, scope);
+  const staying: VolumeUpload[] = [];
+  for (const upload of first.volumes) {
+    const isAffected = binds.some(
+      ({ isOutput, real }) => isOutput && (isAtOrBelow(real, upload.real) || isAtOrBelow(upload.real, real)),
+    );
+    if (isAffected && (await keepsOutput(workstation, upload))) staying.push(upload);
+  }
+  if (staying.length === 0) return first;
+  const revised = binds.map((bind) =>
+    staying.some(({ real }) => isAtOrBelow(bind.real, real)) ? { ...bind, isOutput: false } : bind,
+  );
+  const plan = await planMounts(workstation, revised, scope);
+  pushAll(plan.newVolumes, first.newVolumes);
+  for (const { source, volume } of staying) plan.notices.push(describeNewData(source, volume));
+  return plan;
+}
+
+/** What a project's containers have written to a source, such as a database, is not the output of this container. */
+async function keepsOutput(workstation: Workstation, upload: VolumeUpload): Promise<boolean> {
+  if (KINDS[upload.reason ?? "unknown"] !== "source") return true;
+  const state = await readState(workstation, upload);
+  return state === undefined || (state.isOfProject === true && hasTaskChanges(state));
+}
+
 export async function planMounts(
   workstation: Workstation,
   binds: readonly LocalBind[],
@@ -55,8 +87,8 @@ export async function planMounts(
   const kinds = kindsOf(binds, service === undefined);
   const observed = await Promise.all(
     binds.map(async (bind): Promise<Observed> => {
-      const reason =
-        isCertain(bind) && bind.isReadOnly ? "read-only" : await observe(bind.real, bind.isReadOnly);
+      const isMirrored = bind.isReadOnly || bind.isOutput === true;
+      const reason = isCertain(bind) && bind.isReadOnly ? "read-only" : await observe(bind.real, isMirrored);
       return { ...bind, kind: kinds.get(bind) ?? "missing", reason };
     }),
   );

@@ -44,6 +44,7 @@ export class Tracker {
   readonly #followers = new Map<string, Follower>();
   /** By volume. */
   readonly #syncs = new Map<string, Semaphore>();
+  readonly #retained = new Set<{ readonly id: string }>();
 
   constructor(workstation: Workstation, file: string) {
     this.#workstation = workstation;
@@ -80,6 +81,13 @@ export class Tracker {
     return this.#syncsOf(volume).run(work);
   }
 
+  /** Remembers a container during the work, even if it is removed. */
+  retaining(id: string, work: () => Promise<void>): Promise<void> {
+    const entry = { id };
+    this.#retained.add(entry);
+    return work().finally(() => this.#retained.delete(entry));
+  }
+
   tick(): void {
     for (const { uploads, isStarted } of this.#containers.values())
       if (isStarted) for (const upload of uploads) this.#followerOf(upload).tick();
@@ -99,6 +107,7 @@ export class Tracker {
     if ([...removed].some((key) => key.startsWith(serviceKey(""))))
       for (const { Spec } of await list<{ Spec: { Name: string } }>("/services"))
         removed.delete(serviceKey(Spec.Name));
+    for (const { id } of this.#retained) removed.delete(id);
     for (const id of removed) this.#containers.delete(id);
     if (removed.size > 0) this.#save();
   }

@@ -46,6 +46,8 @@ export class Cluster {
   nowMs = 0;
   /** Each runs while the agent handles an upload, and may throw. */
   faults: { onChunk?: (bytes: number) => void; onReserve?: () => void; onStep?: () => void } = {};
+  /** Runs during a wait request, whose response then reports the exit code 0. */
+  onWait: (id: string) => unknown = () => undefined;
   readonly services: object[] = [];
   readonly engine: Engine;
   readonly #containers: Container[];
@@ -275,6 +277,10 @@ export class Cluster {
         this.#launched.has(id) ? undefined : this.startContainer(id),
       ),
       route("POST", "/containers/:id/restart", (_, id) => this.startContainer(id)),
+      route("POST", "/containers/:id/wait", async (_, id) => {
+        await this.onWait(id);
+        return { StatusCode: 0 };
+      }),
       route("DELETE", "/containers/:id", (_, id) => this.remove(id)),
       route("GET", "/containers/json", () => this.#containers.map(view)),
       route("GET", "/containers/:id/json", (_, id) => ({

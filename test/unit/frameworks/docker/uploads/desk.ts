@@ -88,7 +88,7 @@ export class Desk {
       headers: { "Content-Type": "application/json" },
     });
     const [response] = (await once(outgoing.end(JSON.stringify(body)), "response")) as [IncomingMessage];
-    const value = await json(response);
+    const value = response.statusCode === 204 ? undefined : await json(response);
     if ((response.statusCode ?? 0) >= 300) throw new Error((value as Error).message);
     return value as Value;
   }

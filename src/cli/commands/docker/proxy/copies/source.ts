@@ -57,6 +57,8 @@ async function sendIndependently(
   overwrites: boolean,
 ): Promise<readonly string[]> {
   const conflicts = await round.send({ mode: "mirror", keys, removed, overwrites });
+  // Output that was not downloaded may be a database, which must not get a part of another version.
+  if (round.reason === "read-only") return conflicts;
   const [held, parents] = [new Set(conflicts), new Set(conflicts.flatMap(lineageOf))];
   // A conflict's directory must not be removed, or replaced by a file.
   const isFree = (key: string) =>

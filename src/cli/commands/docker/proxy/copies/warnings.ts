@@ -25,7 +25,7 @@ export interface Notice {
 
 export const REASON_TEXTS: Readonly<Record<Reason, string>> = {
   tracked: "tracked by git",
-  "read-only": "mounted read-only",
+  "read-only": "mounted read-only or for output",
   "chosen-source": "chosen by a user",
   empty: "initially empty",
   ignored: "ignored by git",
