@@ -4,6 +4,8 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type Case, runCase } from "./case.ts";
+import { CONNECT } from "./cases/sdks.ts";
+import { differences } from "./clients/views.ts";
 import { type DockerCluster, startDockerCluster } from "./cluster.ts";
 import { type ReferenceSite, startReference } from "./reference.ts";
 
@@ -17,6 +19,18 @@ beforeAll(async () => {
   await Promise.all([reference, cluster].map(({ client }) => client.run("docker pull busybox")));
 });
 afterAll(() => Promise.all([reference?.destroy(), cluster?.destroy()]));
+
+test("inspect returns what was requested, and every field that dockerd sends", async () => {
+  const script = `${CONNECT}; $PYTHON ${import.meta.dirname}/clients/inspect_all.py`;
+  const [expected, actual] = await Promise.all(
+    [reference, cluster].map(async ({ client }) => {
+      const { code, output } = await runCase(client, { name: "inspect", script });
+      expect(code, output.slice(-2_000)).toBe(0);
+      return JSON.parse(output);
+    }),
+  );
+  expect(differences(expected, actual)).toEqual([]);
+});
 
 for (const file of readdirSync(CASES).sort()) {
   const { cases }: { cases: readonly Case[] } = await import(join(CASES, file));

@@ -41,6 +41,8 @@ export interface ContainerDefinition {
   readonly imageReference: string;
   readonly config: ContainerConfig;
   readonly hostConfig: HostConfig;
+  /** The log options that have no effect, for inspect. */
+  readonly ignoredLog?: { readonly Config: Readonly<Record<string, string>> };
   readonly mounts: readonly ContainerMount[];
   /** The address that `host-gateway` stands for in ExtraHosts. */
   readonly hostGateway?: string;

@@ -23,7 +23,12 @@ import { agentsOfClient, hostGatewayOf, isMissing, ownHosts } from "./client-mac
 import { mergeConfig, validateConfig } from "./request/config.ts";
 import { invalid, type Warn } from "./request/decode.ts";
 import { CREATE_REQUEST } from "./request/fields.ts";
-import { completeHostConfig, type RequestedHostConfig, validateRunOptions } from "./request/host-config.ts";
+import {
+  completeHostConfig,
+  type RequestedHostConfig,
+  splitLogOptions,
+  validateRunOptions,
+} from "./request/host-config.ts";
 import { mountsOf } from "./request/mounts.ts";
 import { HOST_GATEWAY } from "./run-options.ts";
 import { volumeRequestsOf } from "./task.ts";
@@ -132,7 +137,7 @@ async function define(context: Context, id: string, request: CreateRequest, opti
     imageId: image.id,
     imageReference: image.reference,
     config,
-    hostConfig,
+    ...splitLogOptions(hostConfig),
     ...storage,
     ...(await gatewayOf(context, hostConfig)),
     ...(isRootDenied ? { hasNoNewPrivileges: true } : {}),

@@ -1,13 +1,15 @@
 // Renders containers for inspect and for the list.
 
 import type { Container, Health } from "../model.ts";
+import { splitLink } from "../networks/model.ts";
 import { endpointViews, networkSettingsOf } from "../networks/views.ts";
 import { portListOf } from "../ports/views.ts";
 import { mountViews } from "../uploads/mounts.ts";
 import { redactMount } from "../volumes/model.ts";
 import { nameOf } from "./request/config.ts";
 import { zerosOf } from "./request/decode.ts";
-import { CONFIG, HOST_CONFIG } from "./request/fields.ts";
+import { CONFIG, DEVICE, DEVICE_REQUEST, HOST_CONFIG } from "./request/fields.ts";
+import { redactLogOptions } from "./request/log-config.ts";
 import { isRunning, statusText } from "./status.ts";
 import { argvOf } from "./task.ts";
 
@@ -28,7 +30,7 @@ export interface InspectOptions {
 }
 
 export function inspectView(container: Container, { isRedacted, execIds }: InspectOptions) {
-  const { config, hostConfig, imageId } = container.definition;
+  const { config, imageId } = container.definition;
   const [Path = "", ...Args] = argvOf(config);
   const Env = isRedacted ? (config.Env?.map((entry) => `${nameOf(entry)}=${REDACTED}`) ?? null) : config.Env;
   return {
@@ -51,17 +53,34 @@ export function inspectView(container: Container, { isRedacted, execIds }: Inspe
     ProcessLabel: "",
     AppArmorProfile: "",
     ExecIDs: execIds.length === 0 ? null : execIds,
-    HostConfig: {
-      ...HOST_CONFIG_DEFAULTS,
-      ...hostConfig,
-      ...(isRedacted && hostConfig.Mounts && { Mounts: hostConfig.Mounts.map(redactMount) }),
-      LogConfig: { Type: "json-file", Config: {}, ...hostConfig.LogConfig },
-    },
+    HostConfig: hostConfigView(container, isRedacted),
     GraphDriver: { Name: STORAGE_DRIVER, Data: { AgentID: container.layerAgentId ?? "" } },
     Mounts: mountViews(container.definition),
     Config: { ...CONFIG_DEFAULTS, ...config, Env },
     NetworkSettings: networkSettingsOf(container),
   };
+}
+
+function hostConfigView({ name, definition: { hostConfig, ignoredLog } }: Container, isRedacted: boolean) {
+  const { Mounts, Links, Devices, DeviceRequests, LogConfig } = hostConfig;
+  const options = { ...LogConfig?.Config, ...ignoredLog?.Config };
+  return {
+    ...HOST_CONFIG_DEFAULTS,
+    ...hostConfig,
+    ...(isRedacted && Mounts && { Mounts: Mounts.map(redactMount) }),
+    Links: Links?.map((link) => linkView(name, link)) ?? null,
+    Devices: Devices?.map((each) => ({ ...zerosOf(DEVICE), ...each })) ?? null,
+    DeviceRequests: DeviceRequests?.map((each) => ({ ...zerosOf(DEVICE_REQUEST), ...each })) ?? null,
+    LogConfig: {
+      Type: LogConfig?.Type ?? "json-file",
+      Config: isRedacted ? redactLogOptions(options) : options,
+    },
+  };
+}
+
+function linkView(container: string, link: string): string {
+  const { target, alias } = splitLink(link);
+  return `/${target}:/${container}/${alias}`;
 }
 
 export function summaryView(container: Container, now: number) {

@@ -5,6 +5,8 @@ const MINOR_MIN = 40;
 const MINOR_MAX = 45;
 
 export const API_VERSION = `1.${MINOR_MAX}`;
+/** The Docker release of this API version. Clients compare it to decide which features they may use. */
+export const DOCKER_VERSION = "26.1.0";
 export const API_VERSION_MIN = `1.${MINOR_MIN}`;
 
 /** @throws EngineError for an unsupported version, with the message from which clients learn the supported one */

@@ -58,6 +58,13 @@ function nextSampleTime({ engine }: Call): Promise<void> {
   return new Promise((resolve) => engine.clock.after(SAMPLE_INTERVAL_MS, resolve));
 }
 
+/** dockerd has these only with cgroup v1. */
+const UNKNOWN_BLOCK_IO = Object.fromEntries(
+  ["io_serviced", "io_queue", "io_service_time", "io_wait_time", "io_merged", "io_time", "sectors"].map(
+    (name) => [`${name}_recursive`, null],
+  ),
+);
+
 function statsView({ id, name }: Container, sample: Sample, previous: Sample): object {
   const interfaces = Object.entries(sample?.interfaces ?? {}).map(([device, { received, sent }]) => [
     device,
@@ -73,7 +80,7 @@ function statsView({ id, name }: Container, sample: Sample, previous: Sample): o
     read: timeOf(sample),
     preread: timeOf(previous),
     pids_stats: { current: sample?.usage.threads },
-    blkio_stats: { io_service_bytes_recursive: diskBytes ?? null },
+    blkio_stats: { ...UNKNOWN_BLOCK_IO, io_service_bytes_recursive: diskBytes ?? null },
     num_procs: 0,
     storage_stats: {},
     cpu_stats: cpuView(sample),

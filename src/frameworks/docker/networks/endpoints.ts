@@ -14,7 +14,7 @@ import {
 import type { Containers } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Endpoint } from "../model.ts";
-import { givesAddress, isBuiltIn, type Network } from "./model.ts";
+import { givesAddress, isBuiltIn, type Network, splitLink } from "./model.ts";
 import { SHARED_NETWORK_CONFLICT } from "./shared.ts";
 import { checkStaticAddress } from "./subnets.ts";
 import { linkTargetOf } from "./task-networks.ts";
@@ -76,10 +76,8 @@ export function parseEndpoint(network: Network, settings: unknown, context: Endp
   };
 }
 
-/** A link is `NAME`, `NAME:ALIAS`, or `/NAME:/CONTAINER/ALIAS` as inspect shows it. */
 function parseLink(network: Network, link: string, { containers, warn }: EndpointContext): readonly string[] {
-  const [target = "", path = target, excess] = link.trim().replace(/^\//, "").split(":");
-  const alias = path.slice(path.lastIndexOf("/") + 1);
+  const { target, alias, excess } = splitLink(link);
   if (excess !== undefined || target === "") throw new EngineError(400, `bad format for links: ${link}`);
   if (!givesAddress(network))
     throw new EngineError(

@@ -2,6 +2,7 @@
 import { createHash } from "node:crypto";
 import { CLUSTER_NETWORK } from "../../../contract/cluster-network.ts";
 import type { Container, Endpoint, Subnet } from "../model.ts";
+import type { IpamConfig } from "./subnets.ts";
 
 /** What a create request defines. */
 export interface NetworkRequest {
@@ -13,6 +14,10 @@ export interface NetworkRequest {
   readonly options: Readonly<Record<string, string>>;
   readonly labels: Readonly<Record<string, string>>;
   readonly subnet?: Subnet;
+  /** `IPAM.Config` as requested, with the entries that have no effect. */
+  readonly ipam?: readonly IpamConfig[];
+  /** Set if a stack has created it. Its services report them, because the CLI does not. */
+  readonly warnings?: readonly string[];
 }
 
 export interface Network extends NetworkRequest {
@@ -60,6 +65,12 @@ export function builtInNetworks(namespace: string): readonly Network[] {
 export function taskNetworkOf(name: string): string {
   const isUsable = /^[A-Za-z0-9][\w.-]{0,127}$/.test(name) && name !== CLUSTER_NETWORK;
   return isUsable ? name : `docker-${digestOf(name).slice(0, 16)}`;
+}
+
+/** A link is `NAME`, `NAME:ALIAS`, or `/NAME:/CONTAINER/ALIAS` as inspect shows it. */
+export function splitLink(link: string) {
+  const [target = "", path = target, excess] = link.trim().replace(/^\//, "").split(":");
+  return { target, alias: path.slice(path.lastIndexOf("/") + 1), excess };
 }
 
 /** Whether the container has a running task, and so an address. */

@@ -85,12 +85,23 @@ export function parseNetworkRequest(json: unknown, warn: Warn): NetworkRequest {
   if (scope !== "local" && scope !== "swarm") throw new EngineError(400, "Scope must be local or swarm");
   for (const [key, value] of Object.entries(options)) checkOption(key, value, warn);
   const [isInternal, isAttachable] = [body.Internal === true, body.Attachable === true];
-  const subnet = parseSubnet(body.IPAM?.Config ?? [], warn);
+  const ipam = body.IPAM?.Config?.filter((each) => Object.keys(each).length > 0) ?? [];
+  const subnet = parseSubnet(ipam, warn);
   if (subnet !== undefined && scope === "swarm")
     warn(
       `The subnet ${subnet.cidr} applies only to containers: the tasks of services have addresses of the cluster network`,
     );
-  return { name, driver, scope, isInternal, isAttachable, options, labels, ...(subnet && { subnet }) };
+  return {
+    name,
+    driver,
+    scope,
+    isInternal,
+    isAttachable,
+    options,
+    labels,
+    ...(subnet && { subnet }),
+    ...(ipam.length > 0 && { ipam }),
+  };
 }
 
 /** Like dockerd, it ignores the option's value. */

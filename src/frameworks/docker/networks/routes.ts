@@ -1,4 +1,5 @@
 // The routes below /networks.
+
 import { compareText } from "../../../kernel/ids.ts";
 import { namePatterns } from "../containers/name-patterns.ts";
 import { flag, honored, objectOf, opaque, text } from "../containers/request/decode.ts";
@@ -7,6 +8,7 @@ import { filtersParam, textParam } from "../http/query.ts";
 import type { Call, Reply, Route } from "../http/route.ts";
 import type { Container, Endpoint } from "../model.ts";
 import { userRequestOf } from "../state/audit.ts";
+import { STACK_LABEL } from "../swarm/spec/names.ts";
 import { checkCombination, parseEndpoint } from "./endpoints.ts";
 import { emitNetworkEvent } from "./events.ts";
 import { isAttached, isBuiltIn, type Network } from "./model.ts";
@@ -80,7 +82,8 @@ async function inspect(call: Call): Promise<Reply> {
 async function create({ engine, caller, json }: Call): Promise<Reply> {
   const ignored: string[] = [];
   const request = parseNetworkRequest(await json(), (warning) => ignored.push(warning));
-  const { id, warnings } = await engine.networks.create(caller, request);
+  const unprinted = STACK_LABEL in request.labels && ignored.length > 0 && { warnings: ignored };
+  const { id, warnings } = await engine.networks.create(caller, { ...request, ...unprinted });
   return { status: 201, body: { Id: id, Warning: [...ignored, ...warnings].join(". ") } };
 }
 

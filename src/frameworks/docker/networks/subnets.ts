@@ -14,7 +14,7 @@ export interface IpamConfig {
 
 export function parseSubnet(configs: readonly IpamConfig[], warn: Warn): Subnet | undefined {
   const config = configs.find(({ Subnet }) => Subnet !== undefined && !Subnet.includes(":"));
-  for (const { Subnet } of configs.filter((each) => each !== config && Object.keys(each).length > 0))
+  for (const { Subnet } of configs.filter((each) => each !== config))
     warn(`The IPAM.Config ${Subnet ?? "without a subnet"} is ignored: a network has one IPv4 subnet`);
   if (config === undefined) return undefined;
   const { Subnet: text = "", IPRange, Gateway, AuxiliaryAddresses: auxiliary } = config;

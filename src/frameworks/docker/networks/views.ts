@@ -76,7 +76,7 @@ export function networkView(network: Network, range: string | null, containers: 
     return [[container.id, { Name: container.name, EndpointID, MacAddress, IPv4Address, IPv6Address: "" }]];
   });
   const shared = range !== null && givesAddress(network) ? [{ Subnet: range }] : null;
-  const Config = network.subnet === undefined ? shared : [ipamConfigOf(network.subnet)];
+  const Config = network.ipam ?? (network.subnet === undefined ? shared : [ipamConfigOf(network.subnet)]);
   return {
     Name: network.name,
     Id: network.id,

@@ -157,6 +157,7 @@ const mount = record<ContainerMount>(
 export const containerDefinition: Exact<ContainerDefinition> = record(
   { imageId: string, imageReference: string, config, hostConfig, mounts: list(mount) },
   {
+    ignoredLog: record({ Config: stringMap }, {}),
     hostGateway: string,
     hasNoNewPrivileges: flag,
     agentIds: strings,

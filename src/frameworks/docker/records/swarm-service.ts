@@ -77,7 +77,7 @@ const template = record<TaskTemplate>(
     RestartPolicy: record({}, { Condition: string, Delay: number, MaxAttempts: number, Window: number }),
     Placement: record({}, { Constraints: strings, MaxReplicas: number }),
     Networks: list(record({}, { Target: string, Aliases: strings })),
-    LogDriver: record({}, { Options: stringMap }),
+    LogDriver: record({}, { Name: string, Options: stringMap }),
     ForceUpdate: number,
   },
 );

@@ -37,7 +37,14 @@ const network = record<Network>(
     options: stringMap,
     labels: stringMap,
   },
-  { subnet, isAdopted: flag },
+  {
+    subnet,
+    ipam: list(
+      record({}, { Subnet: string, IPRange: string, Gateway: string, AuxiliaryAddresses: stringMap }),
+    ),
+    warnings: list(string),
+    isAdopted: flag,
+  },
 );
 
 const origin = record<Origin>(

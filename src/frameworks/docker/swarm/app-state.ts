@@ -13,7 +13,7 @@ import { SERVICE_ID_LABEL, type Service, type ServiceRecord } from "./model.ts";
 import { withReplicas } from "./spec/mode.ts";
 
 /** Docker's default for `UpdateConfig.Monitor`. */
-const MONITOR_NS_DEFAULT = 5e9;
+export const MONITOR_NS_DEFAULT = 5e9;
 
 /** Undefined if the app was deleted. */
 export function serviceOf(record: ServiceRecord, state: ServicesState): Service | undefined {

@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { AgentSummary, EngineBase } from "../engine.ts";
 import { filtersParam } from "../http/query.ts";
 import type { Call, Reply } from "../http/route.ts";
+import { DOCKER_VERSION } from "../http/versions.ts";
 import { findByReference, matchesPrefixes, timeOf } from "./find.ts";
 import { DOWN_NODE_RETENTION_MS } from "./limits.ts";
 
@@ -62,7 +63,8 @@ function viewOf(node: Node, self: Node | undefined): object {
       Hostname: node.hostname,
       Platform: { Architecture: machine(), OS: "linux" },
       Resources: { NanoCPUs: Math.round(node.cpus * 1e9), MemoryBytes: Math.round(node.memoryMb * 2 ** 20) },
-      Engine: {},
+      Engine: { EngineVersion: DOCKER_VERSION, Plugins: [] },
+      TLSInfo: {},
     },
     Status: { State: node.isActive ? "ready" : "down", Addr },
     ManagerStatus:
@@ -92,9 +94,37 @@ export async function inspectNode({ engine, params }: Call): Promise<Reply> {
   return { status: 200, body: viewOf(findByReference("node", nodes, params.id ?? ""), selfOf(nodes)) };
 }
 
+/** The masters have none of Swarm's settings. */
+const SWARM_SPEC = {
+  Name: "default",
+  Labels: {},
+  Orchestration: { TaskHistoryRetentionLimit: 1 },
+  Raft: {
+    SnapshotInterval: 0,
+    KeepOldSnapshots: 0,
+    LogEntriesForSlowFollowers: 0,
+    ElectionTick: 0,
+    HeartbeatTick: 0,
+  },
+  Dispatcher: { HeartbeatPeriod: 0 },
+  CAConfig: { NodeCertExpiry: 0 },
+  TaskDefaults: {},
+  EncryptionConfig: { AutoLockManagers: false },
+};
+
 export function swarmOf(engine: EngineBase): object {
-  const Spec = { Name: "default", Labels: {}, Orchestration: {}, Raft: {}, Dispatcher: {}, CAConfig: {} };
-  return { ID: engine.frameworkId() ?? "", Version: { Index: 1 }, Spec };
+  return {
+    ID: engine.frameworkId() ?? "",
+    Version: { Index: 1 },
+    CreatedAt: timeOf(0),
+    UpdatedAt: timeOf(0),
+    Spec: SWARM_SPEC,
+    TLSInfo: {},
+    RootRotationInProgress: false,
+    DefaultAddrPool: [],
+    SubnetSize: 0,
+    DataPathPort: 0,
+  };
 }
 
 /** For GET /info. */

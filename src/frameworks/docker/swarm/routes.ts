@@ -16,6 +16,7 @@ import { sendLogs } from "./logs.ts";
 import { membershipRoutes } from "./membership.ts";
 import type { Service, SwarmTask } from "./model.ts";
 import { getNodes, inspectNode, listNodes } from "./nodes.ts";
+import { withDefaults } from "./spec/defaults.ts";
 import { modeNameOf } from "./spec/mode.ts";
 import { parseSpec } from "./spec/parse.ts";
 import type { ServiceSpec } from "./spec/types.ts";
@@ -70,7 +71,8 @@ function findTask(call: Call): SwarmTask {
 
 async function inspectService(call: Call): Promise<Reply> {
   const service = findService(call);
-  return ok(serviceView(call.caller, service, await loadAddresses(call, [service])));
+  const spec = booleanParam(call.query, "insertDefaults") ? withDefaults(service.spec) : service.spec;
+  return ok(serviceView(call.caller, { ...service, spec }, await loadAddresses(call, [service])));
 }
 
 async function inspectTask(call: Call): Promise<Reply> {

@@ -26,6 +26,7 @@ import {
 import { listNodes } from "./nodes.ts";
 import { portRequestsOf, updateBackends } from "./published-ports.ts";
 import { callServices } from "./services-api.ts";
+import { shownSpec } from "./spec/defaults.ts";
 import { isJob, modeNameOf } from "./spec/mode.ts";
 import { appIdOf, stackOf } from "./spec/names.ts";
 import type { ServiceSpec } from "./spec/types.ts";
@@ -95,7 +96,7 @@ export class DockerServices implements SwarmServices {
       if (modeNameOf(spec) !== modeNameOf(service.spec)) throw invalid("service mode change is not allowed");
       // Scaling keeps the image even if its tag has moved.
       const isScaling =
-        isDeepStrictEqual(spec.TaskTemplate, service.spec.TaskTemplate) &&
+        isDeepStrictEqual(shownSpec(spec).TaskTemplate, shownSpec(service.spec).TaskTemplate) &&
         !isDeepStrictEqual(spec.Mode, service.spec.Mode);
       const image = isScaling ? service.image : await imageOf(this.#engine, service.namespace, spec);
       await this.#change(change, service, { spec, image, iteration: nextIteration(service) });
@@ -181,7 +182,11 @@ export class DockerServices implements SwarmServices {
     const now = engine.clock.now();
     const touched = { ...before, index: before.index + 1, updatedAt: now.wallMs };
     // A repeated deployment keeps the spec to which a rollback returns.
-    if (!replacesTasks && rollback === undefined && isDeepStrictEqual(spec, before.spec))
+    if (
+      !replacesTasks &&
+      rollback === undefined &&
+      isDeepStrictEqual(shownSpec(spec), shownSpec(before.spec))
+    )
       return await this.#records.put(namespace, name, touched).then(() => this.#emit("update", touched));
     const previous = {
       spec: before.spec,

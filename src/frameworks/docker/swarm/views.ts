@@ -1,5 +1,6 @@
 // Services and tasks as the Engine API shows them.
 
+import { redactLogOptions } from "../containers/request/log-config.ts";
 import { type Caller, visibleTo } from "../http/caller.ts";
 import type { Network } from "../networks/model.ts";
 import { redactMount } from "../volumes/model.ts";
@@ -14,12 +15,13 @@ import {
 } from "./app-state.ts";
 import { timeOf } from "./find.ts";
 import type { Service, SwarmTask } from "./model.ts";
-import { LOG_OPTIONS } from "./spec/container.ts";
+import { shownSpec } from "./spec/defaults.ts";
 import { isJob } from "./spec/mode.ts";
 import type { ServiceSpec } from "./spec/types.ts";
 import { containerIdOf, tasksOf } from "./tasks.ts";
 
-function visibleSpec(caller: Caller, spec: ServiceSpec): ServiceSpec {
+function visibleSpec(caller: Caller, stored: ServiceSpec): ServiceSpec {
+  const spec = shownSpec(stored);
   const { ContainerSpec, LogDriver } = spec.TaskTemplate;
   if (!caller.isRedacted) return visibleTo(caller, spec);
   const { Env, Mounts } = ContainerSpec;
@@ -27,17 +29,14 @@ function visibleSpec(caller: Caller, spec: ServiceSpec): ServiceSpec {
     ...(Env && { Env: Env.map((entry) => entry.replace(/=.*/s, "=(redacted)")) }),
     ...(Mounts && { Mounts: Mounts.map(redactMount) }),
   };
-  // The options of other log drivers include tokens.
-  const options = Object.entries(LogDriver?.Options ?? {}).map(([key, value]) => [
-    key,
-    LOG_OPTIONS.includes(key) ? value : "(redacted)",
-  ]);
   return {
     ...spec,
     TaskTemplate: {
       ...spec.TaskTemplate,
       ContainerSpec: { ...ContainerSpec, ...redacted },
-      ...(options.length > 0 && { LogDriver: { ...LogDriver, Options: Object.fromEntries(options) } }),
+      ...(LogDriver?.Options && {
+        LogDriver: { ...LogDriver, Options: redactLogOptions(LogDriver.Options) },
+      }),
     },
   };
 }
@@ -122,6 +121,7 @@ export function taskView(caller: Caller, task: SwarmTask, networks: readonly Net
     Slot: task.slot,
     NodeID: task.agentId,
     DesiredState: task.desiredState,
+    Volumes: null,
     NetworksAttachments: attachmentsOf(task, networks),
     JobIteration: iteration !== undefined && task.isUpToDate ? { Index: iteration } : undefined,
     Status: {

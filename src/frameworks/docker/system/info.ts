@@ -3,7 +3,7 @@
 import { machine, release } from "node:os";
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Call, Reply } from "../http/route.ts";
-import { API_VERSION, API_VERSION_MIN } from "../http/versions.ts";
+import { API_VERSION, API_VERSION_MIN, DOCKER_VERSION } from "../http/versions.ts";
 import type { ContainerStatus } from "../model.ts";
 import { swarmInfo } from "../swarm/nodes.ts";
 import { ARCHITECTURE } from "./architecture.ts";
@@ -14,8 +14,6 @@ export interface ServerFacts {
   readonly hostname: string;
 }
 
-/** The Docker release of this API version. Clients compare it to decide which features they may use. */
-const DOCKER_VERSION = "26.1.0";
 const MIB = 1024 * 1024;
 
 /** The docker CLI prints a warning for each of these that is false. */
@@ -51,9 +49,36 @@ const RUNTIME = {
   LiveRestoreEnabled: true,
   ExperimentalBuild: false,
   Debug: false,
+  OomKillDisable: false,
   // Clients look up their Docker Hub credentials under this key.
   IndexServerAddress: "https://index.docker.io/v1/",
-  RegistryConfig: { InsecureRegistryCIDRs: [], IndexConfigs: {}, Mirrors: [] },
+  RegistryConfig: {
+    AllowNondistributableArtifactsCIDRs: null,
+    AllowNondistributableArtifactsHostnames: null,
+    InsecureRegistryCIDRs: [],
+    IndexConfigs: {},
+    Mirrors: [],
+  },
+};
+
+const NO_COMMIT = { ID: "", Expected: "" };
+
+/** dockerd always sends these facts about its process and its host. A cluster has no single value for them. */
+const UNKNOWN = {
+  NFd: 0,
+  NGoroutines: 0,
+  NEventsListener: 0,
+  OSVersion: "",
+  DockerRootDir: "",
+  HttpProxy: "",
+  HttpsProxy: "",
+  NoProxy: "",
+  Isolation: "",
+  GenericResources: null,
+  CDISpecDirs: [],
+  ContainerdCommit: NO_COMMIT,
+  RuncCommit: NO_COMMIT,
+  InitCommit: NO_COMMIT,
 };
 
 export function version(facts: ServerFacts): Reply {
@@ -65,12 +90,13 @@ export function version(facts: ServerFacts): Reply {
     KernelVersion: release(),
     GitCommit: "",
     GoVersion: "",
+    BuildTime: "",
   };
   const body = {
     Platform: { Name: "Tepui" },
     Components: [
       { Name: "Engine", Version: DOCKER_VERSION, Details: { ...details, Experimental: "false" } },
-      { Name: "Tepui", Version: facts.version, Details: {} },
+      { Name: "Tepui", Version: facts.version, Details: { GitCommit: "" } },
     ],
     Version: DOCKER_VERSION,
     ...details,
@@ -97,6 +123,7 @@ export async function info(facts: ServerFacts, call: Call): Promise<Reply> {
     Images: images.length,
     ...KERNEL_FEATURES,
     ...RUNTIME,
+    ...UNKNOWN,
     NCPU: Math.ceil(active.reduce((sum, { cpus }) => sum + cpus, 0)),
     MemTotal: Math.round(active.reduce((sum, { memoryMb }) => sum + memoryMb, 0) * MIB),
     Name: facts.hostname,

@@ -106,7 +106,7 @@ const docker = allow(
   `id name namespace owner createdBy appId definition image imageId imageReference agentIds networkContainerId
   status goal health log task phase stop cause runs taskId frameworkId containerId layer layerAgentId
   home formerHome agentId hostname address agentAddress ipAddress ports protocol hostIp backends
-  endpoints networkId taskNetwork links subnet cidr gateway range driver scope
+  endpoints networkId taskNetwork links subnet cidr gateway range ipam Subnet IPRange Gateway driver scope
   previous replaced update uploads copies reason origins user project`,
   {
     labels,

@@ -3,6 +3,7 @@ import { expect, test } from "vitest";
 import type { Engine } from "../../../../src/frameworks/docker/engine.ts";
 import { JOB_COMPLETIONS_MAX } from "../../../../src/frameworks/docker/swarm/limits.ts";
 import { parametersOf } from "../../../../src/frameworks/docker/swarm/spec/container.ts";
+import { shownSpec } from "../../../../src/frameworks/docker/swarm/spec/defaults.ts";
 import { parseSpec } from "../../../../src/frameworks/docker/swarm/spec/parse.ts";
 import { backoffOf, restartLabelsOf } from "../../../../src/frameworks/docker/swarm/spec/restarts.ts";
 import { warnOfSecondWriter } from "../../../../src/frameworks/docker/swarm/spec/second-writer.ts";
@@ -50,6 +51,20 @@ test("an ignored field gives a warning and stays in the spec, but does not reach
   expect(parametersOf(spec.TaskTemplate, false, () => false)).toEqual([
     { key: "log-opt", value: "max-size=1m" },
   ]);
+});
+
+test("a spec that a client sends back as it was shown is the same, and gives no warning", async () => {
+  const ContainerSpec = {
+    Image: "busybox",
+    Privileges: {},
+    Ulimits: [{ Name: "core" }],
+    Secrets: [{ File: { Name: "a" } }],
+  };
+  const shown = shownSpec(
+    (await parse({ ContainerSpec, RestartPolicy: {} }, { UpdateConfig: { Delay: 1 } })).spec,
+  );
+  const { spec, warnings } = await parse({}, shown);
+  expect([shownSpec(spec), warnings]).toEqual([shown, []]);
 });
 
 test.each([

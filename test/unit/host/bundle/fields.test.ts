@@ -30,7 +30,7 @@ const REDACTED: Readonly<Record<keyof StoredTypes, string>> = {
     o options.* Options.* Config.* Sysctls.* Hostname WorkingDir Dir StopSignal Binds VolumesFrom Subpath Tmpfs.* tmpfs within
     CapAdd CapDrop CapabilityAdd CapabilityDrop GroupAdd Groups IpcMode PidMode SecurityOpt PathOnHost PathInContainer
     CgroupPermissions DeviceIDs Capabilities Dns DnsOptions DnsSearch Nameservers Search Options ExtraHosts Hosts hostGateway
-    auxiliary.* copies.subpath machine path real directory slot`,
+    auxiliary.* AuxiliaryAddresses.* copies.subpath machine path real directory slot`,
   kubernetes: "labels.* uri sha256 ca cert key servers directory listed.reason",
 };
 

@@ -61,7 +61,7 @@ export function mergeConfig(
 function mergeCommand(given: Requested, image: Requested): Pick<ContainerConfig, "Cmd" | "Entrypoint"> {
   const Cmd = given.Cmd ?? (given.Entrypoint?.length ? null : (image.Cmd ?? null));
   const entrypoint = given.Entrypoint ?? image.Entrypoint ?? null;
-  const Entrypoint = entrypoint?.join(" ") ? entrypoint : null;
+  const Entrypoint = entrypoint?.join(" ") || given.Entrypoint?.length === 0 ? entrypoint : null;
   if (!(Entrypoint?.[0] ?? Cmd?.[0])) throw invalid("no command specified");
   return { Cmd, Entrypoint };
 }

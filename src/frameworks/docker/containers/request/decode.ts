@@ -29,7 +29,7 @@ export function honored(type: JsonType): Field {
   return { use: "honored", type };
 }
 
-/** The field is dropped with a warning, because the container works without it. */
+/** The field has no effect, but the container works without it. It is kept, because clients compare it with inspect. */
 export function warning(type: JsonType, reason: string, ...except: readonly unknown[]): Field {
   return { use: "warning", type, reason, except };
 }
@@ -111,6 +111,11 @@ export function keepingZero(type: JsonType): JsonType {
   return { ...type, keepsZero: true };
 }
 
+/** A pointer to a struct in Go: an empty object differs from none. */
+export function optional(fields: Fields): Field {
+  return honored(keepingZero(objectOf(fields)));
+}
+
 export function objectOf(fields: Fields): JsonType {
   const byKey = new Map(Object.entries(fields).map((entry) => [entry[0].toLowerCase(), entry]));
   return {
@@ -137,7 +142,7 @@ function decodeField(field: Field, given: unknown, path: string, warn: Warn): un
   if (field.use === "honored" || field.except.includes(value)) return value;
   if (field.use === "refused") throw invalid(`${path} is not supported: ${field.reason}`);
   warn(`${path} is ignored: ${field.reason}`);
-  return undefined;
+  return value;
 }
 
 function isZero(value: unknown): boolean {
@@ -145,7 +150,7 @@ function isZero(value: unknown): boolean {
 }
 
 /** Go sends an unset struct as an object of zero values. */
-function isDeepZero(value: unknown): boolean {
+export function isDeepZero(value: unknown): boolean {
   return isZero(value) || (isObject(value) && Object.values(value).every(isZero));
 }
 

@@ -13,6 +13,7 @@ import {
   objectOf,
   omitted,
   opaque,
+  optional,
   refused,
   text,
   textMap,
@@ -20,6 +21,7 @@ import {
   warning,
   words,
 } from "./decode.ts";
+import { logOptions, NO_LOG_DRIVERS } from "./log-config.ts";
 
 const ONLY_RUNC =
   "agents run containers with runc. For a GPU, remove the runtime and use --gpus 1, or in Compose " +
@@ -81,7 +83,7 @@ const BIND_OPTIONS: Fields = {
 const VOLUME_OPTIONS: Fields = {
   NoCopy: honored(flag),
   Labels: honored(textMap),
-  DriverConfig: honored(objectOf({ Name: VOLUME_DRIVER, Options: honored(textMap) })),
+  DriverConfig: optional({ Name: VOLUME_DRIVER, Options: honored(textMap) }),
   Subpath: honored(text),
 };
 
@@ -92,18 +94,18 @@ const MOUNT: Fields = {
   ReadOnly: honored(flag),
   // Mounts on Linux are always consistent, which satisfies every level.
   Consistency: honored(text),
-  BindOptions: honored(objectOf(BIND_OPTIONS)),
-  VolumeOptions: honored(objectOf(VOLUME_OPTIONS)),
-  TmpfsOptions: honored(objectOf({ SizeBytes: honored(integer), Mode: honored(integer) })),
+  BindOptions: optional(BIND_OPTIONS),
+  VolumeOptions: optional(VOLUME_OPTIONS),
+  TmpfsOptions: optional({ SizeBytes: honored(integer), Mode: honored(integer) }),
 };
 
-const DEVICE: Fields = {
+export const DEVICE: Fields = {
   PathOnHost: honored(text),
   PathInContainer: honored(text),
   CgroupPermissions: honored(text),
 };
 
-const DEVICE_REQUEST: Fields = {
+export const DEVICE_REQUEST: Fields = {
   Driver: refused(text, 'the drivers are "nvidia" and "cdi"', "nvidia", "cdi"),
   Count: honored(integer),
   DeviceIDs: honored(texts),
@@ -125,7 +127,7 @@ const LIMITS: Fields = {
   CpuQuota: honored(integer),
   Memory: honored(integer),
   MemoryReservation: honored(integer),
-  // validate.ts warns if it exceeds Memory.
+  // host-config.ts warns if it exceeds Memory.
   MemorySwap: honored(integer),
   PidsLimit: honored({ ...integer, zero: null }),
 };
@@ -145,7 +147,11 @@ const OTHER_RESOURCES: Fields = {
   DeviceCgroupRules: refused(texts, "name each device in Devices (--device)"),
   KernelMemory: warning(omitted(integer), "kernel memory counts toward Memory"),
   KernelMemoryTCP: warning(omitted(integer), "agents do not limit TCP buffers separately"),
-  MemorySwappiness: warning({ ...integer, zero: null }, "containers use the machine's swappiness", -1),
+  MemorySwappiness: warning(
+    { ...keepingZero(integer), zero: null },
+    "containers use the machine's swappiness",
+    -1,
+  ),
   OomKillDisable: warning(flag, "a container that exceeds its memory limit is killed"),
   CpuCount: warning(integer, WINDOWS),
   CpuPercent: warning(integer, WINDOWS),
@@ -158,9 +164,8 @@ const RESTART_POLICY = honored(objectOf({ Name: honored(text), MaximumRetryCount
 const PORT_BINDING: Fields = { HostIp: honored(text), HostPort: honored(text) };
 
 const LOG_CONFIG: Fields = {
-  Type: warning(text, "agents keep the output in files, for docker logs", "json-file", "local", "none"),
-  // validate.ts warns about options other than max-size and max-file.
-  Config: honored(textMap),
+  Type: warning(text, NO_LOG_DRIVERS, "json-file", "local", "none"),
+  Config: honored(logOptions),
 };
 
 export const HOST_CONFIG: Fields = {

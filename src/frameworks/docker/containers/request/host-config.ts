@@ -6,11 +6,13 @@ import { describeInvalidOption } from "../../../../contract/container-options/ru
 import type { Parameter } from "../../../../contract/types.ts";
 import { ipVersionOf } from "../../../../kernel/address.ts";
 import { parseGpuType } from "../../../../kernel/agents/gpu-type.ts";
+import { partition } from "../../../../kernel/lists.ts";
 import type { ContainerDefinition } from "../../model.ts";
 import type { DeviceRequest, HostConfig, RestartPolicy } from "../api-types.ts";
 import { isAnyGpu } from "../resources.ts";
 import { findInvalidField, HOST_GATEWAY } from "../run-options.ts";
 import { invalid, type Warn } from "./decode.ts";
+import { LOG_OPTIONS } from "./log-config.ts";
 
 /** A decoded HostConfig, before the defaults. */
 export type RequestedHostConfig = Partial<Omit<HostConfig, "RestartPolicy">> & {
@@ -23,7 +25,7 @@ const CFS_US = { min: 1_000, max: 1_000_000 };
 const NANO_CPUS_MIN = 10_000_000;
 
 export function completeHostConfig(given: RequestedHostConfig, warn: Warn): HostConfig {
-  const { NetworkMode = "default", PortBindings = {}, LogConfig, CapAdd, CapDrop } = given;
+  const { NetworkMode = "default", PortBindings = {}, CapAdd, CapDrop } = given;
   const host: HostConfig = {
     AutoRemove: false,
     PublishAllPorts: false,
@@ -36,7 +38,6 @@ export function completeHostConfig(given: RequestedHostConfig, warn: Warn): Host
         bindings?.map(({ HostIp = "", HostPort = "" }) => ({ HostIp, HostPort })) ?? null,
       ]),
     ),
-    ...(LogConfig?.Config === undefined ? {} : { LogConfig: withKnownLogOptions(LogConfig, warn) }),
   };
   if (host.AutoRemove && host.RestartPolicy.Name !== "no")
     throw invalid("can't create 'AutoRemove' container with restart policy");
@@ -100,13 +101,16 @@ function cpuProblem({ NanoCpus, CpuPeriod, CpuQuota = 0, CpuShares = 0 }: HostCo
     : undefined;
 }
 
-function withKnownLogOptions(log: NonNullable<HostConfig["LogConfig"]>, warn: Warn) {
-  const known = Object.entries(log.Config ?? {}).filter(([key]) => {
-    const isKnown = key === "max-size" || key === "max-file";
-    if (!isKnown) warn(`The log option ${key} is ignored: the options are max-size and max-file`);
-    return isKnown;
-  });
-  return { ...log, Config: Object.fromEntries(known) };
+/** The previous release shows all of `hostConfig` to viewers, so the options that may be tokens are stored beside it. */
+export function splitLogOptions(host: HostConfig): Pick<ContainerDefinition, "hostConfig" | "ignoredLog"> {
+  const [known, others] = partition(Object.entries(host.LogConfig?.Config ?? {}), ([key]) =>
+    LOG_OPTIONS.includes(key),
+  );
+  if (others.length === 0) return { hostConfig: host };
+  return {
+    hostConfig: { ...host, LogConfig: { ...host.LogConfig, Config: Object.fromEntries(known) } },
+    ignoredLog: { Config: Object.fromEntries(others) },
+  };
 }
 
 function validateCapabilities(field: string, names: readonly string[] = []): void {

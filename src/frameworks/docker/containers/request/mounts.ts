@@ -5,7 +5,7 @@ import { driverField, driverOf, type VolumeSpec } from "../../volumes/model.ts";
 import { checkVolumeName, checkVolumeOptions, type VolumeOptions } from "../../volumes/request.ts";
 import type { ContainerConfig, HostConfig, MountRequest } from "../api-types.ts";
 import { isDockerSocket } from "../bind-advice.ts";
-import { invalid } from "./decode.ts";
+import { invalid, isDeepZero } from "./decode.ts";
 
 export interface MountContext {
   /** Whether the client's machine is an agent. Only then is the missing source of a bind mount created. */
@@ -106,7 +106,7 @@ function parseMount(request: MountRequest, context: MountContext): ContainerMoun
   const common = { Destination: destinationOf(Target, prefix), Mode: "", RW: !ReadOnly };
   if (Type !== "bind" && Type !== "volume" && Type !== "tmpfs") throw invalid(`${prefix}mount type unknown`);
   for (const [type, field] of Object.entries(OPTIONS_OF_TYPE))
-    if (type !== Type && request[field] !== undefined)
+    if (type !== Type && !isDeepZero(request[field]))
       throw invalid(`${field} must not be specified on mount type "${Type}"`);
   if (Type === "bind") return parseBindMount(request, common, context);
   return Type === "volume" ? parseVolumeMount(request, common, context) : parseTmpfsMount(request, common);

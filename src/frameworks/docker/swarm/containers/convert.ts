@@ -8,6 +8,7 @@ import type { Container, ContainerMount, Endpoint, Health } from "../../model.ts
 import type { Network } from "../../networks/model.ts";
 import { appAt } from "../app-state.ts";
 import type { SwarmTask, TaskContainer } from "../model.ts";
+import { hostEntries } from "../spec/container.ts";
 import { attachedNetworksOf } from "../spec/names.ts";
 import type { Mount } from "../spec/types.ts";
 import { containerIdOf } from "../tasks.ts";
@@ -121,7 +122,18 @@ function configOf(task: SwarmTask, image: ResolvedImage | undefined): ContainerC
 function hostConfigOf({ spec: { TaskTemplate } }: SwarmTask, endpoints: readonly Endpoint[]): HostConfig {
   const { Mounts, CapabilityAdd, CapabilityDrop, ReadOnly, Sysctls, Init } = TaskTemplate.ContainerSpec;
   const { MemoryBytes, NanoCPUs, Pids } = TaskTemplate.Resources?.Limits ?? {};
+  const { Groups, Hosts, DNSConfig = {}, Ulimits = [] } = TaskTemplate.ContainerSpec;
+  const { Name, Options } = TaskTemplate.LogDriver ?? {};
   const optional = {
+    // A service's output stays readable with the driver `none`.
+    LogConfig: { Type: Name === "none" ? undefined : Name, Config: Options },
+    Isolation: "default",
+    Ulimits,
+    GroupAdd: Groups,
+    ExtraHosts: Hosts?.flatMap(hostEntries),
+    Dns: DNSConfig.Nameservers,
+    DnsSearch: DNSConfig.Search,
+    DnsOptions: DNSConfig.Options,
     Mounts,
     Sysctls,
     Init,

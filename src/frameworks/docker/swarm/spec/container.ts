@@ -5,13 +5,13 @@ import { isOnCeph } from "../../../../contract/named-volumes.ts";
 import { partition } from "../../../../kernel/lists.ts";
 import type { NamedVolume } from "../../../shared/definitions/types.ts";
 import { omitUndefined } from "../../../shared/tasks/omit-undefined.ts";
-import { invalid, type Warn } from "../../containers/request/decode.ts";
+import { invalid, isDeepZero, type Warn } from "../../containers/request/decode.ts";
+import { LOG_OPTIONS } from "../../containers/request/log-config.ts";
 import type { SocketTest } from "../../socket/mounts.ts";
 import { driverField, type VolumeSpec } from "../../volumes/model.ts";
 import { parseVolumeOptions } from "../../volumes/request.ts";
 import type { ContainerSpec, Healthcheck, Mount, TaskTemplate } from "./types.ts";
 
-export const LOG_OPTIONS: readonly string[] = ["max-size", "max-file"];
 const HEALTH_SECONDS_DEFAULT = 30;
 const HEALTH_RETRIES_DEFAULT = 3;
 
@@ -63,7 +63,7 @@ export function parametersOf(
 }
 
 /** Swarm has the lines of /etc/hosts. */
-function hostEntries(line: string): readonly string[] {
+export function hostEntries(line: string): readonly string[] {
   const [address, ...names] = line.trim().split(/\s+/);
   if (names.length === 0) throw invalid(`Hosts: ${JSON.stringify(line)} must be an address and a name`);
   return names.map((name) => `${name}:${address}`);
@@ -140,7 +140,7 @@ function storageOf(mount: Omit<VolumeSpec, "labels">, recorded: VolumeSpec | und
 /** Without a Test, the image's check applies. */
 export function healthChecksOf(check: Healthcheck | undefined, warn: Warn): readonly object[] {
   const [kind, ...words] = check?.Test ?? [];
-  if (check === undefined || kind === "NONE") return [];
+  if (check === undefined || isDeepZero(check) || kind === "NONE") return [];
   if (kind === undefined) {
     warn("Healthcheck is ignored without a Test: the image's HEALTHCHECK applies with its own settings");
     return [];

@@ -1,6 +1,5 @@
 // Every field of the Engine API 1.45's ServiceSpec, SecretSpec and ConfigSpec, and what happens to it.
 import {
-  type Field,
   type Fields,
   flag,
   honored,
@@ -12,13 +11,15 @@ import {
   mapOf,
   objectOf,
   opaque,
+  optional,
   refused,
   text,
   textMap,
   texts,
+  warning,
 } from "../../containers/request/decode.ts";
+import { logOptions, NO_LOG_DRIVERS } from "../../containers/request/log-config.ts";
 import { VOLUME_DRIVER } from "../../volumes/request.ts";
-import { LOG_OPTIONS } from "./container.ts";
 
 const WINDOWS = "it applies only to Windows";
 const OWNER = "the file belongs to the container's user";
@@ -55,35 +56,12 @@ const plainText: JsonType = {
   },
 };
 
-/** Unlike a container, a service keeps an ignored field, because clients update it by sending its spec back. */
-function ignored(type: JsonType, reason: string, ...except: readonly unknown[]): Field {
-  return honored({
-    ...type,
-    decode(value, path, warn) {
-      const decoded = type.decode(value, path, warn);
-      const isSet = Array.isArray(decoded) ? decoded.length > 0 : Boolean(decoded);
-      if (isSet && !except.includes(decoded)) warn(`${path} is ignored: ${reason}`);
-      return decoded;
-    },
-  });
-}
-
 const ratio: JsonType = {
   zero: 0,
   keepsZero: true,
   decode(value, path) {
     if (typeof value === "number" && value >= 0 && value <= 1) return value;
     throw invalid(`${path} must be between 0 and 1`);
-  },
-};
-
-const logOptions: JsonType = {
-  ...textMap,
-  decode(value, path, warn) {
-    const options = textMap.decode(value, path, warn) as object;
-    for (const key of Object.keys(options).filter((each) => !LOG_OPTIONS.includes(each)))
-      warn(`${path}.${key} is ignored: only ${LOG_OPTIONS.join(" and ")} apply`);
-    return options;
   },
 };
 
@@ -98,30 +76,30 @@ const MOUNT: Fields = {
   Target: honored(plainText),
   ReadOnly: honored(flag),
   Consistency: honored(text),
-  BindOptions: section({
+  BindOptions: optional({
     Propagation: honored(oneOf("private", "rprivate", "shared", "rshared", "slave", "rslave")),
     CreateMountpoint: honored(flag),
     NonRecursive: refused(flag, "bind mounts include the mounts below their source"),
     ReadOnlyNonRecursive: honored(flag),
     ReadOnlyForceRecursive: refused(flag, "the mounts below a read-only bind mount stay writable"),
   }),
-  VolumeOptions: section({
+  VolumeOptions: optional({
     NoCopy: honored(flag),
     Labels: honored(mapOf(plainText)),
-    DriverConfig: section({
+    DriverConfig: optional({
       Name: VOLUME_DRIVER,
       Options: honored(mapOf(plainText)),
     }),
     Subpath: honored(text),
   }),
-  TmpfsOptions: section({ SizeBytes: honored(amount), Mode: honored(between(0, 0o7777)) }),
+  TmpfsOptions: optional({ SizeBytes: honored(amount), Mode: honored(between(0, 0o7777)) }),
   ClusterOptions: refused(opaque, "cluster volumes need a CSI plugin"),
 };
 
 const FILE: Fields = {
   Name: honored(text),
-  UID: ignored(text, OWNER, "0"),
-  GID: ignored(text, OWNER, "0"),
+  UID: warning(text, OWNER, "0"),
+  GID: warning(text, OWNER, "0"),
   Mode: honored(between(0, 0o777)),
 };
 
@@ -132,7 +110,7 @@ const PRIVILEGES: Fields = {
     Mode: honored(oneOf("default", "unconfined")),
     Profile: refused(text, "a service cannot bring its own seccomp profile"),
   }),
-  AppArmor: section({ Mode: ignored(text, "containers run without AppArmor profiles", "disabled") }),
+  AppArmor: section({ Mode: warning(text, "containers run without AppArmor profiles", "disabled") }),
   NoNewPrivileges: honored(flag),
 };
 
@@ -146,7 +124,7 @@ const CONTAINER: Fields = {
   Dir: honored(text),
   User: honored(text),
   Groups: honored(texts),
-  Privileges: section(PRIVILEGES),
+  Privileges: optional(PRIVILEGES),
   Init: honored(keepingZero(flag)),
   TTY: honored(flag),
   OpenStdin: honored(flag),
@@ -154,20 +132,20 @@ const CONTAINER: Fields = {
   Mounts: sections(MOUNT),
   StopSignal: honored(text),
   StopGracePeriod: honored(keepingZero(amount)),
-  Healthcheck: section({
+  Healthcheck: optional({
     Test: honored(texts),
     Interval: honored(amount),
     Timeout: honored(amount),
     Retries: honored(amount),
     StartPeriod: honored(amount),
-    StartInterval: ignored(amount, "the check also runs at its Interval during the start period"),
+    StartInterval: warning(amount, "the check also runs at its Interval during the start period"),
   }),
   Hosts: honored(texts),
-  DNSConfig: section({ Nameservers: honored(texts), Search: honored(texts), Options: honored(texts) }),
+  DNSConfig: optional({ Nameservers: honored(texts), Search: honored(texts), Options: honored(texts) }),
   Secrets: sections({
     File: section({
       ...FILE,
-      Mode: ignored(between(0, 0o7777), "a secret has the mode 0400", 0o400, 0o440, 0o444),
+      Mode: warning(between(0, 0o7777), "a secret has the mode 0400", 0o400, 0o440, 0o444),
     }),
     SecretID: honored(text),
     SecretName: honored(text),
@@ -183,7 +161,7 @@ const CONTAINER: Fields = {
   CapabilityAdd: honored(texts),
   CapabilityDrop: honored(texts),
   Ulimits: sections({ Name: honored(text), Soft: honored(integer), Hard: honored(integer) }),
-  OomScoreAdj: ignored(between(-1_000, 1_000), "agents set the OOM score of their containers"),
+  OomScoreAdj: warning(between(-1_000, 1_000), "agents set the OOM score of their containers"),
 };
 
 const NETWORKS = sections({
@@ -198,14 +176,14 @@ const TASK: Fields = {
   NetworkAttachmentSpec: refused(opaque, "use docker network connect"),
   Runtime: refused(text, 'the only runtime is "container"', "container"),
   Resources: section({
-    Limits: section({ NanoCPUs: honored(amount), MemoryBytes: honored(amount), Pids: honored(amount) }),
-    Reservations: section({
+    Limits: optional({ NanoCPUs: honored(amount), MemoryBytes: honored(amount), Pids: honored(amount) }),
+    Reservations: optional({
       NanoCPUs: honored(amount),
       MemoryBytes: honored(amount),
       GenericResources: refused(opaque, "define a service that needs GPUs with tepui service apply"),
     }),
   }),
-  RestartPolicy: section({
+  RestartPolicy: optional({
     Condition: honored(oneOf("any", "on-failure", "none")),
     Delay: honored(keepingZero(amount)),
     MaxAttempts: honored(keepingZero(amount)),
@@ -213,7 +191,7 @@ const TASK: Fields = {
   }),
   Placement: section({
     Constraints: honored(texts),
-    Preferences: ignored(
+    Preferences: warning(
       listOf(objectOf({ Spread: section({ SpreadDescriptor: honored(text) }) })),
       "tasks spread over zones and agents",
     ),
@@ -222,8 +200,8 @@ const TASK: Fields = {
     Platforms: sections({ Architecture: honored(text), OS: honored(text) }),
   }),
   Networks: NETWORKS,
-  LogDriver: section({
-    Name: ignored(text, "agents keep the output of tasks in files", "json-file", "local"),
+  LogDriver: optional({
+    Name: warning(text, NO_LOG_DRIVERS, "json-file", "local"),
     Options: honored(logOptions),
   }),
   ForceUpdate: honored(amount),
@@ -232,14 +210,14 @@ const TASK: Fields = {
 const UPDATE: Fields = {
   Parallelism: honored(keepingZero(amount)),
   Delay: honored(amount),
-  FailureAction: ignored(
+  FailureAction: warning(
     oneOf("pause", "continue", "rollback"),
     "an update waits until its new tasks are healthy",
     "pause",
     "rollback",
   ),
   Monitor: honored(amount),
-  MaxFailureRatio: ignored(ratio, "the first failed task triggers the FailureAction"),
+  MaxFailureRatio: warning(ratio, "the first failed task triggers the FailureAction", 0),
   Order: honored(oneOf("stop-first", "start-first")),
 };
 
@@ -271,7 +249,7 @@ export const SERVICE_SPEC = objectOf({
       Protocol: honored(oneOf("tcp", "udp")),
       TargetPort: honored(port),
       PublishedPort: honored(port),
-      PublishMode: ignored(
+      PublishMode: warning(
         oneOf("ingress", "host"),
         "ports are published on the hosts of this API",
         "ingress",

@@ -39,8 +39,10 @@ export async function parseSpec(body: unknown, context: Context): Promise<Servic
   };
 }
 
-async function withNetworkId(attachment: NetworkAttachment, { networks, namespace }: Context) {
-  return { ...attachment, Target: (await networks.find(namespace, attachment.Target ?? "")).id };
+async function withNetworkId(attachment: NetworkAttachment, { networks, namespace, warn }: Context) {
+  const { id, name, warnings = [] } = await networks.find(namespace, attachment.Target ?? "");
+  for (const warning of warnings) warn(`network ${name}: ${warning}`);
+  return { ...attachment, Target: id };
 }
 
 function completePort(port: PortConfig): PortConfig {

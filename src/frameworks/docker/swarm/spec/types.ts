@@ -30,7 +30,7 @@ export interface TaskTemplate {
   };
   readonly Placement?: { readonly Constraints?: readonly string[]; readonly MaxReplicas?: number };
   readonly Networks?: readonly NetworkAttachment[];
-  readonly LogDriver?: { readonly Options?: Labels };
+  readonly LogDriver?: { readonly Name?: string; readonly Options?: Labels };
   readonly ForceUpdate?: number;
 }
 

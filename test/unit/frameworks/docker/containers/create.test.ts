@@ -1,3 +1,4 @@
+import { inspect } from "node:util";
 import { describe, expect, test } from "vitest";
 import { withoutSecrets } from "../../../../../src/contract/redact-secrets.ts";
 import { explainMissingBind } from "../../../../../src/frameworks/docker/containers/bind-advice.ts";
@@ -68,13 +69,32 @@ describe("the fields of HostConfig", () => {
       IOMaximumBandwidth: 1,
       Annotations: { a: "b" },
       CgroupnsMode: "host",
-      LogConfig: { Type: "syslog" },
-      FromTheFuture: 1,
+      LogConfig: { Type: "syslog", Config: {} },
     }),
-  )("%s is dropped with a warning", async (field, value) => {
+  )("%s gives a warning, and inspect returns it", async (field, value) => {
     const { container, warnings } = await createWith({ [field]: value });
     expect(warnings).toEqual([expect.stringMatching(`^HostConfig.${field}.* is ignored: `)]);
-    expect(container.definition.hostConfig).not.toHaveProperty(field);
+    expect(inspectView(container, { isRedacted: false, execIds: [] }).HostConfig).toHaveProperty(
+      field,
+      value,
+    );
+  });
+
+  test("an unknown field is dropped with a warning", async () => {
+    const { container, warnings } = await createWith({ FromTheFuture: 1 });
+    expect(warnings).toEqual(["HostConfig.FromTheFuture is ignored: the field is unknown"]);
+    expect(container.definition.hostConfig).not.toHaveProperty("FromTheFuture");
+  });
+
+  test("a log driver's token reaches neither the task nor a viewer, also after a rollback", async () => {
+    const Config = { "splunk-token": "sesame", "max-size": "1m" };
+    const { container, task, warnings } = await createWith({ LogConfig: { Config } });
+    const view = (isRedacted: boolean) => inspectView(container, { isRedacted, execIds: [] });
+    expect(warnings).toEqual([expect.stringContaining("splunk-token is ignored")]);
+    expect(view(false).HostConfig.LogConfig.Config).toEqual(Config);
+    expect(inspect([view(true), task, container.definition.hostConfig], { depth: null })).not.toContain(
+      "sesame",
+    );
   });
 
   test("the refusal of --gpus device=1 says how to request a GPU", async () => {
