@@ -88,6 +88,8 @@ const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
   MANAGED_TASKS_MAX: "frameworks/custom/runtime.test.ts",
   NAMESPACE_WORKLOADS_MAX: "frameworks/custom/runtime.test.ts",
   MEMBERS_MAX: "raft/membership/changes.test.ts",
+  METRICS_TASKS_MAX: "agents/http/task-metrics.test.ts",
+  METRICS_WORKLOADS_MAX: "frameworks/docker/core/metrics.test.ts",
   NAMED_NETWORKS_MAX: "state/decide/network.test.ts",
   DELETED_NAMESPACES_MAX: "state/decide/namespace-reuse.test.ts",
   NAMESPACE_REMAINS_MAX: "state/decide/namespace-reuse.test.ts",
