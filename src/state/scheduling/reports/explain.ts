@@ -60,6 +60,14 @@ function explainFailure(state: ClusterState, search: Search): DemandVerdict {
   if (debt?.cause === "limit")
     return { kind: "at-limit", role: debt.scope?.role ?? claimant.demand.role, resource: debt.resource };
   if (debt !== undefined) return { kind: "cannot-borrow", resource: debt.resource };
-  if (!claimant.isEntitled && !search.hasCandidates) return { kind: "not-entitled" };
-  return { kind: "no-victims", protectedBy: [...search.protectedBy].sort() };
+  if (claimant.isEntitled || search.hasCandidates)
+    return { kind: "no-victims", protectedBy: [...search.protectedBy].sort() };
+  // The search skips a framework whose tasks are all protected, and the agents that the demand may not use.
+  const { ledger, demand } = claimant;
+  const outranked = [...state.frameworks.values()].filter(
+    (each) => (ledger.lowestPrioritiesOf(each, search).get(demand.role) ?? demand.priority) < demand.priority,
+  );
+  if (outranked.length === 0) return { kind: "not-entitled" };
+  const isProtected = outranked.some(({ id }) => ledger.budgetsOf(id).protectsAll);
+  return { kind: "no-victims", protectedBy: isProtected ? ["budget"] : [] };
 }
