@@ -14,10 +14,10 @@ const allowedImports = {
   master: ["log", "raft", "state", "allocator"],
   debugger: ["log", "raft", "state", "allocator"],
   explain: ["contract", "state", "allocator", "frameworks"],
-  history: ["explain", "access", "log", "raft", "state", "allocator", "debugger", "frameworks", "whatif"],
+  history: ["explain", "access", "log", "raft", "state", "allocator", "debugger", "frameworks"],
   api: ["explain", "access", "contract", "http", "state", "master", "allocator"],
   agents: ["access", "contract", "files", "http", "nftables"],
-  frameworks: ["explain", "contract", "files", "http", "nftables"],
+  frameworks: ["contract", "files", "http", "nftables"],
   dns: ["contract", "http"],
   testkit: [
     "explain",
@@ -36,9 +36,8 @@ const allowedImports = {
     "agents",
     "frameworks",
   ],
-  whatif: ["allocator", "api", "contract", "debugger", "frameworks", "host", "state", "testkit"],
+  whatif: ["allocator", "api", "contract", "debugger", "frameworks", "history", "host", "state", "testkit"],
   host: [
-    "whatif",
     "explain",
     "files",
     "access",
@@ -138,13 +137,6 @@ module.exports = {
       to: { path: "^src/kernel/legacy/" },
     },
     {
-      name: "masters-load-no-simulator",
-      severity: "error",
-      comment: "A master replays its log only in the thread of a what-if request.",
-      from: { path: "^src/(history/|host/|whatif/(report/|request-thread\\.ts$))" },
-      to: { path: "^src/(whatif|testkit)/", pathNot: "^src/whatif/(report/|(limits|request-thread)\\.ts$)" },
-    },
-    {
       name: "frameworks-are-independent",
       severity: "error",
       comment: "Move what two frameworks need to src/frameworks/shared or src/frameworks/runtime.",
@@ -160,13 +152,6 @@ module.exports = {
       from: { path: `^src/explain/${name}/` },
       to: { path: `^src/explain/(${explainLayers.slice(index + 1).join("|")})/` },
     })),
-    {
-      name: "frameworks-record-causes",
-      severity: "error",
-      comment: "A framework records codes. Only the failure of a deployment quotes an explanation.",
-      from: { path: "^src/frameworks/", pathNot: "^src/frameworks/services/core/deployments/diagnose\\.ts$" },
-      to: { path: "^src/explain/" },
-    },
     {
       name: "explanations-link-no-frameworks",
       severity: "error",
@@ -226,9 +211,17 @@ module.exports = {
       to: { path: "^(test|simulations|bench|scripts)/" },
     },
     {
+      name: "benchmarks-load-no-worlds",
+      severity: "error",
+      comment:
+        "Put a benchmark of a simulated world into simulations, and name it in the catalog's nodeArgs.",
+      from: { path: "^bench/" },
+      to: { path: "^simulations/" },
+    },
+    {
       name: "simulations-without-host",
       severity: "error",
-      from: { path: "^simulations/" },
+      from: { path: "^simulations/", pathNot: "^simulations/whatif/main\\.ts$" },
       // The simulated clusters take their settings from the same source as real ones.
       to: {
         path: "^src/(host|cli)/",

@@ -14,7 +14,7 @@ export const staticChecks: readonly Step[] = [
     name: "declarations of the package",
     command: [TSC, "-p", "tsconfig.build.json", "--outDir", "node_modules/.cache/declarations"],
   },
-  { name: "module dependencies", command: ["depcruise", "src", "simulations"] },
+  { name: "module dependencies", command: ["depcruise", "src", "simulations", "bench"] },
   { name: "generated reference", command: ["scripts/docs/check.ts"] },
   { name: "dead code", command: ["knip"] },
 ];

@@ -50,8 +50,20 @@ export const BENCHMARKS: readonly Benchmark[] = [
     needsRoot: true,
     runsOtherSources: true,
   },
-  { name: "simulator", about: "the speed of simulations", seconds: 60, tables: ["simulator"] },
-  { name: "whatif", about: "tepui whatif on a day of 100 agents", seconds: 90, tables: ["whatif"] },
+  {
+    name: "simulator",
+    nodeArgs: ["simulations/speed/main.ts"],
+    about: "the speed of simulations",
+    seconds: 60,
+    tables: ["simulator"],
+  },
+  {
+    name: "whatif",
+    nodeArgs: ["simulations/whatif/main.ts"],
+    about: "tepui whatif on a day of 100 agents",
+    seconds: 90,
+    tables: ["whatif"],
+  },
   {
     name: "scale",
     about: "the whole product with the settings of tepui setup",

@@ -14,7 +14,6 @@ import { similarNameHint } from "../state/declarations/similar-name.ts";
 import type { Event } from "../state/events.ts";
 import type { ClusterState, Task } from "../state/model.ts";
 import { createReadFilter, type Reader, type ReadFilter } from "../state/read-filter.ts";
-import { parseRolePolicies, type RunWhatif, whatifView } from "../whatif/report/view.ts";
 import type { HistoryReader, PointInTime, StateView } from "./history-reader.ts";
 import {
   EVENTS_PER_RESPONSE_MAX,
@@ -57,6 +56,7 @@ import { serviceDetail, serviceRows } from "./views/services.ts";
 import { type TaskStatusFormatter, taskDetail, taskList, taskStatusList } from "./views/tasks.ts";
 import { whyBrief } from "./views/why-brief.ts";
 import { workloadTasks } from "./views/workload-tasks.ts";
+import { parseRolePolicies, type RunWhatif } from "./whatif-request.ts";
 
 export interface HistoryRequest {
   /** `tasks`, or `tasks/FRAMEWORK/TASK`. */
@@ -589,7 +589,7 @@ async function whatifSince(
   const start = requestedStart.kind === "now" ? hourAgo(historyReader) : requestedStart;
   const part = await historyReader.slice(start, WHATIF_EVENTS_MAX);
   if (part === null) return beforeStart(historyReader);
-  const view = await whatifView(part, policy.value, runWhatif);
+  const view = await runWhatif(part, policy.value);
   return view.ok ? { status: 200, value: view.value } : { status: 400, value: view.error };
 }
 

@@ -59,3 +59,7 @@ export const UNSTATED_EXPLAINED_MAX = 20;
 
 /** How long after its start a failed drain is a problem. */
 export const FAILED_DRAIN_SHOWN_MS = 24 * 3_600_000;
+
+/** The time and the memory after which a master stops the thread of a what-if request. */
+export const WHATIF_MS_MAX = 60_000;
+export const WHATIF_HEAP_MB_MAX = 2_048;

@@ -82,7 +82,3 @@ export const OFFERS_COMPARED_MAX = 500_000;
 
 /** A report lists only the first differences. */
 export const DIFFERENCES_LISTED_MAX = 100;
-
-/** The time and the memory after which a master stops the thread of a what-if request. */
-export const WHATIF_MS_MAX = 60_000;
-export const WHATIF_HEAP_MB_MAX = 2_048;

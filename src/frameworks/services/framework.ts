@@ -12,6 +12,7 @@ import type { NamespaceCache } from "../shared/caches/namespace-cache.ts";
 import type { SecretCache } from "../shared/caches/secret-cache.ts";
 import { Checker } from "./checks/checker.ts";
 import type { Prober } from "./checks/prober.ts";
+import type { CorePorts } from "./core/ports.ts";
 import { startServices } from "./core/start.ts";
 import type { StateEntry } from "./core/state/entries.ts";
 import { claimsInUse } from "./discovery/claims.ts";
@@ -27,7 +28,7 @@ import { pollUsage, type UsagePollerOptions } from "./usage-poller.ts";
 /** Mesos-DNS and load balancers look for this name. */
 const FRAMEWORK_NAME = "marathon";
 
-export interface ServicesFrameworkOptions {
+export interface ServicesFrameworkOptions extends Pick<CorePorts, "diagnoseDeployment"> {
   readonly store: KeyStore;
   readonly scheduler: Omit<SchedulerSettings, "name">;
   readonly logger: Logger;
@@ -62,6 +63,7 @@ export function servicesFramework(options: ServicesFrameworkOptions): BuiltInFra
           place,
           reservedPorts: quarantinedPorts(ports.quarantine),
           checkReplacement,
+          diagnoseDeployment: options.diagnoseDeployment,
           secret: secrets.find,
           namespaces: namespaces.current,
           ...(principal === undefined ? {} : { principal }),

@@ -6,6 +6,7 @@ import { resolve } from "node:path";
 import { namespaceNameOf } from "../../access/namespaces.ts";
 import { pendingReason } from "../../explain/cluster/pending-reason.ts";
 import type { Readable, WhyReport } from "../../explain/cluster/why.ts";
+import { diagnoseDeployment } from "../../explain/workloads/deployment.ts";
 import type { BuilderImages } from "../../frameworks/docker/build/routes.ts";
 import { mountDockerRoutes } from "../../frameworks/docker/hosting/certificate-route.ts";
 import type { DockerListeners } from "../../frameworks/docker/hosting/docker-api.ts";
@@ -214,6 +215,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     secrets,
     namespaces,
     place: placeInstance,
+    diagnoseDeployment,
     probeTask: createProber(),
     admission: new Admission({ masters, platform }),
     fetchAgents: () => fetchAgents(masters, platform),

@@ -5,8 +5,8 @@ import { decodeStatus } from "../../contract/codec/encoded-status.ts";
 import { taskNameMatcher } from "../../contract/codec/task-name.ts";
 import type { HistoryDependencies } from "../../history/index.ts";
 import { encodedMessageBytes } from "../../kernel/encoded-message.ts";
-import { whatifInThread } from "../../whatif/request-thread.ts";
 import { formatTaskStatuses } from "../format/task-statuses.ts";
+import { whatifInThread } from "./whatif-thread.ts";
 
 export const historyQueryHelpers: HistoryDependencies = {
   parseTime: Date.parse,

@@ -1,5 +1,6 @@
 // A machine that runs the services process: the services and jobs frameworks, with the production code and SDK.
 
+import { diagnoseDeployment } from "../../explain/workloads/deployment.ts";
 import type { RunningJobs } from "../../frameworks/jobs/core/ports.ts";
 import { jobsFramework } from "../../frameworks/jobs/framework.ts";
 import { JOBS_STORE } from "../../frameworks/jobs/place-task.ts";
@@ -117,6 +118,7 @@ export class ServicesMachine extends Machine {
       store,
       scheduler: { ...scheduler, regionAware: true },
       place: placeInstance,
+      diagnoseDeployment,
       secrets,
       namespaces,
       probeTask,

@@ -28,7 +28,10 @@ import { TimerQueue } from "./timer-queue.ts";
 export interface Core {
   readonly state: MutableState;
   readonly random: Random;
-  readonly placement: Pick<CorePorts, "place" | "secret" | "principal" | "checkReplacement" | "quarantine">;
+  readonly placement: Pick<
+    CorePorts,
+    "place" | "secret" | "principal" | "checkReplacement" | "quarantine" | "diagnoseDeployment"
+  >;
   restore?: Restore | undefined;
   /** The time of the current core step: see `Now`. */
   nowMs: number;

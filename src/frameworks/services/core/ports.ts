@@ -8,7 +8,7 @@ import type { Namespaces } from "../../shared/definitions/namespaces.ts";
 import type { PathId } from "../../shared/definitions/types.ts";
 import type { FindSecret } from "../../shared/tasks/secrets.ts";
 import type { CheckReplacement, PlaceInstance, Services } from "../interfaces.ts";
-import type { RunSpec, ServicesState } from "../model.ts";
+import type { Deployment, RunSpec, ServicesState } from "../model.ts";
 import type { Input } from "./inputs.ts";
 import type { StateEntry } from "./state/entries.ts";
 
@@ -22,6 +22,10 @@ export interface CorePorts extends RuntimePorts<StateEntry> {
   readonly namespaces?: Namespaces;
   /** If absent, instances are stopped without a check of their replacements. */
   readonly checkReplacement?: CheckReplacement | undefined;
+  /** Says what a deployment that has timed out was waiting for. */
+  readonly diagnoseDeployment?:
+    | ((state: ServicesState, deployment: Deployment) => readonly string[])
+    | undefined;
 }
 
 /** Lookups in the state, which the next core step changes. */

@@ -5,7 +5,6 @@ import { assertNever } from "../../../kernel/assert.ts";
 import { type Core, endPart, persist, type StepOutput, snapshotOf } from "./core.ts";
 import { cancelDeployment } from "./deployments/change.ts";
 import { rollbackAt } from "./deployments/deployments.ts";
-import { diagnoseDeployment } from "./deployments/diagnose.ts";
 import type { Input } from "./inputs.ts";
 import { convergeAll } from "./instances/converge.ts";
 import { updateAgentAddress } from "./instances/instances.ts";
@@ -138,7 +137,7 @@ function onTime(core: Core): void {
       const spec = core.state.specs.get(due);
       if (spec !== undefined) requestOffers(core, spec);
     } else if ((rollbackAt(deployment) ?? Number.POSITIVE_INFINITY) <= core.nowMs) {
-      const reasons = diagnoseDeployment(snapshotOf(core), deployment);
+      const reasons = core.placement.diagnoseDeployment?.(snapshotOf(core), deployment) ?? [];
       const reason = `The deployment timed out and is being rolled back. ${reasons.join(". ")}`;
       cancelDeployment(core, due, { force: false }, reason);
     } else core.timers.add(rollbackAt(deployment) ?? Number.POSITIVE_INFINITY, due);

@@ -2,6 +2,7 @@
 // at any time.
 
 import type { TaskInfo, TaskState } from "../../../../../src/contract/types.ts";
+import { diagnoseDeployment } from "../../../../../src/explain/workloads/deployment.ts";
 import type { Restore } from "../../../../../src/frameworks/runtime/survivors.ts";
 import type { RunningServices } from "../../../../../src/frameworks/services/core/ports.ts";
 import { startServices } from "../../../../../src/frameworks/services/core/start.ts";
@@ -82,6 +83,7 @@ export class World {
         ...(restore && { restore }),
         place: placeInstance,
         checkReplacement: this.checkReplacement,
+        diagnoseDeployment,
         secret: () => undefined,
       },
       [...this.store.values()],

@@ -1,6 +1,7 @@
 // Generates the log of a busy cluster: four teams with services, single tasks, arrays and gangs, and preemption.
-import { QueueWorld, type RecordedLog, workloadOfTask } from "../../simulations/worlds/queue/world.ts";
+
 import { below, between, hashText, pick, seededRandom } from "../../src/kernel/random.ts";
+import { QueueWorld, type RecordedLog, workloadOfTask } from "../worlds/queue/world.ts";
 
 const TEAMS = ["a", "b", "c", "d"];
 const CPUS_PER_AGENT = 8;

@@ -1,11 +1,12 @@
 // `npm run bench -- whatif`: the time that `tepui whatif` needs for a day of a busy cluster.
+
+import { parseOptions, report } from "../../bench/suite/benchmark.ts";
+import { cost, reference } from "../../bench/suite/table.ts";
 import { createProgressBar } from "../../src/cli/output/progress-bar.ts";
 import { assert } from "../../src/kernel/assert.ts";
 import { decodeEntry, encodeEntry } from "../../src/state/codec.ts";
 import { FORMAT_VERSION } from "../../src/state/format.ts";
 import { whatif } from "../../src/whatif/whatif.ts";
-import { parseOptions, report } from "../suite/benchmark.ts";
-import { cost, reference } from "../suite/table.ts";
 import { recordDay } from "./day.ts";
 
 const SECONDS_TARGET = 60;

@@ -1,10 +1,10 @@
 // Runs a what-if request in a thread of its own. A simulation takes over its thread's uncaught errors and computes for
 // seconds, so it must not share a thread with other requests.
 import { Worker } from "node:worker_threads";
-import { errorMessage } from "../kernel/errors.ts";
-import { err } from "../kernel/result.ts";
-import { WHATIF_HEAP_MB_MAX, WHATIF_MS_MAX } from "./limits.ts";
-import type { RunWhatif } from "./report/view.ts";
+import { WHATIF_HEAP_MB_MAX, WHATIF_MS_MAX } from "../../history/limits.ts";
+import type { RunWhatif } from "../../history/whatif-request.ts";
+import { errorMessage } from "../../kernel/errors.ts";
+import { err } from "../../kernel/result.ts";
 
 const ADVICE = "choose a later start, or use tepui whatif";
 
@@ -21,7 +21,7 @@ export function whatifInThread(): RunWhatif {
 
 async function run(workerData: Parameters<RunWhatif>, timeoutMs: number): ReturnType<RunWhatif> {
   const resourceLimits = { maxOldGenerationSizeMb: WHATIF_HEAP_MB_MAX };
-  const worker = new Worker(new URL("./request-worker.ts", import.meta.url), {
+  const worker = new Worker(new URL("../../whatif/request-worker.ts", import.meta.url), {
     workerData,
     resourceLimits,
   });

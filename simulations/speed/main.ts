@@ -1,9 +1,10 @@
 // `npm run bench -- simulator`: the simulator's speed on the workload of `npm run sim -- --bench`, with all checkers.
-import { BENCH_TICKS, type BenchKind, benchOptions } from "../../simulations/worlds/cluster/bench.ts";
-import { TICK_MS } from "../../simulations/worlds/cluster/options.ts";
-import { World } from "../../simulations/worlds/cluster/world.ts";
-import { parseOptions, report } from "../suite/benchmark.ts";
-import { type Figure, rate, reference } from "../suite/table.ts";
+
+import { parseOptions, report } from "../../bench/suite/benchmark.ts";
+import { type Figure, rate, reference } from "../../bench/suite/table.ts";
+import { BENCH_TICKS, type BenchKind, benchOptions } from "../worlds/cluster/bench.ts";
+import { TICK_MS } from "../worlds/cluster/options.ts";
+import { World } from "../worlds/cluster/world.ts";
 
 const TICKS_PER_MINUTE = 60_000 / TICK_MS;
 const SPEED_TARGET = 1_000;

@@ -1,10 +1,10 @@
 // Diagnoses each run spec that a deployment waits for. The scheduler cannot see the cluster's state, so the placement
 // causes are its own reasons for declining offers.
 
-import { causeLine, describeDiagnosis } from "../../../../explain/causes/format.ts";
-import type { Cause } from "../../../../explain/causes/model.ts";
-import { diagnoseService } from "../../../../explain/workloads/service.ts";
-import type { Deployment, OfferStatistics, ServicesState } from "../../model.ts";
+import type { Deployment, OfferStatistics, ServicesState } from "../../frameworks/services/model.ts";
+import { causeLine, describeDiagnosis } from "../causes/format.ts";
+import type { Cause } from "../causes/model.ts";
+import { diagnoseService } from "./service.ts";
 
 export function diagnoseDeployment(state: ServicesState, deployment: Deployment): readonly string[] {
   return (deployment.steps[deployment.step] ?? []).flatMap(({ specId: id }) => {
