@@ -4,6 +4,7 @@
 
 import type { GpuListing } from "../contract/devices/gpu-api.ts";
 import type { ExecutorCall, ResourceStatistics } from "../contract/types.ts";
+import { CHECK_OUTPUT_FILE } from "../kernel/agents/check-output.ts";
 import { errorMessage } from "../kernel/errors.ts";
 import type { ContainerId } from "../kernel/ids.ts";
 import { replaceAll } from "../kernel/lists.ts";
@@ -240,6 +241,14 @@ class AgentDriver implements Agent {
     this.#checker = new Checker({
       ...options,
       containers: this.containers,
+      saveOutput:
+        options.sandboxes.writeFile &&
+        ((id, output) => {
+          const sandbox = this.#core.containers.get(id)?.sandbox;
+          // A full disk must not affect the check.
+          if (sandbox !== undefined)
+            options.sandboxes.writeFile?.(sandbox, CHECK_OUTPUT_FILE, output).catch(() => undefined);
+        }),
       wasPaused: (id) => options.backups?.hasPaused(id) === true,
       onInput: (input) => this.#enqueueInput(input),
     });

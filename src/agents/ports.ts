@@ -39,6 +39,8 @@ export interface Sandboxes {
   remove(relativePath: string): Promise<void>;
   /** If the pod has a volume at `containers`, lets its tasks' sandboxes lie in that volume. Idempotent. */
   trustPodVolume?(pod: Pick<ContainerSpec, "sandbox" | "volumes" | "mounts">): Promise<void>;
+  /** Creates or replaces a file directly in the sandbox. */
+  writeFile?(relativePath: string, name: string, text: string): Promise<void>;
   /** Measures the file system that holds the sandboxes. */
   space?(): Promise<DiskSpace>;
   /** Removes the empty parents of sandboxes that an earlier agent process has left behind. */

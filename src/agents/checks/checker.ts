@@ -11,7 +11,8 @@ import { pause } from "../runtimes/pause.ts";
 import type { ContainerLaunchRequest } from "../supervisor/container-call-types.ts";
 import type { CallReply, Effect, Input } from "../supervisor/effects.ts";
 import { CHECK_CONNECT_TIMEOUT_MS, CHECK_FAILURE_DELAY_MS, CHECK_GAP_MS } from "./limits.ts";
-import type { CheckOutcome } from "./outcome.ts";
+import { type CheckOutcome, failureMessage } from "./outcome.ts";
+import { CaptureSchedule, captureTail } from "./output.ts";
 import type { NetworkProbe, Probe } from "./probe.ts";
 
 type ProbeEffect = Extract<Effect, { readonly do: "run-check" }>;
@@ -23,6 +24,8 @@ export interface CheckerOptions {
   readonly containers: ContainerEndpoint;
   /** Whether a backup has paused the container, now or a moment ago. */
   readonly wasPaused?: (id: ContainerId) => boolean;
+  /** Receives the output of a failed health check. Without it, none is captured. */
+  readonly saveOutput?: ((id: ContainerId, output: string) => void) | undefined;
   readonly onInput: (input: Input) => void;
 }
 
@@ -34,6 +37,7 @@ const SIGNAL_BITS = 0x7f;
 export class Checker {
   readonly #options: CheckerOptions;
   readonly #inFlight = new Set<AbortController>();
+  readonly #captures = new CaptureSchedule();
   #isStopped = false;
   /** Earliest start of the next check, on the monotonic clock. */
   #nextStartMs = 0;
@@ -63,8 +67,16 @@ export class Checker {
     this.#inFlight.add(deadline);
     const paused = (): CheckOutcome | undefined =>
       this.#options.wasPaused?.(id) ? { kind: "skipped", why: "the task is paused for a backup" } : undefined;
-    const probed = paused() ?? (await this.#probe(id, probe, timeoutMs, deadline));
-    const outcome = paused() ?? probed;
+    const save = checkKind === "health" ? this.#options.saveOutput : undefined;
+    const isCaptured = save !== undefined && this.#captures.take(id, this.#options.clock.monotonicMs());
+    const probed =
+      paused() ?? (await this.#probe(id, isCaptured ? withPipes(probe) : probe, timeoutMs, deadline));
+    const { output, ...outcome } = paused() ?? probed;
+    if (save !== undefined && outcome.kind !== "skipped") {
+      const hasFailed = failureMessage(outcome) !== null;
+      this.#captures.record(id, hasFailed);
+      if (hasFailed && output) save(id, output);
+    }
     this.#inFlight.delete(deadline);
     this.#options.onInput({ kind: "checked", id, checkKind, outcome });
   }
@@ -91,7 +103,10 @@ export class Checker {
     };
     switch (probe.kind) {
       case "command":
-        return await this.#probeCommand(probe.request, deadline.signal, withTimeout);
+        return await this.#probeCommand(probe.request, deadline.signal, withTimeout).finally(() => {
+          const { path, io } = probe.request;
+          if (io !== undefined) void this.#options.containers.call({ do: "remove", path, forced: true });
+        });
       default:
         return await withTimeout(async () => {
           const outcome =
@@ -151,7 +166,9 @@ export class Checker {
     const exited = containers.call({ do: "wait", path });
     const { status, text } = await launched;
     if (status !== 200) return await this.#launchFailureOutcome(await exited, text);
-    return await withTimeout(async () => {
+    const streams = request.io && containers.streams(path);
+    const tail = streams && captureTail(streams);
+    const outcome = await withTimeout(async () => {
       deadline.addEventListener("abort", () => void containers.call({ do: "remove", path, forced: true }));
       const { exit } = await exited;
       const waitStatus = exit?.waitStatus ?? SIGKILL;
@@ -160,6 +177,7 @@ export class Checker {
         ? { kind: "command", exitCode: waitStatus >> 8 }
         : { kind: "nothing", why: `the command ${describeWaitStatus(waitStatus)}` };
     });
+    return tail === undefined ? outcome : { ...outcome, output: await tail.read(this.#delayFailure()) };
   }
 
   async #launchFailureOutcome({ exit }: CallReply, text: string): Promise<CheckOutcome> {
@@ -177,4 +195,11 @@ export class Checker {
   #delayFailure(): Promise<void> {
     return pause(this.#options.clock, CHECK_FAILURE_DELAY_MS);
   }
+}
+
+/** The streams of an ephemeral container could be gone before its launch has returned. */
+function withPipes(probe: Probe): Probe {
+  if (probe.kind !== "command") return probe;
+  const { isEphemeral: _, ...request } = probe.request;
+  return { ...probe, request: { ...request, io: { terminal: null } } };
 }

@@ -18,3 +18,6 @@ export const CHECK_BODY_BYTES_MAX = 64 * 1024;
 export const CHECK_FAILURE_DELAY_MS = 500;
 /** Connect timeout for probing from the host. After it, the server is probed from inside its network namespace. */
 export const CHECK_CONNECT_TIMEOUT_MS = 1_000;
+/** Minimum time between two captures of a failing command's output. */
+export const CHECK_OUTPUT_INTERVAL_MS = 10_000;
+export const FAILING_CHECKS_TRACKED_MAX = 10_000;

@@ -1,14 +1,16 @@
 // HTTP and TCP probes. A probe connects only to the address that it is given.
+
 import { once } from "node:events";
 import type { IncomingMessage } from "node:http";
 import { request as requestHttps } from "node:https";
 import { connect } from "node:net";
 import { fileURLToPath } from "node:url";
 import { request as requestHttp } from "../../http/node-http.ts";
+import { CHECK_OUTPUT_BYTES_MAX } from "../../kernel/agents/check-output.ts";
 import { runProgram } from "../networks/programs.ts";
 import type { Probes } from "../ports.ts";
 import { CHECK_BODY_BYTES_MAX } from "./limits.ts";
-import type { CheckOutcome } from "./outcome.ts";
+import { type CheckOutcome, failureMessage } from "./outcome.ts";
 import type { NamespaceProbeRequest, ServerProbe } from "./probe.ts";
 
 type HttpProbe = Extract<ServerProbe, { readonly kind: "http" }>;
@@ -51,8 +53,9 @@ async function probeHttp(
   const responded = once(request, "response") as Promise<[IncomingMessage]>;
   request.end();
   const [response] = await responded;
-  await readBody(response);
-  return { kind: "http", statusCode: response.statusCode ?? 0 };
+  const output = await readBody(response);
+  const outcome = { kind: "http", statusCode: response.statusCode ?? 0 } as const;
+  return failureMessage(outcome) === null ? outcome : { ...outcome, output };
 }
 
 async function probeTcp(
@@ -72,13 +75,16 @@ async function probeTcp(
   }
 }
 
-/** Reads the body, because servers log errors when a client disconnects mid-response. */
-async function readBody(response: IncomingMessage): Promise<void> {
-  let bytes = 0;
+/** Returns the start of the body. Reads the rest too, because servers log errors when a client disconnects mid-response. */
+async function readBody(response: IncomingMessage): Promise<string> {
+  let [bytes, start] = [0, ""];
   for await (const chunk of response) {
+    if (bytes < CHECK_OUTPUT_BYTES_MAX)
+      start += (chunk as Buffer).toString("utf8", 0, CHECK_OUTPUT_BYTES_MAX - bytes);
     bytes += (chunk as Buffer).length;
-    if (bytes > CHECK_BODY_BYTES_MAX) return;
+    if (bytes > CHECK_BODY_BYTES_MAX) break;
   }
+  return start;
 }
 
 /** Strips the fragment and escapes the characters that are not allowed in a request line. */

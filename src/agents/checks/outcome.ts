@@ -1,14 +1,16 @@
 // The outcome of a check, and its conversion to a failure message or a CheckStatusInfo.
 import type { CheckInfo, CheckStatusInfo } from "../../contract/types.ts";
 
-export type CheckOutcome =
+/** `output` is what a command printed, if that was captured, or the body of an HTTP error response. */
+export type CheckOutcome = { readonly output?: string } & (
   | { readonly kind: "command"; readonly exitCode: number }
   | { readonly kind: "http"; readonly statusCode: number }
   | { readonly kind: "tcp"; readonly succeeded: boolean }
   /** The check timed out or got no usable response. */
   | { readonly kind: "nothing"; readonly why: string }
   /** The check could not be run, through no fault of the task. */
-  | { readonly kind: "skipped"; readonly why: string };
+  | { readonly kind: "skipped"; readonly why: string }
+);
 
 const HTTP_OK = 200;
 const HTTP_BAD_REQUEST = 400;

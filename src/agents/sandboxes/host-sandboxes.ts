@@ -1,7 +1,7 @@
 // Sandboxes as host directories, owned by the task's user, with a `latest` symlink beside them.
 
 import { chmodSync, chownSync, existsSync, mkdirSync, renameSync, symlinkSync } from "node:fs";
-import { readdir, readFile, realpath, unlink } from "node:fs/promises";
+import { readdir, readFile, realpath, unlink, writeFile } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { measureDisk } from "../../contract/metrics/disk-space.ts";
 import { assert } from "../../kernel/assert.ts";
@@ -54,6 +54,12 @@ export function createHostSandboxes(workDir: string, logs?: ContainerLogs): Sand
       await logs?.remove(path);
       removeEmptyParents(root, dirname(relativePath));
     },
+    writeFile: (relativePath, name, text) =>
+      withSandbox(absolute(relativePath), async (dir) => {
+        // The task may have put a link there, which an exclusive creation does not follow.
+        await unlink(join(dir, name)).catch(orElse(undefined, ...PATH_IS_GONE));
+        await writeFile(join(dir, name), text, { flag: "wx" });
+      }),
     removeLeftovers: (isStopped) => removeAllEmptyParents(root, isStopped),
     async trustPodVolume({ sandbox, volumes = [], mounts = [] }) {
       const linked = [...volumes, ...mounts.filter((mount) => mount.kind === "host")];

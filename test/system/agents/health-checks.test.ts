@@ -1,6 +1,6 @@
 // Tests health checks of real tasks, both processes and containers.
 // Guards: nothing.
-import { mkdtemp, rm } from "node:fs/promises";
+import { glob, mkdtemp, readFile, rm } from "node:fs/promises";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
@@ -44,7 +44,7 @@ test("kills a task after three consecutive failed health checks", async () => {
   const server = `let n = 0;
     require("http").createServer((_, answer) => {
       answer.statusCode = n++ < 2 ? 302 : 503;
-      answer.end();
+      answer.end("no cache");
     }).listen(${port}, "127.0.0.1")`;
   const check: TaskInfo["check"] = { type: "TCP", tcp: { port }, delay_seconds: 0, interval_seconds: 60 };
   const healthCheck = { http: { port, path: "/health" }, ...often };
@@ -61,7 +61,21 @@ test("kills a task after three consecutive failed health checks", async () => {
     message: "Health check failed (3 of 3): HTTP status 503",
     check_status: { type: "TCP" },
   });
+  await expect.poll(() => checkOutput("sick")).toBe("no cache");
 });
+
+test("keeps the output of a process's failed health check", async () => {
+  const healthCheck = { command: "cat; echo refused >&2; false", ...often, gracePeriodSeconds: 0 };
+  await scheduler.launch({ id: "loud", ...small, command: "exec sleep 1000", healthCheck });
+  await scheduler.until("loud", "TASK_KILLED");
+  await expect.poll(() => checkOutput("loud")).toBe("refused\n");
+});
+
+async function checkOutput(id: string): Promise<string> {
+  const pattern = join(cluster.dataDirectory, `**/executors/${id}/runs/*/.health-check-output`);
+  for await (const path of glob(pattern)) return await readFile(path, "utf8");
+  return "";
+}
 
 test("ignores failed health checks during the grace period", async () => {
   const command = "echo x >>tries; echo not for the task; test $(wc -l <tries) -ge 4";
