@@ -21,6 +21,7 @@ import {
   ROWS_PER_RESPONSE_DEFAULT,
   WHATIF_EVENTS_MAX,
 } from "./limits.ts";
+import { findRegression } from "./regression/view.ts";
 import { LOG_END, LOG_START } from "./segments.ts";
 import { compareInventories, takeInventory } from "./timeline/compare.ts";
 import { eventSearchText, summarizeEvent, withDecodedStatus } from "./timeline/event-summary.ts";
@@ -52,6 +53,7 @@ import {
 import { queueView } from "./views/queue/view.ts";
 import { roleRows } from "./views/roles.ts";
 import { searchObjects } from "./views/search.ts";
+import { secretsView } from "./views/secrets.ts";
 import { serviceDetail, serviceRows } from "./views/services.ts";
 import { type TaskStatusFormatter, taskDetail, taskList, taskStatusList } from "./views/tasks.ts";
 import { whyBrief } from "./views/why-brief.ts";
@@ -103,6 +105,7 @@ export interface HistoryDependencies extends TaskStatusFormatter {
   readonly parseTime: (text: string) => number;
   /** Matches tasks by name or ID. */
   readonly matchTaskName: (name: string) => (task: Task) => boolean;
+  readonly imageDigestOf: (task: Task) => string | undefined;
   readonly runWhatif: RunWhatif;
 }
 
@@ -168,6 +171,8 @@ const VIEW_NAMES = [
   "marks",
   "timeline",
   "last-change",
+  "regression",
+  "secrets",
   "compare",
   "span",
   "whatif",
@@ -191,6 +196,8 @@ const PAST_VIEWS: ReadonlySet<string | undefined> = new Set([
   "marks",
   "timeline",
   "last-change",
+  "regression",
+  "secrets",
   "compare",
   "span",
   "whatif",
@@ -220,6 +227,12 @@ export async function handleHistoryRequest(
   if (view === "marks") return await marks(source, query, dependencies);
   if (view === "timeline") return await timeline(source, at, query, dependencies);
   if (view === "last-change") return await lastChange(historyReader, source, at, query, dependencies);
+  if (view === "regression") {
+    if (!query.subject) return { status: 400, value: "Missing parameter: subject must name a workload" };
+    const regression = await findRegression({ ...source, ...dependencies }, at, query.subject);
+    return { status: 200, value: { regression } };
+  }
+  if (view === "secrets") return { status: 200, value: await secretsView(source) };
   if (view === "compare") return await compare(historyReader, filter, at, query, dependencies);
   if (view === "events") return await events(historyReader, query, dependencies);
   if (view === "why") return await explainAt(historyReader, at, query, dependencies);

@@ -96,15 +96,22 @@ export class HistoryReader {
     return { state: newest.state, index: newest.index, isNow: true };
   }
 
-  /** Returns null if the point in time is not in the retained log. @param read must read the state synchronously */
-  async readState<Value>(point: PointInTime, read: (view: StateView) => Value): Promise<Value | null> {
+  /**
+   * Returns null if the point in time is not in the retained log. Only `isBrowsing` enables `prepareRecentPast`.
+   * @param read must read the state synchronously
+   */
+  async readState<Value>(
+    point: PointInTime,
+    read: (view: StateView) => Value,
+    { isBrowsing = true } = {},
+  ): Promise<Value | null> {
     const newest = this.#newest();
     if (point.kind === "now" || (point.kind === "index" && point.index >= newest.index))
       return read(this.now());
     const { index, wall } = positionOf(point, LOG_END);
     const found = await (point.kind === "index" ? this.#withEntry(index) : this.#withTime(wall));
     if (found === undefined) return null;
-    this.#hasReadPast = true;
+    this.#hasReadPast ||= isBrowsing;
     return await this.#enqueue(async () => {
       const past = await this.#past.seek(found, index, wall);
       return past === null ? null : read({ ...past, isNow: false });

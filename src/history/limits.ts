@@ -63,3 +63,10 @@ export const FAILED_DRAIN_SHOWN_MS = 24 * 3_600_000;
 /** The time and the memory after which a master stops the thread of a what-if request. */
 export const WHATIF_MS_MAX = 60_000;
 export const WHATIF_HEAP_MB_MAX = 2_048;
+
+/** How far `tepui why` searches for the first of a series of failures, and how many earlier tasks it examines. */
+export const REGRESSION_SEGMENTS_MAX = 200;
+export const REGRESSION_CANDIDATES_MAX = 3;
+/** The team's other changes that it lists, and how long before the first failure they may be. */
+export const NEARBY_CHANGES_MAX = 10;
+export const NEARBY_CHANGES_MS = 3_600_000;

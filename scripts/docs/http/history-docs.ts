@@ -122,6 +122,11 @@ const VIEW_DOCS: Readonly<Record<string, OperationDoc>> = {
       later: [INTEGER, "The approximate number of lines after `at` to return in `later`."],
     },
   }),
+  regression: ok("Compare the last instance that worked with the first that failed", UNSPECIFIED, {
+    query: { ...AT, subject: [STRING, "The name of a service, job or container."] },
+    required: ["subject"],
+  }),
+  secrets: ok("List when and by whom each secret was set, and its users", UNSPECIFIED),
   "last-change": ok("Find the last change of a workload and its author", UNSPECIFIED, {
     query: { ...AT, subject: [STRING, "The name of a service, job, container, group, pod or task."] },
     required: ["subject"],

@@ -59,6 +59,8 @@ export type InstanceCause =
       /** Null during the grace period, when failures are not recorded. */
       readonly message: string | null;
       readonly restarts: number;
+      /** Of a service. Its sandbox has the output of the check. */
+      readonly taskId?: string | undefined;
     }
   | { readonly kind: "readiness-check"; readonly check: string }
   | {
@@ -107,6 +109,14 @@ type SchedulerCause =
 /** Whether the cause is a normal phase of a launch rather than a problem. */
 export function isTransient({ kind }: Cause): boolean {
   return kind === "dependency" || kind === "starting" || kind === "stopping" || kind === "waiting-for-offer";
+}
+
+/** Whether a task may have failed by itself, rather than waiting or losing its agent. */
+export function isFailure(cause: Cause): boolean {
+  if (cause.kind === "health-check") return cause.message !== null;
+  return (
+    "task" in cause || cause.kind === "run-failed" || (cause.kind === "container-state" && isPrimary(cause))
+  );
 }
 
 /** Whether the work would not start even if all other tasks ended. */

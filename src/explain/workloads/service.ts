@@ -153,7 +153,7 @@ function failureCauses(service: ServiceRecords, live: readonly Instance[]): read
   const hasRecovered = instance === undefined ? outcome === undefined : isServing(spec, instance);
   if (count === 0 || outcome === "complete" || (count === 1 && hasRecovered)) return [];
   if (state === "TASK_KILLED")
-    return [{ kind: "health-check", check: healthCheckText(spec), message, restarts: count }];
+    return [{ kind: "health-check", check: healthCheckText(spec), message, restarts: count, taskId: id }];
   const nextAttemptAt = isWaiting ? (delay?.until ?? null) : null;
   const restarts = count - Number(isWaiting || outcome !== undefined);
   const earlier = streak?.hosts && { earlierHosts: streak.hosts };
@@ -184,7 +184,15 @@ function checkCauses(service: ServiceRecords, running: readonly Instance[]): rea
     );
     if (isHealthy) return [{ kind: "readiness-check", check: readinessCheckText(spec) }];
     const message = failing && (failing.health?.lastFailureCause ?? failing.message ?? "no details");
-    return [{ kind: "health-check", check: healthCheckText(spec), message: message ?? null, restarts: 0 }];
+    return [
+      {
+        kind: "health-check",
+        check: healthCheckText(spec),
+        message: message ?? null,
+        restarts: 0,
+        taskId: (failing ?? tasks[0])?.id,
+      },
+    ];
   });
 }
 

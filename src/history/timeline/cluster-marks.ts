@@ -13,7 +13,7 @@ import type { Event, EventOf, RoleQuota } from "../../state/events.ts";
 import { auditSubjects } from "../../state/evolve/audit-log.ts";
 import { CONDITION_PREDICATES } from "../../state/health/conditions.ts";
 import { imagesOf } from "../../state/images/catalog.ts";
-import type { ClusterState, MachineId } from "../../state/model.ts";
+import type { AgentSpec, ClusterState, MachineId } from "../../state/model.ts";
 import type { MarkContent, Subject } from "./model.ts";
 import { skipContent } from "./skip-marks.ts";
 import { atPath, hostOf, ownedFramework } from "./subjects.ts";
@@ -86,10 +86,13 @@ const REMOVALS: Readonly<Record<EventOf<"AgentRemoved">["cause"], string>> = {
 
 const AGENT_PORT_DEFAULT = 5051;
 
-/** Several agents on one host differ by their ports. */
 function agentName({ agents }: ClusterState, event: Extract<Event, { readonly agentId: unknown }>): string {
   const spec = "spec" in event ? event.spec : agents.get(event.agentId)?.spec;
-  if (spec === undefined) return event.agentId;
+  return spec === undefined ? event.agentId : agentLabel(spec);
+}
+
+/** Several agents on one host differ by their ports. */
+export function agentLabel(spec: AgentSpec): string {
   return spec.port === AGENT_PORT_DEFAULT ? spec.hostname : `${spec.hostname}:${spec.port}`;
 }
 
@@ -170,7 +173,7 @@ function policyContent(event: EventFor<"timeline", "policy">, state: ClusterStat
     case "NamespaceDeleted":
       return namespace(event.name, "deleted");
     case "NamespacePolicyChanged":
-      return namespace(event.name, "policy changed");
+      return { ...namespace(event.name, "policy changed"), change: { kind: "definition" } };
     case "NamespaceMemberSet":
       return namespace(event.name, `member ${memberName(state, event.member)} set to ${event.member.role}`);
     case "NamespaceMemberRemoved":
@@ -236,7 +239,7 @@ function storageContent(event: EventFor<"timeline", "storage">, state: ClusterSt
         imagesOf(state, event.owner).find(({ id }) => id === event.id),
       );
     case "VolumeRestored":
-      return volumeContent(event.name, "restored from a backup");
+      return { ...volumeContent(event.name, "restored from a backup"), change: { kind: "operation" } };
     case "VolumeBackupFinished":
       return "error" in event.outcome
         ? {

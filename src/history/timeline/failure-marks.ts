@@ -4,11 +4,12 @@
 import { failureKind, statusText } from "../../explain/causes/failure.ts";
 import { tryDecode } from "../../frameworks/runtime/records/codec.ts";
 import type { RecordedFailure } from "../../frameworks/services/core/instances/failures.ts";
+import { instanceIdOf } from "../../frameworks/services/core/tasks/find-task.ts";
 import type { Instance, InstanceTask } from "../../frameworks/services/model.ts";
 import { SERVICES_RECORDS } from "../../frameworks/services/store/records.ts";
 import { endFields } from "../../kernel/declarations/launch-failure.ts";
 import { asId } from "../../kernel/ids.ts";
-import type { MarkContent } from "./model.ts";
+import type { FailedTask, MarkContent } from "./model.ts";
 import type { KeyChange, StoreChange } from "./store-change.ts";
 import { atPath } from "./subjects.ts";
 
@@ -38,12 +39,12 @@ export function failureMarks(
     const marked = old && recorded.get(old.specId)?.map((each) => each?.taskId);
     if (old === undefined || marked === undefined || tasksOf(old).some(({ id }) => marked.includes(id)))
       return [];
-    return marksOf(old.specId, failureOf(change, old, next));
+    return marksOf(change, old.specId, failureOf(change, old, next));
   });
-  return [...others, ...[...recorded].flatMap(([id, [last]]) => marksOf(id, last))];
+  return [...others, ...[...recorded].flatMap(([id, [last]]) => marksOf(change, id, last))];
 }
 
-function marksOf(id: string, failure: Failure | undefined): readonly MarkContent[] {
+function marksOf(change: StoreChange, id: string, failure: Failure | undefined): readonly MarkContent[] {
   const action = ACTIONS.get(failure?.state ?? "");
   if (failure === undefined || action === undefined) return [];
   const { taskId, agentId, host, state } = failure;
@@ -55,10 +56,41 @@ function marksOf(id: string, failure: Failure | undefined): readonly MarkContent
       severity: "critical",
       action: state === "TASK_FAILED" && failureKind(failure) !== "crash-loop" ? "failed to start" : action,
       host,
+      failed: failedTask(change, taskId, state === "TASK_KILLED"),
       detail: `on ${host}${message ? `: ${message}` : ""}`,
       names: [taskId, agentId, host],
     },
   ];
+}
+
+const UNHEALTHY = '"isHealthy":false';
+
+/** An instance may stay unhealthy for long before it is killed, or forever. */
+export function unhealthyMark(change: StoreChange, { before, after }: KeyChange): MarkContent | null {
+  // This avoids parsing healthy instances, which are nearly all.
+  if (!after?.includes(UNHEALTHY) || before?.includes(UNHEALTHY)) return null;
+  const instance = tryDecode(SERVICES_RECORDS.instance, after);
+  const task = tasksOf(instance).find(({ health }) => health?.isHealthy === false);
+  if (instance?.condition !== "Running" || instance.place === undefined || task === undefined) return null;
+  const { agentId, host } = instance.place;
+  return {
+    ...atPath("service", instance.specId),
+    kind: "failure",
+    severity: "warning",
+    action: "became unhealthy",
+    host,
+    failed: failedTask(change, task.id, true),
+    detail: `on ${host}`,
+    names: [task.id, agentId, host],
+  };
+}
+
+function failedTask(change: StoreChange, id: string, failsCheck: boolean): FailedTask {
+  const instance = tryDecode(SERVICES_RECORDS.instance, change.before(`instance/${instanceIdOf(id)}`));
+  const { startedAt, health } = tasksOf(instance).find((task) => task.id === id) ?? {};
+  const hasResult = failsCheck || health !== undefined || startedAt === undefined;
+  const hasPassed = hasResult ? health?.firstSuccess !== undefined : undefined;
+  return { taskId: id, launchedAt: reportedTask(change, { id })?.launchedAt, hasPassed };
 }
 
 function failureOf(change: StoreChange, old: Instance, next: Instance | undefined): Failure | undefined {
@@ -86,7 +118,7 @@ function failureOf(change: StoreChange, old: Instance, next: Instance | undefine
 }
 
 /** For an instance that the same write removes or relaunches. The master keeps its task until after the write. */
-function reportedTask(change: StoreChange, { id }: InstanceTask) {
+function reportedTask(change: StoreChange, { id }: Pick<InstanceTask, "id">) {
   const frameworkId = tryDecode(SERVICES_RECORDS.framework, change.before("framework")) ?? "";
   return change.state.frameworks.get(asId(frameworkId))?.tasks.get(asId(id));
 }

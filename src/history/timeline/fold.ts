@@ -3,7 +3,7 @@
 import { groupBy } from "../../kernel/lists.ts";
 import { formatCount } from "../../kernel/text/format-count.ts";
 import { MARKS_SAMPLED_MAX } from "../limits.ts";
-import { countOf, type Mark } from "./model.ts";
+import { countOf, listedAt, type Mark } from "./model.ts";
 import { combineDetails, hostsText } from "./tallies.ts";
 
 /** Longer than the longest default backoff of a crashing service. */
@@ -32,7 +32,7 @@ export function foldMarks(marks: readonly Mark[]): readonly Mark[] {
   const repeats = groupRuns(foldOutages(marks), keyPerDeployment(), REPEAT_GAP_MS).map(merge);
   return groupRuns(repeats, burstKey, BURST_GAP_MS)
     .flatMap((group) => (countSubjects(group) < BURST_SIZE_MIN ? group : [mergeBurst(group)]))
-    .sort((a, b) => b.index - a.index);
+    .sort((a, b) => listedAt(b, firstOf(b)).index - listedAt(a, firstOf(a)).index);
 }
 
 /** Returns all changes and a sample of the other marks, in their order. */
@@ -104,7 +104,7 @@ function mergeBurst(group: Group): Mark {
   return { ...line, subject: { type: subject.type, id: "", name: objects }, action: action + each };
 }
 
-function listNames(names: readonly string[]): string {
+export function listNames(names: readonly string[]): string {
   const more = names.length - NAMES_LISTED_MAX;
   return `${names.slice(0, NAMES_LISTED_MAX).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
 }

@@ -18,6 +18,8 @@ export interface LastChange {
   readonly since: number;
 }
 
+const WORKLOAD_TYPES: ReadonlySet<Subject["type"]> = new Set(["service", "job", "container", "kubernetes"]);
+
 type SubjectMatcher = (subject: Subject) => boolean;
 
 /** @param index the last log index to search */
@@ -51,7 +53,8 @@ export function workloadMatcher(
   const known = named.length > 0 ? named : ownersOfTasks(state, name, hasName);
   const keys = new Set(known.map(keyOf));
   if (keys.size > 0) return (subject) => keys.has(keyOf(subject));
-  return (subject) => subject.id === path || `${subject.name}/`.startsWith(`${path}/`);
+  return (subject) =>
+    WORKLOAD_TYPES.has(subject.type) && (subject.id === path || `${subject.name}/`.startsWith(`${path}/`));
 }
 
 function keyOf({ type, id }: Subject): string {

@@ -30,6 +30,7 @@ export interface Subject {
     | "role"
     | "image"
     | "volume"
+    | "secret"
     | "network"
     | "maintenance"
     | "cluster";
@@ -39,7 +40,7 @@ export interface Subject {
   readonly frameworkId?: string;
 }
 
-/** A change to what a workload should run, as opposed to something that happened to it. */
+/** A change to what a workload should run or to what it uses, as opposed to something that happened to it. */
 export interface WorkloadChange {
   /** An operation, such as scaling or a restart, leaves the rest of the definition as it is. */
   readonly kind: "definition" | "operation" | "deletion";
@@ -47,6 +48,14 @@ export interface WorkloadChange {
   readonly fields?: readonly (FieldChange & { readonly isConfidential?: true })[];
   /** The number of changed fields that are not listed. */
   readonly unlisted?: number;
+}
+
+export interface FailedTask {
+  /** For a failed run, the start of its tasks' ids. */
+  readonly taskId: string;
+  readonly launchedAt?: number | undefined;
+  /** Whether it had started and passed its health check. Undefined if it ran without a result. */
+  readonly hasPassed?: boolean | undefined;
 }
 
 export interface MarkContent {
@@ -60,6 +69,10 @@ export interface MarkContent {
   readonly detail?: string | undefined;
   /** Where a task failed. A folded line counts the failures on each host. */
   readonly host?: string | undefined;
+  /** Set if a service, a job or a container has failed by itself. */
+  readonly failed?: FailedTask | undefined;
+  /** The paths of the workloads that use a secret. Each user gets those that they may view, as the detail. */
+  readonly users?: readonly string[];
   /** How often it happened, if one event records it more than once. */
   readonly times?: number;
   /** Replaces `detail` for a user who also has this access. */
@@ -95,4 +108,9 @@ export function markText({ subject, action, by }: MarkContent): string {
 
 export function countOf({ repeats, times = 1 }: Mark): number {
   return repeats?.count ?? times;
+}
+
+/** Repeated failures are listed where they began, next to the changes that preceded them. */
+export function listedAt(line: LogPosition & { readonly kind: string }, first: LogPosition): LogPosition {
+  return line.kind === "failure" ? first : line;
 }

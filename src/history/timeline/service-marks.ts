@@ -6,7 +6,7 @@ import { isDeepEqual } from "../../kernel/deep-equal.ts";
 import { asId } from "../../kernel/ids.ts";
 import { formatCount } from "../../kernel/text/format-count.ts";
 import { definitionChange } from "./definition-change.ts";
-import { failureMarks } from "./failure-marks.ts";
+import { failureMarks, unhealthyMark } from "./failure-marks.ts";
 import type { MarkContent, WorkloadChange } from "./model.ts";
 import { skipMarks } from "./skip-marks.ts";
 import type { KeyChange, StoreChange } from "./store-change.ts";
@@ -35,7 +35,9 @@ export function serviceMarks(change: StoreChange): readonly MarkContent[] {
     ...change.changes("autoscaler/").flatMap((each) => autoscalingMark(each) ?? []),
     ...failureMarks(change, change.changes("failure/"), () => change.changes("instance/")),
     ...skipMarks(change.changes("skips/"), SERVICES_RECORDS.skips, (id) => atPath("service", id)),
-    ...change.changes("instance/").flatMap((each) => replacementMark(change, each) ?? []),
+    ...change
+      .changes("instance/")
+      .flatMap((each) => replacementMark(change, each) ?? unhealthyMark(change, each) ?? []),
     ...change.changes("deployment/").flatMap((each) => completionMarks(change, each)),
     ...change.changes("deployment/").flatMap(canaryMarks),
   ];

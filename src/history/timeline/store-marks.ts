@@ -1,4 +1,5 @@
 // The marks of services, jobs, containers and Kubernetes clusters, which their schedulers record in their stores.
+
 import { DOCKER_FRAMEWORK } from "../../kernel/built-in/frameworks.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
 import { identifyStore } from "../../state/built-in/principal.ts";
@@ -6,6 +7,7 @@ import type { StoreChanged } from "../../state/events.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { storeIdOf } from "../../state/stores.ts";
 import type { MarkContent, Subject } from "./model.ts";
+import { secretMarks } from "./secret-marks.ts";
 import { serviceMarks } from "./service-marks.ts";
 import { StoreChange } from "./store-change.ts";
 import { atPath, ownedJob } from "./subjects.ts";
@@ -19,7 +21,7 @@ const READERS = new Map<string, (change: StoreChange) => readonly MarkContent[]>
 ]);
 
 export function storeMarks(event: StoreChanged, state: ClusterState): readonly MarkContent[] {
-  const marks = recordMarks(event, state);
+  const marks = [...recordMarks(event, state), ...secretMarks(event, state)];
   if (event.onBehalfOf === undefined) return marks;
   const entries = state.stores.all.get(storeIdOf(event.store))?.entries;
   const isService = (path: string): boolean => entries?.has(`wanted/${path}`) === true;
@@ -67,7 +69,8 @@ function withRequests(
 ): readonly MarkContent[] {
   const unclaimed = new Map(requests.flatMap((request) => request.about.map((path) => [path, request])));
   const attributed = marks.map((mark) => {
-    const path = mark.subject.type === "kubernetes" ? mark.subject.id : `/${mark.subject.name}`;
+    const { type, id, name } = mark.subject;
+    const path = type === "kubernetes" || type === "secret" ? id : `/${name}`;
     const request = unclaimed.get(path);
     if (request === undefined || !mayBeRequested(mark)) return mark;
     unclaimed.delete(path);

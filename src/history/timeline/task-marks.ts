@@ -66,7 +66,8 @@ function failureMark(event: EventOf<"TaskStatusUpdated">, state: ClusterState): 
   if (isFailed && (type === "service" || type === "container")) return null;
   const outcome = isFailed ? "failed" : "lost";
   const action = type === "task" ? outcome : `task ${outcome}`;
-  return { ...content, kind: "failure", severity: "critical", action, host, detail: `on ${host}` };
+  const failed = isFailed && type === "job" ? { taskId: event.taskId } : undefined;
+  return { ...content, kind: "failure", severity: "critical", action, host, failed, detail: `on ${host}` };
 }
 
 /** Every later update of the task repeats the count. */

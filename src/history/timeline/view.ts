@@ -4,9 +4,11 @@ import type { ReadFilter } from "../../state/read-filter.ts";
 import type { HistoryReader } from "../history-reader.ts";
 import { MARKS_FOLDED_MAX, MARKS_PER_RESPONSE_MAX } from "../limits.ts";
 import { type ListedSegment, LOG_END, type Period } from "../segments.ts";
-import { foldMarks, parentKey, REPEAT_GAP_MS, repeatKey } from "./fold.ts";
-import { countOf, type LogPosition, type Mark, markText } from "./model.ts";
+import { foldMarks, listNames, parentKey, REPEAT_GAP_MS, repeatKey } from "./fold.ts";
+import { countOf, type LogPosition, type Mark, markText, type WorkloadChange } from "./model.ts";
 import { nameMatcher } from "./name-matcher.ts";
+import { canViewSecret } from "./secret-marks.ts";
+import { atPath } from "./subjects.ts";
 
 export interface MarkSource {
   readonly reader: Pick<HistoryReader, "segments" | "now">;
@@ -147,6 +149,7 @@ export function markSelector(
         (mark) =>
           (!isProblemsOnly || isProblem(mark)) &&
           (!isChangesOnly || mark.change !== undefined) &&
+          (mark.subject.type !== "secret" || canViewSecret(filter, mark.subject.id)) &&
           filter?.at(mark.wall).canViewMark(mark.access) !== false,
       )
       .map((mark) => withVisibleValues(withDetail(mark, filter), filter))
@@ -154,7 +157,9 @@ export function markSelector(
 }
 
 function withDetail(mark: Mark, filter: ReadFilter | null): Mark {
-  const { restricted } = mark;
+  const { restricted, users } = mark;
+  const names = users && visibleNames(users, filter);
+  if (names?.length) return { ...mark, names, detail: `used by ${listNames(names)}` };
   const isAllowed =
     restricted !== undefined && filter?.at(mark.wall).canViewMark(restricted.access) !== false;
   return isAllowed ? { ...mark, detail: restricted.detail } : mark;
@@ -164,10 +169,19 @@ function withVisibleValues(mark: Mark, filter: ReadFilter | null): Mark {
   const { change, subject, wall } = mark;
   if (change?.fields === undefined) return mark;
   const isRedacted = filter?.at(wall).isRedacted(`/${subject.name}`) === true;
-  const fields = change.fields.map(({ isConfidential, ...each }) =>
+  return { ...mark, change: { ...change, fields: visibleFields(change.fields, isRedacted) } };
+}
+
+export function visibleFields(fields: NonNullable<WorkloadChange["fields"]>, isRedacted: boolean) {
+  return fields.map(({ isConfidential, ...each }) =>
     isConfidential && isRedacted ? { field: each.field } : each,
   );
-  return { ...mark, change: { ...change, fields } };
+}
+
+export function visibleNames(paths: readonly string[], filter: ReadFilter | null): readonly string[] {
+  return paths
+    .filter((path) => filter?.canViewMark(atPath("service", path).access) !== false)
+    .map((path) => path.slice(1));
 }
 
 function searchText(mark: Mark): string {

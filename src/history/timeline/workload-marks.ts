@@ -60,6 +60,7 @@ function runMark({ id, before, after }: KeyChange): MarkContent | null {
     ...content,
     kind: end.outcome === "failed" ? "failure" : "job",
     severity: OUTCOMES[end.outcome],
+    failed: end.outcome === "failed" ? { taskId: `${run.jobId}_${run.id}.` } : undefined,
     action: `run ${end.outcome}`,
     detail: `after ${Math.round((end.at - createdAt) / 1_000)} s${end.message ? `: ${runEndText(run)}` : ""}`,
   };
@@ -107,7 +108,7 @@ function updateMark(change: StoreChange, { id, before, after }: KeyChange): Mark
 }
 
 /** `docker update` changes the limits and the restart policy. The other settings can be confidential. */
-function updatableSettings({ definition: { hostConfig } }: StoredDefinition): object {
+export function updatableSettings({ definition: { hostConfig } }: StoredDefinition): object {
   const limits = Object.entries(hostConfig).filter(([, value]) => typeof value === "number");
   return { ...Object.fromEntries(limits), RestartPolicy: hostConfig.RestartPolicy };
 }
@@ -131,8 +132,15 @@ function lifecycleMarks(change: StoreChange): readonly MarkContent[] {
       names: container.home === undefined ? [] : [container.home.hostname],
       ...content,
       action: `container ${content.action}`,
+      failed: content.kind === "failure" ? failedTask(old) : undefined,
     };
   });
+}
+
+function failedTask(container: StoredState | undefined): MarkContent["failed"] {
+  const { task, health, startedAt } = container ?? {};
+  const hasPassed = task?.phase === "running" && health && health.status === "healthy";
+  return task && { taskId: task.id, launchedAt: task.phase === "running" ? startedAt : undefined, hasPassed };
 }
 
 const REMOVED: Content = { action: "removed", change: { kind: "deletion" } };

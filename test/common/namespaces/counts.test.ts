@@ -111,7 +111,7 @@ test.real("events and why show a bad change only to its team", async (cluster) =
     new RegExp(`Last change: bank/api v2 deployed by bank:lee.*\n +${CHANGE}`),
   );
   const viewed = (await viewer.run("events api --since 1h")) + (await viewer.run("why api"));
-  expect(viewed.match(/env.DB: changed/g)).toHaveLength(2);
+  expect(viewed.match(/env.DB: changed .*values\)$/gm)).toHaveLength(2);
   expect(viewed).not.toContain("db-v");
   const listed = await shop.run("events --json");
   expect(listed).toContain("Namespace shop created");

@@ -161,7 +161,10 @@ export function masterPaths(work: Work): Probes {
         "/compare?from=1",
         "/timeline?search=hus",
         "/events?search=hus",
-        ...["hush/web", "hush.report", MARKER].map((name) => `/last-change?subject=${name}`),
+        ...["hush/web", "hush.report", MARKER].flatMap((name) => [
+          `/last-change?subject=${name}`,
+          `/regression?subject=${name}`,
+        ]),
         ...["tasks", "roles", "services", "volumes"].map((view) => `/${view}?namespace=${MARKER}`),
         "/roles?at=2999-01-01T00:00:00Z",
       ],

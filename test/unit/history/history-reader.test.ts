@@ -169,6 +169,7 @@ test("routes requests to views by path", async () => {
         decodeStatus: () => ({}),
         formatTaskStatuses: () => ({}),
         inflate: (packed) => packed,
+        imageDigestOf: () => undefined,
         runWhatif: async () => ({ ok: false, error: "unused" }),
         parseTime: Date.parse,
       },

@@ -215,7 +215,8 @@ test("says when a line's repeats began on an older page", async () => {
   for (const path of ["/b", "/c"]) deploy(cluster, path, "a", {});
   crash(cluster, "/web", "web.2");
   const { get } = await follow(cluster);
-  const newest = async (limit: string) => (await get<Timeline>("timeline", { limit })).lines[0];
+  const newest = async (limit: string) =>
+    (await get<Timeline>("timeline", { limit })).lines.find(({ kind }) => kind === "failure");
   expect(await newest("2")).toMatchObject({ action: "crashed", count: 1, hasEarlier: true });
   expect(await newest("9")).toMatchObject({ action: "crashed", count: 2, hasEarlier: false });
 });

@@ -1,24 +1,49 @@
 // Lists, sets and deletes secrets. No API returns their values.
+
 import { useMutation, useQuery } from "@tanstack/react-query";
 import { type FormEvent, useState } from "react";
 import { Action } from "../actions/action.tsx";
+import { useHistoryQuery } from "../api/history.ts";
 import { useIsAllowed, useIsMember } from "../api/identity.ts";
 import { proxyRequest } from "../api/proxy.ts";
 import { queryClient } from "../api/query-client.ts";
 import { ErrorMessage } from "../components/status.tsx";
 import { type Column, LocalTable } from "../components/table.tsx";
+import { formatTimestamp } from "../format.ts";
 import { useUiLocation } from "../navigation.ts";
 import { NamespaceField, useNamespaceChoices } from "./namespace-field.tsx";
 
-type Secret = { readonly name: string; readonly version: number };
+interface SecretHistory {
+  readonly name: string;
+  readonly setAt?: number | null;
+  readonly setBy?: string | null;
+  readonly usedBy?: readonly string[];
+}
+
+type Secret = SecretHistory & { readonly version: number };
 
 const PATH = "services/v2/secrets";
 const QUERY_KEY = ["secrets"];
 const REFRESH_MS = 10_000;
 
 const COLUMNS: readonly Column<Secret>[] = [
-  { field: "name", title: "Secret", width: 5, render: ({ name }) => name },
+  { field: "name", title: "Secret", width: 3, render: ({ name }) => name },
   { field: "version", title: "Version", isNumber: true, render: ({ version }) => version },
+  {
+    field: "setAt",
+    title: "Changed",
+    width: 2,
+    isOptional: true,
+    render: ({ setAt }) => setAt && formatTimestamp(setAt),
+  },
+  { field: "setBy", title: "By", width: 2, isOptional: true, render: ({ setBy }) => setBy },
+  {
+    field: "usedBy",
+    title: "Used by",
+    width: 3,
+    isOptional: true,
+    render: ({ usedBy = [] }) => <span title={usedBy.join(", ")}>{usedBy.join(", ")}</span>,
+  },
   { field: "", title: "Actions", render: ({ name }) => <DeleteSecret name={name} /> },
 ];
 
@@ -32,13 +57,16 @@ export function SecretsPage() {
     queryFn: () => proxyRequest<{ secrets: readonly Secret[] }>(PATH),
     refetchInterval: REFRESH_MS,
   });
+  const history = useHistoryQuery<{ secrets: readonly SecretHistory[] }>("secrets", {}, true).data;
+  const byName = new Map(history?.secrets.map((each) => [each.name, each]));
+  const secrets = data?.secrets.map((each) => ({ ...byName.get(each.name), ...each }));
   return (
     <>
       {at !== "" && <p className="notice">Secrets are shown as they are now.</p>}
       <LocalTable
         title="Secrets"
         columns={COLUMNS}
-        rows={data?.secrets.filter(({ name }) => namespace === "" || name.startsWith(`${namespace}/`))}
+        rows={secrets?.filter(({ name }) => namespace === "" || name.startsWith(`${namespace}/`))}
         error={error?.message ?? null}
         rowKey={({ name }) => name}
         sort="name"

@@ -128,6 +128,7 @@ const DEPENDENCIES: Readonly<Record<string, readonly string[]>> = {
   drain: ["agents", "stores", "tasks"],
   "workload-tasks": ["stores", "tasks"],
   maintenance: ["maintenance", "agents", "tasks"],
+  secrets: ["marks"],
   marks: ["marks"],
   timeline: ["marks"],
   compare: ["stores", "tasks", "agents", "roles"],

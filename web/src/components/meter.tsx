@@ -10,13 +10,14 @@ interface UsageBarProps {
   readonly isMemory?: boolean;
 }
 
+/** Offered resources are still free, so only the text has them. */
 export function UsageBar({ label, used, offered = 0, held = 0, total, isMemory = false }: UsageBarProps) {
   const format = isMemory ? formatMemory : formatNumber;
   const text = `${format(used)} of ${format(total)} allocated${heldText(held, format)}${offered > 0 ? `, ${format(offered)} offered` : ""}`;
   return (
     <div className="bar">
       <span className="bar-label">{label}</span>
-      <Meter label={`${label}: ${text}`} parts={[used, offered]} held={held} total={total} />
+      <Meter label={`${label}: ${text}`} parts={[used]} held={held} total={total} />
       <span className="bar-value">{text}</span>
     </div>
   );
@@ -28,7 +29,7 @@ export function heldText(held: number, format: (amount: number) => string): stri
 
 interface MeterProps {
   readonly label: string;
-  /** The stacked amounts: allocated, then offered. */
+  /** The stacked amounts: the main one, then a fainter one. */
   readonly parts: readonly number[];
   /** Kept for waiting work or for a restart. It is drawn after the allocated amount. */
   readonly held?: number;

@@ -1,8 +1,13 @@
 // Explains why a service or job is not running, and shows its last failure. The master supplies the diagnosis.
+
 import { useView } from "../api/history.ts";
 import { formatCause } from "../format.ts";
+import { CheckOutput } from "../logs/check-output.tsx";
 import { LastFailure } from "../logs/last-failure.tsx";
 import { useWorkloadTasks, type WorkloadTask } from "../logs/workload-tasks.ts";
+import { useUiLocation } from "../navigation.ts";
+import { isRecording } from "../recording.ts";
+import { RegressionCard } from "./regression.tsx";
 
 interface Cause {
   readonly kind: string;
@@ -11,6 +16,8 @@ interface Cause {
   readonly details?: readonly string[];
   readonly isSecondary?: true;
   readonly task?: { readonly id: string };
+  readonly taskId?: string;
+  readonly message?: string | null;
   readonly runId?: string;
   readonly restarts?: number;
   readonly nextAttemptAt?: number | null;
@@ -18,6 +25,7 @@ interface Cause {
 
 export interface Diagnosis {
   readonly kind: "service" | "job" | "container" | "kubernetes";
+  readonly name: string;
   readonly summary: string;
   readonly causes: readonly Cause[];
   readonly autoscaling?: readonly string[];
@@ -37,6 +45,9 @@ export function DiagnosisNotices({ name }: { readonly name: string }) {
   const { causes = [], skips } = data?.diagnoses.find((diagnosis) => diagnosis.kind === kind) ?? {};
   const failed = workload?.lastFailure ?? null;
   const explained = failed === null ? undefined : causes.find((cause) => isExplainedBy(cause, failed));
+  const { at } = useUiLocation();
+  const checkedId = causes.find((cause) => cause.kind === "health-check")?.taskId;
+  const checked = workload?.tasks.find(({ id }) => id === checkedId);
   return (
     <>
       <CauseNotices causes={causes.filter((cause) => cause !== explained)} />
@@ -49,8 +60,16 @@ export function DiagnosisNotices({ name }: { readonly name: string }) {
           restarts={explained?.restarts ?? workload?.restarts ?? null}
         />
       )}
+      {checked !== undefined && at === "" && !isRecording() && <CheckOutput task={checked} />}
+      <WhatChanged name={name} causes={causes} />
     </>
   );
+}
+
+export function WhatChanged({ name, causes }: Pick<Diagnosis, "name" | "causes">) {
+  // Every cause that is a failure has a message. The master decides which of them it can compare.
+  const kinds = causes.flatMap(({ kind, message }) => (typeof message === "string" ? kind : []));
+  return kinds.length > 0 && <RegressionCard key={`${name} ${kinds}`} subject={name} />;
 }
 
 export function CauseNotices({ causes }: { readonly causes: readonly Cause[] }) {

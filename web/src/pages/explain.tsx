@@ -15,7 +15,7 @@ import {
   formatState,
 } from "../format.ts";
 import { navigateTo, useUiLocation } from "../navigation.ts";
-import { CauseNotices, Details, type Diagnosis, SkipNotices } from "./diagnosis.tsx";
+import { CauseNotices, Details, type Diagnosis, SkipNotices, WhatChanged } from "./diagnosis.tsx";
 import { QueueTable } from "./queue.tsx";
 import { WhatIf } from "./what-if.tsx";
 
@@ -121,13 +121,14 @@ function Reports({ subject, needs, of }: ReportsProps) {
   const diagnosesView = useView<{ diagnoses: readonly Diagnosis[] }>("diagnoses", { search: subject });
   const diagnoses = diagnosesView.data?.diagnoses ?? [];
   if (diagnoses.length > 0)
-    return diagnoses.map(({ summary, causes, skips }) => (
+    return diagnoses.map(({ name, summary, causes, skips }) => (
       <div className="report" key={summary}>
         <header className="page-header">
           <h1>{summary}</h1>
         </header>
         <CauseNotices causes={causes} />
         <SkipNotices skips={skips} />
+        <WhatChanged name={name} causes={causes} />
       </div>
     ));
   if (data === null) return <Loading error={error} />;

@@ -9,18 +9,21 @@ export function statusName({ state, cause, canaries }: ServiceRow): string {
   return cause === "health check" ? "unhealthy" : (cause ?? state);
 }
 
-export function InstanceGauge({ row: { wanted, running, unhealthy } }: { readonly row: ServiceRow }) {
+export function InstanceGauge({ row }: { readonly row: ServiceRow }) {
+  const { wanted, running, unhealthy } = row;
+  // An instance that has not passed its checks yet is neither healthy nor counted as unhealthy.
+  const healthy = Math.min(row.healthy, running);
   const text =
     running > wanted
       ? `${formatNumber(running)} running, ${formatNumber(wanted)} desired`
       : `${formatNumber(running)}/${formatNumber(wanted)} running`;
   return (
-    <span className={unhealthy > 0 ? "gauge instances has-unhealthy" : "gauge instances"}>
-      <Meter
-        label={text}
-        parts={[Math.max(0, running - unhealthy), unhealthy]}
-        total={Math.max(wanted, running)}
-      />
+    <span
+      className={
+        unhealthy > 0 || row.cause === "health check" ? "gauge instances has-unhealthy" : "gauge instances"
+      }
+    >
+      <Meter label={text} parts={[healthy, running - healthy]} total={Math.max(wanted, running)} />
       <span>
         {text}
         {unhealthy > 0 && <span className="unhealthy-count">{formatNumber(unhealthy)} unhealthy</span>}

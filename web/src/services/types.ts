@@ -10,6 +10,7 @@ export interface ServiceRow {
   readonly wanted: number;
   readonly running: number;
   readonly waiting: number;
+  readonly healthy: number;
   readonly unhealthy: number;
   readonly cpus: number;
   readonly mem: number;

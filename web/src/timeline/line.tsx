@@ -4,7 +4,7 @@ import { formatNumber, formatTimestamp } from "../format.ts";
 import { navigateTo, toUrl, useUiLocation } from "../navigation.ts";
 import { listedName, SubjectLink } from "./subject-link.tsx";
 import "./timeline.css";
-import type { Line } from "./types.ts";
+import { type Line, listedTime } from "./types.ts";
 
 interface SeekButtonProps {
   readonly wall: number;
@@ -55,15 +55,18 @@ export function LineText({ line, linksToPast = false }: LineTextProps) {
   );
 }
 
-/** A line has the time of its newest event, so a folded line also says when it began. */
-function Repeats({ line: { count, first, wall, hasEarlier } }: { readonly line: Line }) {
-  const start = formatTimestamp(first.wall);
-  if (count === 1 && start === formatTimestamp(wall)) return null;
-  const repeats = `${formatNumber(count)} times since ${start}${hasEarlier ? ", and earlier" : ""}`;
+/** A folded line is listed at one end of its period, and names the other. */
+function Repeats({ line }: { readonly line: Line }) {
+  const { count, first, wall, hasEarlier } = line;
+  const [start, end] = [formatTimestamp(first.wall), formatTimestamp(wall)];
+  if (count === 1 && start === end) return null;
+  const period =
+    listedTime(line) === wall ? `${count === 1 ? "starting at" : "since"} ${start}` : `until ${end}`;
+  const repeats = `${formatNumber(count)} times ${period}${hasEarlier ? ", and earlier" : ""}`;
   return (
     <>
       {" "}
-      <span className="repeats">{count === 1 ? `starting at ${start}` : repeats}</span>
+      <span className="repeats">{count === 1 ? period : repeats}</span>
     </>
   );
 }

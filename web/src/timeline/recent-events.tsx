@@ -2,7 +2,7 @@
 import { useView } from "../api/history.ts";
 import { Link } from "../components/link.tsx";
 import { LineText, SeekButton } from "./line.tsx";
-import { lineKey, type TimelineView } from "./types.ts";
+import { lineKey, listedTime, type TimelineView } from "./types.ts";
 
 const LINES_MAX = 8;
 
@@ -15,7 +15,7 @@ export function RecentEvents() {
       <ol className="plain recent-events">
         {data?.lines.slice(0, LINES_MAX).map((line) => (
           <li key={lineKey(line)}>
-            <SeekButton wall={line.wall} />
+            <SeekButton wall={listedTime(line)} />
             <LineText line={line} />
           </li>
         ))}

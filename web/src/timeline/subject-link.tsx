@@ -8,6 +8,7 @@ import type { Subject } from "./types.ts";
 const LISTS: Readonly<Record<string, string>> = {
   master: "masters",
   namespace: "namespaces",
+  secret: "secrets",
   role: "roles",
   maintenance: "maintenance",
 };

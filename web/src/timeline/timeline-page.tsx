@@ -9,7 +9,7 @@ import { navigateTo, useUiLocation } from "../navigation.ts";
 import { LineText, SeekButton } from "./line.tsx";
 import { type EventsView, RawEvents } from "./raw-events.tsx";
 import { TimeField } from "./time-field.tsx";
-import { type Line, lineKey, type TimelineView } from "./types.ts";
+import { type Line, lineKey, listedTime, type TimelineView } from "./types.ts";
 
 const LINES_PER_PAGE = 50;
 /** What followed the selected time is often the rest of the story. */
@@ -91,11 +91,11 @@ function Lines({
   return (
     <ol className="timeline-lines">
       {all.map((line, position) => {
-        const day = formatDay(line.wall);
+        const day = formatDay(listedTime(line));
         return (
           <Fragment key={lineKey(line)}>
             {position === later.length && position > 0 && marker}
-            {day !== formatDay(all[position - 1]?.wall ?? NaN) && <li className="day">{day}</li>}
+            {day !== formatDay(listedTime(all[position - 1])) && <li className="day">{day}</li>}
             {later.length === 0 && position === 0 && marker}
             <LineRow line={line} isLater={position < later.length} />
           </Fragment>
@@ -110,7 +110,7 @@ function LineRow({ line, isLater }: { readonly line: Line; readonly isLater: boo
   const [isExpanded, setExpanded] = useState(false);
   return (
     <li className={isLater ? "line later" : "line"}>
-      <SeekButton wall={line.wall} format={formatTime} />
+      <SeekButton wall={listedTime(line)} format={formatTime} />
       <span className={`dot ${line.severity}`} />
       <div className="line-body">
         <LineText line={line} linksToPast />{" "}

@@ -37,3 +37,8 @@ export interface TimelineView {
 export function lineKey({ first, subject, action, by }: Line): string {
   return `${first.index} ${subject.id} ${action} ${by}`;
 }
+
+/** Repeated failures are listed where they began, as in `tepui events`. */
+export function listedTime(line: Line | undefined): number {
+  return (line?.kind === "failure" ? line.first : line)?.wall ?? NaN;
+}

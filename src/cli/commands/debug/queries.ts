@@ -5,6 +5,8 @@ import {
   type LastChange,
   lastChangeFields,
   lastChangeLines,
+  type Regression,
+  regressionLines,
   withLastChange,
 } from "../../../host/format/timeline-lines.ts";
 import { exportSlice } from "../../../host/log-tools/export-slice.ts";
@@ -41,13 +43,19 @@ export async function explainWaiting(session: DebugSession, rest: string): Promi
   const reports = (await queryView(session, "why", query).catch((error: Error) => {
     throw withLastChange(error, last);
   })) as readonly { readonly text: readonly string[] }[];
+  const { regression } = (await queryView(session, "regression", query)) as { regression: Regression | null };
   const lines = reports
     .filter(({ text }) => text.length > 0)
     .flatMap(({ text }, i) => [...(i === 0 ? [] : [""]), ...text]);
   return {
-    json: reports.map((report) => ({ ...report, ...lastChangeFields(last) })),
+    json: reports.map((report) => ({
+      ...report,
+      ...lastChangeFields(last),
+      ...(regression && { regressions: [regression] }),
+    })),
     lines: [
       ...lines,
+      ...(regression === null ? [] : regressionLines(regression)),
       ...lastChangeLines(
         last,
         reports.some((report) => "diagnoses" in report),

@@ -2,6 +2,7 @@
 
 import { causeLine, type DiagnosisReport, reportLines } from "../../../explain/causes/format.ts";
 import { isPrimary } from "../../../explain/causes/model.ts";
+import { CHECK_OUTPUT_FILE } from "../../../kernel/agents/check-output.ts";
 import { electionTarget, queryLeader } from "../../client/masters.ts";
 import { fetchFileSize, readRange } from "../../client/sandbox-file.ts";
 import { type ClusterTask, fetchTasks } from "../../client/tasks.ts";
@@ -47,8 +48,8 @@ export async function linesWithStderr(
 ): Promise<readonly string[]> {
   const report = reportLines(diagnosis).flatMap(messageLines);
   const crash = diagnosis.causes.find(({ kind }) => kind === "crash-loop");
-  if (crash?.kind !== "crash-loop") return report;
-  const stderr = await fetchStderrTail(crash.task.id, masters).then(
+  if (crash?.kind !== "crash-loop") return [...report, ...(await checkOutputLines(diagnosis, masters))];
+  const stderr = await fetchTail(crash.task.id, masters, "stderr").then(
     (lines) =>
       lines.length === 0 ? ["  stderr is empty"] : ["  stderr:", ...lines.map((line) => `    ${line}`)],
     (error: Error) => [`  stderr is unavailable: ${error.message}`],
@@ -56,18 +57,39 @@ export async function linesWithStderr(
   return [...report, ...stderr];
 }
 
-async function fetchStderrTail(taskId: string, masters: readonly string[]): Promise<readonly string[]> {
-  const tasks = await fetchTasks(electionTarget(masters));
-  return await readStderrTail(tasks.find(({ id }) => id === taskId));
+/** Many checks print nothing, and then the file does not exist. */
+async function checkOutputLines(
+  { causes }: DiagnosisReport,
+  masters: readonly string[],
+): Promise<readonly string[]> {
+  const taskId = causes.find((cause) => cause.kind === "health-check")?.taskId;
+  const lines =
+    taskId === undefined ? [] : await fetchTail(taskId, masters, CHECK_OUTPUT_FILE).catch(() => []);
+  return lines.length === 0 ? [] : ["  last output of the check:", ...lines.map((line) => `    ${line}`)];
 }
 
-export async function readStderrTail(task: ClusterTask | undefined): Promise<readonly string[]> {
+async function fetchTail(
+  taskId: string,
+  masters: readonly string[],
+  file: string,
+): Promise<readonly string[]> {
+  const tasks = await fetchTasks(electionTarget(masters));
+  return await readStderrTail(
+    tasks.find(({ id }) => id === taskId),
+    file,
+  );
+}
+
+export async function readStderrTail(
+  task: ClusterTask | undefined,
+  file = "stderr",
+): Promise<readonly string[]> {
   if (task === undefined || task.agent.address === null)
     throw new Error("the task or its agent no longer exists");
   const sandbox = { agent: task.agent.address, path: task.sandbox };
-  const size = await fetchFileSize(sandbox, "stderr");
+  const size = await fetchFileSize(sandbox, file);
   if (size === 0) return [];
-  const bytes = await readRange(sandbox, "stderr", Math.max(0, size - STDERR_BYTES_MAX), STDERR_BYTES_MAX);
+  const bytes = await readRange(sandbox, file, Math.max(0, size - STDERR_BYTES_MAX), STDERR_BYTES_MAX);
   // Output that rotation has discarded reads as NUL bytes.
   return Buffer.from(bytes.subarray(bytes.lastIndexOf(0) + 1))
     .toString("utf8")

@@ -42,7 +42,7 @@ const SETTINGS: readonly Setting[] = [
   },
   {
     flags: "--changes",
-    description: "list only changes to services, jobs, containers and Kubernetes clusters",
+    description: "list only changes to workloads, secrets and policies, and restores of volumes",
   },
   { flags: "--problems", description: "list only warnings and failures" },
   {

@@ -1,26 +1,51 @@
-// Fetches the last change of a workload for `tepui why`.
-import type { LastChange } from "../../../host/format/timeline-lines.ts";
+// Fetches the last change and the first failure of a workload for `tepui why`.
+import { type Diagnosis, isFailure } from "../../../explain/causes/model.ts";
+import type { LastChange, Regression } from "../../../host/format/timeline-lines.ts";
 import type { HistoryClient } from "../../client/history.ts";
 import { isTimeout, requestJson } from "../../client/http.ts";
 import { electionTarget, findLeader } from "../../client/masters.ts";
 import { LAST_CHANGE_WAIT_MS_MAX } from "../../limits.ts";
 import { printNotice } from "../../output/terminal.ts";
 
-/** Undefined if the leader is too old, denies the request or is slow, so that `why` can still print the rest. */
-export async function fetchLastChange(
+/** Of a group. Each comparison reads several past states. */
+const WORKLOADS_COMPARED_MAX = 3;
+const REGRESSION_WAIT_MS_MAX = 20_000;
+const NOUNS = { "last-change": "the last change", regression: "the first failure" };
+
+export function fetchLastChange(history: HistoryClient, masters: readonly string[], subject: string) {
+  return search<LastChange>(history, masters, "last-change", subject);
+}
+
+export async function fetchRegressions(
   history: HistoryClient,
   masters: readonly string[],
+  diagnoses: readonly Diagnosis[],
+) {
+  const failing = diagnoses.filter(({ causes, run }) => run === undefined && causes.some(isFailure));
+  const responses = failing
+    .slice(0, WORKLOADS_COMPARED_MAX)
+    .map(({ name }) => search<{ regression: Regression | null }>(history, masters, "regression", name));
+  return (await Promise.all(responses)).flatMap((each) => each?.regression ?? []);
+}
+
+/** Undefined if the leader is too old, denies the request or is slow, so that `why` can still print the rest. */
+async function search<View>(
+  history: HistoryClient,
+  masters: readonly string[],
+  view: keyof typeof NOUNS,
   subject: string,
-): Promise<LastChange | undefined> {
-  if (history.isRecording) return (await history.get("last-change", { subject })) as LastChange;
+): Promise<View | undefined> {
+  if (history.isRecording) return (await history.get(view, { subject })) as View;
   try {
     const leader = await findLeader(electionTarget(masters));
-    const url = `http://${leader}/tepui/v1/history/last-change?${new URLSearchParams({ ...history.atQuery, subject })}`;
-    return (await requestJson(url, { timeoutMs: LAST_CHANGE_WAIT_MS_MAX })) as LastChange;
+    const url = `http://${leader}/tepui/v1/history/${view}?${new URLSearchParams({ ...history.atQuery, subject })}`;
+    return (await requestJson(url, {
+      timeoutMs: view === "regression" ? REGRESSION_WAIT_MS_MAX : LAST_CHANGE_WAIT_MS_MAX,
+    })) as View;
   } catch (error) {
     if (isTimeout(error))
       printNotice(
-        "the last change is not known yet, because the leader is still reading its log; try again shortly",
+        `${NOUNS[view]} is not known yet, because the leader is still reading its log; try again shortly`,
       );
     return undefined;
   }

@@ -13,7 +13,12 @@ import {
   type PendingWorkload,
   type QueuePage,
 } from "../../../host/format/pending-workloads.ts";
-import { lastChangeFields, lastChangeLines, withLastChange } from "../../../host/format/timeline-lines.ts";
+import {
+  lastChangeFields,
+  lastChangeLines,
+  regressionLines,
+  withLastChange,
+} from "../../../host/format/timeline-lines.ts";
 import { isBuiltIn } from "../../../kernel/built-in/frameworks.ts";
 import { isTerminal } from "../../../state/statuses.ts";
 import { type HistoryClient, withHistory } from "../../client/history.ts";
@@ -29,7 +34,7 @@ import { promptLine } from "../../output/confirm.ts";
 import { messageLines, print, printJson, printNotice } from "../../output/terminal.ts";
 import { delayedRemovalsNotice } from "../cluster/delayed-removals.ts";
 import { linesWithStderr } from "./diagnosis.ts";
-import { fetchLastChange } from "./last-change.ts";
+import { fetchLastChange, fetchRegressions } from "./last-change.ts";
 import { expectedStartLines } from "./queue.ts";
 import { hangHints, stackHint } from "./why-hints.ts";
 
@@ -125,15 +130,18 @@ async function explain(name: string, flags: WhyFlags, history: HistoryClient): P
       ...changeLines,
     ]);
   }
-  if (flags.json === true)
+  if (flags.json === true) {
+    const regressions = await fetchRegressions(history, flags.master, diagnoses);
     return printJson(
       (reports.length === 0 ? [{}] : reports).map((report) => ({
         ...report,
         diagnoses,
         ...queued,
         ...changed,
+        ...(regressions.length > 0 && { regressions }),
       })),
     );
+  }
   for (const diagnosis of diagnoses)
     print(
       flags.log === undefined
@@ -141,6 +149,7 @@ async function explain(name: string, flags: WhyFlags, history: HistoryClient): P
         : reportLines(diagnosis).flatMap(messageLines),
     );
   for (const line of expectedStartLines(queue)) print(`  ${line}`);
+  print((await fetchRegressions(history, flags.master, diagnoses)).flatMap(regressionLines));
   print(changeLines);
   if ((flags.at ?? flags.log) === undefined)
     for (const hint of diagnoses.flatMap(hangHints)) printNotice(hint);

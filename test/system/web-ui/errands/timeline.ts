@@ -20,7 +20,7 @@ async function assertFitsPhone(page: Page): Promise<void> {
 async function readTimeline(site: ErrandSite, page: Page) {
   await page.getByRole("link", { name: "View the timeline" }).click();
   await line(page, "shop/clock v2 deployed by shop:kim").waitFor();
-  await line(page, /shop\/wobbly crashed \d+ times since/).waitFor();
+  await line(page, /shop\/wobbly crashed \d+ times until/).waitFor();
   await site.as("kim", "tepui service rm wobbly");
   await line(page, "shop/wobbly deleted by shop:kim").waitFor();
   await line(page, "shop/once container exited with code 4").waitFor();

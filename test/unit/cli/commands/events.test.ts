@@ -82,7 +82,7 @@ test("events lists a service's changes with their values, and folds its crashes"
     "T shop/web created by ci (2 instances)",
     "T shop/web v2 deployed by kim",
     "    env.DB: db1 → db2",
-    "T shop/web crashed, 2 times since T (on host-1: status 3)",
+    "T shop/web crashed, 2 times until T (on host-1: status 3)",
     "",
   ]);
   expect(await texts("--problems")).toEqual(["shop/web crashed"]);

@@ -1,0 +1,82 @@
+// The marks, the versions and the users of secrets. Nothing here reads a secret's value.
+
+import { JOBS_RECORDS } from "../../frameworks/jobs/core/records.ts";
+import { tryDecode } from "../../frameworks/runtime/records/codec.ts";
+import { SERVICES_RECORDS } from "../../frameworks/services/store/records.ts";
+import type { Secrets } from "../../frameworks/shared/definitions/types.ts";
+import { SECRET_PREFIX, SERVICES_STORE, secretNameOf } from "../../frameworks/shared/tasks/secrets.ts";
+import { pathOfJob } from "../../kernel/built-in/task-ids.ts";
+import { findBuiltInStore, isBuiltInPrincipal, isBuiltInStore } from "../../state/built-in/principal.ts";
+import type { EventOf } from "../../state/events.ts";
+import type { ClusterState } from "../../state/model.ts";
+import type { ReadFilter } from "../../state/read-filter.ts";
+import { isSecretKey, isSecretStore, SECRET_STORE } from "../../state/secrets/store.ts";
+import { findStore, type StoredEntry, shownValue } from "../../state/stores.ts";
+import type { MarkContent } from "./model.ts";
+import { atPath } from "./subjects.ts";
+
+export function secretMarks(
+  { store, put, deleted, askedBy }: EventOf<"StoreChanged">,
+  state: ClusterState,
+): readonly MarkContent[] {
+  if (!isSecretStore(store) && store.name !== SERVICES_STORE) return [];
+  const written = put.filter(({ key }) => isSecretKey(key)).map(({ key }) => pathOfKey(key));
+  const paths = [...written, ...deleted.filter(isSecretKey).map(pathOfKey)];
+  if (paths.length === 0 || !(isSecretStore(store) || isBuiltInStore(state, store))) return [];
+  const [versions, users] = [secretVersions(state), secretUsers(state)];
+  return [...new Set(paths)].map((path) => ({
+    access: atPath("secret", path).access,
+    subject: { type: "secret", id: path, name: `Secret ${path.slice(1)}` },
+    kind: "order",
+    severity: "neutral",
+    action: !written.includes(path) ? "removed" : versions.has(path) ? "changed" : "created",
+    by: askedBy === undefined || isBuiltInPrincipal(state, askedBy) ? undefined : askedBy,
+    change: { kind: written.includes(path) ? "definition" : "deletion", fields: [] },
+    users: users.get(path) ?? [],
+  }));
+}
+
+/** The rule of `GET /v2/secrets`. */
+export function canViewSecret(filter: ReadFilter | null, path: string): boolean {
+  return filter === null || (filter.canViewMark(atPath("secret", path).access) && !filter.isRedacted(path));
+}
+
+/** By path. Older log formats keep the secrets in the services' store. */
+export function secretVersions(state: ClusterState): ReadonlyMap<string, number> {
+  const { entries = [] } =
+    findStore(state.stores, SECRET_STORE) ?? findBuiltInStore(state, SERVICES_STORE) ?? {};
+  return new Map(
+    [...entries].filter(([key]) => isSecretKey(key)).map(([key, { version }]) => [pathOfKey(key), version]),
+  );
+}
+
+/** The paths of the services and jobs that refer to each secret. Compressed definitions are not read. */
+export function secretUsers(state: ClusterState): ReadonlyMap<string, readonly string[]> {
+  const users = new Map<string, string[]>();
+  const add = (user: string, definition: object = {}) => {
+    for (const path of secretPathsOf(definition)) users.set(path, [...(users.get(path) ?? []), user]);
+  };
+  const services = findBuiltInStore(state, SERVICES_STORE)?.entries;
+  const withSecrets = (entry?: StoredEntry) =>
+    entry && shownValue(entry).includes('"secrets":{"') ? shownValue(entry) : undefined;
+  for (const [key, { value }] of services ?? []) {
+    if (!key.startsWith("wanted/")) continue;
+    const id = key.slice("wanted/".length);
+    const spec = services?.get(`spec/${id}@${tryDecode(SERVICES_RECORDS.wanted, value)}`);
+    add(id, tryDecode(SERVICES_RECORDS.spec, withSecrets(spec))?.definition);
+  }
+  for (const [key, entry] of findBuiltInStore(state, "jobs")?.entries ?? []) {
+    const job = key.startsWith("job/") ? tryDecode(JOBS_RECORDS.job, withSecrets(entry)) : undefined;
+    if (job !== undefined) add(pathOfJob(job.id), job.run);
+  }
+  return users;
+}
+
+export function secretPathsOf(definition: object): readonly string[] {
+  const { secrets = {} } = definition as { readonly secrets?: Secrets };
+  return [...new Set(Object.values(secrets).map(({ source }) => `/${secretNameOf(source)}`))];
+}
+
+function pathOfKey(key: string): string {
+  return `/${secretNameOf(key.slice(SECRET_PREFIX.length))}`;
+}

@@ -1,0 +1,81 @@
+// What changed before it broke?
+import assert from "node:assert/strict";
+import { eventually } from "../../../support/cluster.ts";
+import { assertUsable, type Errand, type ErrandSite } from "../errand-site.ts";
+
+const OUTPUT = "<b>denied</b>";
+const CHECK = `test $KEY = right || { echo "${OUTPUT}" >&2; exit 1; }`;
+const IDLE = "trap exit TERM; sleep 999 & wait";
+const TILL = {
+  id: "till",
+  cmd: IDLE,
+  cpus: 0.1,
+  mem: 32,
+  container: { type: "DOCKER", docker: { image: "busybox" } },
+  networks: [{ mode: "container", name: "cluster" }],
+  env: { KEY: { secret: "key" } },
+  secrets: { key: { source: "till-key" } },
+  healthChecks: [
+    {
+      protocol: "COMMAND",
+      command: { value: CHECK },
+      delaySeconds: 0,
+      intervalSeconds: 1,
+      gracePeriodSeconds: 0,
+      maxConsecutiveFailures: 999,
+    },
+  ],
+};
+
+async function wrongSecret(site: ErrandSite): Promise<void> {
+  await site.as(
+    "kim",
+    `printf right | tepui secret set till-key
+    echo '${JSON.stringify(TILL)}' | tepui service apply -
+    printf wrong | tepui secret set till-key
+    printf other | tepui secret set mail-key
+    tepui service update till --detach -e LOG_LEVEL=debug`,
+  );
+  const page = await site.open("kim", "services/%2Fshop%2Ftill");
+  const card = page.getByRole("article", { name: "What changed" });
+  await card
+    .getByRole("listitem")
+    .filter({ hasText: /till-key: version .* changed by shop:kim/ })
+    .waitFor();
+  await page.getByRole("article", { name: "Output of the check" }).getByText(OUTPUT).waitFor();
+  await assertUsable(page);
+  assert.match(
+    await site.as("kim", "tepui why till"),
+    new RegExp(`last output of the check:\n +${OUTPUT}\n`),
+  );
+  await card.getByRole("link", { name: "Secret shop/till-key" }).first().click();
+  await page.getByRole("row", { name: /till-key.*shop:kim shop\/till/ }).waitFor();
+}
+
+async function replacedContainer(site: ErrandSite): Promise<void> {
+  const run = (db: string) =>
+    `docker run -d --name feed -e DB=${db} busybox sh -c 'test $DB = a || exit 3; ${IDLE}'`;
+  await site.as("kim", `${run("a")}; sleep 10; docker stop feed; docker rm feed; ${run("b")}`);
+  let output = "";
+  const isCompared = async () => {
+    output = await site.as("kim", "tepui why feed");
+    return output.includes("env.DB: a → b");
+  };
+  await eventually("the comparison", isCompared, 30_000, () => output);
+  const env = await site.member("val", "shop", "viewer");
+  assert.match(await site.workstation.run("tepui why feed", { env }), /env.DB: changed \(you may not view/);
+}
+
+export const errands: readonly Errand[] = [
+  {
+    name: "what changed: a wrong secret, and the output of the check",
+    run: (site) =>
+      wrongSecret(site).finally(() =>
+        site.as("kim", "tepui service rm till --force; tepui secret rm till-key; tepui secret rm mail-key"),
+      ),
+  },
+  {
+    name: "what changed: a replaced container",
+    run: (site) => replacedContainer(site).finally(() => site.as("kim", "docker rm -f feed")),
+  },
+];
