@@ -137,6 +137,14 @@ groups:
           summary: "The backups of master {{ $labels.instance }} fail"
           description: The master retries, and retains its older backups. `tepui doctor cluster` shows the error.
 
+      - alert: TepuiVolumeNearlyFull
+        expr: max by (role, owner, volume) (tepui_volume_used_bytes / tepui_volume_capacity_bytes) >= 0.9
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: "Volume {{ $labels.volume }} is {{ $value | humanizePercentage }} full"
+          description: Its tasks fail when it is full. Delete data, or run `tepui volume resize`.
+
       - alert: TepuiVolumeBackupStale
         expr: max(tepui_volume_backups_stale) > 0
         for: 5m
@@ -192,6 +200,14 @@ groups:
         annotations:
           summary: "Master {{ $labels.instance }} cannot archive its log"
           description: The cluster is working, but its history cannot be replayed. `tepui state` shows when and why archiving failed.
+
+      - alert: TepuiHistoryDeleted
+        expr: tepui_log_archive_gap == 1
+        for: 1m
+        labels: { severity: ticket }
+        annotations:
+          summary: "Master {{ $labels.instance }} has deleted history and audit records early"
+          description: Its disk was nearly full or failing. Make room, and run `tepui log acknowledge-gap` on its machine.
 
       - alert: TepuiClockJumps
         expr: increase(tepui_clock_jumps_total[15m]) > 0

@@ -179,6 +179,7 @@ class AgentDriver implements Agent {
       launchProblem: () => this.#launchHealth.problem(),
       gpuReport: () => this.#gpus?.report(),
       onRefused: () => this.#gpus?.onRefused() === true,
+      volumeUsage: () => this.#diskWatch.volumeUsage(),
       namespaceUsage: () => [
         ...this.#diskWatch.usage(),
         ...groupUsage(this.#core, options.runtime.namespaceGroups),

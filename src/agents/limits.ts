@@ -39,6 +39,9 @@ export const SANDBOXES_RETAINED_MAX = 10_000;
 export const LOW_DISK_CHECK_MS = 10_000;
 /** Interval between measurements for the namespaces' limits, on an agent that does not enforce sizes. */
 export const DISK_WATCH_MS_DEFAULT = 15_000;
+/** The volumes that no limit applies to are measured at this interval, or at this multiple of the time that it takes. */
+export const VOLUME_SURVEY_MS_MIN = 60_000;
+export const VOLUME_SURVEY_PAUSE_FACTOR = 100;
 /** While a volume or namespace is over its limit, it is measured again after this time at the earliest. */
 export const DISK_RECHECK_MS_MIN = 1_000;
 /** The pause before that is this multiple of the time that the last measurement took. */

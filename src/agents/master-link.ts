@@ -16,6 +16,7 @@ import type { NamespacePolicy } from "../contract/workload-policy/violation.ts";
 import type { Clock, Connection, Logger, Network, Random, Timer } from "../kernel/ports.ts";
 import { below } from "../kernel/random.ts";
 import type { Result } from "../kernel/result.ts";
+import type { VolumeUsageReport } from "../kernel/volumes/usage.ts";
 import { type Election, ElectionWatch } from "./election-watch.ts";
 import { type FromMaster, packFrame, unpackToAgent } from "./frames.ts";
 import {
@@ -67,6 +68,7 @@ export interface MasterLinkOptions {
   readonly diskStatus?: () => DiskStatus | null;
   /** Reported with every pong. */
   readonly namespaceUsage?: () => readonly NamespaceAgentUsage[];
+  readonly volumeUsage?: () => readonly VolumeUsageReport[];
   /**
    * Called for every new connection, and again if the master wants the full registration. Call `register` with this attempt once all frames from older connections are
    * handled.
@@ -343,6 +345,7 @@ export class MasterLink {
     const shareProblem = this.#options.shares?.problem();
     const logProblem = this.#options.logForwarder?.problem();
     const launchProblem = this.#options.launchProblem?.();
+    const volumeUsage = this.#options.volumeUsage?.() ?? [];
     const namespaceUsage = this.#options.namespaceUsage?.() ?? [];
     this.#write({
       kind: "pong",
@@ -353,6 +356,7 @@ export class MasterLink {
       ...(logProblem !== undefined && { logProblem }),
       ...this.#options.gpuReport?.(),
       ...(namespaceUsage.length > 0 && { namespaceUsage }),
+      ...(volumeUsage.length > 0 && { volumeUsage }),
     });
   }
 

@@ -52,6 +52,7 @@ import { ResponseCache } from "./endpoints/ui/response-cache.ts";
 import { fetchDiskPressure } from "./health/master-disks.ts";
 import { type AgentHealth, HealthMonitor } from "./health/monitor.ts";
 import { NamespaceReports } from "./health/namespace-reports.ts";
+import { VolumeReports } from "./health/volume-reports.ts";
 import { Backlog } from "./http/backlog.ts";
 import { Compressor } from "./http/compressor.ts";
 import { httpDate } from "./http/date.ts";
@@ -286,6 +287,7 @@ class HttpApi implements Api {
         ...options.limits,
       },
       namespaceReports: new NamespaceReports(),
+      volumeReports: new VolumeReports(options.master),
       moveProgress: new MoveProgressReports(),
       drainWait: (agentId) => this.drains?.waitOf(agentId),
       startedAt: clock.wallMs(),

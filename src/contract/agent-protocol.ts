@@ -10,6 +10,7 @@ import type { TaskScope } from "../kernel/namespaced-names.ts";
 import type { CopyVolumesFrame, MoveReportFrame } from "../kernel/volumes/moves.ts";
 import type { RbdReportFrame, RbdVolumesFrame } from "../kernel/volumes/rbd.ts";
 import type { RetainedFrame } from "../kernel/volumes/retained.ts";
+import type { VolumeUsageReport } from "../kernel/volumes/usage.ts";
 import type { AdmissionQueryFrame, AdmissionResultFrame } from "./admission/frames.ts";
 import type { AgentVolume } from "./agent-volume.ts";
 import type { BackupJobFrame, BackupResultFrame } from "./backups/frames.ts";
@@ -95,6 +96,7 @@ export type FromAgent =
       /** With `gpuProblem`: how many GPUs are not withdrawn. */
       readonly usableGpus?: number;
       readonly namespaceUsage?: readonly NamespaceAgentUsage[];
+      readonly volumeUsage?: readonly VolumeUsageReport[];
     }
   /** Sent after each registration, at each change, and periodically. A full registration turns it off until then. */
   | ({ readonly kind: "oversubscription" } & Oversubscription)

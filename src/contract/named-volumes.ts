@@ -48,6 +48,8 @@ export interface VolumeInfo {
   readonly sizeMb: number;
   /** The volume is held to its size. Otherwise `sizeMb` is only reserved. */
   readonly isLimited?: true;
+  /** Absent until its agent has measured it, and while a Ceph volume is not mounted. */
+  readonly usage?: { readonly usedMb: number; readonly capacityMb?: number };
   /** Set for a volume on Ceph. Its agent is the one that it was last assigned to. */
   readonly driver?: "rbd";
   /** Of a Ceph volume: `POOL/IMAGE`. */

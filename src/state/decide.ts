@@ -69,6 +69,7 @@ import { decideCreateVolume, decideRemoveVolume, decideResizeVolume } from "./na
 import { decideMove } from "./named-volumes/moves/decide.ts";
 import { decideRbd } from "./named-volumes/rbd/decide.ts";
 import { decideReclaim } from "./named-volumes/reclaim.ts";
+import { decideVolumeSpace } from "./named-volumes/space.ts";
 import { decideNamespace } from "./namespaces/decide.ts";
 import { decideNetwork } from "./network/decide.ts";
 import { withLiftedFences } from "./network/fences.ts";
@@ -255,6 +256,8 @@ function dispatch(state: ClusterState, command: Command, context: Context): Deci
     case "cancel-move":
     case "report-move":
       return decideMove(state, command, context);
+    case "report-volume-space":
+      return decideVolumeSpace(state, command);
     case "configure-ceph":
     case "report-rbd":
     case "report-rbd-deletion":

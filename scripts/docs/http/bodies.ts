@@ -192,7 +192,9 @@ export interface Bodies {
   LogForwarding: LogForwardingInfo;
   LogForwardingRequest: LogCollector;
   Ceph: CephInfo;
-  CephRequest: { monitors: string[]; pool: string; user: string; key: string };
+  CephRequest:
+    | { monitors: string[]; pool: string; user: string; key: string; namespaceLimit?: string | number }
+    | { namespaceLimit: string | number };
   BackupRepository: BackupRepositoryInfo;
   BackupRepositoryRequest: {
     location: string;

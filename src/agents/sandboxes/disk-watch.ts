@@ -5,14 +5,21 @@ import { namespaceNameOf } from "../../access/namespaces.ts";
 import type { NamespaceAgentUsage } from "../../contract/agent-protocol.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import type { Clock, Logger, Timer } from "../../kernel/ports.ts";
-import { type ContainerRecord, kindOf, taskKey } from "../checkpoints/records.ts";
+import type { VolumeUsageReport } from "../../kernel/volumes/usage.ts";
+import { type ContainerRecord, kindOf, taskKey, type VolumeRecord } from "../checkpoints/records.ts";
 import type { Layer } from "../files/container-files.ts";
-import { DISK_RECHECK_MS_MIN, DISK_RECHECK_PAUSE_FACTOR } from "../limits.ts";
+import {
+  DISK_RECHECK_MS_MIN,
+  DISK_RECHECK_PAUSE_FACTOR,
+  VOLUME_SURVEY_MS_MIN,
+  VOLUME_SURVEY_PAUSE_FACTOR,
+} from "../limits.ts";
 import type { ContainerSpec } from "../runtime.ts";
 import type { Core } from "../supervisor/core.ts";
 import type { Input } from "../supervisor/effects.ts";
 import {
   allocatedDiskMb,
+  type Consumer,
   type DiskPorts,
   listConsumers,
   MEBIBYTE,
@@ -41,6 +48,8 @@ interface Watched {
   diskBytes?: number | undefined;
   logBytes?: number | undefined;
   recheck?: Timer;
+  /** When the volumes that no limit applies to are measured next, on the monotonic clock. */
+  surveyAtMs?: number;
 }
 
 interface Listing {
@@ -86,6 +95,15 @@ export class DiskWatch {
     return [...this.#watched].flatMap(([namespace, { diskBytes, logBytes }]) =>
       diskBytes || logBytes ? { namespace, disk: toMb(diskBytes ?? 0), logs: toMb(logBytes ?? 0) } : [],
     );
+  }
+
+  volumeUsage(): readonly VolumeUsageReport[] {
+    return [...this.#core.volumes.values()].flatMap((volume) => {
+      const [{ named, identity, phase }, usage] = [volume, this.#core.volumeUsage.get(volume)];
+      return named && usage && phase === "ready"
+        ? { owner: named.owner, name: named.name, persistenceId: identity.id, ...usage }
+        : [];
+    });
   }
 
   /** @throws Error for a layer that would outlive its container, while the namespace is over its limit */
@@ -181,14 +199,40 @@ export class DiskWatch {
       const floorBytes = watched.floors === undefined ? UNKNOWN : (watched.floors.get(consumer.key) ?? 0);
       if (bytes !== undefined) measured.push({ ...consumer, bytes, floorBytes });
     }
-    for (const each of measured)
-      if (each.volume !== undefined)
-        this.#core.fullVolumes[enforcesSizes && isFull(each) ? "add" : "delete"](each.volume);
+    for (const each of measured) {
+      if (each.volume === undefined) continue;
+      this.#core.fullVolumes[enforcesSizes && isFull(each) ? "add" : "delete"](each.volume);
+      this.#record(each.volume, each.bytes);
+    }
+    const keys = new Set(measured.map(({ key }) => key));
+    void this.#survey(
+      watched,
+      consumers.filter(({ key, volume }) => volume?.named && !keys.has(key)),
+    );
     if (totalMb !== undefined && measured.length === consumers.length) finish(namespace, measured);
     const verdict = judge(measured, { namespace, totalMb, enforcesSizes });
     watched.floors = new Map(consumers.map(({ key }) => [key, verdict.floors.get(key) ?? UNKNOWN]));
     watched.diskBytes = totalMb === undefined ? undefined : verdict.totalBytes;
     return verdict;
+  }
+
+  /** These measurements are only displayed, so they are rare and delay no enforcement. */
+  async #survey(watched: Watched, volumes: readonly Consumer[]): Promise<void> {
+    const { clock } = this.#options;
+    const startMs = clock.monotonicMs();
+    if (volumes.length === 0 || startMs < (watched.surveyAtMs ?? 0)) return;
+    watched.surveyAtMs = UNKNOWN;
+    for (const { volume, measure } of volumes)
+      if (volume !== undefined && !this.#isStopped)
+        this.#record(volume, await measure().catch((error: unknown) => this.#warn(error)));
+    watched.surveyAtMs =
+      startMs + Math.max(VOLUME_SURVEY_MS_MIN, VOLUME_SURVEY_PAUSE_FACTOR * (clock.monotonicMs() - startMs));
+  }
+
+  #record(volume: VolumeRecord, bytes: number | undefined): void {
+    if (bytes === undefined || this.#options.volumes.usage === undefined)
+      this.#core.volumeUsage.delete(volume);
+    else this.#core.volumeUsage.set(volume, { usedMb: bytes / MEBIBYTE });
   }
 
   #stopWriter({ writer, reason }: Verdict["stops"][number]): void {

@@ -10,6 +10,7 @@ import { asId, type ContainerId } from "../../kernel/ids.ts";
 import type { Logger, Random } from "../../kernel/ports.ts";
 import { randomUuid } from "../../kernel/random.ts";
 import type { CephAccess } from "../../kernel/volumes/rbd.ts";
+import type { VolumeUsageReport } from "../../kernel/volumes/usage.ts";
 import { type Change, packRecord } from "../checkpoints/checkpoints.ts";
 import {
   AGENT_KEY,
@@ -139,6 +140,8 @@ export interface Core {
   readonly volumesBusy: Set<string>;
   /** The volumes that had no room left at their last measurement. Not checkpointed. */
   readonly fullVolumes: WeakSet<VolumeRecord>;
+  /** The latest measurements. */
+  readonly volumeUsage: WeakMap<VolumeRecord, Pick<VolumeUsageReport, "usedMb" | "capacityMb" | "sizeMb">>;
   /** Keys of the tasks whose volumes are being attached to a running executor. */
   readonly attaching: Set<string>;
   /** Containers that are waiting for their volumes, with the user that each runs as. */
@@ -195,6 +198,7 @@ export function createCore(settings: SupervisorSettings, random: Random, logger:
     converted: new Map(),
     volumesBusy: new Set(),
     fullVolumes: new WeakSet(),
+    volumeUsage: new WeakMap(),
     attaching: new Set(),
     awaitingVolumes: new Map(),
     executors: new Map(),

@@ -522,6 +522,7 @@ export class AgentSessions {
       gpuProblem,
       usableGpus,
       namespaceUsage,
+      volumeUsage,
     }: {
       disk?: unknown;
       isDnsBlocked?: unknown;
@@ -531,6 +532,7 @@ export class AgentSessions {
       gpuProblem?: unknown;
       usableGpus?: unknown;
       namespaceUsage?: unknown;
+      volumeUsage?: unknown;
     },
   ): void {
     session.liveness.recordPong();
@@ -542,6 +544,7 @@ export class AgentSessions {
       this.health?.reportProblem("gpus-withdrawn", session.agentId, gpuProblem, usableGpus);
       const forwarding = forwardingProblem(this.context.master.state(), logProblem);
       this.health?.reportProblem("logs-not-forwarded", session.agentId, forwarding);
+      this.context.volumeReports?.report(session.agentId, volumeUsage);
       this.context.namespaceReports?.report(session.agentId, namespaceUsage);
     }
     const { registration } = session;

@@ -24,7 +24,7 @@ export function drainedAgent(
   principalOf: () => Promise<Principal | null | undefined>,
 ): DrainedAgent {
   const state = () => context.master.state();
-  const infoOf = (volume: NamedVolume) => volumeInfo(state(), volume, undefined, context.moveProgress);
+  const infoOf = (volume: NamedVolume) => volumeInfo(state(), volume, undefined, context);
   const fromAgent = async <Item>(read: (agent: Agent) => readonly Item[]) => {
     const agent = state().agents.get(id);
     return agent === undefined ? [] : read(agent);

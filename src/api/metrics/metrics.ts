@@ -18,6 +18,7 @@ import { clusterMetrics } from "./prometheus-cluster.ts";
 import { limitMetric } from "./prometheus-limits.ts";
 import { masterMetrics } from "./prometheus-master.ts";
 import { resourceMetrics } from "./prometheus-resources.ts";
+import { volumeMetrics } from "./prometheus-volumes.ts";
 import { type MetricsSample, type ThreadMonitor, usageOf } from "./sample.ts";
 import { createTimeSlicer } from "./time-slicer.ts";
 
@@ -69,7 +70,11 @@ export class MasterMetrics {
     const { clock, namespaceReports } = this.#sources.context;
     const pause = createTimeSlicer(clock);
     return this.#renderer.render(
-      [...metrics, await limitMetric(sample.state, namespaceReports, pause)],
+      [
+        ...metrics,
+        ...volumeMetrics(this.#sources.context),
+        await limitMetric(sample.state, namespaceReports, pause),
+      ],
       pause,
     );
   }

@@ -44,7 +44,7 @@ const CAUSES: { readonly [Kind in Cause["kind"]]: Row<Kind> } = {
   ],
   predecessor: ["waiting for a dependency", ownMessage],
   "on-hold": ["on hold", ownMessage],
-  "share-unresponsive": ["file system not responding", ownMessage],
+  "share-unresponsive": ["server not responding", ownMessage],
   starting: [
     "starting",
     ({ count }) => `${count} launching: the agent prepares the sandbox, with any image and artifacts`,

@@ -270,6 +270,10 @@ function storageContent(event: EventFor<"timeline", "storage">, state: ClusterSt
             severity: "warning",
             detail: event.problem,
           };
+    case "VolumeSpaceChanged":
+      return event.isNearlyFull
+        ? { ...volumeContent(event.name, "nearly full"), severity: "warning" }
+        : volumeContent(event.name, "no longer nearly full");
     case "VolumeRemoved":
       return volumeContent(event.name, "removed");
   }

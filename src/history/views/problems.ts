@@ -28,6 +28,7 @@ import {
   successorOf,
 } from "../../state/named-volumes/model.ts";
 import { mountObstacle } from "../../state/named-volumes/rbd/model.ts";
+import { isNearlyFull } from "../../state/named-volumes/space.ts";
 import { NETWORK_TURNED_OFF } from "../../state/network/model.ts";
 import { AWAITS_AGENTS, isRestoring, RESTORED_IMAGES_OWNER } from "../../state/restore/model.ts";
 import {
@@ -81,11 +82,12 @@ const KINDS = {
   unhealthy: ["services", "services are unhealthy"],
   "oom-kill": ["services", "services have run out of memory"],
   "claim-conflict": ["services", "published ports and host names are in conflict"],
+  "volume-full": ["volumes", "volumes are nearly full"],
   "volume-drained": ["volumes", "volumes are on a drained agent"],
   "agent-disconnected": ["agents", "agents are disconnected"],
   "dns-blocked": ["agents", "agents cannot serve DNS to their containers"],
   "logs-not-forwarded": ["agents", "agents have a problem with log forwarding"],
-  "share-unresponsive": ["agents", "agents have a file system that does not respond"],
+  "share-unresponsive": ["agents", "agents have a file system or directory service that does not respond"],
   "gpus-withdrawn": ["agents", "agents have a problem with their GPUs"],
   "deployment-stuck": ["services", "services have a stuck deployment"],
   "drain-failed": ["maintenance", "drains have failed"],
@@ -165,6 +167,7 @@ export function problemsView(
     ),
     ...gpuProblems(state),
     ...volumeProblems(state),
+    ...fullVolumeProblems(state),
     ...drainedVolumeProblems(state),
     ...failedDrainProblems(state, wallMs),
     ...cephProblems(state),
@@ -355,6 +358,13 @@ function volumeProblems(state: ClusterState): readonly Problem[] {
       ? `Volume ${volume.name} has no data, because its restore failed: ${volume.restore?.error}.`
       : `Volume ${volume.name} is lost: its agent ${volume.hostname} ${cause}.`;
     return [{ kind: "volume-lost", severity: "critical", text, view: "volumes" }];
+  });
+}
+
+function fullVolumeProblems({ namedVolumes }: ClusterState): readonly Problem[] {
+  return [...namedVolumes.values()].filter(isNearlyFull).map(({ name, sizeMb }) => {
+    const text = `Volume ${name} (${sizeMb} MB) is nearly full. Delete data, or run \`tepui volume resize ${name} SIZE\`.`;
+    return { kind: "volume-full", severity: "warning", text, view: "volumes" };
   });
 }
 

@@ -76,6 +76,7 @@ export const EVENT_READERS = {
   VolumeInitialized: { view: "volumes", timeline: "audit", metrics: false, whatif: "never" },
   VolumeAdopted: { view: "volumes", timeline: "audit", metrics: false, whatif: "never" },
   VolumeResized: { view: "volumes", timeline: "audit", metrics: false, whatif: "always" },
+  VolumeSpaceChanged: { view: "volumes", timeline: "storage", metrics: false, whatif: "never" },
   VolumeMoveStarted: { view: "volumes", timeline: "audit", metrics: false, whatif: "never" },
   VolumeFrozen: { view: "volumes", timeline: "audit", metrics: false, whatif: "never" },
   VolumeMoved: { view: "volumes", timeline: "audit", metrics: false, whatif: "always" },

@@ -89,8 +89,8 @@ export const CONDITION_PREDICATES: Readonly<
     ConditionCleared: "no longer has a problem with its GPUs",
   },
   "share-unresponsive": {
-    ConditionRaised: "has a file system that does not respond",
-    ConditionCleared: "no longer waits for a file system",
+    ConditionRaised: "has a file system or directory service that does not respond",
+    ConditionCleared: "no longer waits for a file system or directory service",
   },
   "logs-not-forwarded": {
     ConditionRaised: "has a problem with log forwarding",

@@ -29,6 +29,7 @@ import {
 } from "./model.ts";
 import { MOVE_EVENTS } from "./moves/events.ts";
 import { RBD_EVENTS } from "./rbd/events.ts";
+import { VOLUME_SPACE_SINCE } from "./space.ts";
 import type { NamedVolume } from "./types.ts";
 
 export const VOLUME_EVENTS = {
@@ -71,6 +72,16 @@ export const VOLUME_EVENTS = {
     effects: agentEffects,
     text: (e) => `${label(e)} to ${e.sizeMb} MB`,
     subjects: (e) => [label(e)],
+  },
+  VolumeSpaceChanged: {
+    since: VOLUME_SPACE_SINCE,
+    evolve: (state, event) => {
+      const { fullAtMb: _, ...volume } = volumeOf(state, event);
+      state.namedVolumes.set(volume.id, event.isNearlyFull ? { ...volume, fullAtMb: volume.sizeMb } : volume);
+    },
+    preserve: (cow) => cow.namedVolumes(),
+    effects: noEffects,
+    text: (e) => `${label(e)} ${e.isNearlyFull ? "is nearly full" : "has room again"}`,
   },
   VolumeReclaimed: {
     since: RECLAIM_SINCE,

@@ -120,6 +120,8 @@ export interface NamedVolume extends VolumeName, VolumePlace {
   readonly move?: VolumeMove;
   /** Why the latest move left the volume where it was. */
   readonly moveFailure?: string;
+  /** The size with which the volume was nearly full. See `isNearlyFull`. Since format 15. */
+  readonly fullAtMb?: number;
 }
 
 export interface VolumeMove {
@@ -212,6 +214,7 @@ export type VolumeCommand =
       /** Null selects the agent with the most free disk space. */
       readonly agentId: AgentId | null;
     } & VolumeName)
+  | ({ readonly kind: "report-volume-space"; readonly isNearlyFull: boolean } & VolumeName)
   | ({ readonly kind: "resize-volume"; readonly sizeMb: number } & VolumeName)
   | RemoveVolume;
 
@@ -242,6 +245,7 @@ export type VolumeEvent =
    */
   | ({ readonly kind: "VolumeAdopted"; readonly from?: string } & VolumeName)
   /** Follows the AgentResourcesConverted that changes the reservation. From now on the volume is held to its size. */
+  | ({ readonly kind: "VolumeSpaceChanged"; readonly isNearlyFull: boolean } & VolumeName)
   | ({ readonly kind: "VolumeResized"; readonly sizeMb: number } & VolumeName)
   /** A lost volume is on this agent, which had left the cluster with it. The event also reserves its disk. */
   | ({ readonly kind: "VolumeReclaimed"; readonly agentId: AgentId; readonly sizeMb: number } & Omit<

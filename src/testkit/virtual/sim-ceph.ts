@@ -81,7 +81,7 @@ export class SimCeph {
       },
       mount: ({ name }) => step("mount", name, () => this.#mount(machine, name)),
       growFileSystem: ({ name }) => step("growFileSystem", name, () => void this.#writer(machine, name)),
-      usage: async () => 0,
+      usage: async ({ name }) => ({ usedMb: 0, capacityMb: this.images.get(name)?.sizeMb ?? 0 }),
       unmount: ({ name }, _, isForced) => step("unmount", name, () => this.#unmount(machine, name), isForced),
       detach: ({ name }, isForced) => step("detach", name, () => this.#detach(machine, name), isForced),
     };

@@ -136,6 +136,22 @@ tests:
           - { labels: '{alertname="TepuiBackupRepositoryDamaged"}', value: 1 }
           - { labels: '{alertname="TepuiVolumeBackupSuspect"}', value: 1 }
 
+  - name: one volume fills up, and a master has deleted history
+    interval: 1m
+    input_series:
+      - { series: 'tepui_master_leading{instance="m1"}', values: "1x10" }
+      - { series: 'tepui_log_archive_gap{instance="m2"}', values: "1x10" }
+      - { series: 'tepui_volume_used_bytes{volume="full"}', values: "90x10" }
+      - { series: 'tepui_volume_capacity_bytes{volume="full"}', values: "100x10" }
+      - { series: 'tepui_volume_used_bytes{volume="other"}', values: "89x10" }
+      - { series: 'tepui_volume_capacity_bytes{volume="other"}', values: "100x10" }
+    promql_expr_test:
+      - expr: count by (alertname, volume) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{alertname="TepuiVolumeNearlyFull", volume="full"}', value: 1 }
+          - { labels: '{alertname="TepuiHistoryDeleted"}', value: 1 }
+
   - name: the store of one Kubernetes fills up
     interval: 1m
     input_series:

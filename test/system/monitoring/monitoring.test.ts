@@ -7,6 +7,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { Volumes } from "../../../src/frameworks/sdk/index.ts";
 import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { ManualScheduler } from "../../support/manual-scheduler.ts";
 import { ensurePrograms } from "../../support/programs.ts";
@@ -23,6 +24,7 @@ beforeAll(async () => {
   dir = await mkdtemp(join(tmpdir(), "tepui-monitoring-"));
   cluster = await startTestCluster({ masters: 3, hasStableLeader: true, agents: 1, hasServices: true });
   const { api } = await cluster.ready();
+  await new Volumes({ masters: cluster.apis }).create("data", { size: 10 });
   targets = { masters: api, agents: cluster.agents[0]?.api ?? "" };
 });
 
@@ -62,6 +64,9 @@ test("Prometheus has data for every panel and alert", async () => {
   await scheduler.start();
   const prometheus = await startPrometheus(port);
   try {
+    await expect
+      .poll(() => metricsOf(targets.masters), { timeout: 60_000, interval: 500 })
+      .toContain("tepui_volume_used_bytes{");
     await generateMetrics(scheduler);
     const dashboard = await readFile(join(SHIPPED, "grafana.json"), "utf8");
     const { groups } = (await getData(port, "rules")) as RuleGroups;

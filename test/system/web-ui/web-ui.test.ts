@@ -196,6 +196,7 @@ test("the dialog of a drain lists the volumes that would stay, and the problem l
   await page.getByText("tepui volume move ledger").waitFor();
   await open("volumes");
   await page.getByText("Last backup").waitFor();
+  await page.getByRole("row", { name: /ledger.* used/ }).waitFor({ timeout: 90_000 });
   await open(`agents/${agentId}`);
   await page.getByRole("button", { name: "Reactivate" }).click();
   await dialog.getByRole("button", { name: "Reactivate" }).click();

@@ -53,6 +53,8 @@ function problemsOf(
     state === "lagging" && problem("warning", `Master ${id} lags behind the leader.`, since),
     diskPressure === "full" && problem("critical", `Master ${id} has a full disk.`),
     diskPressure === "low" && problem("warning", `Master ${id} is low on disk space or inodes.`),
+    status?.archive?.gapUntilMs !== undefined &&
+      problem("warning", `Master ${id} has deleted history early: see tepui doctor cluster.`),
     isStale && problem("critical", `Master ${id} has no recent backup${cause}.`),
     !isStale && error !== null && problem("warning", `The last backup of master ${id} failed${cause}.`),
   ].filter((each) => each !== false);

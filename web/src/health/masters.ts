@@ -30,6 +30,7 @@ export interface MasterStatus {
   readonly impediment?: string | null;
   readonly expiries?: readonly Expiry[];
   readonly disk?: Disk | null;
+  readonly archive?: { readonly gapUntilMs?: number } | null;
   readonly backup?: { readonly error: string | null; readonly isStale: boolean } | null;
   readonly uiPort?: number | null;
   readonly members: readonly Member[];

@@ -14,6 +14,7 @@ import {
   WorkloadLink,
 } from "./links.tsx";
 import type { ObjectRef } from "./object-kinds.ts";
+import { UsedSpace } from "./volume-usage.tsx";
 
 interface Volume {
   readonly id: string;
@@ -68,9 +69,14 @@ const VOLUME_COLUMNS: readonly Column<Volume>[] = [
     field: "sizeMb",
     title: "Size",
     isNumber: true,
-    width: 0.7,
+    width: 1.3,
     isOptional: true,
-    render: ({ sizeMb }) => formatMemory(sizeMb),
+    render: ({ id, sizeMb }) => (
+      <>
+        {formatMemory(sizeMb)}
+        <UsedSpace id={id} />
+      </>
+    ),
   },
   timeColumn("backedUpAt", "Last backup"),
   timeColumn("createdAt", "Created"),

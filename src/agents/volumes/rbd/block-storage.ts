@@ -1,6 +1,7 @@
 // The port through which an agent uses Ceph's block devices. Its steps make no decisions: takeover.ts orders them.
 
 import type { CephAccess } from "../../../kernel/volumes/rbd.ts";
+import type { VolumeUsage } from "../../../kernel/volumes/usage.ts";
 
 export interface BlockImage {
   readonly pool: string;
@@ -62,8 +63,8 @@ export interface BlockStorage {
   mount(image: BlockImage, dir: string): Promise<void>;
   /** Extends the mounted file system to the image's size, which is at least `sizeMb`. Idempotent. */
   growFileSystem(image: BlockImage, dir: string, sizeMb: number): Promise<void>;
-  /** The bytes in use on the mounted file system. */
-  usage(image: BlockImage, dir: string): Promise<number>;
+  /** Of the mounted file system. The capacity omits what the file system keeps for itself. */
+  usage(image: BlockImage, dir: string): Promise<Required<VolumeUsage>>;
   /**
    * Writes all cached data, unmounts, and removes the empty mount point. Succeeds if nothing is mounted.
    * @param isForced the client is fenced: cached data is dropped, and open files do not prevent the step

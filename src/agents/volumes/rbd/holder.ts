@@ -9,7 +9,6 @@ import {
   type RbdAssignment,
   type RbdReport,
 } from "../../../kernel/volumes/rbd.ts";
-import { MEBIBYTE } from "../../sandboxes/disk-consumers.ts";
 import type { Core } from "../../supervisor/core.ts";
 import type { MountChange } from "../../supervisor/effects.ts";
 import { isNeeded, mountUsers, type RbdVolume } from "./assignments.ts";
@@ -185,8 +184,9 @@ export class Holder {
       this.#grownMb = sizeMb;
     }
     this.#setProblem(null);
-    const bytes = await storage.usage(this.#image, this.#dir).catch(() => 0);
-    core.fullVolumes[bytes >= sizeMb * MEBIBYTE * RBD_FULL_FRACTION ? "add" : "delete"](record);
+    const usage = await storage.usage(this.#image, this.#dir).catch(() => undefined);
+    if (usage !== undefined) core.volumeUsage.set(record, { ...usage, sizeMb });
+    core.fullVolumes[usage && usage.usedMb >= sizeMb * RBD_FULL_FRACTION ? "add" : "delete"](record);
   }
 
   /** Null if Ceph does not respond. */

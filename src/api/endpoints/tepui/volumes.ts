@@ -67,7 +67,7 @@ export function listVolumes(context: GatedContext, request: PathRequest): Promis
     volumes: [...state.namedVolumes.values()].flatMap((volume) => {
       const namespace = namespaceOfVolume(state, volume);
       return isSelected(volume, namespace) && canViewVolume(context, principal, volume)
-        ? volumeInfo(state, volume, namespace, context.moveProgress)
+        ? volumeInfo(state, volume, namespace, context)
         : [];
     }),
     ...volumeSupport(state),
@@ -90,7 +90,7 @@ async function listOneVolume(context: GatedContext, request: PathRequest): Promi
   const volume = findNamedVolume(state, name);
   const volumes =
     volume !== undefined && canViewVolume(context, request.principal, volume)
-      ? [volumeInfo(state, volume, namespaceOfVolume(state, volume), context.moveProgress)]
+      ? [volumeInfo(state, volume, namespaceOfVolume(state, volume), context)]
       : [];
   const listing: VolumeListing = { volumes, unsupportedAgents: [] };
   return await confirmReply(context, legacyJson(JSON.stringify(listing), null), request.target);
@@ -276,18 +276,19 @@ export function volumeInfo(
   state: ClusterState,
   volume: NamedVolume,
   namespace: string | undefined,
-  reports?: MoveProgressReports,
+  { moveProgress, volumeReports }: Pick<GatedContext, "moveProgress" | "volumeReports"> = {},
 ): VolumeInfo {
   const { name, owner, sizeMb, agentId, createdAt } = volume;
   const hostname = state.agents.get(agentId)?.spec.hostname ?? volume.hostname;
   const users = liveUsers(state, volume).map(({ frameworkId, taskId }) => ({ frameworkId, taskId }));
-  const path = dataPathOf(volume);
+  const [path, usage] = [dataPathOf(volume), volumeReports?.usageOf(volume)];
   return {
     name,
     owner,
     ...(namespace === undefined ? {} : { namespace }),
     sizeMb,
     ...(volume.isLimited && { isLimited: true }),
+    ...(usage && { usage }),
     agentId,
     hostname,
     path,
@@ -295,7 +296,7 @@ export function volumeInfo(
     ...volumeStatus(state, volume),
     users,
     ...rbdInfo(state, volume),
-    ...(isMoving(volume) && { move: moveInfo(volume, reports) }),
+    ...(isMoving(volume) && { move: moveInfo(volume, moveProgress) }),
     ...(volume.moveFailure !== undefined && { moveFailure: volume.moveFailure }),
   };
 }

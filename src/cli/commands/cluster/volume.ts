@@ -5,6 +5,7 @@ import { describeMove } from "../../../contract/drains/move-state.ts";
 import { isOnCeph, type SharedStorageInfo, type VolumeInfo } from "../../../contract/named-volumes.ts";
 import { qualifyScopedName } from "../../../host/definitions/namespace-scope.ts";
 import { namesOf } from "../../../kernel/agents/drain-run.ts";
+import { describeUsage } from "../../../kernel/volumes/usage.ts";
 import { clusterTarget, sendToLeader } from "../../client/masters.ts";
 import { requireDriver } from "../../client/volume-drivers.ts";
 import { checkMove, followMove, isAtTarget, MOVE_PATH, requestMove } from "../../client/volume-moves.ts";
@@ -129,6 +130,7 @@ function localFields(volume: VolumeInfo): object {
     driver,
     image,
     size,
+    used: volume.usage && describeUsage(volume.usage),
     agent: hostname,
     path: driver === undefined ? path : undefined,
     createdAt,
@@ -144,7 +146,9 @@ async function list(flags: VolumeFlags & { readonly shared?: true }): Promise<vo
   if (flags.json === true) return printJson(flags.shared ? shared : volumes);
   const rows = [...volumes.map(toRow), ...shared.map(toSharedRow)];
   print(
-    rows.length === 0 ? "No volumes." : table(["NAME", "OWNER", "MB", "AGENT", "STATUS", "USED BY"], rows),
+    rows.length === 0
+      ? "No volumes."
+      : table(["NAME", "OWNER", "MB", "USED", "AGENT", "STATUS", "USED BY"], rows),
   );
   for (const volume of volumes) {
     const notice = volume.move === undefined ? volume.reason : `${volume.name}: ${describeMove(volume)}`;
@@ -162,13 +166,22 @@ function toRow({
   users,
   driver,
   isFree,
+  usage,
 }: VolumeInfo): readonly string[] {
   const agent = driver === undefined ? hostname : `${isFree ? "any" : hostname} (${driver})`;
-  return [name, owner, `${sizeMb}`, agent, status, users.map(({ taskId }) => taskId).join(", ")];
+  return [
+    name,
+    owner,
+    `${sizeMb}`,
+    usage ? describeUsage(usage) : "-",
+    agent,
+    status,
+    users.map(({ taskId }) => taskId).join(", "),
+  ];
 }
 
 function toSharedRow({ name, owner, device, users }: SharedStorageInfo): readonly string[] {
-  return [name, owner, "-", device, "shared", users.map(({ taskId }) => taskId).join(", ")];
+  return [name, owner, "-", "-", device, "shared", users.map(({ taskId }) => taskId).join(", ")];
 }
 
 async function create(name: string, flags: VolumeFlags): Promise<void> {

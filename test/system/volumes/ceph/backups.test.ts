@@ -61,6 +61,7 @@ test("a backup under writes pauses nothing, passes its verification, and its res
   );
   process.stdout.write(`The longest time between two rows during two backups was ${gap}`);
   expect(await snapshots()).toEqual([]);
+  await expect.poll(() => db.run("tepui volume ls"), POLL).toMatch(/ 256 +\d+ MB \([1-8]\d%\)/);
   const listed = await db.run("tepui volume backups pgdata --json");
   expect(listed).toContain('"consistency": "snapshot"');
   expect(listed).not.toMatch(/"pausedMs": [1-9]/);

@@ -105,7 +105,7 @@ async function release(): Promise<void> {
   await first.release();
   const second = await mount("released", { isNew: false });
   assert.ok((await readFile(second.file)).equals(Buffer.alloc(MB, 1)));
-  assert.equal(Math.round((await storage.usage(second.image, second.dir)) / MB), 1);
+  assert.equal(Math.round((await storage.usage(second.image, second.dir)).usedMb), 1);
   await storage.growFileSystem(second.image, second.dir, 32);
   await second.release();
   await storage.remove(access, second.image);

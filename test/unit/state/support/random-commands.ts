@@ -308,6 +308,7 @@ function changeVolumesAndImages(cluster: Cluster, a: number, c: number): void {
   if (c % 2 === 0) cluster.try({ kind: "remove-volume", ...volume });
   else cluster.try({ kind: "create-volume", ...volume, sizeMb: 8, agentId: null });
   changeVolumeBackups(cluster, volume, c);
+  cluster.try({ kind: "report-volume-space", owner: "", name: volume.name, isNearlyFull: c % 3 > 0 });
   cluster.try({ kind: "resize-volume", ...volume, sizeMb: 4 + 4 * (c % 3) });
   cluster.try({ kind: c % 7 === 0 ? "cancel-move" : "move-volume", ...volume, agentId: null });
   for (let step = 0; step < c % 5; step++) reportMove(cluster, volume);

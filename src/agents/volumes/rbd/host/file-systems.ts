@@ -46,9 +46,10 @@ export function fileSystemSteps(commands: Commands) {
       await run(["resize2fs", device.path]);
     },
     async usage(_image, dir) {
-      const text = await commands.run(["stat", "--file-system", "--format=%b %f %S", dir]);
-      const [blocks = 0, free = 0, blockBytes = 0] = text.split(" ").map(Number);
-      return (blocks - free) * blockBytes;
+      const text = await commands.run(["stat", "--file-system", "--format=%b %f %a %S", dir]);
+      const [blocks = 0, free = 0, available = 0, blockBytes = 0] = text.split(" ").map(Number);
+      const blockMb = blockBytes / 2 ** 20;
+      return { usedMb: (blocks - free) * blockMb, capacityMb: (blocks - free + available) * blockMb };
     },
     unmount: (_image, dir, isForced) => (isForced ? abandon(commands, dir) : unmount(run, dir)),
   } satisfies Partial<BlockStorage>;

@@ -1,0 +1,24 @@
+// The log records when a volume becomes nearly full, and when that ends. The measurements themselves stay out of it.
+
+import { accepted, type Decision, dropped } from "../decide/decision.ts";
+import type { ClusterState } from "../model.ts";
+import { findNamedVolume } from "./model.ts";
+import type { NamedVolume, VolumeCommand } from "./types.ts";
+
+export const VOLUME_SPACE_SINCE = 15;
+
+/** A resize ends it, because no agent measures a Ceph volume that is not mounted. */
+export function isNearlyFull({ fullAtMb, sizeMb }: NamedVolume): boolean {
+  return fullAtMb === sizeMb;
+}
+
+export function decideVolumeSpace(
+  state: ClusterState,
+  report: Extract<VolumeCommand, { kind: "report-volume-space" }>,
+): Decision {
+  const volume = state.format < VOLUME_SPACE_SINCE ? undefined : findNamedVolume(state, report);
+  if (volume === undefined || isNearlyFull(volume) === report.isNearlyFull) return dropped();
+  return accepted([
+    { kind: "VolumeSpaceChanged", owner: volume.owner, name: volume.name, isNearlyFull: report.isNearlyFull },
+  ]);
+}
