@@ -34,7 +34,7 @@ export function parseReport(json: string): Report {
   };
   // The machines share the disk of the test, which may be busy or nearly full.
   const isTestDisk = ({ check, status, message }: Finding) =>
-    check === "disk" && status === "warning" && !message.includes("/run/");
+    check === "disk" && status === "warning" && !/\/run\/|deleted history/.test(message);
   return {
     findings,
     problemList: problems,
