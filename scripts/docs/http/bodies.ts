@@ -287,7 +287,7 @@ export interface Bodies {
   Message: RejectionBody;
   App: App;
   AppUpdate: Partial<App>;
-  AppStatus: App & Returned<AppRenderer["render"]>;
+  AppStatus: Omit<App & Returned<AppRenderer["render"]>, "tasks"> & { tasks?: Bodies["AppTask"][] };
   AppResponse: {
     /** For `GROUP/*`, the response instead has a list of apps in a property named `*`. */
     app?: Bodies["AppStatus"];
