@@ -53,6 +53,7 @@ import { jobRows } from "./jobs.ts";
 import { expiriesAt } from "./masters.ts";
 import { findOrphans } from "./orphans.ts";
 import { neverFitsProblems } from "./queue/never-fits.ts";
+import { countHealthy, instancesBySpec } from "./services.ts";
 
 /** In display order. Each has the list that shows all of its problems, and the plural for counting them. */
 const KINDS = {
@@ -76,10 +77,10 @@ const KINDS = {
   "network-encryption": ["agents", "changes of the network's encryption are incomplete"],
   "volume-unavailable": ["services", "services wait for a volume on an absent agent"],
   "in-maintenance": ["maintenance", "services wait for the end of a maintenance window"],
+  unhealthy: ["services", "services are unhealthy"],
   "crash-loop": ["services", "services are in a crash loop"],
   "launch-failure": ["services", "services cannot launch"],
   "never-fits": ["why", "workloads cannot start, even in an empty cluster"],
-  unhealthy: ["services", "services are unhealthy"],
   "oom-kill": ["services", "services have run out of memory"],
   "claim-conflict": ["services", "published ports and host names are in conflict"],
   "volume-full": ["volumes", "volumes are nearly full"],
@@ -433,9 +434,14 @@ function serviceProblems(state: ClusterState, wallMs: number, inflate: Inflate):
   for (const [id, { startedAt, waitedMs }] of rolloutWaits(deployments, wallMs))
     if (waitedMs >= DEPLOYMENT_STUCK_MS) stuckSince.set(id, startedAt);
   const diagnoses = diagnoseByName(state, "", inflate);
+  let instances: ReturnType<typeof instancesBySpec> | undefined;
+  const healthyCount = (id: string) => {
+    instances ??= instancesBySpec(state, inflate);
+    return countHealthy(state, instances.get(id) ?? [], inflate);
+  };
   const own = diagnoses.flatMap(
     (diagnosis) =>
-      failureProblem(diagnosis) ??
+      failureProblem(diagnosis, healthyCount) ??
       stuckProblem(diagnosis, stuckSince.get(diagnosis.name)) ??
       oomProblem(diagnosis) ??
       [],
@@ -443,7 +449,10 @@ function serviceProblems(state: ClusterState, wallMs: number, inflate: Inflate):
   return [...own, ...stuckDrainProblems(state, wallMs, diagnoses)];
 }
 
-function failureProblem({ name, causes, running, wanted }: DiagnosisReport): Problem | null {
+function failureProblem(
+  { name, causes, running, wanted }: DiagnosisReport,
+  healthyCount: (id: string) => number,
+): Problem | null {
   const problem = (kind: Kind, severity: Problem["severity"], predicate: string): Problem => ({
     kind,
     severity,
@@ -476,7 +485,11 @@ function failureProblem({ name, causes, running, wanted }: DiagnosisReport): Pro
       );
     // Without a message, the check is still in its grace period.
     if (cause.kind === "health-check" && cause.message !== null)
-      return problem("unhealthy", "warning", `is unhealthy: ${cause.check} fails`);
+      return problem(
+        "unhealthy",
+        healthyCount(name) === 0 ? "critical" : "warning",
+        `is unhealthy: ${cause.check} fails`,
+      );
   }
   return null;
 }

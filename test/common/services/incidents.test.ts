@@ -167,6 +167,12 @@ test("a cache changes its port, and another service fails its health check", asy
   expect(output).toContain("That instance had worked.");
   expect(all).toEqual([]);
   expect(others.slice(0, 2)).toEqual(["cache/redis v2 deployed by cache:kim", "env.LISTEN: 6379 → 6380"]);
+  // It precedes the crash loop of bank/web, whose old instance still runs.
+  const { problems } = JSON.parse(await cluster.admin.get("/tepui/v1/history/problems"));
+  expect(problems.find(({ view }: { view: string }) => view === "services")).toMatchObject({
+    id: "/cache/web",
+    severity: "critical",
+  });
   outside.isCacheUp = true;
 });
 

@@ -34,7 +34,7 @@ async function workloadProblems(site: ErrandSite): Promise<void> {
   await problem(/Service shop\/flaky is in a crash loop/).waitFor();
   assert.match(
     (await problemsOn(page).getByRole("listitem").first().textContent()) ?? "",
-    /^CriticalService shop.\w+ is in a crash loop/,
+    /^CriticalService shop.\w+ is unhealthy/,
   );
   await assertAccessible(page);
   await problemsOn(lee).getByRole("heading", { name: "No problems" }).waitFor();
