@@ -117,6 +117,7 @@ export class CephChecker {
     const client = ceph.clientOf(machine, image);
     if (!client?.isMounted) this.#fail("ceph-data", "a task runs without its mount", { machine, source });
     if (client === undefined || ceph.blocklist.has(client.address) || this.removed.has(image)) return false;
+    if (ceph.blocks(machine, image) || ceph.images.get(image)?.errors !== undefined) return false;
     const [stored, cached] = [this.#stored.get(image) ?? 0, this.#cached.get(client)];
     const earlier = this.#images.get(volume) ?? image;
     if (cached !== stored || (earlier !== image && !this.removed.has(earlier)))

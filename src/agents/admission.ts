@@ -35,7 +35,7 @@ type Options = Pick<
   "clock" | "runtime" | "volumes" | "boundPorts" | "blockStorage" | "logForwarder"
 >;
 
-type Findings = Pick<AgentVerdict, "usedBytes" | "fsid" | "orphans">;
+type Findings = Pick<AgentVerdict, "usedBytes" | "fsid" | "orphans" | "space">;
 
 interface Job {
   readonly result: Promise<Result<Findings, string>>;
@@ -93,7 +93,8 @@ export class AgentAdmission {
   async #askCeph(task: NonNullable<AdmissionQuery["ceph"]>): Promise<AgentVerdict> {
     const { blockStorage } = this.#options;
     if (blockStorage === undefined) return refused("does not support Ceph volumes");
-    const result = await this.#await(JSON.stringify(task), `ceph ${task.do}`, () =>
+    const owner = `ceph ${task.do} ${"image" in task ? "image" : "pool"}`;
+    const result = await this.#await(JSON.stringify(task), owner, () =>
       runCephTask(blockStorage, task.access, task),
     );
     if (result === null) return { status: "pending", reason: "is waiting for Ceph" };

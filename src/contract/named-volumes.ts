@@ -3,7 +3,7 @@
 import { qualifiedName } from "../kernel/namespaced-names.ts";
 import { err, ok, type Result } from "../kernel/result.ts";
 import { parseMegabytes } from "../kernel/text/sizes.ts";
-import { notOnCephText, type OrphanImages } from "../kernel/volumes/rbd.ts";
+import { notOnCephText, type OrphanImages, type PoolSpace } from "../kernel/volumes/rbd.ts";
 import { normalizeTarget } from "./container-options/paths.ts";
 import { parseStorage, type StorageOptions, splitPassword } from "./container-options/storage.ts";
 import type { ContainerInfo, Offer, Parameter, Resource, TaskInfo, Volume } from "./types.ts";
@@ -131,7 +131,12 @@ export interface CephInfo {
     readonly pool: string;
     readonly user: string;
     readonly fsid: string;
+    readonly isEncrypted?: true;
   } | null;
+  /** How full the pool was at the latest check. */
+  readonly space?: PoolSpace;
+  /** The volumes that keep earlier settings until their tasks have stopped. */
+  readonly outdatedMounts?: readonly string[];
   readonly volumes: number;
   /** The limit on the sum of the sizes of one namespace's Ceph volumes. Older masters omit it. */
   readonly namespaceMb?: number | null;
@@ -458,7 +463,7 @@ export class VolumePlacement {
     if (location !== undefined && !location.isFree && location.agentId !== agentId)
       return `Volume "${request.name}" is on agent ${location.hostname}`;
     return isOnCeph(location ?? request) && this.#rbd?.unsupportedAgents.includes(agentId)
-      ? "The agent cannot attach Ceph volumes, which needs ceph-common and the kernel module rbd"
+      ? "The agent cannot attach Ceph volumes, which needs ceph-common, the kernel module rbd and a connection to Ceph"
       : null;
   }
 

@@ -58,7 +58,7 @@ const EXCLUSIONS = {
   },
   "no-ceph": {
     text: "unable to attach Ceph volumes",
-    remedy: "install ceph-common there, and restart the agent",
+    remedy: "it needs ceph-common and a connection to Ceph; `tepui doctor cluster` checks both",
   },
   "volume-limit": {
     text: "at its limit of volumes, or at the namespace's share of it",

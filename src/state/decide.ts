@@ -259,6 +259,7 @@ function dispatch(state: ClusterState, command: Command, context: Context): Deci
     case "report-volume-space":
       return decideVolumeSpace(state, command);
     case "configure-ceph":
+    case "report-ceph-health":
     case "report-rbd":
     case "report-rbd-deletion":
       return decideRbd(state, command);

@@ -14,7 +14,7 @@ export const LOAD_TESTS = [
   "test/system/network/restarts.test.ts",
   "test/system/upgrades/round-trip.test.ts",
   // While these hold up a Ceph client, `mount -o loop` also hangs on the whole machine.
-  "test/system/volumes/ceph/{leader-change,outages,takeovers}.test.ts",
+  "test/system/volumes/ceph/{leader-change,outages,stalls,takeovers}.test.ts",
   "test/system/workflows/snakemake.test.ts",
 ];
 

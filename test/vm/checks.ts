@@ -115,6 +115,10 @@ const CEPH: Checks = {
   "a fence stops the writes of one kernel client, with both protocols": ceph.checkDriver("fencing"),
   "a mounted volume grows, and a release writes its cached data": ceph.checkDriver("growth release"),
   "the driver understands this release of Ceph's programs": ceph.checkDriver("images errors"),
+  "a stall and damage are noticed, and deleted files free space": ceph.checkDriver("stall damage space"),
+  "the kernel encrypts its connections": ceph.checkDriver("encryption"),
+  "the kernel mounts a snapshot": ceph.checkDriver("snapshots"),
+  "a reboot releases the volumes of running tasks before the network stops": ceph.checkReboot,
 };
 
 export const PARTS = {

@@ -97,11 +97,16 @@ export function checkUpgrade(guest: Guest): Promise<void> {
   return checkTasksSurvive(guest, `dpkg --install ${DEB}`, UNITS);
 }
 
-export async function checkReboot(guest: Guest): Promise<void> {
+export async function reboot(guest: Guest): Promise<void> {
   const bootId = () => guest.run("cat /proc/sys/kernel/random/boot_id");
-  const [before, agent] = [await bootId(), await activeAgent(guest)];
+  const before = await bootId();
   await guest.run("systemd-run --on-active=3 --timer-property=AccuracySec=1 systemctl reboot");
   await waitFor("the next boot", async () => (await bootId()) !== before);
+}
+
+export async function checkReboot(guest: Guest): Promise<void> {
+  const agent = await activeAgent(guest);
+  await reboot(guest);
   await servicesRunning(guest);
   await clusterReady(guest);
   assert.equal((await activeAgent(guest)).id, agent.id);

@@ -193,7 +193,14 @@ export interface Bodies {
   LogForwardingRequest: LogCollector;
   Ceph: CephInfo;
   CephRequest:
-    | { monitors: string[]; pool: string; user: string; key: string; namespaceLimit?: string | number }
+    | {
+        monitors: string[];
+        pool: string;
+        user: string;
+        key: string;
+        isEncrypted?: boolean;
+        namespaceLimit?: string | number;
+      }
     | { namespaceLimit: string | number };
   BackupRepository: BackupRepositoryInfo;
   BackupRepositoryRequest: {

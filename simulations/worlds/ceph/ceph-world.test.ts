@@ -1,4 +1,4 @@
-// `npm run sim -- --world ceph --seed 0 --runs 336` puts each fault at each step.
+// `npm run sim -- --world ceph --seed 0 --runs 420` puts each fault at each step.
 import { expect, test } from "vitest";
 import { CEPH_MUTANTS } from "../../mutants/catalogue/ceph.ts";
 import { CEPH_TICKS, cephSwarm } from "./options.ts";

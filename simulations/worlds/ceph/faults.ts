@@ -12,9 +12,11 @@ import type { CephFault, Trap } from "./options.ts";
 const SHORT_MS = [100, 8_000] as const;
 /** Some end during the next agent's takeover, and most after it. */
 const LONG_MS = [30_000, 110_000] as const;
+/** Some end during the failover. */
+const STALL_MS = [40_000, 180_000] as const;
 const LIFE = { name: "faults", alive: true };
 /** A holder repeats these while nothing happens. */
-const PERIODIC: readonly CephStep["name"][] = ["inspect", "isFenced"];
+const PERIODIC: readonly CephStep["name"][] = ["inspect", "isFenced", "probe"];
 /** These use a client of their own, which no fence stops. */
 const COMMANDS: readonly CephStep["name"][] = ["create", "grow", "remove", "setMetadata", "fence"];
 
@@ -53,12 +55,14 @@ export class CephFaults {
   }
 
   inject(fault: CephFault, name: string): void {
-    const { agents, network, builtIns, trace } = this.#world;
+    const { agents, network, builtIns, trace, ceph } = this.#world;
     const machine = assertDefined(
       agents.find((each) => each.name === name),
       "agent",
     );
     const [shortMs, longMs] = [between(this.#random, ...SHORT_MS), between(this.#random, ...LONG_MS)];
+    const stallMs = between(this.#random, ...STALL_MS);
+    const mounts = [...ceph.clients].filter((each) => each.machine === name && each.isMounted);
     const injectors: Record<CephFault, () => void> = {
       "power loss": () => this.#takeDown(machine, "losePower", longMs),
       reboot: () => this.#takeDown(machine, "losePower", shortMs),
@@ -72,8 +76,12 @@ export class CephFaults {
       },
       // The machine still reaches Ceph.
       partition: () => this.after(longMs, network.partition(new Set([name]))),
-      "no route to Ceph": () => this.#cutOff([machine], longMs),
-      "Ceph outage": () => this.#cutOff(agents, longMs),
+      "no route to Ceph": () => this.#cutOff([machine], stallMs),
+      "Ceph outage": () => this.#cutOff(agents, stallMs),
+      "stalled client": () => this.#change(mounts[0], { isStalled: true }, { isStalled: false }, stallMs),
+      "full pool": () => this.#change(ceph, { space: "full" }, { space: "available" }, stallMs),
+      "file system error": () =>
+        this.#change(ceph.images.get(mounts[0]?.image ?? ""), { errors: "repairable" }, {}, shortMs),
       restore: () => this.#restore(shortMs),
       "late step": () => undefined,
     };
@@ -91,7 +99,7 @@ export class CephFaults {
   }
 
   async #intercept<Value>(step: CephStep, apply: () => Value): Promise<Value> {
-    const trap = PERIODIC.includes(step.name) ? undefined : this.#spring(step.name);
+    const trap = PERIODIC.includes(step.name) || this.#isCheck(step) ? undefined : this.#spring(step.name);
     if (trap === undefined) return apply();
     const attempt = () => {
       const outcome = (async () => apply())();
@@ -109,6 +117,13 @@ export class CephFaults {
     return await (outcome ?? attempt());
   }
 
+  /** The leader's checks run on agents without a volume, and would use up the traps before the takeover. */
+  #isCheck({ name, machine, subject }: CephStep): boolean {
+    if (name === "space" || name === "sample" || subject === "tepui-check") return true;
+    const volumes = [...(this.#world.leader()?.master?.state().namedVolumes.values() ?? [])];
+    return volumes.some(({ rbd, hostname }) => rbd?.isStalled && hostname !== machine);
+  }
+
   #spring(step: string): Trap | undefined {
     const [trap, ...later] = this.traps;
     if (trap === undefined) return undefined;
@@ -122,6 +137,17 @@ export class CephFaults {
   #takeDown(machine: Machine | undefined, how: "kill" | "losePower", durationMs: number): void {
     machine?.[how]();
     this.after(durationMs, () => machine?.start());
+  }
+
+  #change<Part extends object>(
+    part: Part | undefined,
+    during: Partial<Part>,
+    afterwards: Partial<Part>,
+    durationMs: number,
+  ): void {
+    if (part === undefined) return;
+    Object.assign(part, during);
+    this.after(durationMs, () => Object.assign(part, afterwards));
   }
 
   #cutOff(machines: readonly Machine[], durationMs: number): void {

@@ -15,9 +15,12 @@ export const HARMLESS = [
   "leader change",
   "services crash",
   "Ceph outage",
+  "full pool",
   "restore",
 ] as const;
-const FAULTS = [...LOSSES, ...HARMLESS, "reboot", "no route to Ceph", "late step"] as const;
+/** The agent stays connected, but its tasks are blocked. */
+export const STALLS = ["no route to Ceph", "stalled client"] as const;
+const FAULTS = [...LOSSES, ...HARMLESS, ...STALLS, "reboot", "file system error", "late step"] as const;
 export type CephFault = (typeof FAULTS)[number];
 
 const REQUESTS = ["drain", "update", "recreate", "foreign fence"] as const;
@@ -57,7 +60,7 @@ export function cephSwarm(seed: string, ticks: number): CephOptions {
     backsUp: chance(random, 0.5),
   });
   const [masters, volumes] = [pick(random, [1, 1, 3]), chance(random, 0.2) ? ["data", "wal"] : ["data"]];
-  const rounds = [sweep("recreate"), sweep(pick(random, LOSSES))];
+  const rounds = [sweep("recreate"), sweep(pick(random, [...LOSSES, ...STALLS]))];
   while (rounds.length < ticks / ROUND_TICKS) rounds.push(drawRound(random));
   return { seed, ticks, masters, volumes, rounds };
 }
@@ -78,6 +81,7 @@ function drawRound(random: Random): Round {
   const causes = pick<Round["causes"]>(random, [
     [pick(random, FAULTS)],
     [pick(random, REQUESTS)],
+    [pick(random, STALLS)],
     [pick(random, FAULTS), pick(random, REQUESTS)],
     [pick(random, LOSSES), "restore"],
   ]);

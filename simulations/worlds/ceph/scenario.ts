@@ -1,7 +1,7 @@
 // One run of the Ceph world. Each round disturbs the service, which must serve again once the faults have ended.
 import type { Random } from "../../../src/kernel/ports.ts";
 import { chance, seededRandom } from "../../../src/kernel/random.ts";
-import { allImages } from "../../../src/state/named-volumes/rbd/model.ts";
+import { allImages, cephHealthOf } from "../../../src/state/named-volumes/rbd/model.ts";
 import { isRestoring } from "../../../src/state/restore/model.ts";
 import { Drain } from "../../../src/testkit/faults/drain.ts";
 import type { Cluster } from "../../../src/testkit/types.ts";
@@ -10,12 +10,13 @@ import { CephChecker } from "../../checkers/ceph.ts";
 import { type Check, CheckFailure, createCheck } from "../../checkers/check.ts";
 import { checkState } from "../../checkers/nothing-twice.ts";
 import { CephFaults } from "./faults.ts";
-import { type CephOptions, HARMLESS, LOSSES, type Round } from "./options.ts";
+import { type CephOptions, HARMLESS, LOSSES, type Round, STALLS } from "./options.ts";
 import { Owner, SERVICE } from "./owner.ts";
 
 const checkUndisturbed: Check = createCheck("ceph-undisturbed");
 
 const TAKEOVER_MS_MAX = 15_000;
+const FAILOVER_MS_MAX = 120_000;
 const RECOVERY_MS_MAX = 180_000;
 const STABLE_MS = 5_000;
 const RELAPSES_MAX = 20;
@@ -57,6 +58,7 @@ export class Scenario {
     this.faults.traps = traps;
     for (const cause of causes) await this.#cause(cause, holder);
     if (isOnly(LOSSES)) await this.#awaitTakeover(holder);
+    if (isOnly(STALLS)) await this.#awaitMove(holder, FAILOVER_MS_MAX);
     await this.#settle();
     if (isOnly([...HARMLESS, "drain", "update"]))
       checkUndisturbed(
@@ -99,9 +101,13 @@ export class Scenario {
     const isUnreachable = () =>
       [...this.#world.state().agents.values()].some(({ connection }) => connection.kind === "unreachable");
     await this.#world.operator.until(() => isUnreachable() || this.faults.active === 0);
+    await this.#awaitMove(holder, TAKEOVER_MS_MAX);
+  }
+
+  async #awaitMove(holder: string, timeoutMs: number): Promise<void> {
     const hasMoved = () => this.checker.serving.some(({ machine }) => machine !== holder);
     await this.#within(
-      TAKEOVER_MS_MAX,
+      timeoutMs,
       () => (hasMoved() ? null : "no other agent serves"),
       () => this.faults.active === 0,
     );
@@ -134,7 +140,10 @@ export class Scenario {
     const { serving } = this.checker;
     if (serving.length === 0) return "no write is acknowledged";
     if (agents.flatMap(({ runtime }) => runtime.running()).length > 1) return "a second task still runs";
-    const holders = allImages(this.#world.state()).map(({ place }) => place.rbd.holder?.address);
+    const state = this.#world.state();
+    if (cephHealthOf(state).excludedAgentIds.length > 0) return "an agent stays excluded";
+    if (allImages(state).some(({ place }) => place.rbd.isStalled)) return "a volume still counts as stalled";
+    const holders = allImages(state).map(({ place }) => place.rbd.holder?.address);
     if ([...ceph.clients].some(({ address }) => !holders.includes(address)))
       return "a client that is not the holder stays attached";
     return this.checker.undeleted().length > 0 ? "the image of a removed volume remains" : null;

@@ -251,7 +251,12 @@ export interface RbdRecord {
   /** As in the master's latest list. */
   assignment: RbdAssignment;
   /** The client through which the image was mounted. A stale one only awaits its release. */
-  mount?: { readonly address: string; isStale: boolean };
+  mount?: {
+    readonly address: string;
+    isStale: boolean;
+    /** The digest of the access with which the client was attached. Unknown for a mount of format 14. */
+    settings?: string;
+  };
 }
 
 /** The agent registration under which the cluster knows the volumes. */

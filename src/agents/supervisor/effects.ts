@@ -30,10 +30,12 @@ export type MasterFrame = Exclude<
 
 /** What has happened to a Ceph volume on this machine. */
 export type MountChange =
-  | { readonly address: string; readonly epoch: number }
-  /** The mount is fenced or gone. */
+  | { readonly address: string; readonly epoch: number; readonly settings?: string }
+  /** The mount is fenced, damaged or gone. */
   | "lost"
-  /** The agent drains or shuts down, and no task needs the mount. */
+  /** The killed tasks of a lost mount cannot exit, because they wait for it in the kernel. */
+  | "blocked"
+  /** The agent drains or shuts down or has new settings, and no task needs the mount. */
   | "idle"
   | "released"
   /** A step has failed. That changes no record, but a shutdown stops waiting for the release. */

@@ -40,7 +40,7 @@ import { MoveGate } from "../admission/moves.ts";
 import type { BackupAgents } from "../backups/agents.ts";
 import type { BaseContext } from "../base-context.ts";
 import { openCephAccess } from "../ceph/access.ts";
-import { RbdDeletions } from "../ceph/deletions.ts";
+import { CephWork } from "../ceph/leader-work.ts";
 import { registerCommand, reportCommand } from "../convert/agents.ts";
 import type { AgentHealth } from "../health/monitor.ts";
 import { imageRefusalsIn, withArchitectures } from "../images/architectures.ts";
@@ -132,7 +132,7 @@ export class AgentSessions {
   private readonly usage: UsageAgents | undefined;
   private readonly backups: BackupAgents | undefined;
   private readonly moveGate: MoveGate;
-  private readonly rbdDeletions: RbdDeletions;
+  private readonly ceph: CephWork;
   private readonly pingerPorts: PingerPorts<Session>;
   private readonly packr = new Packr({ useRecords: false });
   private readonly pingFrame = Uint8Array.from(this.packr.pack({ kind: "ping" } satisfies ToAgent));
@@ -162,7 +162,7 @@ export class AgentSessions {
     this.context = context;
     this.moveGate = new MoveGate(context);
     this.secrets = context.secrets ?? null;
-    this.rbdDeletions = new RbdDeletions(context, this.secrets);
+    this.ceph = new CephWork(context, this.secrets);
     this.pingerPorts = {
       clock: context.clock,
       countAgents: () => context.master.state().agents.size,
@@ -226,7 +226,7 @@ export class AgentSessions {
 
   deliverToAgent(agentId: AgentId, message: AgentMessage): void {
     if (message.kind === "rbd-discarded") {
-      this.rbdDeletions.schedule();
+      this.ceph.schedule();
       return;
     }
     const session = this.byAgent.get(agentId);
@@ -242,6 +242,7 @@ export class AgentSessions {
     }
     if (message.kind === "rbd-volumes") {
       const { config, ...list } = message;
+      this.ceph.schedule();
       this.sendTo(session, { ...list, access: openCephAccess(config, this.secrets) });
       return;
     }
@@ -334,12 +335,12 @@ export class AgentSessions {
 
   /** Redirects all agents to the new leader after this master loses leadership. */
   redirectAll(leader: MemberId | null): void {
-    this.rbdDeletions.stop();
+    this.ceph.stop();
     for (const session of [...this.byConnection.values()]) this.redirectTo(session, leader);
   }
 
   closeAll(): void {
-    this.rbdDeletions.stop();
+    this.ceph.stop();
     for (const session of [...this.byConnection.values()]) this.drop(session);
   }
 
@@ -668,7 +669,7 @@ export class AgentSessions {
       ...(session.takesPolicies && this.policies.fieldsFor(namespaces, session.policiesDigest)),
     });
     this.sendRevoked(session, [...this.context.master.state().revokedCertificates.keys()]);
-    this.rbdDeletions.schedule();
+    this.ceph.schedule();
     this.backups?.connect(agentId, session, (frame) => this.sendTo(session, frame));
     this.context.admission?.connect(
       agentId,
@@ -702,6 +703,7 @@ export class AgentSessions {
     if (message.kind === "usage-index" || message.kind === "usage-result")
       this.usage?.receive(agentId, message, (frame) => this.sendTo(session, frame));
     if (message.kind === "admission-result") this.context.admission?.receive(agentId, message);
+    if (message.kind === "rbd-report") this.ceph.onReport(agentId, message.report);
     if (message.kind === "move-report") {
       this.context.moveProgress?.report(this.context.master.state(), agentId, message);
       this.moveGate.pass(agentId, message.moveId, message.report, (report) =>

@@ -1,6 +1,6 @@
 // Validates the access to Ceph that an admin gives, and decrypts its key for agents.
 import { err, ok, type Result } from "../../kernel/result.ts";
-import { CEPH_NOT_CONFIGURED, type CephAccess } from "../../kernel/volumes/rbd.ts";
+import { CEPH_NOT_CONFIGURED, type CephAccess, protocolOf } from "../../kernel/volumes/rbd.ts";
 import type { CephConfig } from "../../state/named-volumes/types.ts";
 import type { SecretBox } from "../store/secrets.ts";
 import { CEPH_MONITORS_MAX } from "./limits.ts";
@@ -34,9 +34,17 @@ export function parseCephAccess(
     );
   for (const [field, value] of Object.entries({ pool, user }))
     if (!NAME.test(value)) return err(`"${field}" must be a name of letters, digits, "_", "." and "-"`);
-  return KEY.test(key)
-    ? ok({ monitors, pool, user, key })
-    : err('"key" must be the output of `ceph auth get-key`');
+  if (!KEY.test(key)) return err('"key" must be the output of `ceph auth get-key`');
+  const { isEncrypted = false } = fields;
+  if (typeof isEncrypted !== "boolean") return err('"isEncrypted" must be true or false');
+  if (!isEncrypted) return ok({ monitors, pool, user, key });
+  // Ceph's programs would fall back to protocol 1, which has no encryption.
+  const secure = monitors
+    .filter((each) => protocolOf(each) !== 1)
+    .map((each) => (/:\d+$/.test(each) ? each : `${each}:3300`));
+  return secure.length > 0 && secure.every((each) => protocolOf(each) === 2)
+    ? ok({ monitors: secure, pool, user, key, isEncrypted })
+    : err('Encryption needs protocol 2: give each monitor no port, the port 3300, or the prefix "v2:"');
 }
 
 /** A string says why there is no access. */
@@ -45,5 +53,5 @@ export function openCephAccess(config: CephConfig | null, box: SecretBox | null)
   const key = box?.open(config.sealed, CEPH_SECRET_LOCATION) ?? null;
   return key === null
     ? "The Ceph key cannot be decrypted: the master has a different --store-key, or none"
-    : { monitors: config.monitors, user: config.user, key };
+    : { monitors: config.monitors, user: config.user, key, ...(config.isEncrypted && { isEncrypted: true }) };
 }

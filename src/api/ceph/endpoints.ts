@@ -1,22 +1,22 @@
 // /tepui/v1/ceph: the pool that holds Ceph volumes. No response has the key.
 
 import type { AgentVerdict } from "../../contract/admission/frames.ts";
-import type { CephInfo } from "../../contract/named-volumes.ts";
+import { type CephInfo, volumePath } from "../../contract/named-volumes.ts";
 import { CEPH_NOT_CONFIGURED, type CephAccess } from "../../kernel/volumes/rbd.ts";
 import { NOT_FINALIZED } from "../../state/decide/format.ts";
 import { isConnected } from "../../state/lookups.ts";
 import type { Agent, ClusterState } from "../../state/model.ts";
-import { cannotAttachText } from "../../state/named-volumes/rbd/decide.ts";
-import { allImages, RBD_SINCE } from "../../state/named-volumes/rbd/model.ts";
+import { isFree } from "../../state/named-volumes/model.ts";
+import { allImages, cephHealthOf, lackingSupport, RBD_SINCE } from "../../state/named-volumes/rbd/model.ts";
 import { namespacesWithoutCephLimit } from "../../state/named-volumes/rbd/namespace-limit.ts";
-import type { CephConfig } from "../../state/named-volumes/types.ts";
+import type { CephConfig, NamedVolume } from "../../state/named-volumes/types.ts";
 import type { BaseContext } from "../base-context.ts";
 import { type ApiContext, confirmReply, replyToOutcome } from "../context.ts";
 import { parseJsonFields } from "../endpoints/json-body.ts";
 import type { PathRequest } from "../endpoints/request.ts";
 import { badRequest, forbidden, legacyJson, type Reply, text } from "../http/reply.ts";
 import { CEPH_SECRET_LOCATION, openCephAccess, parseCephAccess } from "./access.ts";
-import { cephAgents, NO_CEPH_AGENT, runCephTask } from "./agent-tasks.ts";
+import { cephAgents, inCluster, NO_CEPH_AGENT, runCephTask } from "./agent-tasks.ts";
 import {
   CEPH_AGENTS_CHECKED_MAX,
   CEPH_AGENTS_TRIED_MAX,
@@ -38,29 +38,44 @@ export async function getCeph(
   const config = state.ceph?.config ?? null;
   const access = config && query.get("check") === "true" && openCephAccess(config, context.secrets);
   if (typeof access === "string") return text(409, access);
-  const [agents, orphans] = await Promise.all([
+  const [checked, orphans] = await Promise.all([
     config && access && checkAgents(context, config, access),
     config && query.get("orphans") === "true" && findOrphans(context, principal, config),
   ]);
-  const reply = infoReply(state, { ...(agents && { agents }), ...(orphans && { orphans }) });
+  const mayView = (name: string) =>
+    context.gate.canView(principal, { permission: "view_services", object: { path: volumePath(name) } });
+  const outdatedMounts = namesOf(state, ({ rbd }) => rbd?.isOutdated === true).filter(mayView);
+  const reply = infoReply(state, { outdatedMounts, ...checked, ...(orphans && { orphans }) });
   return await confirmReply(context, reply, target);
 }
 
-function checkAgents(context: Context, config: CephConfig, access: CephAccess): Promise<CephInfo["agents"]> {
+async function checkAgents(
+  context: Context,
+  config: CephConfig,
+  access: CephAccess,
+): Promise<Partial<CephInfo>> {
   const checks = [...context.master.state().agents.values()]
     .filter(isConnected)
     .slice(0, CEPH_AGENTS_CHECKED_MAX)
-    .map(async (agent) => {
-      const { status, reason, fsid } = await check(context, agent, access, config.pool);
-      const mismatch =
-        fsid === config.fsid ? null : `Agent ${agent.spec.hostname} reaches another Ceph cluster, ${fsid}`;
-      return {
-        agentId: agent.id,
-        hostname: agent.spec.hostname,
-        error: status === "passed" ? mismatch : reason,
-      };
-    });
-  return Promise.all(checks);
+    .map(async (agent) => ({
+      ...inCluster(config.fsid, agent, await check(context, agent, access, config.pool)),
+      agent,
+    }));
+  const results = await Promise.all(checks);
+  const space = results.find((each) => each.space !== undefined)?.space;
+  const agents = results.map(({ agent, status, reason }) => ({
+    agentId: agent.id,
+    hostname: agent.spec.hostname,
+    error: status === "passed" ? null : reason,
+  }));
+  return { agents, ...(space && { space }) };
+}
+
+function namesOf(
+  { namedVolumes }: ClusterState,
+  matches: (volume: NamedVolume) => boolean,
+): readonly string[] {
+  return [...namedVolumes.values()].filter(matches).map(({ name }) => name);
 }
 
 /** Saves nothing unless an agent can use the pool. */
@@ -70,22 +85,27 @@ export async function setCeph(context: Context, request: PathRequest): Promise<R
     return config ? await configure(context, request, config) : text(409, CEPH_NOT_CONFIGURED);
   }
   const { secrets, master } = context;
-  const parsed = parseCephAccess(parseJsonFields(request.body));
+  const before = master.state().ceph?.config ?? null;
+  const parsed = parseCephAccess({ isEncrypted: before?.isEncrypted, ...parseJsonFields(request.body) });
   if (!parsed.ok) return badRequest(parsed.error);
   if (secrets === null) return text(409, "The leader has no --store-key to encrypt the Ceph key with");
   if (master.state().format < RBD_SINCE) return text(409, NOT_FINALIZED);
-  const { pool, monitors, user, key } = parsed.value;
-  const agents = cephAgents(master.state()).slice(0, CEPH_AGENTS_TRIED_MAX);
+  const { pool, ...access } = parsed.value;
+  const agents = cephAgents(master.state(), access).slice(0, CEPH_AGENTS_TRIED_MAX);
   const verdicts = await Promise.all(
-    agents.map((agent) =>
-      runCephTask(context, agent, { do: "check", pool, access: { monitors, user, key } }, CEPH_TRIAL_MS_MAX),
-    ),
+    agents.map((agent) => runCephTask(context, agent, { do: "check", pool, access }, CEPH_TRIAL_MS_MAX)),
   );
   const fsid = verdicts.find(({ status }) => status === "passed")?.fsid;
   if (fsid === undefined)
     return text(409, `The configuration was not saved. ${verdicts[0]?.reason || NO_CEPH_AGENT}`);
+  const isChanged = JSON.stringify(access) !== JSON.stringify(openCephAccess(before, secrets));
+  // The agents report these only later.
+  const outdatedMounts = namesOf(master.state(), (each) =>
+    isChanged ? each.rbd?.holder != null && !isFree(master.state(), each) : each.rbd?.isOutdated === true,
+  );
+  const { key, ...settings } = access;
   const sealed = secrets.seal(key, CEPH_SECRET_LOCATION);
-  return await configure(context, request, { monitors, user, pool, fsid, sealed });
+  return await configure(context, request, { ...settings, pool, fsid, sealed }, { outdatedMounts });
 }
 
 export function removeCeph(context: Context, request: PathRequest): Promise<Reply> {
@@ -98,7 +118,8 @@ async function check(
   access: CephAccess,
   pool: string,
 ): Promise<AgentVerdict> {
-  if (!agent.spec.takesRbd) return { status: "refused", reason: cannotAttachText(agent) };
+  const lacking = lackingSupport(agent, access);
+  if (lacking !== undefined) return { status: "refused", reason: `Agent ${agent.spec.hostname} ${lacking}` };
   return await runCephTask(context, agent, { do: "check", pool, access }, CEPH_CHECK_MS_MAX);
 }
 
@@ -106,18 +127,26 @@ async function configure(
   context: Context,
   { target, body }: PathRequest,
   settings: CephConfig | null,
+  findings?: Partial<CephInfo>,
 ): Promise<Reply> {
   const config =
     settings && withNamespaceLimit(context.master.state(), settings, parseJsonFields(body).namespaceLimit);
   if (typeof config === "string") return badRequest(config);
   const outcome = await context.master.submit({ kind: "configure-ceph", config });
-  return await replyToOutcome(context, outcome, infoReply(context.master.state()), target);
+  return await replyToOutcome(context, outcome, infoReply(context.master.state(), findings), target);
 }
 
-function infoReply(state: ClusterState, findings?: Pick<CephInfo, "agents" | "orphans">): Reply {
+function infoReply(state: ClusterState, findings?: Partial<CephInfo>): Reply {
   const { config = null, discarded = [] } = state.ceph ?? {};
   const info: CephInfo = {
-    config: config && { monitors: config.monitors, pool: config.pool, user: config.user, fsid: config.fsid },
+    config: config && {
+      monitors: config.monitors,
+      pool: config.pool,
+      user: config.user,
+      fsid: config.fsid,
+      ...(config.isEncrypted && { isEncrypted: true }),
+    },
+    ...(config && { space: cephHealthOf(state).space }),
     volumes: allImages(state).length,
     pendingDeletions: discarded.map(({ image, problem }) => ({ image, ...(problem && { problem }) })),
     namespaceMb: config?.namespaceMb ?? null,

@@ -18,3 +18,13 @@ export const CEPH_DELETION_MS_MAX = 120_000;
 export const CEPH_POLL_MS = 200;
 /** The time that the holder of a removed volume has to unmount it, and the pause after a failed deletion. */
 export const CEPH_DELETION_DELAY_MS = 2_000;
+/** The interval at which one agent, in turn, checks the pool. */
+export const CEPH_WATCH_MS = 60_000;
+/** The pause between checks while an agent or a volume has no response from Ceph. */
+export const CEPH_RECHECK_MS = 10_000;
+/** A stalled volume moves once another agent has reached its image for this long. */
+export const CEPH_FAILOVER_MS = 40_000;
+/** The same after an outage for all, because the kernel's client reconnects later than a new one. */
+export const CEPH_FAILOVER_AFTER_OUTAGE_MS = 180_000;
+/** The stalled volumes for which the leader seeks another agent at a time. */
+export const CEPH_FAILOVERS_MAX = 32;

@@ -2,6 +2,7 @@
 
 import { isObject } from "../../kernel/is-object.ts";
 import type { CephAccess, CephTask, OrphanImages } from "../../kernel/volumes/rbd.ts";
+import { POOL_SPACES, type PoolSpace } from "../../kernel/volumes/rbd.ts";
 import type { LaunchImages } from "../images/frames.ts";
 import type { LogCollector } from "../task-logs.ts";
 
@@ -60,6 +61,8 @@ export interface AgentVerdict {
   readonly freeBytes?: number;
   /** The result of a check of Ceph. */
   readonly fsid?: string;
+  /** Agents of format 14 omit it, and check no image. */
+  readonly space?: PoolSpace;
   readonly orphans?: OrphanImages;
 }
 
@@ -69,10 +72,11 @@ export interface AdmissionResultFrame extends AgentVerdict {
 }
 
 export function isAdmissionResult(frame: Readonly<Record<string, unknown>>): boolean {
-  const { id, status, reason, usedBytes = 0, freeBytes = 0, fsid = "", orphans } = frame;
+  const { id, status, reason, usedBytes = 0, freeBytes = 0, fsid = "", space = "available", orphans } = frame;
   return (
     (status === "passed" || status === "pending" || status === "refused") &&
     typeof fsid === "string" &&
+    POOL_SPACES.some((each) => each === space) &&
     (orphans === undefined || isOrphanList(orphans)) &&
     typeof reason === "string" &&
     reason.length <= ADMISSION_REASON_CHARACTERS_MAX &&

@@ -21,7 +21,4 @@ export interface UpgradeView {
 /** What all releases up to log format 12 call themselves. */
 export const UNNUMBERED_RELEASE = "0.1.0";
 
-/** A release's minor version is the newest log format that it reads. Meaningful for formats above 12. */
-export function readsFormat(version: string | null, format: number): boolean {
-  return Number(version?.split(".")[1]) >= format;
-}
+export { readsFormat } from "../../kernel/text/versions.ts";

@@ -14,6 +14,7 @@ import { agentOf } from "../../state/lookups.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { scarceRoomOn } from "../../state/named-volumes/agent-share.ts";
 import { driverFields, volumeStatus } from "../../state/named-volumes/model.ts";
+import { rbdRefusal } from "../../state/named-volumes/rbd/model.ts";
 import { topLevelRole } from "../../state/namespaces/held.ts";
 import { maintenanceOf } from "../../state/placement/sites.ts";
 import {
@@ -170,7 +171,8 @@ function checkOf(
     const { remote, gpu, total = [] } = agents.get(site.agentId) ?? {};
     if (remote && !namesRegion) return OTHER_REGION;
     if (gpu && skipsGpus) return { kind: "gpu-reserve" };
-    if (needsCeph && !agentOf(state, site.agentId).spec.takesRbd) return { kind: "excluded", by: "no-ceph" };
+    if (needsCeph && rbdRefusal(state, agentOf(state, site.agentId)) !== undefined)
+      return { kind: "excluded", by: "no-ceph" };
     const scarce = newVolumes === 0 ? [] : scarceRoomOn(state, agentOf(state, site.agentId), newVolumes);
     const isCrowded = scarce.some(({ namespace = own }) => namespace === own);
     return task.check?.(site, total) ?? (isCrowded ? { kind: "excluded", by: "volume-limit" } : null);

@@ -259,13 +259,13 @@ function storageContent(event: EventFor<"timeline", "storage">, state: ClusterSt
     case "RbdAssigned":
       return {
         ...volumeContent(event.name, "reassigned"),
-        detail: `from agent ${event.from} to ${event.agentId}`,
+        detail: `from agent ${event.from}${event.isFailover ? ", where it was stalled," : ""} to ${event.agentId}`,
       };
     case "RbdProblemChanged":
       return event.problem === null
         ? null
         : {
-            ...volumeContent(event.name, "not mounted"),
+            ...volumeContent(event.name, event.isStalled ? "stalled" : "not mounted"),
             kind: "failure",
             severity: "warning",
             detail: event.problem,

@@ -27,7 +27,6 @@ import {
   persistentVolumeOf,
   successorOf,
 } from "../../state/named-volumes/model.ts";
-import { mountObstacle } from "../../state/named-volumes/rbd/model.ts";
 import { isNearlyFull } from "../../state/named-volumes/space.ts";
 import { NETWORK_TURNED_OFF } from "../../state/network/model.ts";
 import { AWAITS_AGENTS, isRestoring, RESTORED_IMAGES_OWNER } from "../../state/restore/model.ts";
@@ -52,6 +51,7 @@ import {
 import { jobRows } from "./jobs.ts";
 import { expiriesAt } from "./masters.ts";
 import { findOrphans } from "./orphans.ts";
+import { cephProblems } from "./pool/ceph-problems.ts";
 import { neverFitsProblems } from "./queue/never-fits.ts";
 import { countHealthy, instancesBySpec } from "./services.ts";
 
@@ -379,19 +379,6 @@ function drainedVolumeProblems({ namedVolumes, agents }: ClusterState): readonly
       `Run \`tepui volume move ${name}\`, or reactivate the agent.`;
     return [{ kind: "volume-drained", severity: "warning", text, view: "volumes" }];
   });
-}
-
-function cephProblems(state: ClusterState): readonly Problem[] {
-  const common = { kind: "ceph-failing", view: "volumes" } as const;
-  const mounts = [...state.namedVolumes.values()].flatMap((volume): readonly Problem[] => {
-    const obstacle = volume.rbd?.problem && mountObstacle(state, volume);
-    return obstacle ? [{ ...common, severity: "critical", text: `${obstacle}.` }] : [];
-  });
-  const { discarded = [] } = state.ceph ?? {};
-  const failed = discarded.find(({ problem }) => problem !== undefined);
-  if (failed === undefined) return mounts;
-  const text = `The images of removed volumes (${discarded.length}) are still in Ceph. ${failed.problem}.`;
-  return [...mounts, { ...common, severity: "warning", text }];
 }
 
 function restoreProblems(state: ClusterState): readonly Problem[] {

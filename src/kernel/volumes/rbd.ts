@@ -15,6 +15,38 @@ export interface CephAccess {
   /** Without the prefix `client.`. */
   readonly user: string;
   readonly key: string;
+  /** All connections use the secure mode of protocol 2. */
+  readonly isEncrypted?: true;
+}
+
+/** Undefined if the address leaves the choice to Ceph. */
+export function protocolOf(monitor: string): 1 | 2 | undefined {
+  if (/^v[12]:/.test(monitor)) return monitor.startsWith("v1") ? 1 : 2;
+  if (monitor.endsWith(":3300")) return 2;
+  return monitor.endsWith(":6789") ? 1 : undefined;
+}
+
+export const POOL_SPACES = ["available", "nearly full", "full"] as const;
+export type PoolSpace = (typeof POOL_SPACES)[number];
+
+export function poolSpaceText(pool: string, space: PoolSpace): string {
+  return `the Ceph pool ${pool} is ${space}, and a full pool blocks all writes. An admin must add capacity or raise the pool's quota`;
+}
+
+export function outdatedMountsText(names: string): string {
+  return `the new settings of Ceph have not reached the mounts of ${names}. Restart their tasks before you revoke a former key or monitor`;
+}
+
+/** What an agent reports of its mount, apart from a problem's text. The log has it since format 15. */
+export interface MountHealth {
+  /** The problem is that Ceph does not respond to this agent. */
+  readonly isStalled?: true;
+  /** The mount was made with earlier settings of Ceph. */
+  readonly isOutdated?: true;
+}
+
+export function mountHealthOf({ isStalled, isOutdated }: MountHealth): MountHealth {
+  return { ...(isStalled && { isStalled: true }), ...(isOutdated && { isOutdated: true }) };
 }
 
 export interface RbdImage {
@@ -71,8 +103,8 @@ export type RbdReport = { readonly image: string } & (
     }
   /** The client is unmounted and detached. */
   | { readonly step: "released"; readonly address: string }
-  /** Why the agent cannot mount, resize or release the volume, or null. */
-  | { readonly step: "problem"; readonly epoch: number; readonly problem: string | null }
+  /** Why the agent cannot mount, write, resize or release the volume, or null. */
+  | ({ readonly step: "problem"; readonly epoch: number; readonly problem: string | null } & MountHealth)
 );
 
 /** Idempotent. */
@@ -95,10 +127,17 @@ export interface OrphanImages {
   readonly images: readonly OrphanImage[];
 }
 
-/** Work that any agent can do for the leader. */
+/** Work that any agent can do for the leader. An agent of format 14 takes any unknown `do` for a deletion. */
 export type CephTask =
-  /** Checks that the user can read the pool, and finds the `fsid`. */
-  | { readonly do: "check"; readonly pool: string }
+  /** Checks that the user can read the pool, and finds its space and the `fsid`. */
+  | {
+      readonly do: "check";
+      readonly pool: string;
+      /** The time of a periodic check, so that it gets no earlier one's result. */
+      readonly atMs?: number;
+      /** Also checks that the agent could take this image over. */
+      readonly image?: string;
+    }
   | ({ readonly do: "find-orphans"; readonly pool: string } & OrphanSearch)
   /** Fences the image's clients and deletes it. A missing image is a success, unless the `fsid` differs. */
   | ({ readonly do: "delete"; readonly holder: string | null } & RbdImage);

@@ -64,7 +64,7 @@ export function selectReplacementAgent(
   if (typeof target === "object") return { target, tasks, replaced };
   // A move is not growth. It could otherwise wait for ever, because its framework states no demand before the stop.
   const reclaimable = isLeaving(state, replaced, wall)
-    ? fit.findReclaimable(agents.filter(({ spec }) => !needsCeph || spec.takesRbd))
+    ? fit.findReclaimable(agents.filter((each) => !needsCeph || checkRbdSupport(state, each) === null))
     : undefined;
   if (reclaimable !== undefined) return { target: reclaimable, tasks, replaced };
   return listRefusals(refusals, target) ?? "The cluster has no agent for the tasks";

@@ -4,7 +4,7 @@ import { accepted, type Decision, dropped } from "../decide/decision.ts";
 import type { ClusterState } from "../model.ts";
 import { findNamedVolume, isPlaceholder, liveUsers } from "../named-volumes/model.ts";
 import { assignEvents, checkRbdSupport } from "../named-volumes/rbd/decide.ts";
-import { isAssigned, isReachable } from "../named-volumes/rbd/model.ts";
+import { isAssigned, isReachable, rbdRefusal } from "../named-volumes/rbd/model.ts";
 import type { NamedVolume } from "../named-volumes/types.ts";
 import { isRestoring } from "../restore/model.ts";
 import type { VolumeBackupCommand } from "./types.ts";
@@ -13,7 +13,7 @@ import type { VolumeBackupCommand } from "./types.ts";
 export function needsAnotherAgent(state: ClusterState, volume: NamedVolume): boolean {
   if (volume.rbd === undefined || isPlaceholder(volume) || liveUsers(state, volume).length > 0) return false;
   const agent = state.agents.get(volume.agentId);
-  return !isReachable(agent) || !agent.spec.takesRbd || !isAssigned(state, volume);
+  return !isReachable(agent) || rbdRefusal(state, agent) !== undefined || !isAssigned(state, volume);
 }
 
 export function decideAssignForBackup(

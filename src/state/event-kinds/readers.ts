@@ -85,6 +85,7 @@ export const EVENT_READERS = {
   VolumeRemoved: { view: "volumes", timeline: "storage", metrics: false, whatif: "always" },
   LogForwardingConfigured: { view: "agents", timeline: "audit", metrics: false, whatif: "never" },
   CephConfigured: { view: "volumes", timeline: "audit", metrics: false, whatif: "always" },
+  CephHealthChanged: { view: "volumes", timeline: "audit", metrics: false, whatif: "always" },
   RbdAssigned: { view: "volumes", timeline: "storage", metrics: false, whatif: "sometimes" },
   RbdHolderChanged: { view: "volumes", timeline: "audit", metrics: false, whatif: "never" },
   RbdProblemChanged: { view: "volumes", timeline: "storage", metrics: false, whatif: "never" },

@@ -88,8 +88,8 @@ function createOnCeph(state: ClusterState, { owner, name, sizeMb, agentId }: Cre
   if (state.ceph?.config == null) return conflict(CEPH_NOT_CONFIGURED);
   const [agent] = [...state.agents.values()]
     .filter(({ connection }) => connection.kind === "connected")
-    .filter(({ id, spec, deactivation }) =>
-      agentId === null ? spec.takesRbd && !deactivation : id === agentId,
+    .filter((each) =>
+      agentId === null ? checkRbdSupport(state, each) === null && !each.deactivation : each.id === agentId,
     )
     .sort((a, b) => (a.rbdVolumes?.length ?? 0) - (b.rbdVolumes?.length ?? 0));
   if (agent === undefined)

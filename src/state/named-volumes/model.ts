@@ -7,7 +7,7 @@ import { CEPH_NOT_CONFIGURED } from "../../kernel/volumes/rbd.ts";
 import { findExecutor, findTask } from "../lookups.ts";
 import type { Agent, AgentVolume, ClusterState } from "../model.ts";
 import { unfilteredState } from "../visibility/unfiltered.ts";
-import { isReachable } from "./rbd/model.ts";
+import { cephHealthOf, isReachable, rbdRefusal } from "./rbd/model.ts";
 import type { NamedVolume, VolumeName, VolumePlace, VolumeUser } from "./types.ts";
 
 export const NAMED_VOLUMES_SINCE = 8;
@@ -53,7 +53,8 @@ export function liveUsers(state: ClusterState, volume: NamedVolume): readonly Vo
 export function isFree(state: ClusterState, volume: NamedVolume): boolean {
   if (volume.rbd === undefined || hasReachableUsers(state, volume)) return false;
   const agent = state.agents.get(volume.agentId);
-  return volume.rbd.movedFrom === undefined || !isReachable(agent) || agent.deactivation !== undefined;
+  if (volume.rbd.movedFrom === undefined || !isReachable(agent)) return true;
+  return agent.deactivation !== undefined || cephHealthOf(state).excludedAgentIds.includes(agent.id);
 }
 
 /** What placement needs to know about a Ceph volume. */
@@ -223,11 +224,13 @@ export function unavailableReasons(
 }
 
 /** The agents that cannot mount named volumes, and if Ceph is configured, those that cannot attach its images. */
-export function volumeSupport({ agents, ceph }: ClusterState) {
-  const lacking = (feature: "takesNamedVolumes" | "takesRbd") =>
-    [...agents.values()].flatMap(({ id, spec }) => (spec[feature] ? [] : id));
+export function volumeSupport(state: ClusterState) {
+  const agentsThat = (matches: (agent: Agent) => boolean) =>
+    [...state.agents.values()].filter(matches).map(({ id }) => id);
   return {
-    unsupportedAgents: lacking("takesNamedVolumes"),
-    ...(ceph?.config && { rbd: { unsupportedAgents: lacking("takesRbd") } }),
+    unsupportedAgents: agentsThat(({ spec }) => !spec.takesNamedVolumes),
+    ...(state.ceph?.config && {
+      rbd: { unsupportedAgents: agentsThat((each) => rbdRefusal(state, each) !== undefined) },
+    }),
   };
 }

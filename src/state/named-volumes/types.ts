@@ -4,7 +4,7 @@ import type { Skip } from "../../kernel/declarations/skips.ts";
 import type { AgentId, ExecutorId, FrameworkId, TaskId, WallMillis } from "../../kernel/ids.ts";
 import type { BackupPolicy, BackupSize } from "../../kernel/volumes/backup-policy.ts";
 import type { MovePhase, MoveReport } from "../../kernel/volumes/moves.ts";
-import type { RbdImage, RbdReport } from "../../kernel/volumes/rbd.ts";
+import type { MountHealth, PoolSpace, RbdImage, RbdReport } from "../../kernel/volumes/rbd.ts";
 import type { RetainedVolume } from "../../kernel/volumes/retained.ts";
 
 export interface VolumeName {
@@ -42,7 +42,7 @@ export interface VolumePlace {
   readonly rbd?: RbdState;
 }
 
-export interface RbdState extends Omit<RbdImage, "image"> {
+export interface RbdState extends Omit<RbdImage, "image">, MountHealth {
   /** The event count at the assignment. */
   readonly epoch: number;
   readonly initialized: boolean;
@@ -50,7 +50,9 @@ export interface RbdState extends Omit<RbdImage, "image"> {
   readonly holder: { readonly agentId: AgentId; readonly address: string } | null;
   /** The volume was moved while tasks used it on this agent. Set until the next launch, which must follow it. */
   readonly movedFrom?: AgentId;
-  /** Why the assigned agent cannot mount, resize or release the image. */
+  /** The volume was taken from this agent because it was stalled there, so no release is awaited. Since format 15. */
+  readonly stalledOn?: AgentId;
+  /** Why the assigned agent cannot mount, write, resize or release the image. */
   readonly problem?: string;
 }
 
@@ -61,6 +63,8 @@ export interface CephConfig extends Omit<RbdImage, "image"> {
   readonly sealed: string;
   /** The limit on the sum of the sizes of one namespace's volumes. Since format 15. */
   readonly namespaceMb?: number;
+  /** Since format 15. */
+  readonly isEncrypted?: true;
 }
 
 /** An image that a user has given up, and that no agent has deleted yet. */
@@ -71,14 +75,24 @@ export interface DiscardedImage extends RbdImage, VolumeName {
   readonly problem?: string;
 }
 
+/** What the leader's checks have found. */
+export interface CephHealth {
+  readonly space: PoolSpace;
+  /** These could not use the pool while another agent could. */
+  readonly excludedAgentIds: readonly AgentId[];
+}
+
 /** Immutable. */
 export interface CephState {
   readonly config: CephConfig | null;
   readonly discarded: readonly DiscardedImage[];
+  /** Since format 15. */
+  readonly health?: CephHealth;
 }
 
 export type RbdCommand =
   | { readonly kind: "configure-ceph"; readonly config: CephConfig | null }
+  | { readonly kind: "report-ceph-health"; readonly health: CephHealth }
   | { readonly kind: "report-rbd"; readonly agentId: AgentId; readonly report: RbdReport }
   | { readonly kind: "report-rbd-deletion"; readonly image: string; readonly problem: string | null };
 
@@ -89,6 +103,7 @@ export interface ImageOfVolume extends VolumeName {
 
 export type RbdEvent =
   | { readonly kind: "CephConfigured"; readonly config: CephConfig | null }
+  | { readonly kind: "CephHealthChanged"; readonly health: CephHealth }
   /** The former agent, `from`, stops the tasks that still use the image. After a move, launches wait for that. */
   | ({
       readonly kind: "RbdAssigned";
@@ -96,9 +111,11 @@ export type RbdEvent =
       readonly from: AgentId;
       readonly epoch: number;
       readonly isMove?: true;
+      /** The volume moves because it is stalled. Since format 15. */
+      readonly isFailover?: true;
     } & ImageOfVolume)
   | ({ readonly kind: "RbdHolderChanged"; readonly holder: RbdState["holder"] } & ImageOfVolume)
-  | ({ readonly kind: "RbdProblemChanged"; readonly problem: string | null } & ImageOfVolume)
+  | ({ readonly kind: "RbdProblemChanged"; readonly problem: string | null } & MountHealth & ImageOfVolume)
   /** Nothing else leads to the deletion of an image. */
   | ({ readonly kind: "RbdImageDiscarded"; readonly agentId: AgentId } & DiscardedImage)
   | { readonly kind: "RbdDeletionEnded"; readonly image: string; readonly problem: string | null };
@@ -134,7 +151,12 @@ export interface VolumeMove {
 
 export type MoveCommand =
   /** A null `agentId` selects an agent. */
-  | ({ readonly kind: "move-volume"; readonly agentId: AgentId | null } & VolumeName)
+  | ({
+      readonly kind: "move-volume";
+      /** Set for a failover, which applies only while the Ceph volume is stalled in this epoch. */
+      readonly stalledEpoch?: number;
+      readonly agentId: AgentId | null;
+    } & VolumeName)
   | ({ readonly kind: "cancel-move" } & VolumeName)
   | {
       readonly kind: "report-move";

@@ -84,6 +84,8 @@ export class AgentMachine extends Machine {
     this.#gpus = deps.gpuProblem && new SimGpus(deps.gpus ?? [], deps.gpuProblem);
     this.volumes = new SimVolumes(loop, seededRandom(`${options.seed} volumes ${name}`));
     this.runtime = new SimRuntime({
+      isBlocked: ({ volumes = [] }) =>
+        volumes.some(({ source }) => deps.ceph?.blocks(this.name, source.split("/").at(-2) ?? "")),
       machine: name,
       loop,
       random: seededRandom(`${options.seed} runtime ${name}`),

@@ -1,16 +1,34 @@
 // A simulated Ceph with one pool, and the machines' clients of it. It accepts any monitors, user, key and name of the pool.
-import type { BlockImage, BlockStorage } from "../../agents/volumes/rbd/block-storage.ts";
+
+import {
+  type BlockImage,
+  type BlockStorage,
+  CephTimeoutError,
+  DamageError,
+} from "../../agents/volumes/rbd/block-storage.ts";
 import type { Random } from "../../kernel/ports.ts";
 import { between } from "../../kernel/random.ts";
+import type { PoolSpace } from "../../kernel/volumes/rbd.ts";
 import type { EventLoop, Incarnation } from "./event-loop.ts";
 
 const STEP_US = { low: 5_000, high: 200_000 } as const;
 const TIMEOUT_US = 10_000_000;
+/** A full pool blocks these. */
+const WRITES: readonly CephStep["name"][] = [
+  "create",
+  "grow",
+  "remove",
+  "setMetadata",
+  "format",
+  "mount",
+  "probe",
+];
 
 interface SimImage {
   sizeMb: number;
   readonly metadata: Record<string, string>;
   contents: "nothing" | "half a file system" | "file system";
+  errors?: "repairable" | "severe";
 }
 
 /** It outlives the agent process, but not a power loss. */
@@ -19,6 +37,8 @@ export interface SimCephClient {
   readonly image: string;
   readonly address: string;
   isMounted: boolean;
+  /** Its writes hang until it is unmounted, although its machine reaches Ceph. */
+  isStalled?: boolean;
 }
 
 export interface CephStep {
@@ -31,6 +51,7 @@ export interface CephStep {
 
 export class SimCeph {
   fsid = "00000000-0000-4000-8000-000000000000";
+  space: PoolSpace = "available";
   readonly images = new Map<string, SimImage>();
   readonly clients = new Set<SimCephClient>();
   readonly blocklist = new Set<string>();
@@ -50,6 +71,15 @@ export class SimCeph {
     return [...this.clients].find((each) => each.machine === machine && each.image === image);
   }
 
+  /** Whether a process that writes to the image waits in the kernel, where no signal ends it. */
+  blocks(machine: string, image: string): boolean {
+    const client = this.clientOf(machine, image);
+    return (
+      client?.isMounted === true &&
+      (client.isStalled === true || this.cutOff.has(machine) || this.space === "full")
+    );
+  }
+
   losePower(machine: string): void {
     for (const client of this.clients) if (client.machine === machine) this.clients.delete(client);
   }
@@ -63,6 +93,8 @@ export class SimCeph {
     };
     return {
       clusterId: () => step("clusterId", "", () => this.fsid),
+      space: () => step("space", "", () => this.space),
+      sample: (_, { name }) => step("sample", name, () => void this.#image(name)),
       list: () => step("list", "", () => [...this.images.keys()]),
       describe: (_, { name }) => step("describe", name, () => structuredClone(this.images.get(name) ?? null)),
       isEmpty: (_, { name }) => step("isEmpty", name, () => this.#image(name).contents === "nothing"),
@@ -80,6 +112,7 @@ export class SimCeph {
         await step("endFormat", image.name, () => write(image, "file system"));
       },
       mount: ({ name }) => step("mount", name, () => this.#mount(machine, name)),
+      probe: ({ name }) => step("probe", name, () => this.#probe(machine, name)),
       growFileSystem: ({ name }) => step("growFileSystem", name, () => void this.#writer(machine, name)),
       usage: async ({ name }) => ({ usedMb: 0, capacityMb: this.images.get(name)?.sizeMb ?? 0 }),
       unmount: ({ name }, _, isForced) => step("unmount", name, () => this.#unmount(machine, name), isForced),
@@ -91,9 +124,14 @@ export class SimCeph {
     const wait = (us: number) =>
       new Promise<void>((resolve) => void this.#loop.schedule(us, step.life, resolve));
     await wait(between(this.#random, STEP_US.low, STEP_US.high));
-    if (isLocal || !this.cutOff.has(step.machine)) return await this.intercept(step, apply);
+    const { name, machine, subject } = step;
+    const hangs =
+      this.cutOff.has(machine) ||
+      (this.space === "full" && WRITES.includes(name)) ||
+      ((name === "probe" || name === "unmount") && this.blocks(machine, subject));
+    if (isLocal || !hangs) return await this.intercept(step, apply);
     await wait(TIMEOUT_US);
-    throw new Error("Ceph did not respond");
+    throw new CephTimeoutError("Ceph did not respond");
   }
 
   #image(name: string): SimImage {
@@ -141,7 +179,15 @@ export class SimCeph {
   #mount(machine: string, image: string): void {
     if (this.#image(image).contents !== "file system")
       throw new Error(`the image ${image} has no file system`);
+    if (this.#image(image).errors === "severe")
+      throw new DamageError("its file system needs a manual repair");
     this.#writer(machine, image).isMounted = true;
+    delete this.#image(image).errors;
+  }
+
+  #probe(machine: string, image: string): "healthy" | "damaged" {
+    this.#writer(machine, image);
+    return this.#image(image).errors === undefined ? "healthy" : "damaged";
   }
 
   #unmount(machine: string, image: string): void {

@@ -107,11 +107,14 @@ interface Mounted {
 }
 
 const SIGNAL_NUMBERS = { SIGTERM: 15, SIGKILL: 9 } as const;
+const BLOCKED_CHECK_INTERVAL_US = 500_000;
 const MEMORY_CHECK_INTERVAL_MS = 1_000;
 
 export interface SimRuntimeOptions {
   readonly name: RuntimeName;
   readonly behavior: (spec: ContainerSpec) => CommandBehavior;
+  /** Whether the container waits in the kernel, so that a signal takes effect only afterwards. */
+  readonly isBlocked?: (spec: ContainerSpec) => boolean;
   readonly machine: string;
   readonly loop: EventLoop;
   readonly random: Random;
@@ -281,7 +284,12 @@ export class SimRuntime {
     const { termMs } = container.behavior;
     if (signal === "SIGTERM" && termMs < 0) return;
     const delayUs = signal === "SIGKILL" ? 1_000 : termMs * 1_000;
-    this.#options.loop.schedule(delayUs, container.life, () => this.#end(container, SIGNAL_NUMBERS[signal]));
+    const { loop, isBlocked } = this.#options;
+    const end = () => {
+      if (isBlocked?.(container.spec)) loop.schedule(BLOCKED_CHECK_INTERVAL_US, container.life, end);
+      else this.#end(container, SIGNAL_NUMBERS[signal]);
+    };
+    loop.schedule(delayUs, container.life, end);
   }
 
   #remove(id: ContainerId): void {

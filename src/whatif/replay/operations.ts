@@ -23,6 +23,7 @@ export function replayOperation(replay: Replay, fleet: Fleet, event: Event): voi
     case "NamespacePolicyChanged":
     case "NamespaceDeleted":
     case "CephConfigured":
+    case "CephHealthChanged":
     case "ImageAdded":
     case "ImageTagged":
     case "ImageUntagged":

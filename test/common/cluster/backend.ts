@@ -1,4 +1,5 @@
 // What the real and the in-process backend implement. Tests use `Cluster`, which is built on it.
+import type { SimCeph } from "../../../src/testkit/virtual/sim-ceph.ts";
 
 export type Environment = Readonly<Record<string, string>>;
 
@@ -56,6 +57,8 @@ export interface Backend {
   readonly masters: readonly Daemon[];
   readonly agents: readonly AgentDaemon[];
   readonly services: readonly Daemon[];
+  /** Only in process. */
+  readonly ceph?: SimCeph;
   /** All other calls, and all waiting, belong inside the scenario. In process, its timers use virtual time. */
   run<Value>(scenario: () => Promise<Value>): Promise<Value>;
   startCli(invocation: Invocation): CliProcess;

@@ -47,6 +47,7 @@ export class Cluster {
   readonly masters: Backend["masters"];
   readonly agents: Backend["agents"];
   readonly services: Backend["services"];
+  readonly ceph: Backend["ceph"];
   readonly run: Backend["run"];
   readonly dataDirectory: Backend["dataDirectory"];
   /** `host:port` of each master. */
@@ -94,6 +95,7 @@ export class Cluster {
     this.directory = directory;
     this.masters = backend.masters;
     this.agents = backend.agents;
+    this.ceph = backend.ceph;
     this.services = backend.services;
     this.run = backend.run;
     this.dataDirectory = backend.dataDirectory;

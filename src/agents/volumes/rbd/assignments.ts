@@ -1,24 +1,35 @@
 // The supervisor's part of Ceph volumes. Each has a volume record, whose phase is `ready` while tasks may start with it,
 // `making` while it is only assigned, and `kept` until an unlisted one is released. holder.ts does the I/O.
 
-import type { RbdAssignment, RbdVolumesFrame } from "../../../kernel/volumes/rbd.ts";
+import { sha256 } from "@noble/hashes/sha2.js";
+import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
+import type { CephAccess, RbdAssignment, RbdVolumesFrame } from "../../../kernel/volumes/rbd.ts";
 import {
   type ContainerRecord,
   isTerminal,
+  kindOf,
   type RbdRecord,
   type VolumeRecord,
 } from "../../checkpoints/records.ts";
-import { type Core, emitEffect, forgetVolume, saveVolume } from "../../supervisor/core.ts";
-import type { Input } from "../../supervisor/effects.ts";
+import { type Core, emitEffect, forgetVolume, nestedContainers, saveVolume } from "../../supervisor/core.ts";
+import type { Input, MountChange } from "../../supervisor/effects.ts";
 import { deliverWaitingTasks } from "../../supervisor/launching.ts";
+import { onExited } from "../../supervisor/lifecycle.ts";
 import { stopUsers } from "../stop-users.ts";
 import { launchWaiting, NAMED_VOLUMES_ROLE, neededBy } from "../volumes.ts";
 import { rbdPath } from "./paths.ts";
+
+const SIGKILL_STATUS = 9;
 
 export type RbdVolume = VolumeRecord & { readonly rbd: RbdRecord };
 
 export function isRbdVolume(record: VolumeRecord | undefined): record is RbdVolume {
   return record?.rbd !== undefined;
+}
+
+/** The key is random, so the digest reveals nothing of it. */
+export function settingsDigest({ monitors, user, key, isEncrypted }: CephAccess): string {
+  return bytesToHex(sha256(utf8ToBytes(JSON.stringify([[...monitors].sort(), user, key, isEncrypted]))));
 }
 
 export function applyAssignments(core: Core, { volumes, access }: RbdVolumesFrame): void {
@@ -32,7 +43,17 @@ export function applyAssignments(core: Core, { volumes, access }: RbdVolumesFram
     giveUpMount(core, record, typeof core.cephAccess !== "object");
   }
   for (const assignment of volumes) assign(core, assignment);
+  if (typeof access === "object") assumeSettings(core, access);
   emitEffect(core, { do: "start-holders" });
+}
+
+/** Format 14 recorded no settings, and had no encryption. */
+function assumeSettings(core: Core, { isEncrypted: _, ...access }: CephAccess): void {
+  for (const record of core.volumes.values()) {
+    if (record.rbd?.mount === undefined || record.rbd.mount.settings !== undefined) continue;
+    record.rbd.mount.settings = settingsDigest(access);
+    saveVolume(core, record);
+  }
 }
 
 function assign(core: Core, assignment: RbdAssignment): void {
@@ -74,19 +95,31 @@ export function onMountChanged(core: Core, { path, change }: Extract<Input, { ki
   const record = core.volumes.get(path);
   if (!isRbdVolume(record) || change === "failed") return;
   if (change === "lost") giveUpMount(core, record);
+  else if (change === "blocked") for (const each of mountUsers(core, path)) abandon(core, each);
   else if (change === "released") {
     delete record.rbd.mount;
     if (record.phase === "kept") forgetVolume(core, path);
     else saveVolume(core, record);
   } else if (change === "idle") {
     if (!isNeeded(core, path)) giveUpMount(core, record);
-  } else onMounted(core, record, change.address, change.epoch);
+  } else onMounted(core, record, change);
 }
 
-function onMounted(core: Core, record: RbdVolume, address: string, epoch: number): void {
+/**
+ * Reports a killed container as ended. Its processes never return from the kernel to their own code, and their pending writes
+ * are harmless: the image is mounted again only after their client is detached or fenced.
+ */
+function abandon(core: Core, container: ContainerRecord): void {
+  const { containerId: id, ending, phase } = container;
+  if (phase !== "running" || ending === null || ending.killAtMs > core.now.steadyMs) return;
+  for (const child of nestedContainers(core, id)) abandon(core, child);
+  if (kindOf(container) !== "pod") onExited(core, { id, waitStatus: SIGKILL_STATUS, outOfMemory: false });
+}
+
+function onMounted(core: Core, record: RbdVolume, { epoch, ...client }: Exclude<MountChange, string>): void {
   const { rbd } = record;
   const isStale = record.phase === "kept" || rbd.assignment.epoch !== epoch || rbd.mount?.isStale === true;
-  rbd.mount = { address, isStale };
+  rbd.mount = { ...rbd.mount, ...client, isStale };
   if (!isStale) record.phase = "ready";
   saveVolume(core, record);
   launchWaiting(core);
@@ -110,7 +143,7 @@ export function isNeeded(core: Core, path: string): boolean {
   );
 }
 
-function containersWith(core: Core, path: string): readonly ContainerRecord[] {
+export function containersWith(core: Core, path: string): readonly ContainerRecord[] {
   return [...core.containers.values()].filter(
     ({ containerId, phase }) => phase !== "ended" && neededBy(core, containerId).includes(path),
   );

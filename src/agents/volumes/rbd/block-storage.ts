@@ -1,6 +1,6 @@
 // The port through which an agent uses Ceph's block devices. Its steps make no decisions: takeover.ts orders them.
 
-import type { CephAccess } from "../../../kernel/volumes/rbd.ts";
+import type { CephAccess, PoolSpace } from "../../../kernel/volumes/rbd.ts";
 import type { VolumeUsage } from "../../../kernel/volumes/usage.ts";
 
 export interface BlockImage {
@@ -24,6 +24,9 @@ export interface Attachment {
 /** The step may still be running. */
 export class CephTimeoutError extends Error {}
 
+/** The file system has errors that no automatic repair can safely correct. */
+export class DamageError extends Error {}
+
 /**
  * Every step ends within a bounded time, blocks no thread of the agent, and rejects with a message for users that does not
  * contain the key. A step that rejects may still take effect. The agent runs one step at a time for each image,
@@ -32,12 +35,16 @@ export class CephTimeoutError extends Error {}
 export interface BlockStorage {
   /** The `fsid` of the Ceph cluster. */
   clusterId(access: CephAccess): Promise<string>;
+  /** Considers the pool's quota and its OSDs. */
+  space(access: CephAccess, pool: string): Promise<PoolSpace>;
   /** The names of the pool's images. */
   list(access: CephAccess, pool: string): Promise<readonly string[]>;
   /** Resolves to null only if Ceph responds that the pool has no such image. */
   describe(access: CephAccess, image: BlockImage): Promise<ImageDescription | null>;
   /** Whether nothing was ever written to the image. */
   isEmpty(access: CephAccess, image: BlockImage): Promise<boolean>;
+  /** Reads blocks from all over the image without attaching it, so it rejects if a part of Ceph does not respond. */
+  sample(access: CephAccess, image: BlockImage): Promise<void>;
   /** Succeeds without a change if the image exists. */
   create(access: CephAccess, image: BlockImage, sizeMb: number): Promise<void>;
   /** Never shrinks the image. */
@@ -59,8 +66,19 @@ export interface BlockStorage {
   attach(access: CephAccess, image: BlockImage): Promise<string>;
   /** Makes a durable, empty file system on the attached image, whatever it contains. */
   format(image: BlockImage): Promise<void>;
-  /** Creates the mount point, and mounts the attached image. */
-  mount(image: BlockImage, dir: string): Promise<void>;
+  /**
+   * Creates the mount point, and mounts the attached image after a safe check of its file system.
+   * @param onErrors called first if the file system has recorded errors, whose check may take long
+   * @throws DamageError
+   */
+  mount(image: BlockImage, dir: string, onErrors?: () => void): Promise<void>;
+  /**
+   * Makes a small synced write. A file system is damaged if it is read-only or has recorded errors.
+   * @throws CephTimeoutError if neither this write nor any other completes
+   */
+  probe(image: BlockImage, dir: string): Promise<"healthy" | "damaged">;
+  /** Makes the machine release all images when it shuts down. Idempotent. */
+  prepareShutdown?(): Promise<void>;
   /** Extends the mounted file system to the image's size, which is at least `sizeMb`. Idempotent. */
   growFileSystem(image: BlockImage, dir: string, sizeMb: number): Promise<void>;
   /** Of the mounted file system. The capacity omits what the file system keeps for itself. */

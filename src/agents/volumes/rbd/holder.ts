@@ -11,17 +11,20 @@ import {
 } from "../../../kernel/volumes/rbd.ts";
 import type { Core } from "../../supervisor/core.ts";
 import type { MountChange } from "../../supervisor/effects.ts";
-import { isNeeded, mountUsers, type RbdVolume } from "./assignments.ts";
-import { type BlockImage, type BlockStorage, CephTimeoutError } from "./block-storage.ts";
+import { containersWith, isNeeded, mountUsers, type RbdVolume, settingsDigest } from "./assignments.ts";
+import { type BlockImage, type BlockStorage, CephTimeoutError, DamageError } from "./block-storage.ts";
 import { blockImageOf, CLIENT_KEY_PREFIX } from "./images.ts";
 import {
+  RBD_BLOCKED_EXIT_MS,
   RBD_CHECK_MS,
   RBD_CHECK_MS_PER_VOLUME,
   RBD_CLAIM_REPEAT_MS,
+  RBD_DAMAGE_RETRY_MS,
   RBD_FULL_FRACTION,
   RBD_RELEASE_MS_MAX,
   RBD_RETRY_MS_MAX,
   RBD_RETRY_MS_MIN,
+  RBD_STALLED_GRACE_MS,
 } from "./limits.ts";
 import { ReleaseWait, startHeartbeats } from "./release-heartbeat.ts";
 import { grow, takeOver } from "./takeover.ts";
@@ -35,6 +38,8 @@ export interface HolderOptions {
   /** Resolves when the supervisor has checkpointed the change. */
   change(path: string, change: MountChange): Promise<unknown>;
 }
+
+const DAMAGED = "its file system has errors or is read-only. Its tasks start again after a check";
 
 function checkIntervalMs({ volumes }: Core): number {
   const mounts = [...volumes.values()].filter(({ rbd }) => rbd?.mount !== undefined);
@@ -59,6 +64,13 @@ export class Holder {
   #releaseWait: ReleaseWait | undefined;
   #grownMb = 0;
   #retryMs = RBD_RETRY_MS_MIN;
+  #fenceCheckedAtMs = Number.NEGATIVE_INFINITY;
+  /** Set while the problem is that Ceph does not respond. */
+  #stalledSinceMs: number | undefined;
+  #needsRepair = false;
+  /** The access with which the mount's settings were last compared. */
+  #comparedAccess: CephAccess | undefined;
+  #isOutdated = false;
 
   constructor(options: HolderOptions, record: RbdVolume) {
     this.#options = options;
@@ -74,6 +86,7 @@ export class Holder {
   }
 
   wake(): void {
+    if (this.#comparedAccess !== this.#access) this.#compareSettings();
     this.#onWake?.();
   }
 
@@ -86,7 +99,14 @@ export class Holder {
 
   reportProblem(): void {
     const { image, epoch } = this.#record.rbd.assignment;
-    this.#options.send({ step: "problem", image, epoch, problem: this.problem });
+    this.#options.send({
+      step: "problem",
+      image,
+      epoch,
+      problem: this.problem,
+      ...(this.#stalledSinceMs !== undefined && { isStalled: true }),
+      ...(this.#isOutdated && { isOutdated: true }),
+    });
   }
 
   /** Whether an agent that shuts down has nothing left to wait for. */
@@ -99,9 +119,17 @@ export class Holder {
     if (rbd.mount?.isStale === false)
       return await (phase === "ready" ? this.#watch(rbd.mount.address) : this.#recover(rbd.mount.address));
     if (this.#mayBeAttached || phase === "kept") return await this.#release();
+    if (this.#needsRepair) return await this.#awaitRepair();
     if (this.#isWanted()) return await this.#acquire();
     this.#setProblem(null);
     await this.#until(() => this.#isWanted() || this.#record.phase === "kept");
+  }
+
+  /** The image stays detached meanwhile. */
+  async #awaitRepair(): Promise<void> {
+    await this.#until(() => !this.#isWanted(), RBD_DAMAGE_RETRY_MS);
+    await this.#until(() => this.#isWanted() || this.#record.phase === "kept");
+    this.#needsRepair = false;
   }
 
   /** An assignment alone fences nobody: after a restore of the masters, the real holder may just be absent. */
@@ -121,13 +149,14 @@ export class Holder {
     if (assignment.awaitsRelease && !this.#releaseWait.isOver)
       return await this.#awaitRelease(this.#releaseWait, isCurrent);
     const claim = (address: string) => this.#claim(assignment, address, isCurrent);
-    const takeover = { ...this.#context(), detached: this.#detached, isCurrent, claim };
+    const onErrors = () => this.#setProblem(DAMAGED);
+    const takeover = { ...this.#context(), detached: this.#detached, isCurrent, claim, onErrors };
     this.#mayBeAttached = true;
     this.#grownMb = 0;
     const address = await takeOver(takeover);
     if (address === null) return;
     this.#setProblem(null);
-    await this.#change({ address, epoch });
+    await this.#change({ address, epoch, settings: settingsDigest(takeover.access) });
   }
 
   async #awaitRelease(wait: ReleaseWait, isCurrent: () => boolean): Promise<void> {
@@ -145,6 +174,7 @@ export class Holder {
   ): Promise<boolean> {
     const holder = () => this.#record.rbd.assignment.holder;
     const isDecided = () => !isCurrent() || (holder() !== null && holder() !== formerAddress);
+    this.#endStall();
     while (!isDecided()) {
       this.#options.send({ step: "claim", image, epoch, formerAddress, address });
       await this.#until(isDecided, RBD_CLAIM_REPEAT_MS);
@@ -165,17 +195,25 @@ export class Holder {
 
   /** The log does not know of every fence, and a partitioned agent does not hear from the log. */
   async #watch(address: string): Promise<void> {
-    const { core, storage } = this.#options;
+    const { core, storage, logger } = this.#options;
     const record = this.#record;
     const mustGrow = () => this.#access !== undefined && this.#grownMb < record.rbd.assignment.sizeMb;
     const isIdle = () =>
-      (core.shutdown !== null || (core.drain !== null && this.jobs.size === 0)) &&
+      (core.shutdown !== null || ((core.drain !== null || this.#isOutdated) && this.jobs.size === 0)) &&
       !isNeeded(core, record.path);
-    await this.#until(() => record.phase !== "ready" || mustGrow() || isIdle(), checkIntervalMs(core));
+    void storage
+      .prepareShutdown?.()
+      .catch((error: unknown) => logger.warn("a reboot may hang on Ceph volumes", { error }));
+    const delayMs = this.#stalledSinceMs === undefined ? RBD_CHECK_MS : RBD_RETRY_MS_MIN;
+    // A task may have died of an I/O error, and its replacement must not get the same mount.
+    const users = containersWith(core, record.path);
+    const hasExit = () => users.some(({ phase }) => phase === "ended");
+    await this.#until(() => record.phase !== "ready" || mustGrow() || isIdle() || hasExit(), delayMs);
     if (this.#isStopped || record.phase !== "ready") return;
     if (isIdle()) return await this.#change("idle");
-    if (!(await this.#isMounted(address)) || (await this.#isFenced(address)))
-      return await this.#change("lost");
+    const health = await this.#checkMount(address);
+    if (health === "lost") return await this.#change("lost");
+    if (health === "stalled") return;
     const { sizeMb } = record.rbd.assignment;
     if (mustGrow()) {
       await grow(this.#context()).catch((cause: unknown) => {
@@ -189,6 +227,43 @@ export class Holder {
     core.fullVolumes[usage && usage.usedMb >= sizeMb * RBD_FULL_FRACTION ? "add" : "delete"](record);
   }
 
+  /** A stall alone stops nothing, because only the leader can find out whether Ceph responds to other agents. */
+  async #checkMount(address: string): Promise<"healthy" | "stalled" | "lost"> {
+    const { core, clock } = this.#options;
+    if (!(await this.#isMounted(address))) return "lost";
+    const health = await this.#probe().catch(async (error: unknown) => {
+      if (await this.#isFenced(address)) return "lost" as const;
+      throw error;
+    });
+    if (health === "damaged") {
+      // A fence makes writes fail too.
+      if (!(await this.#isFenced(address))) this.#setProblem(DAMAGED);
+      return "lost";
+    }
+    const isDue = clock.monotonicMs() - this.#fenceCheckedAtMs >= checkIntervalMs(core);
+    if (!isDue || this.#record.phase !== "ready") return health;
+    this.#fenceCheckedAtMs = clock.monotonicMs();
+    return (await this.#isFenced(address)) ? "lost" : health;
+  }
+
+  async #probe(): Promise<"healthy" | "damaged" | "stalled"> {
+    try {
+      const health = await this.#options.storage.probe(this.#image, this.#dir);
+      this.#endStall();
+      return health;
+    } catch (error) {
+      if (!(error instanceof CephTimeoutError)) throw error;
+      this.#setProblem(error.message, true);
+      return "stalled";
+    }
+  }
+
+  /** For a mount that is being released, and may be gone. */
+  async #isStalled(): Promise<boolean> {
+    const isMounted = await this.#isMounted(this.#record.rbd.mount?.address ?? "");
+    return isMounted && (await this.#probe().catch(() => undefined)) === "stalled";
+  }
+
   /** Null if Ceph does not respond. */
   async #isFenced(address: string): Promise<boolean | null> {
     const access = this.#access;
@@ -200,8 +275,12 @@ export class Holder {
     const isUnused = () =>
       mountUsers(this.#options.core, path).length === 0 && ![...this.jobs].some((job) => job.isStarted);
     while (!this.#isStopped && !isUnused()) {
-      if (rbd.mount === undefined || (await this.#isFenced(rbd.mount.address))) await this.#change("lost");
-      await this.#until(isUnused, RBD_CHECK_MS_PER_VOLUME);
+      const nowMs = this.#options.clock.monotonicMs();
+      const isBlocked = nowMs - (this.#stalledSinceMs ?? nowMs) >= RBD_STALLED_GRACE_MS;
+      if (isBlocked || rbd.mount === undefined || (await this.#isFenced(rbd.mount.address)))
+        await this.#change("lost");
+      if (await this.#until(isUnused, isBlocked ? RBD_BLOCKED_EXIT_MS : RBD_CHECK_MS_PER_VOLUME)) return;
+      await (isBlocked ? this.#change("blocked") : this.#isStalled());
     }
   }
 
@@ -230,6 +309,9 @@ export class Holder {
     const isOverdue = clock.monotonicMs() - this.#releasingSinceMs >= RBD_RELEASE_MS_MAX;
     const isFenced = address !== null && (await this.#isFenced(address));
     const isForced = address === null || isFenced === true || (isOverdue && isFenced !== null);
+    // The next agent must not wait for a release that writes nothing.
+    if (!isForced && this.#stalledSinceMs !== undefined && (await this.#isStalled()))
+      throw new CephTimeoutError(this.problem ?? "");
     if (this.#isStopped) return;
     if (!isForced)
       this.#stopHeartbeats ??= startHeartbeats(clock, address, async (key, value) =>
@@ -256,23 +338,43 @@ export class Holder {
 
   async #change(change: MountChange): Promise<void> {
     await this.#options.change(this.#record.path, change);
+    this.#compareSettings();
+  }
+
+  /** The kernel keeps the settings with which it has attached an image. */
+  #compareSettings(): void {
+    const [access, settings] = [this.#access, this.#record.rbd.mount?.settings];
+    const isOutdated = access !== undefined && settings !== undefined && settings !== settingsDigest(access);
+    this.#comparedAccess = access;
+    if (isOutdated === this.#isOutdated) return;
+    this.#isOutdated = isOutdated;
+    this.reportProblem();
   }
 
   async #backOff(error: unknown): Promise<void> {
     if (this.#isStopped) return;
     // Only a release that keeps being refused is forced. After a timeout, the kernel is still writing.
     if (error instanceof CephTimeoutError) this.#releasingSinceMs = undefined;
-    const problem = errorMessage(error).slice(0, RBD_PROBLEM_CHARACTERS_MAX);
-    if (problem !== this.problem)
-      this.#options.logger.warn("Ceph volume operation failed", { image: this.#image.name, problem });
-    this.#setProblem(problem);
+    if (error instanceof DamageError) this.#needsRepair = true;
+    this.#setProblem(
+      errorMessage(error).slice(0, RBD_PROBLEM_CHARACTERS_MAX),
+      error instanceof CephTimeoutError,
+    );
     await this.#change("failed");
     const { phase } = this.#record;
     await this.#until(() => this.#record.phase !== phase, this.#retryMs);
     this.#retryMs = Math.min(2 * this.#retryMs, RBD_RETRY_MS_MAX);
   }
 
-  #setProblem(problem: string | null): void {
+  #endStall(): void {
+    if (this.#stalledSinceMs !== undefined) this.#setProblem(null);
+  }
+
+  #setProblem(problem: string | null, isStalled = false): void {
+    const { clock, logger } = this.#options;
+    this.#stalledSinceMs = isStalled ? (this.#stalledSinceMs ?? clock.monotonicMs()) : undefined;
+    if (problem !== null && problem !== this.problem)
+      logger.warn("Ceph volume operation failed", { image: this.#image.name, problem });
     if (problem === null) this.#retryMs = RBD_RETRY_MS_MIN;
     if (problem === null && this.problem === null) return;
     this.problem = problem;

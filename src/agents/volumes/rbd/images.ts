@@ -10,6 +10,7 @@ import type {
   OrphanSearch,
   RbdImage,
 } from "../../../kernel/volumes/rbd.ts";
+import { poolSpaceText } from "../../../kernel/volumes/rbd.ts";
 import type { BlockImage, BlockStorage, ImageDescription } from "./block-storage.ts";
 import { RBD_ORPHANS_DESCRIBED_MAX } from "./limits.ts";
 
@@ -21,6 +22,8 @@ export const FORMATTING_KEY = "tepui.formatting";
 export const MOUNTED_KEY_PREFIX = "tepui.mounted.";
 /** Followed by a client that had ended before it set that key. If the key still arrives, it does not count. */
 export const ABANDONED_KEY_PREFIX = "tepui.abandoned.";
+/** Written only to see that Ceph accepts writes. */
+const CHECKED_KEY = "tepui.checked";
 
 export function blockImageOf({ pool, image }: RbdImage): BlockImage {
   return { pool, name: image };
@@ -52,21 +55,40 @@ export async function runCephTask(
   storage: BlockStorage,
   access: CephAccess,
   task: CephTask,
-): Promise<Pick<AgentVerdict, "fsid" | "orphans">> {
+): Promise<Pick<AgentVerdict, "fsid" | "orphans" | "space">> {
   if (task.do === "find-orphans") return { orphans: await findOrphans(storage, access, task) };
-  if (task.do === "check") {
-    const fsid = await storage.clusterId(access);
-    // No such image exists, but only a user who can read the pool is told so.
-    await storage.describe(access, { pool: task.pool, name: "tepui-check" });
-    await storage.checkFencing?.(access);
-    return { fsid };
-  }
-  const found = await findImage(storage, access, task);
-  for (const address of found === null ? [] : clientsOf(found)) await storage.fence(access, address);
-  if (found !== null) await storage.snapshots?.removeAll(access, blockImageOf(task));
-  // An interrupted removal leaves data of an image that can no longer be opened.
-  await storage.remove(access, blockImageOf(task));
+  if (task.do === "check") return await checkPool(storage, access, task);
+  await deleteImage(storage, access, task).catch(async (cause: unknown) => {
+    const space = await storage.space(access, task.pool).catch(() => undefined);
+    throw space === "full" ? new Error(poolSpaceText(task.pool, space), { cause }) : cause;
+  });
   return {};
+}
+
+async function checkPool(
+  storage: BlockStorage,
+  access: CephAccess,
+  { pool, image, atMs }: Extract<CephTask, { do: "check" }>,
+): Promise<Pick<AgentVerdict, "fsid" | "space">> {
+  const [fsid, space] = await Promise.all([storage.clusterId(access), storage.space(access, pool)]);
+  // Only a user who can read the pool is told that an image does not exist.
+  const checked = { pool, name: image ?? "tepui-check" };
+  const found = await storage.describe(access, checked);
+  if (image !== undefined && found !== null && space !== "full") {
+    await storage.sample(access, checked);
+    await storage.setMetadata(access, checked, CHECKED_KEY, "true");
+  }
+  // This changes Ceph's map, so the periodic check of the pool omits it.
+  if (atMs === undefined || image !== undefined) await storage.checkFencing?.(access);
+  return { fsid, space };
+}
+
+async function deleteImage(storage: BlockStorage, access: CephAccess, image: RbdImage): Promise<void> {
+  const found = await findImage(storage, access, image);
+  for (const address of found === null ? [] : clientsOf(found)) await storage.fence(access, address);
+  if (found !== null) await storage.snapshots?.removeAll(access, blockImageOf(image));
+  // An interrupted removal leaves data of an image that can no longer be opened.
+  await storage.remove(access, blockImageOf(image));
 }
 
 export async function findOrphans(

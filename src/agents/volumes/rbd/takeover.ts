@@ -28,6 +28,8 @@ export interface Takeover {
   isCurrent(): boolean;
   /** The compare-and-set. Resolves to whether the log has made the client the holder. */
   claim(address: string): Promise<boolean>;
+  /** The file system needs a full check. */
+  onErrors(): void;
 }
 
 /** @returns the address of the mounted client, or null if the caller must detach and decide again */
@@ -54,7 +56,7 @@ export async function takeOver(takeover: Takeover): Promise<string | null> {
 
   if (!wasMounted(found)) await prepareFirstMount(takeover, found, address);
   if (!isCurrent()) return null;
-  await storage.mount(image, takeover.dir);
+  await storage.mount(image, takeover.dir, takeover.onErrors);
   // A task may need the room at once. After a failure, it starts anyway, and the holder tries again.
   if (found.sizeMb < assignment.sizeMb) await grow(takeover).catch(() => undefined);
   return address;

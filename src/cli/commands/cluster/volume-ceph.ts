@@ -1,9 +1,11 @@
 // `tepui volume ceph`: shows, sets and removes the Ceph pool that holds the volumes with the driver `rbd`.
+
 import { readFile } from "node:fs/promises";
 import { text } from "node:stream/consumers";
 import { type Command, Option } from "commander";
 import type { CephInfo } from "../../../contract/named-volumes.ts";
 import { formatCount } from "../../../kernel/text/format-count.ts";
+import { outdatedMountsText, poolSpaceText } from "../../../kernel/volumes/rbd.ts";
 import { clusterTarget, queryLeader } from "../../client/masters.ts";
 import { sendChange } from "../../client/volume-backups.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
@@ -18,6 +20,7 @@ interface CephFlags extends OperatorFlags {
   readonly pool?: string;
   readonly cephUser?: string;
   readonly keyFile?: string;
+  readonly encrypt?: boolean;
   readonly remove?: true;
 }
 
@@ -33,12 +36,15 @@ export function addCephCommand(parent: Command): void {
     )
     .option("--ceph-user <name>", "a Ceph user with the profile rbd on the monitors and the pool")
     .option("--key-file <path>", "that user's key or keyring; - for standard input")
+    .option("--encrypt", "encrypt all connections to Ceph; stays set until --no-encrypt")
+    .option("--no-encrypt", "stop encrypting them")
     .addOption(
       new Option("--remove", "forget the pool and its key; fails while it has volumes").conflicts([
         "namespaceLimit",
         "pool",
         "cephUser",
         "keyFile",
+        "encrypt",
       ]),
     )
     .action(run);
@@ -49,15 +55,21 @@ async function run(monitors: string | undefined, flags: CephFlags): Promise<void
   const info = (await send(monitors, flags)) as CephInfo;
   if (flags.namespaceLimit !== undefined && info.namespaceMb === undefined)
     throw new Error("the leader is of an earlier release, and has saved the pool without a limit");
+  if (flags.encrypt && !info.config?.isEncrypted)
+    throw new Error(
+      "the leader saved the settings without encryption: upgrade the masters, and run the command again",
+    );
   if (flags.json === true) return printJson(info);
-  const { config, volumes, pendingDeletions, orphans } = info;
+  const { config, volumes, pendingDeletions, orphans, space = "available", outdatedMounts = [] } = info;
   if (config === null) return print("Ceph is not configured.");
   print(
-    `Ceph pool ${config.pool} at ${config.monitors.join(",")}, user ${config.user}: ${formatCount(volumes, "volume")}.`,
+    `Ceph pool ${config.pool} at ${config.monitors.join(",")}, user ${config.user}${config.isEncrypted ? ", encrypted" : ""}: ${formatCount(volumes, "volume")}.`,
   );
   print(
     `Limit for each namespace without a disk quota: ${info.namespaceMb == null ? "none" : `${info.namespaceMb} MB`}.`,
   );
+  if (space !== "available") printNotice(`Warning: ${poolSpaceText(config.pool, space)}.`);
+  if (outdatedMounts.length > 0) printNotice(`Warning: ${outdatedMountsText(outdatedMounts.join(", "))}.`);
   for (const { image, problem } of pendingDeletions)
     printNotice(`The image ${image} of a removed volume is not deleted yet${problem ? `: ${problem}` : "."}`);
   if (orphans && "error" in orphans) printNotice(`Cannot search for orphaned images. ${orphans.error}`);
@@ -66,8 +78,8 @@ async function run(monitors: string | undefined, flags: CephFlags): Promise<void
 }
 
 async function send(list: string | undefined, flags: CephFlags): Promise<unknown> {
-  const { pool, cephUser, keyFile, namespaceLimit, remove } = flags;
-  if ((list ?? pool ?? cephUser ?? keyFile) === undefined) {
+  const { pool, cephUser, keyFile, encrypt, namespaceLimit, remove } = flags;
+  if ((list ?? pool ?? cephUser ?? keyFile ?? encrypt) === undefined) {
     if (namespaceLimit !== undefined) return await sendChange(flags, "PUT", PATH, { namespaceLimit });
     return await (remove
       ? sendChange(flags, "DELETE", PATH)
@@ -84,7 +96,14 @@ async function send(list: string | undefined, flags: CephFlags): Promise<unknown
       .replace(/\[(v[12]:\S*?\d)\](?!:)/g, "$1")
       .replaceAll("/0", "")
       .match(/[^\s,;]+/g) ?? [];
-  return await sendChange(flags, "PUT", PATH, { monitors, pool, user, key, namespaceLimit });
+  return await sendChange(flags, "PUT", PATH, {
+    monitors,
+    pool,
+    user,
+    key,
+    namespaceLimit,
+    isEncrypted: encrypt,
+  });
 }
 
 /** @param file the output of `ceph auth get-key`, or a keyring, which may have other users too */

@@ -1,8 +1,10 @@
 // Reports whether the agents can use the Ceph pool, and the images that no volume has.
+
 import type { CephInfo } from "../../../contract/named-volumes.ts";
 import { type Finding, finding, listNames } from "../../../host/doctor/finding.ts";
 import { groupBy } from "../../../kernel/lists.ts";
 import type { Result } from "../../../kernel/result.ts";
+import { poolSpaceText } from "../../../kernel/volumes/rbd.ts";
 import { describeOrphans, ORPHANS_ADVICE } from "../../output/ceph-orphans.ts";
 
 const FIX =
@@ -30,7 +32,18 @@ export async function checkCeph(
   if (!checked.ok)
     return [finding("volumes", "skipped", `cannot check the Ceph pool: ${checked.error}`), ...deletions];
   const info: CephInfo = JSON.parse(checked.value);
-  return [checkAgents(config.pool, info), ...checkLimit(info), ...checkOrphans(info), ...deletions];
+  return [
+    checkAgents(config.pool, info),
+    ...checkSpace(config.pool, info),
+    ...checkLimit(info),
+    ...checkOrphans(info),
+    ...deletions,
+  ];
+}
+
+function checkSpace(pool: string, { space = "available" }: CephInfo): readonly Finding[] {
+  if (space === "available") return [];
+  return [finding("volumes", space === "full" ? "failure" : "warning", poolSpaceText(pool, space))];
 }
 
 function checkOrphans(info: CephInfo): readonly Finding[] {

@@ -60,7 +60,7 @@ const NETWORK = `network networks allocation range virtualRange subnet lastSubne
   countsByGroup localNetworks encryption stage aliases links services ports protocol declared backends`;
 const VOLUMES = `volume volumes namedVolumes named source persistenceId users place other move moveId copyId side tag repository
   backupRepository backups backupId backupIds deletedIds keep consistency newest drop keptAs verification result pruning check
-  damage ceph discarded rbd rbdVolumes fsid pool movedFrom`;
+  damage ceph discarded rbd rbdVolumes fsid pool movedFrom stalledOn health space`;
 
 export const clusterRule: Rule = allow(
   [GENERAL, RESOURCES, FRAMEWORKS, AGENTS, TASKS, QUEUE, ACCESS, NETWORK, VOLUMES].join(" "),

@@ -26,7 +26,7 @@ import {
   VOLUME_MOVES_SINCE,
   volumesOfMove,
 } from "./model.ts";
-import { planMove, sizeMbOf, withCompanions } from "./plan.ts";
+import { needsFailover, planMove, sizeMbOf, withCompanions } from "./plan.ts";
 
 type CommandOf<Kind> = Extract<MoveCommand, { kind: Kind }>;
 
@@ -45,11 +45,14 @@ function decideStart(
   const volume = findNamedVolume(state, command);
   if (volume === undefined) return rejected("volume-unknown", `Volume "${command.name}" does not exist`);
   if (isDestination(state, volume, command.agentId)) return dropped();
+  const isFailover = command.stalledEpoch !== undefined;
+  if (isFailover && !(volume.rbd?.epoch === command.stalledEpoch && needsFailover(state, volume)))
+    return dropped();
   const plan = planMove(state, wall, volume, command.agentId);
   if (typeof plan === "string") return rejected("operation-conflict", plan);
   const { target } = plan;
   const volumes = plan.volumes.filter(({ rbd }) => rbd === undefined);
-  if (volumes.length === 0) return accepted(reassignments(state, plan.volumes, target.id));
+  if (volumes.length === 0) return accepted(reassignments(state, plan.volumes, target.id, isFailover));
   const moveId = `${state.eventCount}`;
   const started = volumes.map(({ owner, ...spec }, index) => {
     const to = newPlace(state, target, spec, index);
@@ -69,11 +72,13 @@ function reassignments(
   state: ClusterState,
   volumes: readonly NamedVolume[],
   agentId: AgentId,
+  isFailover = false,
 ): readonly Event[] {
   return volumes.filter(isRbd).flatMap((volume) => {
     const events = assignEvents(state, volume, agentId);
     const isInUse = !isFree(state, volume) && liveUsers(state, volume).length > 0;
-    return isInUse ? events.map((event) => ({ ...event, isMove: true })) : events;
+    const cause = isFailover && volume.rbd.isStalled && { isFailover };
+    return isInUse ? events.map((event) => ({ ...event, isMove: true, ...cause })) : events;
   });
 }
 

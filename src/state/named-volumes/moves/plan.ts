@@ -75,6 +75,16 @@ export function planMove(
   return unsuitable === null ? { volumes, target, tasks } : `${unsuitable}. ${STOP_FIRST}`;
 }
 
+/** Whether tasks wait for a stalled Ceph volume, and no local volume keeps them on its agent. */
+export function needsFailover(state: ClusterState, volume: NamedVolume): boolean {
+  return (
+    volume.rbd?.isStalled === true &&
+    state.agents.get(volume.agentId)?.connection.kind === "connected" &&
+    liveUsers(state, volume).length > 0 &&
+    withCompanions(state, volume).every(isRbd)
+  );
+}
+
 /** Whether the tasks can start on the target only after the source has been drained. */
 export function needsDrain(
   state: ClusterState,

@@ -2,21 +2,40 @@
 
 import { assertDefined } from "../../../kernel/assert.ts";
 import type { AgentId } from "../../../kernel/ids.ts";
-import { CEPH_NOT_CONFIGURED, type RbdReport } from "../../../kernel/volumes/rbd.ts";
+import { CEPH_NOT_CONFIGURED, mountHealthOf, type RbdReport } from "../../../kernel/volumes/rbd.ts";
 import { accepted, type Decision, dropped, rejected } from "../../decide/decision.ts";
 import { mastersTooOld } from "../../decide/format.ts";
 import type { Agent, ClusterState } from "../../model.ts";
 import { isRestoring } from "../../restore/model.ts";
 import { checkVolumeTotal } from "../disk.ts";
 import { RBD_VOLUMES_MAX } from "../limits.ts";
-import type { CephConfig, NamedVolume, RbdCommand, RbdEvent, VolumeName, VolumePlace } from "../types.ts";
-import { allImages, imagesOn, isAssigned, RBD_SINCE, type RbdPlace, volumeImagePrefix } from "./model.ts";
+import type {
+  CephConfig,
+  CephHealth,
+  NamedVolume,
+  RbdCommand,
+  RbdEvent,
+  VolumeName,
+  VolumePlace,
+} from "../types.ts";
+import {
+  allImages,
+  CEPH_HEALTH_SINCE,
+  cephHealthOf,
+  imagesOn,
+  isAssigned,
+  RBD_SINCE,
+  type RbdPlace,
+  rbdRefusal,
+  volumeImagePrefix,
+} from "./model.ts";
 import { CEPH_LIMIT_SINCE } from "./namespace-limit.ts";
 
 export function decideRbd(state: ClusterState, command: RbdCommand): Decision {
   if (state.format < RBD_SINCE) return mastersTooOld();
   if (command.kind === "configure-ceph") return decideConfiguration(state, command.config);
   if (command.kind === "report-rbd") return accepted(reportEvents(state, command.agentId, command.report));
+  if (command.kind === "report-ceph-health") return decideHealth(state, command.health);
   const { image, problem } = command;
   const { discarded = [] } = state.ceph ?? {};
   const isChange = problem === null || discarded.every((each) => each.problem === undefined);
@@ -25,9 +44,18 @@ export function decideRbd(state: ClusterState, command: RbdCommand): Decision {
     : dropped();
 }
 
+function decideHealth(state: ClusterState, health: CephHealth): Decision {
+  const { space, excludedAgentIds } = cephHealthOf(state);
+  const isKnown = space === health.space && excludedAgentIds.join() === health.excludedAgentIds.join();
+  return isKnown || state.format < CEPH_HEALTH_SINCE || state.ceph?.config == null
+    ? dropped()
+    : accepted([{ kind: "CephHealthChanged", health }]);
+}
+
 /** The monitors, the user and the key may change at any time. */
 function decideConfiguration(state: ClusterState, config: CephConfig | null): Decision {
   if (config?.namespaceMb !== undefined && state.format < CEPH_LIMIT_SINCE) return mastersTooOld();
+  if (config?.isEncrypted && state.format < CEPH_HEALTH_SINCE) return mastersTooOld();
   const stranded = allImages(state).find(
     ({ place: { rbd } }) => rbd.fsid !== config?.fsid || rbd.pool !== config.pool,
   );
@@ -58,26 +86,25 @@ function reportEvents(state: ClusterState, agentId: AgentId, report: RbdReport):
   const found = images.find(({ place }) => place.persistenceId === image);
   if (found === undefined) return [];
   const subject = { owner: found.volume.owner, name: found.volume.name, image };
-  const { epoch, holder, problem = null } = found.place.rbd;
+  const { epoch, holder, problem = null, isStalled, isOutdated } = found.place.rbd;
   if (report.step === "released")
     return holder?.address === report.address ? [{ kind: "RbdHolderChanged", ...subject, holder: null }] : [];
   if (report.epoch !== epoch) return [];
-  if (report.step === "problem")
-    return report.problem === problem
+  if (report.step === "problem") {
+    const health = state.format < CEPH_HEALTH_SINCE ? {} : mountHealthOf(report);
+    return report.problem === problem && health.isStalled === isStalled && health.isOutdated === isOutdated
       ? []
-      : [{ kind: "RbdProblemChanged", ...subject, problem: report.problem }];
+      : [{ kind: "RbdProblemChanged", ...subject, problem: report.problem, ...health }];
+  }
   // A restored log may have an outdated assignment, whose agent would go on to fence the real holder.
   if (isRestoring(state) || (holder !== null && holder.address !== report.formerAddress)) return [];
   return [{ kind: "RbdHolderChanged", ...subject, holder: { agentId, address: report.address } }];
 }
 
-export function checkRbdSupport({ ceph }: ClusterState, agent: Agent): string | null {
-  if (ceph?.config == null) return CEPH_NOT_CONFIGURED;
-  return agent.spec.takesRbd ? null : cannotAttachText(agent);
-}
-
-export function cannotAttachText({ id, spec }: Agent): string {
-  return `Agent ${spec.hostname} (${id}) cannot attach Ceph volumes: install ceph-common there, restart the agent, and run \`tepui doctor\``;
+export function checkRbdSupport(state: ClusterState, agent: Agent): string | null {
+  if (state.ceph?.config == null) return CEPH_NOT_CONFIGURED;
+  const refusal = rbdRefusal(state, agent);
+  return refusal === undefined ? null : `Agent ${agent.spec.hostname} (${agent.id}) ${refusal}`;
 }
 
 export function checkRbdCount(state: ClusterState, added: number): string | null {

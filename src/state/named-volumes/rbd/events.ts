@@ -1,5 +1,7 @@
 // The events of Ceph volumes.
+
 import { assertDefined } from "../../../kernel/assert.ts";
+import { mountHealthOf } from "../../../kernel/volumes/rbd.ts";
 import { preserveAgent } from "../../event-kinds/agents.ts";
 import { type EventKinds, preserveNothing } from "../../event-kinds/event-kind.ts";
 import { noEffects } from "../../event-kinds/receivers.ts";
@@ -7,9 +9,9 @@ import type { EventOf } from "../../events.ts";
 import { agentOf } from "../../lookups.ts";
 import type { ClusterState } from "../../model.ts";
 import { agentEffects, label, preserveVolume, volumeOf } from "../labels.ts";
-import type { DiscardedImage, ImageOfVolume, NamedVolume } from "../types.ts";
+import type { DiscardedImage, ImageOfVolume, NamedVolume, RbdState } from "../types.ts";
 import { indexImages, rbdEffects } from "./lists.ts";
-import { imagesOfVolume, RBD_SINCE, type RbdPlace } from "./model.ts";
+import { CEPH_HEALTH_SINCE, imagesOfVolume, RBD_SINCE, type RbdPlace } from "./model.ts";
 
 export const RBD_EVENTS = {
   CephConfigured: {
@@ -18,13 +20,23 @@ export const RBD_EVENTS = {
       const discarded = (state.ceph?.discarded ?? []).filter(
         ({ fsid, pool }) => fsid === config?.fsid && pool === config.pool,
       );
-      state.ceph = { config, discarded };
+      state.ceph = { ...(config && state.ceph), config, discarded };
     },
     preserve: preserveNothing,
     effects: (_, state) =>
       [...state.agents.values()].flatMap(({ id, rbdVolumes }) => (rbdVolumes ? rbdEffects(state, id) : [])),
     text: ({ config }) => (config === null ? "removed" : `pool ${config.pool} of ${config.fsid}`),
     subjects: () => [],
+  },
+  CephHealthChanged: {
+    since: CEPH_HEALTH_SINCE,
+    evolve: (state, { health }) => {
+      state.ceph = { ...assertDefined(state.ceph, "configuration of Ceph"), health };
+    },
+    preserve: preserveNothing,
+    effects: noEffects,
+    text: ({ health }) =>
+      `pool ${health.space}, excluded agents: ${health.excludedAgentIds.join(", ") || "none"}`,
   },
   RbdAssigned: {
     since: RBD_SINCE,
@@ -50,12 +62,12 @@ export const RBD_EVENTS = {
   RbdProblemChanged: {
     since: RBD_SINCE,
     evolve: (state, { problem, ...image }) =>
-      changeImage(state, image, ({ rbd: { problem: _, ...rbd } }) => ({
-        rbd: problem === null ? rbd : { ...rbd, problem },
+      changeImage(state, image, ({ rbd }) => ({
+        rbd: { ...withoutProblem(rbd), ...(problem !== null && { problem }), ...mountHealthOf(image) },
       })),
     preserve: preserveVolume,
     effects: noEffects,
-    text: (e) => `${label(e)}: ${e.problem ?? "resolved"}`,
+    text: (e) => `${label(e)}: ${e.problem ?? (e.isOutdated ? "mounted with earlier settings" : "resolved")}`,
   },
   RbdImageDiscarded: {
     since: RBD_SINCE,
@@ -83,12 +95,26 @@ export const RBD_EVENTS = {
 } satisfies Partial<EventKinds>;
 
 function assigned(state: ClusterState, event: EventOf<"RbdAssigned">): void {
-  const { agentId, from, epoch, isMove } = event;
-  changeImage(state, event, ({ rbd: { problem: _, movedFrom: _from, ...rbd } }) => ({
+  const { agentId, from, epoch, isMove, isFailover } = event;
+  changeImage(state, event, ({ rbd: { stalledOn: _, movedFrom: _from, ...rbd } }) => ({
     agentId,
     hostname: agentOf(state, agentId).spec.hostname,
-    rbd: { ...rbd, epoch, ...(isMove && { movedFrom: from }) },
+    rbd: {
+      ...withoutProblem(rbd),
+      epoch,
+      ...(isMove && { movedFrom: from }),
+      ...(isFailover && { stalledOn: from }),
+    },
   }));
+}
+
+function withoutProblem({
+  problem: _,
+  isStalled: _stalled,
+  isOutdated: _outdated,
+  ...rbd
+}: RbdState): RbdState {
+  return rbd;
 }
 
 function changeImage(
@@ -111,5 +137,9 @@ function changeDiscarded(
   state: ClusterState,
   change: (all: readonly DiscardedImage[]) => readonly DiscardedImage[],
 ): void {
-  state.ceph = { config: state.ceph?.config ?? null, discarded: change(state.ceph?.discarded ?? []) };
+  state.ceph = {
+    ...state.ceph,
+    config: state.ceph?.config ?? null,
+    discarded: change(state.ceph?.discarded ?? []),
+  };
 }

@@ -3,10 +3,42 @@
 import { sha256 } from "@noble/hashes/sha2.js";
 import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
 import type { AgentId } from "../../../kernel/ids.ts";
+import { readsFormat } from "../../../kernel/text/versions.ts";
+import { poolSpaceText } from "../../../kernel/volumes/rbd.ts";
 import type { Agent, ClusterState } from "../../model.ts";
-import type { NamedVolume, RbdState, VolumeName, VolumePlace } from "../types.ts";
+import { unfilteredState } from "../../visibility/unfiltered.ts";
+import type { CephHealth, NamedVolume, RbdState, VolumeName, VolumePlace } from "../types.ts";
 
 export const RBD_SINCE = 14;
+/** The first format with failovers, the health of Ceph and its encryption. */
+export const CEPH_HEALTH_SINCE = 15;
+
+const HEALTHY: CephHealth = { space: "available", excludedAgentIds: [] };
+
+/** The read filter hides Ceph from members, whose tasks depend on this too. */
+export function cephHealthOf(state: ClusterState): CephHealth {
+  return unfilteredState(state).ceph?.health ?? HEALTHY;
+}
+
+/** Why the agent gets no Ceph volumes, as a phrase that follows its name. */
+export function rbdRefusal(state: ClusterState, agent: Agent): string | undefined {
+  const isExcluded = cephHealthOf(state).excludedAgentIds.includes(agent.id);
+  return (
+    lackingSupport(agent, unfilteredState(state).ceph?.config) ??
+    (isExcluded ? "cannot reach Ceph, although another agent can: check its network" : undefined)
+  );
+}
+
+export function lackingSupport(
+  { spec }: Agent,
+  settings: { readonly isEncrypted?: true } | null | undefined,
+): string | undefined {
+  if (!spec.takesRbd)
+    return "cannot attach Ceph volumes: install ceph-common there, restart the agent, and run `tepui doctor`";
+  return settings?.isEncrypted && !readsFormat(spec.version, CEPH_HEALTH_SINCE)
+    ? "cannot encrypt its connections to Ceph: upgrade it"
+    : undefined;
+}
 
 export type RbdPlace = VolumePlace & { readonly rbd: RbdState };
 
@@ -70,13 +102,17 @@ export function isReachable(agent: Agent | undefined): agent is Agent {
 /** The former agent, while it can still write its cached data and release the image. */
 export function releasingAgent({ agents }: ClusterState, { agentId, rbd }: VolumePlace): Agent | undefined {
   const former = rbd?.holder == null ? undefined : agents.get(rbd.holder.agentId);
-  return isReachable(former) && former.id !== agentId ? former : undefined;
+  return isReachable(former) && former.id !== agentId && former.id !== rbd?.stalledOn ? former : undefined;
 }
 
-/** Why the tasks that were launched with a Ceph volume cannot start yet, or why it cannot grow. */
+/** Why the tasks that were launched with a Ceph volume cannot start yet or cannot write, or why it cannot grow. */
 export function mountObstacle(state: ClusterState, volume: NamedVolume): string | undefined {
   const { name, hostname, agentId, rbd } = volume;
   if (!isReachable(state.agents.get(agentId))) return undefined;
+  if (rbd?.isStalled && cephHealthOf(state).space === "full")
+    return `The volume "${name}" waits, because ${poolSpaceText(rbd.pool, "full")}`;
+  if (rbd?.isStalled)
+    return `The Ceph volume "${name}" is stalled on agent ${hostname}: ${rbd.problem}. Its tasks move if another agent reaches Ceph and can run them`;
   if (rbd?.problem !== undefined)
     return `The Ceph volume "${name}" has a problem on agent ${hostname}: ${rbd.problem}`;
   const former = releasingAgent(state, volume);

@@ -70,6 +70,7 @@ export async function startInProcessBackend(options: BackendOptions): Promise<Ba
     })),
     services: services.map((each) => toDaemon(world, each, DEFAULT_PORTS.services, lines)),
     run,
+    ceph: world.ceph,
     startCli: (invocation) => startCli(world, invocation),
     async dataDirectory() {
       const directory = join(options.directory, "m1");

@@ -1,11 +1,16 @@
 // A program that checks the real `BlockStorage` against a Ceph. It runs on a simulated machine, and with the kernel's client in
 // the VM. Its arguments are the names of checks, and CEPH_ACCESS has a `CephAccess`.
+
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
-import { open, readFile, statfs, writeFile } from "node:fs/promises";
+import { open, readFile, rm, statfs, writeFile } from "node:fs/promises";
+import { basename } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { CephTimeoutError, DamageError } from "../../../../src/agents/volumes/rbd/block-storage.ts";
 import { Commands } from "../../../../src/agents/volumes/rbd/host/commands.ts";
+import { onlyDeviceOf } from "../../../../src/agents/volumes/rbd/host/devices.ts";
 import { openBlockStorage } from "../../../../src/agents/volumes/rbd/host/host-storage.ts";
 import { assertDefined } from "../../../../src/kernel/assert.ts";
 import type { CephAccess } from "../../../../src/kernel/volumes/rbd.ts";
@@ -13,11 +18,15 @@ import type { CephAccess } from "../../../../src/kernel/volumes/rbd.ts";
 const MB = 2 ** 20;
 const access: CephAccess = JSON.parse(process.env.CEPH_ACCESS ?? "");
 const storage = assertDefined(await openBlockStorage(), "the block storage");
+const run = (...argv: readonly string[]) => new Commands().run(argv, { access });
 
-async function mount(name: string, { isNew = true, port = 6789 } = {}) {
-  const [image, dir] = [{ pool: "volumes", name }, `/run/volumes/rbd/${name}`];
+async function mount(name: string, { isNew = true, port = 6789, isEncrypted = false } = {}) {
+  const [image, dir] = [{ pool: "volumes", name }, `/run/tepui-ceph/volumes/rbd/${name}`];
   if (isNew) await storage.create(access, image, 32);
-  const address = await storage.attach({ ...access, monitors: [`${access.monitors[0]}:${port}`] }, image);
+  const address = await storage.attach(
+    { ...access, monitors: [`${access.monitors[0]}:${port}`], ...(isEncrypted && { isEncrypted }) },
+    image,
+  );
   assert.deepEqual(await storage.inspect(image, dir), { address, isMounted: false });
   if (isNew) await storage.format(image);
   await storage.mount(image, dir);
@@ -44,6 +53,8 @@ async function images(): Promise<void> {
     await storage.setMetadata(access, image, key, null);
   }
   assert.deepEqual(await storage.describe(access, image), { sizeMb: 32, metadata: {} });
+  await storage.sample(access, image);
+  assert.equal(await storage.space(access, image.pool), "available");
   assert.equal(await storage.isEmpty(access, image), true);
   assert.ok((await storage.list(access, image.pool)).includes(image.name));
   await storage.remove(access, image);
@@ -90,7 +101,7 @@ async function fencing(): Promise<void> {
     await handle.close();
     await Promise.all([next.release(), bystander.release()]);
   }
-  const blocklist = await new Commands().run(["ceph", "osd", "blocklist", "ls"], { access });
+  const blocklist = await run("ceph", "osd", "blocklist", "ls");
   const [, expiry = ""] = /:0\/\d+ (.*)/.exec(blocklist) ?? [];
   assert.ok(Number.parseInt(expiry, 10) > new Date().getFullYear() + 20, `the fence ends at ${expiry}`);
 }
@@ -147,5 +158,92 @@ async function growth(): Promise<void> {
   await volume.release();
 }
 
-const CHECKS = { images, errors, fencing, release, growth, snapshots };
+async function damage(): Promise<void> {
+  const first = await mount("damaged");
+  const { image, dir } = first;
+  await writeFile(first.file, "kept", { flush: true });
+  assert.equal(await storage.probe(image, dir), "healthy");
+  await writeFile(`/sys/fs/ext4/${basename((await onlyDeviceOf(image)).path)}/trigger_fs_error`, "test");
+  assert.equal(await storage.probe(image, dir), "damaged");
+  await first.release();
+  const second = await mount(image.name, { isNew: false });
+  assert.equal(await storage.probe(image, dir), "healthy");
+  await storage.unmount(image, dir, false);
+  // Only a person may decide what becomes of a file that has lost its name.
+  const { path } = await onlyDeviceOf(image);
+  for (const request of ["unlink /file", "ssv error_count 1"])
+    await run("debugfs", "-w", "-R", request, path);
+  let reports = 0;
+  await assert.rejects(
+    storage.mount(image, dir, () => reports++),
+    DamageError,
+  );
+  assert.equal(reports, 1);
+  await assert.rejects(run("e2fsck", "-fy", path), { exitCode: 1 });
+  await storage.mount(image, dir);
+  assert.equal(await run("sh", "-c", `cat ${dir}/lost+found/*`), "kept");
+  await second.release();
+}
+
+async function space(): Promise<void> {
+  const { image, dir, file, release } = await mount("trimmed");
+  const usedMb = async () => {
+    await run("sync", "--file-system", dir);
+    const extents: readonly { length: number }[] = JSON.parse(
+      await run("rbd", "diff", "--format=json", "volumes/trimmed"),
+    );
+    return extents.reduce((sum, { length }) => sum + length / MB, 0);
+  };
+  await assert.rejects(writeFile(file, Buffer.alloc(32 * MB, 1)), /ENOSPC/);
+  assert.equal(await storage.probe(image, dir), "healthy");
+  const fullMb = await usedMb();
+  await rm(file);
+  for (let polls = 0; (await usedMb()) > fullMb - 12; await sleep(500))
+    assert.ok(++polls < 60, "the image keeps its size");
+  await release();
+}
+
+/** This check and the following ones run only in the VM. */
+async function stall(): Promise<void> {
+  const { image, dir, release } = await mount("stalled");
+  assert.equal(await storage.probe(image, dir), "healthy");
+  await run("sync", "--file-system", dir);
+  const osd = Number(await readFile("/var/tmp/ceph/osd.pid", "utf8"));
+  process.kill(osd, "SIGSTOP");
+  await Promise.all(
+    [storage.probe(image, dir), storage.sample(access, image)].map((step) =>
+      assert.rejects(step, CephTimeoutError),
+    ),
+  );
+  process.kill(osd, "SIGCONT");
+  assert.equal(await storage.probe(image, dir), "healthy");
+  await release();
+}
+
+async function encryption(): Promise<void> {
+  const volume = await mount("encrypted", { port: 3300, isEncrypted: true });
+  await writeFile(volume.file, "secret", { flush: true });
+  assert.match(await run("sh", "-c", "cat /sys/kernel/debug/ceph/*/client_options"), /ms_mode=secure/);
+  await volume.release();
+}
+
+/** Leaves the mounts for test/vm/ceph.ts. */
+async function beforeReboot(): Promise<void> {
+  for (const name of ["tepui-container", "tepui-process"]) await mount(name);
+  await storage.prepareShutdown?.();
+}
+
+const CHECKS = {
+  damage,
+  space,
+  stall,
+  encryption,
+  beforeReboot,
+  images,
+  errors,
+  fencing,
+  release,
+  growth,
+  snapshots,
+};
 for (const name of process.argv.slice(2)) await CHECKS[name as keyof typeof CHECKS]();

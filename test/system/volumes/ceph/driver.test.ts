@@ -21,6 +21,8 @@ test.each([
   ["an error is not taken for a missing image, and does not have the key", "errors"],
   ["a fence stops the writes of one client for decades", "fencing"],
   ["a release writes cached data, although another mount namespace has a copy of the mount", "release"],
+  ["a file system with errors is mounted again only if a safe check repairs it", "damage"],
+  ["a full file system is healthy, and a deleted file frees space in the pool", "space"],
 ])("%s", async (_, check) => {
   const env = { CEPH_ACCESS: JSON.stringify(ceph.access) };
   await site.workstation.run(

@@ -7,7 +7,7 @@ set -eu
 serve() {
   touch disk
   CEPH_ARGS="$CEPH_ARGS --rados-osd-op-timeout=0" qemu-storage-daemon --pidfile pid \
-    --blockdev "driver=rbd,node-name=image,pool=$(cat pool),image=$(cat name),user=tepui,cache.direct=on" \
+    --blockdev "driver=rbd,node-name=image,pool=$(cat pool),image=$(cat name),user=tepui,cache.direct=on,discard=unmap" \
     --export "type=fuse,id=disk,node-name=image,mountpoint=$PWD/disk,writable=on,allow-other=off" &
   until [ -s pid ]; do kill -0 $!; sleep 0.02; done
   own=$(ip -brief -4 address show eth0 | grep -o '[0-9.]*/')

@@ -201,6 +201,15 @@ describe("a holder", () => {
     expect([order(rig), rig.stateOf("t2")]).toEqual(["unmount detach attach claim mount", "TASK_RUNNING"]);
   });
 
+  test("checks its file system as soon as a task ends, so that the next one gets no broken mount", async () => {
+    const rig = await running();
+    Object.assign(rig.ceph.images.get(IMAGE) ?? {}, { errors: "repairable" });
+    rig.master.send({ kind: "kill", frameworkId: FRAMEWORK, taskId: "t1" });
+    await rig.clock.advance(3_000);
+    expect(order(rig)).toBe("unmount detach");
+    expect(JSON.stringify(rig.reports)).toContain("its file system has errors");
+  });
+
   test("uses neither its client nor its tasks in a new epoch", async () => {
     const rig = await running();
     rig.assign({ epoch: 9 });

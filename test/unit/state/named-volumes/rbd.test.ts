@@ -365,3 +365,42 @@ test("a task that restored masters adopt keeps its volume from being taken over"
   const adopted = volumeOf(restored.state, DATA);
   expect([adopted.rbd, isFree(restored.state, adopted)]).toEqual([volume().rbd, false]);
 });
+
+test("a failover applies only to a volume that is still stalled, and awaits no release", () => {
+  const { cluster, a, b, run, volume } = setUp();
+  run();
+  const { image, epoch } = claimOf(cluster, DATA, "").report;
+  const report = { step: "problem", image, epoch, problem: "timed out", isStalled: true } as const;
+  const failOver = (stalledEpoch: number) =>
+    cluster.do({ kind: "move-volume", ...DATA, agentId: b, stalledEpoch });
+  failOver(epoch);
+  cluster.do({ kind: "report-rbd", agentId: a, report });
+  failOver(epoch - 1);
+  expect(volume().agentId).toBe(a);
+  const [assignment] = listOf(b, failOver(epoch)).volumes;
+  expect([assignment?.holder, assignment?.awaitsRelease]).toEqual(["a/1", undefined]);
+});
+
+test("format 14 records neither the health nor the encryption of Ceph", () => {
+  const cluster = new Cluster();
+  cluster.do({ kind: "raise-format", format: 14 });
+  const agentId = cephAgent(cluster, "a");
+  cluster.do({ kind: "configure-ceph", config: CEPH });
+  cluster.do(CREATE);
+  const { image, epoch } = claimOf(cluster, DATA, "").report;
+  cluster.do({
+    kind: "report-rbd",
+    agentId,
+    report: { step: "problem", image, epoch, problem: "timed out", isStalled: true },
+  });
+  cluster.do({ kind: "report-ceph-health", health: { space: "full", excludedAgentIds: [] } });
+  cluster.try({ kind: "configure-ceph", config: { ...CEPH, isEncrypted: true } });
+  expect(cluster.state.ceph).toEqual({ config: CEPH, discarded: [] });
+  expect(volumeOf(cluster.state, DATA).rbd).not.toHaveProperty("isStalled");
+});
+
+test("an agent that would ignore the encryption gets no volume", () => {
+  const { cluster, a, launch } = setUp();
+  cluster.do({ kind: "configure-ceph", config: { ...CEPH, isEncrypted: true } });
+  expect(textOf(launch("db", a))).toContain("cannot encrypt its connections to Ceph");
+});

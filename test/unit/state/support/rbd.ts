@@ -44,6 +44,8 @@ export function claimOf({ state }: Cluster, name: VolumeName, address: string) {
 export function useRbdVolumes(cluster: Cluster): void {
   const [first, second] = [cephAgent(cluster, "ceph-a"), cephAgent(cluster, "ceph-b")];
   cluster.do({ kind: "configure-ceph", config: CEPH, askedBy: "ops" });
+  for (const excludedAgentIds of [[second], []])
+    cluster.do({ kind: "report-ceph-health", health: { space: "available", excludedAgentIds } });
   for (const name of ["kept-on-ceph", "removed-from-ceph"]) {
     const volume = { owner: "", name };
     cluster.do({ kind: "create-volume", ...volume, sizeMb: 64, driver: "rbd", agentId: first });

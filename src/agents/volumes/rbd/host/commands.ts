@@ -5,6 +5,10 @@ import { DEFAULT_PATH } from "../../../runtimes/programs.ts";
 import { CephTimeoutError } from "../block-storage.ts";
 import { CEPH_COMMAND_MS_MAX, CEPH_OUTPUT_BYTES_MAX, CEPH_RESPONSE_SECONDS_MAX } from "./limits.ts";
 
+/** Ceph's programs give up before their deadline, or cannot resolve a monitor's name. */
+const NO_CONNECTION = /timed out|\(110\)|unable to parse addrs/i;
+const ENCRYPTION = ["--ms-client-mode=secure", "--ms-mon-client-mode=secure"];
+
 interface CommandOptions {
   readonly access?: CephAccess;
   readonly timeoutMs?: number;
@@ -19,7 +23,8 @@ export class Commands {
       throw new CephTimeoutError(`${argv[0]} timed out, because Ceph does not respond`);
     });
     if (result.succeeded) return result.stdout;
-    throw new ProgramFailure(argv, { ...result, stderr: reasonIn(result.stderr, access) });
+    const failure = new ProgramFailure(argv, { ...result, stderr: reasonIn(result.stderr, access) });
+    throw NO_CONNECTION.test(result.stderr) ? new CephTimeoutError(failure.message) : failure;
   }
 }
 
@@ -27,6 +32,7 @@ export class Commands {
 function environment(access: CephAccess | undefined): NodeJS.ProcessEnv {
   const settings = [
     "--keyring=/dev/null",
+    ...(access?.isEncrypted ? ENCRYPTION : []),
     ...["client-mount", "rados-mon-op", "rados-osd-op"].map(
       (name) => `--${name}-timeout=${CEPH_RESPONSE_SECONDS_MAX}`,
     ),

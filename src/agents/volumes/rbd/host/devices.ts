@@ -1,7 +1,9 @@
 // Attaches images with the kernel's client. The kernel is the only record of them: see its Documentation/ABI/testing/sysfs-bus-rbd.
+
 import { readdir, readFile, readlink } from "node:fs/promises";
+import { release } from "node:os";
 import { basename } from "node:path";
-import type { CephAccess } from "../../../../kernel/volumes/rbd.ts";
+import { type CephAccess, protocolOf } from "../../../../kernel/volumes/rbd.ts";
 import { orElse } from "../../contents/handles.ts";
 import type { BlockImage, BlockStorage } from "../block-storage.ts";
 import type { Commands } from "./commands.ts";
@@ -11,7 +13,7 @@ import { CEPH_RESPONSE_SECONDS_MAX } from "./limits.ts";
 export const RBD_DEVICES = "/sys/bus/rbd/devices";
 const SECTORS_PER_MB = 2048;
 
-interface Device {
+export interface Device {
   readonly path: string;
   /** `major:minor` */
   readonly number: string;
@@ -39,11 +41,21 @@ export function deviceSteps(commands: Commands) {
 
 /**
  * `noshare` gives the image a client of its own, so that a fence affects no other image. Requests have no timeout, so a
- * task continues after an outage. Only Linux 5.11 and newer have `ms_mode`, without which the kernel uses protocol 1.
+ * task continues after an outage.
  */
-function mapOptions({ monitors }: CephAccess): string {
-  const needsProtocol2 = monitors.some((monitor) => /^v2:|:3300$/.test(monitor));
-  return `noshare,noudev,mount_timeout=${CEPH_RESPONSE_SECONDS_MAX}${needsProtocol2 ? ",ms_mode=prefer-crc" : ""}`;
+function mapOptions(access: CephAccess): string {
+  const mode = connectionMode(access);
+  return `noshare,noudev,mount_timeout=${CEPH_RESPONSE_SECONDS_MAX}${mode ? `,ms_mode=${mode}` : ""}`;
+}
+
+/** Without a mode, `rbd` uses protocol 1 up to Ceph 19, and then protocol 2. Linux knows the option since 5.11. */
+function connectionMode({ monitors, isEncrypted }: CephAccess): string | undefined {
+  if (isEncrypted) return "secure";
+  const protocols = monitors.map(protocolOf);
+  if (protocols.includes(2)) return "prefer-crc";
+  return protocols.includes(1) && release().localeCompare("5.11", "en", { numeric: true }) >= 0
+    ? "legacy"
+    : undefined;
 }
 
 /** An attempt that has timed out can still add a device. Its client is not recorded, so nothing may write to it. */

@@ -1,12 +1,14 @@
 // The ext4 file systems of attached images. Only child processes touch them, because any call can wait for Ceph.
+
 import { mkdir, readFile, realpath } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { UNMOUNT_TIMEOUT_MS } from "../../../runtimes/limits.ts";
 import { type MountEntry, mountEntries } from "../../../runtimes/mount-points.ts";
 import { orElse } from "../../contents/handles.ts";
-import type { BlockStorage } from "../block-storage.ts";
+import { type BlockStorage, CephTimeoutError } from "../block-storage.ts";
 import type { Commands } from "./commands.ts";
 import { devicesOf, onlyDeviceOf } from "./devices.ts";
+import { checkFileSystem, probe } from "./health.ts";
 import { FILE_SYSTEM_COMMAND_MS_MAX } from "./limits.ts";
 
 /** A small volume may grow, so it gets the layout of a large one. No blocks are reserved for root. */
@@ -33,13 +35,15 @@ export function fileSystemSteps(commands: Commands) {
     async format(image) {
       await run([...MKFS, "-O", FEATURES, (await onlyDeviceOf(image)).path]);
     },
-    async mount(image, dir) {
-      const { path, number } = await onlyDeviceOf(image);
-      if ((await mountAt(dir))?.device === number) return;
+    async mount(image, dir, onErrors) {
+      const device = await onlyDeviceOf(image);
+      if ((await mountAt(dir))?.device === device.number) return;
+      await checkFileSystem(commands, device, onErrors);
       await mkdir(dir, { recursive: true });
-      // With _netdev, systemd unmounts it before it stops the network.
-      await run(["mount", "-t", "ext4", "-o", "_netdev,errors=remount-ro", path, dir]);
+      // With _netdev, systemd unmounts it before it stops the network. With discard, deleted files free space in the pool.
+      await run(["mount", "-t", "ext4", "-o", "_netdev,discard,errors=remount-ro", device.path, dir]);
     },
+    probe: async (image, dir) => await probe(commands, await onlyDeviceOf(image), dir),
     async growFileSystem(image, _dir, sizeMb) {
       const device = await onlyDeviceOf(image);
       if (device.sizeMb < sizeMb) throw new Error("the kernel has not yet seen the image's new size");
@@ -61,7 +65,10 @@ export function fileSystemSteps(commands: Commands) {
  */
 async function unmount(run: (argv: readonly string[]) => Promise<string>, dir: string): Promise<void> {
   if ((await mountAt(dir)) !== undefined) {
-    await run(["sync", "--file-system", dir]);
+    // A damaged file system refuses this for good.
+    await run(["sync", "--file-system", dir]).catch((error: unknown) => {
+      if (error instanceof CephTimeoutError) throw error;
+    });
     await run(["umount", dir]);
   }
   await run(["rm", "--dir", "--force", dir]);
@@ -70,10 +77,13 @@ async function unmount(run: (argv: readonly string[]) => Promise<string>, dir: s
 /** If only the release of the file system hangs, the mount is detached already. Otherwise the removal fails. */
 async function abandon(commands: Commands, dir: string): Promise<void> {
   const mount = await mountAt(dir);
-  if (mount !== undefined)
-    await commands
-      .run(["umount", "--lazy", "--no-canonicalize", mount.point], { timeoutMs: UNMOUNT_TIMEOUT_MS })
-      .catch(() => undefined);
+  const attempt = (argv: readonly string[]) =>
+    commands.run(argv, { timeoutMs: UNMOUNT_TIMEOUT_MS }).catch(() => undefined);
+  if (mount !== undefined) {
+    // Without its mount point, a frozen file system would block its killed processes until a reboot.
+    await attempt(["fsfreeze", "--unfreeze", mount.point]);
+    await attempt(["umount", "--lazy", "--no-canonicalize", mount.point]);
+  }
   await commands.run(["rm", "--dir", "--force", dir]);
 }
 

@@ -1,4 +1,5 @@
 // The `BlockStorage` of a real machine, and what it requires.
+
 import { existsSync } from "node:fs";
 import { findInstalled } from "../../../runtimes/programs.ts";
 import type { BlockStorage } from "../block-storage.ts";
@@ -6,6 +7,7 @@ import { Commands } from "./commands.ts";
 import { deviceSteps, RBD_DEVICES } from "./devices.ts";
 import { fileSystemSteps } from "./file-systems.ts";
 import { imageSteps } from "./images.ts";
+import { shutdownSteps } from "./shutdown.ts";
 import { snapshotSteps } from "./snapshots.ts";
 
 const PACKAGES = {
@@ -21,7 +23,7 @@ export async function openBlockStorage(): Promise<BlockStorage | undefined> {
     return undefined;
   const commands = new Commands();
   const storage = { ...imageSteps(commands), ...deviceSteps(commands), ...fileSystemSteps(commands) };
-  return { ...storage, snapshots: snapshotSteps(commands, storage) };
+  return { ...storage, ...shutdownSteps(commands), snapshots: snapshotSteps(commands, storage) };
 }
 
 export async function missingCephPackages(): Promise<readonly string[]> {

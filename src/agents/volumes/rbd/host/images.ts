@@ -1,9 +1,11 @@
 // The steps that act on the Ceph cluster. Each runs `rbd` or `ceph`, and needs only the capabilities of `profile rbd`.
+
 import { errorMessage } from "../../../../kernel/errors.ts";
 import type { CephAccess } from "../../../../kernel/volumes/rbd.ts";
 import type { BlockImage, BlockStorage } from "../block-storage.ts";
 import type { Commands } from "./commands.ts";
-import { CEPH_COMMAND_MS_MAX, FENCE_SECONDS, IMAGE_SCAN_MS_MAX } from "./limits.ts";
+import { CEPH_COMMAND_MS_MAX, FENCE_SECONDS, IMAGE_SCAN_MS_MAX, SAMPLED_BLOCKS } from "./limits.ts";
+import { poolSpace } from "./pool-space.ts";
 
 /** Without a nonce, or with the nonce 0, Ceph would blocklist every client of the machine. */
 const CLIENT_ADDRESS = /^(?:[\d.]+|\[[\da-f:.]+\]):\d+\/[1-9]\d*$/;
@@ -24,9 +26,12 @@ export function imageSteps(commands: Commands) {
     JSON.parse(
       (await rbd(access, ["image-meta", "list", "--format=json", "--", specOf(image)])).trim() || "{}",
     );
+  const list = async (access: CephAccess, pool: string): Promise<readonly string[]> =>
+    JSON.parse(await rbd(access, ["ls", "--format=json", `--pool=${pool}`]));
   return {
     clusterId: async (access) => (await ceph(access, ["fsid"])).trim(),
-    list: async (access, pool) => JSON.parse(await rbd(access, ["ls", "--format=json", `--pool=${pool}`])),
+    space: (access, pool) => poolSpace(pool, (args) => ceph(access, [...args, "--format=json"])),
+    list,
     describe: (access, image) =>
       Promise.all([sizeOf(access, image), metadataOf(access, image)]).then(
         ([sizeMb, metadata]) => ({ sizeMb, metadata }),
@@ -35,6 +40,10 @@ export function imageSteps(commands: Commands) {
     async isEmpty(access, image) {
       const args = ["diff", "--whole-object", "--format=json", "--", specOf(image)];
       return JSON.parse(await rbd(access, args, IMAGE_SCAN_MS_MAX)).length === 0;
+    },
+    async sample(access, image) {
+      const reads = ["--io-type=read", "--io-pattern=rand", "--io-size=1K", `--io-total=${SAMPLED_BLOCKS}K`];
+      await rbd(access, ["bench", ...reads, "--io-threads=64", "--", specOf(image)]);
     },
     async create(access, image, sizeMb) {
       const args = ["create", FEATURES, `--size=${Math.ceil(sizeMb)}M`, "--", specOf(image)];
@@ -46,7 +55,11 @@ export function imageSteps(commands: Commands) {
     },
     async remove(access, image) {
       await rbd(access, ["rm", "--no-progress", "--", specOf(image)], IMAGE_SCAN_MS_MAX).catch(
-        nullIf(NO_IMAGE),
+        async (error: unknown) => {
+          // A removal that fails halfway can report a missing image too. The list includes half-removed images.
+          if (!NO_IMAGE.test(errorMessage(error)) || (await list(access, image.pool)).includes(image.name))
+            throw error;
+        },
       );
     },
     async setMetadata(access, image, key, value) {

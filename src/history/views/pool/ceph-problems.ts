@@ -1,0 +1,29 @@
+// The problems of the Ceph pool, of the agents' connections to it, and of its volumes.
+import { outdatedMountsText, poolSpaceText } from "../../../kernel/volumes/rbd.ts";
+import type { ClusterState } from "../../../state/model.ts";
+import { cephHealthOf, mountObstacle, rbdRefusal } from "../../../state/named-volumes/rbd/model.ts";
+import type { Problem } from "../problems.ts";
+
+function problem(severity: Problem["severity"], text: string): Problem {
+  return { kind: "ceph-failing", view: "volumes", severity, text: `${text.replace(/^the/, "The")}.` };
+}
+
+export function* cephProblems(state: ClusterState): Generator<Problem> {
+  const { config = null, discarded = [] } = state.ceph ?? {};
+  const { space, excludedAgentIds } = cephHealthOf(state);
+  if (config !== null && space !== "available")
+    yield problem(space === "full" ? "critical" : "warning", poolSpaceText(config.pool, space));
+  for (const agent of excludedAgentIds.flatMap((id) => state.agents.get(id) ?? []))
+    yield problem("warning", `Agent ${agent.spec.hostname} ${rbdRefusal(state, agent)}`);
+  for (const volume of state.namedVolumes.values()) {
+    const obstacle = volume.rbd?.problem && mountObstacle(state, volume);
+    if (obstacle) yield problem("critical", obstacle);
+    if (volume.rbd?.isOutdated) yield problem("warning", outdatedMountsText(volume.name));
+  }
+  const failed = discarded.find((each) => each.problem !== undefined);
+  if (failed !== undefined)
+    yield problem(
+      "warning",
+      `The images of removed volumes (${discarded.length}) are still in Ceph. ${failed.problem}`,
+    );
+}
