@@ -1,13 +1,13 @@
 // Invariant 2: no resource is offered or used twice, no task is launched twice, and no task is lost.
 
 import type { HistoryEntry } from "../../src/master/types.ts";
-import { checkInvariants } from "../../src/state/check-invariants.ts";
 import type { TaskLaunched, TaskStatusUpdated } from "../../src/state/events.ts";
 import type { ClusterState } from "../../src/state/model.ts";
 import { isTerminal } from "../../src/state/statuses.ts";
 import { launchesOf } from "../../src/state/task-groups.ts";
 import type { SimContainer, SimRuntime } from "../../src/testkit/virtual/sim-runtime.ts";
 import { type Check, CheckFailure, createCheck } from "./check.ts";
+import { checkInvariants } from "./state/check-invariants.ts";
 import type { TaskLedger, TaskRecord } from "./task-ledger.ts";
 
 const check: Check = createCheck("nothing-twice");

@@ -62,7 +62,6 @@ export {
   suppress,
   updateFramework,
 } from "./frameworks.ts";
-export { checkAllocator } from "./invariants.ts";
 export { SHARED_COPIES_MAX, WEIGHT_MILLIS_DEFAULT, WEIGHT_MILLIS_MAX } from "./limits.ts";
 export {
   type AgentEntry,

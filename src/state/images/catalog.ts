@@ -1,11 +1,10 @@
 // Reads and changes one owner's list of images. `decide` and `evolve` compute the same new list.
 
-import { assert } from "../../kernel/assert.ts";
 import type { WallMillis } from "../../kernel/ids.ts";
 import type { ImageTag, NewImage } from "../../kernel/images/stored-image.ts";
 import { namespaceOwner, namespacesOfOwner } from "../../kernel/namespaced-names.ts";
 import type { ClusterState } from "../model.ts";
-import { IMAGE_TAGS_MAX, OWNER_IMAGES_MAX } from "./limits.ts";
+import { IMAGE_TAGS_MAX } from "./limits.ts";
 import type { ClusterImage, ImageEvent } from "./types.ts";
 
 type Images = readonly ClusterImage[];
@@ -72,15 +71,4 @@ function moveTags(images: Images, id: string, tags: readonly ImageTag[], updated
 function withoutTags(image: ClusterImage, removed: readonly ImageTag[]): ClusterImage {
   const tags = image.tags.filter((tag) => !removed.some(({ name }) => name === tag.name));
   return tags.length === image.tags.length ? image : { ...image, tags };
-}
-
-export function checkImages(state: ClusterState): void {
-  for (const [key, { owner, images }] of state.images) {
-    const tags = images.flatMap((image) => image.tags.map(({ name }) => name));
-    const ids = new Set(images.map(({ id }) => id));
-    assert(key === owner, "an image catalog has the wrong key", { owner });
-    assert(ids.size > 0 && ids.size <= OWNER_IMAGES_MAX, "an image catalog has the wrong size", { owner });
-    assert(ids.size === images.length, "an image is listed twice", { owner });
-    assert(new Set(tags).size === tags.length, "a tag names two images", { owner });
-  }
 }

@@ -1,11 +1,9 @@
 // A cluster for runs that span hours or months: the real state machine with the leader's timers, but no Raft, disk or
 // network.
 import { ConstraintCache } from "../../allocator/index.ts";
-import { assert } from "../../kernel/assert.ts";
 import { asId, asMillis, asTerm, asWallMillis, type Millis } from "../../kernel/ids.ts";
 import { pushAll } from "../../kernel/lists.ts";
 import type { Clock } from "../../kernel/ports.ts";
-import { checkInvariants } from "../../state/check-invariants.ts";
 import type { Command, Settings } from "../../state/commands.ts";
 import { type Decision, decide } from "../../state/decide.ts";
 import type { Effect } from "../../state/effects.ts";
@@ -16,7 +14,7 @@ import { FORMAT_VERSION } from "../../state/format.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { type Policy, policyOf } from "../../state/policy.ts";
 import { OfferSamples } from "../../state/scheduling/samples.ts";
-import { createClusterState, decodeSnapshot, encodeSnapshot } from "../../state/snapshot.ts";
+import { createClusterState } from "../../state/snapshot.ts";
 import { EventLoop, type Incarnation } from "../virtual/event-loop.ts";
 import { LeaderTimers } from "./leader-timers.ts";
 
@@ -27,7 +25,7 @@ export interface Listener {
   /** Sees the state before the event. */
   onEvent?(event: Event, state: ClusterState): void;
   onEffect?(effect: Effect): void;
-  /** `failOver` has ended all connections. */
+  /** A failover has ended all connections. */
   onFailover?(): void;
 }
 
@@ -139,16 +137,6 @@ export class QuickCluster {
     this.#timers.startTerm();
     const term = asTerm((this.state.leader?.term ?? 0) + 1);
     this.submit({ kind: "lead", memberId: asId("m1"), term });
-  }
-
-  /** The new leader starts from a snapshot. Agents and frameworks connect to it by themselves. */
-  failOver(): void {
-    const restored = decodeSnapshot(encodeSnapshot(this.state));
-    assert(restored.ok, "the snapshot is corrupt");
-    this.state = restored.value;
-    checkInvariants(this.state);
-    this.elect();
-    for (const listener of this.listeners) listener.onFailover?.();
   }
 
   #deliver(effects: readonly Effect[]): void {

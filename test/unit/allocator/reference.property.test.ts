@@ -4,11 +4,11 @@
 
 import { enableMapSet, produce } from "immer";
 import { describe, expect, it } from "vitest";
+import { checkAllocator } from "../../../simulations/checkers/state/allocator.ts";
 import {
   type AllocatorState,
   allocate,
   allocateTo,
-  checkAllocator,
   createAllocatorState,
   formatResources,
 } from "../../../src/allocator/index.ts";

@@ -1,4 +1,5 @@
 import { describe, expect, it } from "vitest";
+import { checkAllocator } from "../../../simulations/checkers/state/allocator.ts";
 import {
   type AllocatorState,
   addAgent,
@@ -8,7 +9,6 @@ import {
   allocateTo,
   availableOn,
   canAddToTotals,
-  checkAllocator,
   createAllocatorState,
   formatResources,
   nextFilterExpiry,

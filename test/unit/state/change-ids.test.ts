@@ -1,5 +1,6 @@
 // The bounds of the ids of store changes, and what a retry gets beyond them.
 import { expect, test } from "vitest";
+import { checkInvariants } from "../../../simulations/checkers/state/check-invariants.ts";
 import { newPlaceholders } from "../../../src/host/bundle/redaction/placeholders.ts";
 import { stores as storesRule } from "../../../src/host/bundle/redaction/stores.ts";
 import {
@@ -10,7 +11,6 @@ import {
   OWNER_CHANGE_IDS_MAX,
 } from "../../../src/state/change-ids/limits.ts";
 import { listKeyOf } from "../../../src/state/change-ids/model.ts";
-import { checkInvariants } from "../../../src/state/check-invariants.ts";
 import type { ChangeStore } from "../../../src/state/commands.ts";
 import { decideChangeStore } from "../../../src/state/decide/stores.ts";
 import { evolve } from "../../../src/state/evolve.ts";

@@ -1,8 +1,8 @@
 // The invariant checker detects each kind of corruption applied to a valid state.
 import { expect, it } from "vitest";
+import { checkInvariants } from "../../../simulations/checkers/state/check-invariants.ts";
 import { recoverResources } from "../../../src/allocator/index.ts";
 import { asId } from "../../../src/kernel/ids.ts";
-import { checkInvariants } from "../../../src/state/check-invariants.ts";
 import type { ClusterState, Framework, Task } from "../../../src/state/model.ts";
 import { Cluster, scalars, taskSpec } from "./support/cluster.ts";
 

@@ -13,6 +13,7 @@ import type { WhatifReport } from "../../../src/whatif/report/report.ts";
 import { type Question, whatif } from "../../../src/whatif/whatif.ts";
 import { job } from "../frameworks/jobs/world.ts";
 import { FOREVER, Lab } from "../state/queue/lab.ts";
+import { failOver } from "../state/support/fail-over.ts";
 
 const CHECKED = { cpus: 1, healthChecks: [{ protocol: "COMMAND", command: { value: "check" } }] };
 const newLab = (cpus: number[], hasStores = true) => new Lab({ cpus, preemption: true, hasStores });
@@ -154,7 +155,7 @@ describe("without a change", () => {
     await lab.job("huge", 1, { cpus: 9 });
     lab.behaviors.set("child", () => ({ runMs: 5_000 }));
     lab.defineJob("child", { role: "a" }, { dependencies: [{ id: "manual" }] });
-    lab.cluster.failOver();
+    failOver(lab.cluster);
     lab.jobs.crash(20_000);
     await lab.run(60);
     const { run } = lab.runOf("manual") ?? expect.unreachable();

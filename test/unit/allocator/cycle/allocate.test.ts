@@ -1,10 +1,10 @@
 import { describe, expect, it } from "vitest";
+import { checkAllocator } from "../../../../simulations/checkers/state/allocator.ts";
 import {
   addAgent,
   addFilter,
   allocate,
   allocateTo,
-  checkAllocator,
   clearFilters,
   dominantShare,
   expireFilters,

@@ -1,10 +1,10 @@
 // Allocation of reserved, revocable and shared resources.
 import { describe, expect, it } from "vitest";
+import { checkAllocator } from "../../../../simulations/checkers/state/allocator.ts";
 import {
   type AllocatorState,
   addAgent,
   addFilter,
-  checkAllocator,
   explain,
   type Resources,
   recoverResources,

@@ -1,12 +1,8 @@
 // Hierarchical roles: shares, weights and tie-breaking at every level. The property tests cover the same against the
 // reference allocator.
 import { describe, expect, it } from "vitest";
-import {
-  type AllocatorState,
-  checkAllocator,
-  recoverResources,
-  setWeight,
-} from "../../../../src/allocator/index.ts";
+import { checkAllocator } from "../../../../simulations/checkers/state/allocator.ts";
+import { type AllocatorState, recoverResources, setWeight } from "../../../../src/allocator/index.ts";
 import { cluster, cycle, role, subscribe } from "../helpers.ts";
 
 const unit = "cpus:1;mem:64";

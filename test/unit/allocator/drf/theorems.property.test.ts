@@ -14,7 +14,8 @@
 // Guards: nothing.
 
 import { describe, expect, it } from "vitest";
-import { availableOn, checkAllocator, contains } from "../../../../src/allocator/index.ts";
+import { checkAllocator } from "../../../../simulations/checkers/state/allocator.ts";
+import { availableOn, contains } from "../../../../src/allocator/index.ts";
 import { fc } from "../../../support/seeded.ts";
 import { agent as agentId, res } from "../helpers.ts";
 import {

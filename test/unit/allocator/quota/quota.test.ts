@@ -1,10 +1,10 @@
 // Quota examples. The property tests cover quota against the reference allocator.
 import { describe, expect, it } from "vitest";
+import { checkAllocator } from "../../../../simulations/checkers/state/allocator.ts";
 import {
   type AllocatorState,
   addAgent,
   addFilter,
-  checkAllocator,
   explain,
   type Resources,
   setQuota,

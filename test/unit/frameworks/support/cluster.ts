@@ -24,6 +24,7 @@ import { volumeSupport } from "../../../../src/state/named-volumes/model.ts";
 import { QuickCluster } from "../../../../src/testkit/quick/cluster.ts";
 import { acknowledgementOf, commandOf, inputsOf } from "../../../../src/testkit/quick/protocol.ts";
 import { advanceUntil } from "../../raft/support/virtual-clock.ts";
+import { failOver } from "../../state/support/fail-over.ts";
 import { CallArrivals } from "./call-arrivals.ts";
 import { type AgentOptions, type AgentTask, FRAMEWORK_ID, ScriptedAgent } from "./scripted-agent.ts";
 
@@ -116,7 +117,7 @@ export class TestCluster {
   /** Ends the subscription. */
   failOverMaster(): void {
     this.#subscription = undefined;
-    this.master.failOver();
+    failOver(this.master);
     for (const agent of this.agents.values()) if (agent.status === "up") agent.register();
   }
 

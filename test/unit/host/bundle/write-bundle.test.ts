@@ -3,6 +3,7 @@ import { mkdtemp, readdir, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
+import { checkInvariants } from "../../../../simulations/checkers/state/check-invariants.ts";
 import { applyEntry, decodeLogEntry } from "../../../../src/debugger/index.ts";
 import { redactEvent, redactState } from "../../../../src/host/bundle/redaction/cluster.ts";
 import { newPlaceholders } from "../../../../src/host/bundle/redaction/placeholders.ts";
@@ -17,7 +18,6 @@ import { createNodeDisk } from "../../../../src/host/node/disk.ts";
 import { asId, asIndex, asTerm } from "../../../../src/kernel/ids.ts";
 import { openLog } from "../../../../src/log/index.ts";
 import { LogStorage } from "../../../../src/master/storage/log-storage.ts";
-import { checkInvariants } from "../../../../src/state/check-invariants.ts";
 import { createClusterState, decodeSnapshot, encodeSnapshot } from "../../../../src/state/snapshot.ts";
 
 const HISTORIES = join(import.meta.dirname, "../../../histories");

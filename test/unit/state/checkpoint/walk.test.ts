@@ -2,9 +2,9 @@
 // Guards: data.
 
 import { describe, expect, it } from "vitest";
+import { checkInvariants } from "../../../../simulations/checkers/state/check-invariants.ts";
 import { nodeHash } from "../../../../src/host/node/hash.ts";
 import { asId, type ExecutorId, type Millis, type TaskId } from "../../../../src/kernel/ids.ts";
-import { checkInvariants } from "../../../../src/state/check-invariants.ts";
 import { BeforeImages } from "../../../../src/state/checkpoint/before-images.ts";
 import { CopyOnWrite } from "../../../../src/state/checkpoint/copy-on-write.ts";
 import { createSnapshotDecoder } from "../../../../src/state/checkpoint/decoder.ts";

@@ -3,6 +3,7 @@
 import { describe, expect, it } from "vitest";
 import { frameworkSpec } from "../../../../src/api/convert/frameworks.ts";
 import { asId } from "../../../../src/kernel/ids.ts";
+import { failOver } from "../support/fail-over.ts";
 import { FOREVER, Lab } from "./lab.ts";
 
 const HOUR = 3_600;
@@ -92,7 +93,7 @@ describe("a team that used everything last week", () => {
     await lab.job("filler", 100, { role: "c", instances: 4 });
     for (const role of ["a", "b"])
       await submit(lab, role, jobs, HOUR, { ...run, role, timeLimitSeconds: HOUR });
-    lab.cluster.failOver();
+    failOver(lab.cluster);
     await lab.run(10);
     const expected = lab.queue().map(({ name }) => name[0]);
     await lab.run(7 * HOUR);

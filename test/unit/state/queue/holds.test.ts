@@ -1,6 +1,7 @@
 // No demand starves, and demand that cannot start keeps nothing from the others.
 import { describe, expect, it } from "vitest";
 import { OPEN_ENDED_TIMEOUT_MS_MIN } from "../../../../src/state/scheduling/limits.ts";
+import { failOver } from "../support/fail-over.ts";
 import { FOREVER, Lab } from "./lab.ts";
 
 describe("a 3-CPU task beside a stream of 1-CPU tasks", () => {
@@ -109,7 +110,7 @@ it("keeps the order and the hold across a failover and a restart of the framewor
   await lab.job("small", 5, { role: "b", cpus: 2 });
   const before = lab.queue().map(({ name, position, waitingSince }) => [name, position, waitingSince]);
   const [holdId] = lab.cluster.state.preemption.holds.keys();
-  lab.cluster.failOver();
+  failOver(lab.cluster);
   await lab.run(5);
   lab.services.crash(10_000);
   await lab.run(20);

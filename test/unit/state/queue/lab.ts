@@ -1,6 +1,7 @@
 // A quick cluster with the real jobs and services cores, which records what starts and what is killed. Times are seconds.
+
+import { checkInvariants } from "../../../../simulations/checkers/state/check-invariants.ts";
 import { QueueWorld, workloadOfTask } from "../../../../simulations/worlds/queue/world.ts";
-import { checkInvariants } from "../../../../src/state/check-invariants.ts";
 import type { Event } from "../../../../src/state/events.ts";
 import { listQueue, type QueueEntry } from "../../../../src/state/scheduling/reports/listing.ts";
 import type { QuickBehavior } from "../../../../src/testkit/quick/agent.ts";

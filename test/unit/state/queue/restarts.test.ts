@@ -1,6 +1,7 @@
 // A service keeps its resources and its quota while a job array with one-hour tasks waits for them.
 import { describe, expect, test } from "vitest";
 import { RESTART_HOLD_MS } from "../../../../src/state/scheduling/restarts/limits.ts";
+import { failOver } from "../support/fail-over.ts";
 import { Lab } from "./lab.ts";
 
 const HOUR = 3_600;
@@ -70,7 +71,7 @@ describe.each(Object.entries(FULL))("when the array fills the %s", (_, options) 
     lab.services.crash(2 * RESTART_HOLD_MS);
     crash(lab);
     await lab.run(10);
-    lab.cluster.failOver();
+    failOver(lab.cluster);
     await lab.run((2 * RESTART_HOLD_MS) / 1_000);
     expectRestarted(lab);
   });

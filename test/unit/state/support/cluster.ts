@@ -1,4 +1,6 @@
 // A small test cluster that turns commands into effects, checks every invariant and records the log.
+
+import { checkInvariants } from "../../../../simulations/checkers/state/check-invariants.ts";
 import type { Resources } from "../../../../src/allocator/index.ts";
 import type { EncodedMessage } from "../../../../src/kernel/encoded-message.ts";
 import {
@@ -13,7 +15,6 @@ import {
   type StreamId,
   type TaskId,
 } from "../../../../src/kernel/ids.ts";
-import { checkInvariants } from "../../../../src/state/check-invariants.ts";
 import { decodeEntry, type Entry, encodeEntry } from "../../../../src/state/codec.ts";
 import type {
   Command,

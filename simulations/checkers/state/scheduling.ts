@@ -1,9 +1,14 @@
 // Invariants of stated demand and preemptions.
 
-import { assert } from "../../../kernel/assert.ts";
-import type { ClusterState } from "../../model.ts";
-import { DEMANDS_MAX, HOLDS_MAX, LAUNCH_BACKOFFS_MAX, PREEMPTIONS_MAX } from "../limits.ts";
-import { CRASH_LOOPS_MAX, RESTART_HOLDS_MAX } from "../restarts/limits.ts";
+import { assert } from "../../../src/kernel/assert.ts";
+import type { ClusterState } from "../../../src/state/model.ts";
+import {
+  DEMANDS_MAX,
+  HOLDS_MAX,
+  LAUNCH_BACKOFFS_MAX,
+  PREEMPTIONS_MAX,
+} from "../../../src/state/scheduling/limits.ts";
+import { CRASH_LOOPS_MAX, RESTART_HOLDS_MAX } from "../../../src/state/scheduling/restarts/limits.ts";
 
 export function checkPreemption(state: ClusterState): void {
   const { statements, active, launchBackoffs, holds, restartHolds, crashLoops } = state.preemption;

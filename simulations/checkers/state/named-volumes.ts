@@ -1,18 +1,18 @@
 // Invariants that tie named volumes to the agents' persistent volumes.
-import { containsWhole } from "../../allocator/index.ts";
-import { assert } from "../../kernel/assert.ts";
-import { agentTotal } from "../agent-resources.ts";
-import { agentOf } from "../lookups.ts";
-import type { ClusterState } from "../model.ts";
-import { persistentDisk } from "./disk.ts";
+import { containsWhole } from "../../../src/allocator/index.ts";
+import { assert } from "../../../src/kernel/assert.ts";
+import { agentTotal } from "../../../src/state/agent-resources.ts";
+import { agentOf } from "../../../src/state/lookups.ts";
+import type { ClusterState } from "../../../src/state/model.ts";
+import { persistentDisk } from "../../../src/state/named-volumes/disk.ts";
 import {
   findNamedVolume,
   NAMED_VOLUMES_MAX,
   NAMED_VOLUMES_ROLE,
   namedVolumeId,
   persistentVolumeOf,
-} from "./model.ts";
-import { allImages, imagesOn } from "./rbd/model.ts";
+} from "../../../src/state/named-volumes/model.ts";
+import { allImages, imagesOn } from "../../../src/state/named-volumes/rbd/model.ts";
 
 export function checkNamedVolumes(state: ClusterState): void {
   assert(state.namedVolumes.size <= NAMED_VOLUMES_MAX, "more named volumes than allowed");

@@ -1,12 +1,12 @@
 // Checks that the ledger's accounts match what the tasks and executors hold.
-import { assert } from "../../kernel/assert.ts";
-import { isDeepEqual } from "../../kernel/deep-equal.ts";
-import type { ClusterState, Executor, Task } from "../model.ts";
-import { topLevelRole } from "../namespaces/held.ts";
-import { countPairs, pairsOf, setPair } from "../pairs.ts";
-import { executorKey } from "./accounts.ts";
-import { accountKey, labelsOf, NO_LABELS } from "./consumers.ts";
-import { type Account, addScalars, noAmounts } from "./model.ts";
+import { assert } from "../../../src/kernel/assert.ts";
+import { isDeepEqual } from "../../../src/kernel/deep-equal.ts";
+import { executorKey } from "../../../src/state/accounting/accounts.ts";
+import { accountKey, labelsOf, NO_LABELS } from "../../../src/state/accounting/consumers.ts";
+import { type Account, addScalars, noAmounts } from "../../../src/state/accounting/model.ts";
+import type { ClusterState, Executor, Task } from "../../../src/state/model.ts";
+import { topLevelRole } from "../../../src/state/namespaces/held.ts";
+import { countPairs, pairsOf, setPair } from "../../../src/state/pairs.ts";
 
 export function checkLedger({ ledger, frameworks }: ClusterState): void {
   if (ledger === undefined) return;

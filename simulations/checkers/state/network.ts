@@ -1,13 +1,13 @@
 // The invariants of the cluster network.
 
-import { assert } from "../../kernel/assert.ts";
-import { overlaps } from "../../kernel/cidr.ts";
-import { prefixOf } from "../../kernel/namespaced-names.ts";
-import { CLUSTER_NETWORK } from "../../kernel/network-names.ts";
-import type { ClusterState } from "../model.ts";
-import { NAMED_NETWORKS_MAX, VIRTUAL_ADDRESSES_MAX } from "./limits.ts";
-import { type NetworkState, virtualAddressNames } from "./model.ts";
-import { attachedTasks } from "./usage.ts";
+import { assert } from "../../../src/kernel/assert.ts";
+import { overlaps } from "../../../src/kernel/cidr.ts";
+import { prefixOf } from "../../../src/kernel/namespaced-names.ts";
+import { CLUSTER_NETWORK } from "../../../src/kernel/network-names.ts";
+import type { ClusterState } from "../../../src/state/model.ts";
+import { NAMED_NETWORKS_MAX, VIRTUAL_ADDRESSES_MAX } from "../../../src/state/network/limits.ts";
+import { type NetworkState, virtualAddressNames } from "../../../src/state/network/model.ts";
+import { attachedTasks } from "../../../src/state/network/usage.ts";
 
 export function checkNetwork(state: ClusterState): void {
   assert(state.network.networks.size <= NAMED_NETWORKS_MAX, "too many named networks");

@@ -1,11 +1,15 @@
 // The invariants of namespaces.
 
-import { formatMember } from "../../access/namespaces.ts";
-import { assert } from "../../kernel/assert.ts";
-import { isDeepEqual } from "../../kernel/deep-equal.ts";
-import type { ClusterState } from "../model.ts";
-import { countExecutor, countTask } from "./held.ts";
-import { CONFINED_PRINCIPALS_MAX, NAMESPACE_MEMBERS_MAX, NAMESPACES_MAX } from "./limits.ts";
+import { formatMember } from "../../../src/access/namespaces.ts";
+import { assert } from "../../../src/kernel/assert.ts";
+import { isDeepEqual } from "../../../src/kernel/deep-equal.ts";
+import type { ClusterState } from "../../../src/state/model.ts";
+import { countExecutor, countTask } from "../../../src/state/namespaces/held.ts";
+import {
+  CONFINED_PRINCIPALS_MAX,
+  NAMESPACE_MEMBERS_MAX,
+  NAMESPACES_MAX,
+} from "../../../src/state/namespaces/limits.ts";
 
 export function checkNamespaces(state: ClusterState): void {
   const { namespaces, confined, tokens } = state;

@@ -1,7 +1,7 @@
 // The invariants of the ids of store changes.
-import { assert } from "../../kernel/assert.ts";
-import type { ClusterState } from "../model.ts";
-import { CHANGE_IDS_MAX, OWNER_CHANGE_ID_LISTS_MAX } from "./limits.ts";
+import { assert } from "../../../src/kernel/assert.ts";
+import { CHANGE_IDS_MAX, OWNER_CHANGE_ID_LISTS_MAX } from "../../../src/state/change-ids/limits.ts";
+import type { ClusterState } from "../../../src/state/model.ts";
 
 /** One for each kind of list. */
 const OVERFLOW_LISTS = 2;

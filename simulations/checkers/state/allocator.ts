@@ -1,20 +1,26 @@
 // Checks the allocator's invariants by recomputing every derived value and comparing it with the stored one. Used by
 // tests and the simulator; too slow to run after every event.
 
-import { assert } from "../kernel/assert.ts";
-import { type AgentId, compareText, type RoleName } from "../kernel/ids.ts";
-import { traitsOf } from "../placement/resources/metadata.ts";
-import { contains, equal, scalarOf, sum } from "../placement/resources/resources.ts";
-import { withoutRevocable } from "../placement/resources/revocable.ts";
-import { emptyCapabilityCounts, updateCapabilityCounts } from "./capabilities.ts";
-import { isBlocking, isContender, offerableTo } from "./filters/blocking.ts";
-import { WEIGHT_MILLIS_DEFAULT } from "./limits.ts";
-import { clientOf, frameworkOf, roleOf } from "./lookups.ts";
-import type { AgentEntry, AllocatorState } from "./model.ts";
-import { addOfferable } from "./quota/offerable-sums.ts";
-import { addQuantities, type Quantities } from "./resources/quantities.ts";
-import { exclusiveOf, freeOf, oneCopyEach, sharedOf, unallocatedOf } from "./resources/shared.ts";
-import { parentOf, withAncestors } from "./role-tree.ts";
+import { emptyCapabilityCounts, updateCapabilityCounts } from "../../../src/allocator/capabilities.ts";
+import { isBlocking, isContender, offerableTo } from "../../../src/allocator/filters/blocking.ts";
+import { WEIGHT_MILLIS_DEFAULT } from "../../../src/allocator/limits.ts";
+import { clientOf, frameworkOf, roleOf } from "../../../src/allocator/lookups.ts";
+import type { AgentEntry, AllocatorState } from "../../../src/allocator/model.ts";
+import { addOfferable } from "../../../src/allocator/quota/offerable-sums.ts";
+import { addQuantities, type Quantities } from "../../../src/allocator/resources/quantities.ts";
+import {
+  exclusiveOf,
+  freeOf,
+  oneCopyEach,
+  sharedOf,
+  unallocatedOf,
+} from "../../../src/allocator/resources/shared.ts";
+import { parentOf, withAncestors } from "../../../src/allocator/role-tree.ts";
+import { assert } from "../../../src/kernel/assert.ts";
+import { type AgentId, compareText, type RoleName } from "../../../src/kernel/ids.ts";
+import { traitsOf } from "../../../src/placement/resources/metadata.ts";
+import { contains, equal, scalarOf, sum } from "../../../src/placement/resources/resources.ts";
+import { withoutRevocable } from "../../../src/placement/resources/revocable.ts";
 
 /** Throws an InvariantError for the first violated invariant. */
 export function checkAllocator(s: AllocatorState): void {

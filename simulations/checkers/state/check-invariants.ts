@@ -3,7 +3,6 @@
 
 import {
   add,
-  checkAllocator,
   contains,
   equal,
   exclusiveOf,
@@ -11,17 +10,14 @@ import {
   QuotaPlan,
   type Resources,
   WEIGHT_MILLIS_DEFAULT,
-} from "../allocator/index.ts";
-import { assert } from "../kernel/assert.ts";
-import type { AgentId, FrameworkId, RoleName } from "../kernel/ids.ts";
-import { isRevocable } from "../placement/resources/revocable.ts";
-import { checkLedger } from "./accounting/invariants.ts";
-import { agentTotal, allocatableTotal } from "./agent-resources.ts";
-import { checkChangeIds } from "./change-ids/invariants.ts";
-import { isRemote } from "./evolve/agents.ts";
-import { isOfferable } from "./evolve/availability.ts";
-import { executorsOn } from "./evolve/executors.ts";
-import { checkImages } from "./images/catalog.ts";
+} from "../../../src/allocator/index.ts";
+import { assert } from "../../../src/kernel/assert.ts";
+import type { AgentId, FrameworkId, RoleName } from "../../../src/kernel/ids.ts";
+import { isRevocable } from "../../../src/placement/resources/revocable.ts";
+import { agentTotal, allocatableTotal } from "../../../src/state/agent-resources.ts";
+import { isRemote } from "../../../src/state/evolve/agents.ts";
+import { isOfferable } from "../../../src/state/evolve/availability.ts";
+import { executorsOn } from "../../../src/state/evolve/executors.ts";
 import {
   AGENTS_MAX,
   CERTIFICATES_MAX,
@@ -44,21 +40,25 @@ import {
   UNREACHABLE_TASKS_MAX,
   WEIGHTS_MAX,
   WHITELIST_HOSTS_MAX,
-} from "./limits.ts";
-import { frameworkOf, isConnected } from "./lookups.ts";
-import { findMaintenance, isDown, machineKey } from "./machines.ts";
-import type { Agent, ClusterState, Framework, Task } from "./model.ts";
-import { checkNamedVolumes } from "./named-volumes/invariants.ts";
-import { checkNamespaces } from "./namespaces/invariants.ts";
-import { checkNetwork } from "./network/invariants.ts";
-import { countPairs, pairsOf } from "./pairs.ts";
-import { DEFAULT_POLICY, policyChanges, withChanges } from "./policy.ts";
-import { checkPreemption } from "./scheduling/log/invariants.ts";
-import { SECRET_STORE } from "./secrets/store.ts";
-import { isTerminal } from "./statuses.ts";
-import { changeSize, entrySize, storeIdOf } from "./stores.ts";
-import { subtractUses, usesOf } from "./usage.ts";
-import { volumeKey, volumesIn } from "./volumes.ts";
+} from "../../../src/state/limits.ts";
+import { frameworkOf, isConnected } from "../../../src/state/lookups.ts";
+import { findMaintenance, isDown, machineKey } from "../../../src/state/machines.ts";
+import type { Agent, ClusterState, Framework, Task } from "../../../src/state/model.ts";
+import { countPairs, pairsOf } from "../../../src/state/pairs.ts";
+import { DEFAULT_POLICY, policyChanges, withChanges } from "../../../src/state/policy.ts";
+import { SECRET_STORE } from "../../../src/state/secrets/store.ts";
+import { isTerminal } from "../../../src/state/statuses.ts";
+import { changeSize, entrySize, storeIdOf } from "../../../src/state/stores.ts";
+import { subtractUses, usesOf } from "../../../src/state/usage.ts";
+import { volumeKey, volumesIn } from "../../../src/state/volumes.ts";
+import { checkLedger } from "./accounting.ts";
+import { checkAllocator } from "./allocator.ts";
+import { checkChangeIds } from "./change-ids.ts";
+import { checkImages } from "./images.ts";
+import { checkNamedVolumes } from "./named-volumes.ts";
+import { checkNamespaces } from "./namespaces.ts";
+import { checkNetwork } from "./network.ts";
+import { checkPreemption } from "./scheduling.ts";
 
 /** @throws InvariantError for the first invariant that is violated */
 export function checkInvariants(state: ClusterState): void {
