@@ -51,6 +51,7 @@ const PACKAGES = {
   "qemu-system-x86_64": "qemu-system-x86",
   "redis-server": "redis-server",
   rsync: "rsync",
+  rsyslogd: "rsyslog",
   restic: "restic",
   runc: "runc",
   sbatch: "slurm-client",
@@ -68,6 +69,7 @@ const PACKAGES = {
   "/usr/bin/chromium-headless-shell": "chromium-headless-shell",
   "/usr/lib/cni/bridge": "containernetworking-plugins",
   "/usr/lib/python3/dist-packages/marathon": "python3-marathon",
+  "/var/lib/dpkg/info/rsyslog-gnutls.list": "rsyslog-gnutls",
 } as const;
 
 export type Program = keyof typeof PACKAGES;
@@ -82,6 +84,7 @@ const UNITS: Readonly<Record<string, string>> = {
   postgresql: "postgresql",
   prometheus: "prometheus",
   "redis-server": "redis-server",
+  rsyslog: "rsyslog",
   slurmctld: "slurmctld",
   slurmd: "slurmd",
 };
