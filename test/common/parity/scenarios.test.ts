@@ -250,7 +250,9 @@ test.real("the removal of one service that cannot start does not finish the othe
   await kim.run("service rm one");
   await kim.shows("events one", "shop/one deleted");
   expect(await kim.run("events two")).not.toContain("deployment");
-  expect(JSON.parse(await kim.get("/v2/deployments"))).toMatchObject([{ affectedApps: ["/shop/two"] }]);
+  expect(JSON.parse(await kim.get("/v2/deployments"))).toContainEqual(
+    expect.objectContaining({ affectedApps: ["/shop/two"] }),
+  );
   await expectWhy(kim, "two", ["Service /shop/two: 0 of 1 running.", TOO_LARGE]);
 });
 

@@ -34,7 +34,13 @@ const ROUND_MS = 500;
 const QUIET_MS = 3_500;
 const TRIAL_MS_MAX = 25_000;
 const NS_PER_MS = 1_000_000n;
-const POLICY = { ...DEFAULT_WORKLOAD_POLICY, hostNetwork: true, privileged: true, plainProcesses: true };
+const POLICY = {
+  ...DEFAULT_WORKLOAD_POLICY,
+  hostNetwork: true,
+  privileged: true,
+  plainProcesses: true,
+  root: "all",
+} as const;
 
 export class Trial {
   readonly clock = new ManualClock();
