@@ -1,4 +1,6 @@
 // Looks up the namespaces that an authenticated principal belongs to.
+
+import { pushTo } from "../kernel/lists.ts";
 import {
   formatMember,
   isAtLeast,
@@ -87,9 +89,7 @@ function indexMembers(namespaces: NamespaceTables["namespaces"]): MemberIndex {
   const index = new Map<string, Membership[]>();
   for (const { name: namespace, members } of namespaces.values()) {
     for (const member of members) {
-      const memberships = index.get(memberKey(member)) ?? [];
-      memberships.push({ namespace, role: member.role });
-      index.set(memberKey(member), memberships);
+      pushTo(index, memberKey(member), { namespace, role: member.role });
     }
   }
   return index;

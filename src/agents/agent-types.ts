@@ -154,7 +154,6 @@ export interface AgentSettings
   readonly knownIds?: readonly string[] | undefined;
   readonly executorRegistrationMsMax?: number;
   readonly executorReregistrationMsMax?: number;
-  readonly masterBackoffMsMax?: number;
 }
 
 export interface Agent {

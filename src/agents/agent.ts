@@ -173,9 +173,6 @@ class AgentDriver implements Agent {
     });
     this.#link = new MasterLink({
       ...options,
-      ...(options.settings.masterBackoffMsMax === undefined
-        ? {}
-        : { backoffMsMax: options.settings.masterBackoffMsMax }),
       launchProblem: () => this.#launchHealth.problem(),
       gpuReport: () => this.#gpus?.report(),
       onRefused: () => this.#gpus?.onRefused() === true,

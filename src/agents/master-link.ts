@@ -53,7 +53,6 @@ export interface MasterLinkOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly logger: Logger;
-  readonly backoffMsMax?: number;
   /** Reported with every pong. */
   readonly isDnsBlocked?: (() => boolean) | undefined;
   /** Reported with every pong. */
@@ -457,8 +456,7 @@ export class MasterLink {
    */
   #nextWaitMs(): number {
     const round = Math.floor(this.#failures++ / this.#options.masters.length);
-    const msMax = this.#options.backoffMsMax ?? CONNECT_BACKOFF_MS_MAX;
-    const backoffMs = Math.min(CONNECT_BACKOFF_MS_MIN * 2 ** Math.min(round, 30), msMax);
+    const backoffMs = Math.min(CONNECT_BACKOFF_MS_MIN * 2 ** Math.min(round, 30), CONNECT_BACKOFF_MS_MAX);
     return backoffMs + below(this.#options.random, backoffMs);
   }
 

@@ -95,9 +95,6 @@ export interface ApiContext extends BaseContext {
   readonly observeCall: CallObserver | null;
 }
 
-/** Enough for the handlers that a simulated master serves too. */
-export type GatedContext = BaseContext & Pick<ApiContext, "gate">;
-
 export function newStreamId(context: BaseContext): StreamId {
   return asId<StreamId>(randomUuid(context.random));
 }

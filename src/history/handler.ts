@@ -164,33 +164,8 @@ const DETAILS: Readonly<
   jobs: (state, id, inflate, _decoders, query) => jobDetail(state, id, inflate, query.embed !== "taskCounts"),
   "workload-tasks": (state, id, _inflate, decoders, query) => workloadTasks(state, id, decoders, query),
 };
-const VIEW_NAMES = [
-  ...Object.keys(VIEWS),
-  "deployers",
-  "events",
-  "marks",
-  "timeline",
-  "last-change",
-  "regression",
-  "secrets",
-  "compare",
-  "span",
-  "whatif",
-  "why",
-  "queue",
-  "placement",
-];
-/** Every path that `handleHistoryRequest` serves. */
-export const HISTORY_PATHS: readonly string[] = [
-  ...VIEW_NAMES,
-  ...Object.keys(DETAILS).map((view) => `${view}/{id}`),
-  "definitions/{id}",
-  "tasks/{framework}/{task}",
-];
-const POINT_IN_TIME_SYNTAX = "a log index or a time such as 2026-12-21T03:12:00Z";
-
 /** The views that read log entries or marks, even without `at`. */
-const PAST_VIEWS: ReadonlySet<string | undefined> = new Set([
+const PAST_VIEWS: ReadonlySet<string> = new Set([
   "deployers",
   "events",
   "marks",
@@ -202,10 +177,19 @@ const PAST_VIEWS: ReadonlySet<string | undefined> = new Set([
   "span",
   "whatif",
 ]);
+const VIEW_NAMES = [...Object.keys(VIEWS), ...PAST_VIEWS, "why", "queue", "placement"];
+/** Every path that `handleHistoryRequest` serves. */
+export const HISTORY_PATHS: readonly string[] = [
+  ...VIEW_NAMES,
+  ...Object.keys(DETAILS).map((view) => `${view}/{id}`),
+  "definitions/{id}",
+  "tasks/{framework}/{task}",
+];
+const POINT_IN_TIME_SYNTAX = "a log index or a time such as 2026-12-21T03:12:00Z";
 
 /** Whether the request needs more than the current state. */
 export function readsPast({ path, query }: HistoryRequest): boolean {
-  return query.at !== undefined || PAST_VIEWS.has(splitPath(path)?.[0]);
+  return query.at !== undefined || PAST_VIEWS.has(splitPath(path)?.[0] ?? "");
 }
 
 export async function handleHistoryRequest(

@@ -1,4 +1,4 @@
-// Replacements for spreading a list into a call, which throws a RangeError from about 120,000 items on.
+// Helpers for lists. Several replace spreading a list into a call, which throws a RangeError from about 120,000 items on.
 
 /** Appends the items to the list. */
 export function pushAll<Item>(list: Item[], items: Iterable<Item>): void {
@@ -28,12 +28,7 @@ export function replaceAll<Item>(list: Item[], items: Iterable<Item>): void {
 /** As `Map.groupBy`, which Node 20 lacks. */
 export function groupBy<Item, Key>(items: Iterable<Item>, keyOf: (item: Item) => Key): Map<Key, Item[]> {
   const groups = new Map<Key, Item[]>();
-  for (const item of items) {
-    const key = keyOf(item);
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [item]);
-    else group.push(item);
-  }
+  for (const item of items) pushTo(groups, keyOf(item), item);
   return groups;
 }
 
@@ -71,4 +66,22 @@ export function takeInTurns<Item>(
 export function mapIfChanged<Item>(items: readonly Item[], replace: (item: Item) => Item): readonly Item[] {
   const replaced = items.map(replace);
   return replaced.every((item, at) => item === items[at]) ? items : replaced;
+}
+
+/** Appends the value to the list of its key, which it creates if necessary. */
+export function pushTo<Key, Value>(lists: Map<Key, Value[]>, key: Key, value: Value): void {
+  const list = lists.get(key);
+  if (list === undefined) lists.set(key, [value]);
+  else list.push(value);
+}
+
+/** Always copies, so the result owns its buffer. */
+export function concatBytes(chunks: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
+  const bytes = new Uint8Array(chunks.reduce((sum, { length }) => sum + length, 0));
+  let at = 0;
+  for (const chunk of chunks) {
+    bytes.set(chunk, at);
+    at += chunk.length;
+  }
+  return bytes;
 }

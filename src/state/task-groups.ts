@@ -1,4 +1,6 @@
 // Task groups. A group is delivered to its agent as a whole, and killed as a whole until it has been delivered.
+
+import { pushTo } from "../kernel/lists.ts";
 import type { TaskGroupLaunched, TaskLaunched } from "./events.ts";
 import { taskOf } from "./lookups.ts";
 import type { Agent, ClusterState, Framework, Task } from "./model.ts";
@@ -26,9 +28,7 @@ export function groupsOn(state: ClusterState, agent: Agent): ReadonlyMap<number,
   for (const [frameworkId, taskId] of pairsOf(agent.tasks)) {
     const task = taskOf(state, frameworkId, taskId);
     if (task.group === undefined) continue;
-    const others = groups.get(task.group.number);
-    if (others === undefined) groups.set(task.group.number, [task]);
-    else others.push(task);
+    pushTo(groups, task.group.number, task);
   }
   return groups;
 }

@@ -16,6 +16,7 @@ import type {
 import { BRIDGE } from "../../contract/container-options/network-spec.ts";
 import type { NetworkTableFrame, TableResponse } from "../../contract/network-table/frames.ts";
 import type { NetworkInfo } from "../../contract/types.ts";
+import { Semaphore } from "../../kernel/concurrency/semaphore.ts";
 import type { TaskScope } from "../../kernel/namespaced-names.ts";
 import { isAtLeast } from "../../kernel/network/encryption-stages.ts";
 import type { Logger } from "../../kernel/ports.ts";
@@ -23,7 +24,6 @@ import { readConfigurations } from "../networks/configurations.ts";
 import { HostWatcher } from "../networks/host-watcher.ts";
 import { RepairLoop } from "../networks/repair-loop.ts";
 import type { ClusterNetworkLink } from "../ports.ts";
-import { Semaphore } from "../runtimes/semaphore.ts";
 import { ContainerRules } from "./container-rules.ts";
 import { DataPath } from "./data-path.ts";
 import type { PreparedHost } from "./delegation.ts";

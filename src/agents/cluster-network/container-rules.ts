@@ -2,10 +2,10 @@
 // only a default network have none, which spares their packets a second connection tracking.
 import { join } from "node:path";
 import { isDefaultNetwork } from "../../contract/cluster-network.ts";
+import { Semaphore } from "../../kernel/concurrency/semaphore.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import { NETWORK_CHANGES_IN_FLIGHT_MAX } from "../networks/limits.ts";
 import { NFT_FROM_INPUT, runOrThrow } from "../networks/programs.ts";
-import { Semaphore } from "../runtimes/semaphore.ts";
 import { type ContainerRuleset, containerRuleset, DOCKER_DNS } from "./container-ruleset.ts";
 import { contains, type Layout } from "./layout.ts";
 import type { NetworkTable } from "./table.ts";

@@ -2,6 +2,7 @@
 // each row, so the commands for a change cover only what differs.
 import { createHash } from "node:crypto";
 import { CLUSTER_NETWORK, type VirtualAddress } from "../../contract/cluster-network.ts";
+import { pushTo } from "../../kernel/lists.ts";
 import { assignSlots } from "./backend-slots.ts";
 import { type Fenced, fencedIn } from "./fences.ts";
 import { NFT_TABLE } from "./limits.ts";
@@ -175,22 +176,16 @@ class Batch {
   readonly #added = new Map<string, string[]>();
 
   delete({ set, key }: Element): void {
-    append(this.#deleted, `delete element ${NFT_TABLE} ${set}`, key);
+    pushTo(this.#deleted, `delete element ${NFT_TABLE} ${set}`, key);
   }
 
   add({ set, key, value }: Element): void {
-    append(this.#added, `add element ${NFT_TABLE} ${set}`, value === undefined ? key : `${key} : ${value}`);
+    pushTo(this.#added, `add element ${NFT_TABLE} ${set}`, value === undefined ? key : `${key} : ${value}`);
   }
 
   commands(): readonly string[] {
     return [...this.#deleted, ...this.#added].map(([command, items]) => `${command} { ${items.join(", ")} }`);
   }
-}
-
-function append(lists: Map<string, string[]>, key: string, item: string): void {
-  const list = lists.get(key) ?? [];
-  list.push(item);
-  lists.set(key, list);
 }
 
 /** A hash, because a framework chooses the network's name. */

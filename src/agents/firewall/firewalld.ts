@@ -1,8 +1,8 @@
 // Makes firewalld forward the containers' traffic and accept their DNS queries, with two policies of Tepui's own. The
 // containers get no zone of their own, so the operator's zones decide which of the host's other ports they can reach.
 
+import { Semaphore } from "../../kernel/concurrency/semaphore.ts";
 import { isInSubnet } from "../networks/default-bridge.ts";
-import { Semaphore } from "../runtimes/semaphore.ts";
 import {
   callFirewalld,
   firewalldMajorVersion,

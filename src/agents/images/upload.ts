@@ -8,6 +8,7 @@ import { pipeline } from "node:stream/promises";
 import { IMAGE_ARCHIVE_BYTES_MAX, IMAGE_CONFIG_BYTES_MAX } from "../../contract/images/limits.ts";
 import { measureDisk } from "../../contract/metrics/disk-space.ts";
 import { isMessageObject } from "../../kernel/is-object.ts";
+import { parseJson } from "../../kernel/text/json.ts";
 import type { MakeRoom } from "../ports.ts";
 import { decompress, prepend } from "./compression.ts";
 import { ImageRefusal } from "./local-images.ts";
@@ -30,21 +31,13 @@ export async function readOptions(body: AsyncIterable<Uint8Array>): Promise<{
     head = Buffer.concat([head, next.value]);
   }
   const end = head.indexOf("\n");
-  const options = end < 0 ? undefined : tryParse(head.toString("utf8", 0, end));
+  const options = end < 0 ? undefined : parseJson(head.toString("utf8", 0, end));
   if (!isMessageObject(options))
     throw new ImageRefusal(
       400,
       `The body must start with a line of JSON of at most ${OPTIONS_BYTES_MAX} bytes`,
     );
   return { options, rest: prepend(head.subarray(end + 1), chunks) };
-}
-
-function tryParse(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 interface UploadOptions {

@@ -12,6 +12,7 @@ import type {
   NetworkRequest,
   NetworkSpec,
 } from "../../contract/container-options/network-types.ts";
+import { Semaphore } from "../../kernel/concurrency/semaphore.ts";
 import { asId, type ContainerId } from "../../kernel/ids.ts";
 import type { TaskScope } from "../../kernel/namespaced-names.ts";
 import type { Logger } from "../../kernel/ports.ts";
@@ -29,7 +30,6 @@ import { localMember } from "../cluster-network/table.ts";
 import { allowInFirewalld, removeFromFirewalld } from "../firewall/firewalld.ts";
 import { customSources, localSources } from "../firewall/sources.ts";
 import type { DnsServers, Networks } from "../ports.ts";
-import { Semaphore } from "../runtimes/semaphore.ts";
 import { type Attachment, type AttachTarget, attach, detach, planAttachment } from "./attachment.ts";
 import { bridgeRepairs, bridgesOf } from "./bridge-link.ts";
 import {

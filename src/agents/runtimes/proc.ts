@@ -4,6 +4,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { uptime } from "node:os";
 import { setImmediate as nextTick, setTimeout as pause } from "node:timers/promises";
+import { groupBy } from "../../kernel/lists.ts";
 
 /** Minimum interval between scans of /proc, so that a thousand tasks exiting together share a few scans. */
 const SCAN_INTERVAL_MS_MIN = 100;
@@ -175,13 +176,7 @@ function lastPid(): number {
 }
 
 function bySession(live: readonly ProcessStat[]): ReadonlyMap<number, readonly ProcessStat[]> {
-  const sessions = new Map<number, ProcessStat[]>();
-  for (const stat of live) {
-    const members = sessions.get(stat.session);
-    if (members === undefined) sessions.set(stat.session, [stat]);
-    else members.push(stat);
-  }
-  return sessions;
+  return groupBy(live, ({ session }) => session);
 }
 
 export async function processIds(): Promise<readonly number[]> {

@@ -4,7 +4,7 @@ import { type ContainerRecord, isTerminal, kindOf } from "../checkpoints/records
 import { executorLimits, podLimits, sharesMemory } from "../container-spec/resource-limits.ts";
 import { updateExecutorGpus } from "../gpus/assignment.ts";
 import { withinNamespace } from "../policy/namespace-limits.ts";
-import type { ContainerLimits } from "../runtime.ts";
+import { type ContainerLimits, requestBytesOf } from "../runtime.ts";
 import { tasksWithin } from "../views/agent-state.ts";
 import { type Core, emitEffect, nestedContainers, saveContainer, tasksIn } from "./core.ts";
 
@@ -73,18 +73,14 @@ function nextLimits(desired: ContainerLimits, before: ContainerLimits): Containe
   return {
     ...desired,
     memoryBytes: shrinks === true ? desired.memoryBytes : grownBytes,
-    softMemoryBytes: softMemoryLimit(desired),
+    softMemoryBytes: requestBytesOf(desired),
     ...(pids === undefined ? {} : { pids }),
     ...(delegates === undefined ? {} : { delegates }),
     ...(shrinks === undefined ? {} : { shrinks }),
   };
 }
 
-function softMemoryLimit({ memoryBytes, softMemoryBytes }: ContainerLimits): number {
-  return softMemoryBytes ?? memoryBytes;
-}
-
 function areLimitsEqual(a: ContainerLimits, b: ContainerLimits): boolean {
   const keys = ["cpuMillis", "cpuHard", "cpuQuotaMillis", "memoryBytes"] as const;
-  return keys.every((key) => a[key] === b[key]) && softMemoryLimit(a) === softMemoryLimit(b);
+  return keys.every((key) => a[key] === b[key]) && requestBytesOf(a) === requestBytesOf(b);
 }

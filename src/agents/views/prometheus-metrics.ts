@@ -1,5 +1,5 @@
 // The agent's Prometheus metrics.
-import { counter, gauge, type Labels, type MetricFamily } from "../../contract/metrics/metric.ts";
+import { byLabel, counter, gauge, type MetricFamily } from "../../contract/metrics/metric.ts";
 import type { AgentState } from "./agent-state.ts";
 import { usedResources } from "./legacy-state.ts";
 import { countContainers, countTasks } from "./mesos-metrics.ts";
@@ -70,11 +70,4 @@ function resourceMetrics(agentState: AgentState): readonly MetricFamily[] {
       [{ kind: "used" }, sumScalar(used, scalar) * unit],
     ]),
   );
-}
-
-function byLabel(
-  label: string,
-  values: Readonly<Record<string, number>>,
-): readonly (readonly [Labels, number])[] {
-  return Object.entries(values).map(([name, value]) => [{ [label]: name }, value]);
 }

@@ -15,7 +15,7 @@ import { type Replacement, selectReplacementAgent } from "../../state/admission/
 import type { PlannedTask } from "../../state/admission/tasks.ts";
 import type { ClusterState, Framework } from "../../state/model.ts";
 import { authorizeOwnFramework } from "../auth/own-framework.ts";
-import { confirmReply, type GatedContext } from "../context.ts";
+import { type ApiContext, confirmReply } from "../context.ts";
 import { taskVolumes } from "../convert/named-volumes.ts";
 import { resourcesFromWire } from "../convert/resources.ts";
 import { isString, parseJsonFields } from "../endpoints/json-body.ts";
@@ -29,7 +29,7 @@ interface Query extends Replacement {
   readonly infos: readonly TaskInfo[];
 }
 
-export async function checkAdmission(context: GatedContext, request: PathRequest): Promise<Reply> {
+export async function checkAdmission(context: ApiContext, request: PathRequest): Promise<Reply> {
   const fields = parseJsonFields(request.body);
   const state = context.master.state();
   const framework = state.frameworks.get(asId<FrameworkId>(String(fields.frameworkId)));
@@ -46,7 +46,7 @@ export async function checkAdmission(context: GatedContext, request: PathRequest
   return await confirmReply(context, legacyJson(JSON.stringify(verdict), null), request.target);
 }
 
-async function decide({ admission, clock }: GatedContext, query: Query): Promise<AdmissionVerdict> {
+async function decide({ admission, clock }: ApiContext, query: Query): Promise<AdmissionVerdict> {
   const choice = await admission?.choose((state, refusals) =>
     selectReplacementAgent(state, clock.wallMs(), query, refusals),
   );
@@ -107,7 +107,7 @@ function isIds(value: unknown): value is readonly string[] {
 }
 
 function authorizeTasks(
-  { gate, master }: GatedContext,
+  { gate, master }: ApiContext,
   { principal }: PathRequest,
   { spec }: Framework,
   { role, infos }: Query,

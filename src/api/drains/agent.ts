@@ -13,13 +13,13 @@ import { findNamedVolume, isFree, liveUsers, NAMED_VOLUMES_ROLE } from "../../st
 import type { NamedVolume } from "../../state/named-volumes/types.ts";
 import { usesOf } from "../../state/usage.ts";
 import { volumeKey, volumesIn } from "../../state/volumes.ts";
-import type { GatedContext } from "../context.ts";
+import type { ApiContext } from "../context.ts";
 import { authorizeMove, planOf } from "../endpoints/tepui/volume-moves.ts";
 import { volumeInfo } from "../endpoints/tepui/volumes.ts";
 
 /** @param principalOf returns the user with the present rights, or undefined if the user has none left */
 export function drainedAgent(
-  context: GatedContext,
+  context: ApiContext,
   id: AgentId,
   principalOf: () => Promise<Principal | null | undefined>,
 ): DrainedAgent {

@@ -10,7 +10,7 @@ import {
 } from "../../contract/drains/data-plan.ts";
 import { DRAIN_SECONDS_MAX } from "../../contract/drains/limits.ts";
 import { bool, double, optional, required, text as string } from "../../contract/schema/combinators.ts";
-import { parseJson, readRequest, shape, unknownField } from "../../contract/schema/requests.ts";
+import { readRequest, shape, unknownField } from "../../contract/schema/requests.ts";
 import type { DrainPreview } from "../../kernel/agents/drain-plan.ts";
 import {
   type DrainConsent,
@@ -21,15 +21,16 @@ import {
 } from "../../kernel/agents/drain-run.ts";
 import type { AgentId } from "../../kernel/ids.ts";
 import { formatCount } from "../../kernel/text/format-count.ts";
+import { parseJson } from "../../kernel/text/json.ts";
 import { NOT_FINALIZED } from "../../state/decide/format.ts";
 import { liveTasksOn } from "../../state/drains/queries.ts";
 import type { DrainTerms } from "../../state/drains/types.ts";
 import { DRAIN_RUNS_SINCE } from "../../state/format.ts";
 import type { Agent, DrainConfig } from "../../state/model.ts";
-import { confirmReply, type GatedContext, replyToOutcome } from "../context.ts";
+import { type ApiContext, confirmReply, replyToOutcome } from "../context.ts";
 import type { PathRequest } from "../endpoints/request.ts";
 import { findAgent } from "../endpoints/tepui/volumes.ts";
-import { badRequest, legacyJson, type Reply, text } from "../http/reply.ts";
+import { badRequest, jsonReply, type Reply, text } from "../http/reply.ts";
 import { ID_CHARACTERS_MAX } from "../limits.ts";
 import { drainConfigOf } from "../operator/agent-calls.ts";
 import { drainedAgent, strandsContainers } from "./agent.ts";
@@ -52,7 +53,7 @@ const EXPECTED =
   'Expecting a body such as {"agent": "host-7", "waitSeconds": 600}, and optionally the number maxGraceSeconds and the booleans force, markGone, keepVolumes, stopContainers and dryRun';
 const HIDDEN = "the details name workloads that you may not view";
 
-export async function startDrain(context: GatedContext, request: PathRequest): Promise<Reply> {
+export async function startDrain(context: ApiContext, request: PathRequest): Promise<Reply> {
   const { master } = context;
   const [body, { principal, target }] = [readRequest(REQUEST, parseJson(request.body)), request];
   if (!body.ok) return badRequest(EXPECTED);
@@ -70,7 +71,7 @@ export async function startDrain(context: GatedContext, request: PathRequest): P
   const isAbsent = master.state().agents.get(agentId)?.connection.kind === "unreachable" && !markGone;
   const terms = termsOf(isAbsent ? { keepVolumes: true } : body.value, principal);
   const { preview, isImmediate } = await check(context, principal, agentId, { ...terms, config });
-  if (dryRun === true) return await confirmReply(context, json(preview), target);
+  if (dryRun === true) return await confirmReply(context, jsonReply(preview), target);
   if (preview.refusal !== undefined)
     return await confirmReply(context, text(409, [...preview.obstacles, preview.refusal].join("\n")), target);
   if (!isImmediate && master.state().format < DRAIN_RUNS_SINCE)
@@ -85,7 +86,7 @@ export async function startDrain(context: GatedContext, request: PathRequest): P
   return await replyToOutcome(context, outcome, listing(context, principal, agent ? [agent] : []), target);
 }
 
-export function listDrains(context: GatedContext, { query, principal, target }: PathRequest): Promise<Reply> {
+export function listDrains(context: ApiContext, { query, principal, target }: PathRequest): Promise<Reply> {
   const name = query.get("agent")?.trim();
   const agents = [...context.master.state().agents.values()].filter(
     ({ id, spec }) => name === undefined || name === id || name.toLowerCase() === spec.hostname.toLowerCase(),
@@ -97,11 +98,7 @@ export function listDrains(context: GatedContext, { query, principal, target }: 
   return confirmReply(context, reply, target);
 }
 
-export function authorizeDrain(
-  { gate }: GatedContext,
-  principal: Principal | null,
-  id?: string,
-): Reply | null {
+export function authorizeDrain({ gate }: ApiContext, principal: Principal | null, id?: string): Reply | null {
   return gate.authorize(principal, [{ permission: "drain_agents", object: id === undefined ? {} : { id } }]);
 }
 
@@ -123,7 +120,7 @@ export function termsOf(
 
 /** `isImmediate` means that the drain has nothing to do before it stops the tasks. */
 async function check(
-  context: GatedContext,
+  context: ApiContext,
   principal: Principal | null,
   agentId: AgentId,
   order: DrainTerms & { readonly config: DrainConfig },
@@ -146,15 +143,15 @@ async function check(
   };
 }
 
-function listing(context: GatedContext, principal: Principal | null, agents: readonly Agent[]): Reply {
+function listing(context: ApiContext, principal: Principal | null, agents: readonly Agent[]): Reply {
   const drains = agents
     .flatMap((agent) => statusOf(context, agent) ?? [])
     .filter((status) => authorizeDrain(context, principal, status.agentId) === null);
-  return json({ drains: mayViewAll(context, principal) ? drains : drains.map(withoutNames) });
+  return jsonReply({ drains: mayViewAll(context, principal) ? drains : drains.map(withoutNames) });
 }
 
 /** Includes the drains of DRAIN_AGENT, which have only the last step. */
-function statusOf(context: GatedContext, agent: Agent): DrainStatus | undefined {
+function statusOf(context: ApiContext, agent: Agent): DrainStatus | undefined {
   const { id: agentId, spec, drainRun: run, deactivation } = agent;
   const drain = deactivation?.drain ?? undefined;
   const since = run?.since ?? drain?.since;
@@ -177,7 +174,7 @@ function statusOf(context: GatedContext, agent: Agent): DrainStatus | undefined 
   };
 }
 
-function lastWait({ master }: GatedContext, agent: Agent): DrainWait {
+function lastWait({ master }: ApiContext, agent: Agent): DrainWait {
   if (agent.connection.kind !== "connected") return { kind: "agents", subject: "the agent to reconnect" };
   const { length } = liveTasksOn(master.state(), agent);
   const subject =
@@ -196,12 +193,8 @@ function withoutNames({ agentId, hostname, step, since, failure }: DrainStatus):
   };
 }
 
-function mayViewAll({ gate }: GatedContext, principal: Principal | null): boolean {
+function mayViewAll({ gate }: ApiContext, principal: Principal | null): boolean {
   return (["view_tasks", "view_frameworks", "view_services"] as const).every((permission) =>
     gate.canViewAll(principal, permission),
   );
-}
-
-function json(body: object): Reply {
-  return legacyJson(JSON.stringify(body), null);
 }

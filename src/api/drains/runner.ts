@@ -10,7 +10,7 @@ import { TimerGroup } from "../../master/timers.ts";
 import type { DrainRun } from "../../state/drains/types.ts";
 import type { Agent } from "../../state/model.ts";
 import { hasDisconnectedAgents } from "../../state/scheduling/pass.ts";
-import type { GatedContext } from "../context.ts";
+import type { ApiContext } from "../context.ts";
 import { drainedAgent, strandsContainers } from "./agent.ts";
 import { WindowDrains } from "./windows.ts";
 
@@ -25,7 +25,7 @@ interface Active {
 
 /** One term's runner. It has no timer while there is no drain. */
 export class DrainRunner {
-  readonly #context: GatedContext;
+  readonly #context: ApiContext;
   readonly #timers: TimerGroup;
   readonly #windows: WindowDrains;
   readonly #unwatch: () => void;
@@ -35,7 +35,7 @@ export class DrainRunner {
   #isScheduled = false;
   #isStopped = false;
 
-  constructor(context: GatedContext) {
+  constructor(context: ApiContext) {
     const { master, clock } = context;
     this.#context = context;
     this.#timers = new TimerGroup(clock);

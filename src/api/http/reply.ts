@@ -140,3 +140,7 @@ export function writeHead(
   response.removeHeader("connection");
   response.writeHead(status, ["Date", date, ...headers]);
 }
+
+export function jsonReply(value: object): Reply {
+  return legacyJson(JSON.stringify(value), null);
+}

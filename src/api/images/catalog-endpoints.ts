@@ -8,7 +8,7 @@ import type { ClusterImage, ImageCommand } from "../../state/images/types.ts";
 import { type ApiContext, confirmReply, replyToOutcome } from "../context.ts";
 import { parseJsonFields } from "../endpoints/json-body.ts";
 import type { PathRequest } from "../endpoints/request.ts";
-import { badRequest, legacyJson, type Reply, text } from "../http/reply.ts";
+import { badRequest, jsonReply, type Reply, text } from "../http/reply.ts";
 import { authorizeImages, denyImages } from "./access.ts";
 import { allowedOrigin, findImageOrPrefix, restrictionOf } from "./lookup.ts";
 import { pinnedDigests, runningImages, spareUploads } from "./usage.ts";
@@ -21,7 +21,7 @@ export async function listImages(context: ApiContext, request: PathRequest): Pro
   if ("status" in scope) return scope;
   const state = context.master.state();
   const images = withoutUploads(imagesOf(state, scope.owner)).map(imageDescriber(context, scope.owner));
-  return await confirmReply(context, json({ images }), request.target);
+  return await confirmReply(context, jsonReply({ images }), request.target);
 }
 
 /** With `wait=true`, the response is delayed briefly while the image is being copied. */
@@ -42,7 +42,7 @@ export async function inspectImage(context: ApiContext, request: PathRequest): P
       : config,
     layerBytes: image.layerBytes,
   };
-  return await confirmReply(context, json(details), request.target);
+  return await confirmReply(context, jsonReply(details), request.target);
 }
 
 export async function tagImage(context: ApiContext, request: PathRequest): Promise<Reply> {
@@ -133,7 +133,7 @@ export async function submit(
   return await replyToOutcome(
     context,
     outcome,
-    json(outcome.kind === "done" ? onDone() : {}),
+    jsonReply(outcome.kind === "done" ? onDone() : {}),
     request.target,
   );
 }
@@ -181,8 +181,4 @@ export function imageDescriber({ master, imageHolders }: ApiContext, owner: stri
       isCopying: copying.has(digest),
     };
   };
-}
-
-export function json(value: object): Reply {
-  return legacyJson(JSON.stringify(value), null);
 }

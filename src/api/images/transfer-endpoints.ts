@@ -20,9 +20,9 @@ import { architectureOfImage, architecturesOf } from "../../state/placement/arch
 import type { ApiContext } from "../context.ts";
 import { isString, parseJsonFields } from "../endpoints/json-body.ts";
 import type { PathRequest } from "../endpoints/request.ts";
-import { badRequest, forbidden, type Reply, text } from "../http/reply.ts";
+import { badRequest, forbidden, jsonReply, type Reply, text } from "../http/reply.ts";
 import { authorizeImages } from "./access.ts";
-import { imageDescriber, json, requestedImage, submit } from "./catalog-endpoints.ts";
+import { imageDescriber, requestedImage, submit } from "./catalog-endpoints.ts";
 import { findImage, restrictionOf } from "./lookup.ts";
 import { spareUploads } from "./usage.ts";
 
@@ -171,7 +171,7 @@ function grant(
   const agent = imageHolders.choose(related, preferred.length > 0 ? preferred : all);
   return agent === undefined
     ? text(409, isUpload ? "No connected agent can store an upload" : NO_AGENT)
-    : json({ ...imageHolders.ticketFor(agent, { ...ticket, ...(client && { client }) }), ...more });
+    : jsonReply({ ...imageHolders.ticketFor(agent, { ...ticket, ...(client && { client }) }), ...more });
 }
 
 /**

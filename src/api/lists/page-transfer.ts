@@ -4,6 +4,7 @@
 import type { Chunks } from "../../contract/codec/composer.ts";
 import type { DeflatedChunk } from "../../http/gzip-chunks.ts";
 import { assertDefined } from "../../kernel/assert.ts";
+import { concatBytes } from "../../kernel/lists.ts";
 
 /** Pieces up to this many bytes are sent inline instead of being named. */
 const INLINE_BYTES_MAX = 4_096;
@@ -61,7 +62,7 @@ export class PageSender {
       if (previous?.has(name) !== true && !pages.has(name)) pages.set(name, new Uint8Array(piece));
     }
     if (series !== null) this.#previous.set(series, names);
-    return { inline: concat(inline), parts, pages, compressed };
+    return { inline: concatBytes(inline), parts, pages, compressed };
   }
 
   /** The receiver must forget the series too. */
@@ -116,14 +117,4 @@ function addInline(parts: (number | string)[], length: number): void {
   const last = parts.at(-1);
   if (typeof last === "number" && last + length <= INLINE_BYTES_MAX) parts[parts.length - 1] = last + length;
   else parts.push(length);
-}
-
-function concat(inline: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
-  const bytes = new Uint8Array(inline.reduce((sum, { length }) => sum + length, 0));
-  let at = 0;
-  for (const text of inline) {
-    bytes.set(text, at);
-    at += text.length;
-  }
-  return bytes;
 }

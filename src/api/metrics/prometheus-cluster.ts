@@ -1,7 +1,7 @@
 // Prometheus metrics about the cluster. They are the same on every master, except for counters, which start with each
 // process.
 
-import { counter, gauge, type Labels, type MetricFamily } from "../../contract/metrics/metric.ts";
+import { byLabel, counter, gauge, type Labels, type MetricFamily } from "../../contract/metrics/metric.ts";
 import { shortStateName } from "../../kernel/task-states.ts";
 import type { CountsByState } from "../../master/metrics/task-counts.ts";
 import { builtInFrameworks } from "../../state/built-in/health.ts";
@@ -198,13 +198,6 @@ function statesOf(
   states: readonly TaskStateName[],
 ): readonly (readonly [Labels, number])[] {
   return states.map((state) => [{ state: shortStateName(state) }, counts[state] ?? 0]);
-}
-
-export function byLabel(
-  label: string,
-  values: Readonly<Record<string, number>>,
-): readonly (readonly [Labels, number])[] {
-  return Object.entries(values).map(([name, value]) => [{ [label]: name }, value]);
 }
 
 function sum(values: Iterable<number>): number {

@@ -2,10 +2,9 @@
 
 import { backupMetrics } from "../../contract/metrics/backup-status.ts";
 import { machinePrometheusMetrics } from "../../contract/metrics/machine.ts";
-import { counter, gauge, histogram, type MetricFamily } from "../../contract/metrics/metric.ts";
+import { byLabel, counter, gauge, histogram, type MetricFamily } from "../../contract/metrics/metric.ts";
 import { connectionMetrics } from "../../http/connections/metrics.ts";
 import type { MemberMetrics } from "../../master/metrics/types.ts";
-import { byLabel } from "./prometheus-cluster.ts";
 import type { MetricsSample } from "./sample.ts";
 
 export function masterMetrics(sample: MetricsSample): readonly MetricFamily[] {

@@ -2,8 +2,9 @@
 
 import { isDnsName, isLink, isStaticAddress } from "../../contract/cluster-network.ts";
 import { bool, list, optional, required, text } from "../../contract/schema/combinators.ts";
-import { converted, nullable, parseJson, readRequest, shape, where } from "../../contract/schema/requests.ts";
+import { converted, nullable, readRequest, shape, where } from "../../contract/schema/requests.ts";
 import { asId, type FrameworkId, type TaskId } from "../../kernel/ids.ts";
+import { parseJson } from "../../kernel/text/json.ts";
 import { findTask } from "../../state/lookups.ts";
 import type { Membership } from "../../state/network/model.ts";
 import { findAnyFramework, frameworkAclObject } from "../../state/visibility/acl-objects.ts";

@@ -3,6 +3,7 @@
 import { type Quota, WEIGHT_MILLIS_DEFAULT } from "../../allocator/index.ts";
 import { withAncestors } from "../../allocator/role-tree.ts";
 import { asId, compareText, type FrameworkId, type RoleName } from "../../kernel/ids.ts";
+import { pushTo } from "../../kernel/lists.ts";
 import { isInRoleSubtree, isPlain, traitsOf } from "../../placement/resources/metadata.ts";
 import { add, NO_RESOURCES, type Resources } from "../../placement/resources/resources.ts";
 import type { ReadView } from "../../state/checkpoint/read-view.ts";
@@ -90,9 +91,7 @@ function membersByRole(frameworks: readonly Framework[]): ReadonlyMap<RoleName, 
   const members = new Map<RoleName, FrameworkId[]>();
   for (const { id, spec } of frameworks) {
     for (const role of spec.roles) {
-      const existing = members.get(role);
-      if (existing === undefined) members.set(role, [id]);
-      else existing.push(id);
+      pushTo(members, role, id);
     }
   }
   return members;

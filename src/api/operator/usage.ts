@@ -11,6 +11,7 @@ import {
 } from "../../allocator/resources/shared.ts";
 import type { Resource as WireResource } from "../../contract/types.ts";
 import type { AgentId, FrameworkId, RoleName } from "../../kernel/ids.ts";
+import { groupBy } from "../../kernel/lists.ts";
 import { isPlain } from "../../placement/resources/metadata.ts";
 import { add, NO_RESOURCES, type Resources, without } from "../../placement/resources/resources.ts";
 import type { AgentInView, ReadView } from "../../state/checkpoint/read-view.ts";
@@ -34,16 +35,12 @@ const NO_OFFERS: readonly Offer[] = [];
 
 export class UsageSums {
   readonly #clients: ReadView["clients"];
-  readonly #offers = new Map<AgentId, Offer[]>();
+  readonly #offers: ReadonlyMap<AgentId, readonly Offer[]>;
   readonly #frameworks = new Map<FrameworkId, Sums>();
 
   constructor({ clients, offers }: Pick<ReadView, "clients" | "offers">) {
     this.#clients = clients;
-    for (const offer of offers) {
-      const listed = this.#offers.get(offer.agentId);
-      if (listed === undefined) this.#offers.set(offer.agentId, [offer]);
-      else listed.push(offer);
-    }
+    this.#offers = groupBy(offers, ({ agentId }) => agentId);
   }
 
   offersOn(agentId: AgentId): readonly Offer[] {

@@ -2,12 +2,13 @@
 import { TIME_LIMIT_SECONDS_MAX } from "../../access/limits.ts";
 import { UNNUMBERED_RELEASE } from "../../contract/calls/upgrade.ts";
 import { integer, list, required, text } from "../../contract/schema/combinators.ts";
-import { converted, parseJson, readRequest, shape, where } from "../../contract/schema/requests.ts";
+import { converted, readRequest, shape, where } from "../../contract/schema/requests.ts";
 import { asId, type FrameworkId, type TaskId } from "../../kernel/ids.ts";
+import { parseJson } from "../../kernel/text/json.ts";
 import { findTask } from "../../state/lookups.ts";
 import { EXTENDED_TASKS_MAX } from "../../state/scheduling/limits.ts";
 import { findAnyFramework, frameworkAclObject } from "../../state/visibility/acl-objects.ts";
-import { type GatedContext, replyToOutcome } from "../context.ts";
+import { type ApiContext, replyToOutcome } from "../context.ts";
 import type { PathRequest } from "../endpoints/request.ts";
 import { badRequest, empty, type Reply, text as textReply } from "../http/reply.ts";
 import { ID_CHARACTERS_MAX } from "../limits.ts";
@@ -22,7 +23,7 @@ const REQUEST = shape<{ frameworkId: FrameworkId; taskIds: readonly TaskId[]; ti
   timeLimitSeconds: required(integer({ min: 1, max: TIME_LIMIT_SECONDS_MAX })),
 });
 
-export async function extendTasks(context: GatedContext, request: PathRequest): Promise<Reply> {
+export async function extendTasks(context: ApiContext, request: PathRequest): Promise<Reply> {
   const fields = readRequest(REQUEST, parseJson(request.body));
   if (!fields.ok) return badRequest(EXPECTED);
   const { frameworkId, taskIds, timeLimitSeconds } = fields.value;

@@ -7,7 +7,7 @@ import type { MemberView } from "../../master/members.ts";
 import { REENCRYPTION_SINCE } from "../../state/secrets/types.ts";
 import { type ApiContext, confirmReply, replyToOutcome } from "../context.ts";
 import type { PathRequest } from "../endpoints/request.ts";
-import { empty, legacyJson, type Reply, text } from "../http/reply.ts";
+import { empty, jsonReply, type Reply, text } from "../http/reply.ts";
 import { REENCRYPTED_AT_ONCE_MAX, REENCRYPTION_REQUEST_MS, STORE_KEYS_TIMEOUT_MS } from "../limits.ts";
 import { sendUpstream } from "../proxy/relay.ts";
 import { encryptedValues } from "./encrypted-values.ts";
@@ -15,7 +15,7 @@ import type { HeldKeys } from "./store-keys.ts";
 
 /** Public, because a joining master does not know the leader yet. An id is 32 bits of a hash of the key. */
 export function getStoreKeyIds({ master, secrets }: ApiContext): Reply {
-  return json({ self: master.status().self, keys: secrets?.keyIds() ?? [] });
+  return jsonReply({ self: master.status().self, keys: secrets?.keyIds() ?? [] });
 }
 
 export async function fetchStoreKeyIds(
@@ -40,7 +40,7 @@ export async function fetchStoreKeyIds(
 }
 
 export async function getStoreKeys(context: ApiContext, { target }: PathRequest): Promise<Reply> {
-  return await confirmReply(context, json(await context.storeKeys.inspect()), target);
+  return await confirmReply(context, jsonReply(await context.storeKeys.inspect()), target);
 }
 
 export async function reencryptSecrets(context: ApiContext, { target }: PathRequest): Promise<Reply> {
@@ -73,9 +73,5 @@ export async function reencryptSecrets(context: ApiContext, { target }: PathRequ
     reencrypted += submitted.length;
   }
   const result: ReencryptionResult = { ...(await storeKeys.inspect()), reencrypted, unreadable };
-  return await confirmReply(context, json(result), target);
-}
-
-function json(value: object): Reply {
-  return legacyJson(JSON.stringify(value), null);
+  return await confirmReply(context, jsonReply(result), target);
 }

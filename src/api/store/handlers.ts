@@ -14,7 +14,7 @@ import { findStore, type Store, type StoreName, type StoreValue, storeIdOf } fro
 import { routeStore } from "../../state/upgrade/secrets.ts";
 import { type ApiContext, confirmReply, replyToOutcome, unconfirmedReply } from "../context.ts";
 import type { EndpointHandler, PathRequest } from "../endpoints/request.ts";
-import { badRequest, legacyJson, longLegacyJson, type Reply, text } from "../http/reply.ts";
+import { badRequest, jsonReply, longLegacyJson, type Reply, text } from "../http/reply.ts";
 import { createTimeSlicer } from "../metrics/time-slicer.ts";
 import { authorizeClaims, checkMemberClaims } from "./claims.ts";
 import { memberStoreRefusal } from "./member-limits.ts";
@@ -128,7 +128,7 @@ function replyAboutClaims(
   const refusal = checkClaims(state, { store, put: change.put });
   const reply =
     refusal === null
-      ? json({ revision: state.eventCount })
+      ? jsonReply({ revision: state.eventCount })
       : errorJson(409, { kind: "claim-refused", ...refusal });
   return confirmReply(context, reply, target);
 }
@@ -150,7 +150,7 @@ function replyToChange(
     );
   const refusal = refusalOf(outcome);
   if (refusal !== undefined) return confirmReply(context, errorJson(refusal[0], refusal[1]), target);
-  return replyToOutcome(context, outcome, json({}), target);
+  return replyToOutcome(context, outcome, jsonReply({}), target);
 }
 
 export async function removeStore(context: ApiContext, request: PathRequest): Promise<Reply> {
@@ -159,7 +159,7 @@ export async function removeStore(context: ApiContext, request: PathRequest): Pr
   if (!name.ok) return badRequest(name.error);
   if (name.value === null) return badRequest("Specify the store: /tepui/v1/stores/NAME");
   const outcome = await context.master.submit({ kind: "remove-store", store: name.value });
-  return await replyToOutcome(context, outcome, json({}), target);
+  return await replyToOutcome(context, outcome, jsonReply({}), target);
 }
 
 /** Unlike a secret, a value with a redacted form is never refused: it is protected as far as the cluster can. */
@@ -204,7 +204,7 @@ function listStores(context: ApiContext, { principal, target }: PathRequest): Pr
       ...(frameworkId === undefined ? {} : { frameworkId }),
     }));
   const resolvesSecrets = master.state().format >= TASK_SECRETS_SINCE;
-  return confirmReply(context, json({ stores, resolvesSecrets }), target);
+  return confirmReply(context, jsonReply({ stores, resolvesSecrets }), target);
 }
 
 /** Lists the entries that match the prefix, or the requested keys that exist. */
@@ -330,9 +330,5 @@ function revisionReply(body: string): Reply {
 }
 
 function errorJson(status: number, value: object): Reply {
-  return { ...json(value), status };
-}
-
-function json(value: object): Reply {
-  return legacyJson(JSON.stringify(value), null);
+  return { ...jsonReply(value), status };
 }

@@ -16,7 +16,6 @@ import {
   converted,
   explained,
   nullable,
-  parseJson,
   readRequest,
   shape,
   unknownField,
@@ -33,6 +32,7 @@ import {
 import { GAUGE_SYNTAX, OBJECT_SYNTAX } from "../../kernel/declarations/objects.ts";
 import { isObject } from "../../kernel/is-object.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
+import { parseJson } from "../../kernel/text/json.ts";
 import { tryDecodeUri } from "../../kernel/uri.ts";
 import { USER_REQUEST_PATHS_MAX, USER_REQUESTS_MAX, type UserRequest } from "../../kernel/user-request.ts";
 import type { ChangeStore } from "../../state/commands.ts";

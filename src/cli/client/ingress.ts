@@ -1,11 +1,11 @@
 // The files in which an ingress task reports its version and readiness, and their readers.
 
 import { type ProcessVersion, UNNUMBERED_RELEASE } from "../../contract/calls/upgrade.ts";
-import { Semaphore } from "../../frameworks/sdk/semaphore.ts";
 import {
   INGRESS_CHECK_WAIT_SECONDS,
   INGRESS_SILENT_CHECKS_MAX,
 } from "../../frameworks/services/ingress/limits.ts";
+import { Semaphore } from "../../kernel/concurrency/semaphore.ts";
 import { compareText } from "../../kernel/ids.ts";
 import { AccessDeniedError } from "./http.ts";
 import type { ClusterTarget } from "./masters.ts";

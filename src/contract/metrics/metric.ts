@@ -64,3 +64,10 @@ function histogramSamples(labels: Labels, { buckets, sumMs }: HistogramSnapshot)
     { labels, value: count, suffix: "_count" },
   ];
 }
+
+export function byLabel(
+  label: string,
+  values: Readonly<Record<string, number>>,
+): readonly (readonly [Labels, number])[] {
+  return Object.entries(values).map(([name, value]) => [{ [label]: name }, value]);
+}

@@ -10,15 +10,6 @@ export function readRequest<Value>(schema: Schema<Value>, json: unknown): Result
   return value === undefined ? err(issues.violations[0]?.error ?? "") : ok(value);
 }
 
-/** Returns undefined for invalid JSON, which no schema accepts. */
-export function parseJson(body: string): unknown {
-  try {
-    return JSON.parse(body);
-  } catch {
-    return undefined;
-  }
-}
-
 /** Replaces the schema's errors with a message. */
 export function explained<Value>(schema: Schema<Value>, message: string): Schema<Value> {
   return {

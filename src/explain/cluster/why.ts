@@ -16,7 +16,7 @@ import { type KillReason, killText } from "../../kernel/declarations/kill-cause.
 import { exitFields, taskEndOf } from "../../kernel/declarations/launch-failure.ts";
 import type { Workload } from "../../kernel/declarations/workload.ts";
 import type { AgentId, FrameworkId, Millis, OfferId, RoleName, TaskId } from "../../kernel/ids.ts";
-import { pushAll } from "../../kernel/lists.ts";
+import { pushAll, pushTo } from "../../kernel/lists.ts";
 import type { WaitReason } from "../../placement/reason.ts";
 import { type DecodeMessage, killReasonOf } from "../../state/declarations/kills.ts";
 import { declaredReadiness } from "../../state/declarations/readiness.ts";
@@ -492,15 +492,15 @@ function holdersOf(state: ClusterState, agent: Agent): readonly Holder[] {
   for (const [frameworkId, tasks] of agent.tasks) {
     for (const taskId of tasks.keys()) {
       const task = state.frameworks.get(frameworkId)?.tasks.get(taskId);
-      if (task?.holdsResources === true) push(used, frameworkId, task.resources);
+      if (task?.holdsResources === true) pushTo(used, frameworkId, task.resources);
     }
   }
   for (const [framework, executor] of executorsOn(state, agent)) {
-    if (executor.holdsResources) push(used, framework.id, executor.resources);
+    if (executor.holdsResources) pushTo(used, framework.id, executor.resources);
   }
   for (const offerId of agent.offers.keys()) {
     const offer = state.offers.get(offerId);
-    if (offer !== undefined && offer.optimistic !== true) push(offered, offer.frameworkId, offer);
+    if (offer !== undefined && offer.optimistic !== true) pushTo(offered, offer.frameworkId, offer);
   }
   const ids = [...new Set([...used.keys(), ...offered.keys()])];
   return ids.map((id) => holder(state, id, used.get(id) ?? [], offered.get(id) ?? []));
@@ -523,12 +523,6 @@ function holder(
     offeredSince: since,
     ...(since === null || afterMs === null ? {} : { sharedFrom: after(since, afterMs) }),
   };
-}
-
-function push<Key, Value>(lists: Map<Key, Value[]>, key: Key, value: Value): void {
-  const list = lists.get(key);
-  if (list === undefined) lists.set(key, [value]);
-  else list.push(value);
 }
 
 /** The report's JSON shape: resources as text (`cpus:1; mem:64`) and bigints as numbers. */

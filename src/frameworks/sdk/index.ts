@@ -49,6 +49,7 @@ export type {
   TaskState,
   TaskStatus,
 } from "../../contract/types.ts";
+export { Semaphore } from "../../kernel/concurrency/semaphore.ts";
 export { Admission } from "./admission.ts";
 export { FrameworkError, type FrameworkErrorCode, type FrameworkErrorReason } from "./errors.ts";
 export {
@@ -79,7 +80,6 @@ export type {
 } from "./platform.ts";
 export * from "./pure.ts";
 export { Framework, type FrameworkEvents, type FrameworkOptions } from "./scheduler/framework.ts";
-export { Semaphore } from "./semaphore.ts";
 export { Store, type StoreOptions } from "./store.ts";
 export type {
   KeyStore,

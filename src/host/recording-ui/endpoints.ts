@@ -2,7 +2,7 @@
 import { basename, resolve } from "node:path";
 import { accountingReplyAt } from "../../api/accounting/endpoint.ts";
 import { viewNamespaces } from "../../api/endpoints/tepui/namespaces/view.ts";
-import { legacyJson, type Reply, text } from "../../api/http/reply.ts";
+import { jsonReply, type Reply, text } from "../../api/http/reply.ts";
 import { NOT_RECORDED, type Recording } from "../../contract/auth/web-ui.ts";
 import type { ClusterState } from "../../state/model.ts";
 import type { OfflineHistory } from "../log-tools/offline-history.ts";
@@ -22,10 +22,10 @@ export async function recordingReply(
   const { log } = history;
   switch (path) {
     case "/tepui/v1/whoami":
-      return json({ name: null, role: null, isSecured: false, recording: describeRecording(history) });
+      return jsonReply({ name: null, role: null, isSecured: false, recording: describeRecording(history) });
     // The state names only the leader and the masters with a problem, and the web UI adds those.
     case "/tepui/v1/status":
-      return json({ self: "", leader: null, members: [] });
+      return jsonReply({ self: "", leader: null, members: [] });
     case "/tepui/v1/pass/leader/tepui/v1/namespaces":
       return await log.readState(log.last, namespacesReply);
     case "/tepui/v1/accounting":
@@ -54,7 +54,7 @@ async function historyReply(
   // Time does not pass after the end, or deadlines would expire that the cluster may have met.
   if (Date.parse(query.at ?? "") >= last.wall && !/^\d+$/.test(query.at ?? "")) query.at = `${last.index}`;
   const { status, value } = await history.query({ path, query });
-  return typeof value === "string" ? text(status, value) : json(value);
+  return typeof value === "string" ? text(status, value) : jsonReply(value);
 }
 
 function describeRecording({ path, span, isRedacted, damage }: OfflineHistory): Recording {
@@ -71,9 +71,5 @@ function describeRecording({ path, span, isRedacted, damage }: OfflineHistory): 
 
 function namespacesReply(state: ClusterState): Reply {
   const context = { master: { state: () => state }, gate: { canView: allow } };
-  return json({ namespaces: viewNamespaces(context, null, [...state.namespaces.values()]) });
-}
-
-function json(value: object): Reply {
-  return legacyJson(JSON.stringify(value), null);
+  return jsonReply({ namespaces: viewNamespaces(context, null, [...state.namespaces.values()]) });
 }

@@ -1,5 +1,7 @@
 // Names, lists and reads the files in the archive: compacted segments, and the snapshots from which they can be
 // replayed.
+
+import { concatBytes } from "../../kernel/lists.ts";
 import type { Disk } from "../../kernel/ports.ts";
 import type { Compressor } from "../compression.ts";
 import { decompressChunks } from "../compression.ts";
@@ -79,15 +81,5 @@ export async function readArchived(
     bytes.subarray(offset, offset + length);
   const chunks: Uint8Array[] = [];
   for await (const chunk of decompressChunks(path, readAt, compressor)) chunks.push(chunk);
-  return concat(chunks);
-}
-
-function concat(chunks: readonly Uint8Array[]): Uint8Array {
-  const result = new Uint8Array(chunks.reduce((sum, chunk) => sum + chunk.length, 0));
-  let offset = 0;
-  for (const chunk of chunks) {
-    result.set(chunk, offset);
-    offset += chunk.length;
-  }
-  return result;
+  return concatBytes(chunks);
 }

@@ -5,6 +5,7 @@ import { PLACEMENT_LABEL } from "../../kernel/declarations/placement.ts";
 import { readTaskLabel } from "../../kernel/declarations/task-labels.ts";
 import { type AgentId, asId } from "../../kernel/ids.ts";
 import { isObject } from "../../kernel/is-object.ts";
+import { parseJson } from "../../kernel/text/json.ts";
 import type { Needs } from "../../placement/needs.ts";
 import type { Task } from "../model.ts";
 import { PLACEMENT_LABEL_CHARACTERS_MAX, PLACEMENT_PORTS_MAX } from "../named-volumes/limits.ts";
@@ -30,7 +31,7 @@ export function declaredBy(task: Pick<Task, "wire">): DeclaredPlacement | null {
 }
 
 function parse(text: string): DeclaredPlacement | null {
-  const json = text.length > PLACEMENT_LABEL_CHARACTERS_MAX ? null : tryParse(text);
+  const json = text.length > PLACEMENT_LABEL_CHARACTERS_MAX ? null : parseJson(text);
   if (!isObject(json)) return null;
   const {
     constraints: groups = [],
@@ -73,14 +74,6 @@ function parse(text: string): DeclaredPlacement | null {
 
 function isString(value: unknown): value is string {
   return typeof value === "string";
-}
-
-function tryParse(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
-  }
 }
 
 function constraintOf(json: unknown): AttributeConstraint | undefined {

@@ -7,6 +7,7 @@ import type { JobsStoreEntry } from "../../frameworks/jobs/core/store-entries.ts
 import { updateBetween } from "../../frameworks/jobs/core/update-run.ts";
 import type { RunUpdate } from "../../frameworks/jobs/definitions/run-requests.ts";
 import type { JobDefinition } from "../../frameworks/jobs/definitions/types.ts";
+import { pushTo } from "../../kernel/lists.ts";
 
 export type JobRequest = {
   readonly jobId: string;
@@ -78,9 +79,7 @@ export class JobRequestReader {
     const requests: JobRequest[] = [];
     this.#runs.set(id, { run, finished });
     if (before === undefined) {
-      const ids = this.runIds.get(causeKey(jobId, cause)) ?? [];
-      ids.push(id);
-      this.runIds.set(causeKey(jobId, cause), ids);
+      pushTo(this.runIds, causeKey(jobId, cause), id);
       if (cause.kind === "request") requests.push({ kind: "start", jobId, run, owner: run.createdBy });
     }
     const update = before && updateBetween(before, run);

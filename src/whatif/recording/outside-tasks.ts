@@ -14,6 +14,7 @@ import {
   type RoleName,
   type TaskId,
 } from "../../kernel/ids.ts";
+import { pushTo } from "../../kernel/lists.ts";
 import type { Event, EventOf, TaskLaunched } from "../../state/events.ts";
 import { PREEMPTION_SINCE } from "../../state/format.ts";
 import { findTask } from "../../state/lookups.ts";
@@ -323,9 +324,7 @@ export class OutsideTaskReader {
       return;
     }
     this.#open.delete(key);
-    const others = this.#preempted.get(repeatKey(task)) ?? [];
-    others.push({ ...open, endedAt: time });
-    this.#preempted.set(repeatKey(task), others);
+    pushTo(this.#preempted, repeatKey(task), { ...open, endedAt: time });
   }
 
   #estimateRequestTime(frameworkId: FrameworkId, role: RoleName, demand: Resources, time: Millis): Millis {

@@ -4,11 +4,11 @@ import { bool, optional, required, text } from "../../../src/contract/schema/com
 import {
   explained,
   nullable,
-  parseJson,
   readRequest,
   shape,
   unknownField,
 } from "../../../src/contract/schema/requests.ts";
+import { parseJson } from "../../../src/kernel/text/json.ts";
 
 const BODY = shape<{ name: string; force?: boolean; command?: string | null }>(
   {

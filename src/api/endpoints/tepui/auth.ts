@@ -21,7 +21,7 @@ import { createReadFilter, type ReadFilter, readerOf, visibleState } from "../..
 import { findAnyFramework, frameworkAclObject, roleOfTask } from "../../../state/visibility/acl-objects.ts";
 import { NOT_CAUGHT_UP } from "../../auth/state-age.ts";
 import { type ApiContext, confirmReply } from "../../context.ts";
-import { badRequest, legacyJson, type Reply, text } from "../../http/reply.ts";
+import { badRequest, jsonReply, type Reply, text } from "../../http/reply.ts";
 import { isString, parseJsonFields } from "../json-body.ts";
 import type { PathRequest } from "../request.ts";
 
@@ -37,7 +37,7 @@ export async function whoAmI(
   const { gate, stateAge } = context;
   const [name, holder] = [query.get("principal"), query.get("holder")];
   if (name === null && holder === null)
-    return json({
+    return jsonReply({
       ...describePrincipal(gate, client, AGENT_ID_HEADER in request.headers),
       ...(WEB_UI_HEADER in request.headers && webUiContext(context, client, request)),
     });
@@ -51,7 +51,7 @@ export async function whoAmI(
   if (other === null) return badRequest("The role is unknown");
   // The agent ends the sessions of a holder whose token or membership this master has not heard of.
   const isKnown = await stateAge.confirm(holder === null ? undefined : 0);
-  return isKnown ? json(describePrincipal(gate, await gate.refresh(other), true)) : NOT_CAUGHT_UP;
+  return isKnown ? jsonReply(describePrincipal(gate, await gate.refresh(other), true)) : NOT_CAUGHT_UP;
 }
 
 function webUiContext(
@@ -94,7 +94,7 @@ function membershipsOf(principal: Principal | null): Pick<Principal, "membership
 export function getSignInProvider({ signIn }: ApiContext): Reply {
   if (signIn === null) return text(404, "Single sign-on is not configured: this master has no --oidc-issuer");
   const { issuer, clientId, clientSecret, redirectPort, scopes } = signIn;
-  return json({
+  return jsonReply({
     issuer,
     client_id: clientId,
     client_secret: clientSecret,
@@ -135,7 +135,7 @@ export async function canI(
   } = isHidden ? ({} as AclObject) : object;
   return await confirmReply(
     context,
-    json({
+    jsonReply({
       name,
       permission,
       subject: visibleObject,
@@ -188,9 +188,5 @@ function resolveObject(
 
 export function listOperatorActions(context: ApiContext, { target, principal }: PathRequest): Promise<Reply> {
   const state = visibleState(context.master.state(), context.gate.acls(), principal);
-  return confirmReply(context, json({ orders: state.orders }), target);
-}
-
-function json(value: object): Reply {
-  return legacyJson(JSON.stringify(value), null);
+  return confirmReply(context, jsonReply({ orders: state.orders }), target);
 }

@@ -18,13 +18,13 @@ import { agentTotal } from "../../../state/agent-resources.ts";
 import type { Agent, ClusterState, Framework, Offer, Task } from "../../../state/model.ts";
 import { networkAttributesOf } from "../../../state/network/offer-attributes.ts";
 import { authorizeOwnFramework } from "../../auth/own-framework.ts";
-import { confirmReply, type GatedContext } from "../../context.ts";
+import { type ApiContext, confirmReply } from "../../context.ts";
 import { offerToWire } from "../../convert/offers.ts";
 import { badRequest, legacyJson, type Reply } from "../../http/reply.ts";
 import { isString, parseJsonFields } from "../json-body.ts";
 import type { PathRequest } from "../request.ts";
 
-export async function getInventory(context: GatedContext, request: PathRequest): Promise<Reply> {
+export async function getInventory(context: ApiContext, request: PathRequest): Promise<Reply> {
   const { frameworkId, name, agents = [], since = 0 } = parseJsonFields(request.body);
   const state = context.master.state();
   const framework = isString(frameworkId)
@@ -48,7 +48,7 @@ export async function getInventory(context: GatedContext, request: PathRequest):
 }
 
 function findAbandoned(
-  { gate, master }: GatedContext,
+  { gate, master }: ApiContext,
   name: unknown,
   client: PathRequest["principal"],
 ): Framework | undefined {

@@ -2,7 +2,8 @@
 // clients that use it at the same time lose each other's windows.
 
 import { bool, integer, list, optional, required, text } from "../../../contract/schema/combinators.ts";
-import { parseJson, readRequest, shape, where } from "../../../contract/schema/requests.ts";
+import { readRequest, shape, where } from "../../../contract/schema/requests.ts";
+import { parseJson } from "../../../kernel/text/json.ts";
 import type { WindowDrain } from "../../../state/drains/types.ts";
 import { MACHINES_MAX } from "../../../state/limits.ts";
 import { isMachineOf, machineOf } from "../../../state/machines.ts";

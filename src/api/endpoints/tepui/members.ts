@@ -6,12 +6,12 @@ import {
   explained,
   literal,
   nullable,
-  parseJson,
   readRequest,
   shape,
 } from "../../../contract/schema/requests.ts";
 import { DEFAULT_PORTS, formatAddress, parseAddress } from "../../../kernel/address.ts";
 import { asId, type MemberId } from "../../../kernel/ids.ts";
+import { parseJson } from "../../../kernel/text/json.ts";
 import type {
   MembershipChange,
   MembersOutcome,

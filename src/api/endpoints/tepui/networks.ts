@@ -31,7 +31,7 @@ import {
 import { namespaceOfAddress } from "../../../state/network/task-namespace.ts";
 import { attachedTasks } from "../../../state/network/usage.ts";
 import type { BaseContext } from "../../base-context.ts";
-import { type ApiContext, confirmReply, type GatedContext, replyToOutcome } from "../../context.ts";
+import { type ApiContext, confirmReply, replyToOutcome } from "../../context.ts";
 import { badRequest, empty, legacyJson, type Reply, text } from "../../http/reply.ts";
 import { ID_CHARACTERS_MAX } from "../../limits.ts";
 import { parseDeclaredPorts } from "../../network/declared-ports.ts";
@@ -96,7 +96,7 @@ function whyNoSubnet(
   );
 }
 
-export async function createNetwork(context: GatedContext, request: PathRequest): Promise<Reply> {
+export async function createNetwork(context: ApiContext, request: PathRequest): Promise<Reply> {
   const { name: given } = parseJsonFields(request.body);
   const name = withDefaultNamespace(request.principal, isString(given) ? given.trim() : "");
   if (!NETWORK_NAME.test(name))
@@ -205,7 +205,7 @@ export async function releaseVirtualAddress(context: ApiContext, request: PathRe
 }
 
 async function submitAsOwner(
-  context: GatedContext,
+  context: ApiContext,
   request: PathRequest,
   kind: "create-network" | "delete-network" | "release-virtual-address",
   { name, owner }: { readonly name: string; readonly owner: string },

@@ -26,7 +26,7 @@ import type { AccessToken, ClusterState } from "../../../state/model.ts";
 import { CLUSTER_WIDE, findCollisions, formerPrincipalsOf } from "../../../state/upgrade/token-principals.ts";
 import type { BaseContext } from "../../base-context.ts";
 import { type ApiContext, confirmReply, replyToOutcome } from "../../context.ts";
-import { badRequest, empty, legacyJson, type Reply, text } from "../../http/reply.ts";
+import { badRequest, empty, jsonReply, type Reply, text } from "../../http/reply.ts";
 import { ID_CHARACTERS_MAX, TICKET_TTL_MS, TOKEN_SECONDS_MAX } from "../../limits.ts";
 import { isString, parseJsonFields } from "../json-body.ts";
 import type { PathRequest } from "../request.ts";
@@ -75,7 +75,7 @@ export async function listTokens(context: ApiContext, { principal, target }: Pat
     expiresInMs: expiry === null ? null : expiry - master.now(),
   }));
   const unexpired = all.filter(({ expiresInMs }) => expiresInMs === null || expiresInMs > 0);
-  return await confirmReply(context, json({ tokens: unexpired }), target);
+  return await confirmReply(context, jsonReply({ tokens: unexpired }), target);
 }
 
 function describeMembership({ namespaces }: ClusterState, id: string, namespace: string | undefined): object {
@@ -285,17 +285,13 @@ async function issueToken(
   return await replyToOutcome(
     context,
     outcome,
-    json({ id, principal, role, token, namespace, ...membership }),
+    jsonReply({ id, principal, role, token, namespace, ...membership }),
     target,
   );
 }
 
 function sha256(secret: string): string {
   return createHash("sha256").update(secret).digest("hex");
-}
-
-function json(value: object): Reply {
-  return legacyJson(JSON.stringify(value), null);
 }
 
 function isValidLifetime(seconds: unknown): seconds is number {

@@ -8,13 +8,13 @@ import { isDestination, isMoving, sidesOf } from "../../../state/named-volumes/m
 import { needsDrain, withCompanions } from "../../../state/named-volumes/moves/plan.ts";
 import type { NamedVolume, VolumeName } from "../../../state/named-volumes/types.ts";
 import { chooseMoveTarget } from "../../admission/moves.ts";
-import { confirmReply, type GatedContext, replyToOutcome } from "../../context.ts";
+import { type ApiContext, confirmReply, replyToOutcome } from "../../context.ts";
 import { badRequest, empty, legacyJson, type Reply, text } from "../../http/reply.ts";
 import { parseJsonFields } from "../json-body.ts";
 import type { PathRequest } from "../request.ts";
 import { authorize, findAgent, parseName } from "./volumes.ts";
 
-export async function moveVolume(context: GatedContext, request: PathRequest): Promise<Reply> {
+export async function moveVolume(context: ApiContext, request: PathRequest): Promise<Reply> {
   const name = authorizedName(context, request);
   if ("status" in name) return name;
   const { agent, dryRun = false } = parseJsonFields(request.body);
@@ -37,21 +37,21 @@ export async function moveVolume(context: GatedContext, request: PathRequest): P
   return await replyToOutcome(context, outcome, done, request.target);
 }
 
-export async function cancelMove(context: GatedContext, request: PathRequest): Promise<Reply> {
+export async function cancelMove(context: ApiContext, request: PathRequest): Promise<Reply> {
   const name = authorizedName(context, request);
   if ("status" in name) return name;
   const outcome = await context.master.submit({ kind: "cancel-move", ...name });
   return await replyToOutcome(context, outcome, empty(200), request.target);
 }
 
-function authorizedName(context: GatedContext, request: PathRequest): VolumeName | Reply {
+function authorizedName(context: ApiContext, request: PathRequest): VolumeName | Reply {
   const name = parseName(context.master.state(), request.query.get("name") ?? "", request);
   return "status" in name ? name : (authorizeMove(context, request.principal, name) ?? name);
 }
 
 /** The client must also be allowed to move the volumes that move with this one. */
 export function authorizeMove(
-  context: GatedContext,
+  context: ApiContext,
   principal: Principal | null,
   name: VolumeName,
 ): Reply | null {
@@ -65,7 +65,7 @@ export function authorizeMove(
 }
 
 export async function planOf(
-  context: GatedContext,
+  context: ApiContext,
   name: VolumeName,
   agentId: AgentId | null,
   isDryRun: boolean,

@@ -37,7 +37,7 @@ import { findNamespaceVolume, namespaceOfVolume } from "../../../state/named-vol
 import { mountObstacle } from "../../../state/named-volumes/rbd/model.ts";
 import type { NamedVolume, VolumeCommand, VolumeName } from "../../../state/named-volumes/types.ts";
 import type { MoveProgressReports } from "../../agents/move-progress.ts";
-import { confirmReply, type GatedContext, replyToOutcome } from "../../context.ts";
+import { type ApiContext, confirmReply, replyToOutcome } from "../../context.ts";
 import { sharedStorageOf } from "../../convert/shared-storage.ts";
 import { badRequest, empty, forbidden, legacyJson, type Reply, text } from "../../http/reply.ts";
 import { ID_CHARACTERS_MAX } from "../../limits.ts";
@@ -49,7 +49,7 @@ import type { PathRequest } from "../request.ts";
 
 /** The simulator serves these endpoints too. */
 
-export function listVolumes(context: GatedContext, request: PathRequest): Promise<Reply> {
+export function listVolumes(context: ApiContext, request: PathRequest): Promise<Reply> {
   const { query, principal, target } = request;
   if (query.has("name")) return listOneVolume(context, request);
   const state = context.master.state();
@@ -83,7 +83,7 @@ export function listVolumes(context: GatedContext, request: PathRequest): Promis
 }
 
 /** Resolves the name as the other requests do, and omits what the listing says about agents. */
-async function listOneVolume(context: GatedContext, request: PathRequest): Promise<Reply> {
+async function listOneVolume(context: ApiContext, request: PathRequest): Promise<Reply> {
   const state = context.master.state();
   const name = parseName(state, request.query.get("name") ?? "", request);
   if ("status" in name) return name;
@@ -97,7 +97,7 @@ async function listOneVolume(context: GatedContext, request: PathRequest): Promi
 }
 
 export function canViewVolume(
-  { gate, master }: GatedContext,
+  { gate, master }: ApiContext,
   principal: Principal | null,
   volume: VolumeName,
 ): boolean {
@@ -115,7 +115,7 @@ export function canViewVolume(
 
 /** Omits the namespaces whose volumes the principal may not view. */
 function crowdedAgents(
-  context: GatedContext,
+  context: ApiContext,
   principal: Principal | null,
 ): Pick<VolumeListing, "crowdedAgents"> {
   const state = context.master.state();
@@ -130,20 +130,16 @@ function crowdedAgents(
   return crowded.length === 0 ? {} : { crowdedAgents: crowded };
 }
 
-export function createVolume(context: GatedContext, request: PathRequest): Promise<Reply> {
+export function createVolume(context: ApiContext, request: PathRequest): Promise<Reply> {
   return create(context, request, undefined);
 }
 
 /** It has its own route, because an older master would ignore a field and create a local volume. */
-export function createRbdVolume(context: GatedContext, request: PathRequest): Promise<Reply> {
+export function createRbdVolume(context: ApiContext, request: PathRequest): Promise<Reply> {
   return create(context, request, "rbd");
 }
 
-async function create(
-  context: GatedContext,
-  request: PathRequest,
-  driver: "rbd" | undefined,
-): Promise<Reply> {
+async function create(context: ApiContext, request: PathRequest, driver: "rbd" | undefined): Promise<Reply> {
   const { name, size, agent, driver: field } = parseJsonFields(request.body);
   if (field === "rbd" && driver === undefined)
     return badRequest("Create a Ceph volume with POST /tepui/v1/rbd-volumes");
@@ -172,7 +168,7 @@ async function create(
   });
 }
 
-export async function resizeVolume(context: GatedContext, request: PathRequest): Promise<Reply> {
+export async function resizeVolume(context: ApiContext, request: PathRequest): Promise<Reply> {
   const volume = parseName(context.master.state(), request.query.get("name") ?? "", request);
   if ("status" in volume) return volume;
   const denial = authorize(context, request.principal, volume, "resize");
@@ -188,7 +184,7 @@ function parseSize(given: unknown): number | Reply {
 }
 
 /** Responds with the volume. */
-async function submit(context: GatedContext, request: PathRequest, volume: VolumeCommand): Promise<Reply> {
+async function submit(context: ApiContext, request: PathRequest, volume: VolumeCommand): Promise<Reply> {
   const outcome = await context.master.submit(volume);
   const after = context.master.state();
   const created = findNamedVolume(after, volume);
@@ -199,7 +195,7 @@ async function submit(context: GatedContext, request: PathRequest, volume: Volum
   return await replyToOutcome(context, outcome, done, request.target);
 }
 
-export async function removeVolume(context: GatedContext, request: PathRequest): Promise<Reply> {
+export async function removeVolume(context: ApiContext, request: PathRequest): Promise<Reply> {
   const volume = parseName(context.master.state(), request.query.get("name") ?? "", request);
   if ("status" in volume) return volume;
   const denial = authorize(context, request.principal, volume, "remove");
@@ -245,7 +241,7 @@ export function findAgent({ agents }: ClusterState, given: unknown): AgentId | R
 
 /** Returns the error response, or null. Creating a volume for another principal needs the right to remove its volumes. */
 export function authorize(
-  { gate, master }: GatedContext,
+  { gate, master }: ApiContext,
   principal: Principal | null,
   { owner, name }: VolumeName,
   action: "create" | "resize" | "move" | "back up" | "restore" | "remove",
@@ -276,7 +272,7 @@ export function volumeInfo(
   state: ClusterState,
   volume: NamedVolume,
   namespace: string | undefined,
-  { moveProgress, volumeReports }: Pick<GatedContext, "moveProgress" | "volumeReports"> = {},
+  { moveProgress, volumeReports }: Pick<ApiContext, "moveProgress" | "volumeReports"> = {},
 ): VolumeInfo {
   const { name, owner, sizeMb, agentId, createdAt } = volume;
   const hostname = state.agents.get(agentId)?.spec.hostname ?? volume.hostname;

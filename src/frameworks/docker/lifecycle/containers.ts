@@ -1,6 +1,7 @@
 // Carries out users' requests on containers: authorizes them, passes them to the core, and keeps published ports,
 // anonymous volumes and the agents in step with it.
 import { parseSignal } from "../../../contract/container-options/signals.ts";
+import { enqueue } from "../../../kernel/concurrency/enqueue.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { AgentError, pauseContainer, resumeContainer, signalContainer } from "../../sdk/agent/index.ts";
 import { authorizeLaunch } from "../containers/authorization.ts";
@@ -101,7 +102,7 @@ export class DockerContainers implements Containers {
     this.#engine.networks.checkEndpoints(container);
     await authorizeLaunch(this.#engine, caller, container, this);
     const audit = userRequestOf(caller, "started container", container.name);
-    const { progress, outcome } = await this.#enqueue(id, () => this.#requestStart(id, audit));
+    const { progress, outcome } = await enqueue(this.#queues, id, () => this.#requestStart(id, audit));
     if (progress === "unchanged") return false;
     await this.#expect(id, "started", outcome);
     await Promise.all([this.settled(id), this.#engine.networks.announce(id)]);
@@ -304,19 +305,10 @@ export class DockerContainers implements Containers {
 
   #inBackground({ id }: Container, work: () => Promise<void>): void {
     const { signal, logger } = this.#engine;
-    this.#enqueue(id, work).catch((error: unknown) => {
+    enqueue(this.#queues, id, work).catch((error: unknown) => {
       if (!signal.aborted)
         logger.warn("cannot update a container's ports or volumes", { id, error: errorMessage(error) });
     });
-  }
-
-  #enqueue<Value>(id: string, work: () => Promise<Value>): Promise<Value> {
-    const result = (this.#queues.get(id) ?? Promise.resolve()).then(work);
-    const last: Promise<unknown> = result
-      .catch(() => undefined)
-      .then(() => this.#queues.get(id) === last && this.#queues.delete(id));
-    this.#queues.set(id, last);
-    return result;
   }
 
   /** Includes changes that are not persisted yet. */

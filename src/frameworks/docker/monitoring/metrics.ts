@@ -1,5 +1,6 @@
 // The metrics of containers. One that has a restart policy, or that is a service of Compose, counts as one instance.
 import type { MeasuredWorkload, WorkloadRow } from "../../shared/metrics/workloads.ts";
+import { isRunning } from "../containers/status.ts";
 import { restartGroupOf } from "../core/restarts.ts";
 import { accessPathOf } from "../http/caller.ts";
 import { type Container, isOneOff, pathOfContainer } from "../model.ts";
@@ -10,7 +11,7 @@ export function measuredContainers(containers: readonly Container[]): readonly M
     .map((each) => ({
       path: pathOfContainer(each),
       scope: { namespace: each.namespace, accessPath: accessPathOf(each.namespace) },
-      agentIds: () => (isStarted(each) ? each.runs.slice(-1).map(({ agentId }) => agentId) : []),
+      agentIds: () => (isRunning(each) ? each.runs.slice(-1).map(({ agentId }) => agentId) : []),
       measure: isOneOff(each) && restartGroupOf(each) === undefined ? undefined : () => measure(each),
     }));
 }
@@ -27,8 +28,4 @@ function measure(container: Container): WorkloadRow["values"] {
     tepui_workload_restarts_total: restartCount,
     tepui_workload_oom_kills_total: oomKills,
   };
-}
-
-function isStarted({ status }: Container): boolean {
-  return status === "running" || status === "paused" || status === "restarting";
 }

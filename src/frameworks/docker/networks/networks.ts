@@ -3,6 +3,7 @@
 import { SHARED_PREFIX } from "../../../contract/container-options/network-spec.ts";
 import type { NetworkListing } from "../../../contract/network-listing.ts";
 import { overlaps } from "../../../kernel/cidr.ts";
+import { enqueue } from "../../../kernel/concurrency/enqueue.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { namespacesOfOwner } from "../../../kernel/namespaced-names.ts";
 import { noAgentCanJoin } from "../../../placement/networks.ts";
@@ -14,6 +15,7 @@ import { EngineError } from "../http/errors.ts";
 import type { Container, Endpoint } from "../model.ts";
 import { userRequestOf } from "../state/audit.ts";
 import { checkStoredSize } from "../state/tables.ts";
+import { findByReference } from "../swarm/find.ts";
 import { checkCombination, parseEndpoint } from "./endpoints.ts";
 import { emitNetworkEvent } from "./events.ts";
 import {
@@ -71,12 +73,7 @@ export class DockerNetworks implements Networks {
   }
 
   async find(namespace: string, reference: string): Promise<Network> {
-    const all = await this.list(namespace);
-    const exact = all.find(({ id }) => id === reference) ?? all.find(({ name }) => name === reference);
-    const [found, other] = exact === undefined ? all.filter(({ id }) => id.startsWith(reference)) : [exact];
-    if (found === undefined || reference === "") throw new EngineError(404, `network ${reference} not found`);
-    if (other !== undefined) throw new EngineError(400, `network ${reference} is ambiguous`);
-    return found;
+    return findByReference("network", await this.list(namespace), reference);
   }
 
   /** The listing scans the cluster's tasks, so polling clients share it. */
@@ -273,12 +270,7 @@ export class DockerNetworks implements Networks {
 
   /** Runs the changes of one object in order. */
   #change<Result>(key: string, work: () => Promise<Result>): Promise<Result> {
-    const change = (this.#changes.get(key) ?? Promise.resolve()).then(work).catch(rethrow);
-    const settled: Promise<unknown> = change
-      .catch(() => undefined)
-      .then(() => this.#changes.get(key) === settled && this.#changes.delete(key));
-    this.#changes.set(key, settled);
-    return change;
+    return enqueue(this.#changes, key, work).catch(rethrow);
   }
 }
 

@@ -2,6 +2,7 @@
 // is created, and `synchronize` deletes a record that has none.
 
 import { isDeepStrictEqual } from "node:util";
+import { enqueue } from "../../../kernel/concurrency/enqueue.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { AGENT_ADDRESSES_POLL_MS_PER_AGENT } from "../../runtime/limits.ts";
 import { toSteady, toWall, withSkew } from "../../runtime/steady-time.ts";
@@ -270,13 +271,7 @@ export class DockerServices implements SwarmServices {
     service: Pick<Service, "namespace" | "name">,
     work: () => Promise<Result>,
   ): Promise<Result> {
-    const key = keyOf(service);
-    const change = (this.#changes.get(key) ?? Promise.resolve()).then(work);
-    const settled: Promise<unknown> = change
-      .catch(() => undefined)
-      .then(() => this.#changes.get(key) === settled && this.#changes.delete(key));
-    this.#changes.set(key, settled);
-    return change;
+    return enqueue(this.#changes, keyOf(service), work);
   }
 
   #emit(action: string, { namespace, id, name }: ServiceRecord): void {

@@ -8,11 +8,11 @@ import type {
   TaskState,
   TaskStatus,
 } from "../../../contract/types.ts";
+import { Semaphore } from "../../../kernel/concurrency/semaphore.ts";
 import { toError } from "../../../kernel/errors.ts";
 import { resolvePlatform } from "../default-platform.ts";
 import { FrameworkError } from "../errors.ts";
 import type { Platform, PlatformClock } from "../platform.ts";
-import { Semaphore } from "../semaphore.ts";
 import { AgentConnection } from "./agent-connection.ts";
 import { readExecutorEnvironment } from "./environment.ts";
 

@@ -4,8 +4,8 @@
 import { launchedTasks } from "../../../contract/calls/accept.ts";
 import type { MessageInit } from "../../../contract/message-init.ts";
 import type { SchedulerCall } from "../../../contract/types.ts";
+import { Semaphore } from "../../../kernel/concurrency/semaphore.ts";
 import { FrameworkError } from "../errors.ts";
-import { Semaphore } from "../semaphore.ts";
 
 type Call = MessageInit<Omit<SchedulerCall, "framework_id">>;
 

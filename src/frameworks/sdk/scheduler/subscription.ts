@@ -19,6 +19,7 @@ import type {
   SchedulerCallSubscribe,
   SchedulerEvent,
 } from "../../../contract/types.ts";
+import { Semaphore } from "../../../kernel/concurrency/semaphore.ts";
 import { FrameworkError } from "../errors.ts";
 import {
   ACKNOWLEDGEMENTS_AT_ONCE_MAX,
@@ -35,7 +36,6 @@ import {
   type TransportResponse,
   timeoutFields,
 } from "../platform.ts";
-import { Semaphore } from "../semaphore.ts";
 import { LeaderClient } from "../transport/leader-client.ts";
 import { readResponseText } from "../transport/responses.ts";
 import { CallBatcher, type CallResponse } from "./call-batcher.ts";

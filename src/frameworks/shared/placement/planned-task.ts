@@ -14,8 +14,9 @@ import {
   required,
   text,
 } from "../../../contract/schema/combinators.ts";
-import { parseJson, readRequest, where } from "../../../contract/schema/requests.ts";
+import { readRequest, where } from "../../../contract/schema/requests.ts";
 import type { Result } from "../../../kernel/result.ts";
+import { parseJson } from "../../../kernel/text/json.ts";
 import { COMPILED_REGEXES_MAX } from "../../../placement/constraints/limits.ts";
 import { validateTaskRegex } from "../../../placement/constraints/regex.ts";
 import type { Demand } from "../../sdk/pure.ts";

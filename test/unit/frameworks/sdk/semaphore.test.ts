@@ -1,6 +1,6 @@
 import { setImmediate as tick } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { Semaphore } from "../../../../src/frameworks/sdk/semaphore.ts";
+import { Semaphore } from "../../../../src/kernel/concurrency/semaphore.ts";
 
 test("limits concurrency, serves waiters in order, and releases the permit after a failure", async () => {
   const semaphore = new Semaphore(2);

@@ -6,13 +6,13 @@ import { isArchivePath, normalizeReference } from "../../../../contract/containe
 import type { LaunchImage } from "../../../../contract/images/frames.ts";
 import { OutgoingClient } from "../../../../http/outgoing/client.ts";
 import { ociArchitecture } from "../../../../kernel/agents/architecture.ts";
+import { Semaphore } from "../../../../kernel/concurrency/semaphore.ts";
 import { errorMessage } from "../../../../kernel/errors.ts";
 import { namespaceOwner } from "../../../../kernel/namespaced-names.ts";
 import type { ImagePeers, LocalImages } from "../../../images/local-images.ts";
 import { RuntimeFailure, type WithoutSlot } from "../../../runtime.ts";
 import { withResolvedPath } from "../../../sandboxes/untrusted-path.ts";
 import { CONCURRENT_PULLS_MAX, IMAGE_IN_USE_MS } from "../../limits.ts";
-import { Semaphore } from "../../semaphore.ts";
 import { type Connection, ignoreAlreadyExists, isNotFound, isStatus } from "../client/connection.ts";
 import { createImage, type Descriptor, getImage } from "../client/methods.ts";
 import { ContainerdImages } from "./cluster/containerd-images.ts";

@@ -1,8 +1,8 @@
 // Writes an image's blobs to containerd's content store, with the reference labels for garbage collection. The caller
 // holds a lease and creates the image name afterwards.
 
+import { Semaphore } from "../../../../kernel/concurrency/semaphore.ts";
 import { CONCURRENT_LAYERS_MAX } from "../../limits.ts";
-import { Semaphore } from "../../semaphore.ts";
 import type { Connection } from "../client/connection.ts";
 import type { Descriptor, Labels } from "../client/methods.ts";
 import { type BlobSource, storeBlob } from "./content-store.ts";

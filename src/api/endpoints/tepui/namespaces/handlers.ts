@@ -12,7 +12,7 @@ import { isSameMember } from "../../../../state/namespaces/evolve.ts";
 import { listRemains } from "../../../../state/namespaces/remains.ts";
 import type { NamespaceCommand } from "../../../../state/namespaces/types.ts";
 import { localNetworkNames } from "../../../../state/network/task-namespace.ts";
-import { type ApiContext, confirmReply, type GatedContext, replyToOutcome } from "../../../context.ts";
+import { type ApiContext, confirmReply, replyToOutcome } from "../../../context.ts";
 import { badRequest, empty, legacyJson, type Reply, text } from "../../../http/reply.ts";
 import type { PathRequest } from "../../request.ts";
 import {
@@ -31,7 +31,7 @@ const UNKNOWN_PATH = text(
   "Expecting /tepui/v1/namespaces/NAME or /tepui/v1/namespaces/NAME/members/MEMBER",
 );
 
-export async function getNamespaces(context: GatedContext, request: PathRequest): Promise<Reply> {
+export async function getNamespaces(context: ApiContext, request: PathRequest): Promise<Reply> {
   const { principal, rest, target } = request;
   const { namespaces } = context.master.state();
   if (/^\/[^/]+\/remains$/.test(rest)) return await getRemains(context, request);
@@ -57,7 +57,7 @@ export async function getNamespaces(context: GatedContext, request: PathRequest)
   return await confirmReply(context, reply, target);
 }
 
-async function getRemains(context: GatedContext, request: PathRequest): Promise<Reply> {
+async function getRemains(context: ApiContext, request: PathRequest): Promise<Reply> {
   const name = normalizeName(tryDecodeUri(request.rest.split("/")[1] ?? ""));
   const denial = authorize(context, request, name, ["manage_namespaces"]);
   if (denial !== null) return denial;
@@ -69,7 +69,7 @@ async function getRemains(context: GatedContext, request: PathRequest): Promise<
   return await confirmReply(context, reply, request.target);
 }
 
-export async function createNamespace(context: GatedContext, request: PathRequest): Promise<Reply> {
+export async function createNamespace(context: ApiContext, request: PathRequest): Promise<Reply> {
   if (request.rest.length > 1) return text(404, "Create a namespace with POST /tepui/v1/namespaces");
   const fields = parseBody(request.body, ["name", "members", "adopt", ...SETTINGS_FIELDS]);
   if (!fields.ok) return badRequest(fields.error);
@@ -171,7 +171,7 @@ function permissionsFor(changesQuota: boolean): readonly Permission[] {
 }
 
 function authorize(
-  { gate }: GatedContext,
+  { gate }: ApiContext,
   { principal }: PathRequest,
   name: string,
   permissions: readonly Permission[],
@@ -196,7 +196,7 @@ function rejectSelfConfinement(principal: Principal | null, members: readonly Me
 }
 
 async function submit(
-  context: GatedContext,
+  context: ApiContext,
   { target }: PathRequest,
   command: NamespaceCommand,
 ): Promise<Reply> {

@@ -23,13 +23,13 @@ import {
   anyValue,
   converted,
   explained,
-  parseJson,
   readRequest,
   shape,
   unknownField,
 } from "../../../../contract/schema/requests.ts";
 import { CLUSTER_NETWORK } from "../../../../kernel/network-names.ts";
 import { err, ok, type Result } from "../../../../kernel/result.ts";
+import { parseJson } from "../../../../kernel/text/json.ts";
 import type { NamespaceSettings } from "../../../../state/namespaces/types.ts";
 import { ID_CHARACTERS_MAX } from "../../../limits.ts";
 import { BUILT_IN_NETWORKS } from "../../../network/task-request.ts";

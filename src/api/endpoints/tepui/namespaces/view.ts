@@ -9,13 +9,13 @@ import { sortedAmounts } from "../../../../kernel/sorted-amounts.ts";
 import { offeredAmounts } from "../../../../state/decide/quota-rescinds.ts";
 import type { ClusterState } from "../../../../state/model.ts";
 import { usageOf } from "../../../../state/namespaces/used.ts";
-import type { GatedContext } from "../../../context.ts";
+import type { ApiContext } from "../../../context.ts";
 
 type Millis = ReadonlyMap<string, number>;
 
-interface ViewContext extends Partial<Pick<GatedContext, "namespaceReports">> {
-  readonly master: Pick<GatedContext["master"], "state">;
-  readonly gate: Pick<GatedContext["gate"], "canView">;
+interface ViewContext extends Partial<Pick<ApiContext, "namespaceReports">> {
+  readonly master: Pick<ApiContext["master"], "state">;
+  readonly gate: Pick<ApiContext["gate"], "canView">;
 }
 
 /**

@@ -1,7 +1,7 @@
 // Watches one mounted path, and uploads its edits.
 
 import { type FSWatcher, statSync, watch } from "node:fs";
-import type { Semaphore } from "../../../../frameworks/sdk/semaphore.ts";
+import type { Semaphore } from "../../../../kernel/concurrency/semaphore.ts";
 import type { Occasion } from "./copies/round.ts";
 import { isSameListing, type Listing, stampOf } from "./copies/scan.ts";
 import { ConflictError } from "./copies/source.ts";

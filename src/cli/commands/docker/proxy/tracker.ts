@@ -1,7 +1,7 @@
 // The containers and services that were created through the proxy, with the paths that their requests named. The proxy reads only
 // these paths and others that its user has mounted, so it keeps them in a file of its own.
 import type { UploadedMount } from "../../../../frameworks/docker/uploads/api.ts";
-import { Semaphore } from "../../../../frameworks/sdk/semaphore.ts";
+import { Semaphore } from "../../../../kernel/concurrency/semaphore.ts";
 import type { Bind } from "./binds.ts";
 import type { Occasion } from "./copies/round.ts";
 import type { Notice } from "./copies/warnings.ts";

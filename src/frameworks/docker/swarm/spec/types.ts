@@ -1,4 +1,5 @@
 // A ServiceSpec after decoding: without unknown fields and zero values. Durations are in nanoseconds.
+import type { HealthConfig, MountRequest } from "../../containers/api-types.ts";
 
 export type Labels = Readonly<Record<string, string>>;
 
@@ -74,28 +75,9 @@ export interface ContainerSpec {
   readonly Ulimits?: readonly { readonly Name?: string; readonly Soft?: number; readonly Hard?: number }[];
 }
 
-export interface Healthcheck {
-  readonly Test?: readonly string[];
-  readonly Interval?: number;
-  readonly Timeout?: number;
-  readonly Retries?: number;
-  readonly StartPeriod?: number;
-}
+export type Healthcheck = Omit<HealthConfig, "StartInterval">;
 
-export interface Mount {
-  readonly Type?: string;
-  readonly Source?: string;
-  readonly Target?: string;
-  readonly ReadOnly?: boolean;
-  readonly BindOptions?: { readonly Propagation?: string; readonly CreateMountpoint?: boolean };
-  readonly VolumeOptions?: {
-    readonly NoCopy?: boolean;
-    readonly Subpath?: string;
-    readonly Labels?: Labels;
-    readonly DriverConfig?: { readonly Name?: string; readonly Options?: Labels };
-  };
-  readonly TmpfsOptions?: { readonly SizeBytes?: number; readonly Mode?: number };
-}
+export type Mount = MountRequest;
 
 export interface FileReference {
   readonly File?: { readonly Name?: string; readonly Mode?: number };

@@ -12,7 +12,7 @@ import { createRejection, type Rejection } from "../../../shared/definitions/rej
 import type { PathId } from "../../../shared/definitions/types.ts";
 import { rollbackTargets } from "../../core/deployments/rollback-targets.ts";
 import { settingsOf } from "../../core/settings/settings.ts";
-import { changedKeys } from "../../definitions/edits/overlay-map.ts";
+import { changedIds } from "../../definitions/edits/overlay-map.ts";
 import type {
   CancelOptions,
   ChangeOptions,
@@ -258,13 +258,6 @@ function changedPaths(desired: DesiredState, next: DesiredState): readonly PathI
   const isExplicit = (id: PathId): boolean =>
     !ancestors.has(id) || !isImplicitChange(desired.groups.get(id), next.groups.get(id));
   return [...specs, ...groups.filter(isExplicit)];
-}
-
-function changedIds<Value>(
-  old: ReadonlyMap<PathId, Value>,
-  next: ReadonlyMap<PathId, Value>,
-): readonly PathId[] {
-  return [...changedKeys(old, next)].filter((id) => old.get(id) !== next.get(id));
 }
 
 /** True if the group was only created, deleted or given a new version because of its contents. */

@@ -10,7 +10,7 @@ import { atMost, toRejection, type Violations } from "../../../shared/definition
 import { SERVICE_INSTANCES_MAX } from "../../core/limits.ts";
 import { healthChecksOf, instanceCountOf } from "../../core/run-spec.ts";
 import { settingsOf } from "../../core/settings/settings.ts";
-import { changedKeys } from "../../definitions/edits/overlay-map.ts";
+import { changedIds } from "../../definitions/edits/overlay-map.ts";
 import {
   HEALTH_CHECKS_MAX,
   NAMESPACE_SERVICE_PORTS_MAX,
@@ -75,13 +75,13 @@ export function checkCounts(
 }
 
 function* violationsOf(desired: DesiredState, next: DesiredState, namespaces: Namespaces): Violations {
-  const ids = differing(desired.specs, next.specs);
+  const ids = changedIds(desired.specs, next.specs);
   for (const id of ids) {
     const spec = next.specs.get(id);
     if (spec !== undefined) yield* raised(SPEC_COUNTS, desired.specs.get(id), spec, id);
   }
   yield* atMost(packedBytes(ids), "", "bytes of compressed ids in one change", { CHANGED_IDS_BYTES_MAX });
-  const paths = [...ids, ...differing(desired.groups, next.groups)];
+  const paths = [...ids, ...changedIds(desired.groups, next.groups)];
   for (const name of new Set(paths.flatMap((id) => namespaceOf(id, namespaces) ?? [])))
     yield* raised(NAMESPACE_COUNTS, contentsOf(desired, name), contentsOf(next, name), `namespace '${name}'`);
 }
@@ -90,13 +90,6 @@ function* violationsOf(desired: DesiredState, next: DesiredState, namespaces: Na
 function packedBytes(ids: readonly string[]): number {
   const text = ids.join();
   return text.length <= CHANGED_IDS_BYTES_MAX ? text.length : deflateRawSync(text).length;
-}
-
-function differing<Value>(
-  old: ReadonlyMap<string, Value>,
-  next: ReadonlyMap<string, Value>,
-): readonly string[] {
-  return [...changedKeys(old, next)].filter((id) => old.get(id) !== next.get(id));
 }
 
 function* raised<Subject>(

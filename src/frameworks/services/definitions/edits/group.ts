@@ -1,4 +1,6 @@
 // Turns group requests into edits of the desired state: replace a subtree, scale it or roll it back.
+
+import { pushTo } from "../../../../kernel/lists.ts";
 import { err, ok, type Result } from "../../../../kernel/result.ts";
 import type { IgnoredField } from "../../../shared/definitions/combinators.ts";
 import {
@@ -194,9 +196,7 @@ function appsByGroup({ specs }: DesiredState): ReadonlyMap<PathId, readonly Path
   for (const [id, { kind }] of specs) {
     if (kind !== "app") continue;
     const group = parentOf(id);
-    const others = apps.get(group);
-    if (others === undefined) apps.set(group, [id]);
-    else others.push(id);
+    pushTo(apps, group, id);
   }
   return apps;
 }

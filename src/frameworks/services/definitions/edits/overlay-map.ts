@@ -72,3 +72,10 @@ export function changedKeys<Key, Value>(
   if (next instanceof OverlayMap && next.base === old) return next.changes.keys();
   return new Set([...next.keys(), ...old.keys()]);
 }
+
+export function changedIds<Value>(
+  old: ReadonlyMap<string, Value>,
+  next: ReadonlyMap<string, Value>,
+): readonly string[] {
+  return [...changedKeys(old, next)].filter((id) => old.get(id) !== next.get(id));
+}

@@ -4,6 +4,7 @@ import { status } from "@grpc/grpc-js";
 import { parseReference } from "../../../../../contract/container-options/image-reference.ts";
 import type { ImageProgress, RegistryImage, SavedImage } from "../../../../../contract/images/api.ts";
 import type { OutgoingClient } from "../../../../../http/outgoing/client.ts";
+import type { Semaphore } from "../../../../../kernel/concurrency/semaphore.ts";
 import { errorMessage } from "../../../../../kernel/errors.ts";
 import type { NewImage, StoredImage } from "../../../../../kernel/images/stored-image.ts";
 import {
@@ -13,7 +14,6 @@ import {
   type RegistryRequest,
 } from "../../../../images/local-images.ts";
 import { MAX_IMAGE_DOCUMENT_BYTES, PULL_LEASE_MS } from "../../../limits.ts";
-import type { Semaphore } from "../../../semaphore.ts";
 import { type Connection, ignoreNotFound, isStatus } from "../../client/connection.ts";
 import { type Descriptor, deleteImage, getImage, listImages } from "../../client/methods.ts";
 import { readWholeBlob, streamBlob } from "../content-store.ts";
