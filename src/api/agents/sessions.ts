@@ -37,14 +37,12 @@ import type { AgentMessage, ConnectionMessage } from "../../state/effects.ts";
 import { RESUMPTION_SINCE } from "../../state/format.ts";
 import { needsInventory } from "../../state/restore/model.ts";
 import { MoveGate } from "../admission/moves.ts";
-import type { BackupAgents } from "../backups/agents.ts";
-import type { BaseContext } from "../base-context.ts";
 import { openCephAccess } from "../ceph/access.ts";
 import { CephWork } from "../ceph/leader-work.ts";
+import type { ApiContext } from "../context.ts";
 import { registerCommand, reportCommand } from "../convert/agents.ts";
 import type { AgentHealth } from "../health/monitor.ts";
 import { imageRefusalsIn, withArchitectures } from "../images/architectures.ts";
-import type { ImageHolders } from "../images/holders.ts";
 import { withImages } from "../images/lookup.ts";
 import {
   AGENT_COMMANDS_IN_FLIGHT_MAX,
@@ -56,12 +54,10 @@ import {
   INVENTORY_KNOWN_IMAGES_MAX,
 } from "../limits.ts";
 import { forwardingProblem, openCollector } from "../log-forwarding/collector.ts";
-import { type AgentLink, AgentLinks } from "../network/agent-links.ts";
+import type { AgentLink } from "../network/agent-links.ts";
 import { Barriers } from "../network/barriers.ts";
 import { mayHaveScope, withScope } from "../network/task-scope.ts";
-import type { SecretBox } from "../store/secrets.ts";
 import { mayHoldSecrets, withResolvedSecrets } from "../task-secrets/resolve.ts";
-import type { UsageAgents } from "../usage/agents.ts";
 import { InventoryCollector } from "./inventory.ts";
 import { LaunchBatcher } from "./launch-batcher.ts";
 import { LivenessProbe } from "./liveness-probe.ts";
@@ -124,13 +120,8 @@ interface Session {
 }
 
 export class AgentSessions {
-  private readonly context: BaseContext;
-  private readonly secrets: SecretBox | null;
-  private readonly links: AgentLinks;
-  private readonly images: ImageHolders | undefined;
+  private readonly context: ApiContext;
   private readonly health: AgentHealth | undefined;
-  private readonly usage: UsageAgents | undefined;
-  private readonly backups: BackupAgents | undefined;
   private readonly moveGate: MoveGate;
   private readonly ceph: CephWork;
   private readonly pingerPorts: PingerPorts<Session>;
@@ -144,25 +135,11 @@ export class AgentSessions {
   /** Sessions whose reregistration is not committed yet, by the id that they claim. */
   private readonly registering = new Map<AgentId, Session>();
 
-  constructor(
-    context: BaseContext & {
-      readonly secrets?: SecretBox | null;
-      readonly agentLinks?: AgentLinks;
-      readonly imageHolders?: ImageHolders;
-      readonly usageAgents?: UsageAgents;
-      readonly volumeBackups?: { readonly agents: BackupAgents };
-    },
-    health?: AgentHealth,
-  ) {
+  constructor(context: ApiContext, health: AgentHealth | undefined) {
     this.health = health;
-    this.links = context.agentLinks ?? new AgentLinks();
-    this.images = context.imageHolders;
-    this.usage = context.usageAgents;
-    this.backups = context.volumeBackups?.agents;
     this.context = context;
     this.moveGate = new MoveGate(context);
-    this.secrets = context.secrets ?? null;
-    this.ceph = new CephWork(context, this.secrets);
+    this.ceph = new CephWork(context, context.secrets);
     this.pingerPorts = {
       clock: context.clock,
       countAgents: () => context.master.state().agents.size,
@@ -236,14 +213,14 @@ export class AgentSessions {
       session.liveness.recordPing();
       this.sendTo(session, {
         kind: "ping",
-        logCollector: openCollector(this.context.master.state(), this.secrets),
+        logCollector: openCollector(this.context.master.state(), this.context.secrets),
       });
       return;
     }
     if (message.kind === "rbd-volumes") {
       const { config, ...list } = message;
       this.ceph.schedule();
-      this.sendTo(session, { ...list, access: openCephAccess(config, this.secrets) });
+      this.sendTo(session, { ...list, access: openCephAccess(config, this.context.secrets) });
       return;
     }
     if (message.kind === "volumes") {
@@ -252,7 +229,7 @@ export class AgentSessions {
       return;
     }
     session.volumes?.flush();
-    if (message.kind === "drain") this.images?.schedule();
+    if (message.kind === "drain") this.context.imageHolders.schedule();
     if (message.kind === "network-config") this.configureNetwork(session, message.config);
     else if (
       message.kind === "run" &&
@@ -271,7 +248,7 @@ export class AgentSessions {
     const { dnsDomain: domain = DNS_DOMAIN_DEFAULT } = this.context.advertised();
     this.sendTo(session, { kind: "network-config", config: ranges === null ? null : { ...ranges, domain } });
     const isJoined = ranges?.subnet != null && network.status.problem === null;
-    this.links.setSubscribed(network, isJoined && session.phase === "registered");
+    this.context.agentLinks.setSubscribed(network, isJoined && session.phase === "registered");
   }
 
   private linkOf(
@@ -298,7 +275,7 @@ export class AgentSessions {
     const { frameworkId, framework } = message;
     const state = this.context.master.state();
     const launch = withArchitectures(withImages(withScope(frame, state), state, framework.principal), state);
-    return withResolvedSecrets(launch, { frameworkId, framework, state, box: this.secrets });
+    return withResolvedSecrets(launch, { frameworkId, framework, state, box: this.context.secrets });
   }
 
   deliverToConnection(connectionId: string, message: ConnectionMessage): void {
@@ -361,7 +338,7 @@ export class AgentSessions {
     else if (message.kind === "inventory") this.onInventory(session, message.item, frame.length);
     else if (message.kind === "network-applied") session.network?.barriers?.confirm(message.barrier);
     else if (message.kind === "network-hashes" || message.kind === "network-snapshot-wanted")
-      this.links.receive(session.network, message);
+      this.context.agentLinks.receive(session.network, message);
     else if (session.phase === "registered" && session.agentId !== null) {
       this.report(session, session.agentId, message);
     } else this.closeWithReason(session, `received a ${message.kind} frame before the agent registered`);
@@ -642,14 +619,14 @@ export class AgentSessions {
     session.agentId = agentId;
     this.registering.delete(agentId);
     this.byAgent.set(agentId, session);
-    if (session.network !== null) this.links.all.set(agentId, session.network);
+    if (session.network !== null) this.context.agentLinks.all.set(agentId, session.network);
     const { dns: names } = this.context.advertised();
     const { agents, namespaces } = this.context.master.state();
     const reconnectDelayMs = this.reconnectDelays.next(agents.size);
     session.timer?.cancel();
     session.pinger = new Pinger(this.pingerPorts, session, session.takesPingIntervals);
     const registration = this.registrationOf(session, agentId);
-    const logCollector = openCollector(this.context.master.state(), this.secrets);
+    const logCollector = openCollector(this.context.master.state(), this.context.secrets);
     this.sendTo(session, {
       kind: "registered",
       agentId,
@@ -660,8 +637,9 @@ export class AgentSessions {
       ...(reconnectDelayMs === 0 ? {} : { reconnectDelayMs }),
       ...(drain === undefined ? {} : { drain: toDrainRequest(drain) }),
       ...(names === undefined ? {} : { names: names() }),
-      ...(this.images === undefined ? {} : { takesImages: true, takesUploads: true }),
-      ...(this.usage === undefined ? {} : { takesUsage: true }),
+      takesImages: true,
+      takesUploads: true,
+      takesUsage: true,
       takesOversubscription: true,
       ...this.changedMasters(session),
       takesRetained: true,
@@ -670,7 +648,7 @@ export class AgentSessions {
     });
     this.sendRevoked(session, [...this.context.master.state().revokedCertificates.keys()]);
     this.ceph.schedule();
-    this.backups?.connect(agentId, session, (frame) => this.sendTo(session, frame));
+    this.context.volumeBackups.agents.connect(agentId, session, (frame) => this.sendTo(session, frame));
     this.context.admission?.connect(
       agentId,
       session.takesAdmission ? (frame) => this.sendTo(session, frame) : null,
@@ -697,11 +675,11 @@ export class AgentSessions {
   private report(session: Session, agentId: AgentId, message: AgentReport): void {
     if (message.kind === "network-status" && session.network !== null)
       session.network.status = message.status;
-    if (message.kind === "backup-result") this.backups?.receive(agentId, message);
+    if (message.kind === "backup-result") this.context.volumeBackups.agents.receive(agentId, message);
     if (message.kind === "images-held" || message.kind === "image-wanted")
-      this.images?.receive(agentId, message, (frame) => this.sendTo(session, frame));
+      this.context.imageHolders.receive(agentId, message, (frame) => this.sendTo(session, frame));
     if (message.kind === "usage-index" || message.kind === "usage-result")
-      this.usage?.receive(agentId, message, (frame) => this.sendTo(session, frame));
+      this.context.usageAgents.receive(agentId, message, (frame) => this.sendTo(session, frame));
     if (message.kind === "admission-result") this.context.admission?.receive(agentId, message);
     if (message.kind === "rbd-report") this.ceph.onReport(agentId, message.report);
     if (message.kind === "move-report") {
@@ -804,11 +782,14 @@ export class AgentSessions {
     this.releaseClaim(session);
     if (session.agentId !== null && this.byAgent.get(session.agentId) === session) {
       this.byAgent.delete(session.agentId);
-      this.links.remove(session.agentId);
-      this.images?.disconnect(session.agentId);
+      this.context.agentLinks.remove(session.agentId);
+      this.context.imageHolders.disconnect(session.agentId);
       this.context.admission?.disconnect(session.agentId);
-      this.backups?.disconnect(session.agentId);
-      this.usage?.disconnect(session.agentId, this.context.master.state().agents.has(session.agentId));
+      this.context.volumeBackups.agents.disconnect(session.agentId);
+      this.context.usageAgents.disconnect(
+        session.agentId,
+        this.context.master.state().agents.has(session.agentId),
+      );
     }
   }
 
