@@ -8,17 +8,17 @@ import {
   type VolumeUsage,
   type VolumeUsageReport,
 } from "../../kernel/volumes/usage.ts";
+import type { Master } from "../../master/types.ts";
 import { findNamedVolume } from "../../state/named-volumes/model.ts";
 import { isNearlyFull, VOLUME_SPACE_SINCE } from "../../state/named-volumes/space.ts";
 import type { NamedVolume } from "../../state/named-volumes/types.ts";
-import type { BaseContext } from "../base-context.ts";
 
 export class VolumeReports {
-  readonly #master: BaseContext["master"];
+  readonly #master: Master;
   /** By agent and persistence id. */
   readonly #reports = new Map<AgentId, ReadonlyMap<string, VolumeUsageReport>>();
 
-  constructor(master: BaseContext["master"]) {
+  constructor(master: Master) {
     this.#master = master;
   }
 

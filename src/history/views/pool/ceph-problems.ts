@@ -2,13 +2,17 @@
 import { outdatedMountsText, poolSpaceText } from "../../../kernel/volumes/rbd.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import { cephHealthOf, mountObstacle, rbdRefusal } from "../../../state/named-volumes/rbd/model.ts";
-import type { Problem } from "../problems.ts";
 
-function problem(severity: Problem["severity"], text: string): Problem {
-  return { kind: "ceph-failing", view: "volumes", severity, text: `${text.replace(/^the/, "The")}.` };
+function problem(severity: "critical" | "warning", text: string) {
+  return {
+    kind: "ceph-failing",
+    view: "volumes",
+    severity,
+    text: `${text.replace(/^the/, "The")}.`,
+  } as const;
 }
 
-export function* cephProblems(state: ClusterState): Generator<Problem> {
+export function* cephProblems(state: ClusterState): Generator<ReturnType<typeof problem>> {
   const { config = null, discarded = [] } = state.ceph ?? {};
   const { space, excludedAgentIds } = cephHealthOf(state);
   if (config !== null && space !== "available")
