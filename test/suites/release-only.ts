@@ -4,6 +4,7 @@
 export const RELEASE_ONLY: readonly string[] = [
   "test/conformance/mesos-framework/**",
   "test/docker/{build-proxy,buildkit}.test.ts",
+  "test/docker/tools/**",
   "test/kubernetes/{add-ons,shop}.test.ts",
   "test/system/{java,packaging}/**",
   "test/system/backups/damage-debian.test.ts",

@@ -187,10 +187,26 @@ export async function ensureGangPrograms(): Promise<string> {
 }
 
 /** Returns the directory with the program `snakemake`. */
-export async function ensureSnakemake(): Promise<string> {
+export function ensureSnakemake(): Promise<string> {
+  return ensureFromPyPi("snakemake", ["snakemake==9.*", "snakemake-executor-plugin-cluster-generic==1.*"]);
+}
+
+/** Returns the directory with the program `ansible-playbook`. */
+export function ensureAnsible(): Promise<string> {
+  return ensureFromPyPi("ansible", ["ansible==12.*", "docker==7.2.*"]);
+}
+
+/** Returns the prefix of a conda environment with OpenTofu and its Docker provider. */
+export async function ensureOpenTofu(): Promise<string> {
+  const packages = ["opentofu=1.11", "terraform-provider-docker=4.2"];
+  const advice = "install micromamba, which provides OpenTofu and its Docker provider";
+  const [path = ""] = await ensureFromConda("opentofu", ["tofu"], packages, advice, process.env, "");
+  return join(path, "../..");
+}
+
+async function ensureFromPyPi(name: string, packages: readonly string[]): Promise<string> {
   await ensurePrograms(["python3"]);
-  const packages = ["snakemake==9.*", "snakemake-executor-plugin-cluster-generic==1.*"];
-  const directory = await cached("snakemake", packages, async (to) => {
+  const directory = await cached(name, packages, async (to) => {
     await run("/usr/bin/python3", ["-m", "venv", to]);
     await run(join(to, "bin/pip"), ["install", "--quiet", "--no-compile", ...packages]);
   });

@@ -4,7 +4,8 @@ import { type JsonType, textMap } from "./decode.ts";
 type Options = Readonly<Record<string, string>>;
 
 export const LOG_OPTIONS: readonly string[] = ["max-size", "max-file"];
-export const NO_LOG_DRIVERS = "agents keep the output in files, for docker logs";
+export const NO_LOG_DRIVERS =
+  "agents keep the output in files, for docker logs. An admin can forward it with tepui log-forwarding";
 
 export const logOptions: JsonType = {
   ...textMap,
