@@ -11,9 +11,13 @@ import {
 } from "../../kernel/declarations/workload.ts";
 import type { ClusterState, Framework, Task } from "../model.ts";
 
+/** Reading a label decodes the task, and the reasons for a wait name the workloads of thousands of tasks. */
+const DECLARED = new WeakMap<Task, Workload | undefined>();
+
 /** Ignores an invalid declaration, which a master of an earlier release may have accepted. */
 export function workloadOf(state: ClusterState, { spec }: Framework, task: Task): Workload | undefined {
-  const declared = readWorkloadLabel(task.wire) ?? undefined;
+  if (!DECLARED.has(task)) DECLARED.set(task, readWorkloadLabel(task.wire) ?? undefined);
+  const declared = DECLARED.get(task);
   const isValid = declared !== undefined && checkNamespace(state, declared, task.role) === null;
   return isValid ? declared : workloadInId(spec, task.id);
 }

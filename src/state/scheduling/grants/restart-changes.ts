@@ -83,7 +83,9 @@ class Changes {
   readonly #ended = new Set<Task>();
   /** The holds by top-level role. */
   readonly #counts = new Map<string, number>();
-  #usable: Map<string, RestartHold[]> | undefined;
+  readonly #used = new Set<RestartHold>();
+  /** The groups that have no usable hold left. */
+  readonly #exhausted = new Set<string>();
 
   constructor(state: ClusterState, context: Context) {
     this.#state = state;
@@ -125,19 +127,21 @@ class Changes {
     if (this.#recentCrash(group) !== undefined)
       for (const { taskId } of event.kind === "TaskLaunched" ? [event] : event.tasks)
         this.#relaunched.push({ frameworkId, taskId });
-    this.#usable ??= groupBy(
-      [...state.preemption.restartHolds.values()].filter((hold) => runningTasksOf(state, hold).length === 0),
-      groupKey,
-    );
-    const holds = this.#usable.get(group) ?? [];
-    const [used] = holds.splice(
-      Math.max(
-        0,
-        holds.findIndex((hold) => (hold.target?.agentId ?? agentsOf(state, hold).home) === agentId),
-      ),
-      1,
-    );
-    if (used !== undefined) this.#releases.push({ key: used.key, outcome: "launched" });
+    if (this.#exhausted.has(group)) return;
+    // The cheap tests come first, because a large update has hundreds of holds at each launch.
+    const isUsable = (hold: RestartHold) =>
+      hold.role === event.role &&
+      !this.#used.has(hold) &&
+      groupKey(hold) === group &&
+      runningTasksOf(state, hold).length === 0;
+    const isHere = (hold: RestartHold) => (hold.target?.agentId ?? agentsOf(state, hold).home) === agentId;
+    const holds = [...state.preemption.restartHolds.values()];
+    const used = holds.find((hold) => isHere(hold) && isUsable(hold)) ?? holds.find(isUsable);
+    if (used === undefined) this.#exhausted.add(group);
+    else {
+      this.#used.add(used);
+      this.#releases.push({ key: used.key, outcome: "launched" });
+    }
   }
 
   #onKill(task: Task, { restart: needed, restartOn }: Partial<Extract<Command, { kind: "kill" }>>): void {

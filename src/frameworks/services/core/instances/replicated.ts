@@ -79,11 +79,15 @@ function replaceInstances(
   const readyCount =
     old.filter((each) => isReady(core, each)).length + settledInstances(core, spec, current).length;
   const repairs = repairsFor?.(core, spec, old, { healthyMin, readyCount });
-  const unwanted = inKillOrder(core, spec, old, current).filter((each) => repairs?.kept.has(each) !== true);
+  const above = (bound: number): number => Math.max(readyCount - bound, repairs?.moved ?? 0);
+  // Sorting a large service is slow, and most steps of its update stop nothing.
+  const mayStop = above(healthyMin) > 0 || !old.every((each) => isReady(core, each));
+  const unwanted = (mayStop ? inKillOrder(core, spec, old, current) : []).filter(
+    (each) => repairs?.kept.has(each) !== true,
+  );
   const leavingFirst = partition(unprovedFirst(core, spec, unwanted), (each) =>
     mustMove(core, spec, each),
   ).flat();
-  const above = (bound: number): number => Math.max(readyCount - bound, repairs?.moved ?? 0);
   const removed = killOld(core, spec, leavingFirst, above(healthyMin), above(count));
   const pinned = isResident(spec) ? old.length : 0;
   let headroom = max + (repairs?.extraSurge ?? 0) - (live.length + terminating.length - removed);
