@@ -7,7 +7,7 @@ import { progress } from "../fleet/progress.ts";
 import { createCleanup } from "../raft-vs-etcd/cleanup.ts";
 import { parseOptions } from "../suite/benchmark.ts";
 import { startScaleCluster } from "./cluster.ts";
-import { Phases } from "./phases.ts";
+import { LastPhaseEnded, Phases } from "./phases.ts";
 import { type Figures, Scenario } from "./scenario.ts";
 import { reportAll } from "./tables.ts";
 import { ZONES } from "./workload.ts";
@@ -21,6 +21,7 @@ const options = parseOptions(
   {
     agents: ["40,400", "the numbers of emulated agents, one for each cluster"],
     phaseSeconds: [900, "the time limit of each phase"],
+    lastPhase: ["", "stop after this phase, such as 'rolling update', and print no tables"],
     logs: ["", "a directory for the daemons' logs"],
     profile: [false, "also write a CPU profile of each phase and thread there"],
   },
@@ -39,7 +40,7 @@ async function measure(agents: number): Promise<Figures> {
   try {
     return await new Scenario(
       cluster,
-      new Phases(cluster, 1_000 * options.phaseSeconds, phaseFile),
+      new Phases(cluster, 1_000 * options.phaseSeconds, phaseFile, options.lastPhase),
       agents,
     ).run();
   } finally {
@@ -61,6 +62,7 @@ try {
   for (const agents of sizes)
     results.push(await Promise.race([measure(agents), interrupted]).finally(cleanup.run));
 } catch (error) {
+  if (error instanceof LastPhaseEnded) process.exit();
   console.error(error);
   process.exitCode = 1;
 }

@@ -8,6 +8,7 @@ import type { ScaleCluster } from "./cluster.ts";
 
 const PROGRESS_MS = 15_000;
 const POLL_MS = 250;
+const CONTROL_PLANE = ["leader", "follower", "services"];
 
 /** Of the followers and of the services processes, it has the highest figure. */
 export type ByProcess = Record<string, number>;
@@ -17,20 +18,26 @@ export interface Costs {
   readonly cpuSeconds: ByProcess;
   /** Since each process started. */
   readonly peakMb: ByProcess;
+  /** Of all masters and services processes. The memory is what is resident at the end. */
+  readonly controlPlane: { readonly cpuSeconds: number; readonly megabytes: number };
   /** Of all frames to the emulated agents, without TLS. */
   readonly sentBytes: number;
   readonly elections: number;
 }
+
+export class LastPhaseEnded extends Error {}
 
 export class Phases {
   readonly costs = new Map<string, Costs>();
   readonly #cluster: ScaleCluster;
   readonly #limitMs: number;
   readonly #phaseFile: string | null;
+  readonly #last: string;
   #hasFailed = false;
 
   /** @param phaseFile the file that profiler-preload.ts follows */
-  constructor(cluster: ScaleCluster, limitMs: number, phaseFile: string | null) {
+  constructor(cluster: ScaleCluster, limitMs: number, phaseFile: string | null, last: string) {
+    this.#last = last;
     this.#cluster = cluster;
     this.#limitMs = limitMs;
     this.#phaseFile = phaseFile;
@@ -38,6 +45,7 @@ export class Phases {
 
   async run<Figures>(name: string, action: () => Promise<Figures>): Promise<Figures> {
     const { fleet } = this.#cluster;
+    if (this.costs.has(this.#last)) throw new LastPhaseEnded();
     this.#profile(name);
     const before = await this.#sample();
     const show = (status: unknown) => progress(`  ${name}: ${JSON.stringify(status)}`);
@@ -100,12 +108,18 @@ export class Phases {
       for (const [name, pid] of this.#processes()) figures[name] = Math.max(figures[name] ?? 0, measure(pid));
       return figures;
     };
+    const cpuSecondsOf = (pid: number) =>
+      ((after.micros.get(pid) ?? 0) - (before.micros.get(pid) ?? 0)) / 1e6;
+    const total = (measure: (pid: number) => number) =>
+      this.#processes().reduce(
+        (sum, [name, pid]) => sum + (CONTROL_PLANE.includes(name) ? measure(pid) : 0),
+        0,
+      );
     return {
       seconds: (after.at - before.at) / 1_000,
-      cpuSeconds: highest((pid) => ((after.micros.get(pid) ?? 0) - (before.micros.get(pid) ?? 0)) / 1e6),
-      peakMb: highest(
-        (pid) => Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, "latin1"))?.[1]) / 1_024,
-      ),
+      cpuSeconds: highest(cpuSecondsOf),
+      peakMb: highest((pid) => megabytesOf(pid, "VmHWM")),
+      controlPlane: { cpuSeconds: total(cpuSecondsOf), megabytes: total((pid) => megabytesOf(pid, "VmRSS")) },
       sentBytes: after.bytes - before.bytes,
       elections: after.elections - before.elections,
     };
@@ -118,6 +132,12 @@ interface Sample {
   readonly micros: ReadonlyMap<number, number>;
   readonly bytes: number;
   readonly elections: number;
+}
+
+function megabytesOf(pid: number, field: string): number {
+  return (
+    Number.parseInt(readFileSync(`/proc/${pid}/status`, "latin1").split(`${field}:`)[1] ?? "", 10) / 1_024
+  );
 }
 
 function rounded(figures: unknown): string {

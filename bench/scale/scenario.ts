@@ -190,7 +190,7 @@ export class Scenario {
         SLOW_POLL_MS,
       );
     }
-    return { instances: instancesOf(services), secondsEach: (now() - startedAt) / 1_000 / rounds };
+    return { instances: instancesOf(services), rounds, secondsEach: (now() - startedAt) / 1_000 / rounds };
   }
 
   async #settle(): Promise<void> {

@@ -4,7 +4,8 @@ import { report } from "../suite/benchmark.ts";
 import { cost, type Figure, reference, type Target } from "../suite/table.ts";
 import type { Costs } from "./phases.ts";
 import type { Figures } from "./scenario.ts";
-import { CONTAINERS_PER_AGENT } from "./workload.ts";
+import { type Totals, totalsTable } from "./totals.ts";
+import { CONTAINERS_PER_AGENT, instancesOf, servicesOf } from "./workload.ts";
 
 const PROCESSES = ["leader", "follower", "services", "real agent", "emulated agents"];
 const PHASES = ["deployment", "steady state", "rolling update", "failover", "loss of a zone"];
@@ -13,11 +14,21 @@ const GROWTH_MAX = 1.5;
 
 const phase = ({ costs }: Figures, name: string): Costs => assertDefined(costs.get(name), name);
 const sizeOf = ({ agents }: Figures) => `${agents.toLocaleString("en")} agents`;
+const deployedIn = ({ agents }: Figures) => instancesOf(servicesOf(agents));
+const leaderMs = (run: Figures, name: string, instances: number) =>
+  cost((1_000 * (phase(run, name).cpuSeconds.leader ?? 0)) / instances, "ms");
 
 const ROWS = {
   Containers: ({ agents }) => reference(agents * CONTAINERS_PER_AGENT),
   "Deployment, until all instances are healthy": (run) => cost(phase(run, "deployment").seconds, "s"),
   "Deployment, sent to all agents": (run) => cost(phase(run, "deployment").sentBytes / 1e6, "MB"),
+  "Deployment, the leader's CPU time per instance": (run) => leaderMs(run, "deployment", deployedIn(run)),
+  "Steady state, the leader's share of a core": (run) => {
+    const { cpuSeconds, seconds } = phase(run, "steady state");
+    return cost((100 * (cpuSeconds.leader ?? 0)) / seconds, "%");
+  },
+  "Rolling update, the leader's CPU time per instance": (run) =>
+    leaderMs(run, "rolling update", run.update.instances * run.update.rounds),
   "Rolling update, instances": ({ update }) => reference(update.instances),
   "Rolling update, duration": ({ update }) => cost(update.secondsEach, "s"),
   "Rolling update, median API call": ({ update }) => cost(update.calls.p50, "s"),
@@ -73,6 +84,18 @@ function costRows(run: Figures) {
   ];
 }
 
+function totalsOf(run: Figures): Totals {
+  const usage = (name: string) => ({ seconds: phase(run, name).seconds, ...phase(run, name).controlPlane });
+  return {
+    name: `Tepui, ${sizeOf(run)}`,
+    instances: deployedIn(run),
+    deployment: usage("deployment"),
+    rest: usage("steady state"),
+    emptyMb: usage("queue").megabytes,
+    deployedMb: usage("steady state").megabytes,
+  };
+}
+
 export function reportAll(results: readonly Figures[]): void {
   const runs = results.toSorted((a, b) => a.agents - b.agents);
   const [smallest, largest] = [runs[0], runs.at(-1)];
@@ -105,4 +128,5 @@ export function reportAll(results: readonly Figures[]): void {
     ],
     rows: runs.flatMap(costRows),
   });
+  report(totalsTable("scale-totals", runs.map(totalsOf), cost));
 }

@@ -68,8 +68,14 @@ export const BENCHMARKS: readonly Benchmark[] = [
     name: "scale",
     about: "the whole product with the settings of tepui setup",
     seconds: 660,
-    tables: ["scale", "scale-costs"],
+    tables: ["scale", "scale-costs", "scale-totals"],
     needsRoot: true,
+  },
+  {
+    name: "scale-kubernetes",
+    about: "Kubernetes' control plane with the nodes and services of scale",
+    seconds: 270,
+    tables: ["scale-kubernetes"],
   },
   {
     name: "fleet",

@@ -1,5 +1,5 @@
 // Starts Kubernetes' control plane on loopback, on three etcd members. It has no rate limits, and only the controllers
-// that a Deployment needs.
+// that the measurement needs.
 import { spawn } from "node:child_process";
 import { openSync, readFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
@@ -29,8 +29,10 @@ const API_SERVER_FLAGS = [
   "--max-requests-inflight=0",
   "--max-mutating-requests-inflight=0",
 ];
+const CONTROLLERS = ["deployment-controller", "replicaset-controller", "serviceaccount-controller"];
 const CONTROLLER_FLAGS = [
-  "--controllers=deployment-controller,replicaset-controller,serviceaccount-controller",
+  // A saturated API server delays the renewal of the lease, whose loss would end the process.
+  "--leader-elect=false",
   `--kube-api-qps=${UNLIMITED}`,
   `--kube-api-burst=${UNLIMITED}`,
 ];
@@ -50,7 +52,7 @@ export interface ControlPlane {
 }
 
 /** The caller's PID namespace and temporary directory must be its own, because nothing is stopped or removed. */
-export async function startControlPlane(): Promise<ControlPlane> {
+export async function startControlPlane(moreControllers: readonly string[] = []): Promise<ControlPlane> {
   const [etcd, pki] = await Promise.all([startEtcd(createCleanup()), createPki()]);
   const files = await writeFiles(pki);
   const etcdServers = [`http://${etcd.leader.host}:${etcd.leader.port}`];
@@ -71,6 +73,7 @@ export async function startControlPlane(): Promise<ControlPlane> {
   const controllers = start("kube-controller-manager", [
     ...controllerManagerArgs(REPLICA),
     ...CONTROLLER_FLAGS,
+    `--controllers=${[...CONTROLLERS, ...moreControllers].join(",")}`,
   ]);
   const scheduler = start("kube-scheduler", schedulerArgs(REPLICA));
   return { client, pids: [...etcd.pids, apiServer, controllers, scheduler] };
@@ -83,6 +86,7 @@ async function writeFiles(pki: Pki): Promise<Readonly<Record<string, string>>> {
   const scheduler = {
     apiVersion,
     kind,
+    leaderElection: { leaderElect: false },
     clientConnection: { ...clientConnection, qps: UNLIMITED, burst: UNLIMITED },
   };
   const files = { ...generated, "scheduler.json": JSON.stringify(scheduler) };

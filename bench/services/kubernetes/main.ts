@@ -72,7 +72,7 @@ async function measure(pods: number): Promise<Rollout> {
     await createAll(names, (name) => createDeployment(client, name));
     await until("all pods to be bound", () => bound.items.size >= total);
   };
-  // Excludes the leader elections and the first lists of the scheduler and the controllers.
+  // Excludes the first lists of the scheduler and the controllers.
   await deploy(["warm-up"]);
   const before = await cpuSeconds();
   const seconds = await secondsOf(() => deploy(namesOf("app", pods / INSTANCES_PER_SERVICE)));

@@ -1,4 +1,4 @@
-// Runs main.ts in its own network and PID namespaces. It has only loopback, and its processes end with it.
+// Runs a measurement in its own network and PID namespaces. It has only loopback, and its processes end with it.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtemp, rm } from "node:fs/promises";
@@ -11,11 +11,20 @@ import type { Rollout } from "../workload.ts";
 
 const NAMESPACES = ["--map-root-user", "--net", "--pid", "--mount-proc", "--fork", "--kill-child"];
 
-export async function measureKubernetes(pods: number, cleanup: Cleanup): Promise<Rollout> {
+export function measureKubernetes(pods: number, cleanup: Cleanup): Promise<Rollout> {
+  return runWithKubernetes(join(import.meta.dirname, "main.ts"), pods, cleanup);
+}
+
+/** @param file a program that takes the size, and prints its result as JSON */
+export async function runWithKubernetes<Result>(
+  file: string,
+  size: number,
+  cleanup: Cleanup,
+): Promise<Result> {
   await ensurePrograms(["etcd", "etcdctl", "ip"]);
   const path = [...(await ensureKubernetes()).map(dirname), process.env.PATH, "/usr/sbin"].join(":");
   const directory = await mkdtemp(join(tmpdir(), "tepui-bench-services-"));
-  const program = [process.execPath, join(import.meta.dirname, "main.ts"), String(pods)];
+  const program = [process.execPath, file, String(size)];
   const child = spawn(
     "unshare",
     [...NAMESPACES, "sh", "-c", 'ip link set lo up && exec "$@"', "sh", ...program],
@@ -30,5 +39,5 @@ export async function measureKubernetes(pods: number, cleanup: Cleanup): Promise
   const [output, [code]] = await Promise.all([text(child.stdout), closed]);
   await remove();
   if (code !== 0) throw new Error(`the Kubernetes measurement exited with code ${code}`);
-  return JSON.parse(output) as Rollout;
+  return JSON.parse(output) as Result;
 }
