@@ -22,6 +22,15 @@ scrape_configs:
     authorization: *token
     tls_config: *tls
     http_sd_configs:
-      - { url: "https://10.0.0.1:5059/v2/discovery/agents", refresh_interval: 30s, authorization: *token, tls_config: *tls }
-      - { url: "https://10.0.0.2:5059/v2/discovery/agents", refresh_interval: 30s, authorization: *token, tls_config: *tls }
-      - { url: "https://10.0.0.3:5059/v2/discovery/agents", refresh_interval: 30s, authorization: *token, tls_config: *tls }
+      - url: https://10.0.0.1:5059/v2/discovery/agents
+        refresh_interval: 30s
+        authorization: *token
+        tls_config: *tls
+      - url: https://10.0.0.2:5059/v2/discovery/agents
+        refresh_interval: 30s
+        authorization: *token
+        tls_config: *tls
+      - url: https://10.0.0.3:5059/v2/discovery/agents
+        refresh_interval: 30s
+        authorization: *token
+        tls_config: *tls

@@ -11,8 +11,9 @@ export const RELEASE_ONLY: readonly string[] = [
   "test/system/cloud/templates.test.ts",
   "test/system/containers/nft-versions.test.ts",
   "test/system/logs/forwarding.test.ts",
-  "test/system/monitoring/monitoring.test.ts",
+  "test/system/monitoring/{monitoring,team}.test.ts",
   "test/system/scheduling/gangs.test.ts",
   "test/system/services/http-routing.test.ts",
+  "test/system/workflows/openapi/**",
   "test/system/workflows/snakemake.test.ts",
 ];

@@ -29,8 +29,14 @@ tests:
     input_series:
       - { series: 'tepui_workload_instances_desired{name="loop"}', values: "1x30" }
       - { series: 'tepui_workload_instances_healthy{name="loop"}', values: "0x24 1 0 0 1 0 0" }
-      - { series: 'tepui_workload_restarts_total{name="loop", instance="m1"}', values: "0x5 1x5 2x5 3x5 4x5 5" }
-      - { series: 'tepui_workload_restarts_total{name="loop", instance="m2"}', values: "0x5 1x5 2x5 3x5 4x5 5" }
+      - {
+          series: 'tepui_workload_restarts_total{name="loop", instance="m1"}',
+          values: "0x5 1x5 2x5 3x5 4x5 5",
+        }
+      - {
+          series: 'tepui_workload_restarts_total{name="loop", instance="m2"}',
+          values: "0x5 1x5 2x5 3x5 4x5 5",
+        }
       - { series: 'tepui_job_scheduled{name="skipped"}', values: "1x30" }
       - { series: 'tepui_job_last_missed_timestamp_seconds{name="skipped"}', values: "120x30" }
       - { series: 'tepui_job_last_success_timestamp_seconds{name="skipped"}', values: "60x30" }
