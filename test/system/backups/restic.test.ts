@@ -74,7 +74,7 @@ async function backUp(restic: Restic, path: string): Promise<string> {
   const backup = {
     ...{ restic, path, clock: nodeClock, signal: new AbortController().signal, watchers: new Set() },
     ...{ series: "series", tags: [VOLUME_TAG], policy: BACKUP_POLICY_DEFAULT, isConfined: true },
-    core: { containers: new Map(), settings: { absoluteVolume: () => path } },
+    core: { volumes: new Map(), containers: new Map(), settings: { absoluteVolume: () => path } },
     record: { previous: { backupId: "", bytes: 0 }, ignoredIds: [], readsBack: false },
   } as unknown as Required<Backup>;
   const capture = await captureVolume({ ...backup, directory: join(directory, "agent/backups") });
