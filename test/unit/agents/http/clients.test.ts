@@ -47,7 +47,7 @@ test.each([
   const access = accessOf();
   const client = await authenticate(access, requestWith("Bearer jwt"), realm, isPublic, Boolean);
   expect(client).toMatchObject({ value: { principal: KIM, requiresExecutorTokens: true } });
-  expect(access.admit).toHaveBeenCalledWith(credential, isRequired, Boolean);
+  expect(access.admit).toHaveBeenCalledWith(credential, isRequired, Boolean, false);
 });
 
 test("a refusal has a challenge, and an outage of the masters admits nobody", async () => {

@@ -30,7 +30,8 @@ describe("a guarantee of a framework that states no demand", () => {
       expect((await cluster.events()).join()).toContain("HoldPlaced");
 
       web.team.scale(web.tasks, guarantee);
-      await cluster.run(1_000);
+      // If another framework holds an offer of the memory just then, the launch takes the next allocation cycle.
+      await cluster.run(1_600);
       expect(web.team.running(web.tasks)).toBe(guarantee);
     });
   });

@@ -102,7 +102,8 @@ function requestOf(agents: Agents, changes: Partial<typeof USUAL> = {}) {
     roomOn: (_: string, room: unknown) => room,
     select: () => demand.resources,
   };
-  const occupancy = { state, now: NOW, on: (id: string) => agents[id] ?? [] };
+  const on = (id: string) => agents[id] ?? [];
+  const occupancy = { state, now: NOW, on, endingOn: on };
   const claimant = { demand, debts, rights: { isGuaranteed } };
   return {
     ...rest,

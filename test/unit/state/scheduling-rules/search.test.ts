@@ -209,17 +209,17 @@ describe("the cost of a search", () => {
       return [text(own.placeWithVictims(1, from, 9)), own.next, own.work, own.hasCandidates];
     });
     expect(results).toEqual([
-      ["0a2", 1, 22.5, true],
-      ["2b1", 2, 22.5, true],
-      ["3c0", 0, 22.5, true],
-      ["0a2", 1, 22.5, true],
+      ["0a2", 1, 21.375, true],
+      ["2b1", 2, 21.375, true],
+      ["3c0", 0, 21.375, true],
+      ["0a2", 1, 21.375, true],
     ]);
   });
 
   test("is low if no task has a lower priority", () => {
     const { search } = setUp(["0 a5", "0 b6"]);
     const own = search();
-    expect([own.mayFindVictims(0), own.hasCandidates, own.work]).toEqual([false, false, 2]);
+    expect([own.mayFindVictims(0), own.hasCandidates, own.work]).toEqual([false, false, 1.25]);
     const busy = setUp(["0 a5", "0 b0"]);
     const [all, first] = [busy.search(), busy.search({ agentId: busy.agentIds[0] ?? null })];
     expect([
