@@ -1,7 +1,7 @@
 // What a task was launched with, as far as the reader may view it. Facts do not retain the state.
 
 import { namespaceNameOf } from "../../access/namespaces.ts";
-import { type Inflate, readRecord, readRecords } from "../../explain/stores/store-records.ts";
+import { type Inflate, readRecord } from "../../explain/stores/store-records.ts";
 import { instanceIdOf } from "../../frameworks/services/core/tasks/find-task.ts";
 import { formatTimestamp } from "../../kernel/timestamps.ts";
 import type { ClusterState, Task } from "../../state/model.ts";
@@ -10,6 +10,8 @@ import { unfilteredState } from "../../state/visibility/unfiltered.ts";
 import { agentLabel } from "../timeline/cluster-marks.ts";
 import { canViewSecret, secretPathsOf, secretVersions } from "../timeline/secret-marks.ts";
 import { updatableSettings } from "../timeline/workload-marks.ts";
+import { findRunOfTask } from "../views/jobs.ts";
+import { findInstance, findVersion } from "../views/services.ts";
 import type { Workload } from "./failures.ts";
 
 interface Fact {
@@ -73,13 +75,10 @@ function definitionOf(
   state: ClusterState,
   { workload: { type, name }, taskId, filter, inflate }: FactsQuery,
 ) {
-  if (type === "job") {
-    const runs = [...readRecords(state, "jobs", "run/", inflate)];
-    return runs.find(([, { jobId, id }]) => taskId.startsWith(`${jobId}_${id}.`))?.[1].work;
-  }
+  if (type === "job") return findRunOfTask(state, taskId, inflate)?.work;
   if (type === "service") {
-    const version = readRecord(state, "marathon", `instance/${instanceIdOf(taskId)}`, inflate)?.specVersion;
-    const spec = readRecord(state, "marathon", `spec//${name}@${version}`, inflate);
+    const version = findInstance(state, instanceIdOf(taskId) ?? "", inflate)?.specVersion;
+    const spec = findVersion(state, `/${name}`, version, inflate);
     return spec && { ...spec.definition, instances: undefined, scaling: undefined };
   }
   // The reader may view the container's task. Its record is not visible by path, so the fields are selected here.

@@ -1,6 +1,6 @@
 // Finds where a workload's current series of failures began, and which of its tasks worked.
 
-import { type Inflate, readRecord } from "../../explain/stores/store-records.ts";
+import type { Inflate } from "../../explain/stores/store-records.ts";
 import { isServing } from "../../frameworks/services/core/instances/serving.ts";
 import { STABLE_MS_MAX, STABLE_MS_MIN, STABLE_UPTIME_FACTOR } from "../../frameworks/services/core/limits.ts";
 import { instanceIdOf } from "../../frameworks/services/core/tasks/find-task.ts";
@@ -13,6 +13,7 @@ import { REPEAT_GAP_MS } from "../timeline/fold.ts";
 import type { FailedTask, Mark, Subject } from "../timeline/model.ts";
 import { ownerOfTask } from "../timeline/subjects.ts";
 import { type MarkSource, markSelector, marksBetween } from "../timeline/view.ts";
+import { findInstance, findVersion } from "../views/services.ts";
 
 /** By name, because Compose replaces a container with one that has another id. */
 export type Workload = Pick<Subject, "type" | "name">;
@@ -110,8 +111,8 @@ export function mayHaveWorked(
 
 /** Also true if the services have no results for the task. They drop those when it ends. */
 export function passesChecks(state: ClusterState, taskId: string, inflate: Inflate): boolean {
-  const instance = readRecord(state, "marathon", `instance/${instanceIdOf(taskId)}`, inflate);
-  const spec = readRecord(state, "marathon", `spec/${instance?.specId}@${instance?.specVersion}`, inflate);
+  const instance = findInstance(state, instanceIdOf(taskId) ?? "", inflate);
+  const spec = instance && findVersion(state, instance.specId, instance.specVersion, inflate);
   if (instance === undefined || spec === undefined) return true;
   const hasResults = Object.values(instance.tasks).some(
     (each) => each.id === taskId && each.startedAt !== undefined,

@@ -15,6 +15,11 @@ import { atPath } from "./subjects.ts";
 
 type Failure = Omit<RecordedFailure, "specVersion" | "at">;
 
+interface InstanceRecords {
+  readonly changes: readonly KeyChange[];
+  before(id: string): string | undefined;
+}
+
 /** The other states are the agent's fault, and have a mark of their own. */
 const ACTIONS = new Map([
   ["TASK_FAILED", "crashed"],
@@ -26,7 +31,7 @@ const ACTIONS = new Map([
 export function failureMarks(
   change: StoreChange,
   failures: readonly KeyChange[],
-  instances: () => readonly KeyChange[],
+  instances: InstanceRecords,
 ): readonly MarkContent[] {
   const recorded = new Map<string, readonly [last: Failure, previous: Failure | undefined]>();
   for (const { id, before, after } of failures) {
@@ -34,17 +39,22 @@ export function failureMarks(
     if (last !== undefined && last.taskId !== previous?.taskId) recorded.set(id, [last, previous]);
   }
   if (recorded.size === 0) return [];
-  const others = instances().flatMap(({ before, after }) => {
+  const others = instances.changes.flatMap(({ before, after }) => {
     const [old, next] = [before, after].map((text) => tryDecode(SERVICES_RECORDS.instance, text));
     const marked = old && recorded.get(old.specId)?.map((each) => each?.taskId);
     if (old === undefined || marked === undefined || tasksOf(old).some(({ id }) => marked.includes(id)))
       return [];
-    return marksOf(change, old.specId, failureOf(change, old, next));
+    return marksOf(change, instances, old.specId, failureOf(change, old, next));
   });
-  return [...others, ...[...recorded].flatMap(([id, [last]]) => marksOf(change, id, last))];
+  return [...others, ...[...recorded].flatMap(([id, [last]]) => marksOf(change, instances, id, last))];
 }
 
-function marksOf(change: StoreChange, id: string, failure: Failure | undefined): readonly MarkContent[] {
+function marksOf(
+  change: StoreChange,
+  instances: InstanceRecords,
+  id: string,
+  failure: Failure | undefined,
+): readonly MarkContent[] {
   const action = ACTIONS.get(failure?.state ?? "");
   if (failure === undefined || action === undefined) return [];
   const { taskId, agentId, host, state } = failure;
@@ -56,7 +66,12 @@ function marksOf(change: StoreChange, id: string, failure: Failure | undefined):
       severity: "critical",
       action: state === "TASK_FAILED" && failureKind(failure) !== "crash-loop" ? "failed to start" : action,
       host,
-      failed: failedTask(change, taskId, state === "TASK_KILLED"),
+      failed: failedTask(
+        change,
+        instances.before(instanceIdOf(taskId) ?? ""),
+        taskId,
+        state === "TASK_KILLED",
+      ),
       detail: `on ${host}${message ? `: ${message}` : ""}`,
       names: [taskId, agentId, host],
     },
@@ -79,14 +94,20 @@ export function unhealthyMark(change: StoreChange, { before, after }: KeyChange)
     severity: "warning",
     action: "became unhealthy",
     host,
-    failed: failedTask(change, task.id, true),
+    failed: failedTask(change, before, task.id, true),
     detail: `on ${host}`,
     names: [task.id, agentId, host],
   };
 }
 
-function failedTask(change: StoreChange, id: string, failsCheck: boolean): FailedTask {
-  const instance = tryDecode(SERVICES_RECORDS.instance, change.before(`instance/${instanceIdOf(id)}`));
+/** @param record of the task's instance, before the write */
+function failedTask(
+  change: StoreChange,
+  record: string | undefined,
+  id: string,
+  failsCheck: boolean,
+): FailedTask {
+  const instance = tryDecode(SERVICES_RECORDS.instance, record);
   const { startedAt, health } = tasksOf(instance).find((task) => task.id === id) ?? {};
   const hasResult = failsCheck || health !== undefined || startedAt === undefined;
   const hasPassed = hasResult ? health?.firstSuccess !== undefined : undefined;

@@ -1,17 +1,14 @@
 // The marks, the versions and the users of secrets. Nothing here reads a secret's value.
 
-import { JOBS_RECORDS } from "../../frameworks/jobs/core/records.ts";
-import { tryDecode } from "../../frameworks/runtime/records/codec.ts";
-import { SERVICES_RECORDS } from "../../frameworks/services/store/records.ts";
 import type { Secrets } from "../../frameworks/shared/definitions/types.ts";
 import { SECRET_PREFIX, SERVICES_STORE, secretNameOf } from "../../frameworks/shared/tasks/secrets.ts";
-import { pathOfJob } from "../../kernel/built-in/task-ids.ts";
 import { findBuiltInStore, isBuiltInPrincipal, isBuiltInStore } from "../../state/built-in/principal.ts";
 import type { EventOf } from "../../state/events.ts";
 import type { ClusterState } from "../../state/model.ts";
 import type { ReadFilter } from "../../state/read-filter.ts";
 import { isSecretKey, isSecretStore, SECRET_STORE } from "../../state/secrets/store.ts";
-import { findStore, type StoredEntry, shownValue } from "../../state/stores.ts";
+import { findStore } from "../../state/stores.ts";
+import { definitionsWithSecrets } from "../views/definition.ts";
 import type { MarkContent } from "./model.ts";
 import { atPath } from "./subjects.ts";
 
@@ -53,22 +50,8 @@ export function secretVersions(state: ClusterState): ReadonlyMap<string, number>
 /** The paths of the services and jobs that refer to each secret. Compressed definitions are not read. */
 export function secretUsers(state: ClusterState): ReadonlyMap<string, readonly string[]> {
   const users = new Map<string, string[]>();
-  const add = (user: string, definition: object = {}) => {
+  for (const [user, definition] of definitionsWithSecrets(state))
     for (const path of secretPathsOf(definition)) users.set(path, [...(users.get(path) ?? []), user]);
-  };
-  const services = findBuiltInStore(state, SERVICES_STORE)?.entries;
-  const withSecrets = (entry?: StoredEntry) =>
-    entry && shownValue(entry).includes('"secrets":{"') ? shownValue(entry) : undefined;
-  for (const [key, { value }] of services ?? []) {
-    if (!key.startsWith("wanted/")) continue;
-    const id = key.slice("wanted/".length);
-    const spec = services?.get(`spec/${id}@${tryDecode(SERVICES_RECORDS.wanted, value)}`);
-    add(id, tryDecode(SERVICES_RECORDS.spec, withSecrets(spec))?.definition);
-  }
-  for (const [key, entry] of findBuiltInStore(state, "jobs")?.entries ?? []) {
-    const job = key.startsWith("job/") ? tryDecode(JOBS_RECORDS.job, withSecrets(entry)) : undefined;
-    if (job !== undefined) add(pathOfJob(job.id), job.run);
-  }
   return users;
 }
 

@@ -30,14 +30,18 @@ export function serviceMarks(change: StoreChange): readonly MarkContent[] {
   };
   const versions = change.changes("wanted/");
   const authors = authorsByVersion(change, versions);
+  const instances = {
+    changes: change.changes("instance/"),
+    before: (id: string) => change.before(`instance/${id}`),
+  };
   return [
     ...versions.map((each) => ({ ...versionMark(change, each, versionName), by: authors.get(each.after) })),
     ...change.changes("autoscaler/").flatMap((each) => autoscalingMark(each) ?? []),
-    ...failureMarks(change, change.changes("failure/"), () => change.changes("instance/")),
+    ...failureMarks(change, change.changes("failure/"), instances),
     ...skipMarks(change.changes("skips/"), SERVICES_RECORDS.skips, (id) => atPath("service", id)),
-    ...change
-      .changes("instance/")
-      .flatMap((each) => replacementMark(change, each) ?? unhealthyMark(change, each) ?? []),
+    ...instances.changes.flatMap(
+      (each) => replacementMark(change, each) ?? unhealthyMark(change, each) ?? [],
+    ),
     ...change.changes("deployment/").flatMap((each) => completionMarks(change, each)),
     ...change.changes("deployment/").flatMap(canaryMarks),
   ];

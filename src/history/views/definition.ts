@@ -2,12 +2,17 @@
 
 import { type Inflate, readRecord } from "../../explain/stores/store-records.ts";
 import { renderDefinition } from "../../frameworks/jobs/api/render.ts";
+import { JOBS_RECORDS } from "../../frameworks/jobs/core/records.ts";
 import { fromStoredJob } from "../../frameworks/jobs/definitions/stored.ts";
 import type { JobDefinition } from "../../frameworks/jobs/definitions/types.ts";
 import { createCalendar } from "../../frameworks/jobs/schedule/calendar.ts";
+import { tryDecode } from "../../frameworks/runtime/records/codec.ts";
+import { SERVICES_RECORDS } from "../../frameworks/services/store/records.ts";
 import { redacted } from "../../frameworks/shared/auth/redaction.ts";
 import { pathOfJob } from "../../kernel/built-in/task-ids.ts";
+import { findBuiltInStore } from "../../state/built-in/principal.ts";
 import type { ClusterState } from "../../state/model.ts";
+import { type StoredEntry, shownValue } from "../../state/stores.ts";
 
 interface DefinitionQuery {
   /** A service's id starts with a slash, and a job's does not. */
@@ -29,6 +34,24 @@ export function definitionView(state: ClusterState, query: DefinitionQuery, infl
   const version = query.version ?? readRecord(state, "marathon", `wanted/${id}`, inflate);
   const spec = readRecord(state, "marathon", `spec/${id}@${version}`, inflate);
   return spec === undefined ? null : { definition: toVisible(spec.definition, isRedacted(id)) };
+}
+
+/** The current, uncompressed definitions that refer to secrets, with their paths. No other one is parsed. */
+export function* definitionsWithSecrets(state: ClusterState): Generator<readonly [string, object]> {
+  const services = findBuiltInStore(state, "marathon")?.entries;
+  const withSecrets = (entry?: StoredEntry) =>
+    entry && shownValue(entry).includes('"secrets":{"') ? shownValue(entry) : undefined;
+  for (const [key, { value }] of services ?? []) {
+    if (!key.startsWith("wanted/")) continue;
+    const id = key.slice("wanted/".length);
+    const spec = services?.get(`spec/${id}@${tryDecode(SERVICES_RECORDS.wanted, value)}`);
+    const definition = tryDecode(SERVICES_RECORDS.spec, withSecrets(spec))?.definition;
+    if (definition !== undefined) yield [id, definition];
+  }
+  for (const [key, entry] of findBuiltInStore(state, "jobs")?.entries ?? []) {
+    const job = key.startsWith("job/") ? tryDecode(JOBS_RECORDS.job, withSecrets(entry)) : undefined;
+    if (job !== undefined) yield [pathOfJob(job.id), job.run];
+  }
 }
 
 /** The digest of a config file would let a viewer confirm a guess at its content. */

@@ -98,6 +98,11 @@ function runsByJob(state: ClusterState, inflate: Inflate): ReadonlyMap<string, r
   return groupBy(all, ({ jobId }) => jobId);
 }
 
+export function findRunOfTask(state: ClusterState, taskId: string, inflate: Inflate): JobRun | undefined {
+  const runs = [...readRecords(state, STORE, "run/", inflate)];
+  return runs.find(([, { jobId, id }]) => taskId.startsWith(`${jobId}_${id}.`))?.[1];
+}
+
 /** The selected runs that have neither ended nor begun to stop. Only their tasks are decoded. */
 export function activeRuns(
   state: ClusterState,

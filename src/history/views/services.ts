@@ -102,6 +102,10 @@ export function findVersion(state: ClusterState, id: string, version: string | u
   return readRecord(state, STORE, `spec/${id}@${version}`, inflate);
 }
 
+export function findInstance(state: ClusterState, id: string, inflate: Inflate) {
+  return readRecord(state, STORE, `instance/${id}`, inflate);
+}
+
 /** Reads the store once. @returns a function that returns a service's row, or undefined for an unknown service */
 export function serviceRowReader(
   state: ClusterState,
@@ -300,7 +304,7 @@ export function serviceDetail(state: ClusterState, id: string, inflate: Inflate)
 
 /** Whether the instance runs and has passed all health and readiness checks of its version. */
 function isInstanceServing(state: ClusterState, id: string, inflate: Inflate): boolean {
-  const instance = readRecord(state, STORE, `instance/${id}`, inflate);
+  const instance = findInstance(state, id, inflate);
   const spec = readRecord(state, STORE, `spec/${instance?.specId}@${instance?.specVersion}`, inflate);
   return instance !== undefined && (spec === undefined || isServing(spec, instance));
 }
