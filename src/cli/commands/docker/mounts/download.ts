@@ -1,7 +1,8 @@
 // `tepui docker download`: copies the cluster's version of a bind mount to this machine. It replaces a destination as a whole,
 // and keeps the former one beside it.
 
-import { access, constants, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
+import { existsSync } from "node:fs";
+import { access, constants, cp, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import type { Command } from "commander";
 import { isAtOrBelow, isKeepFile, STALE_STATUS, type Version } from "../../../../contract/uploads/api.ts";
@@ -12,7 +13,7 @@ import { pushAll } from "../../../../kernel/lists.ts";
 import { type Setting, withSettings } from "../../../flags/settings.ts";
 import { print } from "../../../output/terminal.ts";
 import { resolveLinks } from "../proxy/binds.ts";
-import { isSeeded } from "../proxy/copies/data.ts";
+import { hasTaskChanges, isSeeded } from "../proxy/copies/data.ts";
 import { type IgnoreList, readIgnoreList } from "../proxy/copies/ignore.ts";
 import {
   DOWNLOAD_PREFIX,
@@ -25,6 +26,7 @@ import {
 import { readState, sendBaseline } from "../proxy/copies/send.ts";
 import { namePaths } from "../proxy/copies/warnings.ts";
 import { PROXY_UPLOAD_ATTEMPTS_MAX } from "../proxy/limits.ts";
+import { wasReturned } from "../proxy/returned.ts";
 import type { Workstation } from "../proxy/workstation.ts";
 import { extractAs } from "./extract.ts";
 import {
@@ -35,6 +37,7 @@ import {
   type MountFlags,
   openSession,
   refreshProxy,
+  type Session,
   warn,
 } from "./locate.ts";
 import { formerlyOmitted, NO_LIMITS } from "./omitted.ts";
@@ -61,38 +64,48 @@ export function addDownloadCommand(parent: Command): void {
     .argument("[destination]", "the directory or file to write (default: the path itself)");
   withSettings(command, settings).action(
     async (path: string, destination: string | undefined, flags: DownloadFlags) => {
-      const [session, source, workingDirectory] = [
-        await openSession(flags),
-        await absolutePath(path),
-        process.cwd(),
-      ];
-      const to = await resolveLinks(resolve(destination ?? source));
-      if (flags.overwrite !== true && !isVacant(to))
-        throw new Error(`${to} is not empty: name another destination, or pass --overwrite`);
-      const copy = await locate(session, source, flags.project);
-      if (
-        to !== copy.real &&
-        !isVacant(to) &&
-        [copy.real, workingDirectory].some((each) => isAtOrBelow(each, to))
-      )
-        throw new Error(`${to} would be replaced as a whole: name a directory in it`);
-      const { former, skipped, warnings } = await downloadCopy(session, copy, to);
-      await refreshProxy(session);
-      for (const warning of warnings) warn(warning);
-      if (isAtOrBelow(workingDirectory, to))
-        warn('your shell is still in the former directory: run cd "$PWD"');
-      print([
-        ...skipped.map(
-          (entry) =>
-            `Skipped ${JSON.stringify(basename(to) + entry)}: it is a special file, or a link to the outside.`,
-        ),
-        `Copied ${source} from the volume ${copy.volume} to ${to}.`,
-        ...(former === undefined
-          ? []
-          : [`What was there before is now ${former}. Delete it when you no longer need it.`]),
-      ]);
+      const [session, source] = [await openSession(flags), await absolutePath(path)];
+      print(await download(session, source, await resolveLinks(resolve(destination ?? source)), flags));
     },
   );
+}
+
+/** @returns the lines to print */
+export async function download(session: Session, source: string, to: string, flags: DownloadFlags) {
+  const [real, workingDirectory] = [await resolveLinks(source), process.cwd()];
+  const isRecorded = flags.project === undefined && wasReturned(session, real) && existsSync(real);
+  if (!isRecorded) checkVacant(to, flags);
+  const copy = await locate(session, source, flags.project).catch((error: unknown) =>
+    isRecorded && error instanceof EngineError && error.status === 404 ? undefined : Promise.reject(error),
+  );
+  const isReturned = isRecorded && (copy === undefined || (await partsOf(session, copy)).every(isSettled));
+  const lines = isReturned ? [`The output of docker run was already returned to ${source}.`] : [];
+  if (isReturned && to === real) return lines;
+  checkVacant(to, flags);
+  if (to !== real && !isVacant(to) && [real, workingDirectory].some((each) => isAtOrBelow(each, to)))
+    throw new Error(`${to} would be replaced as a whole: name a directory in it`);
+  const { former, skipped, warnings } = await (copy
+    ? downloadCopy(session, copy, to)
+    : copyReturned(real, to));
+  await refreshProxy(session);
+  for (const warning of warnings) warn(warning);
+  if (isAtOrBelow(workingDirectory, to)) warn('your shell is still in the former directory: run cd "$PWD"');
+  for (const entry of skipped)
+    lines.push(
+      `Skipped ${JSON.stringify(basename(to) + entry)}: it is a special file, or a link to the outside.`,
+    );
+  lines.push(`Copied ${source}${copy ? ` from the volume ${copy.volume}` : ""} to ${to}.`);
+  if (former) lines.push(`What was there before is now ${former}. Delete it when you no longer need it.`);
+  return lines;
+}
+
+function checkVacant(to: string, flags: DownloadFlags): void {
+  if (flags.overwrite !== true && !isVacant(to))
+    throw new Error(`${to} is not empty: name another destination, or pass --overwrite`);
+}
+
+function isSettled({ state }: Part): boolean {
+  return state !== undefined && KINDS[state.reason ?? "unknown"] === "source" && !hasTaskChanges(state);
 }
 
 /** A copy, or one that is nested in it. */
@@ -114,21 +127,10 @@ export async function downloadCopy(workstation: Workstation, copy: Located, to: 
     warnings.push(
       "the cluster runs an older release, so running containers were not checked. A copy of a running database may be corrupt",
     );
-  await mkdir(dirname(to), { recursive: true });
-  const work = await mkdtemp(join(dirname(to), DOWNLOAD_PREFIX));
-  // A directory of another user, as from a local Docker, can be renamed only within its parent.
-  const isMovable = await access(to, constants.W_OK).then(
-    () => true,
-    (error: unknown) => hasCode(error, "ENOENT"),
-  );
-  const [fresh, former] = [
-    join(work, ".new", basename(to)),
-    isMovable ? join(work, basename(to)) : `${work}-former`,
-  ];
+  const { fresh, former, cleanUp } = await stage(to);
   const skipped: string[] = [];
   try {
     checkWriters(copy, parts, isReplacing);
-    await writeFile(join(work, ".gitignore"), "*\n");
     for (const part of parts) pushAll(skipped, await fetchPart(workstation, copy, part, fresh));
     const after = await partsOf(workstation, copy);
     if (
@@ -155,10 +157,44 @@ export async function downloadCopy(workstation: Workstation, copy: Located, to: 
         warnings.push(`the cluster has not recorded the download: ${errorMessage(error)}`),
       );
   } finally {
+    await cleanUp();
+  }
+  return { former: lstatIfPresent(former) && former, skipped, warnings };
+}
+
+/** Stands in for the download of output whose volume has been removed. */
+async function copyReturned(real: string, to: string): ReturnType<typeof downloadCopy> {
+  const files = await scan(real, "", (rest) => real + rest === to, NO_LIMITS);
+  const { fresh, former, cleanUp } = await stage(to);
+  try {
+    for (const [rest, { path, stats }] of files)
+      if (stats.isDirectory()) await mkdir(fresh + rest, { recursive: true, mode: stats.mode | 0o700 });
+      else await cp(path, fresh + rest, { verbatimSymlinks: true, preserveTimestamps: true });
+    swap(fresh, to, former, keepFilesIn(to));
+  } finally {
+    await cleanUp();
+  }
+  return { former: lstatIfPresent(former) && former, skipped: [], warnings: [] };
+}
+
+async function stage(to: string) {
+  await mkdir(dirname(to), { recursive: true });
+  const work = await mkdtemp(join(dirname(to), DOWNLOAD_PREFIX));
+  // A directory of another user, as from a local Docker, can be renamed only within its parent.
+  const isMovable = await access(to, constants.W_OK).then(
+    () => true,
+    (error: unknown) => hasCode(error, "ENOENT"),
+  );
+  const [fresh, former] = [
+    join(work, ".new", basename(to)),
+    isMovable ? join(work, basename(to)) : `${work}-former`,
+  ];
+  await writeFile(join(work, ".gitignore"), "*\n");
+  async function cleanUp(): Promise<void> {
     await rm(dirname(fresh), { recursive: true, force: true });
     if (!isMovable || isVacant(former)) await rm(work, { recursive: true, force: true });
   }
-  return { former: lstatIfPresent(former) && former, skipped, warnings };
+  return { fresh, former, cleanUp };
 }
 
 function keepFilesIn(directory: string): readonly string[] {

@@ -12,6 +12,7 @@ import { isForeground, isOutput } from "./foreground.ts";
 import { type Call, readObject, relay, respond, send } from "./forward.ts";
 import { type Plan, planWithOutputs, removeNewVolumes, type Scope } from "./plan.ts";
 import { withPrivateCopies } from "./private-copies.ts";
+import { forgetReturned } from "./returned.ts";
 import { type Upload, uploadError, type VolumeUpload } from "./upload.ts";
 import { readJson } from "./upstream.ts";
 
@@ -80,6 +81,7 @@ export function sendWithUploads(
       // Compose stops the container that this one replaces only after it has been created.
       for (const upload of plan.volumes) await check(call, plan, upload, scope);
       body = await bodyOf(plan);
+      for (const bind of plan.binds) if (!bind.isReadOnly) forgetReturned(call, bind);
     } catch (error) {
       await removeNewVolumes(upstream, plan);
       throw error;

@@ -7,6 +7,7 @@ import { type Bind, fieldsOf } from "./binds.ts";
 import { downloadOutput } from "./copies/output.ts";
 import { bothCommands, nameKeys } from "./copies/warnings.ts";
 import { type Call, relay, relayHead, send } from "./forward.ts";
+import { recordReturned } from "./returned.ts";
 import type { Tracked } from "./tracker.ts";
 import type { VolumeUpload } from "./upload.ts";
 import { readJson } from "./upstream.ts";
@@ -67,7 +68,7 @@ async function bringBack(call: Call, upload: VolumeUpload): Promise<void> {
           `To see it, run \`tepui docker download ${shellWord(source)} DEST\`. ${bothCommands(source)}`,
       );
     });
-  if (skipped.length === 0) return;
+  if (skipped.length === 0) return recordReturned(call, upload.real);
   const text = `Its output has arrived, except for special files and links to the outside, which stay in the volume ${volume}: ${nameKeys(upload, skipped.toSorted())}`;
   call.reports.check([{ text, change: { path: source, id: text } }]);
 }

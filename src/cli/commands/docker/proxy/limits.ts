@@ -25,6 +25,7 @@ export const PROXY_REPORT_GRACE_MS = 30_000;
 export const PROXY_REPORTS_MAX = 1_000;
 /** If a container has changed more paths, one request downloads the whole copy. */
 export const PROXY_OUTPUT_REQUESTS_MAX = 100;
+export const PROXY_RETURNED_PATHS_MAX = 1_000;
 export const PROXY_GIT_TIMEOUT_MS = 60_000;
 /** A request of the proxy's own fails after this long without progress. The first upload may wait for an image. */
 export const PROXY_STALL_MS = 10 * 60_000;

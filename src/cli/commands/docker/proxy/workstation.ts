@@ -1,6 +1,7 @@
 // What the proxy and the commands for bind mounts need to reach the cluster as this machine.
 import { randomUUID } from "node:crypto";
 import { link, readFile, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { hasCode } from "../../../../kernel/errors.ts";
 import { ifMissing } from "./binds.ts";
 import { Digests } from "./copies/digests.ts";
@@ -10,6 +11,7 @@ export interface Workstation {
   readonly upstream: Upstream;
   readonly machine: string;
   readonly digests: Digests;
+  readonly returnedFile: string;
 }
 
 export async function openWorkstation(paths: {
@@ -20,6 +22,7 @@ export async function openWorkstation(paths: {
     upstream: await Upstream.load(paths.certificates),
     machine: await machineId(paths.machine),
     digests: new Digests(),
+    returnedFile: join(paths.certificates, "returned.json"),
   };
 }
 

@@ -1,8 +1,10 @@
 // The proxy downloads the output of a foreground container before it reports the exit.
 // Guards: data and access.
-import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
+import { download } from "../../../../../src/cli/commands/docker/mounts/download.ts";
 import { PROXY_OUTPUT_REQUESTS_MAX } from "../../../../../src/cli/commands/docker/proxy/limits.ts";
 import { Tracker } from "../../../../../src/cli/commands/docker/proxy/tracker.ts";
+import { openWorkstation } from "../../../../../src/cli/commands/docker/proxy/workstation.ts";
 import { type Created, filesAt, type Site, startSite } from "./desk.ts";
 
 let site: Site;
@@ -160,4 +162,59 @@ test.each([
   await ann.call("DELETE", `/tepui/uploads/copy?volume=${site.cluster.volumes[0]}`);
   expect(local()).not.toHaveProperty("table");
   expect(site.seen(await start(), "/out")).toMatchObject({ table: "1" });
+});
+
+describe.each(["remove", "stop"] as const)("tepui docker download after a run that ends with a %s", (end) => {
+  const RETURNED = "already returned";
+  async function command(path: string, to = path, overwrite = false): Promise<string> {
+    const session = { ...(await openWorkstation(ann.paths)), paths: ann.paths };
+    return (await download(session, ann.path(path), ann.path(to), { overwrite })).join("\n");
+  }
+  beforeEach(async () => {
+    site.cluster.onWait = (id) => site.cluster[end](id);
+    expect(await run("mkdir sub; echo 1 > sub/a; ln -s sub/a link")).toEqual(SUCCESS);
+  });
+
+  test("succeeds without the proxy, and keeps local edits", async () => {
+    ann.stopProxy();
+    ann.sh("echo mine > out/sub/a");
+    for (const path of ["out", "out/sub", "out/sub/a"])
+      for (const overwrite of [false, true]) expect(await command(path, path, overwrite)).toContain(RETURNED);
+    expect(filesAt(ann.directory)).toEqual({ "out/sub/a": "mine", "out/link": "mine" });
+  });
+
+  test("fills another destination, and keeps what it replaces", async () => {
+    for (const [path, to] of [
+      ["out", "all"],
+      ["out/sub", "new/part"],
+      ["out/sub/a", "file"],
+      ["out", "out/inner"],
+    ] as const)
+      expect(await command(path, to)).toContain(RETURNED);
+    expect(ann.sh("cat all/link new/part/a file out/inner/sub/a; readlink all/link")).toBe(
+      "1\n1\n1\n1\nsub/a\n",
+    );
+    ann.sh("echo mine > file");
+    await expect(command("out/sub/a", "file")).rejects.toThrow("--overwrite");
+    await expect(command("out", ".", true)).rejects.toThrow("as a whole");
+    await command("out/sub/a", "file", true);
+    expect(ann.sh("cat file .tepui-download-*/file")).toBe("1\nmine\n");
+  });
+
+  test("fails for a path that was never mounted or written", async () => {
+    ann.sh("mkdir out2; touch out2/a");
+    for (const path of ["out2", "out/none"]) await expect(command(path, "saved")).rejects.toThrow();
+  });
+
+  test("downloads later output that is still in the cluster", async () => {
+    expect(await run("echo 2 > sub/a", "echo mine > out/sub/a")).toEqual(failure(/both changed/));
+    await expect(command("out")).rejects.toThrow("--overwrite");
+    expect(await command("out", "out", true)).not.toContain(RETURNED);
+    expect(local()).toMatchObject({ "sub/a": "2" });
+  });
+
+  test("no longer applies once a detached container has mounted the path", async () => {
+    await ann.run(["out:/out"], null);
+    await expect(command("out")).rejects.toThrow("--overwrite");
+  });
 });
