@@ -6,6 +6,7 @@ import type { ClusterState } from "../../state/model.ts";
 import { findNamedVolume, unavailableReasons } from "../../state/named-volumes/model.ts";
 import { findNamespaceVolume } from "../../state/named-volumes/namespaces.ts";
 import { mountObstacle } from "../../state/named-volumes/rbd/model.ts";
+import { isNearlyFull, nearlyFullText } from "../../state/named-volumes/space.ts";
 import type { NamedVolume } from "../../state/named-volumes/types.ts";
 import type { Diagnosis } from "../causes/model.ts";
 
@@ -37,14 +38,13 @@ export function withVolumeCauses(
   wallMs: number | undefined,
 ): Diagnosis {
   if (volumes.length === 0 || diagnosis.wanted === 0) return diagnosis;
-  const reasons = absentVolumeReasons(
-    state,
-    volumes.map(({ name }) => name),
-    wallMs,
-  );
+  const names = [...new Set(volumes.map(({ name }) => name))];
+  const absent = absentVolumeReasons(state, names, wallMs);
+  const full = names.flatMap((name) => findMountedVolume(state, name) ?? []).filter(isNearlyFull);
+  const reasons = [...absent, ...full.map(nearlyFullText)];
   if (reasons.length === 0) return diagnosis;
   const others = diagnosis.causes.filter(
-    ({ kind }) => kind !== "named-volume" && kind !== "waiting-for-offer",
+    ({ kind }) => absent.length === 0 || (kind !== "named-volume" && kind !== "waiting-for-offer"),
   );
   return {
     ...diagnosis,

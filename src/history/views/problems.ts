@@ -27,7 +27,7 @@ import {
   persistentVolumeOf,
   successorOf,
 } from "../../state/named-volumes/model.ts";
-import { isNearlyFull } from "../../state/named-volumes/space.ts";
+import { isNearlyFull, nearlyFullText } from "../../state/named-volumes/space.ts";
 import { NETWORK_TURNED_OFF } from "../../state/network/model.ts";
 import { AWAITS_AGENTS, isRestoring, RESTORED_IMAGES_OWNER } from "../../state/restore/model.ts";
 import {
@@ -363,10 +363,14 @@ function volumeProblems(state: ClusterState): readonly Problem[] {
 }
 
 function fullVolumeProblems({ namedVolumes }: ClusterState): readonly Problem[] {
-  return [...namedVolumes.values()].filter(isNearlyFull).map(({ name, sizeMb }) => {
-    const text = `Volume ${name} (${sizeMb} MB) is nearly full. Delete data, or run \`tepui volume resize ${name} SIZE\`.`;
-    return { kind: "volume-full", severity: "warning", text, view: "volumes" };
-  });
+  return [...namedVolumes.values()]
+    .filter(isNearlyFull)
+    .map((each) => ({
+      kind: "volume-full",
+      severity: "warning",
+      text: nearlyFullText(each),
+      view: "volumes",
+    }));
 }
 
 /** DRAIN_AGENT moves no volumes. The problem needs no waiting task, because a scheduled job has none yet. */

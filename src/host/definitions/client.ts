@@ -20,7 +20,7 @@ export function formatErrorResponse(text: string, nameField?: NameField): string
     };
     const blockingIds = body.deployments?.map(({ id }) => id).join(", ");
     if (blockingIds !== undefined)
-      return `deployment ${blockingIds} is in progress; use --force to cancel it`;
+      return `deployment ${blockingIds} is in progress; use --force to apply this change on top of it, or undo it with tepui service rollback`;
     return formatValidationError(body, nameField);
   } catch {
     return text;

@@ -12,6 +12,10 @@ export function isNearlyFull({ fullAtMb, sizeMb }: NamedVolume): boolean {
   return fullAtMb === sizeMb;
 }
 
+export function nearlyFullText({ name, sizeMb }: NamedVolume): string {
+  return `Volume ${name} (${sizeMb} MB) is nearly full. Delete data, or run \`tepui volume resize ${name} SIZE\`.`;
+}
+
 export function decideVolumeSpace(
   state: ClusterState,
   report: Extract<VolumeCommand, { kind: "report-volume-space" }>,

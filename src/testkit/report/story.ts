@@ -12,7 +12,8 @@ interface Line {
   readonly text: string;
 }
 
-const EVENTS_MAX = 10;
+const EVENTS_MAX = 12;
+const EVENTS_BEFORE_MAX = 2;
 const LINE_CHARACTERS_MAX = 150;
 
 /** The other events, such as offers and acknowledgements, are routine. */
@@ -35,7 +36,7 @@ const NOTABLE: ReadonlySet<Event["kind"]> = new Set<Event["kind"]>([
 ]);
 const ENDED = /\bTASK_(?!STAGING|STARTING|RUNNING|KILLING)/;
 
-/** Prefers the events that have an id from the error's message, and otherwise takes those after the last fault. */
+/** Prefers the events that have an id from the error's message, and otherwise takes those around the last fault. */
 export async function storyOf({ world, report, faults, failure }: Attempt): Promise<readonly string[]> {
   if (faults.length === 0) return [];
   const startedAt = world.loop.epochMs + world.loop.now / 1_000 - report.virtualMs;
@@ -58,8 +59,9 @@ export async function storyOf({ world, report, faults, failure }: Attempt): Prom
         named.push(line);
     }
   const struck = faults.map((fault) => ({ atMs: fault.startedAtMs, text: `fault ${describeFault(fault)}` }));
-  const afterFaults = notable.filter(({ atMs }) => atMs >= (struck.at(-1)?.atMs ?? 0));
-  const chosen = named.length > 0 ? named.slice(-EVENTS_MAX) : afterFaults.slice(0, EVENTS_MAX);
+  const before = notable.filter(({ atMs }) => atMs < (struck.at(-1)?.atMs ?? 0)).length;
+  const around = notable.slice(Math.max(0, before - EVENTS_BEFORE_MAX)).slice(0, EVENTS_MAX);
+  const chosen = named.length > 0 ? named.slice(-EVENTS_MAX) : around;
   return [...chosen, ...struck.slice(-EVENTS_MAX), { atMs: report.virtualMs, text: "the test fails" }]
     .filter(({ atMs }) => atMs >= 0)
     .sort((a, b) => a.atMs - b.atMs)

@@ -24,11 +24,13 @@ test("a member sees how full the team's volumes are, and a problem lasts until t
     return await problems();
   };
   await kim.run("volume create ledger --size 100");
+  await kim.run("service run db -v ledger:data -- sleep 9000");
   await admin.run("volume create outside");
   expect(await problemsAt(89)).not.toContain("volume-full");
   await admin.shows("volume show outside", /^used: +89 MB$/m);
   expect(await problemsAt(90)).toContain("Volume shop/ledger (100 MB) is nearly full");
   expect(await kim.get("/metrics")).toMatch(/^tepui_volume_used_bytes\{.*shop\/ledger.* 94371840$/m);
+  await kim.shows("why db", "Volume shop/ledger (100 MB) is nearly full");
   expect(await kim.run("events")).toContain("nearly full");
   for (const text of [await problems(lee), await lee.get("/metrics"), await lee.run("events")])
     expect(text).not.toMatch(/ledger|"outside"/);
@@ -39,5 +41,6 @@ test("a member sees how full the team's volumes are, and a problem lasts until t
   expect(await problemsAt(99)).toContain("volume-full");
   await kim.run("volume resize ledger 200");
   await until(async () => expect(await problems()).not.toContain("volume-full"));
+  await kim.shows("why db", "no problem found");
   expect(await kim.run("volume show ledger")).toContain("99 MB (49%)");
 });
