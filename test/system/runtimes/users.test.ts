@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { DEFAULT_WORKLOAD_POLICY } from "../../../src/access/workload-policy.ts";
+import { COMMAND_LOOKUP_TIMEOUT_MS } from "../../../src/agents/limits.ts";
 import type { ContainerSpec, RuntimeName } from "../../../src/agents/runtime.ts";
 import { type ContainerdDaemon, startContainerd } from "../../../src/agents/runtimes/containerd/daemon.ts";
 import { buildBusyboxArchive } from "../../../src/host/containers/busybox-image.ts";
@@ -131,7 +132,15 @@ test("a program that only root could reach is skipped", async () => {
 
 test("after a timeout of the search, the task finds its program itself", async () => {
   const spec = await boundSpec(OWN_PROGRAM);
-  const spy = vi.spyOn(AbortSignal, "timeout").mockImplementation(() => AbortSignal.abort());
+  const original = setTimeout;
+  let timeouts = 0;
+  const spy = vi.spyOn(globalThis, "setTimeout").mockImplementation((callback, ms, ...args) => {
+    if (callback.name === "onDeadline" && ms === COMMAND_LOOKUP_TIMEOUT_MS) {
+      timeouts++;
+      queueMicrotask(callback);
+    }
+    return original(callback, ms, ...args);
+  });
   onTestFinished(() => spy.mockRestore());
-  expect(await outputOf(spec)).toBe("own\n");
+  expect([await outputOf(spec), timeouts]).toEqual(["own\n", 1]);
 });
