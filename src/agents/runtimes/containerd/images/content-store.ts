@@ -48,13 +48,10 @@ export async function storeBlob(
   labels: Labels,
   source: BlobSource,
 ): Promise<void> {
-  const exists =
-    (await labelsOfBlob(connection, blob.digest)) !== undefined ||
-    (await writeBlob(connection, lease, blob, labels, source)) === "already-exists";
-  if (exists) {
-    const resource = { id: blob.digest, type: "content" };
-    await connection.call(addLeasedResource, { id: lease, resource });
-  }
+  // Garbage collection could otherwise delete an unreferenced blob just after it was found.
+  await connection.call(addLeasedResource, { id: lease, resource: { id: blob.digest, type: "content" } });
+  if ((await labelsOfBlob(connection, blob.digest)) === undefined)
+    await writeBlob(connection, lease, blob, labels, source);
   await labelBlob(connection, blob.digest, labels);
 }
 
@@ -143,7 +140,7 @@ async function writeBlob(
   blob: Descriptor,
   labels: Labels,
   source: BlobSource,
-): Promise<"written" | "already-exists"> {
+): Promise<void> {
   const ref = `tepui-${randomUUID()}`;
   const stream = connection.duplexStream(writeContent, { lease });
   // The stream can fail between requests. The next exchange then throws the error.
@@ -164,10 +161,9 @@ async function writeBlob(
     const messages = readAhead(source, existingBytes === blob.size ? existingBytes : 0, blob.size, buffers);
     for await (const message of messages) await exchange(message);
     await exchange({ ...common, action: "COMMIT", offset: blob.size, labels });
-    return "written";
   } catch (error) {
     // A concurrent import may have committed the same blob.
-    if (isAlreadyExists(error)) return "already-exists";
+    if (isAlreadyExists(error)) return;
     await ignoreNotFound(connection.call(abortContent, { ref }));
     throw error;
   } finally {

@@ -5,6 +5,7 @@ import { randomUUID } from "node:crypto";
 import { APPLY_TIMEOUT_MS, IMPORT_LEASE_MS } from "../../limits.ts";
 import { type Connection, ignoreAlreadyExists, ignoreNotFound, isNotFound } from "../client/connection.ts";
 import {
+  addLeasedResource,
   applyDiff,
   commitSnapshot,
   createLease,
@@ -67,6 +68,10 @@ export async function unpackLayers(
   const chain = chainIds(diffIds);
   for (const [i, layer] of layers.entries()) {
     const name = chain[i] ?? "";
+    await connection.call(addLeasedResource, {
+      id: lease,
+      resource: { id: name, type: `snapshots/${snapshotter}` },
+    });
     if (await hasSnapshot(connection, snapshotter, name)) continue;
     await stored(layer.digest);
     const layerSpec = { name, parent: chain[i - 1] ?? "", diffId: diffIds[i] ?? "", layer };
