@@ -25,6 +25,8 @@ test("inspect returns what was requested, and every field that dockerd sends", a
   const [expected, actual] = await Promise.all(
     [reference, cluster].map(async ({ client }) => {
       const { code, output } = await runCase(client, { name: "inspect", script });
+      // dockerd does not prune a volume that has options.
+      await client.run("docker volume rm --force memory");
       expect(code, output.slice(-2_000)).toBe(0);
       return JSON.parse(output);
     }),
