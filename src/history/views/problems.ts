@@ -363,14 +363,12 @@ function volumeProblems(state: ClusterState): readonly Problem[] {
 }
 
 function fullVolumeProblems({ namedVolumes }: ClusterState): readonly Problem[] {
-  return [...namedVolumes.values()]
-    .filter(isNearlyFull)
-    .map((each) => ({
-      kind: "volume-full",
-      severity: "warning",
-      text: nearlyFullText(each),
-      view: "volumes",
-    }));
+  return [...namedVolumes.values()].filter(isNearlyFull).map((each) => ({
+    kind: "volume-full",
+    severity: "warning",
+    text: nearlyFullText(each),
+    view: "volumes",
+  }));
 }
 
 /** DRAIN_AGENT moves no volumes. The problem needs no waiting task, because a scheduled job has none yet. */
