@@ -8,6 +8,9 @@ import type { Run } from "../model.ts";
 import { DOCKER_STREAM_GRACE_MS, DOCKER_STREAM_RETRY_MS } from "./limits.ts";
 import { delay, isRunning } from "./runs.ts";
 
+/** A reader may stop just as the response ends, and its connection must not serve the next request. */
+const NO_REUSE = { Connection: "close" };
+
 export interface OutputSource {
   /** `host:port` of the agent. */
   readonly agent: string;
@@ -62,7 +65,7 @@ export async function* readOutput(
       };
       const query = { path: source.path, stream, follow, ...start };
       for await (const message of readLogMessages(
-        await agentClient.stream(source.agent, { path: LOGS_PATH, query, signal }),
+        await agentClient.stream(source.agent, { path: LOGS_PATH, query, signal, headers: NO_REUSE }),
       )) {
         if ("start" in message) {
           if (cursor === undefined) onStart?.(message.start);
