@@ -51,13 +51,6 @@ export const BENCHMARKS: readonly Benchmark[] = [
     runsOtherSources: true,
   },
   {
-    name: "simulator",
-    nodeArgs: ["simulations/speed/main.ts"],
-    about: "the speed of simulations",
-    seconds: 60,
-    tables: ["simulator"],
-  },
-  {
     name: "whatif",
     nodeArgs: ["simulations/whatif/main.ts"],
     about: "tepui whatif on a day of 100 agents",
@@ -146,19 +139,11 @@ export const BENCHMARKS: readonly Benchmark[] = [
   { name: "volumes", about: "the move of a volume, against rsync", seconds: 70, tables: ["volumes"] },
   { name: "history", about: "past states", seconds: 25, tables: ["history"] },
   {
-    name: "connections",
-    about: "idle and slow connections",
-    seconds: 20,
-    tables: ["connections"],
-    runsOtherSources: true,
-  },
-  {
     name: "log-forwarding",
     about: "the CPU time of log forwarding",
     seconds: 30,
     tables: ["log-forwarding"],
   },
-  { name: "dns", about: "the DNS server", seconds: 15, tables: ["dns"] },
   {
     name: "agent",
     about: "containers and processes, against ctr",
@@ -202,7 +187,6 @@ export const BENCHMARKS: readonly Benchmark[] = [
     tables: ["kubernetes"],
     needsRoot: true,
   },
-  { name: "backups", about: "an unchanged volume, against restic", seconds: 60, tables: ["backups"] },
   { name: "log", about: "appends and syncs", seconds: 5, tables: ["log"] },
   { name: "state", about: "decide, evolve and the log's codec", seconds: 10, tables: ["state"] },
   { name: "contract", about: "wire formats", seconds: 3, tables: ["contract"] },

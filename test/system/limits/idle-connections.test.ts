@@ -1,11 +1,10 @@
-// Hundreds of idle, stalled or non-reading connections must not affect other clients or leak. `npm run
-// bench -- connections` does the same with ten thousand.
+// Hundreds of idle, stalled or non-reading connections must not affect other clients or leak.
 // Guards: nothing.
 import { once } from "node:events";
 import { readdir } from "node:fs/promises";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { openSlowClients } from "../../../bench/connections/slow-clients.ts";
 import { eventually, getJson, startTestCluster, type TestCluster } from "../../support/cluster.ts";
+import { openSlowClients } from "./slow-clients.ts";
 
 const SIZES = { idle: 300, unfinished: 100, unread: 30 };
 let cluster: TestCluster;
