@@ -72,7 +72,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   },
   {
     name: "fleet",
-    about: "failover with 50,000 agents",
+    about: "failover with 50,000 agents, without TLS or the cluster network",
     seconds: 270,
     tables: ["fleet-failover", "fleet-steady"],
     runsOtherSources: true,
