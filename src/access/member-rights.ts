@@ -2,6 +2,7 @@
 import type { AclObject, Action } from "./actions.ts";
 import { isAtLeast, type MemberRole, type Membership, namespaceNameOf } from "./namespaces.ts";
 import type { Principal } from "./principal.ts";
+import { WORKLOAD_ACTIONS } from "./principal-roles.ts";
 import type { ServiceRule } from "./service-rules.ts";
 import { denyUnixUser } from "./unix-users.ts";
 
@@ -29,18 +30,7 @@ const REQUIRED_ROLES: ReadonlyMap<Action, MemberRole> = new Map([
     "create_volumes",
     "destroy_volumes",
     "resize_volumes",
-    "access_sandboxes",
-    "launch_nested_containers_as_user",
-    "launch_nested_containers_under_parent_with_user",
-    "wait_nested_containers",
-    "kill_nested_containers",
-    "remove_nested_containers",
-    "launch_nested_container_sessions_as_user",
-    "launch_nested_container_sessions_under_parent_with_user",
-    "attach_containers_input",
-    "attach_containers_output",
-    "use_stores",
-    "manage_networks",
+    ...WORKLOAD_ACTIONS,
   ]),
   ...requiring("admin", ["update_quotas", "update_weights", "manage_tokens", "manage_namespace_members"]),
 ]);

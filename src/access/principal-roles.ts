@@ -36,15 +36,8 @@ const FRAMEWORK_ACTIONS: ReadonlySet<Action> = new Set([
   "view_roles",
 ]);
 
-/** Actions that a framework may perform only on its own objects. */
-const OWNER_ACTIONS: ReadonlySet<Action> = new Set([
-  "teardown_frameworks",
-  "unreserve_resources",
-  "destroy_volumes",
-  "view_frameworks",
-  "view_executors",
-  "view_tasks",
-  "view_containers",
+/** For the containers, stores and networks of a workload. */
+export const WORKLOAD_ACTIONS: readonly Action[] = [
   "access_sandboxes",
   "launch_nested_containers_as_user",
   "launch_nested_containers_under_parent_with_user",
@@ -57,6 +50,18 @@ const OWNER_ACTIONS: ReadonlySet<Action> = new Set([
   "attach_containers_output",
   "use_stores",
   "manage_networks",
+];
+
+/** Actions that a framework may perform only on its own objects. */
+const OWNER_ACTIONS: ReadonlySet<Action> = new Set([
+  "teardown_frameworks",
+  "unreserve_resources",
+  "destroy_volumes",
+  "view_frameworks",
+  "view_executors",
+  "view_tasks",
+  "view_containers",
+  ...WORKLOAD_ACTIONS,
 ]);
 
 export function roleAllows(

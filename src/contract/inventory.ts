@@ -1,7 +1,7 @@
 // The frames with which an agent tells a restored cluster what it has. The master requests them in response to `register`.
 import type { StoredImage } from "../kernel/images/stored-image.ts";
+import type { AgentVolume } from "../kernel/volumes/agent-volume.ts";
 import type { RbdAssignment } from "../kernel/volumes/rbd.ts";
-import type { AgentVolume } from "./agent-volume.ts";
 import type { NetworkMembership } from "./cluster-network.ts";
 import type { ExecutorInfo, FrameworkInfo, Resource, TaskInfo, TaskState, TaskStatus } from "./types.ts";
 import type { NamespacePolicy } from "./workload-policy/violation.ts";

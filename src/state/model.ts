@@ -31,7 +31,7 @@ import type {
   Term,
   WallMillis,
 } from "../kernel/ids.ts";
-import type { MoveLabel } from "../kernel/volumes/moves.ts";
+import type { AgentVolume as DescribedVolume } from "../kernel/volumes/agent-volume.ts";
 import type { Resources } from "../placement/resources/resources.ts";
 import type { Ledger } from "./accounting/model.ts";
 import type { BackupRepository } from "./backups/types.ts";
@@ -489,27 +489,8 @@ export interface Conversions {
   readonly to: Resources;
 }
 
-/** A persistent volume. Its role and id are unique on the agent at any one time. */
-export interface AgentVolume {
-  readonly role: RoleName;
-  readonly id: string;
-  /** The event count at creation, which distinguishes it from earlier volumes with the same id. */
-  readonly since: number;
-  /** The agent reported the volume after a restore. Since format 11. */
-  readonly isAdopted?: true;
-  /** The disk source; null for the agent's root disk. */
-  readonly source: { readonly type: string; readonly root: string } | null;
-  /** Set if this is a named volume. `initialized`: a task has run with it. Since format 8. */
-  readonly named?: {
-    readonly owner: string;
-    readonly name: string;
-    readonly initialized: boolean;
-    /** The size of a volume with `isLimited`. */
-    readonly limitMb?: number;
-  };
-  /** Set on both copies of a named volume that is moving. Only one of them has `named`. Since format 11. */
-  readonly move?: MoveLabel;
-}
+/** Its `named` is stored since format 8, and its `isAdopted` and `move` since format 11. */
+export type AgentVolume = DescribedVolume & { readonly role: RoleName };
 
 export interface Agent {
   readonly id: AgentId;

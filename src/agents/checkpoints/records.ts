@@ -3,7 +3,6 @@
 // are part of the disk format.
 
 import type { DrainRequest } from "../../contract/agent-protocol.ts";
-import type { AgentVolume } from "../../contract/agent-volume.ts";
 import type {
   CommandInfoURI,
   ExecutorInfo,
@@ -19,6 +18,7 @@ import type {
 } from "../../contract/types.ts";
 import type { NamespacePolicy } from "../../contract/workload-policy/violation.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
+import type { AgentVolume } from "../../kernel/volumes/agent-volume.ts";
 import type { RbdAssignment } from "../../kernel/volumes/rbd.ts";
 import type { TaskChecks } from "../checks/health.ts";
 

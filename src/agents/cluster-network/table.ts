@@ -1,6 +1,5 @@
 // The agent's in-memory copy of the cluster network: peers, virtual addresses and members from the leader, and the
 // agent's own containers. The nftables code and the DNS relay read it.
-
 import {
   ADDRESS_LABEL,
   ALIAS_LABEL,
@@ -20,6 +19,7 @@ import { hasPorts } from "../../contract/container-options/network-spec.ts";
 import type { NetworkInfo } from "../../contract/types.ts";
 import type { Address } from "../../kernel/address.ts";
 import { overlaps, subnetOf } from "../../kernel/cidr.ts";
+import { setOrDelete } from "../../kernel/lists.ts";
 import { prefixOf, qualifiedDnsName, type TaskScope } from "../../kernel/namespaced-names.ts";
 
 /** A container of this agent. It is known before it starts, and so before the leader reports it. */
@@ -219,11 +219,6 @@ export class NetworkTable {
 
 function noChanges(): ChangedKeys {
   return { subnets: new Set(), virtualAddresses: new Set(), members: new Set(), fences: new Set() };
-}
-
-function setOrDelete<Value>(map: Map<string, Value>, key: string, value: Value | null): void {
-  if (value === null) map.delete(key);
-  else map.set(key, value);
 }
 
 export function localMember(infos: readonly NetworkInfo[], taskScope?: TaskScope): LocalMember {

@@ -1,9 +1,10 @@
 // Looks up a user of the agent's machine: in its files, and in its directory service, such as LDAP or sssd. Node cannot
-// query the name service switch, but getent(1) and id(1) do.
-import { readFileSync } from "node:fs";
+// query the name service switch, but getent(1) and id(1) do. Every launch reads the files, so they are in the page
+// cache, and an async read would cost ten times as much.
 import { isUnixUserName } from "../../access/unix-users.ts";
 import { untilAborted } from "../until-aborted.ts";
 import { type Account, findAccount, findLogin, type Login } from "./accounts.ts";
+import { readText } from "./cgroups/cgroups.ts";
 import { queryDirectory, SlowDirectory, type WhenOverdue } from "./directory-service.ts";
 
 export interface HostUser extends Account {
@@ -17,8 +18,8 @@ export interface HostUser extends Account {
  * @param user as for `findAccount`
  */
 export async function findHostUser(user: string): Promise<HostUser | undefined> {
-  const passwd = readAccounts("/etc/passwd");
-  const account = findAccount(user, passwd, readAccounts("/etc/group"));
+  const passwd = readText("/etc/passwd");
+  const account = findAccount(user, passwd, readText("/etc/group"));
   if (account === undefined)
     return isUnixUserName(user) ? await findDirectoryUser(user, "use-last") : undefined;
   const login = findLogin(user, passwd);
@@ -30,7 +31,7 @@ export async function findHostUser(user: string): Promise<HostUser | undefined> 
 
 /** Whether only the directory service could know the user. */
 export function isDirectoryUser(user: string): boolean {
-  return isUnixUserName(user) && findAccount(user, readAccounts("/etc/passwd"), "") === undefined;
+  return isUnixUserName(user) && findAccount(user, readText("/etc/passwd"), "") === undefined;
 }
 
 /** Resolves once the directory service has responded, also if it has no such user. Rejects with the signal's reason. */
@@ -47,15 +48,6 @@ export async function waitForUser(user: string, signal: AbortSignal): Promise<vo
 export async function groupEntries(gids: readonly number[]): Promise<readonly string[]> {
   const text = await queryDirectory(["getent", "group", ...gids.map(String)], "use-last").catch(() => "");
   return [...text.matchAll(/^([^:\n]+):[^:\n]*:(\d+):/gm)].map(([, name, gid]) => `${name}:x:${gid}:`);
-}
-
-/** Every launch reads the file, so it is in the page cache, and an async read would cost ten times as much. */
-function readAccounts(path: string): string {
-  try {
-    return readFileSync(path, "utf8");
-  } catch {
-    return "";
-  }
 }
 
 async function findDirectoryUser(user: string, whenOverdue: WhenOverdue): Promise<HostUser | undefined> {

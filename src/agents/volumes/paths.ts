@@ -1,9 +1,10 @@
 // The host paths and container paths of persistent volumes. Roles and ids are validated again here before they become
 // paths, even though the master has validated them.
-import type { AgentVolume } from "../../contract/agent-volume.ts";
 import { normalizeTarget } from "../../contract/container-options/paths.ts";
 import type { Resource } from "../../contract/types.ts";
+import { isAtOrBelow } from "../../contract/uploads/api.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
+import type { AgentVolume } from "../../kernel/volumes/agent-volume.ts";
 import { VOLUME_NAME_CHARACTERS_MAX } from "../limits.ts";
 
 /** A task's reference to a persistent volume. */
@@ -103,14 +104,10 @@ export function validateVolumeUses(
       const conflict = `The container_path "${containerPath}" of persistent volume "${id}" conflicts with another volume`;
       if (target === other) return conflict;
       // A plain process gets symlinks, and the inner one would become part of the outer volume's data.
-      if (!hasImage && (isWithin(target, other) || isWithin(other, target)))
+      if (!hasImage && (isAtOrBelow(target, other) || isAtOrBelow(other, target)))
         return `${conflict}: only a task with an image can mount one volume inside another`;
     }
     targets.add(target);
   }
   return null;
-}
-
-function isWithin(path: string, ancestor: string): boolean {
-  return path === ancestor || path.startsWith(`${ancestor}/`);
 }

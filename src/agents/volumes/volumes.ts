@@ -3,10 +3,10 @@
 // is never removed, and a container starts only after its volumes exist.
 
 import type { AgentVolumeChanges, AgentVolumes } from "../../contract/agent-protocol.ts";
-import type { AgentVolume } from "../../contract/agent-volume.ts";
 import { assertNever } from "../../kernel/assert.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import { ok } from "../../kernel/result.ts";
+import type { AgentVolume } from "../../kernel/volumes/agent-volume.ts";
 import { isSameVolume, isTerminal, type VolumeIdentity, type VolumeRecord } from "../checkpoints/records.ts";
 import { assignGpus } from "../gpus/assignment.ts";
 import { VOLUME_RETRY_MS } from "../limits.ts";

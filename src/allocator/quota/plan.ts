@@ -4,7 +4,7 @@
 // Here a role's parent is its nearest ancestor with a quota. For each resource, a role needs the larger of its own
 // guarantee and the sum of its children's needs.
 import { compareText, type RoleName } from "../../kernel/ids.ts";
-import { pushTo } from "../../kernel/lists.ts";
+import { pushTo, setOrDelete } from "../../kernel/lists.ts";
 import { sortedAmounts } from "../../kernel/sorted-amounts.ts";
 import { countsAgainstQuota, traitsOfResource } from "../../placement/resources/metadata.ts";
 import type { AllocatorState, Quota } from "../model.ts";
@@ -135,9 +135,4 @@ export class QuotaPlan {
     }
     return needs;
   }
-}
-
-function setOrDelete(quotas: Map<RoleName, Quota>, role: RoleName, quota: Quota | null): void {
-  if (quota === null) quotas.delete(role);
-  else quotas.set(role, quota);
 }

@@ -2,7 +2,7 @@
 
 import { hasUnixUsers, unavailableWithUnixUsers } from "../../access/unix-users.ts";
 import { BACKUP_ID_CHARACTERS, VOLUME_TAG } from "../../contract/backups/tags.ts";
-import type { VolumeBackupInfo, VolumeBackupListing } from "../../contract/backups/views.ts";
+import type { VolumeBackupInfo } from "../../contract/backups/views.ts";
 import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { sizeDropText } from "../../kernel/volumes/backup-texts.ts";
@@ -15,7 +15,7 @@ import { type ApiContext, confirmReply } from "../context.ts";
 import { isString, parseJsonFields } from "../endpoints/json-body.ts";
 import type { PathRequest } from "../endpoints/request.ts";
 import { authorize, canViewVolume, findAgent, parseName } from "../endpoints/tepui/volumes.ts";
-import { badRequest, forbidden, legacyJson, type Reply, text } from "../http/reply.ts";
+import { badRequest, forbidden, jsonReply, type Reply, text } from "../http/reply.ts";
 import { type Listing, listingOf, type Selection, selectBackup } from "./choice.ts";
 import { parsePolicyChanges } from "./input.ts";
 import { restoreTarget } from "./restore-target.ts";
@@ -35,7 +35,7 @@ export async function getVolumeBackups(context: ApiContext, request: PathRequest
   if (volume !== undefined && rest === "/status")
     return await confirmReply(context, statusReply(context, volume), target);
   const backups = await listBackups(context, request, volume, query.get("foreign") === "true");
-  return backups.ok ? listingReply(backups.value) : backups.error;
+  return backups.ok ? jsonReply(backups.value) : backups.error;
 }
 
 /** Changes the policy, and with `"now": true` requests a backup. `cancel` and `acceptSize` do only that. */
@@ -181,7 +181,7 @@ export async function deleteVolumeBackups(context: ApiContext, request: PathRequ
   if (hasLostNamespace(context, request, volume))
     return forbidden(`You may not delete the backups of volume "${volume.name}"`);
   const command = { kind: "delete-volume-backups", ...volume, ids: backups.map(({ id }) => id) } as const;
-  const reply = await submit(context, request, command, () => listingReply({ backups }));
+  const reply = await submit(context, request, command, () => jsonReply({ backups }));
   measureBackups(context, volume);
   return reply;
 }
@@ -190,10 +190,6 @@ export async function deleteVolumeBackups(context: ApiContext, request: PathRequ
 function measureBackups({ master, volumeBackups }: ApiContext, volume: VolumeName): void {
   for (const namespace of namespacesOfOwner(effectiveOwner(master.state(), volume)))
     void volumeBackups.sizes.measure(namespace);
-}
-
-function listingReply(listing: VolumeBackupListing): Reply {
-  return legacyJson(JSON.stringify(listing), null);
 }
 
 /** A backup stays with its owner. Only an admin, who names it by its id, can restore it for another. */

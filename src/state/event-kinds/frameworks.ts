@@ -1,5 +1,5 @@
 // Framework events: subscription, updates, removal, suppress and revive.
-import type { FrameworkId } from "../../kernel/ids.ts";
+import type { FrameworkId, RoleName } from "../../kernel/ids.ts";
 import { pushAll } from "../../kernel/lists.ts";
 import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
 import type { Effect, FrameworkView } from "../effects.ts";
@@ -23,11 +23,7 @@ export const FRAMEWORK_EVENTS = {
   FrameworkSubscribed: {
     since: 1,
     evolve: frameworkSubscribed,
-    preserve: (cow, { frameworkId, spec }) => {
-      preserveSubscription(cow, frameworkId);
-      cow.allocator.frameworkSpec(frameworkId, spec.roles);
-      cow.allocator.filtersOfFramework(frameworkId);
-    },
+    preserve: (cow, { frameworkId, spec }) => preserveRoles(cow, frameworkId, spec.roles),
     effects: subscribedEffects,
     text: (e) =>
       `${e.frameworkId} "${e.spec.name}" in ${e.spec.roles.join(", ")}${e.replacedStreamId === null ? "" : ", failed over"}`,
@@ -35,11 +31,7 @@ export const FRAMEWORK_EVENTS = {
   FrameworkUpdated: {
     since: 3,
     evolve: frameworkUpdated,
-    preserve: (cow, { frameworkId, spec }) => {
-      preserveSubscription(cow, frameworkId);
-      cow.allocator.frameworkSpec(frameworkId, spec.roles);
-      cow.allocator.filtersOfFramework(frameworkId);
-    },
+    preserve: (cow, { frameworkId, spec }) => preserveRoles(cow, frameworkId, spec.roles),
     effects: updatedEffects,
     text: (e) => `${e.frameworkId} in ${e.spec.roles.join(", ")}`,
   },
@@ -140,13 +132,15 @@ function viewOf(framework: Framework): FrameworkView {
   return { spec, connection, registeredAt, reregisteredAt, unregisteredAt, suppressedRoles };
 }
 
-function preserveSubscription(cow: CopyOnWrite, frameworkId: FrameworkId): void {
+function preserveRoles(cow: CopyOnWrite, frameworkId: FrameworkId, roles: readonly RoleName[]): void {
   cow.frameworks();
   cow.preemption();
   cow.absentFrameworks();
   cow.offersOf(frameworkId);
   const framework = cow.state.frameworks.get(frameworkId);
   if (framework !== undefined) cow.framework(framework);
+  cow.allocator.frameworkSpec(frameworkId, roles);
+  cow.allocator.filtersOfFramework(frameworkId);
 }
 
 export function preserveDisconnected(cow: CopyOnWrite, frameworkId: FrameworkId): void {
@@ -164,9 +158,7 @@ function preserveSuppression(cow: CopyOnWrite, frameworkId: FrameworkId): void {
 }
 
 function preserveFrameworkRemoved(cow: CopyOnWrite, frameworkId: FrameworkId): void {
-  preserveSubscription(cow, frameworkId);
-  cow.allocator.frameworkSpec(frameworkId, []);
-  cow.allocator.filtersOfFramework(frameworkId);
+  preserveRoles(cow, frameworkId, []);
   cow.operations();
   const framework = cow.state.frameworks.get(frameworkId);
   if (framework === undefined) return;

@@ -9,7 +9,7 @@ import { needsDrain, withCompanions } from "../../../state/named-volumes/moves/p
 import type { NamedVolume, VolumeName } from "../../../state/named-volumes/types.ts";
 import { chooseMoveTarget } from "../../admission/moves.ts";
 import { type ApiContext, confirmReply, replyToOutcome } from "../../context.ts";
-import { badRequest, empty, legacyJson, type Reply, text } from "../../http/reply.ts";
+import { badRequest, empty, jsonReply, type Reply, text } from "../../http/reply.ts";
 import { parseJsonFields } from "../json-body.ts";
 import type { PathRequest } from "../request.ts";
 import { authorize, findAgent, parseName } from "./volumes.ts";
@@ -23,7 +23,7 @@ export async function moveVolume(context: ApiContext, request: PathRequest): Pro
   if (agentId !== null && typeof agentId !== "string") return agentId;
   const plan = await planOf(context, name, agentId, dryRun);
   if ("status" in plan || dryRun)
-    return await confirmReply(context, "status" in plan ? plan : toReply(plan), request.target);
+    return await confirmReply(context, "status" in plan ? plan : jsonReply(plan), request.target);
   // The check takes time, in which a task may have mounted a further volume.
   const still = authorizedName(context, request);
   if ("status" in still) return still;
@@ -33,7 +33,8 @@ export async function moveVolume(context: ApiContext, request: PathRequest): Pro
     agentId: asId<AgentId>(plan.agentId),
   });
   const volume = findNamedVolume(context.master.state(), name);
-  const done = volume === undefined ? unknown(name) : toReply(destinationOf(context.master.state(), volume));
+  const done =
+    volume === undefined ? unknown(name) : jsonReply(destinationOf(context.master.state(), volume));
   return await replyToOutcome(context, outcome, done, request.target);
 }
 
@@ -100,10 +101,6 @@ function destinationOf(state: ClusterState, volume: NamedVolume): VolumeMovePlan
 
 function namesOf(volumes: readonly VolumeName[]): readonly VolumeName[] {
   return volumes.map(({ name, owner }) => ({ name, owner }));
-}
-
-function toReply(plan: VolumeMovePlan): Reply {
-  return legacyJson(JSON.stringify(plan), null);
 }
 
 function unknown({ name }: VolumeName): Reply {

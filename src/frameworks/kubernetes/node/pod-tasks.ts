@@ -9,7 +9,7 @@ import type { Logger } from "../../../kernel/ports.ts";
 import type { PlatformClock, PlatformTimer } from "../../sdk/index.ts";
 import { type DisruptionCause, isDisrupted } from "../client/disruption.ts";
 import type { Pod } from "../client/types.ts";
-import { isDaemon } from "../core/lookups.ts";
+import { hasEnded, isDaemon } from "../core/lookups.ts";
 import { BIND_TIMEOUT_MS, KUBELET_REPORT_MS, POD_GRACE_MS_DEFAULT, POD_RETRY_MS } from "./limits.ts";
 
 export interface PodId {
@@ -304,10 +304,6 @@ function podGraceMs({ seen }: PodTask): number {
 
 function isOfDaemonSet({ seen }: PodTask): boolean {
   return seen !== undefined && isDaemon(seen);
-}
-
-function hasEnded({ status }: Pod): boolean {
-  return status?.phase === "Succeeded" || status?.phase === "Failed";
 }
 
 /** Undefined while the pod runs or is not bound yet. */

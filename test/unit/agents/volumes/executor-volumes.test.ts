@@ -3,8 +3,8 @@
 import { expect, test } from "vitest";
 import type { Agent, ExecutorStream } from "../../../../src/agents/agent-types.ts";
 import type { ToAgent } from "../../../../src/contract/agent-protocol.ts";
-import type { AgentVolume } from "../../../../src/contract/agent-volume.ts";
 import type { ContainerInfo, ExecutorEvent, Resource } from "../../../../src/contract/types.ts";
+import type { AgentVolume } from "../../../../src/kernel/volumes/agent-volume.ts";
 import { executorInfo, FRAMEWORK, Rig, runInExecutor } from "../rig/rig.ts";
 
 const EXECUTOR = "e";

@@ -1,5 +1,5 @@
 // A persistent or named volume, as masters and agents describe it to each other.
-import type { MoveLabel } from "../kernel/volumes/moves.ts";
+import type { MoveLabel } from "./moves.ts";
 
 /** Role and id are unique on an agent at any time. */
 export interface AgentVolume {
