@@ -83,6 +83,7 @@ export class ScaleAgent extends EmulatedAgent {
       takesRunOptions: true,
       takesVolumeChanges: true,
       takesUnixUsers: true,
+      takesBatchScopes: true,
       ...(this.#joins && { clusterNetwork: { problem: null, address: frame.ip ?? null, localNetworks: [] } }),
     };
   }

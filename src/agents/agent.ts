@@ -703,6 +703,7 @@ class AgentDriver implements Agent {
       ...(this.#options.backups && { takesBackups: true, checksBackups: true }),
       takesAdmission: true,
       takesUnixUsers: true,
+      takesBatchScopes: true,
       ...(this.#mover && { movesVolumes: true }),
       ...(this.#holders && { takesRbd: true }),
       ...(networkDigest !== undefined && { networkDigest }),

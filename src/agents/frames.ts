@@ -9,7 +9,7 @@ import {
 } from "../contract/agent-protocol.ts";
 import { readTaskInfo } from "../contract/codec/encoded.ts";
 import { encodeReports } from "../contract/codec/status-reports.ts";
-import type { FrameworkInfo, TaskInfo } from "../contract/types.ts";
+import type { TaskInfo } from "../contract/types.ts";
 import { isUsageWindow } from "../contract/usage/frames.ts";
 import { isObject } from "../kernel/is-object.ts";
 import { err, ok, type Result } from "../kernel/result.ts";
@@ -32,9 +32,7 @@ function encodeFrame(frame: FromAgent | ToAgent): Uint8Array {
 /** A decoded frame from a master, with its TaskInfos decoded too. */
 export type FromMaster = Exclude<ToAgent, RunTasks> | LaunchTasks;
 
-export interface LaunchTasks {
-  readonly kind: "run-tasks";
-  readonly framework: FrameworkInfo;
+export interface LaunchTasks extends Omit<RunTasks, "role" | "tasks"> {
   readonly tasks: readonly TaskInfo[];
 }
 
@@ -50,14 +48,14 @@ export function unpackToAgent(bytes: Uint8Array): Result<FromMaster, string> {
   return message.kind === "run-tasks" ? withTaskInfos(message) : ok(message);
 }
 
-function withTaskInfos({ framework, role, tasks }: RunTasks): Result<FromMaster, string> {
+function withTaskInfos({ role, tasks, ...shared }: RunTasks): Result<FromMaster, string> {
   const infos: TaskInfo[] = [];
   for (const task of tasks) {
     const info = readTaskInfo(task, role);
     if (!info.ok) return info;
     infos.push(info.value);
   }
-  return ok({ kind: "run-tasks", framework, tasks: infos });
+  return ok({ ...shared, tasks: infos });
 }
 
 function unpack(bytes: Uint8Array): Readonly<Record<string, unknown>> | null {
@@ -146,7 +144,7 @@ const toAgentFields: Readonly<Record<string, Readonly<Record<string, Check>>>> =
   shutdown: { message: isString },
   run: { framework: isFramework, task: isTask, secretError: isOptionalString, scope: isOptionalScope },
   drain: { order: (value) => value === null || isDrainConfig(value) },
-  "run-tasks": { framework: isFramework, role: isString, tasks: isStrings },
+  "run-tasks": { framework: isFramework, role: isString, tasks: isStrings, scope: isOptionalScope },
   "run-group": {
     framework: isFramework,
     executor: isExecutor,

@@ -25,6 +25,7 @@ export function toResumeFrame(
     ...(policies.length > 0 && { policiesDigest: policiesDigest(policies) }),
     ...(frame.takesVolumeChanges === true && { takesVolumeChanges: true }),
     ...(frame.takesUnixUsers === true && { takesUnixUsers: true }),
+    ...(frame.takesBatchScopes === true && { takesBatchScopes: true }),
     ...(frame.networkDigest !== undefined && { networkDigest: frame.networkDigest }),
     ...(instance !== undefined && { instance }),
     ...(takesAdmission !== undefined && { takesAdmission }),

@@ -7,12 +7,12 @@ import type { WorkloadPolicy } from "../access/workload-policy.ts";
 import type { Oversubscription } from "../kernel/agents/oversubscription.ts";
 import type { EncodedMessage } from "../kernel/encoded-message.ts";
 import type { TaskScope } from "../kernel/namespaced-names.ts";
+import type { AgentVolume } from "../kernel/volumes/agent-volume.ts";
 import type { CopyVolumesFrame, MoveReportFrame } from "../kernel/volumes/moves.ts";
 import type { RbdReportFrame, RbdVolumesFrame } from "../kernel/volumes/rbd.ts";
 import type { RetainedFrame } from "../kernel/volumes/retained.ts";
 import type { VolumeUsageReport } from "../kernel/volumes/usage.ts";
 import type { AdmissionQueryFrame, AdmissionResultFrame } from "./admission/frames.ts";
-import type { AgentVolume } from "./agent-volume.ts";
 import type { BackupJobFrame, BackupResultFrame } from "./backups/frames.ts";
 import type {
   AgentNetworkStatus,
@@ -180,6 +180,8 @@ export interface RegisterAgent {
   readonly takesPolicies?: boolean;
   /** The agent enforces the `unixUsers` of a policy. */
   readonly takesUnixUsers?: boolean;
+  /** The agent applies the `scope` of a `run-tasks` frame. Older agents would run the tasks outside their namespace. */
+  readonly takesBatchScopes?: boolean;
   /** The agent supports `backup-job` frames. */
   readonly takesBackups?: boolean;
   /** It also supports the backup jobs of log format 12. */
@@ -217,6 +219,7 @@ export interface ResumeAgent
     | "takesAdmission"
     | "takesBackups"
     | "checksBackups"
+    | "takesBatchScopes"
     | "takesRunOptions"
     | "clusterNetwork"
     | "networkDigest"
@@ -450,6 +453,8 @@ export interface RunTasks {
   readonly framework: FrameworkInfo;
   /** The allocation role for task resources that specify none. */
   readonly role: string;
+  /** Requires `takesBatchScopes`. */
+  readonly scope?: TaskScope;
   /** Encoded TaskInfos. */
   readonly tasks: readonly EncodedMessage[];
 }

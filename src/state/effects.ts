@@ -136,6 +136,7 @@ export type AgentMessage =
       readonly kind: "run";
       readonly frameworkId: FrameworkId;
       readonly framework: FrameworkSpec;
+      readonly taskId: TaskId;
       readonly task: StoredTaskInfo;
       /** The allocation role for the resources of an encoded TaskInfo. */
       readonly role: RoleName;

@@ -99,8 +99,8 @@ export function runTask(core: Core, frame: RunTask): void {
 }
 
 /** Equivalent to one `run` frame per task. */
-export function runTasks(core: Core, { framework, tasks }: LaunchTasks): void {
-  for (const task of tasks) runTask(core, { kind: "run", framework, task });
+export function runTasks(core: Core, { framework, tasks, scope }: LaunchTasks): void {
+  for (const task of tasks) runTask(core, { kind: "run", framework, task, ...(scope && { scope }) });
 }
 
 function runCommand(

@@ -1,12 +1,15 @@
-// Batches the tasks sent to an agent in one event-loop tick. Tasks of the same framework and role share a frame.
+// Batches the tasks sent to an agent in one event-loop tick. Tasks of the same framework, role and scope share a frame.
 import { RUN_TASKS_BYTES_MAX, type ToAgent } from "../../contract/agent-protocol.ts";
+import { isDeepEqual } from "../../kernel/deep-equal.ts";
 import type { EncodedMessage } from "../../kernel/encoded-message.ts";
+import type { TaskScope } from "../../kernel/namespaced-names.ts";
 import { frameworkInfo, type RunMessage, toAgentMessage } from "./messages.ts";
 
 export class LaunchBatcher {
   private readonly tasksMax: number;
   private readonly send: (frame: ToAgent) => void;
   private first: RunMessage | null = null;
+  private scope: TaskScope | undefined;
   private tasks: EncodedMessage[] = [];
   private bytes = 0;
 
@@ -19,16 +22,17 @@ export class LaunchBatcher {
     this.send = send;
   }
 
-  add(message: RunMessage): void {
+  add(message: RunMessage, scope?: TaskScope): void {
     const { task } = message;
     if (typeof task !== "string" || this.tasksMax < 2 || task.length > RUN_TASKS_BYTES_MAX) {
       this.flush();
-      this.send(toAgentMessage(message));
+      this.send({ ...toAgentMessage(message), ...(scope && { scope }) });
       return;
     }
-    if (!this.fitsBatch(message, task)) this.flush();
+    if (!this.fitsBatch(message, task) || !isDeepEqual(scope, this.scope)) this.flush();
     if (this.first === null) {
       this.first = message;
+      this.scope = scope;
       void Promise.resolve().then(() => this.flush());
     }
     this.tasks.push(task);
@@ -37,12 +41,13 @@ export class LaunchBatcher {
 
   /** Sends the current batch. */
   flush(): void {
-    const { first, tasks } = this;
+    const { first, tasks, scope } = this;
     if (first === null) return;
     this.first = null;
     this.tasks = [];
     this.bytes = 0;
-    this.send({ kind: "run-tasks", framework: frameworkInfo(first), role: first.role, tasks });
+    const framework = frameworkInfo(first);
+    this.send({ kind: "run-tasks", framework, role: first.role, tasks, ...(scope && { scope }) });
   }
 
   private fitsBatch({ frameworkId, framework, role }: RunMessage, task: EncodedMessage): boolean {

@@ -35,6 +35,8 @@ import type {
 import { latestRegistration } from "../../state/decide/agents/resumption.ts";
 import type { AgentMessage, ConnectionMessage } from "../../state/effects.ts";
 import { RESUMPTION_SINCE } from "../../state/format.ts";
+import { ownerOfTask } from "../../state/images/catalog.ts";
+import { hasMixedArchitectures } from "../../state/placement/architectures.ts";
 import { needsInventory } from "../../state/restore/model.ts";
 import { MoveGate } from "../admission/moves.ts";
 import { openCephAccess } from "../ceph/access.ts";
@@ -56,7 +58,7 @@ import {
 import { forwardingProblem, openCollector } from "../log-forwarding/collector.ts";
 import type { AgentLink } from "../network/agent-links.ts";
 import { Barriers } from "../network/barriers.ts";
-import { mayHaveScope, withScope } from "../network/task-scope.ts";
+import { scopeOfRun, withScope } from "../network/task-scope.ts";
 import { mayHoldSecrets, withResolvedSecrets } from "../task-secrets/resolve.ts";
 import { InventoryCollector } from "./inventory.ts";
 import { LaunchBatcher } from "./launch-batcher.ts";
@@ -65,6 +67,7 @@ import {
   type AgentReport,
   decodeAgentFrame,
   type PlainMessage,
+  type RunMessage,
   toAgentMessage,
   toDrainRequest,
 } from "./messages.ts";
@@ -111,6 +114,7 @@ interface Session {
   /** From the `resume` frame. */
   policiesDigest: string | null;
   takesUnixUsers: boolean;
+  takesBatchScopes: boolean;
   takesRunOptions: boolean;
   takesBackups: boolean;
   checksBackups: boolean;
@@ -175,6 +179,7 @@ export class AgentSessions {
       takesPolicies: false,
       policiesDigest: null,
       takesUnixUsers: false,
+      takesBatchScopes: false,
       takesRunOptions: false,
       takesBackups: false,
       checksBackups: false,
@@ -231,15 +236,19 @@ export class AgentSessions {
     session.volumes?.flush();
     if (message.kind === "drain") this.context.imageHolders.schedule();
     if (message.kind === "network-config") this.configureNetwork(session, message.config);
-    else if (
-      message.kind === "run" &&
-      session.launches !== null &&
-      !mayHoldSecrets(message) &&
-      !this.context.master.state().images.has(message.framework.principal ?? "") &&
-      !mayHaveScope(message, this.context.master.state())
-    )
-      session.launches.add(message);
-    else this.sendTo(session, this.frameOf(message));
+    else if (message.kind !== "run" || !this.addToBatch(session, message))
+      this.sendTo(session, this.frameOf(message));
+  }
+
+  /** A batch has the tasks as they are stored. Returns false if the launch needs more than that and its scope. */
+  private addToBatch({ launches, takesBatchScopes }: Session, message: RunMessage): boolean {
+    const state = this.context.master.state();
+    if (launches === null || mayHoldSecrets(message) || hasMixedArchitectures(state)) return false;
+    const scope = scopeOfRun(message, message.framework, state);
+    if (scope !== undefined && !takesBatchScopes) return false;
+    if (state.images.has(ownerOfTask(scope?.namespace, message.framework.principal) ?? "")) return false;
+    launches.add(message, scope);
+    return true;
   }
 
   private configureNetwork(session: Session, ranges: Omit<NetworkConfig, "domain"> | null): void {
@@ -388,6 +397,7 @@ export class AgentSessions {
     session.takesRevoked = frame.takesRevoked === true;
     session.takesPolicies = frame.takesPolicies === true;
     session.takesUnixUsers = frame.takesUnixUsers === true;
+    session.takesBatchScopes = frame.takesBatchScopes === true;
     session.takesRunOptions = frame.takesRunOptions === true;
     session.takesBackups = frame.takesBackups === true;
     session.checksBackups = frame.checksBackups === true;

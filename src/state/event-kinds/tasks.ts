@@ -151,8 +151,8 @@ export function extensionEffects(state: ClusterState, task: Task | undefined): r
 }
 
 export function toRunMessage(framework: Framework, task: Task): AgentMessage {
-  const { wire, role } = task;
-  return { kind: "run", frameworkId: framework.id, framework: framework.spec, task: wire, role };
+  const { id: taskId, wire, role } = task;
+  return { kind: "run", frameworkId: framework.id, framework: framework.spec, taskId, task: wire, role };
 }
 
 /**

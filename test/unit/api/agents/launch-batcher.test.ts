@@ -17,6 +17,7 @@ function run(id: string, overrides: Partial<RunMessage> = {}): RunMessage {
     kind: "run",
     frameworkId: asId("f"),
     framework: spec,
+    taskId: asId(id),
     task,
     role: asId<RoleName>("dev"),
     ...overrides,
@@ -56,6 +57,16 @@ describe("task launches", () => {
       ["run-tasks", 1],
       ["run-tasks", 1],
     ]);
+  });
+
+  it.each([0, 10])("keep their scopes, with batches of %i", (tasksMax) => {
+    const { frames, batcher } = createBatcher(tasksMax);
+    const scopes = ["shop", "shop", "ads", undefined].map(
+      (namespace) => namespace && { namespace, sharedNetworks: [], isConfined: true },
+    );
+    for (const scope of scopes) batcher.add(run("a"), scope || undefined);
+    batcher.flush();
+    expect(frames.map((frame) => Reflect.get(frame, "scope"))).toEqual(scopes.slice(tasksMax === 0 ? 0 : 1));
   });
 
   it("are split so that no frame exceeds the size limit", () => {
