@@ -3,13 +3,14 @@ import { decodeLogEntry } from "../debugger/index.ts";
 import { assert } from "../kernel/assert.ts";
 import { pushAll } from "../kernel/lists.ts";
 import { type Entry, encodeEntry } from "../state/codec.ts";
+import { compactStatuses } from "../state/compact-statuses.ts";
 import type { Event } from "../state/events.ts";
 import { evolve } from "../state/evolve.ts";
 import type { ClusterState } from "../state/model.ts";
 import { decodeAnchor, encodeAnchor } from "./anchor.ts";
 import { removeKubernetesObjects, withoutKubernetesObjects } from "./kubernetes-objects.ts";
-import { SEGMENT_EVENTS_MIN, SEGMENT_EVENTS_PER_OBJECT } from "./limits.ts";
-import type { LoggedEntry, Segment } from "./segment.ts";
+import { LARGE_STATE_OBJECTS_MIN, SEGMENT_EVENTS_MIN, SEGMENT_EVENTS_PER_OBJECT } from "./limits.ts";
+import { hasEntries, type LoggedEntry, type Segment } from "./segment.ts";
 import type { Mark } from "./timeline/model.ts";
 import { toMarks } from "./timeline/to-marks.ts";
 
@@ -37,6 +38,8 @@ export class LogFollower {
   readonly state: ClusterState;
   /** The index of the last applied entry. */
   index: number;
+  /** If set, a segment that begins with a large state gets only marks, like one whose entries were evicted. */
+  skipsLargeStates = false;
   readonly #watchers = new Set<(event: Event) => void>();
   readonly #afterWatchers: ((event: Event) => void)[] = [];
   /** Null until history is requested. */
@@ -105,11 +108,9 @@ export class LogFollower {
 
   /** The number of events in a full segment, at the cluster's current size. */
   segmentEvents(): number {
-    const { agents, frameworks, stores } = this.state;
-    const objects = [...frameworks.values()].reduce((sum, { tasks }) => sum + tasks.size, agents.size);
     // Each segment begins with the whole state, and the frameworks' records can be most of that.
-    const records = [...stores.all.values()].reduce((sum, { entries }) => sum + entries.size, 0);
-    return Math.max(SEGMENT_EVENTS_MIN, objects * SEGMENT_EVENTS_PER_OBJECT + records);
+    const records = [...this.state.stores.all.values()].reduce((sum, { entries }) => sum + entries.size, 0);
+    return Math.max(SEGMENT_EVENTS_MIN, this.#objects() * SEGMENT_EVENTS_PER_OBJECT + records);
   }
 
   /** Closes the current segment. @param continues starts the next one, which encodes the whole state */
@@ -119,14 +120,23 @@ export class LogFollower {
     return open;
   }
 
+  #objects(): number {
+    const { agents, frameworks } = this.state;
+    return [...frameworks.values()].reduce((sum, { tasks }) => sum + tasks.size, agents.size);
+  }
+
   #requireOpenSegment(): OpenSegment {
     assert(this.#currentSegment !== null, "the follower is not collecting history");
     return this.#currentSegment;
   }
 
   #newSegment(): OpenSegment {
+    const isSkipped = this.skipsLargeStates && this.#objects() >= LARGE_STATE_OBJECTS_MIN;
+    // Encoding would have done this. A status otherwise retains its whole entry.
+    for (const { tasks } of isSkipped ? this.state.frameworks.values() : [])
+      for (const task of tasks.values()) compactStatuses(task);
     return {
-      anchor: encodeAnchor(this.state),
+      anchor: isSkipped ? new Uint8Array() : encodeAnchor(this.state),
       first: this.index + 1,
       entries: [],
       marks: [],
@@ -138,7 +148,7 @@ export class LogFollower {
 }
 
 function appendEntry(open: OpenSegment, entry: LoggedEntry, { wall, events }: Entry): void {
-  open.entries.push(entry);
+  if (hasEntries(open)) open.entries.push(entry);
   open.events += events.length;
   open.wallMin = Math.min(open.wallMin, wall);
   open.wallMax = Math.max(open.wallMax, wall);

@@ -16,7 +16,7 @@ export {
 export { HistoryReader } from "./history-reader.ts";
 export { withoutKubernetesObjects } from "./kubernetes-objects.ts";
 export type { Regression } from "./regression/view.ts";
-export type { LoggedEntry, SegmentRange } from "./segment.ts";
+export { hasEntries, type LoggedEntry, type SegmentRange } from "./segment.ts";
 export { contains, type HistoryStart, hasEvents, type Indexer } from "./segments.ts";
 export type { LastChange } from "./timeline/last-change.ts";
 export { nameMatcher } from "./timeline/name-matcher.ts";

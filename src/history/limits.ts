@@ -6,6 +6,8 @@
 export const SEGMENT_EVENTS_MIN = 12_000;
 /** A segment also needs this many events per task and agent, because decoding a large state dominates the seek time. */
 export const SEGMENT_EVENTS_PER_OBJECT = 0.5;
+/** With this many tasks and agents, a master caches past states only after a client has read one. */
+export const LARGE_STATE_OBJECTS_MIN = 2_000;
 /** A seek from a checkpoint replays at most this fraction of a segment. */
 export const CHECKPOINTS_PER_SEGMENT = 6;
 /** The states that one cursor keeps in memory. With 200,000 tasks, each takes about 10 MB more than the one before. */

@@ -7,7 +7,7 @@ export interface LoggedEntry {
 }
 
 export interface Segment {
-  /** The encoded state before the first entry. */
+  /** The encoded state before the first entry. Empty, like the entries, if only the marks were collected. */
   readonly anchor: Uint8Array;
   readonly entries: readonly LoggedEntry[];
 }
@@ -20,6 +20,10 @@ export interface SegmentRange {
 
 export interface LocatedSegment extends SegmentRange {
   readonly segment: Segment;
+}
+
+export function hasEntries({ anchor }: Segment): boolean {
+  return anchor.length > 0;
 }
 
 const MAGIC = 0x54504831;

@@ -2,7 +2,7 @@
 import type { CachedSegment } from "./cache/files.ts";
 import type { SegmentCache } from "./cache/segment-cache.ts";
 import type { LogFollower, MemorySegment } from "./follower.ts";
-import type { Segment, SegmentRange } from "./segment.ts";
+import { hasEntries, type Segment, type SegmentRange } from "./segment.ts";
 import type { LogPosition, Mark } from "./timeline/model.ts";
 
 export type ListedSegment = CachedSegment | MemorySegment;
@@ -16,7 +16,7 @@ export interface Indexer {
   missing(): readonly SegmentRange[];
   /** Adds the segment with this entry to the cache, unless the log lacks the entry. */
   index(index: number): Promise<void>;
-  /** Returns null if the log lacks the entries. */
+  /** Returns the segment that now begins with the range, or null if the log lacks the entries. */
   rebuild(range: SegmentRange): Promise<MemorySegment | null>;
 }
 
@@ -85,9 +85,12 @@ export class Segments {
 
   /** Returns null if neither the cache nor the log has the entries. */
   async read(found: ListedSegment): Promise<Segment | null> {
+    const own = "marks" in found ? found.segment : await this.#cache.read(found);
+    const segment = own !== null && hasEntries(own) ? own : (await this.#indexer?.rebuild(found))?.segment;
     // An open segment continues to grow.
-    if ("marks" in found) return { ...found.segment, entries: [...found.segment.entries] };
-    return (await this.#cache.read(found)) ?? (await this.#indexer?.rebuild(found))?.segment ?? null;
+    return segment === undefined
+      ? null
+      : { ...segment, entries: segment.entries.filter(({ index }) => index <= found.last) };
   }
 
   /** Oldest first. @param part a summary has all changes, but may lack other marks */

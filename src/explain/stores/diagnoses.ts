@@ -142,6 +142,7 @@ export function jobDiagnosis(
   name: string,
   inflate: Inflate,
   wallMs?: number,
+  environment?: Environment,
 ): DiagnosisReport | undefined {
   const only = findRun(state, name, inflate);
   const id = only?.jobId ?? name;
@@ -161,7 +162,7 @@ export function jobDiagnosis(
     id,
     runs,
     last,
-    createDiagnosisEnvironment(state, "jobs"),
+    environment ?? createDiagnosisEnvironment(state, "jobs"),
     named.filter(isActive),
     readRecord(state, "jobs", `job/${id}`, inflate)?.labels,
   );

@@ -9,7 +9,7 @@ import {
   OVERFLOW_BYTES_MAX,
   SEGMENT_BYTES_MAX,
 } from "../limits.ts";
-import { decodeSegment, encodeSegment, type Segment } from "../segment.ts";
+import { decodeSegment, encodeSegment, hasEntries, type Segment } from "../segment.ts";
 import { summarizeMarks } from "../timeline/fold.ts";
 import type { Mark } from "../timeline/model.ts";
 import { BoundedMap } from "./bounded-map.ts";
@@ -77,8 +77,8 @@ export class SegmentCache {
     return this.#segments;
   }
 
-  hasEntriesOnDisk(cached: CachedSegment): boolean {
-    return (this.#sizes.get(fileName(cached, "entries")) ?? 0) > 0;
+  isOnDisk(cached: CachedSegment, part: Part): boolean {
+    return (this.#sizes.get(fileName(cached, part)) ?? 0) > 0;
   }
 
   /**
@@ -96,7 +96,7 @@ export class SegmentCache {
       if (old !== undefined) await this.#removeFiles(old);
       await this.#write(cached, "summary", packValue(JSON.stringify(summarizeMarks(marks))));
       await this.#write(cached, "marks", packValue(JSON.stringify(marks)));
-      await this.#write(cached, "entries", encodeSegment(segment));
+      if (hasEntries(segment)) await this.#write(cached, "entries", encodeSegment(segment));
     }).finally(() => this.#unwritten.delete(cached.first));
   }
 
@@ -104,7 +104,7 @@ export class SegmentCache {
   async read(cached: CachedSegment): Promise<Segment | null> {
     const name = fileName(cached, "entries");
     const unwritten = this.#unwritten.get(cached.first);
-    if (unwritten !== undefined) return unwritten.segment;
+    if (unwritten !== undefined) return hasEntries(unwritten.segment) ? unwritten.segment : null;
     if (this.#lastRead?.name === name) return this.#lastRead.segment;
     const bytes = await this.#load(cached, "entries");
     const segment = bytes === null ? null : decodeSegment(bytes);

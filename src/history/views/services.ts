@@ -89,6 +89,21 @@ export function* serviceRows(state: ClusterState, inflate: Inflate): Generator<S
   }
 }
 
+/** Only a service that lacks instances or has a deployment may wait, so the others are not diagnosed. */
+export function* waitingServiceRows(state: ClusterState, inflate: Inflate): Generator<ServiceRow> {
+  const instances = instancesBySpec(state, inflate);
+  const deployments = [...readRecords(state, STORE, "deployment/", inflate)].map(([, each]) => each);
+  let rowOf: ReturnType<typeof serviceRowReader> | undefined;
+  for (const id of serviceIds(state, inflate)) {
+    const spec = findSpec(state, id, inflate);
+    const undiagnosed = spec && serviceRow(spec, instances.get(id) ?? [], deployments, undefined);
+    if (undiagnosed?.state !== "waiting" && !deployments.some((each) => affectsService(each, id))) continue;
+    rowOf ??= serviceRowReader(state, inflate);
+    const row = rowOf(id);
+    if (row?.state === "waiting") yield row;
+  }
+}
+
 export function* serviceIds(state: ClusterState, inflate: Inflate): Generator<string> {
   for (const [id] of readRecords(state, STORE, "wanted/", inflate)) yield id;
 }

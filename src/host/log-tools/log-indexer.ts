@@ -1,6 +1,7 @@
 // Builds any segment of the history from a log directory, by a replay from the nearest snapshot or cached segment.
 import { setTimeout as sleep } from "node:timers/promises";
 import {
+  type CachedSegment,
   contains,
   type HistoryStart,
   hasEvents,
@@ -38,6 +39,10 @@ interface IndexerOptions extends Pick<ReadIntoCacheOptions, "dataDirectory" | "p
   readonly onStart?: (start: HistoryStart) => Promise<void>;
   /** Called after each replay. */
   readonly onIdle?: () => void;
+  /** Called before a segment is rebuilt for a reader. */
+  readonly onRebuild?: () => Promise<void>;
+  /** See `LogFollower.skipsLargeStates`. It applies to segments that are indexed for the first time. */
+  readonly skipsLargeStates?: () => boolean;
 }
 
 /** Until `open` is called, it only rebuilds the segments that the cache lists. */
@@ -63,12 +68,7 @@ export class LogIndexer implements Indexer {
     this.#last = last;
     return this.#enqueue(async () => {
       const newest = cached.findLast(hasEvents);
-      const end =
-        newest && newest.last <= last ? (await this.#cache.read(newest))?.entries.at(-1) : undefined;
-      let matched = 0;
-      if (end !== undefined)
-        for await (const entry of entriesBetween(this.#options.dataDirectory, end.index, end.index))
-          if (isSameEntry(end, entry)) matched = end.index;
+      const matched = newest && newest.last <= last ? await this.#matchedEnd(newest) : 0;
       await removeAll(
         this.#cache,
         cached.filter(({ first }) => first > matched),
@@ -110,24 +110,35 @@ export class LogIndexer implements Indexer {
     });
   }
 
-  rebuild(range: SegmentRange): Promise<MemorySegment | null> {
-    return this.#enqueue(async () => {
+  async rebuild(range: SegmentRange): Promise<MemorySegment | null> {
+    await this.#options.onRebuild?.();
+    return await this.#enqueue(async () => {
       await this.#refresh();
       const cached = this.#cache
         .list()
-        .find(({ first, last }) => first === range.first && last === range.last);
+        .find(({ first, last }) => first === range.first && last >= range.last);
       if (cached === undefined) return null;
       // An earlier replay may have passed the segment while this one waited.
       const [segment, marks] = [await this.#cache.read(cached), await this.#cache.marks(cached, "marks")];
       if (segment !== null && marks !== null) return { ...cached, segment, marks };
       for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
-        const rebuilt = await this.#replay(range, "listed");
+        if (attempt > 0) await sleep(RETRY_MS);
+        const rebuilt = await this.#replay(cached, "listed");
         if (rebuilt !== null) return rebuilt;
       }
-      this.#missing.push({ first: range.first, last: range.last });
+      this.#missing.push({ first: cached.first, last: cached.last });
       await this.#cache.remove(cached);
       return null;
     });
+  }
+
+  /** Returns the segment's last entry if the log has the same, and otherwise 0. Without its entries, it compares the time. */
+  async #matchedEnd(cached: CachedSegment): Promise<number> {
+    const end = (await this.#cache.read(cached))?.entries.at(-1);
+    const index = end?.index ?? cached.last;
+    for await (const entry of entriesBetween(this.#options.dataDirectory, index, index))
+      if (end ? isSameEntry(end, entry) : decodeLogEntry(entry)?.wall === cached.wallMax) return index;
+    return 0;
   }
 
   /** The unindexed entries around this one, as far as the nearest snapshots. */
@@ -165,6 +176,7 @@ export class LogIndexer implements Indexer {
   async #replay({ first, last }: SegmentRange, kind: "new" | "listed"): Promise<MemorySegment | null> {
     const { dataDirectory, pause } = this.#options;
     const follower = await this.#followerBefore(first);
+    follower.skipsLargeStates = kind === "new" && this.#options.skipsLargeStates?.() === true;
     const ends = new Map(this.#cache.list().map((each) => [each.first, each.last])).set(first, last);
     let end: number | undefined;
     try {
@@ -201,7 +213,7 @@ async function findStart(cache: SegmentCache, dataDirectory: string, last: numbe
   let first = Math.min(await oldestKnownState(dataDirectory), last) + 1;
   for (const each of cache.list().toReversed()) {
     if (each.first >= first) continue;
-    if (each.last >= first - 1 && cache.hasEntriesOnDisk(each)) first = each.first;
+    if (each.last >= first - 1 && cache.isOnDisk(each, "entries")) first = each.first;
     else await cache.remove(each);
   }
   const [oldest] = cache.list();

@@ -6,6 +6,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import {
   type CacheOptions,
   HistoryReader,
+  hasEntries,
   type LogFollower,
   type SegmentCache,
 } from "../../history/index.ts";
@@ -32,6 +33,7 @@ export class LogHistory {
     this.#cache = cache;
     this.#follower = follower;
     this.#logger = logger;
+    follower.skipsLargeStates = true;
     this.#indexer = new LogIndexer(cache, {
       dataDirectory,
       pause: (index) => {
@@ -41,6 +43,8 @@ export class LogHistory {
       onIdle: () => {
         this.position = null;
       },
+      skipsLargeStates: () => follower.skipsLargeStates,
+      onRebuild: () => this.#keepEntries(),
       onStart: (start) => saveHistoryStart(dataDirectory, start).catch((error) => logFailure(logger, error)),
     });
     this.reader = new HistoryReader(cache, [follower], this.#indexer);
@@ -79,6 +83,13 @@ export class LogHistory {
     this.#indexer.refresh().catch((error) => logFailure(this.#logger, error));
   }
 
+  /** A client that has read one past state will probably read more. */
+  async #keepEntries(): Promise<void> {
+    const follower = this.#follower;
+    follower.skipsLargeStates = false;
+    if (!hasEntries(follower.currentSegment().segment)) await flushSegment(this.#cache, follower);
+  }
+
   async #openUpTo(last: number): Promise<void> {
     await this.#indexer.open(last);
     await this.#indexer.index(last);
@@ -87,7 +98,8 @@ export class LogHistory {
   async #indexAll(): Promise<void> {
     await this.openPast();
     // Without room on the disk, the work would be lost.
-    if (!this.#cache.list().some((each) => this.#cache.hasEntriesOnDisk(each))) return;
+    const part = hasEntries(this.#follower.currentSegment().segment) ? "entries" : "marks";
+    if (!this.#cache.list().some((each) => this.#cache.isOnDisk(each, part))) return;
     for (
       let next = this.#indexer.newestUnindexed();
       next !== undefined;

@@ -3,6 +3,8 @@
 import { type MinAllocatable, type Resources, scalarOf } from "../../../allocator/index.ts";
 import { causeLine, decidingCause } from "../../../explain/causes/format.ts";
 import { requestReason } from "../../../explain/cluster/why.ts";
+import { jobDiagnosis, serviceDiagnoser } from "../../../explain/stores/diagnoses.ts";
+import { createDiagnosisEnvironment } from "../../../explain/stores/environment.ts";
 import type { Inflate } from "../../../explain/stores/store-records.ts";
 import { needsOf, scalarResources } from "../../../frameworks/sdk/placement/needs.ts";
 import { workloadsOf } from "../../../kernel/built-in/frameworks.ts";
@@ -14,9 +16,8 @@ import { checkRoom } from "../../../placement/room.ts";
 import type { ClusterState, Framework } from "../../../state/model.ts";
 import { reportDemand } from "../../../state/scheduling/reports/demand-report.ts";
 import { visibleDemands } from "../../../state/scheduling/reports/report.ts";
-import { diagnoseByName } from "../diagnoses.ts";
 import { jobRows } from "../jobs.ts";
-import { serviceRows } from "../services.ts";
+import { waitingServiceRows } from "../services.ts";
 
 /** Amounts by resource name; empty if the framework has not declared a request. */
 export type ResourceRequest = Readonly<Record<string, number>>;
@@ -61,19 +62,31 @@ export const BUILT_IN_FRAMEWORKS = {
 /** Returns the first rows and the total count. */
 export function pendingView(state: ClusterState, inflate: Inflate) {
   const all = [...pendingWorkloads(state, inflate)];
+  const diagnose = diagnoserOf(state, inflate);
   const rows: readonly PendingRow[] = all
     .slice(0, ROWS_MAX)
-    .map((item) => ({ ...item, room: checkFit(state, item.needs), ...causesOf(state, item, inflate) }));
+    .map((item) => ({ ...item, room: checkFit(state, item.needs), ...causesOf(state, item, diagnose) }));
   return { total: all.length, rows };
+}
+
+/** The rows share what their diagnoses read. */
+function diagnoserOf(state: ClusterState, inflate: Inflate) {
+  const jobs = createDiagnosisEnvironment(state, BUILT_IN_FRAMEWORKS.job);
+  let services: ReturnType<typeof serviceDiagnoser> | undefined;
+  return (kind: "service" | "job", name: string) => {
+    if (kind === "job") return jobDiagnosis(state, name, inflate, undefined, jobs);
+    services ??= serviceDiagnoser(state, inflate);
+    return services(name);
+  };
 }
 
 function causesOf(
   state: ClusterState,
   { kind, id, name, needs }: PendingWorkload,
-  inflate: Inflate,
+  diagnose: ReturnType<typeof diagnoserOf>,
 ): Pick<PendingRow, "reason" | "causes"> {
   if (kind !== "framework") {
-    const causes = diagnoseByName(state, name, inflate).find((item) => item.kind === kind)?.causes ?? [];
+    const causes = diagnose(kind, name)?.causes ?? [];
     return { reason: decidingCause(causes)?.text ?? null, causes: causes.map(causeLine) };
   }
   const reason = frameworkReason(state, asId(id), needs);
@@ -116,7 +129,7 @@ export function formatResourceRequest(needs: ResourceRequest): string {
 
 function* pendingWorkloads(state: ClusterState, inflate: Inflate): Generator<PendingWorkload> {
   yield* pendingFrameworks(state);
-  yield* pendingFromRows("service", serviceRows(state, inflate));
+  yield* pendingFromRows("service", waitingServiceRows(state, inflate));
   yield* pendingFromRows("job", jobRows(state, inflate));
 }
 

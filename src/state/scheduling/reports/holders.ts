@@ -24,6 +24,8 @@ const NAMED_MAX = 3;
 export class Holders {
   readonly #state: ClusterState;
   readonly #whole: ClusterState;
+  /** By resource and agents. Waiting work mostly lacks the same. */
+  readonly #texts = new Map<string, string | undefined>();
   #read = 0;
 
   /** @param state may be filtered */
@@ -43,12 +45,7 @@ export class Holders {
   }
 
   #textOf(reason: WaitReason, work: Work): string | undefined {
-    if (reason.kind === "insufficient-resources")
-      return this.#describe(
-        "on the suitable agents",
-        reason.resource,
-        this.#tasksOn(this.#suitableAgents(work)),
-      );
+    if (reason.kind === "insufficient-resources") return this.#onSuitableAgents(reason.resource, work);
     if (reason.kind !== "quota" || reason.quota.kind !== "limit") return undefined;
     const role = asId<RoleName>(reason.quota.role);
     const tasks = this.#tasksOn(agentsUsedBy(this.#whole.allocator, topOf(role)));
@@ -57,6 +54,15 @@ export class Holders {
       reason.resource,
       tasks.filter((task) => isInRoleSubtree(task.role, role)),
     );
+  }
+
+  #onSuitableAgents(resource: string, work: Work): string | undefined {
+    const agentIds = [...this.#suitableAgents(work)];
+    const key = `${resource} ${agentIds.join()}`;
+    const text =
+      this.#texts.get(key) ?? this.#describe("on the suitable agents", resource, this.#tasksOn(agentIds));
+    this.#texts.set(key, text);
+    return text;
   }
 
   *#suitableAgents(work: Work): Iterable<AgentId> {

@@ -9,6 +9,7 @@ import {
   LogFollower,
   type Timeline,
 } from "../../../../src/history/index.ts";
+import { LARGE_STATE_OBJECTS_MIN } from "../../../../src/history/limits.ts";
 import { openHistoryCache } from "../../../../src/host/log-tools/cache-room.ts";
 import { stateBefore } from "../../../../src/host/log-tools/log-dir.ts";
 import { nodeClock } from "../../../../src/host/node/clock.ts";
@@ -28,7 +29,7 @@ import { LocalMaster } from "../../api/support/local-master.ts";
 import { smallLimits } from "../../log/fixture.ts";
 import { Cluster } from "../../state/support/cluster.ts";
 import { PreemptingCluster } from "../../state/support/preempting-cluster.ts";
-import { writeLog } from "./write-log.ts";
+import { logEntriesOf, writeLog } from "./write-log.ts";
 
 /** @returns the first index of each cached segment */
 async function readPast(dir: string, last: number): Promise<readonly number[]> {
@@ -59,6 +60,45 @@ test("resumes from the cache, unless it came from a different log", async () => 
   const other = new Cluster();
   for (const name of ["v", "w", "x", "y", "z"]) other.subscribe({ name });
   expect(await readPast(dir, await writeLog(dir, other))).toEqual([1]);
+});
+
+test("caches the states of a large cluster only after a client has read one", async () => {
+  const dir = await mkdtemp(join(tmpdir(), "tepui-past-"));
+  onTestFinished(() => rm(dir, { recursive: true }));
+  const cluster = new Cluster();
+  for (let count = 0; count < LARGE_STATE_OBJECTS_MIN; count++) cluster.agent();
+  const start = await writeLog(dir, cluster);
+  const digestAt = async (index: number) => digest(await stateBefore(dir, index + 1));
+  const open = async (last: number) => {
+    const follower = new LogFollower(await stateBefore(dir, last + 1), last);
+    const history = await LogHistory.open(dir, follower);
+    await history.readPast();
+    const follow = async (...names: string[]) => {
+      for (const name of names) cluster.subscribe({ name });
+      await writeLog(dir, cluster);
+      for (const entry of logEntriesOf(cluster).slice(follower.index)) follower.apply(entry);
+    };
+    const read = (index: number) =>
+      history.reader.readState({ kind: "index", index }, ({ state }) => digest(state));
+    return { follower, history, follow, read };
+  };
+  const firstsOf = async (part: string) =>
+    (await readdir(join(dir, "history")))
+      .filter((name) => name.endsWith(part))
+      .map((name) => Number.parseInt(name, 16));
+
+  const first = await open(start);
+  await first.follow("a", "b");
+  await first.history.flushSegment(first.follower);
+  expect([await firstsOf(".marks"), await firstsOf(".entries")]).toEqual([[1, start + 1], [1]]);
+
+  const next = await open(start + 2);
+  expect(await firstsOf(".entries")).toEqual([1]);
+  await next.follow("c", "d");
+  for (const index of [start + 3, start + 1]) expect(await next.read(index)).toBe(await digestAt(index));
+  expect(await firstsOf(".entries")).toEqual([1, start + 1, start + 3]);
+  await next.follow("e");
+  expect(next.follower.currentSegment().segment.entries).toHaveLength(1);
 });
 
 const MEMBERSHIP = encodeMembership({ voters: [asId("m1")], outgoing: [], learners: [], contacts: {} });
