@@ -25,8 +25,8 @@ export function decodeStored<Message>(
   type: MessageType<Message>,
   wire: EncodedMessage | object,
 ): Message | null {
-  if (typeof wire !== "string") return wire as Message;
-  const decoded = decodeProtobuf(type, Buffer.from(wire, "latin1"));
+  if (typeof wire !== "string" && !(wire instanceof Uint8Array)) return wire as Message;
+  const decoded = decodeProtobuf(type, typeof wire === "string" ? Buffer.from(wire, "latin1") : wire);
   return decoded.ok ? decoded.value : null;
 }
 

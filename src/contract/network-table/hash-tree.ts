@@ -1,7 +1,7 @@
 // A map with a Merkle tree over its content. Equal maps have the same digest, whatever their histories. A sum of the
 // entries' hashes would be cheaper, but a user who chooses enough names could make two sums equal.
 // The tree's shape and hash functions are a part of the agent protocol.
-import { createHash } from "node:crypto";
+import crypto from "node:crypto";
 import type { ChildHashes, Entry } from "./frames.ts";
 
 /** Nodes are numbered level by level. */
@@ -60,8 +60,8 @@ export class HashTree {
   childHashes(node: number): ChildHashes {
     if (isLeaf(node)) return this.#entriesIn(node).map(([key, value]) => [key, hash(value)]);
     return childrenOf(node)
-      .map((child) => [String(child), this.#hashOf(child)] as const)
-      .filter(([, each]) => each !== EMPTY_DIGEST);
+      .filter((child) => this.#hashOf(child) !== EMPTY_DIGEST)
+      .map((child) => [String(child), this.#hashOf(child)] as const);
   }
 
   #entriesIn(leaf: number): readonly Entry[] {
@@ -96,5 +96,9 @@ function leafOf(key: string): number {
 }
 
 function hash(content: unknown): string {
-  return createHash("sha256").update(JSON.stringify(content)).digest("base64").slice(0, HASH_CHARACTERS);
+  const text = JSON.stringify(content);
+  // Node has the faster function from 20.12 on.
+  const digest =
+    crypto.hash?.("sha256", text, "base64") ?? crypto.createHash("sha256").update(text).digest("base64");
+  return digest.slice(0, HASH_CHARACTERS);
 }

@@ -14,7 +14,7 @@ import type { ClusterState, Framework, Task } from "../../state/model.ts";
 import type { TaskNetwork } from "../../state/network/model.ts";
 import { namespaceOfTask } from "../../state/network/task-namespace.ts";
 import { isTerminal } from "../../state/statuses.ts";
-import { encodedStatus, hasDnsRecords } from "../dns/feed.ts";
+import { hasDnsRecords } from "../dns/feed.ts";
 
 /** A live task that is a member of a network or a backend of a virtual address. */
 export interface Endpoint {
@@ -30,6 +30,9 @@ export interface Endpoint {
   readonly address: string | null;
   /** Its addresses on the cluster network. Only an executor with delegated addresses has more than one. */
   readonly members: readonly string[];
+  /** It runs and has passed its own check. */
+  readonly isUp: boolean;
+  /** It is up, and its framework declares nothing else. */
   readonly isReady: boolean;
   /** The namespace of a task that was launched before the namespace existed. */
   readonly adoptedBy: string | undefined;
@@ -52,19 +55,17 @@ export function readEndpoint(
   const spec = state.frameworks.get(frameworkId)?.spec;
   if (task?.network === undefined || spec === undefined || isTerminal(task.state)) return null;
   const { network, agentId, executorId } = task;
-  const statuses = neededStatuses(state, task, network);
-  const isReady =
+  const subnet = state.network.agents.get(agentId)?.subnet ?? null;
+  const { statuses, addresses } = neededStatuses(subnet, task, network);
+  const isUp =
     hasDnsRecords(task) &&
     // A draining agent kills its other tasks at once, without a kill request in the log.
     (network.hasHandover || !state.draining.has(agentId)) &&
-    checkedHealth(network.hasHealthCheck, statuses[0] ?? null) === "healthy" &&
-    health.healthOf(taskId, spec.name, spec.principal ?? "") === "healthy";
+    checkedHealth(network.hasHealthCheck, statuses[0] ?? null) === "healthy";
   const isMember = network.networks.length > 0 || network.isChanged === true;
   const isShared = isMember && network.sharesExecutorNetwork;
   const container = isShared ? `${frameworkId}/${agentId}/${executorId}` : taskKey(frameworkId, taskId);
-  const reported = isMember
-    ? containerAddresses(state.network.agents.get(agentId)?.subnet ?? null, statuses)
-    : [];
+  const reported = isMember ? addresses : [];
   const members = network.isDelegated ? reported : reported.slice(0, 1);
   const address = isMember ? (members[0] ?? null) : agentAddress(state, agentId);
   const adoptedBy = network.namespace === undefined ? namespaceOfTask(state, spec, task) : undefined;
@@ -79,19 +80,40 @@ export function readEndpoint(
     network,
     address,
     members,
-    isReady,
+    isUp,
+    isReady: isUp && isDeclaredHealthy(health, taskId, spec),
     adoptedBy,
     changedContainer,
   };
 }
 
+/** Decodes no status. A declaration also ends with its task, and that end may not have been read yet. */
+export function isReadyNow(state: ClusterState, health: DeclaredHealth, endpoint: Endpoint): boolean {
+  const { frameworkId, taskId, framework, isUp } = endpoint;
+  const task = isUp ? findTask(state, frameworkId, taskId) : undefined;
+  return task !== undefined && hasDnsRecords(task) && isDeclaredHealthy(health, taskId, framework);
+}
+
+function isDeclaredHealthy(health: DeclaredHealth, taskId: TaskId, spec: Framework["spec"]): boolean {
+  return health.healthOf(taskId, spec.name, spec.principal ?? "") === "healthy";
+}
+
+/** Whether two readings of one task give the same entries, apart from its readiness. */
+export function isSamePlace(a: Endpoint, b: Endpoint): boolean {
+  const fields = ["agentId", "container", "network", "address", "adoptedBy", "changedContainer"] as const;
+  return fields.every((name) => a[name] === b[name]) && a.members.join() === b.members.join();
+}
+
 /** Decoding is slow, and the newest status usually has both the health and the address. */
-function neededStatuses(state: ClusterState, task: Task, network: TaskNetwork): readonly TaskStatus[] {
-  const newest = agentStatuses(task.statuses.slice(-1).map(encodedStatus));
-  const subnet = state.network.agents.get(task.agentId)?.subnet ?? null;
-  const hasAddress = network.networks.length === 0 || containerAddresses(subnet, newest).length > 0;
-  if (newest.length > 0 && hasAddress && !network.isDelegated && network.isChanged !== true) return newest;
-  return [...newest, ...agentStatuses(task.statuses.slice(0, -1).map(encodedStatus))];
+function neededStatuses(subnet: string | null, task: Task, network: TaskNetwork) {
+  const read = (some: Task["statuses"]) => {
+    const statuses = agentStatuses(some.map(({ wire }) => wire));
+    return { statuses, addresses: containerAddresses(subnet, statuses) };
+  };
+  const newest = read(task.statuses.slice(-1));
+  const hasAddress = network.networks.length === 0 || newest.addresses.length > 0;
+  const isEnough = newest.statuses.length > 0 && hasAddress && !network.isDelegated && !network.isChanged;
+  return isEnough ? newest : read(task.statuses);
 }
 
 /** Whether a change of its framework or of the namespaces has affected the endpoint. It decodes no status. */
@@ -120,12 +142,12 @@ export function containerAddresses(
   subnet: string | null,
   statuses: readonly TaskStatus[],
 ): readonly string[] {
-  const addresses = statuses
-    .flatMap(({ container_status }) => container_status?.network_infos ?? [])
-    .flatMap(({ ip_addresses = [] }) => ip_addresses.map(({ ip_address = "" }) => ip_address));
-  return [...new Set(addresses)].filter(
-    (each) => subnet !== null && ipVersionOf(each) === 4 && overlaps(subnet, each),
-  );
+  const found: string[] = [];
+  for (const { container_status } of statuses)
+    for (const { ip_addresses = [] } of container_status?.network_infos ?? [])
+      for (const { ip_address: each = "" } of ip_addresses)
+        if (subnet !== null && ipVersionOf(each) === 4 && overlaps(subnet, each)) found.push(each);
+  return found.length < 2 ? found : [...new Set(found)];
 }
 
 function agentAddress({ network, agents }: ClusterState, agentId: AgentId): string | null {

@@ -13,7 +13,7 @@ import { type NetworkAgent, virtualAddressNames } from "../../state/network/mode
 import { namespaceOfAddress } from "../../state/network/task-namespace.ts";
 import { deletePair, setPair } from "../../state/pairs.ts";
 import { Backends } from "./backends.ts";
-import { type Endpoint, isOutdated, readEndpoint, taskKey } from "./endpoints.ts";
+import { type Endpoint, isOutdated, isReadyNow, isSamePlace, readEndpoint, taskKey } from "./endpoints.ts";
 
 /** Endpoints by a property and then by task key. */
 type Index = Map<string, Map<string, Endpoint>>;
@@ -45,6 +45,12 @@ export class NetworkRows {
     const key = taskKey(frameworkId, taskId);
     const before = this.#endpoints.get(key);
     const after = readEndpoint(this.#state, this.#health, frameworkId, taskId);
+    if (before !== undefined && after !== null && isSamePlace(before, after)) {
+      // Most statuses change nothing, or only the readiness. The indexes then stay.
+      if (before.isReady !== after.isReady) this.#markContainer(before);
+      Object.assign(before, after);
+      return;
+    }
     if (before !== undefined) {
       this.#markContainer(before);
       for (const [index, value] of this.#indexesOf(before)) deletePair(index, value, key);
@@ -98,7 +104,9 @@ export class NetworkRows {
     for (const taskId of this.#health.update(change))
       for (const frameworkId of [...this.#byFramework.keys()]) {
         const endpoint = this.#endpoints.get(taskKey(frameworkId as FrameworkId, taskId as TaskId));
-        if (endpoint !== undefined) this.refreshTask(endpoint.frameworkId, endpoint.taskId);
+        if (endpoint === undefined) continue;
+        const isReady = isReadyNow(this.#state, this.#health, endpoint);
+        if (isReady !== endpoint.isReady) this.#markContainer(Object.assign(endpoint, { isReady }));
       }
   }
 
