@@ -249,12 +249,15 @@ function roleNames(roles: readonly string[] | undefined): readonly RoleName[] {
 }
 
 function reviveOf({ revive }: SchedulerCall, frameworkId: FrameworkId): Command {
-  const samples = (revive?.samples ?? []).map(({ role, agents_per_zone, cpus = 0, mem = 0 }) => ({
-    role: asId<RoleName>(role),
-    agentsPerZone: agents_per_zone,
-    cpus,
-    mem,
-  }));
+  const samples = (revive?.samples ?? []).map(
+    ({ role, agents_per_zone, cpus = 0, mem = 0, agent_ids = [] }) => ({
+      role: asId<RoleName>(role),
+      agentsPerZone: agents_per_zone,
+      cpus,
+      mem,
+      ...(agent_ids.length > 0 && { agentIds: agent_ids }),
+    }),
+  );
   return {
     kind: "revive",
     frameworkId,

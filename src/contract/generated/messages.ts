@@ -2400,6 +2400,7 @@ export interface SchedulerCallReviveSample {
   readonly agents_per_zone: number;
   readonly cpus?: number;
   readonly mem?: number;
+  readonly agent_ids?: readonly string[];
 }
 
 export interface SchedulerCallShutdown {

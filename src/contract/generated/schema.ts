@@ -2124,6 +2124,7 @@ export const messageRows: Readonly<Record<string, MessageRow>> = {
     ["agents_per_zone", 2, "required", "uint32"],
     ["cpus", 3, "optional", "double"],
     ["mem", 4, "optional", "double"],
+    ["agent_ids", 5, "repeated", "string"],
   ]],
   SchedulerCallShutdown: ["mesos.v1.scheduler.Call.Shutdown", [
     ["executor_id", 1, "required", "ExecutorID"],

@@ -92,5 +92,7 @@ export const CLAIMS_PER_CHANGE_MAX = 20;
 /** A small start asks for this many offers. One that would need more than the maximum asks for all. */
 export const SAMPLE_OFFERS_MIN = 16;
 export const SAMPLE_OFFERS_MAX = 128;
+/** A role that keeps getting new work, and never runs out of it, asks for all offers after this time. Milliseconds. */
+export const RESAMPLING_MS_MAX = 3_000;
 /** A role with more waiting services, runs or containers asks for all offers. */
 export const SAMPLED_WORKLOADS_MAX = 16;

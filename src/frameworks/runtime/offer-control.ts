@@ -5,7 +5,7 @@ import type { Offer } from "../../contract/types.ts";
 import { isDeepEqual } from "../../kernel/deep-equal.ts";
 import type { OfferSample } from "../sdk/pure.ts";
 import type { MinimumOffers, SchedulerAction } from "./core.ts";
-import { CALL_EFFECT_MS } from "./limits.ts";
+import { CALL_EFFECT_MS, RESAMPLING_MS_MAX } from "./limits.ts";
 import { type ClusterSize, OfferedAgents } from "./offer-sample.ts";
 
 export interface OfferControlOptions {
@@ -28,6 +28,10 @@ interface Role {
   wasOffered: boolean;
   /** The last REVIVE asked only for a sample, so most agents have not been offered. */
   isSampled?: boolean;
+  /** The first of the samples since the role was suppressed. */
+  sampledSince?: number;
+  /** Until then, the agents that the sample has named may still be offered. */
+  awaitsSampleUntil?: number;
 }
 
 const NEVER = Number.NEGATIVE_INFINITY;
@@ -167,6 +171,8 @@ export class OfferControl {
         role.request = undefined;
       } else if (sample !== undefined || this.#reviveAt(role, repeats) <= nowMs) {
         revived.push(name);
+        if (role.phase === "suppressed") role.sampledSince = nowMs;
+        role.awaitsSampleUntil = sample?.agentIds ? nowMs + (this.#options.intervalMsMin ?? 0) : NEVER;
         this.#markRevived(role, nowMs);
         role.isSampled = sample !== undefined;
       }
@@ -188,19 +194,25 @@ export class OfferControl {
     return calls;
   }
 
-  /** A sample that a busy master has yet to offer has not failed, so new work only renews it. */
+  /**
+   * A sample that a busy master has yet to offer has not failed, so new work only renews it. After its offers, new work may
+   * hide the work that they did not suit, so it gets further samples only for a while.
+   */
   #maySample(role: Role, nowMs: number): boolean {
-    const { phase, isSampled, request } = role;
-    const isRenewed = isSampled === true && phase === "revived" && request === "new-work";
-    return phase === "suppressed" || (isRenewed && this.#reviveAt(role, false) <= nowMs);
+    const { phase, isSampled, request, sampledSince = NEVER } = role;
+    if (phase === "suppressed") return true;
+    if (isSampled !== true || request !== "new-work") return false;
+    return phase === "revived"
+      ? this.#reviveAt(role, false) <= nowMs
+      : nowMs < sampledSince + RESAMPLING_MS_MAX;
   }
 
-  #reviveAt({ phase, since, request, isSampled }: Role, repeats: boolean): number {
+  #reviveAt({ phase, since, request, isSampled, awaitsSampleUntil = NEVER }: Role, repeats: boolean): number {
     const { repeatMs, intervalMsMin = 0, resumesAtOnce = false } = this.#options;
     const earliest = this.#revivedAt + intervalMsMin;
     if (phase === "suppressed") return resumesAtOnce ? NEVER : earliest;
     if (request === "always" || (request === "new-work" && phase === "offered")) return earliest;
-    if (isSampled === true && phase === "offered") return earliest;
+    if (isSampled === true && phase === "offered") return Math.max(earliest, awaitsSampleUntil);
     // The sample's offers may be on their way, and may suffice for the new work too.
     if (isSampled === true && request !== undefined) return Math.max(earliest, since + intervalMsMin);
     return repeats && this.isPeriodic ? Math.max(earliest, since + repeatMs) : Number.POSITIVE_INFINITY;

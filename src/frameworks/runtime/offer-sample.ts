@@ -1,5 +1,5 @@
 // Decides when a few offers are enough for a role. A workload is spread as with all offers if each zone offers as many
-// agents as the workload has replicas (see `shortlistOf`).
+// agents as the workload has replicas (see `shortlistOf`). A larger one can name the agents instead.
 import type { Offer } from "../../contract/types.ts";
 import { maxOf, minOf } from "../../kernel/lists.ts";
 import type { Needs } from "../../placement/needs.ts";
@@ -21,11 +21,13 @@ export interface SampledWork {
 /**
  * Returns undefined if the role needs the offers of all agents, or if a sample would not be much smaller.
  * @param waiting has undefined for work that needs particular agents, such as those of its volumes
+ * @param choose returns the agents that the work would take from all offers, if it can tell
  */
 export function sampleOf(
   role: string,
   { zones, agents }: ClusterSize,
   waiting: Iterable<SampledWork | undefined>,
+  choose?: () => readonly string[] | undefined,
 ): OfferSample | undefined {
   if (agents <= SAMPLE_OFFERS_MIN) return undefined;
   const all: SampledWork[] = [];
@@ -38,9 +40,12 @@ export function sampleOf(
     Math.floor(SAMPLE_OFFERS_MIN / zones),
     ...all.map(({ replicas }) => replicas),
   ]);
-  if (all.length === 0 || zones * agentsPerZone >= Math.min(agents, SAMPLE_OFFERS_MAX)) return undefined;
+  if (all.length === 0) return undefined;
   const least = (name: string) => minOf(all.map(({ needs }) => scalarOf(needs.resources, name))) / 1_000;
-  return { role, agentsPerZone, cpus: least("cpus"), mem: least("mem") };
+  const sample = { role, agentsPerZone, cpus: least("cpus"), mem: least("mem") };
+  const agentIds = zones * agentsPerZone > SAMPLE_OFFERS_MIN ? choose?.() : undefined;
+  if (agentIds !== undefined) return { ...sample, agentIds };
+  return zones * agentsPerZone < Math.min(agents, SAMPLE_OFFERS_MAX) ? sample : undefined;
 }
 
 function takesAnyAgent(needs: Needs): boolean {

@@ -54,6 +54,8 @@ export const SAMPLE_MS = 5_000;
 export const EMPTY_SAMPLE_MS = 500;
 /** The samples in the cluster. Further roles get all offers. */
 export const SAMPLES_MAX = 128;
+/** The agents that a sample names. A role that names more gets all offers. */
+export const SAMPLE_AGENT_IDS_MAX = 1_000;
 /** How long a preemption waits for its killed victims. */
 export const VICTIM_STOP_TIMEOUT_MS = 300_000;
 /** How long freed resources are held, and the interval at which they are offered again. */
@@ -118,7 +120,7 @@ export const SAME_SIZE_SENIORITY_MS = 14 * 24 * 3_600_000;
 export const SENIORS_MAX = 64;
 /** Tasks of users with lower or similar usage may delay a holder if they end before it has waited this long. */
 export const HOLD_SLACK_MS = 12 * 3_600_000;
-/** A pass that skips demands first serves the front of the queue, until this many demands have found no room. */
+/** The front of the queue ends after this many demands that have found no room. A pass that skips demands still serves it. */
 export const FRONT_MISSES_MAX = 8;
 /** The demands that one allocation cycle compares with offers. It makes its further offers by DRF alone. */
 export const CONTEST_CHECKS_MAX = 25_000;

@@ -12,7 +12,7 @@ import { zoneOf } from "../../placement/rank.ts";
 import { findMaintenance } from "../machines.ts";
 import type { ClusterState } from "../model.ts";
 import { setPair } from "../pairs.ts";
-import { EMPTY_SAMPLE_MS, SAMPLE_MS, SAMPLES_MAX } from "./limits.ts";
+import { EMPTY_SAMPLE_MS, SAMPLE_AGENT_IDS_MAX, SAMPLE_MS, SAMPLES_MAX } from "./limits.ts";
 
 /** Asks for the first `agentsPerZone` agents of each zone that can offer these resources. */
 export interface SampleRequest {
@@ -21,9 +21,12 @@ export interface SampleRequest {
   readonly cpus: number;
   /** In megabytes. */
   readonly mem: number;
+  /** If set, no other agent is offered. */
+  readonly agentIds?: readonly string[];
 }
 
 interface Sample extends SampleRequest {
+  readonly named: ReadonlySet<string> | undefined;
   readonly startedAt: Millis;
   /** By zone, and by what makes an agent a last resort: GPUs, or a maintenance window. */
   readonly agents: Map<string, Map<AgentId, true>>;
@@ -45,8 +48,13 @@ export class OfferSamples {
     const byRole = new Map(requests.map((request) => [request.role, request]));
     for (const role of roles) {
       const request = byRole.get(role);
-      if (request === undefined || this.#samples.size >= SAMPLES_MAX) this.#samples.delete(`${id} ${role}`);
-      else this.#samples.set(`${id} ${role}`, { ...request, startedAt: now, agents: new Map() });
+      const isTooLarge = (request?.agentIds?.length ?? 0) > SAMPLE_AGENT_IDS_MAX;
+      if (request === undefined || isTooLarge || this.#samples.size >= SAMPLES_MAX)
+        this.#samples.delete(`${id} ${role}`);
+      else {
+        const named = request.agentIds && new Set(request.agentIds);
+        this.#samples.set(`${id} ${role}`, { ...request, named, startedAt: now, agents: new Map() });
+      }
     }
   }
 
@@ -86,9 +94,11 @@ export class OfferSamples {
 function hasEnded({ offers, allocator }: ClusterState, sample: Sample, now: Millis): boolean {
   if (now - sample.startedAt >= SAMPLE_MS) return true;
   if (sample.agents.size > 0 || now - sample.startedAt < EMPTY_SAMPLE_MS) return false;
-  for (const { resources } of offers.values()) if (isEnough(resources, sample)) return false;
-  for (const { active, free } of allocator.agents.values())
-    if (active && isEnough(free, sample)) return false;
+  const counts = (agentId: AgentId, room: Resources) =>
+    sample.named?.has(agentId) !== false && isEnough(room, sample);
+  for (const { agentId, resources } of offers.values()) if (counts(agentId, resources)) return false;
+  for (const [agentId, { active, free }] of allocator.agents)
+    if (active && counts(agentId, free)) return false;
   return true;
 }
 
@@ -100,6 +110,7 @@ function isEnough(resources: Resources, { cpus, mem }: Sample): boolean {
 }
 
 function admits(state: ClusterState, sample: Sample, agentId: AgentId): boolean {
+  if (sample.named?.has(agentId) === false) return false;
   const agents = sample.agents.get(groupOf(state, agentId));
   return (agents?.size ?? 0) < sample.agentsPerZone || agents?.has(agentId) === true;
 }

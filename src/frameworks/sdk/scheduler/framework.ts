@@ -150,7 +150,7 @@ export class Framework {
       roles: () => frameworkInfo(this.options).roles ?? [],
       volumes: () => this.volumes(),
       gather: async (volumes, agentId) => (await this.volumesClient?.gather(volumes, agentId)) ?? false,
-      inOrder: (work) => this.callOrder.afterFilterCalls(work),
+      inOrder: (work) => this.callOrder.statement(work),
       send: (request) => this.call({ type: "REQUEST", request }),
       onError: (error) => void this.reportError(error),
     });
@@ -371,7 +371,11 @@ export class Framework {
   }
 
   private async reviveNow(roles: readonly string[], asked: readonly OfferSample[]): Promise<void> {
-    const samples = asked.map(({ agentsPerZone, ...rest }) => ({ ...rest, agents_per_zone: agentsPerZone }));
+    const samples = asked.map(({ agentsPerZone, agentIds, ...rest }) => ({
+      ...rest,
+      agents_per_zone: agentsPerZone,
+      ...(agentIds && { agent_ids: agentIds }),
+    }));
     const revive = { roles, ...(samples.length > 0 && { samples }) };
     await this.call({ type: "REVIVE", ...(roles.length + samples.length === 0 ? {} : { revive }) });
     const revived = roles.length === 0 ? subscribedRoles(this.options) : roles;
@@ -399,7 +403,7 @@ export class Framework {
    * @throws FrameworkError if the master rejects the call, in which case nothing changes
    */
   updatePreferences(preferences: OfferPreferences): Promise<void> {
-    return this.callOrder.serialize(() => this.updatePreferencesNow(preferences));
+    return this.callOrder.alone(() => this.updatePreferencesNow(preferences));
   }
 
   private async updatePreferencesNow(preferences: OfferPreferences): Promise<void> {
@@ -456,7 +460,7 @@ export class Framework {
     this.frameworkId = id;
     // Calls still in flight to the previous leader must not block new ones.
     this.callOrder.close();
-    this.callOrder = new CallOrder();
+    this.callOrder = new CallOrder(this.subscription.isBatched());
     this.unreachableWarning.succeeded();
     if (!this.isTearingDown) this.demandReporter.onSubscribed();
     try {

@@ -50,6 +50,8 @@ export interface OfferSample {
   readonly cpus: number;
   /** The same for memory, in MB. */
   readonly mem: number;
+  /** Only these agents count. A list of more than 1,000 asks for all offers. */
+  readonly agentIds?: readonly string[];
 }
 
 /** A condition on an agent's attribute, hostname, region or zone, for example `{ attribute: "rack", equals: "r1" }`. */

@@ -111,6 +111,10 @@ export class Subscription {
     return this.stream?.master;
   }
 
+  isBatched(): boolean {
+    return this.stream?.batcher != null;
+  }
+
   /** @param frameworkId the id of an earlier run, if any */
   start(frameworkId: string | undefined): void {
     this.frameworkId = frameworkId;

@@ -16,6 +16,7 @@ export class KnownAgents {
   /** Until when an agent is not awaited, because its offer did not come. */
   readonly #silentUntil = new Map<string, number>();
   #allHaveGpus = true;
+  #start = 0;
 
   get allHaveGpus(): boolean {
     return this.#allHaveGpus;
@@ -64,6 +65,14 @@ export class KnownAgents {
         else yield value;
       }
     }
+  }
+
+  /** Returns all agents, from `step` further than the last time, so that ties do not always go to the same ones. */
+  rotated(step: number): readonly KnownAgent[] {
+    const all = [...this.acrossZones()];
+    const start = this.#start % Math.max(1, all.length);
+    this.#start = start + step;
+    return all.slice(start).concat(all.slice(0, start));
   }
 
   #set(agent: KnownAgent): void {
