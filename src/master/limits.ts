@@ -36,6 +36,9 @@ export const SHORT_ALLOCATION_GAP_MS = 5;
 export const SLICE_GAP_MS = 5;
 /** The pause after a slice or cycle, as a multiple of its duration. */
 export const ALLOCATION_PAUSE_FACTOR = 4;
+/** That pause after a scheduling pass that has granted nothing, if at least this many events preceded it. */
+export const BUSY_PAUSE_FACTOR = 19;
+export const BUSY_EVENTS_MIN = 100;
 /** The minimum pause per offer in a slice. Caps the rate at 10,000 offers per second. */
 export const SLICE_PAUSE_PER_OFFER_MS = 0.1;
 /** The minimum pause per offer in a whole cycle. The pause never exceeds the allocation interval. */

@@ -1,8 +1,15 @@
 // The events that trigger an allocation cycle immediately. All others wait for the next interval, as in Mesos.
 import type { Decision } from "../../state/decide.ts";
 import type { Event } from "../../state/events.ts";
+import { SEARCH_PAUSE_MS_MAX } from "../../state/scheduling/limits.ts";
 import { isTerminal } from "../../state/statuses.ts";
-import { ALLOCATION_GAP_MS, SHORT_ALLOCATION_GAP_MS } from "../limits.ts";
+import {
+  ALLOCATION_GAP_MS,
+  ALLOCATION_PAUSE_FACTOR,
+  BUSY_EVENTS_MIN,
+  BUSY_PAUSE_FACTOR,
+  SHORT_ALLOCATION_GAP_MS,
+} from "../limits.ts";
 
 const ALLOCATION_TRIGGERS: ReadonlySet<Event["kind"]> = new Set([
   "FrameworkSubscribed",
@@ -46,6 +53,15 @@ function endsTask(event: Event): boolean {
 export function triggersAllocation(event: Event): boolean {
   if (event.kind === "OffersAccepted") return event.refuseUntil === null && event.unused.length > 0;
   return endsTask(event) || ALLOCATION_TRIGGERS.has(event.kind);
+}
+
+/** The pause after a scheduling pass. Every event wakes blocked demand, so a busy leader searches for it less often. */
+export function passPauseMs(tookMs: number, decision: Decision, eventsSinceLastPass: number): number {
+  const hasGranted =
+    decision.kind === "accepted" && decision.events.some(({ kind }) => kind === "PreemptionStarted");
+  const isBusy = !hasGranted && eventsSinceLastPass >= BUSY_EVENTS_MIN;
+  const busyMs = isBusy ? Math.min(BUSY_PAUSE_FACTOR * tookMs, SEARCH_PAUSE_MS_MAX) : 0;
+  return Math.max(ALLOCATION_PAUSE_FACTOR * tookMs, busyMs);
 }
 
 /** Counts the offers in the decision for an `allocate` command. */

@@ -30,7 +30,7 @@ import { ELECTION_AGENT_WAIT_MS } from "../../state/scheduling/limits.ts";
 import { Parking } from "../../state/scheduling/parking/parking.ts";
 import { hasDisconnectedAgents, hasPreemptionWork } from "../../state/scheduling/pass.ts";
 import { OfferSamples } from "../../state/scheduling/samples.ts";
-import { ALLOCATION_PAUSE_FACTOR, DEADLINE_CHECK_MS, IDLE_PASS_MS } from "../limits.ts";
+import { DEADLINE_CHECK_MS, IDLE_PASS_MS } from "../limits.ts";
 import type { MemberView } from "../members.ts";
 import type { CycleTimes } from "../metrics/cycle-times.ts";
 import type { DeciderOptions } from "../options.ts";
@@ -39,7 +39,7 @@ import { TimerGroup } from "../timers.ts";
 import type { Outcome } from "../types.ts";
 import type { AgentLossGuard } from "./agent-loss.ts";
 import { AllocationSchedule } from "./allocation-schedule.ts";
-import { allocationGapMs, countOffers } from "./allocation-triggers.ts";
+import { allocationGapMs, countOffers, passPauseMs } from "./allocation-triggers.ts";
 import { DiskOutageGate } from "./disk-outage.ts";
 import { Pipeline } from "./pipeline.ts";
 
@@ -76,6 +76,7 @@ export class LeaderTerm {
   private readonly samples: OfferSamples = new OfferSamples();
   /** When the next preemption pass may start, on the monotonic clock. */
   private preemptAt = 0;
+  private eventsAtPass = 0;
   private leadingSince = 0;
   /** Each term starts with a collection, because leaders may change more often than its interval. */
   private collectedAt = Number.NEGATIVE_INFINITY;
@@ -265,7 +266,8 @@ export class LeaderTerm {
     const decision = decide(state, command, context);
     const ended = clock.monotonicMs();
     if (command.kind === "preempt") {
-      this.preemptAt = ended + ALLOCATION_PAUSE_FACTOR * (ended - started);
+      this.preemptAt = ended + passPauseMs(ended - started, decision, state.eventCount - this.eventsAtPass);
+      this.eventsAtPass = state.eventCount;
       return decision;
     }
     const { isInProgress } = this.cycles;

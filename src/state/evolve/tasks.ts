@@ -13,6 +13,7 @@ import { deletePair, setPair } from "../pairs.ts";
 import { creationTime } from "../restore/model.ts";
 import { applyTerms, startTimeLimit } from "../scheduling/demand/terms.ts";
 import { hasDemand, reduceDemand } from "../scheduling/log/evolve.ts";
+import { indexTask } from "../scheduling/shares/task-index.ts";
 import { isTerminal } from "../statuses.ts";
 import { launchesOf } from "../task-groups.ts";
 import { startExecutor } from "./executors.ts";
@@ -55,6 +56,7 @@ export function addTask(
   chargeTask(state, framework, task);
   if (event.priority !== undefined) task.priority = event.priority;
   if (event.terms !== undefined) applyTerms(task, event.terms, state.time);
+  indexTask(framework, task);
 }
 
 export function taskStatusUpdated(state: ClusterState, event: TaskStatusUpdated): void {
@@ -100,6 +102,7 @@ export function taskRecovered(state: ClusterState, event: EventOf<"TaskRecovered
   const task = taskOf(state, event.frameworkId, event.taskId);
   framework.unreachableTasks.delete(task.id);
   framework.tasks.set(task.id, task);
+  indexTask(framework, task);
   task.state = event.status.state;
   recordStatus(task, event.status);
   if (isTerminal(task.state)) return;

@@ -71,12 +71,8 @@ export function countLimitOf(
   if (!hasLaunchLimits({ state, role })) return null;
   const needed = { ...NOTHING_HELD, tasks: gang === undefined ? 1 : count };
   addResources(needed, resources);
-  return checkHeld(
-    { state, role },
-    needed,
-    needed,
-    keptCounts(state, role, (group) => group.name === name),
-  );
+  const check = (kept: KeptCounts) => checkHeld({ state, role }, needed, needed, kept);
+  return check(keptCountsAtMost(state)) && check(keptCounts(state, role, (group) => group.name === name));
 }
 
 /** Returns the message of a limit that has nothing left. A demand does not say if it needs addresses or dynamic ports. */

@@ -46,13 +46,13 @@ import { accepted, type Decision } from "../decide/decision.ts";
 import type { Event } from "../events.ts";
 import { QUEUE_SINCE } from "../format.ts";
 import type { ClusterState } from "../model.ts";
-import { regularDemands, wholeOf } from "./demand/demands.ts";
+import { isRun, regularDemands, wholeOf } from "./demand/demands.ts";
 import { Grants } from "./grants/grants.ts";
 import { Holds, staleHolds } from "./holds/holds.ts";
 import { FIRST_REQUEST_WAIT_MS, FRONT_MISSES_MAX, PASS_WORK_MAX } from "./limits.ts";
 import { type RestartEvent, restartEvents } from "./restarts/model.ts";
 import { reviewRestartHolds } from "./restarts/review.ts";
-import { SearchSchedule } from "./schedule.ts";
+import { laterSearchAt, SearchSchedule } from "./schedule.ts";
 import { Claimant } from "./shares/claimant.ts";
 import { queueShares } from "./shares/claims.ts";
 import { type OrderContext, shortestFirst } from "./shares/queue-order.ts";
@@ -226,6 +226,12 @@ function takeTurns(
     if (schedule.isBehind) break;
     if (waiting.reclaims !== undefined) Turn.take(pass, waiting, (turn) => turn.reclaim());
     else if (Turn.take(pass, waiting, (turn) => turn.serve()) === "blocked") blocked.push(waiting);
+  }
+  for (const waiting of blocked.slice(FRONT_MISSES_MAX)) {
+    const { demand, progress } = waiting;
+    if (!isRun(demand) || progress.dueAt <= pass.now || pass.holds.of(waiting) !== undefined) continue;
+    schedule.tailDueAt = laterSearchAt(pass.now);
+    progress.dueAt = Math.max(progress.dueAt, schedule.tailDueAt);
   }
   return blocked;
 }

@@ -3,6 +3,7 @@
 
 import { ConstraintCache } from "../../allocator/index.ts";
 import type { Millis } from "../../kernel/ids.ts";
+import { minOf } from "../../kernel/lists.ts";
 import { WORK_PER_CYCLE_MAX } from "../../placement/constraints/limits.ts";
 import type { UnloggedGrants } from "./demand/unused-grants.ts";
 import { SEARCH_PAUSE_MS_MAX, SEARCH_PAUSE_MS_MIN, SEARCH_WORK_PER_PAUSE_MS } from "./limits.ts";
@@ -27,6 +28,8 @@ export class SearchSchedule {
   readonly unusedGrants: UnloggedGrants = new Map();
   /** The last pass ended before it had served all that was due. */
   isBehind = false;
+  /** A run behind the front of a long queue waits for its search until then. See `laterSearchAt`. */
+  tailDueAt = 0;
   /** Of all passes. */
   work = 0;
   /** Increases whenever earlier searches may be outdated. */
@@ -46,6 +49,13 @@ export class SearchSchedule {
       Number.isFinite(this.roundStartedAt) &&
       [...this.all()].every(({ settledIn }) => settledIn === this.round)
     );
+  }
+
+  /** The time before which a pass would only repeat the searches of this round. */
+  get repeatsUntil(): number {
+    if (!Number.isFinite(this.roundStartedAt)) return 0;
+    const open = [...this.all()].filter(({ settledIn, fits }) => settledIn !== this.round || fits !== null);
+    return Math.min(this.tailDueAt, minOf(open.map(({ dueAt }) => dueAt)));
   }
 
   /** Starts a new round. */
@@ -91,6 +101,11 @@ export class SearchSchedule {
     this.#current.set(key, progress);
     return progress;
   }
+}
+
+/** The runs behind the front of a long queue rarely start, so they are searched less often. The front is then due too. */
+export function laterSearchAt(now: Millis): number {
+  return (Math.floor(now / SEARCH_PAUSE_MS_MAX) + 1) * SEARCH_PAUSE_MS_MAX;
 }
 
 /**

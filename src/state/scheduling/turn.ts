@@ -118,6 +118,9 @@ export class Turn {
   serveFromUnused(): boolean {
     const isGranted = this.#grantUnused(this.#dueCount());
     if (!isGranted && !this.#isHolder) this.#hold();
+    // It may have come from the tail of the queue.
+    const { progress } = this.#waiting;
+    progress.dueAt = Math.min(progress.dueAt, nextSearchAt(this.#pass.now, this.#search.work));
     this.#pass.searchWork += this.#search.work;
     return isGranted;
   }

@@ -124,7 +124,8 @@ class AdvancePass {
       ({ agentId }) => agentId,
     );
     const byAgent = new Map<AgentId, Resources>();
-    const keptOn = withheldBy(keptForRestarts(this.#state));
+    const hasNotices = all.some(({ preemption }) => preemption.phase === "notice");
+    const keptOn = withheldBy(hasNotices ? keptForRestarts(this.#state) : []);
     for (const [agentId, own] of groupBy(all, ({ preemption }) => preemption.agentId)) {
       const unused = this.#state.agents.has(agentId) ? unusedOn(this.#state, agentId) : NO_RESOURCES;
       checkRoom(own, unused, victims.get(agentId) ?? [], keptOn(agentId));

@@ -8,8 +8,8 @@ import type { RestartHold } from "../restarts/model.ts";
 import { Claimant } from "../shares/claimant.ts";
 import { Ledger } from "../shares/ledger.ts";
 import { Occupancy } from "../shares/occupancy.ts";
-import { runsServices } from "../shares/order.ts";
 import { Shares, topOf } from "../shares/shares.ts";
+import { runsServices } from "../shares/task-index.ts";
 import { ANY_TASK } from "../shares/waiting.ts";
 import { Withheld } from "../shares/withheld.ts";
 

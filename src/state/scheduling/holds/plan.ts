@@ -33,9 +33,9 @@ import type { PlanCursor, QueueHold } from "../queue-model.ts";
 import type { Claimant, Debt } from "../shares/claimant.ts";
 import { protectsOtherTasks } from "../shares/lending.ts";
 import type { Occupancy, Occupant } from "../shares/occupancy.ts";
-import { runsServices } from "../shares/order.ts";
 import { userKey, userOf } from "../shares/recent-usage.ts";
 import { type Shares, topOf } from "../shares/shares.ts";
+import { runsServices } from "../shares/task-index.ts";
 import { unreserved, withholdsGuarantee } from "./guarantees.ts";
 
 export type HoldPlan = Pick<
@@ -76,6 +76,8 @@ interface Slot extends Moment {
   readonly blockers: number;
 }
 
+/** Less than the difference between any two times. */
+const TIE_MS = 0.25;
 const NO_TIME = Number.NEGATIVE_INFINITY;
 const FREE: Moment = { at: -2, knownAt: NO_TIME, isOpenEnded: false, ageMs: 0 };
 const ON_EVICTION: Moment = { ...FREE, at: -1 };
@@ -193,17 +195,28 @@ export class Planner {
     const known = new Set([...this.#held, ...cursor.agentIds]);
     const slots = [...known].flatMap((agentId) => this.#slotsOn(agentId));
     // No slot after this time can be chosen.
-    const latest = slots.map(({ at }) => at).sort((a, b) => a - b)[this.#count - 1];
+    let latest = slots.map(({ at }) => at).sort((a, b) => a - b)[this.#count - 1];
+    for (const slot of slots) latest = this.#toBeat(slot, latest);
     const agentIds = [...occupancy.state.allocator.agents.keys()];
     const workEnd = this.work + PASS_WORK_MAX;
     let seen = 0;
     for (; seen < agentIds.length && this.work < workEnd; seen++) {
       const agentId = agentIds[(cursor.next + seen) % agentIds.length];
-      if (agentId !== undefined && !known.has(agentId)) pushAll(slots, this.#slotsOn(agentId, latest));
+      for (const slot of agentId === undefined || known.has(agentId) ? [] : this.#slotsOn(agentId, latest)) {
+        slots.push(slot);
+        latest = this.#toBeat(slot, latest);
+      }
     }
     cursor.seen = (cursor.seen ?? 0) + seen;
     cursor.next = seen < agentIds.length ? (cursor.next + seen) % agentIds.length : 0;
     return slots;
+  }
+
+  /** A single task takes the first slot. In a tie, `#choose` prefers none to a held slot, or to one with a single blocker. */
+  #toBeat({ at, agentId, blockers }: Slot, latest: number | undefined): number | undefined {
+    if (this.#count > 1) return latest;
+    const winsTies = blockers <= 1 || this.#held.has(agentId);
+    return Math.min(latest ?? at, winsTies ? at - TIE_MS : at);
   }
 
   #slotsOn(agentId: AgentId, latest?: number): readonly Slot[] {

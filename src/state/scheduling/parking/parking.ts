@@ -25,7 +25,7 @@ export class Parking {
   /** Returns the cluster time of the next pass, unless an event comes first. It is `now` while demand is not parked. */
   nextPassAt(state: ClusterState, now: Millis, wall: number): number {
     const { searches } = this;
-    if (!searches.isSettled) return now;
+    if (!searches.isSettled) return Math.max(now, searches.repeatsUntil);
     // The pass reads both wall clocks.
     const wallOffsets = [wall - now, state.wall - state.time];
     if (this.#parked?.round !== searches.round)

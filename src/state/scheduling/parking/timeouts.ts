@@ -18,6 +18,7 @@ import {
 } from "../limits.ts";
 import { RESTART_HOLD_MS } from "../restarts/limits.ts";
 import type { SearchSchedule } from "../schedule.ts";
+import { tasksWithTerms } from "../shares/task-index.ts";
 import { nextReorderAt } from "./usage-order.ts";
 
 /** Returns the first timeout that the searches of the current round may have missed, or infinity. */
@@ -71,8 +72,8 @@ function* ofHolds({ preemption }: ClusterState): Generator<number> {
 }
 
 function* ofTasks({ frameworks }: ClusterState): Generator<number> {
-  for (const { tasks } of frameworks.values())
-    for (const { terms, deadline } of tasks.values()) {
+  for (const framework of frameworks.values())
+    for (const { terms, deadline } of tasksWithTerms(framework)) {
       if (terms?.sparedUntil !== undefined) yield terms.sparedUntil;
       if (deadline === undefined) continue;
       const { endsBy, overrunAt } = deadline;

@@ -64,8 +64,8 @@ function explainFailure(state: ClusterState, search: Search): DemandVerdict {
     return { kind: "no-victims", protectedBy: [...search.protectedBy].sort() };
   // The search skips a framework whose tasks are all protected, and the agents that the demand may not use.
   const { ledger, demand } = claimant;
-  const outranked = [...state.frameworks.values()].filter(
-    (each) => (ledger.lowestPrioritiesOf(each, search).get(demand.role) ?? demand.priority) < demand.priority,
+  const outranked = [...state.frameworks.values()].filter((each) =>
+    ledger.hasLowerPriority(each, demand, search),
   );
   if (outranked.length === 0) return { kind: "not-entitled" };
   const isProtected = outranked.some(({ id }) => ledger.budgetsOf(id).protectsAll);

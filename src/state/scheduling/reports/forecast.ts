@@ -36,6 +36,7 @@ import { demandNameOf } from "../restarts/lookups.ts";
 import { SearchSchedule } from "../schedule.ts";
 import { contestOptions } from "../shares/contest.ts";
 import { RecentUsage, userOf } from "../shares/recent-usage.ts";
+import { indexTask } from "../shares/task-index.ts";
 import { type Waiting, waitingKey } from "../shares/waiting.ts";
 import { scratchCopy } from "./scratch.ts";
 
@@ -270,6 +271,7 @@ class Forecast {
     applyTerms(task, terms, this.#now);
     allocateTo(state.allocator, frameworkId, role, agentId, resources);
     frameworkOf(state, frameworkId).tasks.set(taskId, task);
+    indexTask(frameworkOf(state, frameworkId), task);
     setPair(agentOf(state, agentId).tasks, frameworkId, taskId, true);
     reduceDemand(state, [event]);
     this.#owners.set(task, demand.owner);

@@ -3,6 +3,7 @@ import { maxOf } from "../../../kernel/lists.ts";
 import type { ClusterState, Task } from "../../model.ts";
 import { addResources, addressesOf, NOTHING_HELD, topLevelRole } from "../../namespaces/held.ts";
 import type { Held } from "../../namespaces/model.ts";
+import { perRevision } from "../../per-revision.ts";
 import { demandNameOf, runningTasksOf } from "./lookups.ts";
 import { groupKey } from "./model.ts";
 import { creditsIn } from "./moves.ts";
@@ -18,10 +19,8 @@ interface GroupCounts extends Held {
 
 type IsOwn = (group: Pick<GroupCounts, "key" | "name">) => boolean;
 
-type Index = Map<string, readonly GroupCounts[]>;
-
-/** One call checks many launches. The live state changes in place, so the revision is part of the key. */
-const INDEXES = new WeakMap<ClusterState, { readonly revision: number; readonly index: Index }>();
+/** One call checks many launches. */
+const groupsByNamespace = perRevision(() => new Map<string, readonly GroupCounts[]>());
 
 /** @param isOwn selects the groups that do not count, because the launch may use what they keep */
 export function keptCounts(state: ClusterState, role: string, isOwn: IsOwn): KeptCounts {
@@ -40,7 +39,9 @@ export function keptCounts(state: ClusterState, role: string, isOwn: IsOwn): Kep
 }
 
 /** A bound on `keptCounts` that reads no task. It does not count host ports. */
-export function keptCountsAtMost({ preemption }: ClusterState): KeptCounts {
+export const keptCountsAtMost: (state: ClusterState) => KeptCounts = perRevision(countAllHolds);
+
+function countAllHolds({ preemption }: ClusterState): KeptCounts {
   const counts = { tasks: 0, addresses: 0, hostPorts: Number.POSITIVE_INFINITY };
   for (const { taskIds, addresses } of preemption.restartHolds.values()) {
     counts.tasks += taskIds.length;
@@ -71,10 +72,9 @@ function heldByOthers(state: ClusterState, role: string, isOwn: IsOwn): KeptCoun
 }
 
 function cachedGroups(state: ClusterState, namespace: string): readonly GroupCounts[] {
-  const cached = INDEXES.get(state);
-  const index: Index = cached?.revision === state.eventCount ? cached.index : new Map();
+  const index = groupsByNamespace(state);
   const groups = index.get(namespace) ?? groupsIn(state, namespace);
-  INDEXES.set(state, { revision: state.eventCount, index: index.set(namespace, groups) });
+  index.set(namespace, groups);
   return groups;
 }
 

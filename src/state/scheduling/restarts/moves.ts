@@ -9,6 +9,7 @@ import { groupBy } from "../../../kernel/lists.ts";
 import { findExecutor, findTask, frameworkOf } from "../../lookups.ts";
 import type { ClusterState, Task } from "../../model.ts";
 import { topLevelRole } from "../../namespaces/held.ts";
+import { perRevision } from "../../per-revision.ts";
 import { demandNameOf } from "./lookups.ts";
 import type { Restart, RestartGroup } from "./model.ts";
 import { groupKey } from "./model.ts";
@@ -27,8 +28,8 @@ interface Credit extends RestartGroup {
 
 type Index = ReadonlyMap<string, readonly Credit[]>;
 
-/** Every demand and launch asks. The live state changes in place, so the revision is part of the key. */
-const INDEXES = new WeakMap<ClusterState, { readonly revision: number; readonly index: Index }>();
+/** Every demand and launch asks. */
+const currentIndex = perRevision(indexOf);
 const LARGEST = new WeakMap<Credit["moves"], Resources>();
 /** Statements are immutable, and few of their restarts are moves. */
 const STATED = new WeakMap<readonly Restart[], readonly Restart[]>();
@@ -51,9 +52,7 @@ export function moveCreditOf(
 
 /** Returns one entry for each group of the role that has credit. */
 export function creditsIn(state: ClusterState, role: string): readonly Credit[] {
-  if (INDEXES.get(state)?.revision !== state.eventCount)
-    INDEXES.set(state, { revision: state.eventCount, index: indexOf(state) });
-  return INDEXES.get(state)?.index.get(role) ?? [];
+  return currentIndex(state).get(role) ?? [];
 }
 
 /** A restart gets credit for any move of its team, which may have taken the team beyond its limit. */

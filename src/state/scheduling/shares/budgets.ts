@@ -2,12 +2,16 @@
 import type { TaskId } from "../../../kernel/ids.ts";
 import type { ClusterState, Framework, Task } from "../../model.ts";
 import { protectsOtherTasks } from "./lending.ts";
+import { taskIdsNear } from "./task-index.ts";
 
 interface Counter {
   readonly minHealthy: number;
   healthy: number;
   /** Tasks that were passed while another budget was counted. */
   readonly uncounted: Task[];
+  readonly prefixes: readonly string[];
+  /** The unread ids from the index. Null if it does not have them. */
+  indexed?: Iterator<TaskId, undefined> | null;
 }
 
 interface Prefix {
@@ -23,16 +27,17 @@ export class Budgets {
   /** The distinct prefix lengths, longest first. */
   readonly #lengths: readonly number[];
   /** Reading all tasks of a large framework is slow, so they are counted only until a budget is met. */
-  readonly #unread: IterableIterator<[TaskId, Task]>;
+  #unread: IterableIterator<[TaskId, Task]> | undefined;
+  readonly #framework: Framework;
   /** Consecutive tasks usually have the same prefix. */
   #last: Prefix | undefined;
 
   constructor(state: ClusterState, framework: Framework) {
-    this.#unread = framework.tasks.entries();
+    this.#framework = framework;
     this.#protectsOthers = protectsOtherTasks(state, framework);
     for (const { taskIdPrefixes, minHealthy } of state.preemption.statements.get(framework.id)?.budgets ??
       []) {
-      const counter = { minHealthy, healthy: 0, uncounted: [] };
+      const counter = { minHealthy, healthy: 0, uncounted: [], prefixes: taskIdPrefixes };
       for (const text of taskIdPrefixes) this.#prefixes.set(text, { text, counter, isExtended: false });
     }
     const texts = [...this.#prefixes.keys()];
@@ -94,12 +99,27 @@ export class Budgets {
 
   /** Reads only the ids of other budgets' tasks, because loading a task from memory costs most of the time. */
   #readNextOf(wanted: Counter): Task | undefined {
+    const indexed = this.#indexedIdsOf(wanted);
+    for (let id = indexed?.next().value; id !== undefined; id = indexed?.next().value) {
+      const task = this.#counterOf(id) === wanted ? this.#framework.tasks.get(id) : undefined;
+      if (task !== undefined) return task;
+    }
+    if (indexed !== null) return undefined;
+    this.#unread ??= this.#framework.tasks.entries();
     for (const [id, task] of this.#unread) {
       const counter = this.#counterOf(id);
       if (counter === wanted) return task;
-      counter?.uncounted.push(task);
+      if (counter !== undefined && this.#indexedIdsOf(counter) === null) counter.uncounted.push(task);
     }
     return undefined;
+  }
+
+  #indexedIdsOf(counter: Counter): Iterator<TaskId, undefined> | null {
+    if (counter.indexed !== undefined) return counter.indexed;
+    const [prefix = "", other] = counter.prefixes;
+    const ids = other === undefined ? taskIdsNear(this.#framework, prefix) : undefined;
+    counter.indexed = ids?.[Symbol.iterator]() ?? null;
+    return counter.indexed;
   }
 
   #counterOf(id: TaskId): Counter | undefined {

@@ -23,10 +23,12 @@ import { frameworkOf } from "../../lookups.ts";
 import type { ClusterState, Framework, Task } from "../../model.ts";
 import { limitsOf } from "../../namespaces/share.ts";
 import { PRIORITIES_PER_WORK } from "../limits.ts";
+import type { Demand } from "../model.ts";
 import { keptByWork } from "../restarts/kept.ts";
 import { Budgets } from "./budgets.ts";
 import { remainingVictims } from "./remaining.ts";
 import { RestartRoom } from "./restart-room.ts";
+import { tasksWithTerms } from "./task-index.ts";
 
 /** A competitor in the role tree: a role with its descendants, or only the role's own frameworks. */
 export interface RoleNode {
@@ -57,7 +59,7 @@ export class Ledger {
   readonly #budgets = new Map<FrameworkId, Budgets>();
   /** The running tasks of each framework, by role and gang. */
   readonly #gangs = new Map<FrameworkId, ReadonlyMap<string, readonly Task[]>>();
-  readonly #lowestPriorities = new Map<FrameworkId, ReadonlyMap<RoleName, number>>();
+  readonly #lowestPriorities = new Map<string, ReadonlyMap<RoleName, number>>();
   /** Only the agents whose room differs from their free resources. */
   readonly #rooms = new Map<AgentId, Resources>();
   /** The unreserved scalars that no task uses, in thousandths by name. Maintained only if a role has a quota. */
@@ -197,19 +199,26 @@ export class Ledger {
   }
 
   /**
-   * Returns the lowest priority of the framework's tasks in each role.
+   * Whether the framework has a task of a lower priority in the demand's role.
    * @param meter is charged for reading the tasks, which only the first call does
    */
-  lowestPrioritiesOf({ id, tasks }: Framework, meter: { work: number }): ReadonlyMap<RoleName, number> {
-    const known = this.#lowestPriorities.get(id);
-    if (known !== undefined) return known;
-    const lowest = new Map<RoleName, number>();
-    for (const { role, priority = 0 } of tasks.values())
-      if (priority < (lowest.get(role) ?? Number.POSITIVE_INFINITY)) lowest.set(role, priority);
-    meter.work += tasks.size / PRIORITIES_PER_WORK;
-    this.#lowestPriorities.set(id, lowest);
-    return lowest;
+  hasLowerPriority(framework: Framework, { role, priority }: Demand, meter: { work: number }): boolean {
+    const key = `${framework.id} ${priority > 0}`;
+    const lowest =
+      this.#lowestPriorities.get(key) ??
+      lowestPriorities(priority > 0 ? framework.tasks.values() : tasksWithTerms(framework), meter);
+    this.#lowestPriorities.set(key, lowest);
+    return (lowest.get(role) ?? priority) < priority;
   }
+}
+
+function lowestPriorities(tasks: Iterable<Task>, meter: { work: number }): ReadonlyMap<RoleName, number> {
+  const lowest = new Map<RoleName, number>();
+  for (const { role, priority = 0 } of tasks) {
+    if (priority < (lowest.get(role) ?? Number.POSITIVE_INFINITY)) lowest.set(role, priority);
+    meter.work += 1 / PRIORITIES_PER_WORK;
+  }
+  return lowest;
 }
 
 /** Returns how much of a change in the node's usage lies within its guarantee, without the sign. */

@@ -6,9 +6,8 @@ import { isRevocable } from "../../../placement/resources/revocable.ts";
 import { findExecutor } from "../../lookups.ts";
 import type { ClusterState, Framework, Task } from "../../model.ts";
 import { evictionOf } from "../demand/terms.ts";
-import { PRIORITIES_READ_MAX } from "../limits.ts";
 import type { Preemption } from "../model.ts";
-import { runsServices } from "./order.ts";
+import { runsServices, tasksWithTerms } from "./task-index.ts";
 
 /** A task, an executor with tasks, or resources that a task is about to get. */
 export interface Occupant {
@@ -31,10 +30,9 @@ function isInTheWay({ resources, executorId }: Task): boolean {
   return executorId !== null || !resources.every(isRevocable);
 }
 
-/** Reading the tasks in sequence is much faster than looking them up agent by agent. */
 function hasOnlyEndlessTasks(framework: Framework): boolean {
-  if (!runsServices(framework) || framework.tasks.size > PRIORITIES_READ_MAX) return false;
-  for (const { deadline, terms } of framework.tasks.values())
+  if (!runsServices(framework)) return false;
+  for (const { deadline, terms } of tasksWithTerms(framework))
     if (deadline !== undefined || terms?.backfillOf !== undefined) return false;
   return true;
 }

@@ -1,16 +1,12 @@
 // The standing of a demand within its role: by priority and then by age. A launch sends a demand to the back, so that a
 // large array cannot block its role. queue-order.ts combines this with the usage of teams and users.
-import { workloadsOf } from "../../../kernel/built-in/frameworks.ts";
 import { compareText, type Millis, type RoleName } from "../../../kernel/ids.ts";
 import type { Framework } from "../../model.ts";
 import { waitOf } from "../demand/waits.ts";
 import type { Demand } from "../model.ts";
 import type { Standing } from "../queue-model.ts";
 import type { Shares } from "./shares.ts";
-
-export function runsServices({ spec }: Framework): boolean {
-  return workloadsOf(spec).workloads === "services";
-}
+import { runsServices } from "./task-index.ts";
 
 export function standingOf(framework: Framework, demand: Demand, now: Millis): Standing {
   const { since, index, launchedAt } = waitOf(demand, now);

@@ -320,8 +320,10 @@ export class Search {
   /** Returns the rank of the role of each client whose tasks may be victims. */
   #rankClients(): ReadonlyMap<number, number> {
     const { ledger } = this.#shares;
+    const { isEntitled, demand } = this.claimant;
     const clients = [...ledger.state.allocator.clients].filter(([, { frameworkId, role, agentCount }]) => {
-      const reason = agentCount === 0 ? null : this.claimant.reasonAgainst(role);
+      if (agentCount === 0 || !(isEntitled || role === demand.role)) return false;
+      const reason = this.claimant.reasonAgainst(role);
       if (reason === null) return false;
       if (!ledger.budgetsOf(frameworkId).protectsAll) return this.#mayHaveCandidatesAnywhere(frameworkId);
       if (reason.kind !== "priority") this.protectedBy.add("budget");
@@ -401,7 +403,7 @@ export class Search {
     const { ledger, demand } = this.claimant;
     const framework = frameworkOf(ledger.state, frameworkId);
     if (framework.tasks.size > PRIORITIES_READ_MAX || this.work >= PASS_WORK_MAX) return true;
-    return (ledger.lowestPrioritiesOf(framework, this).get(demand.role) ?? demand.priority) < demand.priority;
+    return ledger.hasLowerPriority(framework, demand, this);
   }
 
   #mayHaveCandidates(frameworkId: FrameworkId, taskIds: ReadonlyMap<TaskId, true>): boolean {

@@ -1,8 +1,16 @@
 // The events that trigger an allocation cycle, and how soon.
 import { expect, test } from "vitest";
 import { asId, asMillis } from "../../../../src/kernel/ids.ts";
-import { allocationGapMs, triggersAllocation } from "../../../../src/master/leader/allocation-triggers.ts";
-import { ALLOCATION_GAP_MS, SHORT_ALLOCATION_GAP_MS } from "../../../../src/master/limits.ts";
+import {
+  allocationGapMs,
+  passPauseMs,
+  triggersAllocation,
+} from "../../../../src/master/leader/allocation-triggers.ts";
+import {
+  ALLOCATION_GAP_MS,
+  BUSY_EVENTS_MIN,
+  SHORT_ALLOCATION_GAP_MS,
+} from "../../../../src/master/limits.ts";
 import { NO_RESOURCES, type Resources } from "../../../../src/placement/resources/resources.ts";
 import type { EventOf } from "../../../../src/state/events.ts";
 
@@ -32,4 +40,13 @@ test("the end of a task and a REVIVE trigger allocation sooner than other events
   expect(allocationGapMs([update("TASK_RUNNING"), registered])).toBe(ALLOCATION_GAP_MS);
   expect(allocationGapMs([registered, update("TASK_FINISHED")])).toBe(SHORT_ALLOCATION_GAP_MS);
   expect(allocationGapMs([registered, revived])).toBe(SHORT_ALLOCATION_GAP_MS);
+});
+
+test("a busy leader pauses longer after a pass that has granted nothing, but that adds at most a second", () => {
+  const pass = (...kinds: string[]) =>
+    ({ kind: "accepted", events: kinds.map((kind) => ({ kind })) }) as never;
+  expect(passPauseMs(10, pass(), BUSY_EVENTS_MIN - 1)).toBe(40);
+  expect(passPauseMs(10, pass("PreemptionStarted"), BUSY_EVENTS_MIN)).toBe(40);
+  expect(passPauseMs(10, pass(), BUSY_EVENTS_MIN)).toBe(190);
+  expect(passPauseMs(200, pass(), BUSY_EVENTS_MIN)).toBe(1_000);
 });

@@ -94,6 +94,9 @@ async function runHistory(random: Random): Promise<CheckedLab> {
     roles: pick(random, [{}, { a: { guarantees: { cpus: 3 } } }, { b: { limits: { cpus: 4 } } }]),
   });
   const scale = pick(random, [100, 1_000, 1_000, 20_000]);
+  // Only a long queue has a tail, which is searched less often.
+  for (let more = pick(random, [0, 0, 0, 12]); more > 0; more--)
+    await submitJob(lab, random, `more${more}`, scale);
   for (let step = 0; step < STEPS; step++) {
     const kind = pick(random, ["job", "job", "job", "job", "service", "maintenance"]);
     if (kind === "job") await submitJob(lab, random, `job${step}`, scale);

@@ -1,8 +1,10 @@
 // The work of a pass and the number of offers in a cluster of many small instances and a few large tasks.
 import { expect, it } from "vitest";
 import { asMillis, asWallMillis } from "../../../../src/kernel/ids.ts";
+import type { Framework } from "../../../../src/state/model.ts";
 import { decideSchedulingPass } from "../../../../src/state/scheduling/pass.ts";
 import { SearchSchedule } from "../../../../src/state/scheduling/schedule.ts";
+import { tasksWithTerms } from "../../../../src/state/scheduling/shares/task-index.ts";
 import { FOREVER, Lab } from "./lab.ts";
 
 const AGENTS = 20;
@@ -47,6 +49,41 @@ it("preempts the large tasks among the instances if it may", async () => {
   const lab = await fullLab(10);
   await lab.job("entitled", FOREVER, { role: "b", cpus: 5, instances: 3 });
   expect(lab.cluster.state.preemption.active.size + lab.starts("entitled").length).toBe(3);
+});
+
+it("searches for the tail of a long queue once a second, and still starts its backfill in that time", async () => {
+  const lab = new Lab({ cpus: [4], idlePassMs: 3_600_000 });
+  await lab.job("first", FOREVER, { cpus: 2, timeLimitSeconds: 3_000 });
+  await lab.job("second", 60, { cpus: 2, timeLimitSeconds: 100 });
+  for (let number = 0; number < 20; number++)
+    await lab.job(`large${number}`, FOREVER, { cpus: 4, timeLimitSeconds: 10, owner: `user${number % 2}` });
+  await lab.job("small", 1, { cpus: 2, timeLimitSeconds: 20 });
+  const { state, now, wallOffsetMs } = lab.cluster;
+  const searches = new SearchSchedule();
+  const second = asMillis(Math.ceil(now / 1_000) * 1_000);
+  decideSchedulingPass(state, { now: second, wall: asWallMillis(second + wallOffsetMs), searches });
+  const pauses = [...searches.all()].map(({ dueAt }) => dueAt - second);
+  expect([200, 1_000].map((ms) => pauses.filter((each) => each === ms).length)).toEqual([8, 13]);
+  await lab.run(60);
+  const [secondAt = 0, smallAt = 0] = ["second", "small"].map(
+    (id) => lab.launches.find(({ name }) => name === id)?.at,
+  );
+  expect(smallAt - secondAt - 60).toSatisfy((seconds) => seconds > 0 && seconds < 1.3);
+});
+
+it("notices a service's task of a lower priority that starts after its first search", async () => {
+  const lab = new Lab({ cpus: [4], preemption: true });
+  await lab.service("/a/plain", { cpus: 1 });
+  await lab.job("huge", FOREVER, { role: "a", cpus: 4, backfill: false, timeLimitSeconds: 10 });
+  const framework = [...lab.cluster.state.frameworks.values()].find(({ spec }) => spec.name === "marathon");
+  const listed = () => [...tasksWithTerms(framework as Framework)].map(({ priority }) => priority);
+  expect(listed()).toEqual([]);
+  await lab.service("/b/low", { role: "b", cpus: 1, labels: { TEPUI_PRIORITY: "-5" } });
+  await lab.run(5);
+  expect(listed()).toEqual([-5]);
+  await lab.service("/b/low", { role: "b", cpus: 1, instances: 0 });
+  await lab.run(5);
+  expect(listed()).toEqual([]);
 });
 
 it("makes no more offers for small services when the master responds slowly", async () => {
