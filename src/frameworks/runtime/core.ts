@@ -76,6 +76,8 @@ export type Guard = <Value>(name: () => string, work: () => Value) => Value | un
 export interface RunningCore {
   /** Resolves when the resulting changes are persisted. A status update is acknowledged only then. */
   handle(input: SchedulerInput): Promise<void>;
+  /** Set if TASK_RUNNING repeats all that the core needs from TASK_STARTING, which is then acknowledged at once. */
+  readonly skipsStarting?: boolean;
   /** Without it, a restore leaves the core alone with the tasks that its store lacks. */
   readonly adopter?: Adopter;
   /** Only for a framework with custom executors. */

@@ -77,7 +77,12 @@ export class Scheduler {
       .on("inverseOffers", (offers) => core.handle({ kind: "inverse-offers", offers }))
       .on("preemption", (notice) => core.handle({ kind: "preemption", notice }))
       .on("rescindInverseOffer", (offerId) => core.handle({ kind: "rescinded", offerId }))
-      .on("update", (status) => core.handle({ kind: "status", status }))
+      .on("update", (status) => {
+        const handled = core.handle({ kind: "status", status });
+        // The agent holds back TASK_RUNNING until then, and the writes of other tasks would delay it.
+        if (core.skipsStarting !== true || status.state !== "TASK_STARTING") return handled;
+        return void handled.catch(() => undefined);
+      })
       .on("message", ({ agent_id, executor_id, data }) =>
         core.handleExecutor?.({
           kind: "message",

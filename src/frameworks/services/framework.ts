@@ -122,6 +122,7 @@ export function servicesFramework(options: ServicesFrameworkOptions): BuiltInFra
         roles: [...new Set(["*", ...roles])],
         handle: (input) => services.handle(input),
         adopter: services.adopter,
+        skipsStarting: true,
         needsVolumes: () => services.needsVolumes(),
         demand: () => services.demand(),
         budgets: () => services.budgets(),

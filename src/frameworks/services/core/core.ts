@@ -19,6 +19,7 @@ import { LAUNCH_CONFIRM_TIMEOUT_MS, OFFER_TIMEOUT_MS, REVIVE_INTERVAL_MS_MIN } f
 import { OfferTallies } from "./offers/offer-tally.ts";
 import { QueuedRoles } from "./offers/queued-roles.ts";
 import type { CorePorts } from "./ports.ts";
+import { roleOf } from "./run-spec.ts";
 import { KnownAgents } from "./spread/known-agents.ts";
 import type { StateEntry } from "./state/entries.ts";
 import { MutableState } from "./state/mutable-state.ts";
@@ -51,6 +52,8 @@ export interface Core {
   readonly dirty: Set<PathId>;
   /** When the next large run spec may converge: see pacing.ts. */
   nextTurnAt: number;
+  /** The starts and stops that each large update had in progress at its last convergence. */
+  readonly updateWindows: Map<PathId, { readonly count: number; readonly untilMs: number }>;
   /** True in a step that handles inputs. A user's request takes effect at once. */
   isPaced: boolean;
   readonly timers: TimerQueue;
@@ -173,6 +176,7 @@ export function newCore(random: Random, placement: Core["placement"]): Core {
     parts: [],
     dirty: new Set(),
     nextTurnAt: Number.NEGATIVE_INFINITY,
+    updateWindows: new Map(),
     isPaced: false,
     timers: new TimerQueue(),
     launchQueue: new Map(),
@@ -265,6 +269,11 @@ export function newVersion(core: Core): string {
 
 export function snapshotOf({ state, offerTallies }: Core): ServicesState {
   return state.snapshot(offerTallies.statistics());
+}
+
+/** Records that an instance of the run spec needs an offer. */
+export function requestOffers(core: Core, spec: RunSpec): void {
+  core.offerControl.request(roleOf(spec));
 }
 
 export function instancesOf(core: Core, specId: PathId): readonly Instance[] {

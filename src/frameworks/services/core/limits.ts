@@ -35,6 +35,15 @@ export const LARGE_SPEC_INSTANCES = 100;
 export const CONVERGED_INSTANCES_AT_ONCE = 25_000;
 export const CONVERGED_INSTANCES_PER_MS = 50;
 
+/** The instances that all rolling updates start or stop at once. */
+export const UPDATE_WINDOW = 128;
+/** Each update may change this share of its instances in any case, and at least this many. */
+export const UPDATE_WINDOW_SHARE_MIN = 0.1;
+export const UPDATE_WINDOW_MIN = 16;
+/** A start or a stop counts toward that for this long at most. */
+export const CHANGE_COUNTED_MS = 3_000;
+export const UPDATE_WINDOW_RETRY_MS = 500;
+
 /** Unused offers retained per queued run spec: the latest one from each of this many agents. */
 export const UNUSED_OFFERS_MAX = 20;
 

@@ -2,7 +2,7 @@
 
 import type { TaskStatus } from "../../../contract/types.ts";
 import { assertNever } from "../../../kernel/assert.ts";
-import { type Core, endPart, persist, type StepOutput, snapshotOf } from "./core.ts";
+import { type Core, endPart, persist, requestOffers, type StepOutput, snapshotOf } from "./core.ts";
 import { cancelDeployment } from "./deployments/change.ts";
 import { rollbackAt } from "./deployments/deployments.ts";
 import type { Input } from "./inputs.ts";
@@ -18,7 +18,7 @@ import {
 import { setNamespaces } from "./instances/queue-room.ts";
 import { handleVerdict } from "./instances/replacement-checks.ts";
 import { handleOffers } from "./offers/offers.ts";
-import { requestOffers, reviveOrSuppress } from "./offers/revive.ts";
+import { reviveOrSuppress } from "./offers/revive.ts";
 import { handlePreemptionNotice, handleRescindedNotice } from "./preemption/notice.ts";
 import { forgetDeletedNamespaces } from "./state/deleted-namespaces.ts";
 import { confineRoles } from "./state/namespace-roles.ts";

@@ -3,25 +3,33 @@
 
 import { expect, it, onTestFinished, vi } from "vitest";
 import { THROTTLED_RETRY_MS_MAX } from "../../../../src/contract/limits.ts";
-import type { SchedulerAction, SchedulerInput } from "../../../../src/frameworks/runtime/core.ts";
+import type {
+  RunningCore,
+  SchedulerAction,
+  SchedulerInput,
+} from "../../../../src/frameworks/runtime/core.ts";
 import { Scheduler } from "../../../../src/frameworks/runtime/scheduler.ts";
 import { nodeClock } from "../../../../src/host/node/clock.ts";
 import { ScriptedMaster } from "../sdk/scripted-master.ts";
 
 const until = (condition: () => boolean) => vi.waitUntil(condition, { timeout: 10_000, interval: 2 });
 
-async function subscribed() {
+async function subscribed(core: Partial<RunningCore> = {}, stored?: Promise<void>) {
   const master = await new ScriptedMaster().start();
   const inputs: SchedulerInput[] = [];
   const logger = { debug: vi.fn(), info: vi.fn(), warn: vi.fn(), error: vi.fn() };
   // Each ACCEPT seems to take half of the time for which the SDK repeats a throttled call.
   const monotonicMs = () =>
     nodeClock.monotonicMs() + (master.ofType("ACCEPT").length * THROTTLED_RETRY_MS_MAX) / 2;
+  const handle = async (input: SchedulerInput) => {
+    inputs.push(input);
+    if (input.kind === "status") await stored;
+  };
   const scheduler = new Scheduler({
     settings: { name: "test", masters: master.address, platform: { clock: { ...nodeClock, monotonicMs } } },
     frameworkId: undefined,
     roles: ["eng"],
-    core: { handle: async (input) => void inputs.push(input), stop: () => undefined },
+    core: { handle, stop: () => undefined, ...core },
     logger,
     onFatal: () => undefined,
     onException: (error) => void Promise.reject(error),
@@ -93,6 +101,28 @@ it("passes the master's events to the core", async () => {
     { kind: "status", status: task },
     { kind: "disconnected" },
   ]);
+});
+
+it("acknowledges only TASK_STARTING before the core has stored it, if the core skips that state", async () => {
+  let store = (): void => undefined;
+  const stored = new Promise<void>((resolve) => {
+    store = resolve;
+  });
+  const { master } = await subscribed({ skipsStarting: true }, stored);
+  const acknowledged = () => master.ofType("ACKNOWLEDGE").map((call) => call.acknowledge?.task_id.value);
+  for (const state of ["TASK_RUNNING", "TASK_STARTING"] as const) {
+    const status = {
+      ...taskOnAgent,
+      task_id: { value: state },
+      state,
+      uuid: Buffer.alloc(16, state).toString("base64") as never,
+    };
+    master.sendEvent({ type: "UPDATE", update: { status } });
+  }
+  await until(() => acknowledged().length > 0);
+  expect(acknowledged()).toEqual(["TASK_STARTING"]);
+  store();
+  await until(() => acknowledged().length > 1);
 });
 
 it.each([

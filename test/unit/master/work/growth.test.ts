@@ -9,7 +9,7 @@ const INSTANCES_PER_AGENT = 2;
 const NOISE = 1.15;
 
 type Counts = Record<"events" | "logBytes" | "offers" | "taskReads", number>;
-type Phases = Record<"deployment" | "rest" | "start" | "update" | "blocked", Counts>;
+type Phases = Record<"deployment" | "rest" | "start" | "update" | "sameUpdate" | "blocked", Counts>;
 
 function each({ events, logBytes, offers, taskReads }: Work, count = 1): Counts {
   return {
@@ -41,11 +41,15 @@ async function measurePhases(cluster: Cluster, meter: Meter): Promise<Phases> {
   const rest = each(await meter.measure(() => cluster.run("20 s")));
   const start = await apply(appOf("/b/new", 1));
   const update = await apply(appOf("/a/web", instances, 1));
+  // The update above grows with the cluster, and each allocation reads the restart holds of its current step.
+  await apply(appOf("/b/same", 20));
+  const sameUpdate = await apply(appOf("/b/same", 20, 1));
+  await cluster.apply(appOf("/b/same", 0, 1));
   for (const job of ["a.batch", "b.batch"]) await cluster.startJob(job).then(() => cluster.run("3 s"));
   await cluster.run("32 s");
   expect(cluster.queue()).not.toEqual([]);
   const blocked = each(await meter.measure(() => cluster.run("15 s")));
-  return { deployment, rest, start, update, blocked };
+  return { deployment, rest, start, update, sameUpdate, blocked };
 }
 
 let [small, large] = [] as Phases[] as [Phases, Phases];
@@ -62,8 +66,11 @@ it("does nothing at rest", () => {
 
 it("does not search again for blocked work", () => {
   // Each allocation cycle reads the tasks of the one agent that is held.
-  expect(small.blocked).toMatchObject({ events: 0, taskReads: expect.toSatisfy((reads) => reads < 100) });
-  expect(large.blocked.taskReads).toBeLessThanOrEqual(small.blocked.taskReads);
+  const [cycles, tasksOnAgent] = [15, INSTANCES_PER_AGENT + 2];
+  for (const { blocked } of [small, large]) {
+    expect(blocked.events).toBe(0);
+    expect(blocked.taskReads).toBeLessThanOrEqual(cycles * tasksOnAgent);
+  }
 });
 
 it("makes at most 16 offers for a new instance", () => {
@@ -78,9 +85,15 @@ it.each(["deployment", "update"] as const)(
   },
 );
 
+it("offers about one agent for each instance of an update", () => {
+  // The small cluster has fewer agents than the service has instances, so its count is no base for a ratio.
+  expect(Math.max(small.sameUpdate.offers, large.sameUpdate.offers)).toBeLessThan(1.5);
+});
+
 it.each([
   ["deployment", ["events", "logBytes", "taskReads"]],
   ["update", ["events", "logBytes"]],
+  ["sameUpdate", ["events", "logBytes", "taskReads"]],
   ["start", ["events", "logBytes", "offers", "taskReads"]],
 ] as const)("does no more for each instance in a cluster of three times the size: %s", (phase, names) => {
   for (const name of names) expect(large[phase][name], name).toBeLessThanOrEqual(NOISE * small[phase][name]);

@@ -4,10 +4,9 @@
 import { toSteady, withSkew } from "../../../runtime/steady-time.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Instance, RunSpec } from "../../model.ts";
-import { type Core, delayedUntil, persist, specOf } from "../core.ts";
+import { type Core, delayedUntil, persist, requestOffers, specOf } from "../core.ts";
 import type { Target } from "../deployments/deployments.ts";
 import { REFUSED_LAUNCH_DELAY_MS_MIN, STABLE_MS_MIN } from "../limits.ts";
-import { requestOffers } from "../offers/revive.ts";
 import { settingsOf } from "../settings/settings.ts";
 import { isOutgoing, isReplaced, repairDelaysOf } from "./delays.ts";
 import { recordRecovery } from "./failures.ts";

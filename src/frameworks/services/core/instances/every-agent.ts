@@ -3,9 +3,8 @@
 import { partition } from "../../../../kernel/lists.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { RunSpec } from "../../model.ts";
-import { type Core, instancesOf } from "../core.ts";
+import { type Core, instancesOf, requestOffers } from "../core.ts";
 import { vacatedAgents } from "../deployments/deployments.ts";
-import { requestOffers } from "../offers/revive.ts";
 import { hasEnded, restartPolicyOf } from "../restart-policy.ts";
 import { instanceCountOf, isOnEveryAgent, isResident } from "../run-spec.ts";
 import { instancesByGoal, isCurrent, isFailed } from "./by-goal.ts";

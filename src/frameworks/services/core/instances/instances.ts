@@ -6,10 +6,18 @@ import { randomUuid } from "../../../../kernel/random.ts";
 import { isTerminal } from "../../../../kernel/task-states.ts";
 import { withSkew } from "../../../runtime/steady-time.ts";
 import type { Condition, Goal, Instance, InstanceTask, RunSpec } from "../../model.ts";
-import { addTo, type Core, emitEvent, persist, removeFrom, sendCall, specOf } from "../core.ts";
+import {
+  addTo,
+  type Core,
+  emitEvent,
+  persist,
+  removeFrom,
+  requestOffers,
+  sendCall,
+  specOf,
+} from "../core.ts";
 import { isAwaited, targetOf } from "../deployments/deployments.ts";
 import { ORPHANED_VOLUMES_MS_MAX } from "../limits.ts";
-import { requestOffers } from "../offers/revive.ts";
 import { restartOnKill, trackVacancy } from "../preemption/restarts.ts";
 import { restartPolicyOf } from "../restart-policy.ts";
 import { graceSecondsOf, instanceCountOf, isOnEveryAgent, roleOf, versionOf } from "../run-spec.ts";

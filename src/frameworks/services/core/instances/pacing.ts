@@ -1,8 +1,19 @@
 // A convergence reads all instances of its run spec. While status updates keep arriving, large run specs therefore take
-// turns, and each turn covers all updates since the last one.
+// turns, and each turn covers all updates since the last one. Large rolling updates also share a window of starts and
+// stops, because all calls to the masters wait in one line, and another user's start would wait behind all of them.
 import type { PathId } from "../../../shared/definitions/types.ts";
-import type { Core } from "../core.ts";
-import { CONVERGED_INSTANCES_AT_ONCE, CONVERGED_INSTANCES_PER_MS, LARGE_SPEC_INSTANCES } from "../limits.ts";
+import type { Instance } from "../../model.ts";
+import { type Core, instancesOf } from "../core.ts";
+import {
+  CHANGE_COUNTED_MS,
+  CONVERGED_INSTANCES_AT_ONCE,
+  CONVERGED_INSTANCES_PER_MS,
+  LARGE_SPEC_INSTANCES,
+  UPDATE_WINDOW,
+  UPDATE_WINDOW_MIN,
+  UPDATE_WINDOW_RETRY_MS,
+  UPDATE_WINDOW_SHARE_MIN,
+} from "../limits.ts";
 
 /** Returns false, and sets a timer, if the run spec must wait. */
 export function takeTurn(core: Core, specId: PathId): boolean {
@@ -15,4 +26,34 @@ export function takeTurn(core: Core, specId: PathId): boolean {
   const earliest = core.nowMs - CONVERGED_INSTANCES_AT_ONCE / CONVERGED_INSTANCES_PER_MS;
   core.nextTurnAt = Math.max(core.nextTurnAt, earliest) + Math.ceil(size / CONVERGED_INSTANCES_PER_MS);
   return true;
+}
+
+const CHANGING: ReadonlySet<Instance["condition"]> = new Set([
+  "Scheduled",
+  "Provisioned",
+  "Staging",
+  "Starting",
+  "Killing",
+]);
+
+/** Returns how many of the wanted starts and stops an update may begin now, and sets a timer for the rest. */
+export function takeWindow(core: Core, specId: PathId, count: number, wanted: number): number {
+  const { updateWindows, nowMs, wallMs } = core;
+  // A longer change waits for something else, such as an image or a grace period.
+  const own = instancesOf(core, specId).filter(
+    ({ condition, since }) => CHANGING.has(condition) && Math.abs(wallMs - since) < CHANGE_COUNTED_MS,
+  ).length;
+  updateWindows.delete(specId);
+  // Each step reads all instances, so the number of steps must not grow with them.
+  const least = Math.max(UPDATE_WINDOW_MIN, Math.floor(count * UPDATE_WINDOW_SHARE_MIN));
+  if (own + wanted <= UPDATE_WINDOW_MIN) return wanted;
+  let free = UPDATE_WINDOW;
+  for (const [id, other] of updateWindows) {
+    if (other.untilMs > nowMs) free -= other.count;
+    else updateWindows.delete(id);
+  }
+  const taken = Math.max(0, Math.min(wanted, Math.max(free, least) - own));
+  updateWindows.set(specId, { count: own + taken, untilMs: nowMs + CHANGE_COUNTED_MS });
+  if (taken < wanted) core.timers.add(nowMs + UPDATE_WINDOW_RETRY_MS, specId);
+  return taken;
 }

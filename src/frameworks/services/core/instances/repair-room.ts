@@ -5,10 +5,9 @@
 
 import { partition } from "../../../../kernel/lists.ts";
 import type { Instance, RunSpec } from "../../model.ts";
-import { type Core, type RepairWait, specOf } from "../core.ts";
+import { type Core, type RepairWait, requestOffers, specOf } from "../core.ts";
 import { progressOf } from "../deployments/deployments.ts";
 import { REPAIR_WAIT_FACTOR, REPAIR_WAIT_MS, REPAIR_WAIT_MS_MAX } from "../limits.ts";
-import { requestOffers } from "../offers/revive.ts";
 import { isJob } from "../restart-policy.ts";
 import { ownsData } from "../run-spec.ts";
 import { instancesByGoal, isCurrent } from "./by-goal.ts";

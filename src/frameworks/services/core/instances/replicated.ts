@@ -15,6 +15,7 @@ import { isReady } from "./instances.ts";
 import { inKillOrder } from "./kill-order.ts";
 import { isLeaving, mustMove } from "./leaving-agents.ts";
 import { settledInstances, stableInstances } from "./min-healthy-time.ts";
+import { takeWindow } from "./pacing.ts";
 import { stopUnready } from "./repair-room.ts";
 import { lastHealthyVersion, outgoingCountOf, planRepairs, startRepairs } from "./repairs.ts";
 import { addInstances, type Bounds, boundsOf, killOld, retireSurplus } from "./replace.ts";
@@ -80,24 +81,31 @@ function replaceInstances(
     old.filter((each) => isReady(core, each)).length + settledInstances(core, spec, current).length;
   const repairs = repairsFor?.(core, spec, old, { healthyMin, readyCount });
   const above = (bound: number): number => Math.max(readyCount - bound, repairs?.moved ?? 0);
+  const lacking = count - current.length - (isResident(spec) ? old.length : 0);
+  let headroom = max + (repairs?.extraSurge ?? 0) - (live.length + terminating.length);
+  const starts = Math.max(0, Math.min(lacking, headroom));
+  const stops = Math.max(0, Math.min(above(healthyMin), old.length));
+  // Starts go first, so that the service stays near its count.
+  const wanted = starts + stops;
+  const delayed = repairsFor === undefined ? 0 : wanted - takeWindow(core, spec.definition.id, count, wanted);
+  const spare = Math.max(0, stops - delayed);
   // Sorting a large service is slow, and most steps of its update stop nothing.
-  const mayStop = above(healthyMin) > 0 || !old.every((each) => isReady(core, each));
+  const mayStop = spare > 0 || !old.every((each) => isReady(core, each));
   const unwanted = (mayStop ? inKillOrder(core, spec, old, current) : []).filter(
     (each) => repairs?.kept.has(each) !== true,
   );
   const leavingFirst = partition(unprovedFirst(core, spec, unwanted), (each) =>
     mustMove(core, spec, each),
   ).flat();
-  const removed = killOld(core, spec, leavingFirst, above(healthyMin), above(count));
-  const pinned = isResident(spec) ? old.length : 0;
-  let headroom = max + (repairs?.extraSurge ?? 0) - (live.length + terminating.length - removed);
+  headroom += killOld(core, spec, leavingFirst, spare, above(count));
   if (repairs !== undefined && repairs.missing > 0) {
     // New instances that were ready once, or that a scale-down has left, can use the whole surge.
     const isSettled = current.length <= count && unwanted.every((each) => isReady(core, each));
     if (isSettled) stopUnready(core, spec, current, repairs.missing - headroom - terminating.length);
     headroom -= startRepairs(core, repairs, headroom);
   }
-  addInstances(core, spec, stopped, Math.min(count - current.length - pinned, headroom), current.length);
+  const added = Math.min(lacking, headroom, delayed > stops ? wanted - delayed : headroom);
+  addInstances(core, spec, stopped, added, current.length);
 }
 
 /** An instance of a superseded update, such as a canary, must not outlast the last healthy version. */

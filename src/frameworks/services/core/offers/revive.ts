@@ -1,16 +1,10 @@
 // Tells the offer control which roles need offers.
 
-import type { RunSpec } from "../../model.ts";
 import { type Core, sendCall } from "../core.ts";
 import { deploymentFor } from "../deployments/deployments.ts";
 import { mayLaunch } from "../instances/delays.ts";
 import { roleOf } from "../run-spec.ts";
 import { sampleFor } from "./sample.ts";
-
-/** Records that an instance of the run spec needs an offer. */
-export function requestOffers(core: Core, spec: RunSpec): void {
-  core.offerControl.request(roleOf(spec));
-}
 
 /** Sends the REVIVE and SUPPRESS calls that are due at the end of a core step. */
 export function reviveOrSuppress(core: Core): void {

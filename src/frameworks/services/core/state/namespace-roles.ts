@@ -3,9 +3,8 @@
 import { confinedRole, type Namespaces } from "../../../shared/definitions/namespaces.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Deployment, RunSpec } from "../../model.ts";
-import { type Core, instancesOf, persist } from "../core.ts";
+import { type Core, instancesOf, persist, requestOffers } from "../core.ts";
 import { countQueued, queuedSpecId } from "../instances/instances.ts";
-import { requestOffers } from "../offers/revive.ts";
 import { isResident, roleOf } from "../run-spec.ts";
 
 export function confineRoles(core: Core, namespaces: Namespaces): void {

@@ -77,11 +77,13 @@ function lookups(agents: number, apps: Apps): number {
     );
     changeDesiredState(core, (desired) => ({ ...desired, specs: new Map(specs) }));
     finishStep(core);
-    handleInputs(core, [{ kind: "offers", offers: offersOf(agents) }]);
-    reportStatuses(core);
-    core.nowMs += 5_000;
-    handleInputs(core, [{ kind: "time" }]);
-    reportStatuses(core);
+    for (let steps = 0; steps < 30 && core.state.deployments.size > 0; steps++) {
+      handleInputs(core, [{ kind: "offers", offers: offersOf(agents) }]);
+      reportStatuses(core);
+      core.nowMs += 5_000;
+      handleInputs(core, [{ kind: "time" }]);
+      reportStatuses(core);
+    }
     for (const offer of offersOf(agents)) handleInputs(core, [{ kind: "offers", offers: [offer] }]);
     expect(core.state.deployments.size).toBe(0);
     expect([...core.state.instances.values()]).toHaveLength(agents);
@@ -92,11 +94,15 @@ function lookups(agents: number, apps: Apps): number {
 test.each<readonly [string, Apps]>([
   ["one instance on every agent", () => [EVERY_AGENT]],
   ["one instance on every agent, with a constraint", () => [{ ...EVERY_AGENT, ...GROUPED }]],
-  ["many instances", (instances) => [{ instances }]],
-  ["many instances with GROUP_BY", (instances) => [{ instances, ...GROUPED }]],
   ["many apps", (agents) => Array.from({ length: agents }, () => ({ instances: 1 }))],
 ])("%s", (_, apps) => {
   expect(lookups(500, apps) / lookups(50, apps)).toBeLessThan(11);
+});
+
+test.each([{}, GROUPED])("many instances with %j, within the window of updates and beyond it", (settings) => {
+  const cost = (count: number) => lookups(count, (instances) => [{ instances, ...settings }]) / count;
+  expect(cost(120) / cost(12)).toBeLessThan(1.1);
+  expect(cost(2_600) / cost(1_300)).toBeLessThan(1.1);
 });
 
 /** Queues apps of ten instances, of which four apps fill an agent. */
