@@ -23,6 +23,8 @@ export const LEADER_POLL_MS = 50;
 export const PROXY_CHECK_MS = 250;
 /** Connect timeout for proxying to the leader. */
 export const PROXY_CONNECT_TIMEOUT_MS = 5_000;
+/** How long an unused connection to the leader stays open. */
+export const PROXY_IDLE_MS = 5_000;
 /** Maximum number of cached verdicts. */
 export const VERDICTS_MAX = 10_000;
 /** Timeout of an authorization request to the masters. */

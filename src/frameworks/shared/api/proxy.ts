@@ -2,9 +2,10 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { authorizationFromEnvironment } from "../../../contract/auth/authorization-header.ts";
 import { peerCertificate } from "../../../contract/auth/request-credential.ts";
-import { requestCluster, type Trust, withoutCertificate } from "../../../http/client.ts";
+import { https, requestCluster, type Trust, withoutCertificate } from "../../../http/client.ts";
+import { Agent } from "../../../http/node-http.ts";
 import { formatForwarded } from "../auth/forwarded-certificate.ts";
-import { PROXY_CHECK_MS, PROXY_CONNECT_TIMEOUT_MS } from "./limits.ts";
+import { PROXY_CHECK_MS, PROXY_CONNECT_TIMEOUT_MS, PROXY_IDLE_MS } from "./limits.ts";
 
 /** Marks a proxied request, which is never proxied again. */
 export const VIA_HEADER = "x-marathon-via";
@@ -23,6 +24,14 @@ export interface ProxyOptions {
   readonly body: Uint8Array;
   /** Ends the request or its stream, because a host that hangs or loses power closes no connections. */
   readonly isReplaced: () => boolean;
+  /** Only for a request that may be repeated: a leader that has died may have received what was sent on an open connection. */
+  readonly pool: Agent | false;
+}
+
+/** A TLS handshake costs more than most requests. Sessions are not resumed, so each connection checks the certificates. */
+export function createProxyPool(trust: Trust | null): Agent {
+  const options = { keepAlive: true, timeout: PROXY_IDLE_MS, maxCachedSessions: 0 };
+  return trust === null ? new Agent(options) : new (https().Agent)(options);
 }
 
 /** `connect-failed` means that nothing was sent, so a retry is safe. */
@@ -33,7 +42,7 @@ export type ProxyResult =
 export function proxyRequest(
   request: IncomingMessage,
   response: ServerResponse,
-  { to, trust, body, isReplaced }: ProxyOptions,
+  { to, trust, body, isReplaced, pool }: ProxyOptions,
 ): Promise<ProxyResult> {
   return new Promise((resolve) => {
     const certificate = request.headers.authorization === undefined ? peerCertificate(request.socket) : null;
@@ -45,7 +54,7 @@ export function proxyRequest(
       "content-length": body.length,
       [VIA_HEADER]: "tepui",
     };
-    const options = { method: request.method ?? "GET", headers, agent: false as const };
+    const options = { method: request.method ?? "GET", headers, agent: pool };
     // A request without a credential must not be authenticated as this process.
     const tls = trust === null || certificate !== null ? trust : withoutCertificate(trust);
     const outgoing = requestCluster(`http://${to}${request.url ?? "/"}`, options, undefined, tls);
@@ -56,13 +65,14 @@ export function proxyRequest(
       PROXY_CHECK_MS,
     );
     outgoing.once("close", () => clearInterval(check));
-    outgoing.once("socket", (socket) =>
-      socket.once("connect", () => {
-        clearTimeout(timer);
-        kind = "connection-lost";
-      }),
-    );
+    const onConnect = (): void => {
+      clearTimeout(timer);
+      kind = "connection-lost";
+    };
+    // On an open connection, only the response shows that the leader is reachable.
+    outgoing.once("socket", (socket) => void (outgoing.reusedSocket || socket.once("connect", onConnect)));
     outgoing.once("response", (upstream) => {
+      clearTimeout(timer);
       response.writeHead(upstream.statusCode ?? 502, withoutHopByHop(upstream.headers));
       response.flushHeaders();
       upstream.once("error", () => response.destroy());
@@ -75,7 +85,7 @@ export function proxyRequest(
       if (response.headersSent) response.destroy();
       resolve({ kind, reason: error.message });
     });
-    const stop = (): void => void outgoing.destroy();
+    const stop = (): void => void (response.writableFinished || outgoing.destroy());
     response.once("close", stop);
     outgoing.end(body);
   });

@@ -1,6 +1,6 @@
 // The HTTP server for the frameworks' APIs. The leader handles requests, and standbys proxy them to it.
 
-import type { IncomingMessage, Server, ServerResponse } from "node:http";
+import type { Agent, IncomingMessage, Server, ServerResponse } from "node:http";
 import type { AddressInfo, Socket } from "node:net";
 import { describeCertificateFault } from "../../../contract/auth/request-credential.ts";
 import type { Trust } from "../../../http/client.ts";
@@ -28,7 +28,7 @@ import {
 } from "./dispatch.ts";
 import * as limits from "./limits.ts";
 import { accepts } from "./media-types.ts";
-import { proxyRequest, VIA_HEADER } from "./proxy.ts";
+import { createProxyPool, proxyRequest, VIA_HEADER } from "./proxy.ts";
 import { json, message, type Reply } from "./reply.ts";
 import { schemeOf } from "./request.ts";
 import { RequestCounter } from "./request-counter.ts";
@@ -85,11 +85,13 @@ export class ApiServer {
   readonly #gate: Gate | null;
   readonly #router: Router;
   readonly #throttle: MemberThrottle;
+  readonly #pool: Agent;
 
   constructor(options: ApiServerOptions) {
     const { leader, clock, authorizer, allowedHosts = [], tls } = options;
     this.#options = options;
     this.#router = createRouter(options.routes);
+    this.#pool = createProxyPool(options.trust ?? null);
     this.#gate = authorizer === undefined ? null : new Gate(authorizer, clock, options.aclFramework);
     this.#throttle = new MemberThrottle({
       clock,
@@ -119,6 +121,7 @@ export class ApiServer {
   }
 
   async close(): Promise<void> {
+    this.#pool.destroy();
     if (!this.#server.listening) return;
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
     this.#server.closeAllConnections();
@@ -186,6 +189,7 @@ export class ApiServer {
     let until = clock.monotonicMs() + limits.LEADER_WAIT_MS_MAX;
     const wasProxied = request.headers[VIA_HEADER] !== undefined;
     let failure = message(502, NO_LEADER);
+    let mayReuse = request.method === "GET";
     while (!response.destroyed) {
       const { isLeader, address } = leader();
       const isOverdue = clock.monotonicMs() >= until;
@@ -202,13 +206,16 @@ export class ApiServer {
         if (refusal !== undefined) return refusal;
         void this.#identify(request);
         const isReplaced = () => (leader().address ?? address) !== address;
-        const proxied = await proxyRequest(request, response, { to: address, trust, body, isReplaced });
+        const pool = mayReuse && this.#pool;
+        const proxied = await proxyRequest(request, response, { to: address, trust, body, isReplaced, pool });
         if (proxied.kind === "responded") return null;
         const reason = `The leader at ${address} did not respond: ${proxied.reason}`;
         if (proxied.kind === "connection-lost" && request.method !== "GET")
           return message(502, `${reason}. The request may or may not take effect`);
         failure = message(502, reason);
-        if (isReplaced()) until = clock.monotonicMs() + limits.LEADER_WAIT_MS_MAX;
+        // The leader may only have been slow, or have closed an idle connection.
+        if (isReplaced() || mayReuse) until = clock.monotonicMs() + limits.LEADER_WAIT_MS_MAX;
+        mayReuse = false;
         if (clock.monotonicMs() >= until) return failure;
       }
       if (isOverdue) return failure;

@@ -145,6 +145,11 @@ export class Gate {
     permission: Permission,
     isByPath: boolean,
   ): Promise<Admission> {
+    // One after the other, the checks would take several round trips whenever their verdicts expire.
+    if (this.#cache.has(JSON.stringify([credential, [PATH_ACTIONS[permission]]])))
+      for (const each of isByPath ? (["view", "change"] as const) : [permission])
+        for (const action of [...requiredActions(each, this.#framework), [PATH_ACTIONS[each]]])
+          this.#cachedVerdict(credential, action).catch(() => undefined);
     const primary = await this.#verdict(credential, permission);
     const { rejection: reply, principal, role, memberships = [] } = primary;
     if (reply !== null && (!isByPath || reply.status !== 403)) return { kind: "rejected", reply };

@@ -111,6 +111,25 @@ it("a standby proxies requests to the leader but handles /ping itself", async ()
   expect((await sendRequest(await listen(new FakeLeadership({})), { path: "/ping" })).text).toBe("pong");
 });
 
+it("a standby reuses a connection only for reads, and repeats a read if that connection is broken", async () => {
+  const ports: unknown[] = [];
+  let breaks = 0;
+  const leader = createServer(({ socket }, response) => {
+    if (breaks-- > 0) return void socket.destroy();
+    ports.push(socket.remotePort);
+    response.end("{}");
+  }).listen(0, "127.0.0.1");
+  onTestFinished(() => void leader.close());
+  await once(leader, "listening");
+  const other = await listen(
+    new FakeLeadership({ address: `127.0.0.1:${(leader.address() as AddressInfo).port}` }),
+  );
+  for (const method of ["GET", "GET", "DELETE"]) await sendRequest(other, { method, path: "/v2/apps/web" });
+  expect(ports.map((each) => each === ports[0])).toEqual([true, true, false]);
+  breaks = 1;
+  expect((await sendRequest(other, { path: "/v2/apps/web" })).status).toBe(200);
+});
+
 it("a standby repeats a read when a silent leader is replaced, and reports a change as of unknown outcome", async () => {
   let arrived = 0;
   const silent = createServer(() => arrived++).listen(0, "127.0.0.1");

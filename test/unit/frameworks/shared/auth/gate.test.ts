@@ -218,3 +218,19 @@ test("a malformed forwarded header is no certificate", () => {
     [{ authorization: "a" }, {}].map((headers) => credentialOf({ headers, socket: {} } as never)),
   ).toStrictEqual([{ authorization: "a" }, {}]);
 });
+
+test("renews the expired verdicts of a known client together, and asks once for an unknown one", async () => {
+  const { gate, asked, now, rightsOf } = setUp({ "Bearer wrong": { status: 401 } });
+  await rightsOf();
+  now.ms += ACCESS_CACHE_MS;
+  asked.length = 0;
+  const renewed = rightsOf();
+  expect(asked).toHaveLength(5);
+  await renewed;
+  expect(asked.splice(0)).toHaveLength(5);
+  for (const _ of ["first", "expired"]) {
+    await gate.admitCredential({ authorization: "Bearer wrong" }, "change", true);
+    now.ms += ACCESS_CACHE_MS;
+  }
+  expect(asked).toEqual(["run_tasks", "run_tasks"]);
+});
