@@ -42,6 +42,10 @@ if [ "$1" = agent ]; then
 elif [ "$major" -ge 24 ]; then
   flags="$flags --disable-sigusr1"
 fi
+# By default V8 optimizes thousands of functions when a daemon first gets busy, which then takes a fifth of its CPU time.
+case "$major $1" in
+"24 master" | "24 services") flags="$flags --invocation-count-for-turbofan=30000" ;;
+esac
 if [ "$1" = master ]; then
   # A master trades memory and some CPU time for steady latency. By default V8 shrinks the heap after a burst with long
   # collections, pretenures the short-lived objects of an update, and grows the young generation until a scavenge takes tens
