@@ -75,9 +75,11 @@ const BIND_OPTIONS: Fields = {
   Propagation: honored(text),
   CreateMountpoint: honored(flag),
   NonRecursive: refused(flag, "bind mounts include the mounts below their source"),
-  // Agents make only the top mount read-only.
   ReadOnlyNonRecursive: honored(flag),
-  ReadOnlyForceRecursive: refused(flag, "the mounts below a read-only bind mount stay writable"),
+  ReadOnlyForceRecursive: refused(
+    flag,
+    "below a read-only bind mount, an older kernel leaves mounts writable",
+  ),
 };
 
 const VOLUME_OPTIONS: Fields = {

@@ -81,7 +81,10 @@ const MOUNT: Fields = {
     CreateMountpoint: honored(flag),
     NonRecursive: refused(flag, "bind mounts include the mounts below their source"),
     ReadOnlyNonRecursive: honored(flag),
-    ReadOnlyForceRecursive: refused(flag, "the mounts below a read-only bind mount stay writable"),
+    ReadOnlyForceRecursive: refused(
+      flag,
+      "below a read-only bind mount, an older kernel leaves mounts writable",
+    ),
   }),
   VolumeOptions: optional({
     NoCopy: honored(flag),
