@@ -24,7 +24,9 @@ export async function startNode(client: KubernetesClient, number: number): Promi
   await client.create("/api/v1/nodes", { metadata: { name, labels }, status });
   const spec = () => ({ holderIdentity: name, renewTime: new Date().toISOString().replace("Z", "000Z") });
   await client.create(LEASES, { metadata: { name }, spec: spec() });
-  setInterval(() => void client.patch(`${LEASES}/${name}`, { spec: spec() }), LEASE_RENEWAL_MS);
+  // A saturated API server may time out. A kubelet then tries again.
+  const renew = () => client.patch(`${LEASES}/${name}`, { spec: spec() }).catch(console.error);
+  setInterval(renew, LEASE_RENEWAL_MS);
 }
 
 /** One watch serves all nodes. */
@@ -32,7 +34,8 @@ export function runPods(client: KubernetesClient): void {
   const started = new Set<string>();
   const lanes: Promise<unknown>[] = [];
   const report = (path: string, number: number, isReady: boolean) => {
-    const send = () => client.patch(path, { status: statusOf(number, isReady) });
+    const patch = () => client.patch(path, { status: statusOf(number, isReady) });
+    const send = () => patch().catch(patch);
     const lane = number % REPORTS_AT_ONCE;
     lanes[lane] = lanes[lane]?.then(send) ?? send();
     return lanes[lane];
