@@ -35,7 +35,7 @@ export function runPods(client: KubernetesClient): void {
   const lanes: Promise<unknown>[] = [];
   const report = (path: string, number: number, isReady: boolean) => {
     const patch = () => client.patch(path, { status: statusOf(number, isReady) });
-    const send = () => patch().catch(patch);
+    const send = () => patch().catch(patch).catch(patch);
     const lane = number % REPORTS_AT_ONCE;
     lanes[lane] = lanes[lane]?.then(send) ?? send();
     return lanes[lane];

@@ -14,6 +14,10 @@ const SETTLE_MS = 5_000;
 /** Two renewals of every lease. */
 const REST_MS = 20_000;
 const POLL_MS = 250;
+/** More would delay the renewals of the leases, which share their connections. */
+const CREATES_AT_ONCE = 8;
+/** The pods of the first services saturate the API server. */
+const CREATE_TIMEOUT_MS = 300_000;
 
 type Deployment = KubernetesObject & { readonly status?: { readonly readyReplicas?: number } };
 
@@ -34,11 +38,13 @@ async function create({ id, instances }: Service): Promise<void> {
     readinessProbe: { httpGet: { port: 80 } },
   };
   const template = { metadata: { labels }, spec: { containers: [container] } };
-  await client.create(`/api/v1/namespaces/${namespace}/services`, {
+  const post = (path: string, body: object) =>
+    client.request("POST", path, { body, timeoutMs: CREATE_TIMEOUT_MS });
+  await post(`/api/v1/namespaces/${namespace}/services`, {
     metadata: { name },
     spec: { selector: labels, ports: [{ port: 80 }] },
   });
-  await client.create(`/apis/apps/v1/namespaces/${namespace}/deployments`, {
+  await post(`/apis/apps/v1/namespaces/${namespace}/deployments`, {
     metadata: { name },
     spec: { replicas: instances, selector: { matchLabels: labels }, template },
   });
@@ -50,7 +56,11 @@ function readyPods(): number {
 
 async function deploy(services: readonly Service[]): Promise<void> {
   const total = readyPods() + instancesOf(services);
-  await Promise.all(services.map(create));
+  const queue = services.values();
+  const createNext = async () => {
+    for (const service of queue) await create(service);
+  };
+  await Promise.all(Array.from({ length: CREATES_AT_ONCE }, createNext));
   // The timeout applies to each step, because a large deployment takes longer.
   for (let ready = readyPods(); ready < total; ready = readyPods())
     await until(`more than ${ready} ready pods`, () => readyPods() > ready, POLL_MS);
