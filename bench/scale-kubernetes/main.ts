@@ -8,7 +8,7 @@ import { reference } from "../suite/table.ts";
 
 const { nodes } = parseOptions(
   "Measures the CPU time and memory of Kubernetes' control plane, with emulated nodes and pods.",
-  { nodes: [1_000, "the number of emulated nodes"] },
+  { nodes: [400, "the number of emulated nodes"] },
 );
 if (!Number.isInteger(nodes) || nodes < 1) throw new Error("--nodes must be a positive integer");
 const cleanup = createCleanup();
