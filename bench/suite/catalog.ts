@@ -31,7 +31,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   {
     name: "failover",
     about: "users' requests when the leader's machine goes silent, against etcd",
-    seconds: 300,
+    seconds: 720,
     tables: ["failover-store", "failover-workloads"],
     needsRoot: true,
   },
@@ -67,7 +67,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   {
     name: "scale-kubernetes",
     about: "Kubernetes' control plane with the nodes and services of scale",
-    seconds: 300,
+    seconds: 340,
     tables: ["scale-kubernetes"],
   },
   {
