@@ -102,7 +102,7 @@ test.each<readonly [string, Apps]>([
 test.each([{}, GROUPED])("many instances with %j, within the window of updates and beyond it", (settings) => {
   const cost = (count: number) => lookups(count, (instances) => [{ instances, ...settings }]) / count;
   expect(cost(120) / cost(12)).toBeLessThan(1.1);
-  expect(cost(2_600) / cost(1_300)).toBeLessThan(1.1);
+  expect(cost(13_000) / cost(1_300)).toBeLessThan(1.1);
 });
 
 /** Queues apps of ten instances, of which four apps fill an agent. */
