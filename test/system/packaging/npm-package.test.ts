@@ -172,7 +172,8 @@ describe("installed from the packed archive", () => {
     const [shop = "", program = ""] = [...page.matchAll(/^```(?:yaml|js)\n([\s\S]*?)^```$/gm)].map(
       ([, code = ""]) => code,
     );
-    await writeFile(join(user, "shop.test.js"), program);
+    // Shrinking has a limit in real time, which a busy machine exceeds.
+    await writeFile(join(user, "shop.test.js"), program.replace("seeds: 10,", '$& shrinkFor: "2 minutes",'));
     // Another user may be unable to reach the test's Node, or to write to its temporary directory.
     await cp(process.execPath, join(dir, "node"));
     await chmod(dir, 0o1777);
@@ -185,7 +186,7 @@ describe("installed from the packed archive", () => {
     };
     expect(await runWith(shop)).toMatch(/has 1 healthy.*seed "\d+", 1 fault.*fault: "zone lost"/s);
     expect(await runWith(shop.replace("instances: 3", "instances: 4"))).toContain("\nok 1 ");
-  }, 200_000);
+  }, 300_000);
 
   test("the gang example has valid types and passes its simulation test", async () => {
     await cp(join(user, "node_modules/tepui/examples/gang"), join(user, "gang"), { recursive: true });
