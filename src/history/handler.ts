@@ -530,7 +530,7 @@ async function explainAt(
   const hint = await historyReader.readState(at, ({ state }) => similarNameHint(state, subject));
   return {
     status: 404,
-    value: `No framework, task or role named '${subject}' at this point in time${hint ?? ""}`,
+    value: `No service, job, framework, task or role named '${subject}' at this point in time${hint ?? ""}`,
   };
 }
 
