@@ -256,7 +256,7 @@ class DeploymentFollower {
 
   async #show(deployment: DeploymentView | undefined): Promise<Progress> {
     if (deployment === undefined) return { done: 0, total: 0 };
-    const { affectedApps, affectedPods, currentActions, currentStep, totalSteps } = deployment;
+    const { affectedApps, affectedPods, currentActions, currentStep, steps } = deployment;
     const all = await Promise.all(
       [...affectedApps, ...affectedPods].map((id) => fetchProgress(this.#client, id, this.#deployed.version)),
     );
@@ -267,7 +267,10 @@ class DeploymentFollower {
       .sort()
       .reverse();
     const names = [...new Set(currentActions.map(({ app, pod }) => app ?? pod))].join(", ");
-    const step = totalSteps > 1 ? ` (step ${currentStep} of ${totalSteps})` : "";
+    // A step that only has start actions launches nothing and completes at once, so it does not count.
+    const counted = steps.filter(({ actions }) => actions.some(({ action }) => !action.startsWith("Start")));
+    const reached = counted.filter((each) => steps.indexOf(each) < currentStep).length;
+    const step = counted.length > 1 ? ` (step ${reached} of ${counted.length})` : "";
     if (total > 0) this.#bar.update(done, total, `${names}${step}`);
     return { done, total, version };
   }
