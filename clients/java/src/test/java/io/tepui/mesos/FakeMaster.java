@@ -147,7 +147,8 @@ final class FakeMaster implements AutoCloseable {
     heard.add(call);
   }
 
-  void send(Event event) throws IOException {
+  /** A test can send while the thread that sent SUBSCRIBED is still flushing, and the stream is not thread-safe. */
+  synchronized void send(Event event) throws IOException {
     byte[] bytes = event.toByteArray();
     stream.getResponseBody().write((bytes.length + "\n").getBytes(StandardCharsets.US_ASCII));
     stream.getResponseBody().write(bytes);
