@@ -18,8 +18,8 @@ const KUBECONFIG = "KUBECONFIG=/root/kubeconfig";
 const KUBECTL = `${KUBECONFIG} HOME=/root ${DISK}/bin/kubectl`;
 const HOST_BEFORE = "/root/host-before.json";
 const SLEEPERS = { web: 400_001, hungry: 400_002, client: 400_003, hog: 400_004 };
-/** The tasks have ended by then, so a longer wait only delays the list of what remains. */
-const CLEANUP_TIMEOUT_MS = 3 * 60_000;
+/** On the host's clock. On a busy host, the guest's clock advances only a few seconds per minute. */
+const CLEANUP_TIMEOUT_MS = 15 * 60_000;
 const WEB_MEMORY_MB = 64;
 const HUNGRY_MEMORY_MB = 96;
 
