@@ -102,9 +102,9 @@ export class Elements {
       return null;
     this.#fenceAddresses = new Set([...this.#table.fences.values()].flatMap(({ addresses }) => addresses));
     const fenced = fencedIn(this.#table);
-    const elements = (["addresses", "subnets", "ports"] as const).flatMap((name) =>
-      [...fenced[name]].map((key) => ({ set: `fenced_${name}`, key })),
-    );
+    const prefixes = [...fenced.subnets].map((subnet) => subnet.replace(/\/.*/, ""));
+    const sets = Object.entries({ addresses: [...fenced.addresses], prefixes, ports: [...fenced.ports] });
+    const elements = sets.flatMap(([name, keys]) => keys.map((key) => ({ set: `fenced_${name}`, key })));
     this.#setRow(batch, "fences", elements);
     return fenced;
   }

@@ -2,6 +2,7 @@
 // are elements of hash sets, so neither a change nor a packet costs more in a larger cluster. A chain or a verdict map
 // entry per service would: nft loads, and the kernel validates, all of them for every change.
 // Every supported version of nft must accept both these rules and its own listing of them, which operators save.
+// No set has ranges: on Linux 6.18, such a set is still empty for the first packets after its transaction.
 
 import { isAtLeast } from "../../kernel/network/encryption-stages.ts";
 import type { PortRange } from "../firewall/open-ports.ts";
@@ -142,7 +143,7 @@ function sets({ subnet }: Layout): readonly string[] {
     "set namespaced { type ipv4_addr; }",
     "set internal { type ipv4_addr; }",
     "set fenced_addresses { type ipv4_addr; }",
-    "set fenced_subnets { type ipv4_addr; flags interval; }",
+    "set fenced_prefixes { type ipv4_addr; }",
     "set fenced_ports { type ipv4_addr . inet_service; }",
     "set listings { type ipv4_addr . inet_service; }",
     "map backends { type ipv4_addr . classid : ipv4_addr; }",
@@ -193,7 +194,7 @@ function translation({ range, virtualRange, subnet }: Layout): readonly string[]
     chain(
       "source_nat",
       [
-        `ip saddr ${subnet} ip daddr != { ${range}, 224.0.0.0/4 } oifname != "lo" masquerade`,
+        `ip saddr ${subnet} ip daddr != ${range} ip daddr != 224.0.0.0/4 oifname != "lo" masquerade`,
         // The response must return through the tunnel.
         `oifname "${VXLAN_DEVICE}" ip saddr != ${range} masquerade`,
         // A container that is its own backend would discard packets from its own address.
@@ -244,8 +245,9 @@ function failureDetection({ virtualRange }: Layout): readonly string[] {
 }
 
 /** Applies after NAT, and to established connections too. */
-function fences(): readonly string[] {
-  const containers = ["@fenced_addresses", "@fenced_subnets"];
+function fences({ subnet }: Layout): readonly string[] {
+  const mask = formatAddress(2 ** 32 - 2 ** (32 - parseSubnet(subnet).prefix));
+  const containers = ["@fenced_addresses", `& ${mask} @fenced_prefixes`];
   return [
     chain("fence", [
       ...containers.map((set) => `ip daddr ${set} goto refuse`),

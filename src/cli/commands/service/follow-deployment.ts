@@ -262,10 +262,7 @@ class DeploymentFollower {
     );
     const done = all.reduce((sum, each) => sum + each.done, 0);
     const total = all.reduce((sum, each) => sum + each.total, 0);
-    const [version = ""] = all
-      .map((each) => each.version ?? "")
-      .sort()
-      .reverse();
+    const version = all.reduce((newest, { version = "" }) => (version > newest ? version : newest), "");
     const names = [...new Set(currentActions.map(({ app, pod }) => app ?? pod))].join(", ");
     // A step that only has start actions launches nothing and completes at once, so it does not count.
     const counted = steps.filter(({ actions }) => actions.some(({ action }) => !action.startsWith("Start")));

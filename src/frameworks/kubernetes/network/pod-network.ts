@@ -48,8 +48,9 @@ export async function setUpServiceRange(
 
 async function applyServiceRange(network: DelegatedNetwork, serviceRange: string): Promise<void> {
   const { hostAddress, addresses, device } = network;
-  const rule = `ip daddr { ${serviceRange}, ${hostAddress} } iifname != "lo" ip saddr != { ${addresses.join(", ")} } drop`;
-  const chain = `chain isolate { type filter hook prerouting priority -150; ${rule}; }`;
+  // Two rules, because a new set with a range matches nothing for a moment.
+  const drop = (to: string) => `ip daddr ${to} iifname != "lo" ip saddr != { ${addresses.join(", ")} } drop;`;
+  const chain = `chain isolate { type filter hook prerouting priority -150; ${drop(serviceRange)} ${drop(hostAddress)} }`;
   await run("nft", [`${deleteTable(SERVICE_TABLE)} table ${SERVICE_TABLE} { ${chain}; }`]);
   await run("ip", ["route", "replace", serviceRange, "dev", device, "metric", ROUTE_METRIC]);
 }
