@@ -9,8 +9,8 @@ const LAYOUT = {
   address: "192.0.2.1",
 };
 
-test.each(["off", "on"] as const)("with encryption %s, no set has ranges", (encryption) => {
-  const rules = ruleset({ ...LAYOUT, encryption });
+test.each(["off", "on"] as const)("with encryption %s, no set has ranges", (stage) => {
+  const rules = ruleset({ ...LAYOUT, encryption: { stage, revision: 1, keyRevision: 1 } });
   expect(rules).not.toContain("interval");
   expect(rules.match(/\{[^{}\n]*\d[/-]\d[^{}\n]*\}/g)).toBeNull();
 });
