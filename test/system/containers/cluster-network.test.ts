@@ -156,7 +156,7 @@ describe("containers", () => {
     const value = { addresses: [], subnet: "10.240.9.0/24", hosts: [], ports: [] };
     const attempt = (host: string) => tcp(a, host, 80, SILENCE_MS);
     await send([{ kind: "fence", id: "removed", value }]);
-    for (const host of ["10.240.9.2", "10.240.9.254"]) expect(await attempt(host)).toBe("ECONNREFUSED");
+    for (const host of ["10.240.9.2", "10.240.9.254"]) expect(await tcp(a, host)).toBe("ECONNREFUSED");
     for (const host of ["10.240.8.254", "10.240.10.2"]) expect(await attempt(host)).toBe("timeout");
     await send([{ kind: "fence", id: "removed", value: null }]);
     expect(await attempt("10.240.9.2")).toBe("timeout");
