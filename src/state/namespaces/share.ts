@@ -23,9 +23,13 @@ const UNIT = 1_000;
 const DIVISIBLE: ReadonlySet<string> = new Set(["cpus", "mem", "disk"]);
 
 /** The role's limits: those of its quota, and its namespace's share of the other resources. */
-export function limitsOf(state: ClusterState, role: RoleName): Limits {
+export function limitsOf(
+  state: ClusterState,
+  role: RoleName,
+  shares = shareLimitsOf(unfilteredState(state), [role]),
+): Limits {
   const own = state.allocator.roles.get(role)?.quota?.limits ?? NONE;
-  const shared = shareLimitsOf(unfilteredState(state), [role]).get(role);
+  const shared = shares.get(role);
   return shared === undefined ? own : new Map([...shared, ...own]);
 }
 

@@ -26,10 +26,11 @@ import type { AgentRefusal, Closure } from "../../placement/refusal.ts";
 import { launchConditionOf } from "../health/launches.ts";
 import { findMaintenance } from "../machines.ts";
 import type { Agent, AgentSpec, ClusterState } from "../model.ts";
+import type { NetworkAgent } from "../network/model.ts";
 import { networkAttributesOf } from "../network/offer-attributes.ts";
 import { agentPropertiesOf } from "../requirements.ts";
 import { MAINTENANCE_MARGIN_MS } from "../scheduling/limits.ts";
-import { architectureAttributesOf, imageAttributesOf } from "./architectures.ts";
+import { architectureAttributesOf, hasMixedArchitectures, imageAttributesOf } from "./architectures.ts";
 
 type Properties = Pick<Site, "hostname" | "region" | "zone" | "attributes">;
 
@@ -125,17 +126,27 @@ export function addedAttributesOf(
   return withVolumeAttribute([...networks, ...gpus, ...architectureAttributesOf(state, agent)], agent.spec);
 }
 
-const KNOWN = new WeakMap<
-  AgentSpec,
-  { readonly added: readonly TextAttribute[]; readonly properties: Properties }
->();
+interface Known {
+  readonly added: readonly TextAttribute[];
+  readonly properties: Properties;
+  /** What `added` was made from. A search reads every agent, so it first compares these. */
+  report: NetworkAgent | undefined;
+  variant: number;
+}
+
+const KNOWN = new WeakMap<AgentSpec, Known>();
 
 /** Returns the same object while nothing changes, because the constraint cache compares by identity. */
 export function textPropertiesOf(state: ClusterState, agent: Agent, role = "*"): Properties {
   const { spec } = agent;
+  const [known, report] = [KNOWN.get(spec), state.network.agents.get(agent.id)];
+  const hasNetworks = state.network.networks.size > 0;
+  const dependsOnRole = hasNetworks && report?.localNetworks === undefined;
+  const variant = dependsOnRole ? Number.NaN : Number(hasNetworks) + 2 * Number(hasMixedArchitectures(state));
+  if (known?.variant === variant && known.report === report) return known.properties;
   const added = addedAttributesOf(state, agent, role, fullReserveOf(spec.resources));
-  const known = KNOWN.get(spec);
-  if (known !== undefined && areEqual(known.added, added)) return known.properties;
+  if (known !== undefined && areEqual(known.added, added))
+    return Object.assign(known, { report, variant }).properties;
   const { region = null, zone = null } = spec.facts ?? {};
   const properties = {
     hostname: spec.hostname,
@@ -143,7 +154,8 @@ export function textPropertiesOf(state: ClusterState, agent: Agent, role = "*"):
     zone,
     attributes: [...ownAttributesOf(spec), ...added],
   };
-  if (role === "*" || known === undefined) KNOWN.set(spec, { added, properties });
+  if (role === "*" || known === undefined || !dependsOnRole)
+    KNOWN.set(spec, { added, properties, report, variant });
   return properties;
 }
 

@@ -18,6 +18,7 @@ import { groupBy, maxOf, pushAll } from "../../../kernel/lists.ts";
 import { labelsOf } from "../../accounting/consumers.ts";
 import { IDLE_HOLDS_SINCE } from "../../format.ts";
 import type { Framework } from "../../model.ts";
+import { coversScalars } from "../demand/demands.ts";
 import type { DemandFit } from "../demand/fit.ts";
 import { stalledAt } from "../demand/waits.ts";
 import {
@@ -87,6 +88,8 @@ export class Planner {
   readonly #request: PlanRequest;
   readonly #now: Millis;
   readonly #count: number;
+  readonly #halfWaitMs: number;
+  readonly #timeoutMs: number;
   readonly #knownEnds = new Set<number>();
   /** When the work without a time limit has started, or is to start. */
   readonly #presumedStarts = new Set<number>();
@@ -102,6 +105,8 @@ export class Planner {
     this.#request = request;
     this.#now = occupancy.now;
     this.#count = demand.gang === undefined ? 1 : demand.count;
+    this.#halfWaitMs = (this.#now - stalledAt(demand, this.#now)) / 2;
+    this.#timeoutMs = Math.max(this.#halfWaitMs, OPEN_ENDED_TIMEOUT_MS_MIN);
     this.#held = new Set(previous?.parts.map(({ agentId }) => agentId));
     const parts = seniors.flatMap((hold) =>
       hold.awaitsQuota ? [] : hold.parts.map((part) => ({ ...part, hold })),
@@ -224,10 +229,16 @@ export class Planner {
     const agent = occupancy.state.allocator.agents.get(agentId);
     this.work += 1 / AGENTS_PER_WORK;
     if (agent === undefined || excluded.has(agentId)) return [];
+    let room = shares.ledger.room(agentId, agent.free);
+    if (
+      latest !== undefined &&
+      this.#endsNothingBy(latest, agentId) &&
+      !coversScalars(room, demand.resources)
+    )
+      return [];
     if (!placement.fitsInto(agent.total) || !placement.allows(agentId, agent)) return [];
     const occupants = occupancy.endingOn(agentId);
     this.work += occupants.length;
-    let room = shares.ledger.room(agentId, agent.free);
     if (latest !== undefined && !this.#mayFitBy(latest, room, occupants)) return [];
     const seniors = this.#seniors.get(agentId) ?? [];
     const ends = inOrder([
@@ -253,6 +264,13 @@ export class Planner {
       fill(moment, index + 1);
     }
     return slots;
+  }
+
+  /** Work without a time limit is presumed to end after the timeout. That rules out most agents without reading their tasks. */
+  #endsNothingBy(time: number, agentId: AgentId): boolean {
+    const { shares, occupancy } = this.#request;
+    const isEarlier = time < this.#now + this.#timeoutMs;
+    return isEarlier && !occupancy.hasGrantOn(agentId) && !shares.ledger.mayHaveTimedTasks(agentId);
   }
 
   /** A quick test of the scalars, which spares most agents the search for slots when a hold is renewed. */
@@ -339,20 +357,18 @@ export class Planner {
    * @param ageMs null if the work is yet to launch
    */
   #presumedEnd(framework: Framework, ageMs: number | null, start: number = this.#now): Moment | null {
-    const { occupancy, demand } = this.#request;
+    const { occupancy } = this.#request;
     if (runsServices(framework)) return null;
-    const halfWaitMs = (this.#now - stalledAt(demand, this.#now)) / 2;
-    const timeoutMs = Math.max(halfWaitMs, OPEN_ENDED_TIMEOUT_MS_MIN);
     if (ageMs !== null) {
       const minimumMs = protectsOtherTasks(occupancy.state, framework) ? 0 : OPEN_ENDED_TIMEOUT_MS_MIN;
       // The timeout grows half as fast as the age.
-      const leftMs = Math.max(2 * (halfWaitMs - ageMs), minimumMs - ageMs);
+      const leftMs = Math.max(2 * (this.#halfWaitMs - ageMs), minimumMs - ageMs);
       if (leftMs < 0) return null;
       const busyMs = ageMs > IDLE_HOLD_MS_MAX ? leftMs : Math.min(leftMs, IDLE_HOLD_MS_MAX - ageMs);
       this.#agesAt = Math.min(this.#agesAt, this.#now + busyMs + 1);
     }
     this.#presumedStarts.add(start);
-    return { at: start + timeoutMs, knownAt: NO_TIME, isOpenEnded: true, ageMs: ageMs ?? 0 };
+    return { at: start + this.#timeoutMs, knownAt: NO_TIME, isOpenEnded: true, ageMs: ageMs ?? 0 };
   }
 }
 

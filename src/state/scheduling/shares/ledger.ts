@@ -10,6 +10,7 @@ import {
   exclusiveOf,
   NO_RESOURCES,
   parentOf,
+  type Quota,
   quotaCharges,
   type Resources,
   WEIGHT_MILLIS_DEFAULT,
@@ -21,14 +22,15 @@ import { groupBy, maxOf } from "../../../kernel/lists.ts";
 import { isRevocable, regularScalarOf } from "../../../placement/resources/revocable.ts";
 import { frameworkOf } from "../../lookups.ts";
 import type { ClusterState, Framework, Task } from "../../model.ts";
-import { limitsOf } from "../../namespaces/share.ts";
+import { limitsOf, shareLimitsOf } from "../../namespaces/share.ts";
+import { unfilteredState } from "../../visibility/unfiltered.ts";
 import { PRIORITIES_PER_WORK } from "../limits.ts";
 import type { Demand } from "../model.ts";
 import { keptByWork } from "../restarts/kept.ts";
 import { Budgets } from "./budgets.ts";
 import { remainingVictims } from "./remaining.ts";
 import { RestartRoom } from "./restart-room.ts";
-import { tasksWithTerms } from "./task-index.ts";
+import { agentsWithTimedTasks, tasksWithTerms } from "./task-index.ts";
 
 /** A competitor in the role tree: a role with its descendants, or only the role's own frameworks. */
 export interface RoleNode {
@@ -64,10 +66,13 @@ export class Ledger {
   readonly #rooms = new Map<AgentId, Resources>();
   /** The unreserved scalars that no task uses, in thousandths by name. Maintained only if a role has a quota. */
   readonly #unused: Map<string, number>;
+  #timedAgents: ReadonlySet<AgentId> | null | undefined;
   readonly #nothing = emptyNode(null, null);
+  readonly #shareLimits: ReadonlyMap<RoleName, Quota["limits"]>;
 
   constructor(state: ClusterState) {
     this.state = state;
+    this.#shareLimits = shareLimitsOf(unfilteredState(state), state.allocator.roles.keys());
     this.#unused = new Map(state.allocator.offerableSums);
     for (const { role, agentId, resources, optimistic } of state.offers.values())
       if (optimistic !== true) this.release(role, agentId, resources);
@@ -138,7 +143,7 @@ export class Ledger {
   }
 
   nodeOf(role: RoleName): RoleNode {
-    const node = this.#nodes.get(role) ?? newNode(this.state, role);
+    const node = this.#nodes.get(role) ?? newNode(this.state, role, this.#shareLimits);
     this.#nodes.set(role, node);
     return node;
   }
@@ -191,6 +196,12 @@ export class Ledger {
     return gangs.get(keyOf(task));
   }
 
+  /** False if no task has a time limit or is backfill: on this agent, or else on any. */
+  mayHaveTimedTasks(agentId?: AgentId): boolean {
+    if (this.#timedAgents === undefined) this.#timedAgents = agentsWithTimedTasks(this.state);
+    return agentId === undefined ? this.#timedAgents?.size !== 0 : this.#timedAgents?.has(agentId) !== false;
+  }
+
   budgetsOf(frameworkId: FrameworkId): Budgets {
     const budgets =
       this.#budgets.get(frameworkId) ?? new Budgets(this.state, frameworkOf(this.state, frameworkId));
@@ -232,12 +243,22 @@ function emptyNode(role: RoleName | null, parent: RoleName | null): RoleNode {
   return { role, parent, weight: WEIGHT_MILLIS_DEFAULT, ...amounts, share: null };
 }
 
-function newNode(state: ClusterState, role: RoleName): RoleNode {
+function newNode(
+  state: ClusterState,
+  role: RoleName,
+  shares: ReadonlyMap<RoleName, Quota["limits"]>,
+): RoleNode {
   const entry = state.allocator.roles.get(role);
   const node = emptyNode(role, parentOf(role));
   if (entry === undefined) return node;
   const amounts = { allocated: regularAllocationOf(entry), consumedQuota: consumedQuota(entry) };
-  return { ...node, weight: entry.weightMillis, ...amounts, ...entry.quota, limits: limitsOf(state, role) };
+  return {
+    ...node,
+    weight: entry.weightMillis,
+    ...amounts,
+    ...entry.quota,
+    limits: limitsOf(state, role, shares),
+  };
 }
 
 /** In thousandths by name, for the role with its descendants. */

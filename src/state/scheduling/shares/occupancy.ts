@@ -7,7 +7,7 @@ import { findExecutor } from "../../lookups.ts";
 import type { ClusterState, Framework, Task } from "../../model.ts";
 import { evictionOf } from "../demand/terms.ts";
 import type { Preemption } from "../model.ts";
-import { runsServices, tasksWithTerms } from "./task-index.ts";
+import { isTimed, runsServices, tasksWithTerms } from "./task-index.ts";
 
 /** A task, an executor with tasks, or resources that a task is about to get. */
 export interface Occupant {
@@ -31,10 +31,7 @@ function isInTheWay({ resources, executorId }: Task): boolean {
 }
 
 function hasOnlyEndlessTasks(framework: Framework): boolean {
-  if (!runsServices(framework)) return false;
-  for (const { deadline, terms } of tasksWithTerms(framework))
-    if (deadline !== undefined || terms?.backfillOf !== undefined) return false;
-  return true;
+  return runsServices(framework) && ![...tasksWithTerms(framework)].some(isTimed);
 }
 
 export class Occupancy {
@@ -70,6 +67,10 @@ export class Occupancy {
   /** May leave out tasks that never end, which are most tasks in a cluster of services. */
   endingOn(agentId: AgentId): readonly Occupant[] {
     return this.#list(agentId, true);
+  }
+
+  hasGrantOn(agentId: AgentId): boolean {
+    return this.#granted.has(agentId);
   }
 
   #list(agentId: AgentId, skipsEndless: boolean): readonly Occupant[] {

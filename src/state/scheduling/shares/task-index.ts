@@ -1,8 +1,9 @@
 // Finds some tasks of the services without reading all of them. The index is not part of the state: it is built at its
 // first use, and is then told of each task that is added. It may list tasks that are gone.
 import { workloadsOf } from "../../../kernel/built-in/frameworks.ts";
-import type { TaskId } from "../../../kernel/ids.ts";
-import type { Framework, Task } from "../../model.ts";
+import type { AgentId, TaskId } from "../../../kernel/ids.ts";
+import type { ClusterState, Framework, Task } from "../../model.ts";
+import { PRIORITIES_READ_MAX } from "../limits.ts";
 
 interface Index {
   /** Most instances have neither terms nor a negative priority. */
@@ -27,6 +28,22 @@ export function indexTask({ tasks }: Framework, task: Task): void {
 export function tasksWithTerms(framework: Framework): Iterable<Task> {
   if (!runsServices(framework)) return framework.tasks.values();
   return [...indexOf(framework).withTerms].flatMap((id) => framework.tasks.get(id) ?? []);
+}
+
+/** Returns the agents with a task that has a time limit or is backfill, or null if there are too many tasks to read. */
+export function agentsWithTimedTasks({ frameworks }: ClusterState): ReadonlySet<AgentId> | null {
+  const agentIds = new Set<AgentId>();
+  let unread = PRIORITIES_READ_MAX;
+  for (const framework of frameworks.values()) {
+    unread -= runsServices(framework) ? 0 : framework.tasks.size;
+    if (unread < 0) return null;
+    for (const task of tasksWithTerms(framework)) if (isTimed(task)) agentIds.add(task.agentId);
+  }
+  return agentIds;
+}
+
+export function isTimed({ deadline, terms }: Task): boolean {
+  return deadline !== undefined || terms?.backfillOf !== undefined;
 }
 
 /** Includes the ids that start with the prefix. Undefined if only a pass over all tasks finds them. */

@@ -399,8 +399,9 @@ export class Search {
   }
 
   #mayHaveCandidatesAnywhere(frameworkId: FrameworkId): boolean {
-    if (!this.#needsLowerPriority() || this.#options.hold !== undefined) return true;
     const { ledger, demand } = this.claimant;
+    if (!this.#needsLowerPriority() || (this.#options.hold !== undefined && ledger.mayHaveTimedTasks()))
+      return true;
     const framework = frameworkOf(ledger.state, frameworkId);
     if (framework.tasks.size > PRIORITIES_READ_MAX || this.work >= PASS_WORK_MAX) return true;
     return ledger.hasLowerPriority(framework, demand, this);

@@ -1,5 +1,5 @@
 // Where and when a blocked demand is expected to start, on agents with 4 CPUs whose occupants the test states.
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { FORMAT_VERSION, IDLE_HOLDS_SINCE } from "../../../../src/state/format.ts";
 import { withholdsGuarantee } from "../../../../src/state/scheduling/holds/guarantees.ts";
 import { Planner } from "../../../../src/state/scheduling/holds/plan.ts";
@@ -91,7 +91,12 @@ function requestOf(agents: Agents, changes: Partial<typeof USUAL> = {}) {
   const unused = () => 1_000 * Object.keys(agents).reduce((all, id) => all + freeOn(id), 0);
   const guaranteed = new Map(Object.entries(guarantees).map(([role, count]) => [role, 1_000 * count]));
   const shares = {
-    ledger: { state, room: (id: string) => cpus(freeOn(id)), unused },
+    ledger: {
+      state,
+      room: (id: string) => cpus(freeOn(id)),
+      unused,
+      mayHaveTimedTasks: (id: string) => agents[id]?.some((each) => each.endsBy !== null || each.yieldsTo(7)),
+    },
     contestedGuarantees: () => guaranteed,
     wantedHeadroom: () => [...guaranteed.values()].reduce((all, each) => all + each, 0),
     surplus: () => 1_000 * surplus,
@@ -103,7 +108,7 @@ function requestOf(agents: Agents, changes: Partial<typeof USUAL> = {}) {
     select: () => demand.resources,
   };
   const on = (id: string) => agents[id] ?? [];
-  const occupancy = { state, now: NOW, on, endingOn: on };
+  const occupancy = { state, now: NOW, on, endingOn: on, hasGrantOn: () => false };
   const claimant = { demand, debts, rights: { isGuaranteed } };
   return {
     ...rest,
@@ -392,6 +397,13 @@ describe("a hold is idle", () => {
     const blockingUsers = Array.from({ length: BLOCKING_USERS_MAX }, (_, at) => `${at}`);
     expect(idleness(BLOCKED, on({}, { blockingUsers }))).toEqual([true, blockingUsers]);
   });
+});
+
+test("a search reads the tasks of no further agent that has only work without a time limit", () => {
+  const request = requestOf({ p: [unlimited(4)], q: [unlimited(2), unlimited(2)], r: [limited(4, 10)] });
+  const read = vi.spyOn(request.occupancy, "endingOn");
+  expect(new Planner(request as never).plan()).toMatchObject({ parts: [{ agentId: "r" }] });
+  expect(read.mock.calls.flat()).toEqual(["p", "r"]);
 });
 
 test("a search of a large cluster stops at its limit of work, and continues there", () => {
