@@ -70,6 +70,7 @@ export class ConstraintCache {
   #bytes = 0;
   #cycle = 0;
   #agentCount = 0;
+  #addSlots: (() => void) | undefined;
   #generation: { readonly number: number; readonly members: readonly unknown[] } = { number: 0, members: [] };
   #evaluations = 0;
   #work = 0;
@@ -122,9 +123,12 @@ export class ConstraintCache {
     if (inUse.length === 0) return;
     for (const constraints of inUse) this.#touch(this.keyOf(constraints));
     if (this.#agentCount === agents.size) return;
-    // Assign slots to all new agents up front, so that each table is filled in one pass.
-    for (const agentId of agents.keys()) this.slotOf(agentId, propertiesOf(agentId));
-    this.#agentCount = agents.size;
+    // All new agents get their slots at once, so that each table is filled in one pass. Many callers need no slot.
+    this.#addSlots = () => {
+      this.#addSlots = undefined;
+      for (const agentId of agents.keys()) this.slotOf(agentId, propertiesOf(agentId));
+      this.#agentCount = agents.size;
+    };
   }
 
   /**
@@ -140,6 +144,7 @@ export class ConstraintCache {
   }
 
   slotOf(agentId: AgentId, properties: AgentProperties): AgentSlot {
+    this.#addSlots?.();
     const cached = this.#slots.get(agentId);
     if (cached?.properties === properties) return cached;
     if (cached === undefined) {

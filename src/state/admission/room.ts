@@ -25,7 +25,8 @@ import { type Launch, resourcesOf } from "./tasks.ts";
 export class RoomAfterStop {
   readonly #shares: Shares;
   readonly #claimant: Claimant;
-  readonly #withheld: Withheld;
+  /** Lazy, because it orders the whole queue, and most replacements stay on their agent. */
+  readonly #withheld: () => Withheld;
   readonly #fit: DemandFit;
   readonly #searchOptions: SearchOptions;
   readonly #released: Resources;
@@ -48,11 +49,15 @@ export class RoomAfterStop {
     this.#released = release(shares, replaced);
     const grows = replaced.length > 0 && !contains(unreserved(this.#released), demand.resources);
     this.#isKeptOn = (id) => isKept && (!grows || replaced.some(({ agentId }) => agentId === id));
-    const holds = new Holds(shares, { now, wall: asWallMillis(wall) }, cache, [
-      ...waitingDemands(state, now),
-    ]);
     const waiting = toWaiting(state, framework.id, demand, [], now);
-    this.#withheld = holds.accessOf(waiting).withheld;
+    const context = { now, wall: asWallMillis(wall) };
+    let withheld: Withheld | undefined;
+    this.#withheld = () => {
+      withheld ??= new Holds(shares, context, cache, [...waitingDemands(state, now)]).accessOf(
+        waiting,
+      ).withheld;
+      return withheld;
+    };
     this.#searchOptions = { cache, heldOn: [], mayPreempt: waiting.mayPreempt, now };
     this.#fit = new DemandFit(state, framework, demand, cache, now);
     // A reservation counts against the quota whether or not a task uses it.
@@ -61,7 +66,7 @@ export class RoomAfterStop {
       shares,
       framework,
       { ...demand, resources },
-      { withheld: isKept ? holds.none : this.#withheld },
+      { withheld: isKept ? undefined : this.#withheld() },
     );
   }
 
@@ -87,7 +92,7 @@ export class RoomAfterStop {
     const { framework, rights } = this.#claimant;
     if (!rights.isGuaranteed || !this.#searchOptions.mayPreempt) return undefined;
     const search = new Search(this.#shares, framework, demand, this.#searchOptions);
-    search.restrict(this.#withheld);
+    search.restrict(this.#withheld());
     return search.placeWithVictims(1, 0, PASS_WORK_MAX)[0]?.agentId;
   }
 
@@ -97,7 +102,7 @@ export class RoomAfterStop {
     const check = (room: Resources) => checkRoom(anyRole, without(usableBy(needs, room), promised));
     const unused = this.#shares.ledger.room(agentId);
     const open = this.#fit.roomOn(agentId, unused);
-    if (check(this.#isKeptOn(agentId) ? open : without(open, this.#withheld.on(agentId))) === null)
+    if (check(this.#isKeptOn(agentId) ? open : without(open, this.#withheld().on(agentId))) === null)
       return null;
     return check(unused) ?? { kind: check(open) === null ? "held" : "gpu-reserve" };
   }
