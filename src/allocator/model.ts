@@ -243,8 +243,8 @@ export interface AllocateOptions extends OfferRules {
 export interface OfferSampler {
   /** The next client is considered instead. */
   skips(offer: Allocation): boolean;
-  onOffer(offer: Allocation, client: ClientNumber): void;
-  /** The clients that have had offers, and take none of this agent. */
+  onOffer(offer: Allocation): void;
+  /** The clients whose samples do not admit this agent. */
   satisfiedOn(agentId: AgentId): readonly ClientNumber[];
 }
 

@@ -285,7 +285,7 @@ export class AllocationCycle {
     this.#work.done += GRANT_WORK;
     this.#observer?.onAllocated(remainder.agentId, client, resources);
     this.#charge(client.role, resources, remainder.agent);
-    this.#options.sampler?.onOffer(toAllocation(client, remainder.agentId, resources), client.number);
+    this.#options.sampler?.onOffer(toAllocation(client, remainder.agentId, resources));
     const isWhole = resources === remainder.agent.free;
     if (this.#options.gate?.keeps(toAllocation(client, remainder.agentId, resources)) === true)
       this.#withhold(remainder.agentId, resources);

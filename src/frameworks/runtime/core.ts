@@ -136,7 +136,13 @@ export type SchedulerAction =
   /** An empty list requests implicit reconciliation of all tasks. */
   | { readonly kind: "reconcile"; readonly tasks: readonly TaskRef[] }
   /** Sets the framework's roles (UPDATE_FRAMEWORK). Must precede the first `revive` in a new role. */
-  | { readonly kind: "roles"; readonly roles: readonly string[]; readonly minimumOffers?: MinimumOffers }
+  | {
+      readonly kind: "roles";
+      readonly roles: readonly string[];
+      readonly minimumOffers?: MinimumOffers;
+      /** Replaces the suppressed roles. */
+      readonly suppressed?: readonly string[];
+    }
   | { readonly kind: "revive"; readonly roles: readonly string[]; readonly samples?: readonly OfferSample[] }
   | { readonly kind: "suppress"; readonly roles: readonly string[] };
 

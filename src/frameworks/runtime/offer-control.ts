@@ -28,8 +28,10 @@ interface Role {
   wasOffered: boolean;
   /** The last REVIVE asked only for a sample, so most agents have not been offered. */
   isSampled?: boolean;
-  /** The first of the samples since the role was suppressed. */
+  /** The first of the samples since the role was suppressed, or else its latest progress. */
   sampledSince?: number;
+  /** Since the last REVIVE. See `onProgress`. */
+  hasProgress?: boolean;
   /** Until then, the agents that the sample has named may still be offered. */
   awaitsSampleUntil?: number;
 }
@@ -116,6 +118,12 @@ export class OfferControl {
     if (role !== undefined) role.request = "always";
   }
 
+  /** Each workload that waited in the role has launched a task. Its offers suit all of them, so a sample will do again. */
+  onProgress(name: string, nowMs: number): void {
+    const role = this.#roles.get(name);
+    if (role?.phase === "offered") Object.assign(role, { sampledSince: nowMs, hasProgress: true });
+  }
+
   /** Earlier calls may have been lost, so the master's roles, filters and suppressed roles are unknown. */
   onSubscribed(): void {
     this.#isSubscribed = true;
@@ -185,6 +193,12 @@ export class OfferControl {
       calls.push({
         kind: "roles",
         roles: this.roles,
+        // A new role would otherwise get all offers before its REVIVE asks for a sample.
+        ...(samples.length > 0 && {
+          suppressed: this.roles.filter(
+            (name) => this.isSuppressed(name) || samples.some(({ role }) => role === name),
+          ),
+        }),
         ...(this.#minimumOffers && { minimumOffers: this.#minimumOffers }),
       });
     this.#rolesSentAt ??= nowMs;
@@ -201,6 +215,8 @@ export class OfferControl {
   #maySample(role: Role, nowMs: number): boolean {
     const { phase, isSampled, request, sampledSince = NEVER } = role;
     if (phase === "suppressed") return true;
+    if (role.hasProgress === true && request !== "always")
+      return request === "new-work" || this.#reviveAt(role, false) <= nowMs;
     if (isSampled !== true || request !== "new-work") return false;
     return phase === "revived"
       ? this.#reviveAt(role, false) <= nowMs
@@ -222,6 +238,6 @@ export class OfferControl {
     // The master ignores a REVIVE for a role that it does not know, and makes no offer below an outdated minimum.
     const mayBeUnknown = role.phase === "revived" && (!role.wasOffered || this.#minimumOffers !== undefined);
     if (mayBeUnknown && nowMs >= (this.#rolesSentAt ?? nowMs) + CALL_EFFECT_MS) this.#rolesSentAt = undefined;
-    Object.assign(role, { phase: "revived", since: nowMs, request: undefined });
+    Object.assign(role, { phase: "revived", since: nowMs, request: undefined, hasProgress: false });
   }
 }

@@ -164,6 +164,9 @@ export class Scheduler {
         return framework.updatePreferences({
           roles: action.roles,
           ...(action.minimumOffers && { minimumOffers: action.minimumOffers }),
+          ...(action.suppressed && {
+            suppressedRoles: action.suppressed.filter((each) => action.roles.includes(each)),
+          }),
         });
       case "revive":
         return framework.revive(action.roles, action.samples);

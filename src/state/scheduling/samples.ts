@@ -1,12 +1,6 @@
 // Limits the offers after a REVIVE that asks for a *sample* of the agents, so that a small start does not log an offer of
 // every agent. A framework that needs more sends another REVIVE. Only the leader knows the samples.
-import {
-  type Allocation,
-  type ClientNumber,
-  type OfferSampler,
-  type Resources,
-  scalarOf,
-} from "../../allocator/index.ts";
+import { type Allocation, type OfferSampler, type Resources, scalarOf } from "../../allocator/index.ts";
 import type { AgentId, FrameworkId, Millis, RoleName } from "../../kernel/ids.ts";
 import { zoneOf } from "../../placement/rank.ts";
 import { findMaintenance } from "../machines.ts";
@@ -30,8 +24,7 @@ interface Sample extends SampleRequest {
   readonly startedAt: Millis;
   /** By zone, and by what makes an agent a last resort: GPUs, or a maintenance window. */
   readonly agents: Map<string, Map<AgentId, true>>;
-  /** Known from its first offer. */
-  client?: ClientNumber;
+  readonly frameworkId: FrameworkId;
 }
 
 export class OfferSamples {
@@ -53,7 +46,13 @@ export class OfferSamples {
         this.#samples.delete(`${id} ${role}`);
       else {
         const named = request.agentIds && new Set(request.agentIds);
-        this.#samples.set(`${id} ${role}`, { ...request, named, startedAt: now, agents: new Map() });
+        this.#samples.set(`${id} ${role}`, {
+          ...request,
+          frameworkId: id,
+          named,
+          startedAt: now,
+          agents: new Map(),
+        });
       }
     }
   }
@@ -62,9 +61,10 @@ export class OfferSamples {
   options(state: ClusterState, now: Millis): { readonly sampler?: OfferSampler } {
     for (const [key, sample] of this.#samples) if (hasEnded(state, sample, now)) this.#samples.delete(key);
     if (this.#samples.size === 0) return {};
-    const all = [...this.#samples.values()].filter(
-      ({ client }) => client === undefined || state.allocator.clients.get(client)?.live === true,
-    );
+    const live = [...this.#samples.values()].flatMap((sample) => {
+      const client = state.allocator.frameworks.get(sample.frameworkId)?.clients.get(sample.role);
+      return client !== undefined && state.allocator.clients.get(client)?.live ? { sample, client } : [];
+    });
     const sampleOf = ({ frameworkId, role }: Allocation) => this.#samples.get(`${frameworkId} ${role}`);
     return {
       sampler: {
@@ -75,16 +75,13 @@ export class OfferSamples {
             !(isEnough(offer.resources, sample) && admits(state, sample, offer.agentId))
           );
         },
-        onOffer: (offer, client) => {
+        onOffer: (offer) => {
           const sample = sampleOf(offer);
-          if (sample === undefined) return;
-          sample.client = client;
-          setPair(sample.agents, groupOf(state, offer.agentId), offer.agentId, true);
+          if (sample !== undefined)
+            setPair(sample.agents, groupOf(state, offer.agentId), offer.agentId, true);
         },
         satisfiedOn: (agentId) =>
-          all.flatMap((each) =>
-            each.client === undefined || admits(state, each, agentId) ? [] : each.client,
-          ),
+          live.filter(({ sample }) => !admits(state, sample, agentId)).map(({ client }) => client),
       },
     };
   }

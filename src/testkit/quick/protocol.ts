@@ -27,7 +27,8 @@ export function commandOf(
       samples: action.samples.map((each) => ({ ...each, role: asId<RoleName>(each.role) })),
     };
   if (action.kind !== "roles") return { kind: action.kind, frameworkId, roles };
-  const suppressedRoles = framework.suppressedRoles.filter((role) => roles.includes(role));
+  const suppressed: readonly string[] = action.suppressed ?? framework.suppressedRoles;
+  const suppressedRoles = roles.filter((role) => suppressed.includes(role));
   const minimums = action.minimumOffers && { minimums: [], ...minimumsOf(toOfferFilters(action)) };
   return { kind: "update-framework", frameworkId, spec: { ...spec, roles, ...minimums }, suppressedRoles };
 }

@@ -8,8 +8,9 @@ function isSampled(count: number): boolean {
   const role = asId<RoleName>("web");
   const agentIds = Array.from({ length: count }, (_, number) => `agent-${number}`);
   samples.onRevive(asId("f"), [role], [{ role, agentsPerZone: 1, cpus: 1, mem: 1, agentIds }], asMillis(0));
-  // A new sample reads nothing of the state.
-  return samples.options({} as never, asMillis(0)).sampler !== undefined;
+  return (
+    samples.options({ allocator: { frameworks: new Map() } } as never, asMillis(0)).sampler !== undefined
+  );
 }
 
 test("a role that names more than 1,000 agents gets all offers", () => {

@@ -34,6 +34,16 @@ describe("offer control", () => {
     expect(control.flush(A, 3)).toEqual([]);
   });
 
+  it("adds a role as suppressed if it asks for a sample, and keeps the others as they are", () => {
+    const control = subscribed(A);
+    control.addRole("idle");
+    const sample = { role: "new", agentsPerZone: 1, cpus: 1, mem: 1 };
+    expect(control.flush(new Set(["a", "new"]), 1, true, () => sample)).toEqual([
+      { kind: "roles", roles: ["a", "idle", "new"], suppressed: ["idle", "new"] },
+      { kind: "revive", roles: ["new"], samples: [sample] },
+    ]);
+  });
+
   it("repeats the minimum offers while a role gets none, because their change may be lost", () => {
     const control = subscribed(A);
     const minimumOffers = { a: [{ cpus: 1 }] };

@@ -100,3 +100,34 @@ it("makes no more offers for small services when the master responds slowly", as
   for (const event of lab.events.slice(before))
     if (event.kind === "OffersMade") expect(event.offers.length).toBeLessThanOrEqual(16);
 });
+
+it("reads no instance for a holder if no task has to leave held resources", async () => {
+  const workWith = async (instancesPerAgent: number) => {
+    const lab = await fullLab(instancesPerAgent);
+    await lab.job("blocked", FOREVER, { cpus: 5 });
+    expect(lab.holders()).toEqual(["blocked"]);
+    return workOfPass(lab);
+  };
+  // It reads those of its held agent.
+  expect((await workWith(8)) - (await workWith(2))).toBe(6);
+});
+
+it("keeps to samples in an update whose role always has queued instances", async () => {
+  const lab = new Lab({ cpus: Array<number>(150).fill(8), latencyMs: 300 });
+  const app = {
+    cpus: 0.1,
+    instances: 100,
+    upgradeStrategy: { minimumHealthCapacity: 1, maximumOverCapacity: 0.3 },
+  };
+  await lab.service("/a/web", app);
+  await lab.run(10);
+  const from = lab.events.length;
+  let started = 0;
+  lab.behaviors.set("/a/web", () => ({ runMs: FOREVER, startMs: (started++ % 20) * 150 }));
+  lab.putService("/a/web", { role: "a", ...app, cmd: "new" });
+  await lab.run(90);
+  expect(lab.launches).toHaveLength(200);
+  expect(
+    lab.events.slice(from).filter((event) => event.kind === "OffersMade" && event.offers.length > 50).length,
+  ).toBe(0);
+});

@@ -365,6 +365,7 @@ function tryPlace(core: Core, instance: Instance, peers: Peers, plan: OfferPlan)
   }
   if (!plan.budget.add(placement.operations)) return "full";
   tally.recordUsed(core.wallMs);
+  core.queuedRoles.onServed(plan.role, instance.specId);
   const launched = launch(core, next, placement, plan);
   plan.volumes.claim(spec, launched);
   peers.add(plan.remaining.site);

@@ -11,10 +11,10 @@ export function reviveOrSuppress(core: Core): void {
   if (!core.isSubscribed) return;
   const { offerControl } = core;
   const everywhere = rolesNeedingAllOffers(core);
-  const needed = new Set([
-    ...core.queuedRoles.launchable((specId) => mayLaunch(core, specId)),
-    ...everywhere,
-  ]);
+  const queued = [...core.queuedRoles.launchable((specId) => mayLaunch(core, specId))];
+  for (const role of queued)
+    if (core.queuedRoles.takeProgress(role)) offerControl.onProgress(role, core.nowMs);
+  const needed = new Set([...queued, ...everywhere]);
   const sampleOf = (role: string) => (everywhere.has(role) ? undefined : sampleFor(core, role));
   for (const call of offerControl.flush(needed, core.nowMs, core.launchQueue.size > 0, sampleOf)) {
     if (call.kind === "revive") core.offerTallies.newRound(core.launchQueue.keys());
