@@ -57,7 +57,7 @@ import { Claimant } from "./shares/claimant.ts";
 import { queueShares } from "./shares/claims.ts";
 import { type OrderContext, shortestFirst } from "./shares/queue-order.ts";
 import { waitingDemands, waitingGuarantees } from "./shares/waiting.ts";
-import { type Due, type Pass, retryGang, Turn } from "./turn.ts";
+import { type Due, launchesFromOffers, type Pass, retryGang, Turn } from "./turn.ts";
 import { preemptRestartHolds } from "./victims/restart-holds.ts";
 import { recentOffers } from "./victims/room.ts";
 
@@ -163,9 +163,10 @@ function openPass(
 /** Returns the demands that got nothing. Half of the pass's work is left for them. */
 function serveRestarts(pass: Pass, due: readonly Due[]): readonly Due[] {
   const { restarts } = pass.shares.ledger;
-  const owners = due.filter((each) => each.demand.gang === undefined && restarts.of(each).length > 0);
-  if (owners.length === 0) return due;
-  const served = new Set<Due>();
+  const all = due.filter((each) => each.demand.gang === undefined && restarts.of(each).length > 0);
+  if (all.length === 0) return due;
+  const served = new Set(all.filter((each) => launchesFromOffers(pass, each)));
+  const owners = all.filter((each) => !served.has(each));
   restarts.withoutQuota(() => {
     for (const waiting of owners.sort((a, b) => a.progress.searchedAt - b.progress.searchedAt)) {
       if (isHalfFull(pass)) break;

@@ -1,10 +1,11 @@
 // The turn of one demand in the scheduling pass. See pass.ts for the overview.
 
-import { type ConstraintCache, type Resources, scalarOf, sum } from "../../allocator/index.ts";
+import { type ConstraintCache, multiply, type Resources, scalarOf, sum } from "../../allocator/index.ts";
 import type { AgentId, FrameworkId, Millis } from "../../kernel/ids.ts";
 import { minOf, pushAll } from "../../kernel/lists.ts";
+import { isRun } from "./demand/demands.ts";
 import { gangRetryAt } from "./demand/unused-grants.ts";
-import { hasLaunchedWithin } from "./demand/waits.ts";
+import { hasLaunchedWithin, stalledAt } from "./demand/waits.ts";
 import type { Grants } from "./grants/grants.ts";
 import type { Holds } from "./holds/holds.ts";
 import { ORDINARY_OFFER_WAIT_MS, PASS_WORK_MAX, PROGRESS_MS, UNSERVED_MS_MAX } from "./limits.ts";
@@ -12,9 +13,10 @@ import type { Preemption } from "./model.ts";
 import type { Grant } from "./queue-model.ts";
 import type { Kept } from "./restarts/kept.ts";
 import { nextSearchAt, type SearchProgress } from "./schedule.ts";
+import { Claimant } from "./shares/claimant.ts";
 import type { Shares } from "./shares/shares.ts";
 import { shortfallOf, type Waiting } from "./shares/waiting.ts";
-import { findRoom, type Room, type RoomRequest } from "./victims/room.ts";
+import { findRoom, fittingTasks, type Room, type RoomRequest } from "./victims/room.ts";
 import { type Chosen, Search } from "./victims/search.ts";
 
 /** What the turns of one pass share. Each turn sees the grants and holds of the earlier ones. */
@@ -230,15 +232,19 @@ export class Turn {
    * anyway. Resources that victims free are granted at once, or the victims' framework could take them back.
    */
   #select({ free, offered, freed }: Room, ordinary: readonly Chosen[]): readonly Chosen[] {
-    const { grants } = this.#pass;
-    if (freed.length > 0 || [...ordinary, ...offered].some(({ agentId }) => grants.hasVictimsOn(agentId))) {
-      if (this.#isEntitled) return [...ordinary, ...free, ...offered, ...freed];
-      this.#search.undo(ordinary);
-      return [...free, ...offered, ...freed];
-    }
-    const isPartOfGang = this.#waiting.demand.gang !== undefined && offered.length > 0;
-    this.#search.undo([...ordinary, ...(isPartOfGang ? free : []), ...offered]);
-    return isPartOfGang ? [] : free;
+    const isVacated = ({ agentId }: Chosen) => this.#pass.grants.hasVictimsOn(agentId);
+    const isGang = this.#waiting.demand.gang !== undefined;
+    const takesAll = freed.length > 0 || (isGang && offered.some(isVacated));
+    const isTaken = (each: Chosen) => takesAll || isVacated(each);
+    const isPartOfGang = isGang && !offered.every(isTaken);
+    const taken = [
+      ...(this.#isEntitled ? ordinary.filter(isTaken) : []),
+      ...(isPartOfGang ? [] : free),
+      ...offered.filter(isTaken),
+    ];
+    const kept = new Set(taken);
+    this.#search.undo([...ordinary, ...free, ...offered].filter((each) => !kept.has(each)));
+    return [...taken, ...freed];
   }
 
   #grant(chosen: readonly Chosen[], terms: Pick<Grant, "until" | "backfillOf">): boolean {
@@ -295,6 +301,24 @@ export function retryGang(pass: Pass, waiting: Due): boolean {
   const avoided = waiting.avoided.filter((each) => pass.now < gangRetryAt(each));
   if (avoided.length === waiting.avoided.length) return false;
   return Turn.take(pass, { ...waiting, avoided, mayPreempt: false }, (turn) => turn.retry());
+}
+
+/**
+ * Whether all tasks fit beside the demand's restart holds, as in most rolling updates. Grants would then only add offers
+ * that the framework declines. The demand stays due, and gets them if ordinary offers launch nothing for a while.
+ */
+export function launchesFromOffers(pass: Pass, waiting: Due): boolean {
+  const { framework, demand, count } = waiting;
+  if (!pass.isPaced || isRun(demand) || pass.now - stalledAt(demand, pass.now) >= ORDINARY_OFFER_WAIT_MS)
+    return false;
+  const whole = { ...demand, resources: multiply(demand.resources, count) };
+  if (new Claimant(pass.shares, framework, whole, { withheld: pass.holds.all }).debts.length > 0)
+    return false;
+  const search = searchFor(pass, waiting);
+  search.restrict(pass.holds.all, pass.recentOffersFor(null));
+  const fits = fittingTasks(search, count) >= count;
+  pass.searchWork += search.work;
+  return fits;
 }
 
 function searchFor({ shares, holds, cache, now }: Pass, waiting: Waiting): Search {

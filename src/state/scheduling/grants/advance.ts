@@ -113,7 +113,10 @@ class AdvancePass {
       .map((unit) => unit.filter(({ outcome }) => outcome === null))
       .filter((unit) => unit.length > 0 && !unit.some(({ preemption }) => unsure.has(preemption.agentId)));
     for (const unit of open) if (this.events.length < VICTIMS_PER_PASS_MAX) this.#killIfDue(unit);
-    this.offers.offer(this.#holdFreed(open, unused).filter(({ id }) => this.#demanded.has(id)));
+    this.offers.offer(
+      this.#holdFreed(open, unused).filter(({ id }) => this.#demanded.has(id)),
+      this.#demanded,
+    );
   }
 
   /** Returns the unused resources of the agents with preemptions. */

@@ -71,21 +71,24 @@ export class Grants {
     const grant: Grant = {
       demandId,
       isGang: gang !== undefined,
-      hasVictims: all.some(({ agentId, victims }) => victims.length > 0 || this.#vacated.has(agentId)),
+      hasVictims: all.some(
+        ({ agentId, victims }) => victims.length > 0 || (gang && this.#vacated.has(agentId)),
+      ),
       endsBy: timeLimitMs === undefined ? null : after(this.#now, timeLimitMs),
       ...terms,
     };
     const first = this.#started.length;
-    const shared = {
-      ...(this.#state.format >= QUEUE_SINCE && { grant }),
-      ...(gang !== undefined && { gang: this.#state.eventCount + first }),
-    };
+    // The victims of other work concern only the tasks on their agents.
+    const onVacated = { ...grant, hasVictims: true };
     const givesNotice = ({ victims }: Chosen) => victims.some(({ reason }) => reason !== null);
     const isGangNotice = gang !== undefined && all.some(givesNotice);
     for (const chosen of all) {
       const preemption = {
         ...this.#toPreemption(waiting, chosen, isGangNotice || givesNotice(chosen)),
-        ...shared,
+        ...(this.#state.format >= QUEUE_SINCE && {
+          grant: this.#vacated.has(chosen.agentId) ? onVacated : grant,
+        }),
+        ...(gang !== undefined && { gang: this.#state.eventCount + first }),
       };
       this.#started.push(preemption);
       this.#noteVictims(preemption);

@@ -17,11 +17,12 @@ import {
 import type { AgentId, Millis, OfferId, RoleName } from "../../../kernel/ids.ts";
 import { groupBy } from "../../../kernel/lists.ts";
 import type { Event } from "../../events.ts";
+import { NEEDS_SINCE } from "../../format.ts";
 import { after, isConnected } from "../../lookups.ts";
 import type { ClusterState, Offer } from "../../model.ts";
 import { limitsOf } from "../../namespaces/share.ts";
 import { HOLD_OFFER_INTERVAL_MS, HOLD_TIMEOUT_MS } from "../limits.ts";
-import type { Preemption } from "../model.ts";
+import type { Demand, Preemption } from "../model.ts";
 import { moveCreditOf } from "../restarts/moves.ts";
 import { increase } from "../shares/ledger.ts";
 import { awaitsResponses, isOffered, patientGranteeOf, responseWaitMsOf } from "../shares/lending.ts";
@@ -109,8 +110,9 @@ export class HoldOffers {
    * a gang gets all of its offers at once. An offer includes the agent's unused ports, so the next one on that agent has
    * to wait for the response.
    * @param ready the preemptions whose resources are free
+   * @param demands by the id of the preemption
    */
-  offer(ready: readonly Preemption[]): void {
+  offer(ready: readonly Preemption[], demands: ReadonlyMap<number, Demand>): void {
     const state = this.#state;
     const due = ready.filter((each) => !isOffered(state, each) && !this.#isRecent(each));
     if (due.length === 0) return;
@@ -119,8 +121,9 @@ export class HoldOffers {
     for (const unit of groupBy(due, unitKey).values()) {
       const [first] = unit;
       const parts = [...groupBy(unit, ({ agentId }) => agentId)];
+      const mayNeedPorts = state.format < NEEDS_SINCE || unit.some(({ id }) => demands.get(id)?.dynamicPorts);
       const drafts = parts.flatMap(([agentId, served]) =>
-        taken.has(agentId) ? [] : (this.#draft(served, byAgent.get(agentId) ?? []) ?? []),
+        taken.has(agentId) ? [] : (this.#draft(served, byAgent.get(agentId) ?? [], mayNeedPorts) ?? []),
       );
       for (const [agentId] of parts) taken.add(agentId);
       if (first === undefined || drafts.length < parts.length) continue;
@@ -134,7 +137,7 @@ export class HoldOffers {
   }
 
   /** @param all the preemptions on the agent */
-  #draft(served: readonly Preemption[], all: readonly Preemption[]): Draft | null {
+  #draft(served: readonly Preemption[], all: readonly Preemption[], mayNeedPorts: boolean): Draft | null {
     const state = this.#state;
     const [first] = served;
     const open = all.filter(({ outcome }) => outcome === null);
@@ -143,7 +146,11 @@ export class HoldOffers {
     const { frameworkId, role, agentId } = first;
     const takes = state.allocator.frameworks.get(frameworkId)?.takes;
     if (takes === undefined || !isConnected(state.agents.get(agentId))) return null;
-    const ordinary = ordinaryOffersOn(state, agentId, open);
+    const held = served.map((each) => each.held).reduce(addSharedOnce);
+    // The framework may not have stated its ports, so a repeated offer has them in any case.
+    const isEnough =
+      !mayNeedPorts && first.offer === null && contains(availableOn(state.allocator, agentId), held);
+    const ordinary = isEnough ? [] : ordinaryOffersOn(state, agentId, open);
     // After a kill, only an offer in which the framework may be launching this very task is worth the wait.
     const isAwaited = (offer: Offer) =>
       isRecentOffer(offer, this.#now, patientGranteeOf(first)) &&
@@ -151,7 +158,6 @@ export class HoldOffers {
     if (awaitsResponses(first, this.#now, responseWaitMsOf(state, first)) && ordinary.some(isAwaited))
       return null;
     const unused = unusedOn(state, agentId, ordinary);
-    const held = served.map((each) => each.held).reduce(addSharedOnce);
     if (!contains(unused, held)) return null;
     const rest = without(unused, sum(all.map((each) => each.held)));
     const ports = offerable(rest, role, takes).filter(({ value }) => value.kind !== "scalar");
