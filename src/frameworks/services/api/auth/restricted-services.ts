@@ -2,6 +2,7 @@
 // change that touches a forbidden path is rejected entirely.
 
 import { isDeepEqual } from "../../../../kernel/deep-equal.ts";
+import { deferred } from "../../../../kernel/deferred.ts";
 import { err, ok, type Result } from "../../../../kernel/result.ts";
 import type { UserRequest } from "../../../../kernel/user-request.ts";
 import type { Now } from "../../../runtime/steady-time.ts";
@@ -104,7 +105,7 @@ export class RestrictedServices implements HandlerServices {
   ): Promise<Result<ChangeResult, ChangeError | DeploymentConflict | Rejection>> {
     const { restart = [] } = options;
     let requirements = combinedRequirements([]);
-    let isComplete = true;
+    const abandoned = deferred<undefined>();
     const affectedPaths: PathId[] = [];
     // Filled in when the core applies the change, before it writes the record.
     const record = { action: "restarted service", about: affectedPaths };
@@ -125,12 +126,14 @@ export class RestrictedServices implements HandlerServices {
       const forbidden = isHidden ? OUTSIDE_NAMESPACES : this.#checkChanges(affectedPaths);
       if (forbidden !== undefined) return err(forbidden);
       requirements = combinedRequirements(launchedBy(desired, next.value, restart));
-      isComplete = this.#rights.hasUserVerdicts(requirements);
+      if (!this.#rights.hasUserVerdicts(requirements)) abandoned.resolve(undefined);
       const rejection = this.#rights.checkLaunch(requirements);
       return rejection === undefined ? next : err(rejection);
     };
-    const changed = await this.#audited(record, () => this.#services.change(authorized, options));
-    if (isComplete) return changed;
+    const changing = this.#audited(record, () => this.#services.change(authorized, options));
+    // An abandoned attempt has changed nothing, so it does not wait for the writes of earlier steps.
+    const changed = await Promise.race([abandoned.promise, changing]);
+    if (changed !== undefined) return changed;
     await this.#rights.loadUserVerdicts(requirements);
     return await this.change(change, options);
   }

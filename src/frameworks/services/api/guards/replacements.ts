@@ -1,5 +1,6 @@
 // Refuses a change that would stop instances whose replacements cannot start. Nothing changes then. A check that takes
 // longer than a client waits goes on in the deployment, which stops no instance before it has passed.
+import { deferred } from "../../../../kernel/deferred.ts";
 import { err, type Result } from "../../../../kernel/result.ts";
 import { createRejection, type Rejection } from "../../../shared/definitions/rejection.ts";
 import { CHECK_BEFORE_CHANGE_MS_MAX, CHECK_PENDING_RETRY_MS } from "../../core/limits.ts";
@@ -15,12 +16,10 @@ export async function changeIfReplaceable<ChangeError>(
   change: (desired: DesiredState, version: string) => Result<DesiredState, ChangeError>,
   options: ChangeOptions,
 ): Promise<Result<ChangeResult, ChangeError | DeploymentConflict | Rejection>> {
-  let checks: readonly ReplacementCheck[] = [];
-  const onChecks = (needed: readonly ReplacementCheck[]) => {
-    checks = needed;
-  };
-  const changed = await context.services.change(change, { ...options, onChecks });
-  if (checks.length === 0) return changed;
+  const needed = deferred<readonly ReplacementCheck[]>();
+  const changing = context.services.change(change, { ...options, onChecks: needed.resolve });
+  const checks = await Promise.race([needed.promise, changing.then(() => undefined)]);
+  if (checks === undefined) return await changing;
   const deadlineMs = context.clock.monotonicMs() + CHECK_BEFORE_CHANGE_MS_MAX;
   const refusals = await Promise.all(checks.map((check) => refusalOf(context, check, deadlineMs)));
   const refusal = refusals.find((each) => each !== undefined);

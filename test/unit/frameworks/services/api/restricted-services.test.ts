@@ -275,3 +275,18 @@ test.each<(id: string) => object>([
   ]).toEqual([eventOf(WEB), null, null]);
   expect(eventForMember(eventOf(WEB), VIEWER())).toMatchObject({ env: { A: "(redacted)" } });
 });
+
+test("a change that lacks the verdict on its Unix user is repeated without waiting for earlier writes", async () => {
+  const { services, core, outcome } = setUp(DEVELOPER());
+  const { change } = core;
+  const results: unknown[] = [];
+  core.change = async (edited) => {
+    const result = await change(edited);
+    results.push(result.ok);
+    return result.ok ? result : await new Promise(() => undefined);
+  };
+  expect([await outcome(services.change(put(WEB))), results]).toEqual([
+    `kim changed service ${WEB}`,
+    [false, true],
+  ]);
+});
