@@ -5,7 +5,7 @@ import { type ChangeNotification, type Get, subscribeToChanges } from "./notific
 /** Each view with the parts of the cluster state that it depends on. */
 const VIEWS = {
   overview: ["cluster", "agents", "frameworks", "tasks", "offers"],
-  waiting: ["agents", "frameworks", "tasks", "offers", "stores"],
+  "waiting?limit=5": ["agents", "frameworks", "tasks", "offers", "stores"],
   "frameworks?sort=cpus&desc=true&limit=6": ["frameworks", "tasks", "offers"],
   "timeline?limit=8": ["marks"],
   "marks?limit=200": ["marks"],

@@ -140,7 +140,7 @@ const VIEWS: Readonly<
     problemsView(state, currentTime(state, only?.now), inflate, Number(only?.now) > 0 ? undefined : 0),
   orphans: (state, _query, inflate) => orphansView(state, inflate),
   namespaces: (state) => ({ names: [...state.namespaces.keys()].sort() }),
-  waiting: (state, _query, inflate) => pendingView(state, inflate),
+  waiting: (state, { limit }, inflate) => pendingView(state, inflate, limit),
   find: (state, { search = "" }, inflate) => ({ found: searchObjects(state, search, inflate) }),
 };
 /** Views of a single object, by ID. */

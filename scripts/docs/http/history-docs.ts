@@ -72,7 +72,9 @@ const VIEW_DOCS: Readonly<Record<string, OperationDoc>> = {
     version: [STRING, "A version of the service. Default: the current one."],
   }),
   queue: list("List the waiting work in order, with reasons and estimated starts", "HistoryQueue"),
-  waiting: view("List pending workloads", "HistoryPendingList"),
+  waiting: view("List pending workloads", "HistoryPendingList", {
+    limit: [INTEGER, "The number of rows, at most 20. Default: 20."],
+  }),
   "waiting/{id}": view("Get a pending service or job", "HistoryPending"),
   problems: view("List the problems of agents, workloads and credentials", "HistoryProblems", NOW),
   orphans: view("List what a restore has kept without its definition", "HistoryOrphans"),

@@ -207,6 +207,7 @@ test("reads services and jobs from their stores, compressed or not", async () =>
   expect(await request("waiting")).toMatchObject({
     rows: [{ kind: "service", name: "/web" }, { kind: "job" }],
   });
+  expect(await request("waiting", { limit: "1" })).toMatchObject({ total: 2, rows: [{ kind: "service" }] });
   expect(await request("marks")).toMatchObject({
     marks: [{}, { kind: "deployment" }, { kind: "job" }, {}, {}],
   });

@@ -103,12 +103,12 @@ function Allocation({ overview: { total, used, offered, held } }: { readonly ove
 }
 
 function PendingWorkloads() {
-  const { data } = useView<PendingView>("waiting");
+  const { data } = useView<PendingView>("waiting", { limit: String(PENDING_ROWS_MAX) });
   if (data === null || data.total === 0) return null;
   return (
     <article className="wide alert">
       <h2>Pending workloads</h2>
-      <PendingList rows={data.rows.slice(0, PENDING_ROWS_MAX)} />
+      <PendingList rows={data.rows} />
       <Link page="why">View the queue</Link>
     </article>
   );

@@ -59,12 +59,12 @@ export const BUILT_IN_FRAMEWORKS = {
   kubernetes: "kubernetes",
 } as const;
 
-/** Returns the first rows and the total count. */
-export function pendingView(state: ClusterState, inflate: Inflate) {
+/** Returns the first rows and the total count. The reason of each row reads all agents. */
+export function pendingView(state: ClusterState, inflate: Inflate, limit = ROWS_MAX) {
   const all = [...pendingWorkloads(state, inflate)];
   const diagnose = diagnoserOf(state, inflate);
   const rows: readonly PendingRow[] = all
-    .slice(0, ROWS_MAX)
+    .slice(0, Math.min(limit, ROWS_MAX))
     .map((item) => ({ ...item, room: checkFit(state, item.needs), ...causesOf(state, item, diagnose) }));
   return { total: all.length, rows };
 }
