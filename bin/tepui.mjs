@@ -54,6 +54,10 @@ if [ "$1" = master ]; then
   # By default a heap grows to four times its live size before the next full collection. The initial size is also the lowest
   # such limit, so that a filling heap is not collected at every step.
   flags="$flags --heap-growing-percent=50 --initial-old-space-size=160"
+  # The young generation is small, so helper threads would only add work to a scavenge. With a malloc arena for each thread,
+  # the buffers that threads pass to each other would keep about 100 MB of freed memory.
+  flags="$flags --no-parallel-scavenge"
+  export MALLOC_ARENA_MAX="${MALLOC_ARENA_MAX:-1}"
   [ "$major" -lt 24 ] || flags="$flags --external-memory-accounted-in-global-limit"
   case $NODE_OPTIONS in
   *semi[-_]space*) ;;
