@@ -259,7 +259,9 @@ export const SERVICES_DOCS: RouteDocs = {
     },
   },
   "GET /v2/events": ok("Stream server-sent events", content("text/event-stream"), {
-    description: "The request must accept `text/event-stream`.",
+    description:
+      "The request must accept `text/event-stream`. `tepui ingress` asks for `application/vnd.tepui.routes+ndjson` instead, " +
+      "and gets lines with the `apps` that have changed and the ids of those `removed`. That needs permission to view all services.",
     query: { event_type: [arrayOf(STRING), "Selects these event types."] },
   }),
 

@@ -39,7 +39,7 @@ export async function createServicesClient(
   flags: ServiceFlags,
   nameField?: NameField,
   intervalMs = ASK_OTHERS_AFTER_MS,
-): Promise<ServicesClient> {
+): Promise<ServicesClient & { address(): string }> {
   let addresses = flags.services ?? [await discoverAddress(flags.master)];
   let active = 0;
   const current = () => addresses[active % addresses.length] ?? "";
@@ -92,6 +92,7 @@ export async function createServicesClient(
     }
   };
   return {
+    address: current,
     get: async <T>(path: string) => parseResponse<T>(await get(path)),
     async send<T>(method: "POST" | "PUT" | "DELETE", path: string, body?: unknown) {
       await get("/ping");

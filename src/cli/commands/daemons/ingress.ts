@@ -10,14 +10,13 @@ import { knownMasters } from "../../../contract/known-masters.ts";
 import { Ingress } from "../../../frameworks/services/ingress/ingress.ts";
 import {
   INGRESS_CA_POLL_MS,
-  INGRESS_DISCOVERY_MS,
   INGRESS_HANDOVER_MS,
   INGRESS_OWN_ADDRESSES_MAX,
   INGRESS_POLL_MS,
   INGRESS_START_MS_MAX,
   INGRESS_STOP_SECONDS,
 } from "../../../frameworks/services/ingress/limits.ts";
-import { appsPoller, liveTasksOf, targetsOf } from "../../../frameworks/services/ingress/targets.ts";
+import { liveTasksOf, targetsOf } from "../../../frameworks/services/ingress/targets.ts";
 import { EXIT } from "../../../host/exit-codes.ts";
 import type { LogLevel } from "../../../host/logging/levels.ts";
 import { createLogger } from "../../../host/logging/pino-logger.ts";
@@ -29,7 +28,7 @@ import { errorMessage } from "../../../kernel/errors.ts";
 import { keepRefreshing, refreshMasters } from "../../client/follow-masters.ts";
 import { AccessDeniedError } from "../../client/http.ts";
 import { READY_FILE, VERSION_FILE } from "../../client/ingress.ts";
-import { createServicesClient } from "../../client/services.ts";
+import { watchApps } from "../../client/ingress-routes.ts";
 import { type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
 import { logSettings, parseHostFlag } from "../../flags/common-settings.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
@@ -93,16 +92,12 @@ async function run(flags: IngressFlags): Promise<void> {
     void followCa(flags.master);
   for (;;) {
     try {
-      const client = await createServicesClient(flags, undefined, INGRESS_DISCOVERY_MS);
-      const poll = appsPoller((path) => client.get(path));
-      for (;;) {
-        const apps = await poll();
+      for await (const apps of watchApps(flags)) {
         if (isStopping) return;
         ingress.setTargets(targetsOf(apps));
         ingress.disconnectEndedTasks(liveTasksOf(apps));
         if (!hasRoutes) void sleep(INGRESS_HANDOVER_MS).then(() => writeToSandbox(READY_FILE, ""));
         hasRoutes = true;
-        await sleep(INGRESS_POLL_MS);
       }
     } catch (error) {
       // Without a valid credential, the ingress would appear to run but never open a port.

@@ -16,6 +16,7 @@ import { RestrictedServices } from "./auth/restricted-services.ts";
 import type { ProcessContext, ServerInfo } from "./context.ts";
 import { EventHub } from "./event-hub.ts";
 import { eventStreamHandler } from "./event-stream.ts";
+import { RouteFeed } from "./route-feed.ts";
 import { PROCESS_ROUTES, type Route, SERVICE_ROUTES } from "./routes.ts";
 
 const FRAMEWORK = "services";
@@ -47,6 +48,7 @@ export function createServicesApi(options: ServicesApiOptions): ServicesApi {
   const { leadership, clock, settings, otherRoutes = [] } = options;
   const current = () => leadership.now().services;
   const events = new EventHub(leadership, clock);
+  const routes = new RouteFeed(leadership, clock);
   const streams = new OpenResponses(clock, options.logger);
   const processContext = (scope: RequestScope): ProcessContext => ({
     ...contextOf(options, scope),
@@ -75,10 +77,10 @@ export function createServicesApi(options: ServicesApiOptions): ServicesApi {
     stream: {
       framework: FRAMEWORK,
       path: "/v2/events",
-      openCount: () => events.subscriberCount,
+      openCount: () => events.subscriberCount + routes.size,
       handler() {
         const services = current();
-        return services && eventStreamHandler(services, events, streams);
+        return services && eventStreamHandler(services, events, routes, streams);
       },
     },
     // As in Marathon.
@@ -96,6 +98,7 @@ export function createServicesApi(options: ServicesApiOptions): ServicesApi {
     accept: (socket) => server.accept(socket),
     close() {
       events.endAll();
+      routes.end();
       return server.close();
     },
   };

@@ -1,7 +1,13 @@
 // Limits and timeouts of the ingress.
 
-/** Interval between polls for the current targets. */
+/** Interval between polls for the current targets, and between the heartbeats of their stream. */
 export const INGRESS_POLL_MS = 1_000;
+/** How often the services look for changes to send in that stream. */
+export const INGRESS_FEED_MS = 250;
+/** Any further ingress polls. */
+export const INGRESS_STREAMS_MAX = 10_000;
+/** How long an ingress polls after its stream was refused. */
+export const INGRESS_STREAM_RETRY_MS = 60_000;
 /** How many times all targets are tried, one poll interval apart, before a client is disconnected. */
 export const INGRESS_ROUNDS = 4;
 /** Interval between connection attempts to a target that was ejected after a failed connection. */

@@ -58,6 +58,20 @@ export function appsPoller(get: (path: string) => Promise<Listing>): () => Promi
   };
 }
 
+/** With this `Accept` header, `/v2/events` streams the changes of those apps. Earlier releases respond with 405. */
+export const ROUTES_TYPE = "application/vnd.tepui.routes+ndjson";
+
+/** Yields all apps after each line of that stream. */
+export async function* followApps(lines: AsyncIterable<string>): AsyncGenerator<readonly IngressApp[]> {
+  const known = new Map<string | undefined, IngressApp>();
+  for await (const line of lines) {
+    const { apps, removed } = JSON.parse(line) as { apps: readonly IngressApp[]; removed: readonly string[] };
+    for (const id of removed) known.delete(id);
+    for (const app of apps) known.set(app.id, app);
+    yield [...known.values()];
+  }
+}
+
 export function targetsOf(apps: readonly IngressApp[]): Targets {
   const targets = new Map<number, Target[]>();
   for (const app of apps) {

@@ -1,8 +1,11 @@
-// The short list of apps that an ingress polls. Every agent may run one, so the work is shared, and a list is sent only once.
+// The short list of apps that an ingress reads. Every agent may run one, so the work is shared, and a list is sent only once.
 import { createHash } from "node:crypto";
 import { json, jsonPieces, type Reply } from "../../../shared/api/reply.ts";
+import { INGRESS_LABEL } from "../../core/settings/labels.ts";
 import type { AppDefinition } from "../../definitions/types.ts";
+import { routedApps } from "../../discovery/routed-version.ts";
 import type { ServicesState } from "../../model.ts";
+import { treeOf } from "../group-tree.ts";
 import { backendsOf } from "./backends.ts";
 import { instancesOf } from "./specs.ts";
 import { taskStateOf } from "./tasks.ts";
@@ -32,6 +35,13 @@ export function ingressReply(state: ServicesState, apps: readonly AppDefinition[
   const digest = digestOf(all.map((each) => each.digest).join());
   if (digest === known) return json({ digest });
   return jsonPieces([`{"digest":"${digest}","apps":[`, all.map(({ text }) => text).join(), "]}"]);
+}
+
+/** The text of every app with the ingress label, by its id. */
+export function renderIngressApps(state: ServicesState): ReadonlyMap<string, string> {
+  const apps = routedApps(state, treeOf(state.desired).appsWithin("/"));
+  const labeled = apps.filter(({ labels }) => labels?.[INGRESS_LABEL] === "true");
+  return new Map(labeled.map((app) => [app.id, render(state, app).text]));
 }
 
 function render(state: ServicesState, app: AppDefinition): Rendered {
