@@ -25,22 +25,14 @@ interface CertificateView {
 
 export function certificatesCommand(): Command {
   const command = new Command("certificates").description("list and revoke client certificates");
-  withSettings(
-    command
-      .command("list")
-      .description("list the certificates that clients have presented, and revoked ones")
-      .action(list),
-    operatorSettings,
-  );
+  withSettings(command.command("list"), operatorSettings)
+    .description("list the certificates that clients have presented, and revoked ones")
+    .action(list);
   withSettings(showCommand(command), operatorSettings);
-  withSettings(
-    command
-      .command("revoke")
-      .description("revoke certificates; masters and agents reject them and close their connections")
-      .argument("<certificate...>", "certificate file, or an ID or name from `tepui certificates list`")
-      .action(revoke),
-    operatorSettings,
-  );
+  withSettings(command.command("revoke"), operatorSettings)
+    .description("revoke certificates; masters and agents reject them and close their connections")
+    .argument("<certificate...>", "certificate file, or an ID or name from `tepui certificates list`")
+    .action(revoke);
   return command;
 }
 

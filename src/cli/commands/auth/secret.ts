@@ -24,28 +24,20 @@ interface SecretView {
 
 export function secretCommand(): Command {
   const command = new Command("secret").description("set, list and remove the secrets of services and jobs");
-  withSettings(
-    command
-      .command("set")
-      .description("set a secret from a prompt, standard input or a file")
-      .argument("<name>", "a path such as shop/db-password")
-      .allowExcessArguments()
-      .action(set),
-    [
-      { flags: "--from-file <path>", description: "read the value from this text file, unchanged" },
-      ...settings,
-    ],
-  );
+  withSettings(command.command("set"), [
+    { flags: "--from-file <path>", description: "read the value from this text file, unchanged" },
+    ...settings,
+  ])
+    .description("set a secret from a prompt, standard input or a file")
+    .argument("<name>", "a path such as shop/db-password")
+    .allowExcessArguments()
+    .action(set);
   withSettings(command.command("ls").description("list the names of secrets").action(list), settings);
   withSettings(showCommand(command), settings);
-  withSettings(
-    command
-      .command("rm")
-      .description("remove a secret")
-      .argument("<name>", "name of the secret")
-      .action(remove),
-    settings,
-  );
+  withSettings(command.command("rm"), settings)
+    .description("remove a secret")
+    .argument("<name>", "name of the secret")
+    .action(remove);
   for (const subcommand of command.commands) withNamespace(subcommand, qualifyPath);
   return command;
 }

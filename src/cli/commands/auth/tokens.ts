@@ -42,53 +42,45 @@ interface CreateFlags extends OperatorFlags, NamespaceFlags {
 
 export function tokensCommand(): Command {
   const command = new Command("tokens").description("create, list and revoke API tokens");
-  const creation = withSettings(
-    command
-      .command("create")
-      .description("create a token and print it; it cannot be retrieved later")
-      .argument(
-        "<principal>",
-        "principal that the token authenticates as; in a namespace, it becomes NAMESPACE:PRINCIPAL",
-      )
-      .action(create),
-    [
-      {
-        flags: "--role <role>",
-        description:
-          "access role that applies where no ACL matches; without one, the token may do everything that the ACLs do not deny, " +
-          "or has the role member once a namespace exists. With --namespace: admin, developer (the default) or viewer",
-        variable: "TEPUI_TOKEN_ROLE",
-        choices: [...PRINCIPAL_ROLES, "developer"],
-      },
-      {
-        flags: "--days <number>",
-        description: "lifetime in days",
-        defaultText: "valid until revoked",
-        parse: wholeNumber(1, DAYS_MAX),
-      },
-      {
-        flags: "--hours <number>",
-        description: "lifetime in hours, added to --days",
-        parse: wholeNumber(1, HOURS_MAX),
-        variable: "TEPUI_TOKEN_HOURS",
-      },
-      ...operatorSettings,
-    ],
-  );
+  const creation = withSettings(command.command("create"), [
+    {
+      flags: "--role <role>",
+      description:
+        "access role that applies where no ACL matches; without one, the token may do everything that the ACLs do not deny, " +
+        "or has the role member once a namespace exists. With --namespace: admin, developer (the default) or viewer",
+      variable: "TEPUI_TOKEN_ROLE",
+      choices: [...PRINCIPAL_ROLES, "developer"],
+    },
+    {
+      flags: "--days <number>",
+      description: "lifetime in days",
+      defaultText: "valid until revoked",
+      parse: wholeNumber(1, DAYS_MAX),
+    },
+    {
+      flags: "--hours <number>",
+      description: "lifetime in hours, added to --days",
+      parse: wholeNumber(1, HOURS_MAX),
+      variable: "TEPUI_TOKEN_HOURS",
+    },
+    ...operatorSettings,
+  ])
+    .description("create a token and print it; it cannot be retrieved later")
+    .argument(
+      "<principal>",
+      "principal that the token authenticates as; in a namespace, it becomes NAMESPACE:PRINCIPAL",
+    )
+    .action(create);
   withNamespace(creation, undefined, "make the token a member of this namespace, and valid only there");
   withSettings(command.command("list").description("list valid tokens").action(withWatch(list)), [
     watchSetting,
     ...operatorSettings,
   ]);
   withSettings(showCommand(command), operatorSettings);
-  withSettings(
-    command
-      .command("revoke")
-      .description("revoke tokens; takes effect everywhere within ten seconds")
-      .argument("<id...>", "a token id from `tepui tokens list`, or the token itself")
-      .action(revoke),
-    operatorSettings,
-  );
+  withSettings(command.command("revoke"), operatorSettings)
+    .description("revoke tokens; takes effect everywhere within ten seconds")
+    .argument("<id...>", "a token id from `tepui tokens list`, or the token itself")
+    .action(revoke);
   return command;
 }
 

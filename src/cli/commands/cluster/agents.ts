@@ -39,13 +39,9 @@ export function agentsCommand(): Command {
     ...operatorSettings,
   ]).action(withWatch(list));
   withSettings(showCommand(command), operatorSettings);
-  withSettings(
-    command
-      .command("invite")
-      .description("print the command that joins a new agent to the cluster")
-      .action(invite),
-    inviteSettings,
-  );
+  withSettings(command.command("invite"), inviteSettings)
+    .description("print the command that joins a new agent to the cluster")
+    .action(invite);
   addSubcommand(command, "deactivate", "stop offering an agent's resources; its tasks keep running")
     .argument(AGENT_ARGUMENT, AGENT_ARGUMENT_HELP)
     .action((agentName: string, flags: OperatorFlags) =>

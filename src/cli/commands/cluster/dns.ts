@@ -35,22 +35,14 @@ export interface DnsRow {
 
 export function dnsCommand(): Command {
   const command = new Command("dns").description("list and resolve the DNS names of tasks");
-  withSettings(
-    command
-      .command("ls")
-      .description("list the DNS names of all tasks and their addresses")
-      .argument("[filter...]", "show only names that contain one of these terms")
-      .action(withWatch(list)),
-    [watchSetting, ...operatorSettings],
-  );
-  withSettings(
-    command
-      .command("lookup")
-      .description("resolve a name; exits with code 1 if it has no records")
-      .argument("<name>", "such as web.marathon.mesos or _web._tcp.marathon.mesos; the domain is optional")
-      .action(lookup),
-    operatorSettings,
-  );
+  withSettings(command.command("ls"), [watchSetting, ...operatorSettings])
+    .description("list the DNS names of all tasks and their addresses")
+    .argument("[filter...]", "show only names that contain one of these terms")
+    .action(withWatch(list));
+  withSettings(command.command("lookup"), operatorSettings)
+    .description("resolve a name; exits with code 1 if it has no records")
+    .argument("<name>", "such as web.marathon.mesos or _web._tcp.marathon.mesos; the domain is optional")
+    .action(lookup);
   return command;
 }
 

@@ -41,22 +41,17 @@ interface TeardownFlags extends OperatorFlags {
 
 export function frameworksCommand(): Command {
   const command = new Command("frameworks").description("list and tear down frameworks");
-  withSettings(
-    command
-      .command("list")
-      .description("list frameworks with their connection state and number of tasks")
-      .action(withWatch(list)),
-    [watchSetting, ...operatorSettings],
-  );
+  withSettings(command.command("list"), [watchSetting, ...operatorSettings])
+    .description("list frameworks with their connection state and number of tasks")
+    .action(withWatch(list));
   withSettings(showCommand(command), operatorSettings);
-  withSettings(
-    command
-      .command("teardown")
-      .description("remove a framework and kill all its tasks; its ID cannot be used again")
-      .argument("<framework>", "framework ID, or a unique name")
-      .action(teardown),
-    [{ flags: "--yes", description: "do not ask for confirmation" }, ...operatorSettings],
-  );
+  withSettings(command.command("teardown"), [
+    { flags: "--yes", description: "do not ask for confirmation" },
+    ...operatorSettings,
+  ])
+    .description("remove a framework and kill all its tasks; its ID cannot be used again")
+    .argument("<framework>", "framework ID, or a unique name")
+    .action(teardown);
   return command;
 }
 

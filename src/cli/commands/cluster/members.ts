@@ -56,54 +56,34 @@ interface AddFlags extends Flags {
 
 export function membersCommand(): Command {
   const command = new Command("members").description("list, add and remove masters");
-  withSettings(
-    command
-      .command("list")
-      .description("list the masters with their Raft role and replication progress")
-      .action(withWatch(list)),
-    [watchSetting, ...settings],
-  );
+  withSettings(command.command("list"), [watchSetting, ...settings])
+    .description("list the masters with their Raft role and replication progress")
+    .action(withWatch(list));
   withSettings(showCommand(command), settings);
-  withSettings(
-    command
-      .command("add")
-      .description(
-        "add a master as a learner, which replicates the log but does not vote until it is promoted\n" +
-          "(start it with: tepui master --join --id ID --member ID=RAFT,API)",
-      )
-      .argument("<id>", "id of the new master; never reuse the id of a master whose data was lost")
-      .argument("<raft>", "host:port at which the other members reach its Raft listener")
-      .argument("<api>", "host:port of its API")
-      .action(add),
-    [
-      ...settings,
-      { flags: "--promote", description: "wait until the learner has caught up, then promote it to a voter" },
-    ],
-  );
-  withSettings(
-    command
-      .command("promote")
-      .description("wait until a learner has caught up, then promote it to a voter")
-      .argument("<id>", "id of the master")
-      .action(promote),
-    settings,
-  );
-  withSettings(
-    command
-      .command("remove")
-      .description("remove a master, which may be the leader; stop its process afterward")
-      .argument("<id>", "id of the master")
-      .action(remove),
-    settings,
-  );
-  withSettings(
-    command
-      .command("transfer")
-      .description("transfer leadership to the given voter, or to the most up-to-date one")
-      .argument("[id]", "id of the new leader")
-      .action(transfer),
-    settings,
-  );
+  withSettings(command.command("add"), [
+    ...settings,
+    { flags: "--promote", description: "wait until the learner has caught up, then promote it to a voter" },
+  ])
+    .description(
+      "add a master as a learner, which replicates the log but does not vote until it is promoted\n" +
+        "(start it with: tepui master --join --id ID --member ID=RAFT,API)",
+    )
+    .argument("<id>", "id of the new master; never reuse the id of a master whose data was lost")
+    .argument("<raft>", "host:port at which the other members reach its Raft listener")
+    .argument("<api>", "host:port of its API")
+    .action(add);
+  withSettings(command.command("promote"), settings)
+    .description("wait until a learner has caught up, then promote it to a voter")
+    .argument("<id>", "id of the master")
+    .action(promote);
+  withSettings(command.command("remove"), settings)
+    .description("remove a master, which may be the leader; stop its process afterward")
+    .argument("<id>", "id of the master")
+    .action(remove);
+  withSettings(command.command("transfer"), settings)
+    .description("transfer leadership to the given voter, or to the most up-to-date one")
+    .argument("[id]", "id of the new leader")
+    .action(transfer);
   return command;
 }
 

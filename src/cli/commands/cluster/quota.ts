@@ -52,27 +52,18 @@ export interface QuotaView {
 
 export function quotaCommand(): Command {
   const command = new Command("quota").description("manage the resource guarantees and limits of roles");
-  withSettings(
-    command.command("list").description("list quotas and their consumption").action(withWatch(list)),
-    [watchSetting, ...operatorSettings],
-  );
+  withSettings(command.command("list"), [watchSetting, ...operatorSettings])
+    .description("list quotas and their consumption")
+    .action(withWatch(list));
   withSettings(showCommand(command), operatorSettings);
-  withSettings(
-    command
-      .command("set")
-      .description("set or replace a role's quota; conflicting offers are rescinded")
-      .argument("<role>", "role name; its guarantees must cover those of its descendants")
-      .action(set),
-    setSettings,
-  );
-  withSettings(
-    command
-      .command("remove")
-      .description("remove a role's guarantees and limits; the limits of its ancestors still apply")
-      .argument("<role>", "name of the role")
-      .action(remove),
-    operatorSettings,
-  );
+  withSettings(command.command("set"), setSettings)
+    .description("set or replace a role's quota; conflicting offers are rescinded")
+    .argument("<role>", "role name; its guarantees must cover those of its descendants")
+    .action(set);
+  withSettings(command.command("remove"), operatorSettings)
+    .description("remove a role's guarantees and limits; the limits of its ancestors still apply")
+    .argument("<role>", "name of the role")
+    .action(remove);
   return command;
 }
 

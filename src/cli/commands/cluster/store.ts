@@ -49,72 +49,48 @@ interface StoreView {
 
 export function storeCommand(): Command {
   const command = new Command("store").description("read and write the cluster's key-value stores");
-  withSettings(
-    command
-      .command("ls")
-      .description("list the stores, or the keys in one store")
-      .argument("[store]", "name of the store")
-      .argument("[prefix]", "list only keys with this prefix")
-      .action(list),
-    settings,
-  );
-  withSettings(
-    command
-      .command("get")
-      .description("print the value of a key")
-      .argument("<store>", "name of the store")
-      .argument("<key>", "key in the store")
-      .action(get),
-    settings,
-  );
-  withSettings(
-    command
-      .command("put")
-      .description("set the value of a key")
-      .argument("<store>", "name of the store")
-      .argument("<key>", "key in the store")
-      .argument("[value]", "read from standard input if omitted")
-      .action(put),
-    [
-      {
-        flags: "--secret",
-        description:
-          "encrypt the value, and read it from a prompt or standard input because other users can see arguments",
-      },
-      {
-        flags: "--expect <version>",
-        description:
-          "write only if the key has this version (compare-and-swap); 0 means that the key must not exist",
-        parse: wholeNumber(0, Number.MAX_SAFE_INTEGER),
-      },
-      ...settings,
-    ],
-  );
-  withSettings(
-    command
-      .command("rm")
-      .description("remove keys")
-      .argument("<store>", "name of the store")
-      .argument("<keys...>", "keys to remove")
-      .action(remove),
-    settings,
-  );
-  withSettings(
-    command
-      .command("watch")
-      .description("stream changes as JSON, one per line")
-      .argument("<store>", "name of the store")
-      .argument("[prefix]", "watch only keys with this prefix")
-      .action(watch),
-    settings,
-  );
-  withSettings(
-    command
-      .command("reencrypt")
-      .description("re-encrypt all secrets with the first store key, so that the other keys can be dropped")
-      .action(reencrypt),
-    operatorSettings,
-  );
+  withSettings(command.command("ls"), settings)
+    .description("list the stores, or the keys in one store")
+    .argument("[store]", "name of the store")
+    .argument("[prefix]", "list only keys with this prefix")
+    .action(list);
+  withSettings(command.command("get"), settings)
+    .description("print the value of a key")
+    .argument("<store>", "name of the store")
+    .argument("<key>", "key in the store")
+    .action(get);
+  withSettings(command.command("put"), [
+    {
+      flags: "--secret",
+      description:
+        "encrypt the value, and read it from a prompt or standard input because other users can see arguments",
+    },
+    {
+      flags: "--expect <version>",
+      description:
+        "write only if the key has this version (compare-and-swap); 0 means that the key must not exist",
+      parse: wholeNumber(0, Number.MAX_SAFE_INTEGER),
+    },
+    ...settings,
+  ])
+    .description("set the value of a key")
+    .argument("<store>", "name of the store")
+    .argument("<key>", "key in the store")
+    .argument("[value]", "read from standard input if omitted")
+    .action(put);
+  withSettings(command.command("rm"), settings)
+    .description("remove keys")
+    .argument("<store>", "name of the store")
+    .argument("<keys...>", "keys to remove")
+    .action(remove);
+  withSettings(command.command("watch"), settings)
+    .description("stream changes as JSON, one per line")
+    .argument("<store>", "name of the store")
+    .argument("[prefix]", "watch only keys with this prefix")
+    .action(watch);
+  withSettings(command.command("reencrypt"), operatorSettings)
+    .description("re-encrypt all secrets with the first store key, so that the other keys can be dropped")
+    .action(reencrypt);
   return command;
 }
 

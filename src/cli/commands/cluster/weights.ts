@@ -16,28 +16,20 @@ export interface WeightView {
 
 export function weightsCommand(): Command {
   const command = new Command("weights").description("manage the fair-share weights of roles");
-  withSettings(
-    command
-      .command("list")
-      .description("list the configured weights; all other roles have weight 1")
-      .action(withWatch(list)),
-    [watchSetting, ...operatorSettings],
-  );
+  withSettings(command.command("list"), [watchSetting, ...operatorSettings])
+    .description("list the configured weights; all other roles have weight 1")
+    .action(withWatch(list));
   withSettings(showCommand(command), operatorSettings);
-  withSettings(
-    command
-      .command("set")
-      .description(
-        "set the weights of the given roles; a role with weight 2 gets twice the fair share of one with weight 1",
-      )
-      .argument(
-        "<role=weight...>",
-        "each weight must be greater than 0, with at most three decimals",
-        parseWeight,
-      )
-      .action(set),
-    operatorSettings,
-  );
+  withSettings(command.command("set"), operatorSettings)
+    .description(
+      "set the weights of the given roles; a role with weight 2 gets twice the fair share of one with weight 1",
+    )
+    .argument(
+      "<role=weight...>",
+      "each weight must be greater than 0, with at most three decimals",
+      parseWeight,
+    )
+    .action(set);
   return command;
 }
 

@@ -46,32 +46,23 @@ const QUEUED_RUNS_SHOWN_MAX = 5;
 const settings = [watchSetting, ...serviceSettings, jsonSetting];
 
 export function addListAndShow(parent: Command): void {
-  withSettings(
-    parent
-      .command("ls")
-      .description("list jobs with their next run and past results")
-      .argument("[filter]", "list only jobs whose name contains this text")
-      .action(withWatch(list)),
-    settings,
-  );
-  withSettings(
-    parent
-      .command("show")
-      .description(
-        "show runs, or a job with its schedules and runs, with the failed tasks and the reason for a wait",
-      )
-      .argument("<name...>", "a job name, or run ids")
-      .action(withWatch(show)),
-    [{ flags: "--run <id>", description: "show the failed tasks of this run instead" }, ...settings],
-  );
-  withSettings(
-    parent
-      .command("runs")
-      .description("list submissions and the runs of jobs, newest first, with the reasons for failures")
-      .argument("[name]", "only this job, or the submissions of this name")
-      .action(withWatch(listRuns)),
-    settings,
-  );
+  withSettings(parent.command("ls"), settings)
+    .description("list jobs with their next run and past results")
+    .argument("[filter]", "list only jobs whose name contains this text")
+    .action(withWatch(list));
+  withSettings(parent.command("show"), [
+    { flags: "--run <id>", description: "show the failed tasks of this run instead" },
+    ...settings,
+  ])
+    .description(
+      "show runs, or a job with its schedules and runs, with the failed tasks and the reason for a wait",
+    )
+    .argument("<name...>", "a job name, or run ids")
+    .action(withWatch(show));
+  withSettings(parent.command("runs"), settings)
+    .description("list submissions and the runs of jobs, newest first, with the reasons for failures")
+    .argument("[name]", "only this job, or the submissions of this name")
+    .action(withWatch(listRuns));
 }
 
 async function list(filter: string | undefined, flags: ServiceFlags): Promise<void> {

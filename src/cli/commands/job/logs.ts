@@ -33,27 +33,23 @@ interface RunLogsFlags extends LogsFlags {
 }
 
 export function addLogs(parent: Command): void {
-  withSettings(
-    parent
-      .command("logs")
-      .description("print the output of runs, or of a job's latest run, whether active or finished")
-      .argument("<name...>", TARGETS)
-      .action(logs),
-    [
-      { flags: "--run <id>", description: "print this run instead (see tepui job runs)" },
-      { flags: "--failed", description: "print only the tasks that have failed" },
-      {
-        flags: "--task <indices>",
-        description: "print only these tasks, such as 3,17,20-25",
-        parse: parseIndices,
-      },
-      { flags: "-f, --follow", description: "keep printing new output until Ctrl-C" },
-      tailSetting,
-      ...timeSettings,
-      { flags: "-p, --previous", description: "print the run before the latest one, or before --run" },
-      ...serviceSettings,
-    ],
-  );
+  withSettings(parent.command("logs"), [
+    { flags: "--run <id>", description: "print this run instead (see tepui job runs)" },
+    { flags: "--failed", description: "print only the tasks that have failed" },
+    {
+      flags: "--task <indices>",
+      description: "print only these tasks, such as 3,17,20-25",
+      parse: parseIndices,
+    },
+    { flags: "-f, --follow", description: "keep printing new output until Ctrl-C" },
+    tailSetting,
+    ...timeSettings,
+    { flags: "-p, --previous", description: "print the run before the latest one, or before --run" },
+    ...serviceSettings,
+  ])
+    .description("print the output of runs, or of a job's latest run, whether active or finished")
+    .argument("<name...>", TARGETS)
+    .action(logs);
 }
 
 function parseIndices(text: string): readonly Range[] {

@@ -26,33 +26,26 @@ interface RetryFlags extends FollowFlags {
 }
 
 export function addStartAndRetry(parent: Command): void {
-  withSettings(
-    parent
-      .command("start")
-      .description("run an existing job with this run's own arguments and environment, and wait for it")
-      .usage("NAME [options] [-- ARGUMENT …]")
-      .argument("<name>", "job name")
-      .argument("[argument...]", "appended to the job's command")
-      .action(start),
-    [...containerSettings.filter(({ flags }) => flags.startsWith("-e, ")), ...followSettings],
-  );
-  withSettings(
-    parent
-      .command("retry")
-      .description(
-        "repeat the failed tasks of the latest run, with the command that they had, and wait for it",
-      )
-      .argument("<name>", "job name or run id")
-      .action(retry),
-    [
-      { flags: "--failed", description: "repeat the tasks that have not succeeded, which is the default" },
-      { flags: "--all", description: "also repeat the tasks that succeeded" },
-      { flags: "--run <id>", description: "retry this run instead (see tepui job runs)" },
-      { flags: "--mem <size>", description: "new memory per task, in MB or as in 4G", parse: megabytes },
-      { flags: "--time-limit <time>", description: "new time limit, such as 10m", parse: parseSeconds },
-      ...followSettings,
-    ],
-  );
+  withSettings(parent.command("start"), [
+    ...containerSettings.filter(({ flags }) => flags.startsWith("-e, ")),
+    ...followSettings,
+  ])
+    .description("run an existing job with this run's own arguments and environment, and wait for it")
+    .usage("NAME [options] [-- ARGUMENT …]")
+    .argument("<name>", "job name")
+    .argument("[argument...]", "appended to the job's command")
+    .action(start);
+  withSettings(parent.command("retry"), [
+    { flags: "--failed", description: "repeat the tasks that have not succeeded, which is the default" },
+    { flags: "--all", description: "also repeat the tasks that succeeded" },
+    { flags: "--run <id>", description: "retry this run instead (see tepui job runs)" },
+    { flags: "--mem <size>", description: "new memory per task, in MB or as in 4G", parse: megabytes },
+    { flags: "--time-limit <time>", description: "new time limit, such as 10m", parse: parseSeconds },
+    ...followSettings,
+  ])
+    .description("repeat the failed tasks of the latest run, with the command that they had, and wait for it")
+    .argument("<name>", "job name or run id")
+    .action(retry);
 }
 
 async function start(jobId: string, args: readonly string[], flags: StartFlags): Promise<void> {

@@ -39,27 +39,23 @@ interface RemoveFlags extends ServiceFlags, TargetFlags {
 }
 
 export function addStopAndRemove(parent: Command): void {
-  withSettings(
-    parent
-      .command("stop")
-      .description("stop runs and wait for them to exit; a job's schedules stay enabled")
-      .argument("<name...>", TARGETS)
-      .action(stop),
-    [
-      { flags: "--run <id>", description: "stop only this run (see tepui job runs)" },
-      { flags: "-d, --detach", description: "do not wait for the tasks to exit" },
-      allUsersSetting,
-      ...serviceSettings,
-    ],
-  );
-  withSettings(
-    parent
-      .command("rm")
-      .description("delete jobs with their schedules and run history, or submissions")
-      .argument("<name...>", "job names, or ids or names of submissions")
-      .action(removeAll),
-    [{ flags: "--force", description: "also stop active runs" }, allUsersSetting, ...serviceSettings],
-  );
+  withSettings(parent.command("stop"), [
+    { flags: "--run <id>", description: "stop only this run (see tepui job runs)" },
+    { flags: "-d, --detach", description: "do not wait for the tasks to exit" },
+    allUsersSetting,
+    ...serviceSettings,
+  ])
+    .description("stop runs and wait for them to exit; a job's schedules stay enabled")
+    .argument("<name...>", TARGETS)
+    .action(stop);
+  withSettings(parent.command("rm"), [
+    { flags: "--force", description: "also stop active runs" },
+    allUsersSetting,
+    ...serviceSettings,
+  ])
+    .description("delete jobs with their schedules and run history, or submissions")
+    .argument("<name...>", "job names, or ids or names of submissions")
+    .action(removeAll);
 }
 
 async function stop(names: readonly string[], flags: StopFlags, command: Command): Promise<void> {

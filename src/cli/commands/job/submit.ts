@@ -62,14 +62,10 @@ export function addSubmitAndWait(parent: Command): void {
     .usage("[NAME] [options] -- COMMAND [ARGUMENT …]")
     .argument("[command...]", "a shell command line as a single argument, or a program and its arguments");
   withPositionalName(withSettings(command, settings)).action(submit);
-  withSettings(
-    parent
-      .command("wait")
-      .description("wait until runs have finished; exits with 1 unless all succeed")
-      .argument("<name...>", "run ids; a name stands for its latest run")
-      .action(wait),
-    [...serviceSettings, jsonSetting],
-  );
+  withSettings(parent.command("wait"), [...serviceSettings, jsonSetting])
+    .description("wait until runs have finished; exits with 1 unless all succeed")
+    .argument("<name...>", "run ids; a name stands for its latest run")
+    .action(wait);
 }
 
 async function submit(args: readonly string[], flags: SubmitFlags, command: Command): Promise<void> {

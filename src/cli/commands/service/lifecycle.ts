@@ -37,23 +37,18 @@ const NAME_HELP = "service name, such as shop/web";
 const settings: readonly Setting[] = [...followSettings, ...serviceSettings, jsonSetting];
 
 export function addLifecycleCommands(parent: Command): void {
-  withSettings(
-    parent
-      .command("scale")
-      .description("change the number of instances")
-      .argument("<name>", NAME_HELP)
-      .argument("<instances>", "new instance count", parseInstances)
-      .action(scale),
-    [yesSetting, ...settings],
-  );
-  withSettings(
-    parent
-      .command("restart")
-      .description("replace all instances in a rolling restart")
-      .argument("<name>", NAME_HELP)
-      .action(restart),
-    [{ flags: "--pull", description: "use the image that the tag points to now" }, ...settings],
-  );
+  withSettings(parent.command("scale"), [yesSetting, ...settings])
+    .description("change the number of instances")
+    .argument("<name>", NAME_HELP)
+    .argument("<instances>", "new instance count", parseInstances)
+    .action(scale);
+  withSettings(parent.command("restart"), [
+    { flags: "--pull", description: "use the image that the tag points to now" },
+    ...settings,
+  ])
+    .description("replace all instances in a rolling restart")
+    .argument("<name>", NAME_HELP)
+    .action(restart);
   withSettings(
     parent
       .command("promote")
@@ -63,18 +58,14 @@ export function addLifecycleCommands(parent: Command): void {
       .action(promote),
     settings.filter((each) => each !== forceSetting),
   );
-  withSettings(
-    parent
-      .command("rollback")
-      .description("roll back to the last version that was fully healthy")
-      .argument("<name>", NAME_HELP)
-      .action(rollback),
-    [
-      { flags: "--to <version>", description: "roll back to this version, as listed by tepui service show" },
-      { flags: "--deployment", description: "roll back all services of its deployment in progress" },
-      ...settings,
-    ],
-  );
+  withSettings(parent.command("rollback"), [
+    { flags: "--to <version>", description: "roll back to this version, as listed by tepui service show" },
+    { flags: "--deployment", description: "roll back all services of its deployment in progress" },
+    ...settings,
+  ])
+    .description("roll back to the last version that was fully healthy")
+    .argument("<name>", NAME_HELP)
+    .action(rollback);
   withSettings(
     parent
       .command("rm")

@@ -24,22 +24,14 @@ import { serviceNotFound } from "./not-found.ts";
 import { isHealthy, undefinedIfNotFound } from "./progress.ts";
 
 export function addListAndShow(parent: Command): void {
-  withSettings(
-    parent
-      .command("ls")
-      .description("list services and their instance counts")
-      .argument("[filter]", "show only services whose name contains this text")
-      .action(withWatch(list)),
-    [watchSetting, ...serviceSettings, jsonSetting],
-  );
-  withSettings(
-    parent
-      .command("show")
-      .description("show a service's instances, its versions, and why any instances are not running")
-      .argument("<name>", "service name, such as shop/web")
-      .action(withWatch(show)),
-    [watchSetting, ...serviceSettings, jsonSetting],
-  );
+  withSettings(parent.command("ls"), [watchSetting, ...serviceSettings, jsonSetting])
+    .description("list services and their instance counts")
+    .argument("[filter]", "show only services whose name contains this text")
+    .action(withWatch(list));
+  withSettings(parent.command("show"), [watchSetting, ...serviceSettings, jsonSetting])
+    .description("show a service's instances, its versions, and why any instances are not running")
+    .argument("<name>", "service name, such as shop/web")
+    .action(withWatch(show));
 }
 
 async function list(filter: string | undefined, flags: ServiceFlags): Promise<void> {
