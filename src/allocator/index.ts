@@ -68,7 +68,6 @@ export {
   type AllocateOptions,
   type Allocation,
   type AllocatorState,
-  type ClientNumber,
   createAllocatorState,
   type FrameworkSettings,
   type Hold,

@@ -119,6 +119,6 @@ function secureContextOf(files: Trust): Tls.SecureContext {
   return context;
 }
 
-function tls(): typeof Tls {
+export function tls(): typeof Tls {
   return createRequire(import.meta.url)("node:tls") as typeof Tls;
 }

@@ -7,3 +7,11 @@ export function isObject(value: unknown): value is Readonly<Record<string, unkno
 export function isMessageObject(value: unknown): value is Readonly<Record<string, unknown>> {
   return isObject(value) && !(value instanceof Uint8Array);
 }
+
+export function isNonEmptyString(value: unknown): value is string {
+  return typeof value === "string" && value !== "";
+}
+
+export function isString(value: unknown): value is string {
+  return typeof value === "string";
+}

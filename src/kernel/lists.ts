@@ -90,3 +90,16 @@ export function setOrDelete<Key, Value>(map: Map<Key, Value>, key: Key, value: V
   if (value === null) map.delete(key);
   else map.set(key, value);
 }
+
+/** Returns the key's value, and first creates it if the map has none. */
+export function getOrSet<Key, Value>(
+  map: { get(key: Key): Value | undefined; set(key: Key, value: Value): unknown },
+  key: Key,
+  create: () => NoInfer<Value>,
+): Value {
+  const known = map.get(key);
+  if (known !== undefined) return known;
+  const value = create();
+  map.set(key, value);
+  return value;
+}

@@ -6,6 +6,7 @@ import type { StateEntry } from "../frameworks/services/core/state/entries.ts";
 import type { Instance, RunSpec } from "../frameworks/services/model.ts";
 import { pathInId } from "../kernel/built-in/task-ids.ts";
 import { asId, type FrameworkId } from "../kernel/ids.ts";
+import { getOrSet } from "../kernel/lists.ts";
 import type { Demand } from "../state/scheduling/model.ts";
 import { DEMAND_GAP_MS_MAX, UNSERVED_WAIT_MS_MIN } from "./limits.ts";
 import type { Owner, StatsCollector } from "./report/stats.ts";
@@ -95,9 +96,7 @@ export class ServiceWaits {
   }
 
   #serviceOf(path: string): Service {
-    const service = this.#services.get(path) ?? { role: "*", desired: 0, placed: new Set(), waits: [] };
-    this.#services.set(path, service);
-    return service;
+    return getOrSet(this.#services, path, () => ({ role: "*", desired: 0, placed: new Set(), waits: [] }));
   }
 
   #ownerOf(path: string): Owner {

@@ -1,5 +1,6 @@
 // Finds restic, and refuses a version that cannot read the repository.
 import { stat } from "node:fs/promises";
+import { isAtLeast } from "../networks/configurations.ts";
 import { run } from "../programs/run.ts";
 import { findInstalled } from "../runtimes/programs.ts";
 
@@ -15,7 +16,7 @@ export async function findRestic(): Promise<{ readonly path: string; readonly ve
   const key = `${path} ${(await stat(path)).ctimeMs}`;
   const version = versions.get(key) ?? (await versionOf(path, "version"));
   versions.set(key, version);
-  if (!isVersionAtLeast(version, RESTIC_VERSION_MIN))
+  if (!isAtLeast(version, RESTIC_VERSION_MIN))
     throw new Error(`restic ${version} is too old: backups need ${RESTIC_VERSION_MIN} or newer`);
   return { path, version };
 }
@@ -24,8 +25,4 @@ export async function findRestic(): Promise<{ readonly path: string; readonly ve
 export async function versionOf(program: string, argument: string): Promise<string> {
   const stdout = await run([program, argument]);
   return /\d+(\.\d+)+/.exec(stdout)?.[0] ?? "0";
-}
-
-export function isVersionAtLeast(version: string, minimum: string): boolean {
-  return version.localeCompare(minimum, "en", { numeric: true }) >= 0;
 }

@@ -5,12 +5,13 @@ import { basename, dirname, join } from "node:path";
 import { inodePressureOf } from "../../contract/metrics/disk-pressure.ts";
 import { measureDisk } from "../../contract/metrics/disk-space.ts";
 import { syncDir } from "../../files/replace.ts";
+import { isAtLeast } from "../networks/configurations.ts";
 import { BULK, run } from "../programs/run.ts";
 import { takeFingerprint } from "./fingerprint.ts";
 import { VERIFICATION_RESERVE_BYTES_MAX, VERIFICATION_RESERVE_FRACTION } from "./limits.ts";
 import type { Fingerprint } from "./ports.ts";
 import type { Restic } from "./restic.ts";
-import { findRestic, isVersionAtLeast } from "./restic-version.ts";
+import { findRestic } from "./restic-version.ts";
 import { hasData } from "./source.ts";
 
 /** No volume's id starts with a dot. */
@@ -77,11 +78,11 @@ async function extract(
   flags: readonly string[],
 ): Promise<void> {
   const { version } = await findRestic();
-  const canKeepAcls = isVersionAtLeast(version, "0.18");
-  if (isVersionAtLeast(version, "0.17") && !canKeepAcls && (await statfs(target)).type === XFS)
+  const canKeepAcls = isAtLeast(version, "0.18");
+  if (isAtLeast(version, "0.17") && !canKeepAcls && (await statfs(target)).type === XFS)
     throw new Error(`restic ${version} loses ACLs on XFS: install restic 0.18 or newer`);
   const features = [
-    ...(isVersionAtLeast(version, "0.15") ? ["--sparse"] : []),
+    ...(isAtLeast(version, "0.15") ? ["--sparse"] : []),
     ...(canKeepAcls ? [KEEP_XFS_ACLS] : []),
   ];
   await restic.run(["restore", "--no-lock", ...features, ...flags, `--target=${target}`, backupId]);

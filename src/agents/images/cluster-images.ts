@@ -16,6 +16,7 @@ import { UPLOAD_CACHE_MS, UPLOAD_RELEASE_WAIT_MS } from "../../contract/uploads/
 import { assertDefined } from "../../kernel/assert.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import type { ImageReceipt } from "../../kernel/images/stored-image.ts";
+import { getOrSet } from "../../kernel/lists.ts";
 import type { Clock, Logger, Timer } from "../../kernel/ports.ts";
 import type { MakeRoom } from "../ports.ts";
 import type { ImagePeers, LocalImages } from "./local-images.ts";
@@ -131,11 +132,9 @@ export class ClusterImages implements ImagePeers {
   }
 
   fetch(digest: string, waitsForHolder: boolean): Promise<void> {
-    const running =
-      this.#fetches.get(digest) ??
-      this.#fetch(digest, waitsForHolder).finally(() => this.#fetches.delete(digest));
-    this.#fetches.set(digest, running);
-    return running;
+    return getOrSet(this.#fetches, digest, () =>
+      this.#fetch(digest, waitsForHolder).finally(() => this.#fetches.delete(digest)),
+    );
   }
 
   /** Returns the tar archive of an upload, which it first fetches from another agent if necessary. */

@@ -29,6 +29,7 @@ import { withSandbox } from "../sandboxes/untrusted-path.ts";
 import { withVolumePath } from "../volumes/contents/beneath.ts";
 import { type CopyFromImage, fillIfEmpty } from "../volumes/contents/fill.ts";
 import { orElse } from "../volumes/contents/handles.ts";
+import { dirPath } from "../volumes/empty-dir.ts";
 import { ensureVolumeData, exclusively } from "../volumes/named-data.ts";
 import { finishUpload } from "../volumes/uploads/journal.ts";
 import type { Account } from "./accounts.ts";
@@ -113,7 +114,7 @@ export async function linkVolumes(
     await withVolumeError(volume, async () => {
       const dir = await openBelow(sandbox, parts, owner);
       try {
-        await link(volume.source, `${pathOf(dir)}/${name}`);
+        await link(volume.source, `${dirPath(dir)}/${name}`);
       } finally {
         await dir.close();
       }
@@ -137,7 +138,7 @@ export async function linkMounts(spec: ContainerSpec, owner: Account | undefined
       await stat(source);
       const dir = await openBelow(spec.sandbox, parts, owner);
       try {
-        await link(source, `${pathOf(dir)}/${name}`);
+        await link(source, `${dirPath(dir)}/${name}`);
       } finally {
         await dir.close();
       }
@@ -156,8 +157,8 @@ async function writeConfigFile(
   await withVolumeError({ source: `${sandbox}/${target}`, target }, async () => {
     const dir = await openBelow(sandbox, parts, owner);
     try {
-      await unlink(`${pathOf(dir)}/${name}`).catch(orElse(undefined, "ENOENT"));
-      const file = await open(`${pathOf(dir)}/${name}`, "wx", 0o400);
+      await unlink(`${dirPath(dir)}/${name}`).catch(orElse(undefined, "ENOENT"));
+      const file = await open(`${dirPath(dir)}/${name}`, "wx", 0o400);
       try {
         await file.writeFile(Buffer.from(data, "base64"));
         if (owner !== undefined) await file.chown(owner.uid, owner.gid);
@@ -198,10 +199,10 @@ export async function openMount(
   const name = parts.pop() ?? "";
   const parent = await withMountSource(policy, sandbox, (root) => openBelow(root, parts, owner));
   try {
-    const found = await lstat(`${pathOf(parent)}/${name}`).catch(() => undefined);
+    const found = await lstat(`${dirPath(parent)}/${name}`).catch(() => undefined);
     if (found?.isFile() !== true)
-      return await openOrCreate(`${pathOf(parent)}/${name}`, owner, isPrivate ? PRIVATE_DIR_MODE : DIR_MODE);
-    return await open(`${pathOf(parent)}/${name}`, FILE_FLAGS);
+      return await openOrCreate(`${dirPath(parent)}/${name}`, owner, isPrivate ? PRIVATE_DIR_MODE : DIR_MODE);
+    return await open(`${dirPath(parent)}/${name}`, FILE_FLAGS);
   } finally {
     await parent.close();
   }
@@ -217,7 +218,7 @@ export async function openBelow(
   for (const part of parts) {
     const parent = dir;
     try {
-      dir = await openOrCreate(`${pathOf(parent)}/${part}`, owner);
+      dir = await openOrCreate(`${dirPath(parent)}/${part}`, owner);
     } finally {
       await parent.close();
     }
@@ -236,10 +237,6 @@ async function openOrCreate(path: string, owner: Account | undefined, mode = DIR
   const dir = await open(path, DIR_FLAGS);
   if (isNew && owner !== undefined) await dir.chown(owner.uid, owner.gid);
   return dir;
-}
-
-function pathOf(dir: FileHandle): string {
-  return `/proc/self/fd/${dir.fd}`;
 }
 
 /** @param subject the volume, or the start of the error message */

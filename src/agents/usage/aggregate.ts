@@ -15,6 +15,7 @@ import {
   USAGE_FINE_STEP_MS,
   USAGE_WORKLOADS_MAX,
 } from "../../contract/usage/limits.ts";
+import { getOrSet } from "../../kernel/lists.ts";
 import { type SampledTask, type SampleLog, sampledTaskKey, type TaskSample } from "./sample-log.ts";
 
 type WorkloadUsage = Workload & UsageMetrics<number>;
@@ -31,8 +32,7 @@ export function runQuery(log: SampleLog, query: UsageQueryFrame): UsageResultFra
     const key = workloadKey(task);
     if (!isInScope(task, scope) || only?.has(key) === false) return undefined;
     const { taskId: _taskId, cpus: _cpus, mem: _mem, ...workload } = task;
-    const total = byKey.get(key) ?? { ...workload, ...mapMetrics(() => 0) };
-    byKey.set(key, total);
+    const total = getOrSet(byKey, key, () => ({ ...workload, ...mapMetrics(() => 0) }));
     return { task, total };
   };
   log.scan(fromMs, fromMs + points * stepMs, select, ({ task, total }, startMs, share, cpus, mem) => {
@@ -83,9 +83,7 @@ export function downsample(fine: SampleLog, startMs: number): readonly TaskSampl
   const weight = USAGE_FINE_STEP_MS / USAGE_COARSE_STEP_MS;
   const sums = new Map<string, { task: SampledTask; share: number; cpus: number; mem: number }>();
   const select = (task: SampledTask) => {
-    const sum = sums.get(sampledTaskKey(task)) ?? { task, share: 0, cpus: 0, mem: 0 };
-    sums.set(sampledTaskKey(task), sum);
-    return sum;
+    return getOrSet(sums, sampledTaskKey(task), () => ({ task, share: 0, cpus: 0, mem: 0 }));
   };
   fine.scan(startMs, startMs + USAGE_COARSE_STEP_MS, select, (sum, _startMs, share, cpus, mem) => {
     sum.share += share * weight;

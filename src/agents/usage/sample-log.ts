@@ -1,7 +1,7 @@
 // The usage samples of one resolution, in memory and in append-only files. Each file covers a fixed period and has one
 // JSON line per sample. Files are not synced: a power failure may lose the latest samples.
 import type { Workload } from "../../contract/usage/frames.ts";
-import { pushAll } from "../../kernel/lists.ts";
+import { getOrSet, pushAll } from "../../kernel/lists.ts";
 import type { Disk, Logger } from "../../kernel/ports.ts";
 import { dueForRemoval } from "../../kernel/retention/removal.ts";
 
@@ -130,14 +130,12 @@ export class SampleLog {
   }
 
   #segmentAt(start: number): Segment {
-    const segment = this.#segments.get(start) ?? {
+    return getOrSet(this.#segments, start, () => ({
       tasks: [],
       positions: new Map(),
       steps: new Map(),
       bytes: 0,
-    };
-    this.#segments.set(start, segment);
-    return segment;
+    }));
   }
 
   async #write(start: number, offset: number, bytes: Uint8Array): Promise<void> {

@@ -3,7 +3,7 @@
 
 import { MESOS_VERSION } from "../../contract/api-version.ts";
 import { encodeJson } from "../../contract/codec/codec.ts";
-import type { MessageType } from "../../contract/codec/schema.ts";
+import { limitsJson, messageField } from "../../contract/codec/legacy-json.ts";
 import { messageTypes } from "../../contract/message-types.ts";
 import type {
   Attribute,
@@ -47,7 +47,7 @@ export function legacyState(agentState: AgentState, processInfo: AgentProcessInf
     pid: `slave(1)@${formatAddress({ host: ip, port })}`,
     hostname: info.hostname,
     capabilities: CAPABILITIES,
-    ...(info.domain === undefined ? {} : optionalField("domain", messageTypes.DomainInfo, info.domain)),
+    ...(info.domain === undefined ? {} : messageField("domain", messageTypes.DomainInfo, info.domain)),
     ...drainJson(agentState),
     resources: renderResources(resources),
     reserved_resources: byRole(resources, renderResources),
@@ -91,7 +91,7 @@ function drainJson(agentState: AgentState): Json {
   if (drain_config === undefined) return {};
   const since = (estimated_drain_start_time?.nanoseconds ?? 0n) / NANOSECONDS_PER_SECOND;
   return {
-    ...optionalField("drain_config", messageTypes.DrainConfig, drain_config),
+    ...messageField("drain_config", messageTypes.DrainConfig, drain_config),
     estimated_drain_start_time_seconds: Number(since),
   };
 }
@@ -175,9 +175,9 @@ function taskJson(task: Task): Json {
     ...roleOf(task.resources ?? []),
     statuses: (task.statuses ?? []).map(statusJson),
     ...labelsOf(task),
-    ...optionalField("discovery", messageTypes.DiscoveryInfo, task.discovery),
-    ...optionalField("container", messageTypes.ContainerInfo, task.container),
-    ...optionalField("health_check", messageTypes.HealthCheck, task.health_check),
+    ...messageField("discovery", messageTypes.DiscoveryInfo, task.discovery),
+    ...messageField("container", messageTypes.ContainerInfo, task.container),
+    ...messageField("health_check", messageTypes.HealthCheck, task.health_check),
     ...(task.limits === undefined ? {} : { limits: limitsJson(task.limits) }),
   };
 }
@@ -191,15 +191,9 @@ function statusJson(status: TaskStatus): Json {
     ...labelsOf(status),
     ...(status.container_status === undefined
       ? {}
-      : optionalField("container_status", messageTypes.ContainerStatus, container)),
+      : messageField("container_status", messageTypes.ContainerStatus, container)),
     ...(healthy === undefined ? {} : { healthy }),
   };
-}
-
-function limitsJson(limits: NonNullable<Task["limits"]>): Json {
-  return Object.fromEntries(
-    Object.entries(limits).map(([name, { value }]) => [name, Number.isFinite(value) ? value : "Infinity"]),
-  );
 }
 
 function byRole<Rendered>(
@@ -226,13 +220,4 @@ function attributeValue({ type, scalar, text, ranges, set }: Attribute): unknown
   if (type === "TEXT") return text?.value ?? "";
   if (type === "SET") return `{${(set?.item ?? []).join(", ")}}`;
   return `[${(ranges?.range ?? []).map(({ begin, end }) => `${begin}-${end}`).join(", ")}]`;
-}
-
-/** Renders a message as a JSON field in the v1 API's encoding; an empty object if the message is undefined. */
-function optionalField<Message>(
-  name: string,
-  type: MessageType<Message>,
-  message: Message | undefined,
-): Json {
-  return message === undefined ? {} : { [name]: JSON.parse(encodeJson(type, message)) as unknown };
 }

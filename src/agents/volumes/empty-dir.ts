@@ -89,6 +89,6 @@ async function moveUp(state: RemovalState, path: Buffer): Promise<boolean> {
 }
 
 /** Returns a path that refers to the open directory even if it has been moved. */
-function dirPath(dir: FileHandle): string {
+export function dirPath(dir: FileHandle): string {
   return `/proc/self/fd/${dir.fd}`;
 }

@@ -7,6 +7,7 @@
 // Roles with unsatisfied quota guarantees are served first. On each agent, the first framework in sort order gets
 // everything it is eligible for. The remainder (reserved for other roles, or over quota) goes to the next framework.
 import type { AgentId, Millis, RoleName } from "../../kernel/ids.ts";
+import { pushTo } from "../../kernel/lists.ts";
 import { isDynamicallyReserved, isPlain, TraitsCache } from "../../placement/resources/metadata.ts";
 import { add, contains, NO_RESOURCES, type Resources, without } from "../../placement/resources/resources.ts";
 import { isEligible } from "../capabilities.ts";
@@ -407,7 +408,7 @@ class AllocationList {
   add(client: RankedClient, agentId: AgentId, resources: Resources, isWhole: boolean): void {
     const { number, frameworkId, role } = client;
     if (!isWhole && this.#tryMerge(number, agentId, resources)) return;
-    if (!isWhole) this.#recordIndex(number, agentId);
+    if (!isWhole) pushTo(this.#indexes, agentId, { number, index: this.list.length });
     this.list.push({ frameworkId, role, agentId, resources });
   }
 
@@ -417,12 +418,5 @@ class AllocationList {
     if (known === undefined || before === undefined) return false;
     this.list[known.index] = { ...before, resources: add(before.resources, resources) };
     return true;
-  }
-
-  #recordIndex(number: ClientNumber, agentId: AgentId): void {
-    const entry = { number, index: this.list.length };
-    const indexes = this.#indexes.get(agentId);
-    if (indexes === undefined) this.#indexes.set(agentId, [entry]);
-    else indexes.push(entry);
   }
 }

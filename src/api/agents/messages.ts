@@ -16,7 +16,7 @@ import type { ExecutorInfo, FrameworkInfo, KillPolicy } from "../../contract/typ
 import { enumNumbers } from "../../contract/types.ts";
 import { isUsageReport } from "../../contract/usage/frames.ts";
 import { GATES } from "../../kernel/agents/oversubscription.ts";
-import { isMessageObject } from "../../kernel/is-object.ts";
+import { isMessageObject, isNonEmptyString } from "../../kernel/is-object.ts";
 import { MOVE_FAILURE_CHARACTERS_MAX } from "../../kernel/volumes/moves.ts";
 import { RBD_PROBLEM_CHARACTERS_MAX } from "../../kernel/volumes/rbd.ts";
 import type { AgentMessage } from "../../state/effects.ts";
@@ -299,10 +299,6 @@ function isIdMessage(id: unknown): boolean {
 
 function isTaskState(state: unknown): boolean {
   return typeof state === "string" && Object.hasOwn(enumNumbers.TaskState, state);
-}
-
-function isNonEmptyString(value: unknown): value is string {
-  return typeof value === "string" && value !== "";
 }
 
 function isListOf(list: unknown, isItem: (item: unknown) => boolean): boolean {

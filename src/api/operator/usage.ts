@@ -11,7 +11,7 @@ import {
 } from "../../allocator/resources/shared.ts";
 import type { Resource as WireResource } from "../../contract/types.ts";
 import type { AgentId, FrameworkId, RoleName } from "../../kernel/ids.ts";
-import { groupBy } from "../../kernel/lists.ts";
+import { getOrSet, groupBy } from "../../kernel/lists.ts";
 import { isPlain } from "../../placement/resources/metadata.ts";
 import { add, NO_RESOURCES, type Resources, without } from "../../placement/resources/resources.ts";
 import type { AgentInView, ReadView } from "../../state/checkpoint/read-view.ts";
@@ -84,11 +84,7 @@ export class UsageSums {
   }
 
   #sumsOf(frameworkId: FrameworkId): Sums {
-    const existing = this.#frameworks.get(frameworkId);
-    if (existing !== undefined) return existing;
-    const created: Sums = { allocated: new Map(), offered: new Map() };
-    this.#frameworks.set(frameworkId, created);
-    return created;
+    return getOrSet(this.#frameworks, frameworkId, () => ({ allocated: new Map(), offered: new Map() }));
   }
 }
 

@@ -2,6 +2,7 @@
 // numbers and booleans may be strings, a single value may stand for a list, and unknown values of optional enums are
 // dropped. The error texts are Mesos'. Required fields are checked in missing-fields.ts.
 import { assertDefined } from "../../kernel/assert.ts";
+import { isObject } from "../../kernel/is-object.ts";
 import { ERROR_EXCERPT_CHARS_MAX } from "../limits.ts";
 import { type JsonValue, parseJson } from "./json-parse.ts";
 import { isScalarOf } from "./scalar-check.ts";
@@ -18,10 +19,6 @@ export function messageFromJson(type: MessageDescriptor, value: JsonValue): Unty
   const message: UntypedMessage = {};
   readObject(type, value, message);
   return message;
-}
-
-function isObject(value: JsonValue): value is JsonObject {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
 }
 
 function readObject(type: MessageDescriptor, object: JsonObject, message: UntypedMessage): void {

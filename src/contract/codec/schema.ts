@@ -102,16 +102,11 @@ const SCALARS: ReadonlySet<string> = new Set([
   "bytes",
 ] satisfies ScalarKind[]);
 
-interface Draft {
-  name: string;
-  fullName: string;
+type Draft = { -readonly [Field in keyof MessageDescriptor]: MessageDescriptor[Field] } & {
   fields: FieldDescriptor[];
   byName: Map<string, FieldDescriptor>;
   byNumber: (FieldDescriptor | undefined)[];
-  hasRequired: boolean;
-  fieldsToCheck: readonly FieldDescriptor[];
-  requiredBits: number;
-}
+};
 
 /**
  * Builds descriptors from the generated rows and resolves their type names.

@@ -1,6 +1,7 @@
 // Measures the latency of each API call, from the start of its handler to the end of the response. Streaming calls are
 // excluded, because they last until the client disconnects.
 import { DurationHistogram } from "../../kernel/histogram.ts";
+import { getOrSet } from "../../kernel/lists.ts";
 import { histogram, type MetricFamily } from "./metric.ts";
 
 interface CallHistogram {
@@ -47,10 +48,6 @@ export class CallTimes {
 
   #histogramFor(api: string, name: string): CallHistogram {
     const key = `${api} ${name}`;
-    const known = this.#histograms.get(key);
-    if (known !== undefined) return known;
-    const created = { api, name, durations: new DurationHistogram() };
-    this.#histograms.set(key, created);
-    return created;
+    return getOrSet(this.#histograms, key, () => ({ api, name, durations: new DurationHistogram() }));
   }
 }

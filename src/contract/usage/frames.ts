@@ -1,6 +1,6 @@
 // The frames with which the leader reads an agent's usage history. An agent that supports them says so by sending a
 // `usage-index` frame, and sends it only to a master that registered it with `takesUsage`.
-import { isObject } from "../../kernel/is-object.ts";
+import { isObject, isString } from "../../kernel/is-object.ts";
 import { USAGE_POINTS_MAX, USAGE_WORKLOADS_MAX } from "./limits.ts";
 
 /** CPUs and megabytes. */
@@ -104,7 +104,7 @@ export function isUsageWindow(value: unknown): boolean {
 export function isUsageReport(frame: { readonly [field: string]: unknown }): boolean {
   const { kind, namespaces, paths, id, series, workloads, tasks = [] } = frame;
   if (kind === "usage-index")
-    return isListOf(namespaces, isText) && (paths === null || isListOf(paths, isText));
+    return isListOf(namespaces, isString) && (paths === null || isListOf(paths, isString));
   return (
     Number.isSafeInteger(id) &&
     isObject(series) &&
@@ -117,7 +117,7 @@ export function isUsageReport(frame: { readonly [field: string]: unknown }): boo
 function isTaskUsage(value: unknown): boolean {
   return (
     isObject(value) &&
-    isText(value.taskId) &&
+    isString(value.taskId) &&
     ["fromMs", ...USAGE_METRICS].every((field) => Number.isFinite(value[field]))
   );
 }
@@ -125,14 +125,10 @@ function isTaskUsage(value: unknown): boolean {
 function isWorkloadUsage(value: unknown): boolean {
   return (
     isObject(value) &&
-    [value.kind, value.name, value.role, value.frameworkId, value.frameworkUser].every(isText) &&
-    [value.principal, value.createdBy].every((each) => each === null || isText(each)) &&
+    [value.kind, value.name, value.role, value.frameworkId, value.frameworkUser].every(isString) &&
+    [value.principal, value.createdBy].every((each) => each === null || isString(each)) &&
     USAGE_METRICS.every((metric) => Number.isFinite(value[metric]))
   );
-}
-
-function isText(value: unknown): boolean {
-  return typeof value === "string";
 }
 
 function isListOf(list: unknown, isItem: (item: unknown) => boolean): boolean {

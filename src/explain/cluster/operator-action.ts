@@ -1,15 +1,10 @@
 // Formats operator actions from the audit log, one line each.
 import { formatTimestamp } from "../../kernel/timestamps.ts";
+import type { OperatorAction } from "../../state/model.ts";
 
-export interface OperatorActionView {
+export interface OperatorActionView extends Omit<OperatorAction, "at"> {
   /** Wall time, ms. */
   readonly at: number;
-  readonly by: string;
-  /** The event kind. */
-  readonly kind: string;
-  readonly action?: string;
-  readonly via?: string;
-  readonly about: readonly string[];
 }
 
 const ACTION_TEXTS: Readonly<Record<string, string>> = {

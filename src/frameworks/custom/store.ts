@@ -1,5 +1,6 @@
 // The layout of a user's framework in its store.
 
+import { getOrSet } from "../../kernel/lists.ts";
 import {
   decodeRecord,
   encodeRecord,
@@ -55,9 +56,7 @@ export function decodeWorkloads(
 
 /** Schedules a decision for the workload, at the end of the step. */
 export function markChanged({ changed }: Step, path: string): Map<string, StoredEntry> {
-  const entries = changed.get(path) ?? new Map();
-  changed.set(path, entries);
-  return entries;
+  return getOrSet(changed, path, () => new Map());
 }
 
 export function save(step: Step, entry: StoredEntry): void {

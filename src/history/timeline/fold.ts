@@ -2,6 +2,7 @@
 
 import { groupBy } from "../../kernel/lists.ts";
 import { formatCount } from "../../kernel/text/format-count.ts";
+import { listNames } from "../../kernel/text/list-names.ts";
 import { MARKS_SAMPLED_MAX } from "../limits.ts";
 import { countOf, listedAt, type Mark } from "./model.ts";
 import { combineDetails, hostsText } from "./tallies.ts";
@@ -11,7 +12,6 @@ export const REPEAT_GAP_MS = 15 * 60_000;
 /** Similar marks of different objects are combined if they are this close in time, and at least this many. */
 const BURST_GAP_MS = 60_000;
 const BURST_SIZE_MIN = 3;
-const NAMES_LISTED_MAX = 5;
 
 /** A change that lists its fields repeats no other. */
 export function repeatKey({ subject, action, by, change, index }: Mark): string {
@@ -102,11 +102,6 @@ function mergeBurst(group: Group): Mark {
   // After a colon come the effects of one agent's outage.
   const each = action.includes(":") ? " on each" : "";
   return { ...line, subject: { type: subject.type, id: "", name: objects }, action: action + each };
-}
-
-export function listNames(names: readonly string[]): string {
-  const more = names.length - NAMES_LISTED_MAX;
-  return `${names.slice(0, NAMES_LISTED_MAX).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
 }
 
 /** Moves the lost and replaced tasks of an unreachable agent into the agent's mark. */

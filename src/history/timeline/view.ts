@@ -1,10 +1,11 @@
 // The `timeline` view: the marks that a user may view, searched, folded and paged.
 
+import { listNames } from "../../kernel/text/list-names.ts";
 import type { ReadFilter } from "../../state/read-filter.ts";
 import type { HistoryReader } from "../history-reader.ts";
 import { MARKS_FOLDED_MAX, MARKS_PER_RESPONSE_MAX } from "../limits.ts";
 import { type ListedSegment, LOG_END, type Period } from "../segments.ts";
-import { foldMarks, listNames, parentKey, REPEAT_GAP_MS, repeatKey } from "./fold.ts";
+import { foldMarks, parentKey, REPEAT_GAP_MS, repeatKey } from "./fold.ts";
 import { countOf, type LogPosition, type Mark, markText, type WorkloadChange } from "./model.ts";
 import { nameMatcher } from "./name-matcher.ts";
 import { canViewSecret } from "./secret-marks.ts";

@@ -7,6 +7,7 @@ import { type Inflate, readRecords } from "../../explain/stores/store-records.ts
 import type { Run as JobRun, Task as JobTask, RunResult } from "../../frameworks/jobs/core/model.ts";
 import { exitOfRun, summarizeTasks } from "../../frameworks/jobs/core/summary.ts";
 import { definitionOfRun } from "../../frameworks/jobs/definitions/run-requests.ts";
+import type { RunSpec } from "../../frameworks/jobs/definitions/types.ts";
 import { jobName } from "../../kernel/built-in/task-ids.ts";
 import { exitFields, type TaskExit } from "../../kernel/declarations/launch-failure.ts";
 import { groupBy } from "../../kernel/lists.ts";
@@ -27,16 +28,6 @@ interface Definition {
     readonly enabled: boolean;
   }[];
   readonly run: RunSpec;
-}
-
-interface RunSpec {
-  readonly cmd?: string;
-  readonly args?: readonly string[];
-  readonly cpus: number;
-  readonly mem: number;
-  readonly instances: number;
-  readonly docker?: { readonly image?: string };
-  readonly ucr?: { readonly image?: { readonly id?: string } };
 }
 
 interface Progress {

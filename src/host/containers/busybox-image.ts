@@ -2,11 +2,11 @@
 // The output is reproducible.
 
 import { execFile } from "node:child_process";
-import { createHash } from "node:crypto";
 import { mkdir, readFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { promisify } from "node:util";
 import { findInstalled } from "../../agents/runtimes/programs.ts";
+import { sha256Hex } from "../../contract/sha256.ts";
 import { replaceFile } from "../../files/replace.ts";
 import { ociArchitecture } from "../../kernel/agents/architecture.ts";
 
@@ -61,7 +61,9 @@ export async function writeImageArchive(
     mediaType: "application/vnd.oci.image.index.v1+json",
     manifests: [describe("application/vnd.oci.image.manifest.v1+json", manifest)],
   });
-  const blobs = [config, ...layers, manifest].map((blob) => file(`blobs/sha256/${hex(blob)}`, 0o644, blob));
+  const blobs = [config, ...layers, manifest].map((blob) =>
+    file(`blobs/sha256/${sha256Hex(blob)}`, 0o644, blob),
+  );
   const layout = file("oci-layout", 0o644, json({ imageLayoutVersion: "1.0.0" }));
   const archive = tar([
     dir("blobs"),
@@ -155,11 +157,7 @@ function describe(mediaType: string, blob: Uint8Array): { mediaType: string; dig
 }
 
 function digest(blob: Uint8Array): string {
-  return `sha256:${hex(blob)}`;
-}
-
-function hex(blob: Uint8Array): string {
-  return createHash("sha256").update(blob).digest("hex");
+  return `sha256:${sha256Hex(blob)}`;
 }
 
 function json(value: unknown): Buffer {

@@ -12,6 +12,7 @@ import type { TlsPaths } from "../tls/files.ts";
 /** Plain data, because it is cloned into the thread. */
 export interface ConsensusConfig {
   readonly self: MemberId;
+  /** The initial members, including this one. A joining master uses only its own entry. */
   readonly members: readonly MasterMember[];
   readonly joining: boolean;
   readonly clusterName: string;
@@ -23,9 +24,11 @@ export interface ConsensusConfig {
     /** Allow plain TCP on non-loopback addresses. */
     readonly insecure: boolean;
   };
+  /** Retention limits of the log archive. A `bytesMax` of 0 disables the archive. */
   readonly archive: { readonly bytesMax: number; readonly ageMsMax: number };
   readonly snapshotIntervalEntries: number;
   readonly electionTimeoutMs: number;
+  /** The disk space that is held for the log. */
   readonly reserveBytes?: number | undefined;
   readonly logging: LoggingOptions;
 }

@@ -21,7 +21,6 @@ import type { Trust } from "../../http/client.ts";
 import type { AllowedHost } from "../../http/origin-guard.ts";
 import type { Verbosity } from "../../http/verbosity.ts";
 import { errorMessage } from "../../kernel/errors.ts";
-import type { MemberId } from "../../kernel/ids.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import { createDecider, type FatalCause, type MasterMember } from "../../master/master.ts";
 import type { Master } from "../../master/types.ts";
@@ -48,7 +47,6 @@ import { addressesToListenOn, withOwnAddress } from "../dns/own-addresses.ts";
 import { EXIT } from "../exit-codes.ts";
 import { lockDir, warnIfNoFlock } from "../lock/dir-lock.ts";
 import { readBundleFile } from "../log-tools/log-dir.ts";
-import type { LoggingOptions } from "../logging/pino-logger.ts";
 import { resolveHostIp } from "../net/host-ip.ts";
 import { reportedMasters } from "../net/reported-masters.ts";
 import { parseAddressOrThrow } from "../net/tcp-network.ts";
@@ -68,6 +66,7 @@ import { openSigner } from "../tls/signer.ts";
 import { uiFiles } from "../ui-files.ts";
 import { buildVersion } from "../version.ts";
 import { checkOwnAddress } from "./address-check.ts";
+import type { ConsensusConfig } from "./consensus-link.ts";
 import { type ConsensusLink, startConsensus } from "./consensus-link.ts";
 import { openFailureCounts, recordFailure } from "./failure-counts.ts";
 import type { RedisExport } from "./redis-export.ts";
@@ -76,13 +75,7 @@ import { warmUpLargeCluster } from "./warm-up.ts";
 /** The range of `electionTimeoutMs`. The minimum is the default. */
 export const ELECTION_TIMEOUT_MS = { min: DEFAULT_TUNING.electionMinMs, max: ELECTION_TIMEOUT_MS_MAX };
 
-export interface MasterConfig {
-  readonly self: MemberId;
-  /** The initial members, including this one. A joining master uses only its own entry. */
-  readonly members: readonly MasterMember[];
-  readonly joining: boolean;
-  readonly clusterName: string;
-  readonly dataDirectory: string;
+export interface MasterConfig extends Omit<ConsensusConfig, "raft"> {
   /** The address on which the API and Raft listen. The ports come from this master's member entry. */
   readonly listenHost: string;
   /** See `--ui-port`. */
@@ -99,12 +92,6 @@ export interface MasterConfig {
   readonly policy: Policy;
   /** A file of hosts, or null: see whitelist.ts. */
   readonly whitelistPath?: string | null;
-  readonly snapshotIntervalEntries: number;
-  readonly electionTimeoutMs: number;
-  /** The disk space that is held for the log. */
-  readonly reserveBytes?: number;
-  /** Retention limits of the log archive. A `bytesMax` of 0 disables the archive. */
-  readonly archive: { readonly bytesMax: number; readonly ageMsMax: number };
   /** There are no scheduled backups if omitted. */
   readonly backups?: BackupSettings | null;
   /** A redis:// URL, or null. */
@@ -126,8 +113,6 @@ export interface MasterConfig {
   readonly verbosity?: Verbosity;
   readonly flags: Readonly<Record<string, string>>;
   readonly logger: Logger;
-  /** The logging options for worker threads. */
-  readonly logging: LoggingOptions;
 }
 
 export interface RunningMaster {

@@ -1,5 +1,6 @@
 // Checks the programs with which an agent attaches, moves and backs up volumes.
-import { isVersionAtLeast, RESTIC_VERSION_MIN, versionOf } from "../../agents/backups/restic-version.ts";
+import { RESTIC_VERSION_MIN, versionOf } from "../../agents/backups/restic-version.ts";
+import { isAtLeast } from "../../agents/networks/configurations.ts";
 import { findInstalled } from "../../agents/runtimes/programs.ts";
 import { hasKernelClient, missingCephPackages } from "../../agents/volumes/rbd/host/host-storage.ts";
 import { errorMessage } from "../../kernel/errors.ts";
@@ -85,7 +86,7 @@ async function checkProgram(
   ];
   return await versionOf(path, versionArgument).then(
     (version) =>
-      isVersionAtLeast(version, minimum) ? checkFurther(version) : warn(`${name} ${version} is too old`),
+      isAtLeast(version, minimum) ? checkFurther(version) : warn(`${name} ${version} is too old`),
     (error: unknown) => warn(`${name} does not run (${errorMessage(error).trim()})`),
   );
 }

@@ -1,4 +1,5 @@
 // A tree of groups that finds a group's largest child in constant time, however many children it has.
+import { getOrSet } from "../../kernel/lists.ts";
 
 export class Group<Item> {
   /** The items that were added to this group itself, oldest first. */
@@ -19,9 +20,7 @@ export class Group<Item> {
   /** Creates the child if necessary. It is removed with its last item. */
   child(key: string): Group<Item> {
     this.#children ??= new Map();
-    const child = this.#children.get(key) ?? new Group(this, key);
-    this.#children.set(key, child);
-    return child;
+    return getOrSet(this.#children, key, () => new Group(this, key));
   }
 
   add(item: Item): void {

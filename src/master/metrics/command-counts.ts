@@ -2,6 +2,7 @@
 // the leader.
 
 import type { FrameworkId } from "../../kernel/ids.ts";
+import { getOrSet } from "../../kernel/lists.ts";
 import type { Command } from "../../state/commands.ts";
 import type { Decision } from "../../state/decide.ts";
 import type { FrameworkEvent } from "../../state/effects.ts";
@@ -32,8 +33,7 @@ export class CommandCounts {
 
   recordDecision(command: Command, decision: Decision): void {
     const kind = kindOf(command);
-    const sums = this.kinds.get(kind) ?? { effective: 0, idle: 0, rejected: 0 };
-    this.kinds.set(kind, sums);
+    const sums = getOrSet(this.kinds, kind, () => ({ effective: 0, idle: 0, rejected: 0 }));
     if (decision.kind === "rejected") {
       sums.rejected += 1;
       return;
@@ -63,11 +63,7 @@ export class CommandCounts {
   }
 
   #trafficOf(frameworkId: FrameworkId): FrameworkTraffic {
-    const known = this.byFramework.get(frameworkId);
-    if (known !== undefined) return known;
-    const created: FrameworkTraffic = { calls: new Map(), events: new Map() };
-    this.byFramework.set(frameworkId, created);
-    return created;
+    return getOrSet(this.byFramework, frameworkId, () => ({ calls: new Map(), events: new Map() }));
   }
 }
 

@@ -2,6 +2,7 @@
 // it affects.
 
 import type { AgentId, FrameworkId, TaskId } from "../../kernel/ids.ts";
+import { getOrSet } from "../../kernel/lists.ts";
 import type { CountedEvent } from "../../state/event-kinds/readers.ts";
 import { UNREACHABLE_TASKS_MAX } from "../../state/limits.ts";
 import { agentOf, frameworkOf } from "../../state/lookups.ts";
@@ -119,11 +120,7 @@ export class TaskCounts implements TaskTotals {
   }
 
   #totalsFor(frameworkId: FrameworkId): TaskTotals {
-    const known = this.byFramework.get(frameworkId);
-    if (known !== undefined) return known;
-    const created: TaskTotals = { live: {}, ended: {} };
-    this.byFramework.set(frameworkId, created);
-    return created;
+    return getOrSet(this.byFramework, frameworkId, () => ({ live: {}, ended: {} }));
   }
 }
 

@@ -2,7 +2,7 @@
 // Non-members get responses on their own connection, and the address they claim is not dialed. A message that cannot be
 // sent immediately is dropped, and Raft retransmits it.
 import type { GroupId, MemberId } from "../../kernel/ids.ts";
-import type { Clock, Listener, Logger, Network, Random, Timer } from "../../kernel/ports.ts";
+import type { Listener, Timer } from "../../kernel/ports.ts";
 import { FOREIGN_MEMBERS_MAX, NON_MEMBER_CONNECTIONS_MAX, NON_MEMBER_IDLE_MS } from "../limits.ts";
 import { groupMismatchMessage } from "../membership/foreign-member.ts";
 import type { Message } from "../messages.ts";
@@ -10,7 +10,7 @@ import { decodeMessage, encodeMessage, haveSameFrame } from "./codec.ts";
 import { decodeAnnouncement, encodeAnnouncement, PeerFormats } from "./formats.ts";
 import { encodeHandshake, type Handshake, isHandshake, parseHandshake } from "./handshake.ts";
 import { IncomingConnections } from "./incoming-connections.ts";
-import { PeerLink } from "./peer-link.ts";
+import { PeerLink, type PeerLinkOptions } from "./peer-link.ts";
 
 export interface PeerAddress {
   readonly id: MemberId;
@@ -19,7 +19,8 @@ export interface PeerAddress {
   readonly apiAddress?: string;
 }
 
-export interface PeersOptions {
+export interface PeersOptions
+  extends Pick<PeerLinkOptions, "silenceMs" | "clock" | "random" | "network" | "logger"> {
   readonly self: MemberId;
   /** The advertised address, sent in every handshake. */
   readonly address: string;
@@ -27,12 +28,6 @@ export interface PeersOptions {
   readonly clusterName: string;
   /** The newest payload format that this member can read (formats.ts). */
   readonly format: number;
-  /** A connection is redialed if frames go without any response for this long. */
-  readonly silenceMs: number;
-  readonly clock: Clock;
-  readonly random: Random;
-  readonly network: Network;
-  readonly logger: Logger;
   /** Returns the reason to close the connection if the message is implausible, or null. */
   validateMessage(message: Message): string | null;
   onMessage(message: Message): void;

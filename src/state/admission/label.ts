@@ -4,7 +4,7 @@ import type { AttributeConstraint } from "../../allocator/index.ts";
 import { PLACEMENT_LABEL } from "../../kernel/declarations/placement.ts";
 import { readTaskLabel } from "../../kernel/declarations/task-labels.ts";
 import { type AgentId, asId } from "../../kernel/ids.ts";
-import { isObject } from "../../kernel/is-object.ts";
+import { isObject, isString } from "../../kernel/is-object.ts";
 import { parseJson } from "../../kernel/text/json.ts";
 import type { Needs } from "../../placement/needs.ts";
 import type { Task } from "../model.ts";
@@ -70,10 +70,6 @@ function parse(text: string): DeclaredPlacement | null {
       ? json.ports.filter(Number.isInteger).slice(0, PLACEMENT_PORTS_MAX)
       : undefined,
   };
-}
-
-function isString(value: unknown): value is string {
-  return typeof value === "string";
 }
 
 function constraintOf(json: unknown): AttributeConstraint | undefined {

@@ -82,7 +82,7 @@ export function resourcesOf(
   return resources.filter((each) => !isPersistent(each) && !traitsOfResource(each).revocable);
 }
 
-function isPersistent({ meta }: Resources[number]): boolean {
+export function isPersistent({ meta }: Resources[number]): boolean {
   return parseMeta(meta).disk?.persistence !== undefined;
 }
 

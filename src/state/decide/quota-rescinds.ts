@@ -3,9 +3,11 @@
 import { exclusiveOf, type Quota, type QuotaPlan, quotaCharges } from "../../allocator/index.ts";
 import { withAncestors } from "../../allocator/role-tree.ts";
 import type { FrameworkId, OfferId, RoleName } from "../../kernel/ids.ts";
+import { getOrSet } from "../../kernel/lists.ts";
 import { countsAgainstQuota, traitsOf } from "../../placement/resources/metadata.ts";
 import { RESCINDED_OFFERS_MAX } from "../limits.ts";
 import type { ClusterState, Offer } from "../model.ts";
+import { increase } from "../scheduling/shares/ledger.ts";
 
 type Amounts = Map<string, number>;
 type Changes = ReadonlyMap<RoleName, Quota>;
@@ -84,12 +86,12 @@ class RescindPlanner {
     if (this.offers.length >= RESCINDED_OFFERS_MAX || this.#rescinded.has(id)) return;
     this.offers.push({ frameworkId, offerId: id });
     this.#rescinded.add(id);
-    for (const [name, gain] of this.#gains(role, resources)) addTo(this.#shortfall, name, -gain);
+    for (const [name, gain] of this.#gains(role, resources)) increase(this.#shortfall, name, -gain);
     // A shared resource counts once for all holders, so rescinding one offer may not free it.
     for (const charge of quotaCharges(role, exclusiveOf(resources))) {
-      addTo(this.#consumedOf(charge.role), charge.name, -charge.millis);
+      increase(this.#consumedOf(charge.role), charge.name, -charge.millis);
     }
-    for (const [name, millis] of unreserved(resources)) addTo(this.#freed, name, millis);
+    for (const [name, millis] of unreserved(resources)) increase(this.#freed, name, millis);
   }
 
   /** Computes the shortfall for the resources that the changes guarantee. */
@@ -131,11 +133,7 @@ class RescindPlanner {
   }
 
   #consumedOf(role: RoleName): Amounts {
-    const known = this.#consumed.get(role);
-    if (known !== undefined) return known;
-    const consumed = this.#plan.consumed(role);
-    this.#consumed.set(role, consumed);
-    return consumed;
+    return getOrSet(this.#consumed, role, () => this.#plan.consumed(role));
   }
 }
 
@@ -143,8 +141,4 @@ function* unreserved(resources: Offer["resources"]): Generator<readonly [string,
   for (const { name, meta, value } of resources) {
     if (value.kind === "scalar" && countsAgainstQuota(traitsOf(meta))) yield [name, value.millis];
   }
-}
-
-function addTo(amounts: Amounts, name: string, millis: number): void {
-  amounts.set(name, (amounts.get(name) ?? 0) + millis);
 }

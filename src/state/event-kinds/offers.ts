@@ -2,6 +2,7 @@
 
 import { formatResources, type Resources } from "../../allocator/index.ts";
 import type { FrameworkId } from "../../kernel/ids.ts";
+import { pushTo } from "../../kernel/lists.ts";
 import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
 import type { Effect, OfferView } from "../effects.ts";
 import type { EventOf } from "../events.ts";
@@ -106,9 +107,7 @@ function offersMadeEffects(event: EventOf<"OffersMade">, state: ClusterState): r
       unavailability: findMaintenance(state, agent.spec)?.unavailability ?? null,
       ...(networkAttributes.length === 0 ? {} : { networkAttributes }),
     };
-    const others = views.get(framework.id);
-    if (others === undefined) views.set(framework.id, [view]);
-    else others.push(view);
+    pushTo(views, framework.id, view);
   }
   return [...views].flatMap(([frameworkId, offers]) =>
     toFramework(state, frameworkId, { kind: "offers", offers }),

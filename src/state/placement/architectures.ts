@@ -3,6 +3,7 @@
 import { namespaceNameOf } from "../../access/namespaces.ts";
 import { ARCHITECTURE_ATTRIBUTE, runnableArchitectures } from "../../kernel/agents/architecture.ts";
 import type { FrameworkId } from "../../kernel/ids.ts";
+import { getOrSet } from "../../kernel/lists.ts";
 import { foreignImagesAttribute } from "../../placement/architecture.ts";
 import type { TextAttribute } from "../../placement/attributes.ts";
 import { digestsOf, ownerOfTask } from "../images/catalog.ts";
@@ -45,16 +46,14 @@ function groupsOf({ agents }: ClusterState): ReadonlyMap<string, Group> {
   const groups = new Map<string, Group>();
   for (const { spec, refusedImages = [] } of agents.values()) {
     if (spec.architecture === undefined) continue;
-    const group: Group = groups.get(spec.architecture) ?? { agents: 0, variants: new Map() };
-    groups.set(spec.architecture, group);
+    const group = getOrSet(groups, spec.architecture, () => ({ agents: 0, variants: new Map() }));
     group.agents++;
     const { architecture, emulates = [] } = spec;
-    const variant: Variant = group.variants.get(emulates.join()) ?? {
+    const variant = getOrSet(group.variants, emulates.join(), () => ({
       runnable: runnableArchitectures(architecture, emulates),
       refused: [],
       byOwner: new Map(),
-    };
-    group.variants.set(emulates.join(), variant);
+    }));
     for (const image of refusedImages) variant.refused.push(image);
   }
   GROUPS.set(agents, groups);
@@ -131,9 +130,7 @@ const OF_IMAGE = new WeakMap<ClusterImage, string>();
 
 /** Empty if the image's configuration names none. */
 export function architectureOfImage(image: ClusterImage): string {
-  const architecture = OF_IMAGE.get(image) ?? parseArchitecture(image.config);
-  OF_IMAGE.set(image, architecture);
-  return architecture;
+  return getOrSet(OF_IMAGE, image, () => parseArchitecture(image.config));
 }
 
 function parseArchitecture(config: string): string {

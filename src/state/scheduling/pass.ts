@@ -41,6 +41,7 @@
 
 import type { Resources } from "../../allocator/index.ts";
 import { type AgentId, asMillis, type FrameworkId } from "../../kernel/ids.ts";
+import { getOrSet } from "../../kernel/lists.ts";
 import type { Context } from "../commands.ts";
 import { accepted, type Decision } from "../decide/decision.ts";
 import type { Event } from "../events.ts";
@@ -152,9 +153,7 @@ function openPass(
     holds: new Holds(shares, context, schedule.constraints, demands),
     grants: new Grants(state, now),
     recentOffersFor: (grantee) => {
-      const recent = known.get(grantee) ?? (sparesRecent ? recentOffers(state, now, grantee) : new Map());
-      known.set(grantee, recent);
-      return recent;
+      return getOrSet(known, grantee, () => (sparesRecent ? recentOffers(state, now, grantee) : new Map()));
     },
     searchWork: 0,
   };

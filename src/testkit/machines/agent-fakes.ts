@@ -4,6 +4,7 @@ import type { AgentOptions } from "../../agents/agent-types.ts";
 import type { ClusterNetworkLink } from "../../agents/ports.ts";
 import type { JoinedNetwork, NetworkSpec } from "../../contract/container-options/network-types.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
+import { getOrSet } from "../../kernel/lists.ts";
 
 /** @param number the agent's index, which selects its address range */
 export function createAgentFakes(number: number): Pick<AgentOptions, "fetcher" | "networks"> {
@@ -22,9 +23,7 @@ export function createAgentFakes(number: number): Pick<AgentOptions, "fetcher" |
     fetcher: { fetch: async () => undefined },
     networks: {
       join: async (owner, options) => {
-        const network = joined.get(owner) ?? join(owner, options);
-        joined.set(owner, network);
-        return network;
+        return getOrSet(joined, owner, () => join(owner, options));
       },
       find: async (owner) => joined.get(owner) ?? null,
       leave: async (owner) => void joined.delete(owner),

@@ -2,7 +2,7 @@
 // A statement has only counts, so launches are assigned to the longest waits.
 
 import type { FrameworkId, Millis } from "../../kernel/ids.ts";
-import { groupBy, pushAll } from "../../kernel/lists.ts";
+import { getOrSet, groupBy, pushAll } from "../../kernel/lists.ts";
 import { demandKey, demandsMatching, type Launch } from "../../state/scheduling/demand/demands.ts";
 import type { Demand } from "../../state/scheduling/model.ts";
 import { DEMAND_GAP_MS_MAX, WAITS_PER_DEMAND_MAX } from "../limits.ts";
@@ -56,8 +56,7 @@ export class RecordedDemand {
 
   /** Closes the waits that were withdrawn too long ago to be resumed, and returns the others. */
   #currentWaits(frameworkId: FrameworkId, time: Millis): Map<string, Wait[]> {
-    const lists = this.#waits.get(frameworkId) ?? new Map<string, Wait[]>();
-    this.#waits.set(frameworkId, lists);
+    const lists = getOrSet(this.#waits, frameworkId, () => new Map<string, Wait[]>());
     for (const [key, waits] of lists) {
       const last = waits.findLastIndex(
         ({ withdrawnAt }) => time - (withdrawnAt ?? time) <= DEMAND_GAP_MS_MAX,

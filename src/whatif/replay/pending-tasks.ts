@@ -2,7 +2,7 @@
 
 import { type Resources, sum, without } from "../../allocator/index.ts";
 import { asWallMillis, type RoleName } from "../../kernel/ids.ts";
-import { groupBy } from "../../kernel/lists.ts";
+import { getOrSet, groupBy } from "../../kernel/lists.ts";
 import { matchRegex } from "../../placement/constraints/regex.ts";
 import { checkAgent } from "../../placement/feasible.ts";
 import { fitsInto, select } from "../../placement/room.ts";
@@ -131,9 +131,7 @@ export class PendingTasks {
   }
 
   #queueOf(role: RoleName): PendingTask[] {
-    const queue = this.#queues.get(role) ?? [];
-    this.#queues.set(role, queue);
-    return queue;
+    return getOrSet(this.#queues, role, () => []);
   }
 }
 

@@ -1,7 +1,6 @@
 // The part of the report of `tepui whatif` that says how far it can be trusted.
+import { listNames } from "../../kernel/text/list-names.ts";
 import type { WhatifReport } from "./report.ts";
-
-const NAMES_LISTED_MAX = 5;
 
 const UNKNOWNS: Readonly<Record<WhatifReport["unknowns"][number]["kind"], string>> = {
   duration:
@@ -51,9 +50,4 @@ export function assumptionsOf({ unknowns, recordsDemand }: WhatifReport): readon
     ...(recordsDemand ? [] : [OLD_LOG_NOTICE]),
     ...unknowns.map(({ kind, names }) => `${UNKNOWNS[kind]}: ${listNames(names)}.`),
   ];
-}
-
-export function listNames(names: readonly string[]): string {
-  const more = names.length - NAMES_LISTED_MAX;
-  return `${names.slice(0, NAMES_LISTED_MAX).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
 }

@@ -6,7 +6,7 @@ import { dirname, join, resolve } from "node:path";
 import { status } from "@grpc/grpc-js";
 import { isArchivePath } from "../../../contract/container-options/image-reference.ts";
 import { asId, type ContainerId } from "../../../kernel/ids.ts";
-import type { Clock, Logger, Timer } from "../../../kernel/ports.ts";
+import type { Clock, Timer } from "../../../kernel/ports.ts";
 import type { ContainerFiles } from "../../files/container-files.ts";
 import type { ImagePeers, LocalImages } from "../../images/local-images.ts";
 import { assertHostPaths } from "../../policy/host-checks.ts";
@@ -26,7 +26,6 @@ import {
   type WithoutSlot,
 } from "../../runtime.ts";
 import { assertResponds } from "../../shares/probes.ts";
-import type { AgentCgroups } from "../cgroups/agent-cgroups.ts";
 import { removeEmptyParents } from "../cgroups/cgroups.ts";
 import { containerStatistics } from "../cgroups/statistics.ts";
 import { diskUsage, inodeUsage } from "../disk-usage.ts";
@@ -73,15 +72,13 @@ import type { RegistrySettings } from "./images/registry/repository.ts";
 import { LayerStore } from "./layers/layer-store.ts";
 import { startWithoutImage } from "./probe.ts";
 import type { LifecycleRecord } from "./records.ts";
-import { openSession, type Session } from "./session.ts";
+import { openSession, type Session, type SessionOptions } from "./session.ts";
 import { killShims, queryShim, runningShims } from "./shim.ts";
 import type { Isolation } from "./spec/isolation.ts";
 import { terminalDir } from "./stdio.ts";
 import { listenToTasks } from "./task-events.ts";
 
-export interface ContainerdRuntimeOptions {
-  /** Absolute path of containerd's socket. */
-  readonly address: string;
+export interface ContainerdRuntimeOptions extends Pick<SessionOptions, "address" | "cgroups" | "logger"> {
   /** The containerd namespace, which must contain the images. Defaults to "tepui". */
   readonly namespace?: string;
   /** Defaults to overlayfs if it works, otherwise native. */
@@ -94,9 +91,6 @@ export interface ContainerdRuntimeOptions {
   readonly isolation?: Isolation;
   /** Absolute path of the state directory. Must survive restarts and must not be shared with another agent. */
   readonly directory: string;
-  /** The agent's cgroups, if it has several runtimes. */
-  readonly cgroups?: AgentCgroups;
-  readonly logger: Logger;
   readonly clock: Clock;
 }
 

@@ -1,6 +1,6 @@
 // Copies named volumes between agents with rsync, over the source's HTTP port and with its ticket as the only credential.
 
-import { createHash, randomBytes } from "node:crypto";
+import { randomBytes } from "node:crypto";
 import { setMaxListeners } from "node:events";
 import { existsSync } from "node:fs";
 import { readFile, writeFile } from "node:fs/promises";
@@ -8,6 +8,7 @@ import type { IncomingMessage, ServerResponse } from "node:http";
 import { join, resolve } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { measureDisk } from "../../../contract/metrics/disk-space.ts";
+import { sha256Hex } from "../../../contract/sha256.ts";
 import type { Trust } from "../../../http/client.ts";
 import { reservedOwner } from "../../../http/connections/owners.ts";
 import { connections } from "../../../http/connections/process-pool.ts";
@@ -59,9 +60,9 @@ export class RsyncTransfers implements VolumeTransfers {
   share(volumes: readonly MovedVolume[], isFinal: boolean): Share {
     const [ticket, aborter] = [randomBytes(32).toString("base64url"), new AbortController()];
     setMaxListeners(0, aborter.signal);
-    this.#shares.set(hashOf(ticket), { volumes, isFinal, signal: aborter.signal });
+    this.#shares.set(sha256Hex(ticket), { volumes, isFinal, signal: aborter.signal });
     const revoke = () => {
-      this.#shares.delete(hashOf(ticket));
+      this.#shares.delete(sha256Hex(ticket));
       aborter.abort();
     };
     return { ticket, revoke };
@@ -69,7 +70,7 @@ export class RsyncTransfers implements VolumeTransfers {
 
   async serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const query = new URL(request.url ?? "/", "http://agent").searchParams;
-    const shared = this.#shares.get(hashOf(String(request.headers[MOVE_TICKET_HEADER])));
+    const shared = this.#shares.get(sha256Hex(String(request.headers[MOVE_TICKET_HEADER])));
     const volume = shared?.volumes.find(({ copyId }) => copyId === query.get("volume"));
     if (shared === undefined || volume === undefined || request.headers.upgrade === undefined)
       return sendText(response, {
@@ -170,8 +171,4 @@ async function compareWithRsync(socket: Parameters<typeof runRsync>[0], dir: str
     onOutput,
   });
   if (differences !== "") throw new Error(`the copy differs from the source: ${differences.split("\n")[0]}`);
-}
-
-function hashOf(ticket: string): string {
-  return createHash("sha256").update(ticket).digest("hex");
 }

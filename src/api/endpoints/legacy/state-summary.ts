@@ -2,6 +2,7 @@
 // seconds.
 import type { Chunks } from "../../../contract/codec/composer.ts";
 import type { AgentId, FrameworkId } from "../../../kernel/ids.ts";
+import { getOrSet } from "../../../kernel/lists.ts";
 import type { ReadView } from "../../../state/checkpoint/read-view.ts";
 import type { Framework, Task } from "../../../state/model.ts";
 import type { Steps } from "../../lists/build-queue.ts";
@@ -66,11 +67,7 @@ function countsOf(
   countsByAgent: Map<AgentId, TaskCounts<FrameworkId>>,
   id: AgentId,
 ): TaskCounts<FrameworkId> {
-  const existing = countsByAgent.get(id);
-  if (existing !== undefined) return existing;
-  const created = new TaskCounts<FrameworkId>();
-  countsByAgent.set(id, created);
-  return created;
+  return getOrSet(countsByAgent, id, () => new TaskCounts<FrameworkId>());
 }
 
 const AGENT_LIST_KIND = agentListKind(() => "");

@@ -5,12 +5,11 @@ import { formatResources } from "../../../allocator/resources/text.ts";
 import { MESOS_VERSION } from "../../../contract/api-version.ts";
 import { encodeJson } from "../../../contract/codec/codec.ts";
 import { taskInfoOf } from "../../../contract/codec/encoded.ts";
-import type { MessageType } from "../../../contract/codec/schema.ts";
+import { limitsJson, messageField } from "../../../contract/codec/legacy-json.ts";
 import { messageTypes } from "../../../contract/message-types.ts";
 import { withoutSecrets } from "../../../contract/redact-secrets.ts";
 import type {
   FrameworkInfo,
-  TaskInfo,
   Resource as WireResource,
   TaskStatus as WireStatus,
 } from "../../../contract/types.ts";
@@ -167,7 +166,7 @@ export function taskJson(task: Task): Json {
     ...messageField("discovery", messageTypes.DiscoveryInfo, info.discovery),
     ...messageField("container", messageTypes.ContainerInfo, withoutSecrets(info.container)),
     ...messageField("health_check", messageTypes.HealthCheck, withoutSecrets(info.health_check)),
-    ...(info.limits === undefined ? {} : { limits: limitsOf(info.limits) }),
+    ...(info.limits === undefined ? {} : { limits: limitsJson(info.limits) }),
   };
 }
 
@@ -246,12 +245,6 @@ function spaced(list: string): string {
   return list.replaceAll(",", ", ");
 }
 
-function limitsOf(limits: NonNullable<TaskInfo["limits"]>): Json {
-  return Object.fromEntries(
-    Object.entries(limits).map(([name, { value }]) => [name, Number.isFinite(value) ? value : "Infinity"]),
-  );
-}
-
 function reservedByRole(resources: Resources): Json {
   return Object.fromEntries(
     Object.entries(reservedBy(resources)).map(([role, roleResources]) => [
@@ -274,9 +267,4 @@ function reservationRole(resource: Resources[number]): string | null {
   if (resource.meta === "") return null;
   const [wire] = resourcesToWire([resource], "refined", null);
   return wire?.reservations?.at(-1)?.role ?? null;
-}
-
-/** Returns `{[name]: message}` in the v1 API's JSON, or an empty object if the message is undefined. */
-function messageField<Message>(name: string, type: MessageType<Message>, message: Message | undefined): Json {
-  return message === undefined ? {} : { [name]: JSON.parse(encodeJson(type, message)) as unknown };
 }

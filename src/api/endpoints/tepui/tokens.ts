@@ -1,6 +1,5 @@
 // /tepui/v1/login, /tokens and /tickets: issues, lists and revokes tokens. Used by `tepui login` and `tepui tokens`.
 
-import { createHash } from "node:crypto";
 import type { IncomingMessage } from "node:http";
 import { TOKEN_GROUPS_MAX } from "../../../access/limits.ts";
 import { isMemberRole, MEMBER_ROLES } from "../../../access/namespaces.ts";
@@ -12,6 +11,7 @@ import {
 } from "../../../access/principal.ts";
 import { generateToken } from "../../../access/tokens.ts";
 import { unixUserOf } from "../../../access/unix-users.ts";
+import { sha256Hex } from "../../../contract/sha256.ts";
 import { DEFAULT_PORTS, parseAddress } from "../../../kernel/address.ts";
 import { namespacePrincipal } from "../../../kernel/namespaced-names.ts";
 import type { CreateToken } from "../../../state/commands.ts";
@@ -272,7 +272,7 @@ async function issueToken(
   onId?: (id: string) => void,
 ): Promise<Reply> {
   const { principal, role, lifeMs, memberRole, ...scope } = request;
-  const { id, hash, text: token } = generateToken(context.random, sha256);
+  const { id, hash, text: token } = generateToken(context.random, sha256Hex);
   onId?.(id);
   const membership = memberRole === undefined ? {} : { memberRole };
   const outcome = await context.master.submit({
@@ -288,10 +288,6 @@ async function issueToken(
     jsonReply({ id, principal, role, token, namespace, ...membership }),
     target,
   );
-}
-
-function sha256(secret: string): string {
-  return createHash("sha256").update(secret).digest("hex");
 }
 
 function isValidLifetime(seconds: unknown): seconds is number {

@@ -1,8 +1,9 @@
 // Formats the report of `tepui whatif`.
 
 import { settingsText } from "../../../debugger/index.ts";
+import { listNames } from "../../../kernel/text/list-names.ts";
 import type { RoleQuota } from "../../../state/events.ts";
-import { assumptionsOf, formatAccuracy, listNames } from "../../../whatif/report/assumptions.ts";
+import { assumptionsOf, formatAccuracy } from "../../../whatif/report/assumptions.ts";
 import type { OfferHolder } from "../../../whatif/report/offer-diff.ts";
 import type { WhatifReport } from "../../../whatif/report/report.ts";
 import { mean, type StatsRow, type TaskStats, type WorkloadRow } from "../../../whatif/report/stats.ts";

@@ -32,36 +32,28 @@ interface FinalizeFlags extends OperatorFlags {
 
 export function upgradeCommand(): Command {
   const command = new Command("upgrade").description("check and finalize an upgrade of the cluster");
-  withSettings(
-    command
-      .command("check")
-      .description("show each process's version, and the steps that this cluster needs to reach this release")
-      .action(check),
-    [
-      ...operatorSettings,
-      {
-        flags: "--from-format <format>",
-        description: "also list the steps of an upgrade that began at this older log format",
-        parse: wholeNumber(OLDEST_FORMAT_WRITTEN, FORMAT_VERSION),
-      },
-    ],
-  );
-  withSettings(
-    command
-      .command("finalize")
-      .description(
-        "switch to the new log format, after which the previous release can no longer run the cluster",
-      )
-      .action(finalize),
-    [
-      ...operatorSettings,
-      { flags: "--yes", description: "do not ask for confirmation" },
-      {
-        flags: "--force",
-        description: "finalize although agents or services processes run an older release",
-      },
-    ],
-  );
+  withSettings(command.command("check"), [
+    ...operatorSettings,
+    {
+      flags: "--from-format <format>",
+      description: "also list the steps of an upgrade that began at this older log format",
+      parse: wholeNumber(OLDEST_FORMAT_WRITTEN, FORMAT_VERSION),
+    },
+  ])
+    .description("show each process's version, and the steps that this cluster needs to reach this release")
+    .action(check);
+  withSettings(command.command("finalize"), [
+    ...operatorSettings,
+    { flags: "--yes", description: "do not ask for confirmation" },
+    {
+      flags: "--force",
+      description: "finalize although agents or services processes run an older release",
+    },
+  ])
+    .description(
+      "switch to the new log format, after which the previous release can no longer run the cluster",
+    )
+    .action(finalize);
   return command;
 }
 

@@ -1,5 +1,6 @@
 // Describes what a job's task needs. Offers, demand, the placement label and the diagnosis all use this description.
 
+import { getOrSet } from "../../../kernel/lists.ts";
 import type { Needs } from "../../../placement/needs.ts";
 import { needsOf } from "../../sdk/placement/needs.ts";
 import type { Demand } from "../../sdk/pure.ts";
@@ -47,7 +48,5 @@ const KNOWN_NEEDS = new WeakMap<RunSpec, Needs>();
 
 /** Cached, because every offer is checked against the result. */
 export function needsOfTask(jobId: string, work: RunSpec): Needs {
-  const needs = KNOWN_NEEDS.get(work) ?? needsOf(describeTask(jobId, work));
-  KNOWN_NEEDS.set(work, needs);
-  return needs;
+  return getOrSet(KNOWN_NEEDS, work, () => needsOf(describeTask(jobId, work)));
 }

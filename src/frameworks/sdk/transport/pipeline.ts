@@ -1,9 +1,7 @@
 // HTTP/1.1 pipelining (RFC 9112, section 9.3.2) for small calls, as in Mesos' own scheduler library. The calls of one
 // event-loop tick are written together, so the master can commit them in one batch.
-import { createRequire } from "node:module";
 import { connect, type Socket } from "node:net";
-import type * as Tls from "node:tls";
-import type { Trust } from "../../../http/client.ts";
+import { type Trust, tls } from "../../../http/client.ts";
 import { DEFAULT_PORTS, parseAddress } from "../../../kernel/address.ts";
 import { FrameworkError } from "../errors.ts";
 import { RESPONSE_BYTES_MAX } from "../limits.ts";
@@ -105,11 +103,6 @@ export class Pipeline {
       if (response.status >= 200) this.#pending.shift()?.resolve(toTransportResponse(response));
     }
   }
-}
-
-/** Loaded lazily, because most clusters use plain HTTP. */
-function tls(): typeof Tls {
-  return createRequire(import.meta.url)("node:tls") as typeof Tls;
 }
 
 interface ParsedResponse {

@@ -1,5 +1,6 @@
 // An index of each group's children, cached per desired state.
 
+import { getOrSet } from "../../../kernel/lists.ts";
 import { parentOf, ROOT } from "../../shared/definitions/paths.ts";
 import type { PathId } from "../../shared/definitions/types.ts";
 import type { AppDefinition, PodDefinition } from "../definitions/types.ts";
@@ -15,9 +16,7 @@ const EMPTY: GroupContents = { groups: [], apps: [], pods: [] };
 const trees: WeakMap<DesiredState, GroupTree> = new WeakMap();
 
 export function treeOf(desired: DesiredState): GroupTree {
-  const tree = trees.get(desired) ?? new GroupTree(desired);
-  trees.set(desired, tree);
-  return tree;
+  return getOrSet(trees, desired, () => new GroupTree(desired));
 }
 
 export class GroupTree {
@@ -43,10 +42,6 @@ export class GroupTree {
   }
 
   #getOrCreate(group: PathId): GroupContents {
-    const existing = this.#contents.get(group);
-    if (existing !== undefined) return existing;
-    const contents: GroupContents = { groups: [], apps: [], pods: [] };
-    this.#contents.set(group, contents);
-    return contents;
+    return getOrSet(this.#contents, group, () => ({ groups: [], apps: [], pods: [] }));
   }
 }

@@ -6,7 +6,6 @@ import type {
   Artifact,
   ConfigFile,
   Constraint,
-  Container,
   DockerPullConfig,
   EnvVarValueOrSecret,
   KVLabels,
@@ -20,6 +19,7 @@ import type {
   PathId,
   PersistentVolumeInfo,
   Secrets,
+  TaskDefinition,
   Uri,
 } from "../../shared/definitions/types.ts";
 
@@ -48,23 +48,18 @@ export type AppDefinition = App & Required<Pick<App, DefaultedField>>;
 export type PodDefinition = Pod &
   Required<Pick<Pod, "executorResources" | "role" | "scaling" | "scheduling" | "version">>;
 
-export interface App {
+export interface App extends Omit<TaskDefinition, "id" | "networks"> {
   readonly id: PathId;
   readonly acceptedResourceRoles?: readonly string[];
-  readonly args?: readonly string[];
   readonly backoffFactor?: number;
   readonly backoffSeconds?: number;
-  readonly cmd?: string;
-  readonly configs?: readonly ConfigFile[];
   readonly constraints?: readonly AppConstraint[];
-  readonly container?: Container;
   readonly cpus?: number;
   readonly dependencies?: readonly PathId[];
   readonly disk?: number;
   readonly env?: LegacyEnvVars;
   readonly executor?: string;
   readonly executorResources?: ExecutorResources;
-  readonly fetch?: readonly Artifact[];
   readonly healthChecks?: readonly AppHealthCheck[];
   readonly check?: AppCheck;
   readonly instances?: number;
@@ -84,12 +79,10 @@ export interface App {
   readonly taskKillGracePeriodSeconds?: number;
   readonly upgradeStrategy?: Partial<UpgradeStrategy>;
   readonly uris?: readonly Uri[];
-  readonly user?: string;
   readonly version?: string;
   readonly versionInfo?: VersionInfo;
   readonly killSelection?: KillSelection;
   readonly unreachableStrategy?: UnreachableStrategy;
-  readonly tty?: boolean;
   readonly role?: string;
   /** Higher priorities are launched first, are preempted last, and may preempt lower ones in their role. Default: 0. */
   readonly priority?: number;
@@ -164,13 +157,9 @@ export interface AppHealthCheck {
   readonly delaySeconds?: number;
 }
 
-export interface AppCheck {
+export interface AppCheck extends Omit<Check, "http" | "tcp"> {
   readonly http?: AppHttpCheck;
   readonly tcp?: AppTcpCheck;
-  readonly exec?: CommandCheck;
-  readonly intervalSeconds?: number;
-  readonly timeoutSeconds?: number;
-  readonly delaySeconds?: number;
 }
 
 export interface IpAddress {
@@ -339,15 +328,9 @@ export interface Image {
   readonly labels?: KVLabels;
 }
 
-export interface HealthCheck {
-  readonly http?: HttpCheck;
-  readonly tcp?: TcpCheck;
-  readonly exec?: CommandCheck;
+export interface HealthCheck extends Check {
   readonly gracePeriodSeconds?: number;
-  readonly intervalSeconds?: number;
   readonly maxConsecutiveFailures?: number;
-  readonly timeoutSeconds?: number;
-  readonly delaySeconds?: number;
 }
 
 export interface Check {

@@ -1,5 +1,6 @@
 // What a service claims in the whole cluster: its fixed host ports, its ports on the ingress, and its Traefik host names.
 
+import { getOrSet } from "../../../kernel/lists.ts";
 import type { WorkloadClaims } from "../../runtime/claim-registry.ts";
 import { settingsOf } from "../core/settings/settings.ts";
 import { ServicePorts } from "../core/state/service-ports.ts";
@@ -11,15 +12,13 @@ import { hostNamesOf } from "./traefik-hosts.ts";
 const cache = new WeakMap<RunSpec, WorkloadClaims>();
 
 function claimsOf(spec: RunSpec): WorkloadClaims {
-  const claims = cache.get(spec) ?? {
+  return getOrSet(cache, spec, () => ({
     path: spec.definition.id,
     ports: [...settingsOf(spec).ports.map(({ hostPort = 0 }) => hostPort), ...ingressPortsOf(spec)]
       .filter((port) => port > 0 && port <= 65_535)
       .map(String),
     hostNames: spec.kind === "app" ? hostNamesOf(spec.definition) : [],
-  };
-  cache.set(spec, claims);
-  return claims;
+  }));
 }
 
 function ingressPortsOf(spec: RunSpec): readonly number[] {

@@ -1,4 +1,5 @@
 // A map as one client may see it. Entries are checked when they are read, so a request for one object does not pay for all.
+import { getOrSet } from "../../../kernel/lists.ts";
 
 export class VisibleMap<Value> implements ReadonlyMap<string, Value> {
   readonly #all: ReadonlyMap<string, Value>;
@@ -52,8 +53,6 @@ export class VisibleMap<Value> implements ReadonlyMap<string, Value> {
 export function cachedCheck(check: (path: string) => boolean): (path: string) => boolean {
   const results = new Map<string, boolean>();
   return (path) => {
-    const result = results.get(path) ?? check(path);
-    results.set(path, result);
-    return result;
+    return getOrSet(results, path, () => check(path));
   };
 }

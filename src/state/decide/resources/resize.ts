@@ -2,6 +2,7 @@
 import { formatResources, type Resources } from "../../../allocator/index.ts";
 import { parseMeta } from "../../../placement/resources/metadata.ts";
 import type { Resource } from "../../../placement/resources/resources.ts";
+import { isPersistent } from "../../admission/tasks.ts";
 import type { Conversion, ResizeType } from "../../commands.ts";
 
 export function isResize(type: Conversion["type"]): type is ResizeType {
@@ -14,8 +15,8 @@ export function validateResize(
   resources: Resources,
   source: Resources | null,
 ): string | null {
-  const volume = (source ?? []).find(isVolume);
-  const resized = resources.find(isVolume);
+  const volume = (source ?? []).find(isPersistent);
+  const resized = resources.find(isPersistent);
   if (volume === undefined || resized === undefined) return "The volume is not a persistent volume";
   if (parseMeta(volume.meta).shared !== undefined) {
     return `${type} of the shared persistent volume ${formatResources([volume])} is not supported`;
@@ -26,10 +27,6 @@ export function validateResize(
   }
   if (sameSize(volume, resized)) return `${type} would not change the size of ${formatResources([volume])}`;
   return null;
-}
-
-function isVolume({ meta }: Resource): boolean {
-  return parseMeta(meta).disk?.persistence !== undefined;
 }
 
 function sameSize({ value: a }: Resource, { value: b }: Resource): boolean {

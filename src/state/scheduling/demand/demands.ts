@@ -2,7 +2,7 @@
 
 import { multiply, type Resources, scalarOf } from "../../../allocator/index.ts";
 import type { AgentId, FrameworkId, RoleName } from "../../../kernel/ids.ts";
-import { groupBy } from "../../../kernel/lists.ts";
+import { getOrSet, groupBy, pushTo } from "../../../kernel/lists.ts";
 import { allowsAgent } from "../../../placement/feasible.ts";
 import { usesRevocable } from "../../../placement/resources/revocable.ts";
 import { splitVolumeDisk } from "../../../placement/room.ts";
@@ -13,13 +13,11 @@ const KEYS = new WeakMap<Demand, string>();
 
 /** Identifies a demand across statements, in which its count and its excluded agents change. */
 export function demandKey(demand: Demand): string {
-  const known = KEYS.get(demand);
-  if (known !== undefined) return known;
-  const { role, name, priority, resources, id } = demand;
-  const amounts = resources.map((each) => [each.name, each.meta, Object.values(each.value)[1]]);
-  const key = JSON.stringify([role, name, priority, amounts, ...(id === undefined ? [] : [id])]);
-  KEYS.set(demand, key);
-  return key;
+  return getOrSet(KEYS, demand, () => {
+    const { role, name, priority, resources, id } = demand;
+    const amounts = resources.map((each) => [each.name, each.meta, Object.values(each.value)[1]]);
+    return JSON.stringify([role, name, priority, amounts, ...(id === undefined ? [] : [id])]);
+  });
 }
 
 /** Revocable demand starts only from ordinary offers. It gets no turn, and has no effect on the order or rights of other work. */
@@ -80,9 +78,7 @@ export function assignPreemptions({
       .get(preemption.demandKey)
       ?.find((each) => (assigned.get(each)?.length ?? 0) < each.count && allowsAgent(each, agentId));
     if (demand === undefined) continue;
-    const others = assigned.get(demand);
-    if (others === undefined) assigned.set(demand, [preemption]);
-    else others.push(preemption);
+    pushTo(assigned, demand, preemption);
   }
   return assigned;
 }

@@ -1,7 +1,7 @@
 // Remembers the agents on which a framework did not use a grant. It probably has a requirement that its demand does not
 // state, so another grant there would cost victims or idle resources for nothing. Ordinary offers are not affected.
 import type { AgentId, FrameworkId, Millis } from "../../../kernel/ids.ts";
-import { groupBy, maxOf } from "../../../kernel/lists.ts";
+import { getOrSet, groupBy, maxOf } from "../../../kernel/lists.ts";
 import { hashText } from "../../../kernel/random.ts";
 import { UNUSED_GRANTS_SINCE } from "../../format.ts";
 import { after } from "../../lookups.ts";
@@ -130,8 +130,7 @@ export function reportedUnusedGrants(
 }
 
 function recordsOf(all: readonly UnusedGrant[], work: Pick<Demand, "role" | "name">): readonly UnusedGrant[] {
-  const byName = BY_NAME.get(all) ?? groupBy(all, ({ name }) => name);
-  BY_NAME.set(all, byName);
+  const byName = getOrSet(BY_NAME, all, () => groupBy(all, ({ name }) => name));
   return byName.get(work.name)?.filter(({ role }) => role === work.role) ?? NONE;
 }
 
@@ -155,18 +154,15 @@ const VOLATILE_FIELDS: ReadonlySet<string> = new Set<keyof Demand>([
 ]);
 
 function demandHash(demand: Demand): number {
-  const hash =
-    HASHES.get(demand) ??
-    hashText(JSON.stringify(Object.entries(demand).filter(([field]) => !VOLATILE_FIELDS.has(field))));
-  HASHES.set(demand, hash);
-  return hash;
+  return getOrSet(HASHES, demand, () =>
+    hashText(JSON.stringify(Object.entries(demand).filter(([field]) => !VOLATILE_FIELDS.has(field)))),
+  );
 }
 
 function agentHash({ agents }: ClusterState, agentId: AgentId): number {
   const spec = agents.get(agentId)?.spec;
   if (spec === undefined) return 0;
-  const hash =
-    HASHES.get(spec) ?? hashText(JSON.stringify([spec.attributes, spec.facts, spec.resources, spec.version]));
-  HASHES.set(spec, hash);
-  return hash;
+  return getOrSet(HASHES, spec, () =>
+    hashText(JSON.stringify([spec.attributes, spec.facts, spec.resources, spec.version])),
+  );
 }

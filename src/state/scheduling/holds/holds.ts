@@ -23,7 +23,7 @@
 
 import type { AgentEntry, ConstraintCache } from "../../../allocator/index.ts";
 import type { AgentId, Millis } from "../../../kernel/ids.ts";
-import { maxOf, minOf, partition } from "../../../kernel/lists.ts";
+import { getOrSet, maxOf, minOf, partition } from "../../../kernel/lists.ts";
 import { endsWithin } from "../../../placement/feasible.ts";
 import type { Context } from "../../commands.ts";
 import { QUEUE_SINCE } from "../../format.ts";
@@ -343,8 +343,7 @@ export class Holds {
     for (const rival of rivals) {
       if (division.rest.length === 0) break;
       const key = `${rival.avoided.length} ${rival.key}`;
-      const next: Division = division.next.get(key) ?? this.#withRival(division, rival);
-      division.next.set(key, next);
+      const next = getOrSet(division.next, key, () => this.#withRival(division, rival));
       division = next;
     }
     return division;
@@ -407,22 +406,21 @@ export class Holds {
   }
 
   #claimantOf(waiting: Waiting): Claimant {
-    const claimant =
-      this.#claimants.get(waiting) ??
-      new Claimant(this.#shares, waiting.framework, wholeOf(waiting.demand), {
-        isHolder: true,
-        credit: waiting.credit,
-      });
-    this.#claimants.set(waiting, claimant);
-    return claimant;
+    return getOrSet(
+      this.#claimants,
+      waiting,
+      () =>
+        new Claimant(this.#shares, waiting.framework, wholeOf(waiting.demand), {
+          isHolder: true,
+          credit: waiting.credit,
+        }),
+    );
   }
 
   /** Returns the same object for the same holds until something changes, so callers may compare by identity. */
   #withheldBy(holds: readonly QueueHold[]): Withheld {
     const ids = holds.map(({ id }) => id).join();
-    const withheld = this.#withheld.get(ids) ?? new Withheld(this.#occupancy, holds);
-    this.#withheld.set(ids, withheld);
-    return withheld;
+    return getOrSet(this.#withheld, ids, () => new Withheld(this.#occupancy, holds));
   }
 
   #nextId(): number {

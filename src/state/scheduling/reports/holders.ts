@@ -2,7 +2,7 @@
 
 import { isInRoleSubtree } from "../../../allocator/index.ts";
 import { type AgentId, asId, compareText, type RoleName } from "../../../kernel/ids.ts";
-import { groupBy } from "../../../kernel/lists.ts";
+import { getOrSet, groupBy } from "../../../kernel/lists.ts";
 import { formatCount } from "../../../kernel/text/format-count.ts";
 import { obstacleOn } from "../../../placement/obstacle.ts";
 import type { WaitReason, WaitReasons } from "../../../placement/reason.ts";
@@ -59,10 +59,9 @@ export class Holders {
   #onSuitableAgents(resource: string, work: Work): string | undefined {
     const agentIds = [...this.#suitableAgents(work)];
     const key = `${resource} ${agentIds.join()}`;
-    const text =
-      this.#texts.get(key) ?? this.#describe("on the suitable agents", resource, this.#tasksOn(agentIds));
-    this.#texts.set(key, text);
-    return text;
+    return getOrSet(this.#texts, key, () =>
+      this.#describe("on the suitable agents", resource, this.#tasksOn(agentIds)),
+    );
   }
 
   *#suitableAgents(work: Work): Iterable<AgentId> {

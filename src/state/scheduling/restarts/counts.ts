@@ -1,5 +1,5 @@
 // What the restart holds keep of a namespace's limits on tasks, addresses and host ports, and what a move may exceed them by.
-import { maxOf } from "../../../kernel/lists.ts";
+import { getOrSet, maxOf } from "../../../kernel/lists.ts";
 import type { ClusterState, Task } from "../../model.ts";
 import { addResources, addressesOf, NOTHING_HELD, topLevelRole } from "../../namespaces/held.ts";
 import type { Held } from "../../namespaces/model.ts";
@@ -73,9 +73,7 @@ function heldByOthers(state: ClusterState, role: string, isOwn: IsOwn): KeptCoun
 
 function cachedGroups(state: ClusterState, namespace: string): readonly GroupCounts[] {
   const index = groupsByNamespace(state);
-  const groups = index.get(namespace) ?? groupsIn(state, namespace);
-  index.set(namespace, groups);
-  return groups;
+  return getOrSet(index, namespace, () => groupsIn(state, namespace));
 }
 
 /** Every ACCEPT repeats this, so it reads no task of another namespace. */
@@ -84,8 +82,7 @@ function groupsIn(state: ClusterState, namespace: string): readonly GroupCounts[
   for (const hold of state.preemption.restartHolds.values()) {
     if (topLevelRole(hold.role) !== namespace) continue;
     const [key, running] = [groupKey(hold), runningTasksOf(state, hold)];
-    const counts = groups.get(key) ?? { ...NOTHING_HELD, key, name: demandNameOf(state, hold) };
-    groups.set(key, counts);
+    const counts = getOrSet(groups, key, () => ({ ...NOTHING_HELD, key, name: demandNameOf(state, hold) }));
     counts.tasks += hold.taskIds.length - running.length;
     if (running.length > 0) continue;
     counts.addresses += hold.addresses;

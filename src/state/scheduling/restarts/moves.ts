@@ -5,7 +5,7 @@
 
 import { add, NO_RESOURCES, type Resources, sum, without } from "../../../allocator/index.ts";
 import type { FrameworkId, RoleName } from "../../../kernel/ids.ts";
-import { groupBy } from "../../../kernel/lists.ts";
+import { getOrSet, groupBy } from "../../../kernel/lists.ts";
 import { findExecutor, findTask, frameworkOf } from "../../lookups.ts";
 import type { ClusterState, Task } from "../../model.ts";
 import { topLevelRole } from "../../namespaces/held.ts";
@@ -43,11 +43,9 @@ export function moveCreditOf(
   const { moves } =
     creditsIn(state, role).find((each) => each.name === name && each.frameworkId === frameworkId) ?? {};
   if (moves === undefined) return NO_RESOURCES;
-  const largest =
-    LARGEST.get(moves) ??
-    moves.reduce((most, tasks) => add(most, without(quotaUsedBy(state, tasks), most)), NO_RESOURCES);
-  LARGEST.set(moves, largest);
-  return largest;
+  return getOrSet(LARGEST, moves, () =>
+    moves.reduce((most, tasks) => add(most, without(quotaUsedBy(state, tasks), most)), NO_RESOURCES),
+  );
 }
 
 /** Returns one entry for each group of the role that has credit. */
@@ -103,7 +101,5 @@ function ownCredits(state: ClusterState): readonly Credit[] {
 }
 
 function statedMoves(restarts: readonly Restart[]): readonly Restart[] {
-  const moves = STATED.get(restarts) ?? restarts.filter(({ outgoing }) => outgoing !== undefined);
-  STATED.set(restarts, moves);
-  return moves;
+  return getOrSet(STATED, restarts, () => restarts.filter(({ outgoing }) => outgoing !== undefined));
 }

@@ -18,7 +18,7 @@ import {
   without,
 } from "../../../allocator/index.ts";
 import type { AgentId, FrameworkId, RoleName } from "../../../kernel/ids.ts";
-import { groupBy, maxOf } from "../../../kernel/lists.ts";
+import { getOrSet, groupBy, maxOf } from "../../../kernel/lists.ts";
 import { isRevocable, regularScalarOf } from "../../../placement/resources/revocable.ts";
 import { frameworkOf } from "../../lookups.ts";
 import type { ClusterState, Framework, Task } from "../../model.ts";
@@ -134,18 +134,14 @@ export class Ledger {
 
   /** Returns the nodes from the top-level role down to the role's own frameworks. */
   pathOf(role: RoleName): readonly RoleNode[] {
-    const known = this.#paths.get(role);
-    if (known !== undefined) return known;
-    const path = [...withAncestors(role)].reverse().map((each) => this.nodeOf(each));
-    path.push({ ...emptyNode(null, role), allocated: ownRegularOf(this.state, role) });
-    this.#paths.set(role, path);
-    return path;
+    return getOrSet(this.#paths, role, () => [
+      ...[...withAncestors(role)].reverse().map((each) => this.nodeOf(each)),
+      { ...emptyNode(null, role), allocated: ownRegularOf(this.state, role) },
+    ]);
   }
 
   nodeOf(role: RoleName): RoleNode {
-    const node = this.#nodes.get(role) ?? newNode(this.state, role, this.#shareLimits);
-    this.#nodes.set(role, node);
-    return node;
+    return getOrSet(this.#nodes, role, () => newNode(this.state, role, this.#shareLimits));
   }
 
   /** Returns the unweighted dominant share, after `sign` times the resources are added. */
@@ -186,13 +182,12 @@ export class Ledger {
   gangOf({ id, tasks }: Framework, task: Task): readonly Task[] | undefined {
     if (task.terms?.gang === undefined) return undefined;
     const keyOf = ({ role, terms }: Task) => `${role} ${terms?.gang}`;
-    const gangs =
-      this.#gangs.get(id) ??
+    const gangs = getOrSet(this.#gangs, id, () =>
       groupBy(
         [...tasks.values()].filter((each) => each.terms?.gang !== undefined && each.holdsResources),
         keyOf,
-      );
-    this.#gangs.set(id, gangs);
+      ),
+    );
     return gangs.get(keyOf(task));
   }
 
@@ -203,10 +198,11 @@ export class Ledger {
   }
 
   budgetsOf(frameworkId: FrameworkId): Budgets {
-    const budgets =
-      this.#budgets.get(frameworkId) ?? new Budgets(this.state, frameworkOf(this.state, frameworkId));
-    this.#budgets.set(frameworkId, budgets);
-    return budgets;
+    return getOrSet(
+      this.#budgets,
+      frameworkId,
+      () => new Budgets(this.state, frameworkOf(this.state, frameworkId)),
+    );
   }
 
   /**
@@ -215,10 +211,9 @@ export class Ledger {
    */
   hasLowerPriority(framework: Framework, { role, priority }: Demand, meter: { work: number }): boolean {
     const key = `${framework.id} ${priority > 0}`;
-    const lowest =
-      this.#lowestPriorities.get(key) ??
-      lowestPriorities(priority > 0 ? framework.tasks.values() : tasksWithTerms(framework), meter);
-    this.#lowestPriorities.set(key, lowest);
+    const lowest = getOrSet(this.#lowestPriorities, key, () =>
+      lowestPriorities(priority > 0 ? framework.tasks.values() : tasksWithTerms(framework), meter),
+    );
     return (lowest.get(role) ?? priority) < priority;
   }
 }

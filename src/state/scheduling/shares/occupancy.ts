@@ -1,7 +1,7 @@
 // What occupies each agent, and until when. One instance serves one decision.
 import { exclusiveOf, type Resources } from "../../../allocator/index.ts";
 import type { AgentId, Millis, RoleName } from "../../../kernel/ids.ts";
-import { groupBy, pushAll } from "../../../kernel/lists.ts";
+import { getOrSet, groupBy, pushAll } from "../../../kernel/lists.ts";
 import { isRevocable } from "../../../placement/resources/revocable.ts";
 import { findExecutor } from "../../lookups.ts";
 import type { ClusterState, Framework, Task } from "../../model.ts";
@@ -28,10 +28,6 @@ export type End = Pick<Occupant, "endsBy" | "yieldsTo">;
 /** A task that has only revocable resources delays no hold. */
 function isInTheWay({ resources, executorId }: Task): boolean {
   return executorId !== null || !resources.every(isRevocable);
-}
-
-function hasOnlyEndlessTasks(framework: Framework): boolean {
-  return runsServices(framework) && ![...tasksWithTerms(framework)].some(isTimed);
 }
 
 export class Occupancy {
@@ -74,13 +70,11 @@ export class Occupancy {
   }
 
   #list(agentId: AgentId, skipsEndless: boolean): readonly Occupant[] {
-    const cache = skipsEndless ? this.#knownEnding : this.#known;
-    const known = cache.get(agentId);
-    if (known !== undefined) return known;
-    const occupants = this.#running(agentId, skipsEndless);
-    if (this.#granted.has(agentId)) pushAll(occupants, this.#starting(agentId));
-    cache.set(agentId, occupants);
-    return occupants;
+    return getOrSet(skipsEndless ? this.#knownEnding : this.#known, agentId, () => {
+      const occupants = this.#running(agentId, skipsEndless);
+      if (this.#granted.has(agentId)) pushAll(occupants, this.#starting(agentId));
+      return occupants;
+    });
   }
 
   /** A task that has survived its kill and its time limit has broken that promise. */
@@ -94,9 +88,11 @@ export class Occupancy {
   }
 
   #neverEnds(framework: Framework): boolean {
-    const isEndless = this.#isEndless.get(framework) ?? hasOnlyEndlessTasks(framework);
-    this.#isEndless.set(framework, isEndless);
-    return isEndless;
+    return getOrSet(
+      this.#isEndless,
+      framework,
+      () => runsServices(framework) && ![...tasksWithTerms(framework)].some(isTimed),
+    );
   }
 
   #running(agentId: AgentId, skipsEndless: boolean): Occupant[] {

@@ -2,6 +2,7 @@
 // the accounting ledger, so it has no state of its own and is the same after a failover or a compaction.
 import { type Resources, WEIGHT_MILLIS_DEFAULT } from "../../../allocator/index.ts";
 import { asId, type RoleName } from "../../../kernel/ids.ts";
+import { getOrSet } from "../../../kernel/lists.ts";
 import { accountedUser } from "../../accounting/consumers.ts";
 import { openPeriods } from "../../accounting/hours.ts";
 import { HOUR_MS } from "../../accounting/limits.ts";
@@ -9,7 +10,7 @@ import { type Amounts, addAmounts, addScalars, noAmounts, type Period } from "..
 import { totalOf } from "../../accounting/rows.ts";
 import type { ClusterState, Framework } from "../../model.ts";
 import { topLevelRole } from "../../namespaces/held.ts";
-import { pairsOf, setPair } from "../../pairs.ts";
+import { pairsOf } from "../../pairs.ts";
 import { USAGE_HALF_LIFE_HOURS } from "../limits.ts";
 
 export interface User {
@@ -157,13 +158,12 @@ function decayAfter(hours: number): number {
 
 /** A namespace does not inherit the usage of an earlier one with its name. */
 function sumsOf(period: Period): Sums {
-  const known = OF_PERIODS.get(period);
-  if (known !== undefined) return known;
-  const sums: Sums = new Map();
-  for (const { namespace, isFormer, rows } of period.namespaces)
-    if (isFormer !== true) for (const row of rows) addAmounts(entryOf(sums, namespace, row.user), row);
-  OF_PERIODS.set(period, sums);
-  return sums;
+  return getOrSet(OF_PERIODS, period, () => {
+    const sums: Sums = new Map();
+    for (const { namespace, isFormer, rows } of period.namespaces)
+      if (isFormer !== true) for (const row of rows) addAmounts(entryOf(sums, namespace, row.user), row);
+    return sums;
+  });
 }
 
 function addSums(sums: Sums, added: Sums, factor: number): void {
@@ -172,9 +172,6 @@ function addSums(sums: Sums, added: Sums, factor: number): void {
 }
 
 function entryOf(sums: Sums, team: string, name: string): Amounts {
-  const known = sums.get(team)?.get(name);
-  if (known !== undefined) return known;
-  const amounts = noAmounts();
-  setPair(sums, team, name, amounts);
-  return amounts;
+  const users = getOrSet(sums, team, () => new Map());
+  return getOrSet(users, name, noAmounts);
 }

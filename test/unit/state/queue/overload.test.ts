@@ -35,7 +35,7 @@ it.each([
 
 it("rescinds offers only on the agent where other work has victims", () => {
   const cluster = new PreemptingCluster();
-  const agentIds = [cluster.cpuAgent(4), cluster.cpuAgent(1), cluster.cpuAgent(1)];
+  const agentIds = [cluster.cpuAgent(4), cluster.cpuAgent(1), cluster.cpuAgent(1)] as const;
   const [slow, large, borrower] = [cluster.team("a"), cluster.team("b"), cluster.team("c")];
   cluster.run(borrower, agentIds[0], { victim: 3 });
   cluster.quota("a", { cpus: 3 });

@@ -25,7 +25,7 @@ const limited = (count: number, ms: number | null, more = {}) => ({
   endsBy: ms === null ? null : NOW + ms,
   launchedAt: NOW,
   task: { wire: {} },
-  yieldsTo: () => false,
+  yieldsTo: (_holdId: number) => false,
   ...more,
 });
 const unlimited = (count: number, ageMs = 0, more = {}) =>

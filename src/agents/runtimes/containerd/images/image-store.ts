@@ -8,6 +8,7 @@ import { OutgoingClient } from "../../../../http/outgoing/client.ts";
 import { ociArchitecture } from "../../../../kernel/agents/architecture.ts";
 import { Semaphore } from "../../../../kernel/concurrency/semaphore.ts";
 import { errorMessage } from "../../../../kernel/errors.ts";
+import { getOrSet } from "../../../../kernel/lists.ts";
 import { namespaceOwner } from "../../../../kernel/namespaced-names.ts";
 import type { ImagePeers, LocalImages } from "../../../images/local-images.ts";
 import { RuntimeFailure, type WithoutSlot } from "../../../runtime.ts";
@@ -210,9 +211,7 @@ async function prune(
 function singleFlight<T>(work: (key: string) => Promise<T>): (key: string) => Promise<T> {
   const running = new Map<string, Promise<T>>();
   return (key) => {
-    const found = running.get(key) ?? work(key).finally(() => running.delete(key));
-    running.set(key, found);
-    return found;
+    return getOrSet(running, key, () => work(key).finally(() => running.delete(key)));
   };
 }
 

@@ -1,4 +1,5 @@
 // The runs that have tasks waiting for an offer. They are kept in sorted groups, so that no step visits all of them.
+import { getOrSet } from "../../../../kernel/lists.ts";
 import { describeTask } from "../../definitions/demand.ts";
 import type { Run, RunGroup, RunQueue } from "../model.ts";
 import { indexAfter } from "./run-group.ts";
@@ -43,9 +44,7 @@ export class WaitingRuns implements RunQueue {
     const task = { ...needs, ...(createdBy !== undefined && { owner: createdBy }) };
     const key = JSON.stringify(task);
     const hasVolumes = (task.namedVolumes ?? []).length > 0;
-    const group = this.#groups.get(key) ?? { key, task, hasVolumes, runs: [] };
-    this.#groups.set(key, group);
-    return group;
+    return getOrSet(this.#groups, key, () => ({ key, task, hasVolumes, runs: [] }));
   }
 
   #leaveGroup(id: string): void {

@@ -1,4 +1,5 @@
 // Turns a pod's required affinity and anti-affinity to other pods into requirements on a node's labels.
+import { getOrSet } from "../../../../kernel/lists.ts";
 import { matchesLabels } from "../../client/label-selectors.ts";
 import type { NodeSelectorRequirement, Pod, PodAffinityTerm } from "../../client/types.ts";
 import { executorsOf, hasEnded } from "../lookups.ts";
@@ -48,9 +49,7 @@ export class PodAffinity {
 
   census(owner: Pod, term: PodAffinityTerm): Census {
     const key = JSON.stringify([owner.metadata.namespace, term]);
-    const census = this.#censuses.get(key) ?? takeCensus(this.#state, owner, term);
-    this.#censuses.set(key, census);
-    return census;
+    return getOrSet(this.#censuses, key, () => takeCensus(this.#state, owner, term));
   }
 }
 

@@ -1,5 +1,6 @@
 // The short list of apps that an ingress reads. Every agent may run one, so the work is shared, and a list is sent only once.
-import { createHash } from "node:crypto";
+import { sha256Hex } from "../../../../contract/sha256.ts";
+import { getOrSet } from "../../../../kernel/lists.ts";
 import { json, jsonPieces, type Reply } from "../../../shared/api/reply.ts";
 import { INGRESS_LABEL } from "../../core/settings/labels.ts";
 import type { AppDefinition } from "../../definitions/types.ts";
@@ -24,15 +25,12 @@ const RENDERED = new WeakMap<ServicesState, Map<string, Rendered>>();
  * @param known the digest of the list that the client has
  */
 export function ingressReply(state: ServicesState, apps: readonly AppDefinition[], known: string): Reply {
-  const cache = RENDERED.get(state) ?? new Map<string, Rendered>();
-  RENDERED.set(state, cache);
+  const cache = getOrSet(RENDERED, state, () => new Map<string, Rendered>());
   const all = apps.map((app) => {
     const key = `${app.id} ${app.version}`;
-    const rendered = cache.get(key) ?? render(state, app);
-    cache.set(key, rendered);
-    return rendered;
+    return getOrSet(cache, key, () => render(state, app));
   });
-  const digest = digestOf(all.map((each) => each.digest).join());
+  const digest = sha256Hex(all.map((each) => each.digest).join());
   if (digest === known) return json({ digest });
   return jsonPieces([`{"digest":"${digest}","apps":[`, all.map(({ text }) => text).join(), "]}"]);
 }
@@ -58,9 +56,5 @@ function render(state: ServicesState, app: AppDefinition): Rendered {
       .flatMap(({ place, tasks }) => (place === undefined ? [] : Object.values(tasks)))
       .map((task) => ({ id: task.id, state: taskStateOf(task) })),
   });
-  return { text, digest: digestOf(text) };
-}
-
-function digestOf(text: string): string {
-  return createHash("sha256").update(text).digest("hex");
+  return { text, digest: sha256Hex(text) };
 }

@@ -1,5 +1,6 @@
 // Plans the steps of a deployment as Marathon does: stop deleted run specs, create new ones with no instances, then
 // scale and restart in dependency order.
+import { getOrSet } from "../../../../kernel/lists.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { DeploymentAction, DeploymentActionName, DesiredState, Group, RunSpec } from "../../model.ts";
 import { configVersionOf, instanceCountOf } from "../run-spec.ts";
@@ -126,11 +127,9 @@ class DependencyGraph {
   /** Expands an id to the run spec itself, or to all run specs in the group. */
   private expand(id: PathId): readonly PathId[] {
     if (this.desired.specs.has(id)) return [id];
-    const cached = this.expanded.get(id);
-    if (cached !== undefined) return cached;
-    const found = [...this.desired.specs.keys()].filter((each) => isInside(each, id));
-    this.expanded.set(id, found);
-    return found;
+    return getOrSet(this.expanded, id, () =>
+      [...this.desired.specs.keys()].filter((each) => isInside(each, id)),
+    );
   }
 }
 

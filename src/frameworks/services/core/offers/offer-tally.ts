@@ -1,4 +1,5 @@
 // Offer statistics for the launch queue: why offers did not match a run spec.
+import { getOrSet } from "../../../../kernel/lists.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { OfferStatistics, Rejections, RejectReason, UnusedOffer } from "../../model.ts";
 import { UNUSED_OFFERS_MAX } from "../limits.ts";
@@ -25,11 +26,7 @@ export class OfferTallies {
   /** Returns the run spec's tally for updating, and invalidates the cached statistics. */
   of(id: PathId): OfferTally {
     this.cached = undefined;
-    const existing = this.tallies.get(id);
-    if (existing !== undefined) return existing;
-    const tally = new OfferTally();
-    this.tallies.set(id, tally);
-    return tally;
+    return getOrSet(this.tallies, id, () => new OfferTally());
   }
 
   unusedOffersOf(id: PathId): readonly UnusedOffer[] {

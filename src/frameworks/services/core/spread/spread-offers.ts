@@ -1,6 +1,7 @@
 // Spreads queued instances over one batch of offers. Agents that are missing from the batch compete as well: an instance
 // that belongs on one of them stays queued for a moment, so that the first offer does not get all replicas.
 
+import { getOrSet } from "../../../../kernel/lists.ts";
 import type { Needs } from "../../../../placement/needs.ts";
 import type { Peers } from "../../../../placement/peers.ts";
 import { type Attempt, spreadOver } from "../../../../placement/rank.ts";
@@ -103,9 +104,7 @@ export class SpreadOffers {
   }
 
   #absentFor(role: string): AbsentAgents {
-    const absent = this.#absentByRole.get(role) ?? new AbsentAgents(this.#core.agents, this.#offers, role);
-    this.#absentByRole.set(role, absent);
-    return absent;
+    return getOrSet(this.#absentByRole, role, () => new AbsentAgents(this.#core.agents, this.#offers, role));
   }
 
   #wait(spec: RunSpec, awaited: Set<string>): void {

@@ -53,7 +53,7 @@ it("sends all apps once, and then only changes and heartbeats", async () => {
   const stream = await open();
   const lines = createInterface(stream)[Symbol.asyncIterator]();
   const next = async () => {
-    const { apps, removed } = JSON.parse((await lines.next()).value);
+    const { apps, removed } = JSON.parse((await lines.next()).value ?? "");
     return [countsOf(apps), removed];
   };
   expect([await next(), await next()]).toEqual([

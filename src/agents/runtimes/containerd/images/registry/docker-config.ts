@@ -3,6 +3,7 @@
 import { readFile } from "node:fs/promises";
 import { homedir } from "node:os";
 import { join } from "node:path";
+import { isNonEmptyString } from "../../../../../kernel/is-object.ts";
 import { attempt, ProgramTimeout } from "../../../../programs/run.ts";
 import { CREDENTIAL_HELPER_MS } from "../../../limits.ts";
 
@@ -108,10 +109,6 @@ async function runCredentialHelper(name: string, address: string): Promise<Crede
   return user === "<token>"
     ? { kind: "identity", token: secret }
     : { kind: "password", user, password: secret };
-}
-
-function isNonEmptyString(value: unknown): value is string {
-  return typeof value === "string" && value !== "";
 }
 
 function objectOf(value: unknown): Json {
