@@ -8,15 +8,15 @@ import { reference } from "../suite/table.ts";
 
 const { nodes } = parseOptions(
   "Measures the CPU time and memory of Kubernetes' control plane, with emulated nodes and pods.",
-  { nodes: [400, "the number of emulated nodes"] },
+  { nodes: ["400,1000", "the numbers of emulated nodes, one for each cluster"] },
 );
-if (!Number.isInteger(nodes) || nodes < 1) throw new Error("--nodes must be a positive integer");
+const sizes = nodes.split(",").map(Number);
+if (!sizes.every((size) => Number.isInteger(size) && size > 0))
+  throw new Error(`--nodes needs positive integers, not '${nodes}'`);
 const cleanup = createCleanup();
 for (const signal of ["SIGINT", "SIGTERM"])
   process.once(signal, () => void cleanup.run().then(() => process.exit(1)));
-const totals = await runWithKubernetes<Totals>(
-  join(import.meta.dirname, "cluster", "main.ts"),
-  nodes,
-  cleanup,
-);
-report(totalsTable("scale-kubernetes", [totals], reference));
+const program = join(import.meta.dirname, "cluster", "main.ts");
+const totals: Totals[] = [];
+for (const size of sizes) totals.push(await runWithKubernetes<Totals>(program, size, cleanup));
+report(totalsTable("scale-kubernetes", totals, reference));

@@ -67,7 +67,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   {
     name: "scale-kubernetes",
     about: "Kubernetes' control plane with the nodes and services of scale",
-    seconds: 340,
+    seconds: 900,
     tables: ["scale-kubernetes"],
   },
   {
