@@ -91,6 +91,8 @@ export const STABLE_MS_MAX = 600_000;
 
 /** The default shutdown delay of an app with Traefik labels. It covers polls 1 s apart and Traefik's 2 s throttle. */
 export const TRAEFIK_SHUTDOWN_DELAY_SECONDS = 5;
+/** The same for an app behind the ingress. It covers the stream of routes, and short requests that are in progress. */
+export const INGRESS_SHUTDOWN_DELAY_SECONDS = 1;
 /** The attempts of a restart policy with a window. An instance stores the time of each. */
 export const WINDOW_ATTEMPTS_MAX = 1_000;
 /** The shortest delay after the master refused a launch, whatever the definition's backoff. */

@@ -1,5 +1,5 @@
-// The time between an instance's removal from load balancers and its KILL. Traefik and the ingress poll for backends,
-// so they keep sending requests to a removed instance for a moment.
+// The time between an instance's removal from load balancers and its KILL. Traefik and the ingress keep sending
+// requests to a removed instance for a moment.
 
 import type { RunSpec } from "../../model.ts";
 import { settingsOf } from "../settings/settings.ts";

@@ -6,7 +6,8 @@ import { SHUTDOWN_DELAY_SECONDS_MAX } from "../../../../contract/limits.ts";
 import { PRIORITY_LABEL } from "../../../../contract/priority-label.ts";
 import { HANDOVER_LABEL } from "../../../../kernel/declarations/handover-label.ts";
 import type { KVLabels } from "../../../shared/definitions/types.ts";
-import { TRAEFIK_SHUTDOWN_DELAY_SECONDS } from "../limits.ts";
+import type { AppDefinition } from "../../definitions/types.ts";
+import { INGRESS_SHUTDOWN_DELAY_SECONDS, TRAEFIK_SHUTDOWN_DELAY_SECONDS } from "../limits.ts";
 
 export const CANARY_LABEL = "TEPUI_CANARY";
 export const PROMOTE_AFTER_LABEL = "TEPUI_PROMOTE_AFTER_SECONDS";
@@ -60,11 +61,17 @@ export interface RestartPolicy {
   readonly concurrency: number;
 }
 
-/** @param mayBeRouted Traefik reads the labels of apps only */
-export function parseLabels(labels: KVLabels, mayBeRouted: boolean): LabelSettings {
+/** If an update stops an instance before it starts the next, the ingress's delay would only lengthen the outage. */
+function defaultShutdownDelaySeconds({ labels = {}, upgradeStrategy }: AppDefinition): number {
+  if (isRouted(labels)) return TRAEFIK_SHUTDOWN_DELAY_SECONDS;
+  const startsFirst = upgradeStrategy?.maximumOverCapacity !== 0;
+  return startsFirst && readLabel(labels, INGRESS_LABEL) === true ? INGRESS_SHUTDOWN_DELAY_SECONDS : 0;
+}
+
+/** @param app undefined for a pod, to which neither Traefik nor the ingress routes */
+export function parseLabels(labels: KVLabels, app: AppDefinition | undefined): LabelSettings {
   const shutdownDelaySeconds =
-    readLabel(labels, "TEPUI_SHUTDOWN_DELAY_SECONDS") ??
-    (mayBeRouted && isRouted(labels) ? TRAEFIK_SHUTDOWN_DELAY_SECONDS : 0);
+    readLabel(labels, "TEPUI_SHUTDOWN_DELAY_SECONDS") ?? (app ? defaultShutdownDelaySeconds(app) : 0);
   return {
     rollout: {
       canaries: readLabel(labels, CANARY_LABEL) ?? 0,

@@ -110,7 +110,7 @@ const PARSED = new WeakMap<RunSpec["definition"], ServiceSettings>();
 export function settingsOf({ kind, definition }: RunSpec): ServiceSettings {
   const known = PARSED.get(definition);
   if (known !== undefined) return known;
-  const labels = parseLabels(definition.labels ?? {}, kind === "app");
+  const labels = parseLabels(definition.labels ?? {}, kind === "app" ? definition : undefined);
   const settings = {
     ...labels,
     ...(kind === "app" ? parseApp(definition) : parsePod(definition)),

@@ -37,6 +37,16 @@ test.each([
   for (const spec of [app({ labels }), pod({ labels })]) expect(settingsOf(spec)).toMatchObject(expected);
 });
 
+test("an app behind the ingress has a shutdown delay, unless its updates stop an instance first", () => {
+  const labels = { TEPUI_INGRESS: "true" };
+  const delayOf = (fields) => settingsOf(app(fields)).shutdownDelayMs;
+  expect(delayOf({})).toBe(0);
+  expect(delayOf({ labels })).toBe(1_000);
+  expect(delayOf({ labels: { ...labels, "traefik.enable": "true" } })).toBe(5_000);
+  expect(delayOf({ labels: { ...labels, TEPUI_SHUTDOWN_DELAY_SECONDS: "0" } })).toBe(0);
+  expect(delayOf({ labels, upgradeStrategy: { minimumHealthCapacity: 0, maximumOverCapacity: 0 } })).toBe(0);
+});
+
 test("the fields of an app and of a pod", () => {
   const upgrade = { minimumHealthCapacity: 0.5, maximumOverCapacity: 0 };
   const shared = { priority: 3, labels: { TEPUI_PRIORITY: "9" } };
