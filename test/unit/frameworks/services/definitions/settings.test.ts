@@ -39,7 +39,7 @@ test.each([
 
 test("an app behind the ingress has a shutdown delay, unless its updates stop an instance first", () => {
   const labels = { TEPUI_INGRESS: "true" };
-  const delayOf = (fields) => settingsOf(app(fields)).shutdownDelayMs;
+  const delayOf = (fields: Parameters<typeof app>[0]) => settingsOf(app(fields)).shutdownDelayMs;
   expect(delayOf({})).toBe(0);
   expect(delayOf({ labels })).toBe(1_000);
   expect(delayOf({ labels: { ...labels, "traefik.enable": "true" } })).toBe(5_000);
