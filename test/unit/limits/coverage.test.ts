@@ -70,6 +70,7 @@ const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
   UNUSED_GRANTS_MAX: "state/preemption/unused-grants.test.ts",
   RESTART_HOLDS_MAX: "state/queue/restart-holds.test.ts",
   RESTART_HOLDS_PER_TOP_ROLE_MAX: "state/queue/restart-holds.test.ts",
+  INGRESS_STREAMS_MAX: "frameworks/services/api/route-feed.test.ts",
   HOLDS_MAX: "state/queue/bounds.test.ts",
   HOLDS_PER_TOP_ROLE_MAX: "state/queue/bounds.test.ts",
   BUDGET_PREFIXES_MAX: "api/scheduler/request.test.ts",

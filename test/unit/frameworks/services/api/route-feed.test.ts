@@ -1,11 +1,13 @@
 // An ingress follows its routes in a stream, over a real socket.
 // Guards: access.
 import { createInterface } from "node:readline";
-import { afterEach, expect, it, vi } from "vitest";
+import { afterEach, expect, it, onTestFinished, vi } from "vitest";
 import { requestStream } from "../../../../../src/cli/client/http.ts";
 import { watchApps } from "../../../../../src/cli/client/ingress-routes.ts";
+import { RouteFeed } from "../../../../../src/frameworks/services/api/route-feed.ts";
 import { createServicesApi, type ServicesApi } from "../../../../../src/frameworks/services/api/server.ts";
 import { defaultSettings } from "../../../../../src/frameworks/services/definitions/index.ts";
+import { INGRESS_STREAMS_MAX } from "../../../../../src/frameworks/services/ingress/limits.ts";
 import { type IngressApp, ROUTES_TYPE } from "../../../../../src/frameworks/services/ingress/targets.ts";
 import type { Authorizer } from "../../../../../src/frameworks/shared/auth/gate.ts";
 import { nodeClock } from "../../../../../src/host/node/clock.ts";
@@ -82,6 +84,23 @@ it("an ingress polls once for each term, and forgets the apps of the earlier one
   await until(apps, ["/shop/web 0"]);
   await until(apps, ["/shop/web 0"]);
   await apps.return(undefined);
+});
+
+it("an ingress beyond INGRESS_STREAMS_MAX gets no stream, and polls", async () => {
+  const { open, watch, setState } = await listen();
+  // So many sockets would exceed the usual limit on open files.
+  const size = vi.spyOn(RouteFeed.prototype, "size", "get").mockReturnValue(INGRESS_STREAMS_MAX - 1);
+  onTestFinished(() => size.mockRestore());
+  const last = await open();
+  expect(last.statusCode).toBe(200);
+  size.mockReturnValue(INGRESS_STREAMS_MAX);
+  expect((await open()).statusCode).toBe(503);
+  const apps = watch();
+  await until(apps, ["/bank/db 0", "/shop/web 1"]);
+  setState([DB]);
+  expect(countsOf((await apps.next()).value)).toEqual(["/bank/db 0"]);
+  await apps.return(undefined);
+  last.destroy();
 });
 
 it.each([
