@@ -119,6 +119,7 @@ export class ConstraintCache {
     this.#cycle++;
     this.#work = 0;
     this.#behind = false;
+    this.#addSlots = undefined;
     if (this.#slots.size > 2 * agents.size + INITIAL_CAPACITY) this.#clear();
     if (inUse.length === 0) return;
     for (const constraints of inUse) this.#touch(this.keyOf(constraints));

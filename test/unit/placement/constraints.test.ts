@@ -282,3 +282,16 @@ describe("the constraint cache", () => {
     expect(cache.evaluations).toBe(100);
   });
 });
+
+it("the cache does not read the agents of an earlier cycle, even if that cycle needed no slot", () => {
+  const [cache, read] = [new ConstraintCache(), [] as string[]];
+  const [earlier, current] = ["earlier", "current"] as AgentId[] as [AgentId, AgentId];
+  const propertiesOf = (agentId: AgentId) => {
+    read.push(agentId);
+    return agentProperties({});
+  };
+  cache.startCycle(new Map([[earlier, null]]), propertiesOf, [singleConstraint({ kind: "exists" })]);
+  cache.startCycle(new Map([[current, null]]), propertiesOf, []);
+  cache.slotOf(current, agentProperties({}));
+  expect(read).toEqual([]);
+});
