@@ -106,7 +106,7 @@ export class Ingress {
     return upstream.once("close", () => this.#upstreams.delete(upstream));
   }
 
-  /** Tries all targets, starting with the next in turn. If all fail, retries after the next poll. */
+  /** Tries all targets, starting with the next in turn. If all fail, retries when new routes may have arrived. */
   async #connect(client: Socket, port: number, pool: TargetPool): Promise<Socket | undefined> {
     const connectTo = (target: Target) =>
       pool.connect(target).then(
