@@ -65,8 +65,21 @@ const STORES: Readonly<Record<string, readonly [string, Encode]>> = {
   kubernetesPod: ["kubernetes-dev", encodeKubernetes],
 };
 
-/** The generated apps with these labels may have a network that drops them. */
-const PORT_LABELS = [
+/** A generated app may drop these labels because of its network, and these options because of its provider. */
+const APPS = [
+  {
+    id: "/db",
+    container: {
+      docker: { image: "db" },
+      volumes: [
+        {
+          containerPath: "/data",
+          mode: "RW",
+          external: { name: "data", provider: "dvdi", options: { "dvdi/driver": "local" } },
+        },
+      ],
+    },
+  },
   { id: "/web", cmd: "serve", portDefinitions: [{ labels: {} }] },
   {
     id: "/web",
@@ -98,7 +111,8 @@ function plant(value: unknown, path: readonly string[], form: (value: string) =>
     return name === undefined && typeof value === "string" ? form(value) : value;
   // A user may call a variable or a label like a field that is kept.
   const first = rest.length === 0 ? "" : Object.values(value)[0];
-  if (name === "*") return { ...value, name: plant(first, rest, form) };
+  const key = "dvdi/driver" in value ? "dvdi/name" : "name";
+  if (name === "*") return { ...value, [key]: plant(first, rest, form) };
   return name in value ? { ...value, [name]: plant(value[name], rest, form) } : value;
 }
 
@@ -194,7 +208,7 @@ it.each([
   for (const field of fields) {
     const results = await runUntilLaunched(
       kind,
-      planted([...(kind === "app" ? PORT_LABELS : []), ...definitions], field, isValid),
+      planted([...(kind === "app" ? APPS : []), ...definitions], field, isValid),
     );
     if (results.some(({ isLaunched }) => isLaunched)) launches++;
     // A field whose marker never reached the log is unproven, so it is listed too. Most of a pod stays in Kubernetes' objects.
