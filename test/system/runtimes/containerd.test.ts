@@ -1,7 +1,8 @@
 // Guards: access.
-import { execFile } from "node:child_process";
+import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
+import { existsSync } from "node:fs";
+import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
@@ -18,6 +19,7 @@ import { openSession } from "../../../src/agents/runtimes/containerd/session.ts"
 import { MAX_MESSAGE_BYTES, OUTPUT_BLOCK_BYTES } from "../../../src/agents/runtimes/limits.ts";
 import { readStat } from "../../../src/agents/runtimes/proc.ts";
 import { buildBusyboxArchive } from "../../../src/host/containers/busybox-image.ts";
+import { assertDefined } from "../../../src/kernel/assert.ts";
 import { silentLogger } from "../../../src/kernel/ports.ts";
 import { ensurePrograms } from "../../support/programs.ts";
 import { describeRuntime } from "./conformance.ts";
@@ -26,6 +28,7 @@ import {
   createWorkspace,
   eventually,
   newContainerId,
+  processRuns,
   readOutput,
   realClock,
   startWatched,
@@ -36,6 +39,8 @@ const run = promisify(execFile);
 const directory = await mkdtemp(join(tmpdir(), "tepui-ctd-"));
 const image = join(directory, "a folder to be made", "busybox.tar");
 const common = { directory: join(directory, "daemon"), logger: silentLogger, clock: realClock };
+/** While the file `barrier-COMMAND` exists, that command of runc waits. It fails if the file is emptied. */
+const barrier = join(directory, "barrier");
 let daemon: ContainerdDaemon;
 
 beforeAll(async () => {
@@ -85,6 +90,72 @@ describe("containerd", () => {
     expect((await exitOf(recovered.id)).waitStatus).toBe(9);
     for (const { id } of [recovered, orphan]) await runtime.remove(id);
     expect(await runtime.list()).toEqual([]);
+    await runtime.stop();
+  });
+
+  test("recovers running, paused and exited containers whose shims do not respond", async () => {
+    const first = await startWatched(makeRuntime(plan()));
+    const launch = async () => {
+      const spec = await workspace.spec({ image, argv: ["/bin/sleep", "1000"] });
+      const { pid } = await first.runtime.launch(spec);
+      return { id: spec.id, pid, shim: assertDefined(await readStat(pid), "the process").parent };
+    };
+    const all = [await launch(), await launch(), await launch()] as const;
+    const [running, paused, exited] = all;
+    await first.runtime.controls?.(paused.id)?.pause();
+    await first.runtime.stop();
+    const { runtime, exitOf, exits } = await startWatched(makeRuntime(plan()));
+    for (const { shim } of all) process.kill(shim, "SIGSTOP");
+    process.kill(exited.pid, "SIGKILL");
+    // A removal would wait for the shims.
+    const recovering = Promise.all(all.map(({ id }) => runtime.recover(id)));
+    await Promise.race([recovering, sleep(20_000, undefined, { ref: false })]).finally(() => {
+      for (const { shim } of all) process.kill(shim, "SIGCONT");
+    });
+    expect(await recovering).toEqual(all.map(({ id, pid }) => ({ id, pid })));
+    expect((await exitOf(exited.id)).waitStatus).toBe(9);
+    const check = await workspace.spec({ image, argv: ["/bin/true"], inside: paused.id });
+    await expect(runtime.launch(check)).rejects.toThrow(/paused/);
+    await runtime.controls?.(paused.id)?.resume();
+    await runtime.launch(check);
+    await runtime.remove(check.id);
+    await runtime.controls?.(running.id)?.pause();
+    await expect(runtime.launch({ ...check, inside: running.id })).rejects.toThrow(/paused/);
+    expect(processRuns(running.pid)).toBe(true);
+    expect(exits.map(({ id }) => id)).not.toContain(running.id);
+    for (const { id } of all) await runtime.remove(id);
+    await runtime.stop();
+  });
+
+  test("keeps a container whose exec was starting when the agent was killed, and removes the exec", async () => {
+    const outer = await workspace.spec({ image, argv: ["/bin/sleep", "1000"] });
+    const argv = ["/bin/sh", "-c", ": > started; exec sleep 4321"];
+    const inner = { ...outer, id: newContainerId(), argv, inside: outer.id, io: { terminal: null } };
+    await rm(await killAgentDuring("exec", [outer, inner]));
+    await eventually(() => existsSync(join(outer.sandbox, "started")));
+    const { runtime, exitOf } = await startWatched(makeRuntime(plan()));
+    const found = await Promise.all([runtime.recover(outer.id), runtime.recover(inner.id, outer.id)]);
+    expect(found).toMatchObject([{ id: outer.id }, "gone"]);
+    const check = { ...outer, id: newContainerId(), argv: ["/bin/sh", "-c", "ps > list"], inside: outer.id };
+    await runtime.launch(check);
+    await exitOf(check.id);
+    const processes = await readFile(join(outer.sandbox, "list"), "utf8");
+    expect([processes.includes("sleep 1000"), processes.includes("sleep 4321")]).toEqual([true, false]);
+    expect(await readdir(join(plan().directory, "pipes"))).not.toContain(inner.id);
+    for (const { id } of [check, outer]) await runtime.remove(id);
+    await runtime.stop();
+  });
+
+  test("ends a container that turns out not to have started after its agent was killed", async () => {
+    const spec = await workspace.spec({ image, argv: ["/bin/sleep", "1000"] });
+    const file = await killAgentDuring("start", [spec]);
+    const { runtime, exitOf } = await startWatched(makeRuntime(plan()));
+    const found = await runtime.recover(spec.id);
+    await writeFile(file, "");
+    expect(found).toMatchObject({ id: spec.id });
+    expect((await exitOf(spec.id)).waitStatus).toBe(9);
+    await rm(file);
+    await runtime.remove(spec.id);
     await runtime.stop();
   });
 
@@ -331,6 +402,18 @@ describe("containerd", () => {
   });
 });
 
+/** Launches the containers in an agent, and kills it when runc gets the command. Returns that command's barrier. */
+async function killAgentDuring(command: string, specs: readonly ContainerSpec[]): Promise<string> {
+  const file = `${barrier}-${command}`;
+  await writeFile(file, "");
+  const args = [plan(), specs].map((each) => JSON.stringify(each));
+  const agent = spawn(process.execPath, [join(import.meta.dirname, "agent-child.ts"), ...args]);
+  await eventually(async () => (await readFile(file, "utf8")) !== "");
+  agent.kill("SIGKILL");
+  await once(agent, "exit");
+  return file;
+}
+
 /**
  * Emulates containerd 1.7 and later, which at startup deletes the shim of an exited container. That version cannot be
  * installed here.
@@ -351,6 +434,10 @@ async function standInForNewerRunc(dir: string): Promise<void> {
   const script = `#!/bin/sh
 for word; do
   shift
+  file="${barrier}-$word"
+  [ ! -e "$file" ] || echo reached > "$file"
+  while [ -s "$file" ]; do sleep 0.02; done
+  [ ! -e "$file" ] || exit 1
   [ "$word" = --all ] || set -- "$@" "$word"
 done
 exec ${stdout.trim()} "$@"

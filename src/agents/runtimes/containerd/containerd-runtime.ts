@@ -116,8 +116,8 @@ interface TrackedContainer {
   readonly pid: number;
   ended: boolean;
   outOfMemory: ContainerExit["outOfMemory"];
-  /** Resolves to whether the container is paused, after the latest request to change that. */
-  isPaused?: Promise<boolean>;
+  /** The latest request to pause or resume it. Set if the container may be paused. */
+  pauseChange?: Promise<void>;
 }
 
 /** Serialized, because containerd rejects a change to the state that a task already has. */
@@ -127,14 +127,12 @@ async function setPaused(
   tracked: TrackedContainer,
   wanted: boolean,
 ): Promise<void> {
-  const before = tracked.isPaused ?? Promise.resolve(false);
-  const change = before.then(async (isPaused) => {
-    if (isPaused !== wanted)
+  const change = async () => {
+    if ((await findTask(session, id))?.status !== (wanted ? "PAUSED" : "RUNNING"))
       await session.connection.call(wanted ? pauseTask : resumeTask, { containerId: id });
-    return wanted;
-  });
-  tracked.isPaused = change.catch(() => before);
-  await change;
+  };
+  tracked.pauseChange = tracked.pauseChange?.then(change, change) ?? change();
+  await tracked.pauseChange;
 }
 
 /** A frozen process acts on no signal, with cgroup v1 not even on SIGKILL. */
@@ -143,7 +141,7 @@ async function resumeIfPaused({ session, containers }: RuntimeState, id: Contain
   // An earlier agent process may have paused an orphan.
   if (tracked === undefined)
     await session.connection.call(resumeTask, { containerId: id }).catch(() => undefined);
-  else if (tracked.isPaused !== undefined && !tracked.ended)
+  else if (tracked.pauseChange !== undefined && !tracked.ended)
     await setPaused(session, id, tracked, false).catch(() => undefined);
 }
 
@@ -300,7 +298,7 @@ class ContainerdRuntime implements Runtime {
   recover(id: ContainerId, inside?: ContainerId): Promise<ContainerStarted | "gone"> {
     return this.#guarded(async (state) => {
       if (inside !== undefined) {
-        await state.execs.killAndDelete(id, inside);
+        await state.execs.removeLeftover(id, inside);
         return "gone";
       }
       const tracked = state.containers.get(id);
@@ -315,17 +313,18 @@ class ContainerdRuntime implements Runtime {
       }
       const task = await this.#findStartingTask(state, id, record);
       if (task?.status === "STOPPED") return this.#track(state, id, task.pid, task.exitStatus);
-      if (task !== undefined && task.status !== "CREATED" && task.status !== "UNKNOWN") {
+      // containerd reports UNKNOWN and no PID if a shim is busy for two seconds. Its container may well be running.
+      const pid = task?.pid || (record?.stage === "running" ? record.pid : 0);
+      if (task !== undefined && task.status !== "CREATED" && pid > 0) {
         await state.session.sockets.resume(id).catch((error: unknown) => {
           this.#options.logger.warn("runtime.docker-socket-not-resumed", { id, error });
         });
-        const started = this.#track(state, id, task.pid, undefined);
+        const started = this.#track(state, id, pid, undefined);
         const recovered = state.containers.get(id);
-        if (recovered !== undefined && task.status !== "RUNNING") recovered.isPaused = Promise.resolve(true);
+        if (recovered !== undefined && task.status !== "RUNNING") recovered.pauseChange = Promise.resolve();
         return started;
       }
-      if (task === undefined && record?.stage === "running")
-        return await this.#trackLost(state, id, record.pid);
+      if (task === undefined && pid > 0) return await this.#trackLost(state, id, pid);
       await this.#removeAll(state, id);
       return "gone";
     });
@@ -603,6 +602,8 @@ class ContainerdRuntime implements Runtime {
         const task = found.get(id) ?? (await findTask(state.session, id));
         if (task === undefined) await this.#onTaskGone(state, id, tracked);
         else if (task.status === "STOPPED") this.#onExit(state, id, task.exitStatus);
+        // An earlier agent process exited before it started the task.
+        else if (task.status === "CREATED") await signalContainer(state.session, id, "SIGKILL");
       }
     };
     compare()

@@ -1,7 +1,7 @@
 // Runs additional processes in a container through containerd's Exec: interactive sessions and checks. They stop with
 // the container, and also with the agent, which holds their streams.
 
-import { mkdir, readdir, readFile, rm, unlink, writeFile } from "node:fs/promises";
+import { constants, mkdir, open, readdir, readFile, unlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { PassThrough, type Readable } from "node:stream";
 import { capabilitiesOf, withAllCapabilities } from "../../../contract/container-options/capabilities.ts";
@@ -86,17 +86,23 @@ export class ExecProcesses {
   async start(): Promise<void> {
     const { recordsDir, logger } = this.#options;
     await mkdir(recordsDir, { recursive: true, mode: 0o700 });
-    for (const id of await readdir(recordsDir)) {
-      const killing = this.#killRecorded(id as ContainerId);
-      killing.catch((error: unknown) => logger.warn("runtime.process-not-killed", { id, error }));
-    }
+    for (const id of await readdir(recordsDir))
+      readFile(join(recordsDir, id), "utf8")
+        .then((containerId) => this.removeLeftover(id as ContainerId, containerId as ContainerId))
+        .catch((error: unknown) => logger.warn("runtime.process-not-killed", { id, error }));
   }
 
-  async #killRecorded(id: ContainerId): Promise<void> {
-    const recordPath = join(this.#options.recordsDir, id);
-    const containerId = await readFile(recordPath, "utf8");
-    if (containerId !== "") await this.killAndDelete(id, containerId as ContainerId);
-    await rm(recordPath, { force: true });
+  /**
+   * Removes a process of an earlier agent. If the shim is still starting it, the shim waits 30 s for readers of the
+   * FIFOs and then loses track of the process. In that time, it responds to no request for the container.
+   */
+  async removeLeftover(id: ContainerId, containerId: ContainerId): Promise<void> {
+    const fifos = this.#pipeDirsOf(id).flatMap((dir) => [join(dir, "stdout"), join(dir, "stderr")]);
+    const flags = constants.O_RDONLY | constants.O_NONBLOCK;
+    const readers = await Promise.all(fifos.map((path) => open(path, flags).catch(() => undefined)));
+    if (containerId !== "") await this.#killAndDelete(id, containerId);
+    for (const reader of readers) await reader?.close();
+    await this.remove(id);
   }
 
   has(id: ContainerId): boolean {
@@ -172,9 +178,8 @@ export class ExecProcesses {
     this.#running.delete(id);
     this.#streams.get(id)?.stdin.destroy();
     this.#streams.release(id);
-    if (running?.isDeleted === false) await this.killAndDelete(id, running.containerId);
-    if (running?.hasPipes !== false)
-      for (const dir of [this.#options.dir, this.#options.spareDir]) await removePipes(join(dir, id));
+    if (running?.isDeleted === false) await this.#killAndDelete(id, running.containerId);
+    if (running?.hasPipes !== false) for (const dir of this.#pipeDirsOf(id)) await removePipes(dir);
     await unlink(join(this.#options.recordsDir, id)).catch(() => undefined);
   }
 
@@ -183,8 +188,11 @@ export class ExecProcesses {
     this.#templates.delete(containerId);
   }
 
-  /** Kills and deletes a process, which may have been started before an agent restart. */
-  async killAndDelete(id: ContainerId, containerId: ContainerId): Promise<void> {
+  #pipeDirsOf(id: ContainerId): readonly string[] {
+    return [join(this.#options.dir, id), join(this.#options.spareDir, id)];
+  }
+
+  async #killAndDelete(id: ContainerId, containerId: ContainerId): Promise<void> {
     // The process may never have started or may already have exited.
     await this.#kill(containerId, id, "SIGKILL").catch(() => undefined);
     await this.#delete(containerId, id).catch(() => undefined);
