@@ -1,6 +1,7 @@
 // The parts of the GET /tepui/v1/status response that the CLI reads.
 import type { BackupStatus } from "../../contract/metrics/backup-status.ts";
 import type { ArchiveHealth } from "../../log/index.ts";
+import type { Expiry } from "../../state/health/expiries.ts";
 
 export interface MasterStatus {
   readonly self: string;
@@ -24,11 +25,8 @@ export interface MasterStatus {
   readonly archive?: ArchiveHealth | null;
   /** Why the cluster accepts unauthenticated clients, or null if it is secured. Omitted by older masters. */
   readonly openness?: string | null;
-  /**
-   * Certificates and tokens that expire soon, with the expiry in milliseconds since the epoch. Omitted by older
-   * masters.
-   */
-  readonly expiries?: readonly { readonly what: string; readonly name: string; readonly at: number }[];
+  /** Certificates and tokens that expire soon. Omitted by older masters. */
+  readonly expiries?: readonly Expiry[];
   /** Null if this master has no scheduled backups. Omitted by older masters. */
   readonly backup?: BackupStatus | null;
   readonly members: readonly {

@@ -1,5 +1,6 @@
 // Reads and changes the Raft membership of the masters.
 import { expectOk, Retry } from "./http.ts";
+import type { MasterStatus } from "./master-status.ts";
 import {
   type ClusterTarget,
   hasLostLeadership,
@@ -15,11 +16,7 @@ const BUSY = new Retry(
   "another membership change is still in progress; check that a majority of the voters are up",
 );
 
-export interface Member {
-  readonly id: string;
-  readonly raftAddress: string;
-  readonly apiAddress: string;
-  readonly kind: "voter" | "leaving" | "learner";
+export interface Member extends Required<MasterStatus["members"][number]> {
   readonly progress: { readonly match: number; readonly state: string; readonly healing: boolean } | null;
 }
 
