@@ -54,7 +54,7 @@ export function handleContainerCall(core: Core, call: ContainerCall, requestId: 
       container.userSignal = call.signal;
       return { status: 200, text: "" };
     case "remove":
-      return remove(core, container, call.forced === true);
+      return removeTaskless(core, container, call.forced === true);
   }
 }
 
@@ -214,7 +214,7 @@ function isTaskless(container: ContainerRecord): boolean {
   return ["nested", "debug", "standalone"].includes(kindOf(container));
 }
 
-function remove(core: Core, container: ContainerRecord, isForced: boolean): CallReply {
+export function removeTaskless(core: Core, container: ContainerRecord, isForced: boolean): CallReply {
   const { containerId: id } = container;
   if (!isTaskless(container))
     return { status: 400, text: `Container '${id}' belongs to a task or an executor and cannot be removed` };

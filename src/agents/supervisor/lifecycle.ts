@@ -4,6 +4,7 @@ import type { ContainerId } from "../../kernel/ids.ts";
 import { type ContainerRecord, executorKey, isTerminal, kindOf } from "../checkpoints/records.ts";
 import type { ContainerOutcome } from "../container-kinds/hooks.ts";
 import { hooksFor } from "../container-kinds/kinds.ts";
+import { SESSION_RETENTION_MS } from "../limits.ts";
 import { evictRevocable } from "../oversubscription/eviction.ts";
 import type { ContainerExit, ContainerImage, RuntimeFailureCode } from "../runtime.ts";
 import { releaseVolumes } from "../volumes/volumes.ts";
@@ -196,6 +197,9 @@ function dropExecutorIndex(core: Core, container: ContainerRecord): void {
 export function onRecovered(core: Core, id: ContainerId, pid: number | null, image?: ContainerImage): void {
   const container = core.containers.get(id);
   if (container === undefined) return;
+  // A session is removed when its connection closes, but the earlier process had that connection.
+  if (kindOf(container) === "debug")
+    core.deadlines.set(`forget:${id}`, core.now.monotonicMs + SESSION_RETENTION_MS);
   if (container.phase === "ended") removeFromRuntime(core, container);
   else if (pid === null) handleMissingContainer(core, container);
   else if (container.phase === "launching") onStarted(core, id, pid, image);

@@ -29,7 +29,7 @@ import {
   retainAllVolumes,
   retryVolume,
 } from "../volumes/volumes.ts";
-import { handleContainerCall } from "./container-calls.ts";
+import { handleContainerCall, removeTaskless } from "./container-calls.ts";
 import {
   asContainerId,
   type ClockReading,
@@ -328,6 +328,7 @@ function fire(core: Core, name: string): void {
 
 const containerDeadlines: Readonly<Record<string, (core: Core, container: ContainerRecord) => void>> = {
   stop: onStopDue,
+  forget: (core, container) => void removeTaskless(core, container, true),
   kill: killNow,
   complete: onCompletionTimeReached,
   register: onSubscriptionTimeout,

@@ -1,7 +1,7 @@
 // Containers launched through the agent API.
 
 import { expect, test } from "vitest";
-import { NESTED_DEPTH_MAX } from "../../../../src/agents/limits.ts";
+import { NESTED_DEPTH_MAX, SESSION_RETENTION_MS } from "../../../../src/agents/limits.ts";
 import type { ContainerLaunchRequest } from "../../../../src/agents/supervisor/container-call-types.ts";
 import { taskEndOf } from "../../../../src/kernel/declarations/launch-failure.ts";
 import { FRAMEWORK, Rig, runCommand } from "../rig/rig.ts";
@@ -80,6 +80,21 @@ test("runs standalone containers without an offer and keeps them across an agent
   await rig.clock.advance(1_000);
   expect(await killed).toMatchObject({ status: 200 });
   expect(await waited).toMatchObject({ exit: { waitStatus: 9 } });
+});
+
+test("forgets the sessions of an earlier agent process when their clients have had time to wait for them", async () => {
+  const { rig, launchRequest, call, outer } = await rigWithTask();
+  await call({ do: "launch", request: launchRequest("ended", "exit:3:10", "debug") });
+  await call({ do: "launch", request: launchRequest("running", "run", "debug") });
+  await call({ do: "launch", request: launchRequest("nested", "exit:0:10") });
+  const agent = await rig.startAgent();
+  const waited = agent.containers.call({ do: "wait", path: [outer, "ended"] });
+  await rig.clock.advance(1_000);
+  expect(await waited).toMatchObject({ exit: { waitStatus: 768 } });
+  expect(agent.status().containers).toBe(4);
+  await rig.clock.advance(SESSION_RETENTION_MS);
+  expect(agent.status().containers).toBe(2);
+  expect((await rig.startAgent()).status().containers).toBe(2);
 });
 
 test("rejects a launch whose parent is missing or not running", async () => {
