@@ -5,9 +5,10 @@ import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { eventually, startTestCluster, TEPUI_COMMAND, type TestCluster } from "../../support/cluster.ts";
 import { startTepui, tepui } from "../../support/tepui.ts";
+import { losingFirstLaunch } from "./losing-proxy.ts";
 
 const COMMANDS = [
   "up",
@@ -133,6 +134,25 @@ describe("with a cluster", () => {
     const { code, stderr } = await long.ended;
     expect(code).toBe(130);
     expect(stderr).toContain("TASK_KILLED");
+  });
+
+  test("after a lost launch, run prints the output of the next one, and can kill it", async () => {
+    const runLosing = async (...args: string[]) => {
+      const proxy = await losingFirstLaunch((await cluster.leader()).api);
+      onTestFinished(proxy.close);
+      return { proxy, ...startTepui(["run", "--master", proxy.address, ...args]) };
+    };
+    const [short, session, long] = [
+      await runLosing("--", "echo hello; exit 3"),
+      await runLosing("--interactive", "--", "echo inside; exit 4"),
+      await runLosing("--", "echo begun; sleep 1000"),
+    ];
+    expect(await short.ended).toMatchObject({ code: 3, stdout: "hello\n" });
+    expect(await session.ended).toMatchObject({ code: 4, stdout: "inside\n" });
+    await eventually("the task to run", () => long.stdout().includes("begun"));
+    long.child.kill("SIGINT");
+    expect(await long.ended).toMatchObject({ code: 130, stderr: expect.stringContaining("TASK_KILLED") });
+    expect([short, session, long].map(({ proxy }) => proxy.hasLostLaunch())).toEqual([true, true, true]);
   });
 
   test("state shows members, agents, frameworks and tasks, in tables and as JSON", async () => {

@@ -170,15 +170,15 @@ async function run(
     if (!isStopping) printNotice(`disconnected from the master (${reason}); looking for the leader`);
   });
   await subscribe(framework, flags.master);
-  const taskId = `${flags.name}-${randomUUID()}`;
-  const output = new TaskOutput(taskId, flags.tty === true);
+  let taskId = `${flags.name}-${randomUUID()}`;
+  const output = new TaskOutput(flags.tty === true);
   const teardown = async (): Promise<void> => {
     isStopping = true;
     await framework.stop({ teardown: true }).catch((error: unknown) => {
       if (!(error instanceof FrameworkError)) throw error;
     });
   };
-  const interruption = handleInterrupts(framework, taskId, teardown);
+  const interruption = handleInterrupts(framework, () => taskId, teardown);
   const waiting = new PendingNotices(framework, formatNeeds(flags));
   const ports = new PortNotices();
   const isSession = flags.interactive === true || flags.tty === true;
@@ -194,12 +194,14 @@ async function run(
       {
         attemptsMax: 1,
         relaunchPreempted: false,
-        onLaunch: (_id, offer) => {
+        onLaunch: (id, offer) => {
+          // The launch that replaces a lost one has another id.
+          taskId = id;
           interruption.launched();
           ports.launched(offer);
           waiting.end();
           if (refusal === undefined) printNotice(`launching on ${offer.hostname}`);
-          output.start(framework.id() ?? "", offer);
+          output.start(id, offer);
           // The output also shows the progress of fetching and image pulls before the task starts.
           output.follow();
           session?.launched(taskId, offer);
@@ -301,11 +303,11 @@ async function subscribe(framework: Framework, masters: readonly string[]): Prom
  */
 function handleInterrupts(
   framework: Framework,
-  taskId: string,
+  taskId: () => string,
   teardown: () => Promise<void>,
 ): { launched(): void; refused(): void; end(): void } {
   let [isLaunched, isInterrupted] = [false, false];
-  const kill = (): void => killForUser(framework, taskId, "tepui run was interrupted");
+  const kill = (): void => killForUser(framework, taskId(), "tepui run was interrupted");
   const end = (): void => void process.off("SIGINT", interrupt).off("SIGTERM", interrupt);
   const interrupt = (): void => {
     end();
@@ -324,6 +326,7 @@ function handleInterrupts(
     end,
     launched() {
       isLaunched = true;
+      if (isInterrupted) void teardown();
     },
     refused() {
       isLaunched = false;

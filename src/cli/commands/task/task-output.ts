@@ -1,6 +1,7 @@
 // Streams a task's output from its agent to this process' stdout and stderr.
-import type { Offer, SandboxAddress } from "../../../frameworks/sdk/index.ts";
-import { formatAddress } from "../../../kernel/address.ts";
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Offer } from "../../../frameworks/sdk/index.ts";
+import { type SandboxAddress, sandboxAddress } from "../../../frameworks/sdk/tasks/task-request.ts";
 import { AgentUnreachableError } from "../../client/agents.ts";
 import { TaskLogReader } from "../../client/task-log.ts";
 import { printNotice } from "../../output/terminal.ts";
@@ -10,29 +11,21 @@ const OUTPUT_POLL_MS = 200;
 
 /** Follows the task's output while it runs, and copies the rest when it exits. */
 export class TaskOutput {
-  private readonly taskId: string;
   private sandbox: SandboxAddress | undefined;
   private following: Promise<void> | undefined;
-  private wake: () => void = () => undefined;
   private readonly finished = new AbortController();
   private readonly reader: TaskLogReader;
   /** The last connection error, or null if the agent responded. */
   private connectionError: string | null = null;
 
   /** @param hasTerminal if true, stdout is skipped because the attached terminal shows it */
-  constructor(taskId: string, hasTerminal = false) {
-    this.taskId = taskId;
+  constructor(hasTerminal = false) {
     const stream = hasTerminal ? "stderr" : undefined;
     this.reader = new TaskLogReader({ stream, isFromStart: true }, new LogPrinter({ raw: true }));
   }
 
-  start(frameworkId: string, offer: Offer): void {
-    const address = offer.url?.address;
-    if (address === undefined) return;
-    this.sandbox = {
-      agent: formatAddress({ host: address.ip ?? address.hostname ?? offer.hostname, port: address.port }),
-      path: `/frameworks/${frameworkId}/executors/${this.taskId}/runs/latest`,
-    };
+  start(taskId: string, offer: Offer): void {
+    this.sandbox = sandboxAddress(offer, taskId);
   }
 
   /** Call if the launch was refused. */
@@ -46,7 +39,6 @@ export class TaskOutput {
 
   stop(): void {
     this.finished.abort();
-    this.wake();
   }
 
   async finish(): Promise<void> {
@@ -64,18 +56,8 @@ export class TaskOutput {
     const { signal } = this.finished;
     while (!signal.aborted) {
       await this.copy(signal);
-      if (!signal.aborted) await this.sleep();
+      await sleep(OUTPUT_POLL_MS, undefined, { signal }).catch(() => undefined);
     }
-  }
-
-  private sleep(): Promise<void> {
-    return new Promise((resolve) => {
-      const timer = setTimeout(resolve, OUTPUT_POLL_MS);
-      this.wake = () => {
-        clearTimeout(timer);
-        resolve();
-      };
-    });
   }
 
   private async copy(followUntil?: AbortSignal): Promise<void> {

@@ -24,10 +24,10 @@ test("reports an unreachable agent but not a missing file", async () => {
 });
 
 async function stderrAfterFinish(port: number, stderr: string[]): Promise<string> {
-  const output = new TaskOutput("t");
+  const output = new TaskOutput();
   const [id, agent_id, framework_id] = [{ value: "o" }, { value: "a" }, { value: "f" }];
   const url = { scheme: "http", address: { ip: "::1", port } };
-  output.start("f", { id, agent_id, framework_id, hostname: "a", url } as Offer);
+  output.start("t", { id, agent_id, framework_id, hostname: "a", url } as Offer);
   await output.finish();
   return stderr.join("");
 }
