@@ -37,7 +37,8 @@ def view(name, path, is_ready=lambda _: True):
 
 def create(kind, name, **body):
     created = views[f"{kind} {name} response"] = call("POST", f"{kind}s/create", {"Name": name, **body})
-    view(f"{kind} {name}", f"{kind}s/{name}")
+    # Swarm allocates an overlay network after it has responded.
+    view(f"{kind} {name}", f"{kind}s/{name}", lambda found: kind != "network" or found["IPAM"]["Driver"])
     view(f"{kind} {name} listed", f"{kind}s?filters=" + json.dumps({"name": [name]}))
     return created.get("ID")
 
