@@ -5,6 +5,7 @@ import { createRequire } from "node:module";
 import { type Browser, chromium, type Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { Framework, runTasks, Volumes } from "../../../src/frameworks/sdk/index.ts";
+import { deferred } from "../../../src/kernel/deferred.ts";
 import { startTestCluster, type TestCluster } from "../../support/cluster.ts";
 
 let browser: Browser;
@@ -127,6 +128,19 @@ test("opens the search with a key and navigates to a result", async () => {
   await page.getByRole("option", { name: "<b>bold" }).waitFor();
   expect(await accessibilityViolations()).toEqual([]);
   await page.keyboard.press("Enter");
+  await page.getByRole("heading", { name: "<b>bold" }).waitFor();
+});
+
+test("Enter in the search waits for the results of the whole text", async () => {
+  await openTasks();
+  const released = deferred<undefined>();
+  await page.route(/history\/find\?search=%3Cb%3Ebol$/, (route) =>
+    released.promise.then(() => route.continue()),
+  );
+  await page.keyboard.press("/");
+  await page.getByPlaceholder("Search services").fill("<b>bol");
+  await page.keyboard.press("Enter");
+  released.resolve(undefined);
   await page.getByRole("heading", { name: "<b>bold" }).waitFor();
 });
 

@@ -33,10 +33,19 @@ export function useView<View>(path: string, params: Params = {}): ViewResult<Vie
  * Narrows the view to the namespace in the URL, unless `params` has its own. When the parameters change, the previous
  * result stays until the new one has arrived.
  */
-export function useHistoryQuery<View>(path: string, params: Params, isLive: boolean): ViewResult<View> {
+export function useHistoryQuery<View>(
+  path: string,
+  params: Params,
+  isLive: boolean,
+): ViewResult<View> & { readonly isLoading?: boolean } {
   const { namespace } = useUiLocation();
   const queryKey: HistoryKey = ["history", isLive ? "live" : "fixed", path, { namespace, ...params }];
-  const { data: result, failureReason } = useQuery({
+  const {
+    data: result,
+    failureReason,
+    isPending,
+    isPlaceholderData,
+  } = useQuery({
     queryKey,
     queryFn: loadView<View>,
     placeholderData: keepPreviousData,
@@ -45,7 +54,8 @@ export function useHistoryQuery<View>(path: string, params: Params, isLive: bool
     retryDelay: RETRY_MS,
   });
   const data = result?.data ?? null;
-  if (failureReason === null) return { data, error: result?.error ?? null };
+  if (failureReason === null)
+    return { data, error: result?.error ?? null, isLoading: isPending || isPlaceholderData };
   const server = isRecording() ? "tepui debug" : "the master";
   return {
     data,

@@ -119,7 +119,12 @@ function SearchForm({ onDone }: { readonly onDone: () => void }) {
   const { at } = useUiLocation();
   const [text, setText] = useState("");
   const [selectedIndex, setSelectedIndex] = useState(0);
-  const { data } = useHistoryQuery<{ found: SearchHit[] }>("find", { search: text, at }, false);
+  const [isSubmitted, setSubmitted] = useState(false);
+  const { data, isLoading = false } = useHistoryQuery<{ found: SearchHit[] }>(
+    "find",
+    { search: text, at },
+    false,
+  );
   const term = text.trim().toLowerCase();
   const pages = PAGE_RESULTS.filter(({ title }) => title.toLowerCase().includes(term));
   const matches = term === "" ? [] : (data?.found.map(toResult) ?? []);
@@ -130,6 +135,14 @@ function SearchForm({ onDone }: { readonly onDone: () => void }) {
     onDone();
     navigateTo({ page: result.page, at, query: result.query ?? {} });
   };
+  // While the query loads, the results are those of an earlier text.
+  const submit = useEffectEvent(() => {
+    setSubmitted(false);
+    openResult(current);
+  });
+  useEffect(() => {
+    if (isSubmitted && !isLoading) submit();
+  }, [isSubmitted, isLoading]);
   const move = (step: number): void =>
     setSelectedIndex((selectedIndex + step + results.length) % Math.max(1, results.length));
   return (
@@ -145,10 +158,12 @@ function SearchForm({ onDone }: { readonly onDone: () => void }) {
         onChange={(event) => {
           setText(event.target.value);
           setSelectedIndex(0);
+          setSubmitted(false);
         }}
         onKeyDown={(event) => {
           if (event.key === "ArrowDown") move(1);
           else if (event.key === "ArrowUp") move(-1);
+          else if (event.key === "Enter" && selectedIndex === 0) setSubmitted(true);
           else if (event.key === "Enter") openResult(current);
           else return;
           event.preventDefault();
