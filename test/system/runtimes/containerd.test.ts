@@ -127,24 +127,36 @@ describe("containerd", () => {
     await runtime.stop();
   });
 
-  test("keeps a container whose exec was starting when the agent was killed, and removes the exec", async () => {
-    const outer = await workspace.spec({ image, argv: ["/bin/sleep", "1000"] });
-    const argv = ["/bin/sh", "-c", ": > started; exec sleep 4321"];
-    const inner = { ...outer, id: newContainerId(), argv, inside: outer.id, io: { terminal: null } };
-    await rm(await killAgentDuring("exec", [outer, inner]));
-    await eventually(() => existsSync(join(outer.sandbox, "started")));
-    const { runtime, exitOf } = await startWatched(makeRuntime(plan()));
-    const found = await Promise.all([runtime.recover(outer.id), runtime.recover(inner.id, outer.id)]);
-    expect(found).toMatchObject([{ id: outer.id }, "gone"]);
-    const check = { ...outer, id: newContainerId(), argv: ["/bin/sh", "-c", "ps > list"], inside: outer.id };
-    await runtime.launch(check);
-    await exitOf(check.id);
-    const processes = await readFile(join(outer.sandbox, "list"), "utf8");
-    expect([processes.includes("sleep 1000"), processes.includes("sleep 4321")]).toEqual([true, false]);
-    expect(await readdir(join(plan().directory, "pipes"))).not.toContain(inner.id);
-    for (const { id } of [check, outer]) await runtime.remove(id);
-    await runtime.stop();
-  });
+  test.each([
+    ["exec", { io: { terminal: null } }],
+    ["exec with a terminal", { io: { terminal: { rows: 24, columns: 80 } } }],
+    ["check", {}],
+  ])(
+    "keeps a container whose %s was starting when the agent was killed, and removes that process",
+    async (_, streams) => {
+      const outer = await workspace.spec({ image, argv: ["/bin/sleep", "1000"] });
+      const argv = ["/bin/sh", "-c", ": > started; exec sleep 4321"];
+      const inner = { ...outer, id: newContainerId(), argv, inside: outer.id, ...streams };
+      await rm(await killAgentDuring("exec", [outer, inner]));
+      await eventually(() => existsSync(join(outer.sandbox, "started")));
+      const { runtime, exitOf } = await startWatched(makeRuntime(plan()));
+      const found = await Promise.all([runtime.recover(outer.id), runtime.recover(inner.id, outer.id)]);
+      expect(found).toMatchObject([{ id: outer.id }, "gone"]);
+      const check = {
+        ...outer,
+        id: newContainerId(),
+        argv: ["/bin/sh", "-c", "ps > list"],
+        inside: outer.id,
+      };
+      await runtime.launch(check);
+      await exitOf(check.id);
+      const processes = await readFile(join(outer.sandbox, "list"), "utf8");
+      expect([processes.includes("sleep 1000"), processes.includes("sleep 4321")]).toEqual([true, false]);
+      expect(await readdir(join(plan().directory, "pipes"))).not.toContain(inner.id);
+      for (const { id } of [check, outer]) await runtime.remove(id);
+      await runtime.stop();
+    },
+  );
 
   test("ends a container that turns out not to have started after its agent was killed", async () => {
     const spec = await workspace.spec({ image, argv: ["/bin/sleep", "1000"] });
