@@ -142,17 +142,36 @@ describe("with a cluster", () => {
       onTestFinished(proxy.close);
       return { proxy, ...startTepui(["run", "--master", proxy.address, ...args]) };
     };
-    const [short, session, long] = [
+    const [short, session, terminal, long] = [
       await runLosing("--", "echo hello; exit 3"),
       await runLosing("--interactive", "--", "echo inside; exit 4"),
+      await runLosing("--tty", "--", "echo shown; exit 5"),
       await runLosing("--", "echo begun; sleep 1000"),
     ];
     expect(await short.ended).toMatchObject({ code: 3, stdout: "hello\n" });
     expect(await session.ended).toMatchObject({ code: 4, stdout: "inside\n" });
+    expect(await terminal.ended).toMatchObject({ code: 5, stdout: "shown\r\n" });
     await eventually("the task to run", () => long.stdout().includes("begun"));
     long.child.kill("SIGINT");
     expect(await long.ended).toMatchObject({ code: 130, stderr: expect.stringContaining("TASK_KILLED") });
-    expect([short, session, long].map(({ proxy }) => proxy.hasLostLaunch())).toEqual([true, true, true]);
+    expect([short, session, terminal, long].map(({ proxy }) => proxy.hasLostLaunch())).toEqual(
+      Array(4).fill(true),
+    );
+  });
+
+  test.each([
+    ["is lost and no other offer comes", { isClusterFull: true }],
+    ["is rejected and would be repeated", { isRejected: true }],
+  ])("Ctrl-C ends run if the launch then %s", async (_, loss) => {
+    const meanwhile = () => {
+      command.child.kill("SIGINT");
+      return eventually("the kill", () => command.stderr().includes("killing the task"));
+    };
+    const proxy = await losingFirstLaunch((await cluster.leader()).api, { ...loss, meanwhile });
+    onTestFinished(proxy.close);
+    const command = startTepui(["run", "--master", proxy.address, "--", "sleep 1000"]);
+    onTestFinished(() => void command.child.kill("SIGKILL"));
+    await expect.poll(() => command.child.exitCode, { timeout: 20_000 }).toBe(130);
   });
 
   test("state shows members, agents, frameworks and tasks, in tables and as JSON", async () => {

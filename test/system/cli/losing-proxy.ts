@@ -5,7 +5,16 @@ import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { CALL_BATCHES_HEADER } from "../../../src/contract/calls/call-batch.ts";
 
-export async function losingFirstLaunch(master: string) {
+interface Loss {
+  /** Runs while the proxy holds the first ACCEPT. */
+  readonly meanwhile?: () => Promise<unknown>;
+  /** The ACCEPT gets an error response, so its task gets no status update. */
+  readonly isRejected?: boolean;
+  /** The framework gets no offers afterwards. */
+  readonly isClusterFull?: boolean;
+}
+
+export async function losingFirstLaunch(master: string, loss: Loss = {}) {
   let hasLostLaunch = false;
   async function forward({ url, method, headers }: IncomingMessage, body: string): Promise<IncomingMessage> {
     // Without batches, each call is a JSON request.
@@ -18,10 +27,17 @@ export async function losingFirstLaunch(master: string) {
     const body = await text(incoming);
     if (!hasLostLaunch && body.includes('"ACCEPT"')) {
       hasLostLaunch = true;
+      await loss.meanwhile?.();
       const { framework_id, accept } = JSON.parse(body);
-      const decline = { offer_ids: accept.offer_ids, filters: { refuse_seconds: 0 } };
+      const decline = {
+        offer_ids: accept.offer_ids,
+        filters: { refuse_seconds: loss.isClusterFull ? 3_600 : 0 },
+      };
       await text(await forward(incoming, JSON.stringify({ type: "DECLINE", framework_id, decline })));
+      if (loss.isRejected) return void outgoing.writeHead(400).end("rejected");
     }
+    if (hasLostLaunch && loss.isClusterFull && body.includes('"REVIVE"'))
+      return void outgoing.writeHead(202).end();
     const response = await forward(incoming, body);
     response
       .on("error", () => undefined)

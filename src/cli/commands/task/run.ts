@@ -12,6 +12,7 @@ import {
   type TaskRequest,
   type TaskStatus,
 } from "../../../frameworks/sdk/index.ts";
+import { isLostLaunch } from "../../../frameworks/sdk/tasks/run-tasks.ts";
 import { EXIT } from "../../../host/exit-codes.ts";
 import { isAtNamespaceLimit, taskEndOf } from "../../../kernel/declarations/launch-failure.ts";
 import { noAgentCanJoin } from "../../../placement/networks.ts";
@@ -213,6 +214,7 @@ async function run(
             interruption.refused();
             return;
           }
+          if (isLostLaunch(update)) interruption.refused();
           if (session?.hasStarted !== true && !EXIT_STATES.has(update.state)) onUpdate(update, output);
           ports.update(update);
           session?.update(update, () => killForUser(framework, taskId, "the session has ended"));

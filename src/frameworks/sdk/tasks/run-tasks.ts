@@ -96,7 +96,7 @@ export function isOver(status: TaskStatus): boolean {
 }
 
 /** The launch was lost or its offer was already invalid. Both are normal after a master failover. */
-function isLostLaunch(status: TaskStatus): boolean {
+export function isLostLaunch(status: TaskStatus): boolean {
   if (taskEndOf(status).cause === "gpu-unavailable") return true;
   return status.state === "TASK_UNKNOWN" || status.reason === "REASON_INVALID_OFFERS";
 }
