@@ -82,6 +82,7 @@ export interface VolumeInfo {
     /** The target. */
     readonly agentId: string;
     readonly hostname: string;
+    readonly agentName?: string;
     /** The pass over the files, from 1, and the bytes that it has compared or copied. */
     readonly progress?: {
       readonly pass: number;
@@ -103,6 +104,8 @@ export interface VolumeMovePlan {
   /** The target. */
   readonly agentId: string;
   readonly hostname: string;
+  /** Set if the agent has a name other than its hostname. */
+  readonly agentName?: string;
   /** Set while the check of the target goes on. `size` means that the choice of the target may still change. */
   readonly pending?: { readonly step: "size" | "target"; readonly reason: string };
   /** Set if a spread constraint lets the tasks start on the target only after the source has been drained. */
@@ -155,6 +158,7 @@ export interface CephInfo {
   readonly agents?: readonly {
     readonly agentId: string;
     readonly hostname: string;
+    readonly agentName?: string;
     readonly error: string | null;
   }[];
 }

@@ -26,6 +26,7 @@ export interface NetworkEncryption {
   readonly agents: readonly {
     readonly id: string;
     readonly hostname: string;
+    readonly agentName?: string;
     readonly publicKey: string | null;
     /** Why the agent cannot encrypt; null if it can. */
     readonly problem: string | null;
@@ -47,6 +48,8 @@ export interface NamedNetworkInfo {
 export interface AgentNetworkInfo {
   readonly id: string;
   readonly hostname: string;
+  /** Set if the agent has a name other than its hostname. */
+  readonly agentName?: string;
   readonly subnet: string | null;
   /** Why the agent cannot run tasks on the cluster network; null if it can. */
   readonly problem: string | null;

@@ -1,7 +1,7 @@
 // The wording of a refusal. Every message that says why a task does not fit comes from here.
 
 import { GPU_TYPE_ATTRIBUTE, gpuTypeOfPattern } from "../kernel/agents/gpu-type.ts";
-import { NAME_ATTRIBUTE } from "../kernel/agents/name.ts";
+import { nameAmong } from "../kernel/agents/name.ts";
 import { ephemeralText } from "../kernel/agents/pools.ts";
 import { familiarName } from "../kernel/images/short-names.ts";
 import { formatTimestamp } from "../kernel/timestamps.ts";
@@ -266,5 +266,5 @@ export function timeText(wallMs: number): string {
 }
 
 function nameOf({ hostname, attributes }: Obstacle["site"]): string {
-  return attributes?.find(({ name }) => name === NAME_ATTRIBUTE)?.text ?? hostname;
+  return nameAmong(attributes) ?? hostname;
 }

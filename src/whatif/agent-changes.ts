@@ -1,4 +1,5 @@
 // Resolves the agents that a question adds or removes against the agents of the log.
+import { agentName, isCalled } from "../kernel/agents/name.ts";
 import type { AgentId } from "../kernel/ids.ts";
 import type { Entry } from "../state/codec.ts";
 import type { AgentSpec, ClusterState } from "../state/model.ts";
@@ -6,16 +7,16 @@ import { ADDED_AGENTS_MAX, KNOWN_NAMES_LISTED_MAX } from "./limits.ts";
 import { ScenarioError } from "./replay/context.ts";
 
 export interface AgentQuestion {
-  /** `like` is the hostname or the id of an agent. */
+  /** `like` is the name, the hostname or the id of an agent. */
   readonly addAgents?: readonly { readonly like: string; readonly count: number }[];
-  /** Each is a hostname, an id, `zone=NAME`, `region=NAME` or `ATTRIBUTE=VALUE`. */
+  /** Each is a name, a hostname, an id, `zone=NAME`, `region=NAME` or `ATTRIBUTE=VALUE`. */
   readonly without?: readonly string[];
 }
 
 export interface AgentChanges {
   /** A machine has several ids if it has lost its work directory. */
   readonly added: readonly { readonly hostname: string; readonly originals: readonly AgentId[] }[];
-  /** With their hostnames. */
+  /** With their names. */
   readonly removed: ReadonlyMap<AgentId, string>;
 }
 
@@ -39,11 +40,11 @@ export function resolveAgents(
   );
   return {
     added: originals.map((each, at) => ({
-      hostname: `${each[0]?.[1].hostname}-copy${at + 1}`,
+      hostname: `${agentName(each[0]?.[1])}-copy${at + 1}`,
       originals: each.map(([id]) => id),
     })),
     removed: new Map(
-      without.flatMap((selector) => select(agents, selector)).map(([id, { hostname }]) => [id, hostname]),
+      without.flatMap((selector) => select(agents, selector)).map(([id, spec]) => [id, agentName(spec)]),
     ),
   };
 }
@@ -51,7 +52,10 @@ export function resolveAgents(
 function select(agents: readonly KnownAgent[], selector: string): readonly KnownAgent[] {
   const [, key = "hostname", value = selector.trim()] = /^\s*([^=]+?)\s*=\s*(.*?)\s*$/.exec(selector) ?? [];
   const found = agents.filter(
-    ([id, spec]) => id === value || propertyOf(spec, key)?.toLowerCase() === value.toLowerCase(),
+    ([id, spec]) =>
+      id === value ||
+      (key === "hostname" && isCalled(spec, value)) ||
+      propertyOf(spec, key)?.toLowerCase() === value.toLowerCase(),
   );
   if (found.length > 0) return found;
   const known = [...new Set(agents.flatMap(([, spec]) => propertyOf(spec, key) ?? []))].sort();

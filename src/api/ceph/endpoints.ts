@@ -2,7 +2,7 @@
 
 import type { AgentVerdict } from "../../contract/admission/frames.ts";
 import { type CephInfo, volumePath } from "../../contract/named-volumes.ts";
-import { agentName } from "../../kernel/agents/name.ts";
+import { agentName, agentNames } from "../../kernel/agents/name.ts";
 import { CEPH_NOT_CONFIGURED, type CephAccess } from "../../kernel/volumes/rbd.ts";
 import { NOT_FINALIZED } from "../../state/decide/format.ts";
 import { isConnected } from "../../state/lookups.ts";
@@ -66,7 +66,7 @@ async function checkAgents(
   const space = results.find((each) => each.space !== undefined)?.space;
   const agents = results.map(({ agent, status, reason }) => ({
     agentId: agent.id,
-    hostname: agentName(agent.spec),
+    ...agentNames(agent.spec),
     error: status === "passed" ? null : reason,
   }));
   return { agents, ...(space && { space }) };

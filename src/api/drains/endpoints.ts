@@ -20,8 +20,8 @@ import {
   isPreparing,
   waitText,
 } from "../../kernel/agents/drain-run.ts";
-import { agentName, isCalled } from "../../kernel/agents/name.ts";
-import type { AgentId } from "../../kernel/ids.ts";
+import { agentNames, isCalled } from "../../kernel/agents/name.ts";
+import { type AgentId, asId } from "../../kernel/ids.ts";
 import { parseJson } from "../../kernel/text/json.ts";
 import { drainVerdict } from "../../state/budgets/drains.ts";
 import { NOT_FINALIZED } from "../../state/decide/format.ts";
@@ -101,7 +101,7 @@ export function listDrains(context: ApiContext, { query, principal, target }: Pa
   );
   const isUnknown = name !== undefined && agents.length === 0;
   const reply = isUnknown
-    ? text(404, `No agent has the id or hostname "${name}"`)
+    ? text(404, `No agent has the id, name or hostname "${name}"`)
     : listing(context, principal, agents);
   return confirmReply(context, reply, target);
 }
@@ -178,6 +178,7 @@ function statusOf(context: ApiContext, agent: Agent): DrainStatus | undefined {
   const drain = deactivation?.drain ?? undefined;
   const since = run?.since ?? drain?.since;
   if (since === undefined) return undefined;
+  const { agents } = context.master.state();
   const isLast = run === undefined || run.step === "tasks";
   const step = !isLast ? run.step : drain?.state === "drained" ? "drained" : "tasks";
   const waitsFor = isPreparing({ step })
@@ -185,10 +186,13 @@ function statusOf(context: ApiContext, agent: Agent): DrainStatus | undefined {
     : step === "tasks" && lastWait(context, agent);
   return {
     agentId,
-    hostname: agentName(spec),
+    ...agentNames(spec),
     step,
     since,
-    moves: run?.moves ?? [],
+    moves: (run?.moves ?? []).map((move) => ({
+      ...move,
+      ...agentNames(agents.get(asId(move.agentId))?.spec, move.hostname),
+    })),
     ...(run?.requester && { askedBy: run.requester.name }),
     ...(run?.unfinished && { unfinished: run.unfinished }),
     ...(run?.failure && { failure: run.failure }),
@@ -196,10 +200,11 @@ function statusOf(context: ApiContext, agent: Agent): DrainStatus | undefined {
   };
 }
 
-function withoutNames({ agentId, hostname, step, since, failure }: DrainStatus): DrainStatus {
+function withoutNames({ agentId, hostname, agentName, step, since, failure }: DrainStatus): DrainStatus {
   return {
     agentId,
     hostname,
+    ...(agentName !== undefined && { agentName }),
     step,
     since,
     moves: [],

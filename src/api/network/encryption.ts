@@ -1,7 +1,7 @@
 // /tepui/v1/network-encryption: GET reports the stage and each agent's progress, and POST requests a change.
 
 import type { NetworkEncryption } from "../../contract/network-listing.ts";
-import { agentName } from "../../kernel/agents/name.ts";
+import { agentNames } from "../../kernel/agents/name.ts";
 import { encryptionOf, whyCannotEncrypt } from "../../state/network/encryption.ts";
 import { type ApiContext, confirmReply, replyToOutcome } from "../context.ts";
 import { parseJsonFields } from "../endpoints/json-body.ts";
@@ -14,7 +14,7 @@ export function getNetworkEncryption(context: ApiContext, request: PathRequest):
   const { target, stage } = encryptionOf(state);
   const agents = [...encryptionProgress(state, context.agentLinks)].map(([agent, pending]) => ({
     id: agent.id,
-    hostname: agentName(state.agents.get(agent.id)?.spec) ?? "",
+    ...agentNames(state.agents.get(agent.id)?.spec),
     publicKey: agent.publicKey ?? null,
     problem: whyCannotEncrypt(agent),
     pending,

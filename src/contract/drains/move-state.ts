@@ -1,6 +1,7 @@
 // The state of a move, from the list of volumes.
 
 import { type DrainMove, namesOf } from "../../kernel/agents/drain-run.ts";
+import { shownName } from "../../kernel/agents/name.ts";
 import { volumeCauseInMessage } from "../../kernel/upgrade.ts";
 import type { VolumeInfo } from "../named-volumes.ts";
 
@@ -16,9 +17,9 @@ export function moveStateOf(
   const [volume] = volumes;
   if (volume === undefined)
     return { kind: "failed", text: `volume ${plan.volumes[0]?.name} was removed, or has a new owner` };
-  const { move, agentId, hostname, moveFailure = "it was moved back" } = volume;
+  const { move, agentId, moveFailure = "it was moved back" } = volume;
   if (move === undefined && agentId !== plan.agentId)
-    return { kind: "failed", text: `${namesOf(plan)} stays on ${hostname}. ${moveFailure}` };
+    return { kind: "failed", text: `${namesOf(plan)} stays on ${shownName(volume)}. ${moveFailure}` };
   // A Ceph volume is assigned to the target before its former agent has written its cached data.
   const text = move === undefined ? volumes.find((each) => each?.waitsFor)?.waitsFor : describeMove(volume);
   return text === undefined ? { kind: "done" } : { kind: "moving", text };
@@ -27,17 +28,18 @@ export function moveStateOf(
 /** Empty if the volume is not moving. */
 export function describeMove({ move, users, reason, cause, driver }: VolumeInfo): string {
   if (move === undefined) return "";
-  const { phase, hostname, progress: { pass = 1, bytes = 0, waitsFor } = {} } = move;
-  if (phase === "switched") return `switching to ${hostname}`;
+  const { phase, progress: { pass = 1, bytes = 0, waitsFor } = {} } = move;
+  const target = shownName(move);
+  if (phase === "switched") return `switching to ${target}`;
   if (move.budget !== undefined) return `waiting for ${move.budget}`;
-  if (waitsFor !== undefined) return `checking ${hostname}. ${waitsFor}`;
+  if (waitsFor !== undefined) return `checking ${target}. ${waitsFor}`;
   if (phase === "stopping" && users.length > 0)
     return `stopping ${users.map(({ taskId }) => taskId).join(", ")}`;
-  if (driver !== undefined) return `switching to ${hostname}`;
+  if (driver !== undefined) return `switching to ${target}`;
   const detail =
     reason === undefined || (cause ?? volumeCauseInMessage(reason)) === "moving" ? "" : `. ${reason}`;
   const what =
-    phase === "copying" ? `copying to ${hostname}, pass ${pass}` : `copying the difference to ${hostname}`;
+    phase === "copying" ? `copying to ${target}, pass ${pass}` : `copying the difference to ${target}`;
   const megabytes = Math.round(bytes / BYTES_PER_MB);
   return `${what}${megabytes === 0 ? "" : `, ${megabytes} MB`}${detail}`;
 }

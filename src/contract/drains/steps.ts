@@ -98,9 +98,11 @@ export class DrainSteps {
     }
     const running = await this.#agent.countRunning(volume);
     const healthy = this.#agent.healthOf?.(volume)?.healthy;
+    // The log has no field for the name.
+    const { agentName: _, ...target } = plan;
     return {
       step: "volumes",
-      move: { ...plan, running, ...(healthy !== undefined && { healthy }), phase: "moving" },
+      move: { ...target, running, ...(healthy !== undefined && { healthy }), phase: "moving" },
     };
   }
 

@@ -1,6 +1,7 @@
 // Formats the report of `tepui why`: the framework and task, then its position in each role's allocation order, then
 // each agent.
 
+import { shownName } from "../../kernel/agents/name.ts";
 import { POOL_ATTRIBUTE, RESERVED_ATTRIBUTE } from "../../kernel/agents/pools.ts";
 import { killText } from "../../kernel/declarations/kill-cause.ts";
 import { pushAll } from "../../kernel/lists.ts";
@@ -60,15 +61,15 @@ function describeFramework({ framework, at }: Report): string[] {
         ? `has been disconnected for ${formatSpan(at - connection.since)}: it gets no offers until it subscribes again`
         : `completed at ${formatTimestamp(connection.at)}: it gets no more offers`;
   const held = offers.map(
-    ({ hostname, role, resources, madeAt, optimistic }) =>
-      `  it has held an ${optimistic === true ? "optimistic offer" : "offer"} on ${hostname} for role ${role} for ${formatSpan(at - madeAt)}: ${resources}`,
+    ({ role, resources, madeAt, optimistic, ...names }) =>
+      `  it has held an ${optimistic === true ? "optimistic offer" : "offer"} on ${shownName(names)} for role ${role} for ${formatSpan(at - madeAt)}: ${resources}`,
   );
   return [`Framework "${name}" (${id}) ${state}.`, ...truncateLines(held)];
 }
 
 function describeTask({ task, at }: Report): string[] {
   if (task === null) return [];
-  const where = task.hostname ?? task.agentId;
+  const where = task.agentName ?? task.hostname ?? task.agentId;
   const lines = [
     `Task ${task.id} is ${task.state} on ${where}, launched ${formatSpan(at - task.launchedAt)} ago: ${task.resources}.`,
     ...endLines(task),
@@ -207,10 +208,11 @@ function isDeclineFilter({ reason }: RoleRejection): boolean {
   return reason.kind === "filter";
 }
 
-/** The agent's host name, plus the last part of its id if other agents share the host. */
-function agentName({ hostname, agentId }: Agent, agents: readonly Agent[]): string {
-  const isAlone = agents.every((other) => other.agentId === agentId || other.hostname !== hostname);
-  return isAlone ? hostname : `${hostname} (${agentId.split("-").at(-1)})`;
+/** The agent's name, plus the last part of its id if other agents share that name. */
+function agentName(agent: Agent, agents: readonly Agent[]): string {
+  const name = shownName(agent);
+  const isAlone = agents.every((other) => other.agentId === agent.agentId || shownName(other) !== name);
+  return isAlone ? name : `${name} (${agent.agentId.split("-").at(-1)})`;
 }
 
 const VERDICT_KINDS = ["offered", "outranked", "refused", "closed", "not-competing"] as const;

@@ -11,7 +11,7 @@ import {
   type Resources,
   sum,
 } from "../../allocator/index.ts";
-import { agentName } from "../../kernel/agents/name.ts";
+import { type AgentNames, agentNames } from "../../kernel/agents/name.ts";
 import { isBuiltIn } from "../../kernel/built-in/frameworks.ts";
 import { type KillReason, killText } from "../../kernel/declarations/kill-cause.ts";
 import { exitFields, taskEndOf } from "../../kernel/declarations/launch-failure.ts";
@@ -99,10 +99,9 @@ export type ConnectionView =
   | { readonly kind: "connected" }
   | Exclude<Framework["connection"], { readonly kind: "connected" }>;
 
-export interface OfferView {
+export interface OfferView extends AgentNames {
   readonly id: OfferId;
   readonly agentId: AgentId;
-  readonly hostname: string;
   readonly role: RoleName;
   readonly resources: Resources;
   readonly madeAt: Millis;
@@ -115,6 +114,7 @@ export interface TaskView {
   readonly state: Task["state"];
   readonly agentId: AgentId;
   readonly hostname: string | null;
+  readonly agentName?: string;
   readonly agentConnection: Agent["connection"]["kind"] | "gone";
   readonly launchedAt: Millis;
   readonly killAsked: boolean;
@@ -149,8 +149,7 @@ export interface GroupView {
 
 const GROUP_TASKS_LISTED_MAX = 10;
 
-export interface AgentView extends AgentVerdict {
-  readonly hostname: string;
+export interface AgentView extends AgentVerdict, AgentNames {
   /** Set if an operator has deactivated or drained the agent. */
   readonly keptOut: AgentExclusion | null;
   /** Such as "cannot launch tasks: its disk is full". Omitted if the agent can. */
@@ -397,7 +396,7 @@ function taskView(state: ClusterState, framework: Framework, task: Task): TaskVi
     id: task.id,
     state: task.state,
     agentId: task.agentId,
-    hostname: agentName(agent?.spec) ?? null,
+    ...(agent === undefined ? { hostname: null } : agentNames(agent.spec)),
     agentConnection: agent?.connection.kind ?? "gone",
     launchedAt: task.launchedAt,
     killAsked: task.kill !== null,
@@ -448,7 +447,7 @@ function offersOf(state: ClusterState, framework: Framework): readonly OfferView
     if (offer === undefined) continue;
     const { id, agentId, role, resources, optimistic } = offer;
     const madeAt = toWallTime(state, offer.madeAt);
-    const view = { id, agentId, hostname: hostnameOf(state, agentId), role, resources, madeAt };
+    const view = { id, agentId, ...agentNames(state.agents.get(agentId)?.spec), role, resources, madeAt };
     views.push(optimistic === true ? { ...view, optimistic } : view);
   }
   return views;
@@ -463,7 +462,7 @@ function agentView(state: ClusterState, verdict: AgentVerdict, holds: AgentView[
   const unavailableFrom = planned === undefined ? null : millisOf(planned.unavailability.start);
   return {
     ...verdict,
-    hostname: hostnameOf(state, verdict.agentId),
+    ...agentNames(agent?.spec),
     keptOut: exclusion,
     ...(launchProblem === null ? {} : { launchProblem }),
     unavailableFrom,
@@ -482,10 +481,6 @@ function millisOf(nanos: bigint): Millis {
 }
 
 const LAST_DATE_MS = 8.64e15;
-
-function hostnameOf(state: ClusterState, agentId: AgentId): string {
-  return agentName(state.agents.get(agentId)?.spec) ?? "";
-}
 
 function holdersOf(state: ClusterState, agent: Agent): readonly Holder[] {
   const used = new Map<FrameworkId, Resources[]>();

@@ -12,6 +12,7 @@ export interface Orphan {
   readonly owner: string;
   /** Empty for a framework. */
   readonly hostname: string;
+  readonly agentName?: string;
   /** Null if it cannot be adopted. */
   readonly adopt: string | null;
   /** A command. */
@@ -33,12 +34,13 @@ export function orphanLines({
   kind,
   owner,
   hostname,
+  agentName = hostname,
   adopt,
   remove,
 }: Orphan): readonly string[] {
   const cause = state === "orphan" ? "is not in the backup" : "was changed after the backup";
   return [
-    `${type} ${id}${hostname === "" ? "" : ` on ${hostname}`}: ${kind} ${kind === "job" || kind === SUBMISSION_KIND ? jobName(owner) : owner} ${cause}`,
+    `${type} ${id}${agentName === "" ? "" : ` on ${agentName}`}: ${kind} ${kind === "job" || kind === SUBMISSION_KIND ? jobName(owner) : owner} ${cause}`,
     ...(adopt === null ? [] : [`  to adopt it:  ${adopt}`]),
     `  to remove it: ${remove}`,
   ];

@@ -1,6 +1,6 @@
 // The maintenance view: scheduled maintenance windows, and drained or deactivated agents with their remaining tasks.
 
-import { agentName } from "../../kernel/agents/name.ts";
+import { declaredName } from "../../kernel/agents/name.ts";
 import { groupBy } from "../../kernel/lists.ts";
 import { exclusionOf } from "../../state/drains/queries.ts";
 import { machineKey, machineOf, machineText } from "../../state/machines.ts";
@@ -39,7 +39,8 @@ function deactivatedAgentRow(agent: Agent) {
   const { since, drain } = deactivation;
   return {
     id,
-    host: agentName(spec),
+    host: spec.hostname,
+    agentName: declaredName(spec),
     state: exclusionOf(agent),
     since: drain?.since ?? since,
     willGo: drain?.markGone === true,

@@ -4,7 +4,7 @@ import { type Inflate, readRecord, readRecords } from "../../explain/stores/stor
 import type { Orphan, OrphansView } from "../../explain/workloads/orphans.ts";
 import { STATE_PREFIX } from "../../frameworks/docker/core/store-entries.ts";
 import { FINDING_PREFIX, RESTORE_KEY, SUBMISSION_KIND } from "../../frameworks/runtime/survivors.ts";
-import { agentName } from "../../kernel/agents/name.ts";
+import { agentNames } from "../../kernel/agents/name.ts";
 import { isKubernetes, kubernetesClusterOf } from "../../kernel/built-in/frameworks.ts";
 import { asId, type TaskId } from "../../kernel/ids.ts";
 import { findBuiltInStore } from "../../state/built-in/principal.ts";
@@ -57,7 +57,7 @@ function tasksOf(state: ClusterState, { spec, tasks }: Framework, inflate: Infla
       state: finding.state,
       kind,
       owner,
-      hostname: agentName(state.agents.get(task.agentId)?.spec) ?? "",
+      ...agentNames(state.agents.get(task.agentId)?.spec),
       adopt:
         kind === SUBMISSION_KIND
           ? null

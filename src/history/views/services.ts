@@ -17,7 +17,7 @@ import { memberNameOf } from "../../frameworks/services/definitions/members.ts";
 import { exclusiveVolumesOf } from "../../frameworks/services/definitions/mounted-volumes.ts";
 import type { DeploymentRecord } from "../../frameworks/services/model.ts";
 import { readLabel } from "../../frameworks/shared/definitions/labels.ts";
-import { NAME_ATTRIBUTE } from "../../kernel/agents/name.ts";
+import { nameAmong } from "../../kernel/agents/name.ts";
 import { asId } from "../../kernel/ids.ts";
 import { pushTo } from "../../kernel/lists.ts";
 import type { TextAttribute } from "../../placement/attributes.ts";
@@ -370,7 +370,7 @@ function instanceRow(instance: Instance) {
     state: goal === "Running" ? condition.toLowerCase() : "ending",
     since,
     host: place?.host ?? null,
-    agentName: place?.attributes?.find(({ name }) => name === NAME_ATTRIBUTE)?.text,
+    agentName: nameAmong(place?.attributes),
     agentId: place?.agentId ?? null,
     hostPorts: all.flatMap(({ hostPorts = [] }) => hostPorts.filter((port) => port > 0)),
     ip: all[0]?.ipAddresses?.[0]?.ipAddress ?? null,

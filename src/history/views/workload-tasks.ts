@@ -6,7 +6,7 @@ import {
 import { type Decoders, outcomeOf, recordedTermination } from "../../explain/stores/outcome.ts";
 import { readRecord, readRecords } from "../../explain/stores/store-records.ts";
 import type { TaskFailure } from "../../frameworks/services/model.ts";
-import { agentName } from "../../kernel/agents/name.ts";
+import { declaredName } from "../../kernel/agents/name.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
 import type { ClusterState, Framework, Task } from "../../state/model.ts";
 import { WORKLOAD_TASKS_MAX } from "../limits.ts";
@@ -16,6 +16,7 @@ interface WorkloadTask {
   readonly frameworkId: string;
   readonly agentId: string;
   readonly host: string | null;
+  readonly agentName?: string | undefined;
   readonly state: string;
   /** The virtual path on the agent. */
   readonly sandbox: string;
@@ -140,11 +141,13 @@ function tasksOf({ tasks, unreachableTasks, completedTasks }: Framework, prefix:
 }
 
 function taskRow(state: ClusterState, framework: Framework, task: Task, decoders: Decoders): WorkloadTask {
+  const spec = state.agents.get(task.agentId)?.spec;
   return {
     id: task.id,
     frameworkId: framework.id,
     agentId: task.agentId,
-    host: agentName(state.agents.get(task.agentId)?.spec) ?? null,
+    host: spec?.hostname ?? null,
+    agentName: declaredName(spec),
     state: task.state,
     sandbox: sandboxPath(framework.id, task.executorId ?? task.id, runOf(task, decoders.decodeStatus)),
     endedAt: isTerminal(task.state) ? (task.statuses.at(-1)?.at ?? task.launchedAt) : null,

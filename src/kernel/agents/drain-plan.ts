@@ -1,6 +1,7 @@
 // The response of /tepui/v1/history/drain/{id}: what a drain of the agent does with its long-running tasks.
 
 import type { DrainMove, DrainWait } from "./drain-run.ts";
+import type { AgentNames } from "./name.ts";
 
 export interface DrainPlan {
   /** Whether the masters run with --waiting-drains. */
@@ -25,7 +26,7 @@ export interface DrainedWorkload {
 
 /** The response to a dry run of /tepui/v1/drains. */
 export interface DrainPreview {
-  readonly moves: readonly Pick<DrainMove, "volumes" | "agentId" | "hostname" | "needsDrain">[];
+  readonly moves: readonly (Pick<DrainMove, "volumes" | "agentId" | "needsDrain"> & AgentNames)[];
   /** One sentence for each volume that would stay on the agent. */
   readonly stays: readonly string[];
   /** Those of `stays` and `losses` that forbid the drain. */

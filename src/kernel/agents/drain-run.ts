@@ -1,6 +1,7 @@
 // A drain as the log records it, and as /tepui/v1/drains starts and reports it.
 
 import type { Millis } from "../ids.ts";
+import type { AgentNames } from "./name.ts";
 
 export const DRAINS_PATH = "/tepui/v1/drains";
 
@@ -14,7 +15,7 @@ export interface DrainConsent {
 
 /** The body of `POST /tepui/v1/drains`. */
 export interface DrainRequestBody extends DrainConsent {
-  /** An ID or a hostname. */
+  /** An ID, a name or a hostname. */
   readonly agent: string;
   /** How long batch tasks may take to finish. */
   readonly waitSeconds?: number;
@@ -62,9 +63,9 @@ export interface DrainChange extends Omit<DrainProgress, "moves"> {
   readonly move?: DrainMove;
 }
 
-export interface DrainStatus extends Omit<DrainProgress, "step" | "deadline"> {
+export interface DrainStatus extends Omit<DrainProgress, "step" | "deadline" | "moves">, AgentNames {
   readonly agentId: string;
-  readonly hostname: string;
+  readonly moves: readonly (DrainMove & AgentNames)[];
   readonly step: DrainProgress["step"] | "drained";
   /** In milliseconds since the epoch. */
   readonly since: number;

@@ -24,6 +24,30 @@ export function declaredName(agent: NamedAgent | undefined): string | undefined 
   return agent?.attributes?.[NAME_ATTRIBUTE]?.toString();
 }
 
+/** For attributes in a list, as offers and placements have them. */
+export function nameAmong<Text>(
+  attributes: readonly { readonly name: string; readonly text?: Text }[] = [],
+): Text | undefined {
+  return attributes.find(({ name }) => name === NAME_ATTRIBUTE)?.text;
+}
+
+/** How a response names an agent. Programs connect to `hostname`, so a name never takes its place. */
+export interface AgentNames {
+  readonly hostname: string;
+  /** Set if the agent has a name other than its hostname. */
+  readonly agentName?: string;
+}
+
+/** @param hostname for an agent that is gone */
+export function agentNames(agent: NamedAgent | undefined, hostname = ""): AgentNames {
+  const name = declaredName(agent);
+  return { hostname: agent?.hostname ?? hostname, ...(name !== undefined && { agentName: name }) };
+}
+
+export function shownName({ hostname, agentName }: AgentNames): string {
+  return agentName ?? hostname;
+}
+
 /** Whether a user can mean the agent by this text. */
 export function isCalled(agent: NamedAgent, text: string): boolean {
   return [agentName(agent), agent.hostname].some((name) => name.toLowerCase() === text.toLowerCase());

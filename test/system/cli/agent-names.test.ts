@@ -36,5 +36,7 @@ test("commands accept and print the names of the agents", async () => {
   }
   // Kubernetes derives the name of a claim's node from this field.
   expect(await run("volume ls --json")).toContain(`"hostname": "${hostname()}"`);
-  expect(await run("agents reactivate a1")).toMatch(/^a1 .* active/m);
+  const networks = JSON.parse(await run("network ls --json"));
+  expect(networks.agents).toContainEqual(expect.objectContaining({ hostname: hostname(), agentName: "a1" }));
+  expect(await run("agents reactivate A1")).toMatch(/^a1 .* active/m);
 });

@@ -1,6 +1,8 @@
 // The step of an agent's drain, and what it waits for.
+
 import { useQuery } from "@tanstack/react-query";
 import { DRAINS_PATH, type DrainStatus, namesOf, waitText } from "../../../src/kernel/agents/drain-run.ts";
+import { shownName } from "../../../src/kernel/agents/name.ts";
 import { proxyRequest } from "../api/proxy.ts";
 
 const REFRESH_MS = 2_000;
@@ -31,7 +33,7 @@ export function DrainProgress({
   return (
     <p className="notice">
       The drain {drain.waitsFor === undefined ? "is in progress" : `waits for ${waitText(drain.waitsFor)}`}.
-      {moved.map((move) => ` It has moved ${namesOf(move)} to ${move.hostname}.`)}
+      {moved.map((move) => ` It has moved ${namesOf(move)} to ${shownName(move)}.`)}
     </p>
   );
 }

@@ -9,6 +9,7 @@ import {
   namesOf,
   waitText,
 } from "../../../src/kernel/agents/drain-run.ts";
+import { shownName } from "../../../src/kernel/agents/name.ts";
 import { errorMessage, proxyRequest } from "../api/proxy.ts";
 
 const RECHECK_MS = 2_000;
@@ -25,7 +26,7 @@ export function DrainedVolumes({ request }: { readonly request: DrainRequestBody
   if (data === undefined) return <p className="muted">Looking for volumes on the agent…</p>;
   if (data.waitsFor !== undefined) return <p className="muted">Waiting for {waitText(data.waitsFor)}…</p>;
   const lines = [
-    ...data.moves.map((move) => `Would move ${namesOf(move)} to ${move.hostname}, and restart its tasks.`),
+    ...data.moves.map((move) => `Would move ${namesOf(move)} to ${shownName(move)}, and restart its tasks.`),
     ...data.stays,
     ...(data.budgets ?? []),
   ];

@@ -25,7 +25,7 @@ interface LastFailureProps {
 
 export function LastFailure({ task, cause, restarts, startsWithFailed }: LastFailureProps) {
   const { page } = useUiLocation();
-  const { termination, state, endedAt, agentId, host } = task;
+  const { termination, state, endedAt, agentId, host, agentName } = task;
   const message = termination && extraMessage(termination);
   return (
     <article className={cause === null ? "last-failure" : "last-failure ongoing"} aria-label="Last failure">
@@ -45,7 +45,7 @@ export function LastFailure({ task, cause, restarts, startsWithFailed }: LastFai
           <TaskLink task={task} />
         </Fact>
         <Fact name="Agent">
-          <Link page={`agents/${encodeURIComponent(agentId)}`}>{host ?? agentId}</Link>
+          <Link page={`agents/${encodeURIComponent(agentId)}`}>{agentName ?? host ?? agentId}</Link>
         </Fact>
         <TimeFact name="Next attempt" time={cause?.nextAttemptAt ?? null} />
       </dl>

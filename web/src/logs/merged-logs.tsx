@@ -220,7 +220,7 @@ const EntryRow = memo(function EntryRow(
       <time dateTime={new Date(time).toJSON()} title={formatDateTime(time)}>
         {formatTimestamp(time)}
       </time>
-      <span className="source" title={task.host ?? undefined}>
+      <span className="source" title={task.agentName ?? task.host ?? undefined}>
         {isFirstOfTask && <TaskLink task={task} />}
       </span>
       <span className="line">

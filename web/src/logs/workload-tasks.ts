@@ -8,6 +8,7 @@ export interface WorkloadTask {
   readonly frameworkId: string;
   readonly agentId: string;
   readonly host: string | null;
+  readonly agentName?: string;
   readonly state: string;
   readonly sandbox: string;
   readonly endedAt: number | null;

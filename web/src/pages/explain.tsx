@@ -48,6 +48,7 @@ interface Report {
     readonly id: string;
     readonly state: string;
     readonly hostname: string | null;
+    readonly agentName?: string;
     readonly kill?: { readonly text: string };
   } | null;
   readonly needs: Resources;
@@ -203,7 +204,7 @@ function ReportSection({ report, of }: { readonly report: Report; readonly of: s
 /** Summarizes the report in one sentence. */
 function headline({ framework, task, reason, roles, needs, counts }: Report): string {
   if (task !== null && task.state !== "TASK_STAGING")
-    return `Not pending: the task is ${formatState(task.state)}${task.hostname === null ? "" : ` on ${task.hostname}`}.`;
+    return `Not pending: the task is ${formatState(task.state)}${task.hostname === null ? "" : ` on ${task.agentName ?? task.hostname}`}.`;
   if (framework.state === "completed") return "The framework has completed and no longer receives offers.";
   if (framework.state !== "connected")
     return "The framework is disconnected and receives no offers until it reconnects.";

@@ -16,6 +16,7 @@ interface Maintenance {
   readonly agents: readonly {
     readonly id: string;
     readonly host: string;
+    readonly agentName?: string;
     readonly state: string;
     readonly since: number;
     readonly willGo: boolean;
@@ -65,10 +66,10 @@ function AgentTable({ agents }: Pick<Maintenance, "agents">) {
         </tr>
       </thead>
       <tbody>
-        {agents.map(({ id, host, state, since, willGo, tasks }) => (
+        {agents.map(({ id, host, agentName = host, state, since, willGo, tasks }) => (
           <tr key={id}>
             <td>
-              <Link page={`agents/${encodeURIComponent(id)}`}>{host}</Link>
+              <Link page={`agents/${encodeURIComponent(id)}`}>{agentName}</Link>
             </td>
             <td>
               <StateLabel name={state} />

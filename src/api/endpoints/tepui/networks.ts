@@ -14,7 +14,7 @@ import type {
   NetworkListing,
   VirtualAddressInfo,
 } from "../../../contract/network-listing.ts";
-import { agentName } from "../../../kernel/agents/name.ts";
+import { agentNames } from "../../../kernel/agents/name.ts";
 import { namespaceOwner, namespacesOfOwner, prefixOf } from "../../../kernel/namespaced-names.ts";
 import { builtInPrincipals } from "../../../state/built-in/principal.ts";
 import { NETWORK_SINCE } from "../../../state/format.ts";
@@ -74,7 +74,7 @@ function exhausted({ range }: NetworkRanges): string {
 function agentInfo(context: ListingContext, agent: Agent, ranges: NetworkRanges | null): AgentNetworkInfo {
   const record = context.master.state().network.agents.get(agent.id);
   const problem = record === undefined ? whyNoSubnet(context, agent, ranges) : record.problem;
-  return { id: agent.id, hostname: agentName(agent.spec), subnet: record?.subnet ?? null, problem };
+  return { id: agent.id, ...agentNames(agent.spec), subnet: record?.subnet ?? null, problem };
 }
 
 function whyNoSubnet(

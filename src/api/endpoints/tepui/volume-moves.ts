@@ -2,7 +2,7 @@
 
 import type { Principal } from "../../../contract/auth/permissions.ts";
 import type { VolumeMovePlan } from "../../../contract/named-volumes.ts";
-import { agentName } from "../../../kernel/agents/name.ts";
+import { agentNames, shownName } from "../../../kernel/agents/name.ts";
 import { type AgentId, asId } from "../../../kernel/ids.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import { findNamedVolume } from "../../../state/named-volumes/model.ts";
@@ -86,7 +86,7 @@ export async function planOf(
   if (status === "pending" && !isDryRun && chosen.volumes.every(({ rbd }) => rbd !== undefined))
     return text(409, `${reason}. Try again shortly`);
   const pending = { step: isMeasuring ? "size" : "target", reason } as const;
-  const target = { agentId: chosen.target.id, hostname: agentName(chosen.target.spec) };
+  const target = { agentId: chosen.target.id, ...agentNames(chosen.target.spec) };
   const plan = { volumes: namesOf(chosen.volumes), ...target, ...(status === "pending" && { pending }) };
   if (!needsDrain(state, volume, chosen)) return plan;
   // A drain plans its moves before it deactivates the agent.
@@ -94,13 +94,17 @@ export async function planOf(
   return mayMove ? { ...plan, needsDrain: true } : text(409, skewRefusal(plan));
 }
 
-function skewRefusal({ hostname }: VolumeMovePlan): string {
-  return `The task's spread constraint would keep it from starting on agent ${hostname}. Choose an agent with fewer replicas, drain the volume's agent, or stop the task first`;
+function skewRefusal(plan: VolumeMovePlan): string {
+  return `The task's spread constraint would keep it from starting on agent ${shownName(plan)}. Choose an agent with fewer replicas, drain the volume's agent, or stop the task first`;
 }
 
 function destinationOf(state: ClusterState, volume: NamedVolume): VolumeMovePlan {
   const { agentId, hostname } = isMoving(volume) ? sidesOf(volume).target : volume;
-  return { volumes: namesOf(withCompanions(state, volume)), agentId, hostname };
+  return {
+    volumes: namesOf(withCompanions(state, volume)),
+    agentId,
+    ...agentNames(state.agents.get(agentId)?.spec, hostname),
+  };
 }
 
 function namesOf(volumes: readonly VolumeName[]): readonly VolumeName[] {

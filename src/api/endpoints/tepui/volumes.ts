@@ -15,7 +15,7 @@ import {
   validateVolumeOptions,
   volumePath,
 } from "../../../contract/named-volumes.ts";
-import { declaredName, isCalled } from "../../../kernel/agents/name.ts";
+import { agentNames, isCalled } from "../../../kernel/agents/name.ts";
 import { workloadsOf } from "../../../kernel/built-in/frameworks.ts";
 import { type AgentId, asId, type FrameworkId } from "../../../kernel/ids.ts";
 import { namespaceOwner, namespacesOfOwner, prefixOf } from "../../../kernel/namespaced-names.ts";
@@ -286,8 +286,7 @@ export function volumeInfo(
   { moveProgress, volumeReports }: Pick<ApiContext, "moveProgress" | "volumeReports"> = {},
 ): VolumeInfo {
   const { name, owner, sizeMb, agentId, createdAt } = volume;
-  const spec = state.agents.get(agentId)?.spec;
-  const [hostname, agentName] = [spec?.hostname ?? volume.hostname, declaredName(spec)];
+  const names = agentNames(state.agents.get(agentId)?.spec, volume.hostname);
   const users = liveUsers(state, volume).map(({ frameworkId, taskId }) => ({ frameworkId, taskId }));
   const [path, usage] = [dataPathOf(volume), volumeReports?.usageOf(volume)];
   return {
@@ -298,8 +297,7 @@ export function volumeInfo(
     ...(volume.isLimited && { isLimited: true }),
     ...(usage && { usage }),
     agentId,
-    hostname,
-    ...(agentName !== undefined && { agentName }),
+    ...names,
     path,
     createdAt,
     ...volumeStatus(state, volume),
@@ -330,5 +328,6 @@ function moveInfo(state: ClusterState, volume: MovingVolume, reports: MoveProgre
   const { phase } = volume.move;
   const shortfall = phase === "copying" ? moveShortfall(state, volume) : undefined;
   const budget = shortfall && { budget: shortfallText(shortfall) };
-  return { phase, agentId, hostname, ...(progress && { progress }), ...budget };
+  const names = agentNames(state.agents.get(agentId)?.spec, hostname);
+  return { phase, agentId, ...names, ...(progress && { progress }), ...budget };
 }

@@ -1,7 +1,7 @@
 import type { Label, Resource } from "../../../contract/types.ts";
 import { formatAddress } from "../../../kernel/address.ts";
 import type { DrainStatus } from "../../../kernel/agents/drain-run.ts";
-import { agentName, NAME_ATTRIBUTE } from "../../../kernel/agents/name.ts";
+import { isCalled, NAME_ATTRIBUTE } from "../../../kernel/agents/name.ts";
 import type { Gate } from "../../../kernel/agents/oversubscription.ts";
 import { RejectedError } from "../../client/http.ts";
 import { clusterTarget, operatorUpdate, queryLeader } from "../../client/masters.ts";
@@ -82,14 +82,14 @@ export function resolveAgentId(
   { slaves }: AgentsState,
   isPreferred = (_: AgentRow) => false,
 ): string {
-  const namesOf = (agent: AgentRow) => [
-    agent.id,
-    agent.hostname,
-    agentName(agent),
-    formatAddress({ host: agent.hostname, port: agent.port }),
-  ];
-  const exact = slaves.filter((agent) => namesOf(agent).includes(given));
-  const named = exact.length > 0 ? exact : slaves.filter(({ id }) => id.endsWith(`-${given}`));
+  const text = given.trim();
+  const exact = slaves.filter(
+    (agent) =>
+      agent.id === text ||
+      isCalled(agent, text) ||
+      formatAddress({ host: agent.hostname, port: agent.port }).toLowerCase() === text.toLowerCase(),
+  );
+  const named = exact.length > 0 ? exact : slaves.filter(({ id }) => id.endsWith(`-${text}`));
   const matches = named.some(isPreferred) ? named.filter(isPreferred) : named;
   if (matches.length < 2) return matches[0]?.id ?? given;
   throw new Error(

@@ -21,6 +21,7 @@ import {
   type DrainRequestBody,
   namesOf,
 } from "../../../kernel/agents/drain-run.ts";
+import { shownName } from "../../../kernel/agents/name.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import type { Setting } from "../../flags/settings.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
@@ -167,7 +168,7 @@ function printPlan(
   const lines = [
     ...plan.moves.map(
       (move) =>
-        `Would move ${namesOf(move)} to ${move.hostname}${move.needsDrain ? `; ${STARTS_AFTER_DRAIN}` : ""}.`,
+        `Would move ${namesOf(move)} to ${shownName(move)}${move.needsDrain ? `; ${STARTS_AFTER_DRAIN}` : ""}.`,
     ),
     ...plan.stays,
   ];

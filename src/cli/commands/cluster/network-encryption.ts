@@ -1,8 +1,10 @@
 // `tepui network encryption`: turns WireGuard between the agents on or off, rotates their keys, and shows the progress.
+
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command } from "commander";
 import { WIREGUARD_PORT } from "../../../contract/cluster-network.ts";
 import type { NetworkEncryption } from "../../../contract/network-listing.ts";
+import { shownName } from "../../../kernel/agents/name.ts";
 import type { EncryptionAction } from "../../../state/network/commands.ts";
 import { clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
@@ -78,8 +80,8 @@ function printStatus({ stage, target, agents }: NetworkEncryption): void {
     stage === target ? `Encryption is ${stage}.` : `Encryption is being turned ${target} (stage: ${stage}).`,
   );
   if (agents.length === 0) return;
-  const rows = agents.map(({ hostname, publicKey, problem, pending }) => [
-    hostname,
+  const rows = agents.map(({ publicKey, problem, pending, ...names }) => [
+    shownName(names),
     publicKey ?? "-",
     pending ?? (problem === null ? "ready" : `it cannot encrypt: ${problem}`),
   ]);

@@ -4,6 +4,7 @@ import { Command, Option } from "commander";
 import { CLUSTER_NETWORK } from "../../../contract/cluster-network.ts";
 import type { NetworkListing, VirtualAddressInfo } from "../../../contract/network-listing.ts";
 import { qualifyScopedName } from "../../../host/definitions/namespace-scope.ts";
+import { shownName } from "../../../kernel/agents/name.ts";
 import { namespaceOwner } from "../../../kernel/namespaced-names.ts";
 import { splitList } from "../../../kernel/split-list.ts";
 import { clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
@@ -98,11 +99,11 @@ function printListing({
   const named = networks.map(({ name, owner }) => [name, owner || NO_OWNER]);
   print("");
   print(table(["NETWORK", "OWNER"], [[CLUSTER_NETWORK, NO_OWNER], ...named]));
-  const rows = agents.map(({ id, hostname, subnet, problem }) => [
-    id,
-    hostname,
-    subnet ?? "-",
-    problem ?? "joined",
+  const rows = agents.map((agent) => [
+    agent.id,
+    shownName(agent),
+    agent.subnet ?? "-",
+    agent.problem ?? "joined",
   ]);
   print("");
   print(

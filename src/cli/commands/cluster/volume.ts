@@ -5,6 +5,7 @@ import { describeMove } from "../../../contract/drains/move-state.ts";
 import { isOnCeph, type SharedStorageInfo, type VolumeInfo } from "../../../contract/named-volumes.ts";
 import { qualifyScopedName } from "../../../host/definitions/namespace-scope.ts";
 import { namesOf } from "../../../kernel/agents/drain-run.ts";
+import { shownName } from "../../../kernel/agents/name.ts";
 import { describeUsage } from "../../../kernel/volumes/usage.ts";
 import { clusterTarget, sendToLeader } from "../../client/masters.ts";
 import { requireDriver } from "../../client/volume-drivers.ts";
@@ -61,7 +62,7 @@ export function volumeCommand(): Command {
         "local, or rbd to keep the volume on Ceph (default: local)",
         parseVolumeDriver,
       )
-      .option("--agent <agent>", "ID or hostname (default: the agent with the most free disk space)")
+      .option("--agent <agent>", "ID, name or hostname (default: the agent with the most free disk space)")
       .option("--owner <principal>", OWNER_HELP)
       .action(create),
     command
@@ -77,7 +78,10 @@ export function volumeCommand(): Command {
         "move a volume to another agent; its tasks are stopped only while the last changes are copied",
       )
       .argument("<name>", NAME_HELP)
-      .option("--to <agent>", "ID or hostname (default: an agent with room for the volume and its tasks)")
+      .option(
+        "--to <agent>",
+        "ID, name or hostname (default: an agent with room for the volume and its tasks)",
+      )
       .option("--no-wait", "return once the move has started")
       .option("--force", "stop the volume's tasks even if their service falls below its minimum")
       .option("--cancel", "cancel the move, and leave the volume where it is")
@@ -122,7 +126,7 @@ function showCommand(group: Command): Command {
 }
 
 function localFields(volume: VolumeInfo): object {
-  const { status, reason, sizeMb, isLimited, hostname, path, createdAt, moveFailure } = volume;
+  const { status, reason, sizeMb, isLimited, path, createdAt, moveFailure } = volume;
   const size = isLimited ? `${sizeMb} MB` : `no limit, ${sizeMb} MB reserved`;
   const { driver, image, waitsFor } = volume;
   return {
@@ -133,7 +137,7 @@ function localFields(volume: VolumeInfo): object {
     image,
     size,
     used: volume.usage && describeUsage(volume.usage),
-    agent: volume.agentName ?? hostname,
+    agent: shownName(volume),
     path: driver === undefined ? path : undefined,
     createdAt,
     move: describeMove(volume),
@@ -217,8 +221,8 @@ async function move(name: string, flags: MoveFlags): Promise<void> {
   const plan = await requestMove(volume, { agent, dryRun: false, force: flags.force === true }, flags);
   if (flags.wait) await followMove(plan, flags);
   if (flags.json === true) printJson(plan);
-  else if (isAtTarget(plan, listing)) print(`Volume ${volume.name} is already on ${plan.hostname}.`);
-  else print(`${flags.wait ? "Moved" : "Moving"} ${namesOf(plan)} to ${plan.hostname}.`);
+  else if (isAtTarget(plan, listing)) print(`Volume ${volume.name} is already on ${shownName(plan)}.`);
+  else print(`${flags.wait ? "Moved" : "Moving"} ${namesOf(plan)} to ${shownName(plan)}.`);
 }
 
 function printVolume(json: string, flags: VolumeFlags): void {
@@ -226,7 +230,7 @@ function printVolume(json: string, flags: VolumeFlags): void {
   if (flags.json === true) printJson(volume);
   else
     print(
-      `Volume ${volume.name} has ${volume.sizeMb} MB on ${isOnCeph(volume) ? "Ceph" : (volume.agentName ?? volume.hostname)}.`,
+      `Volume ${volume.name} has ${volume.sizeMb} MB on ${isOnCeph(volume) ? "Ceph" : shownName(volume)}.`,
     );
 }
 

@@ -3,12 +3,14 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import { formatAddress } from "../../../kernel/address.ts";
+import { declaredName } from "../../../kernel/agents/name.ts";
 import { requestJson } from "../../client/http.ts";
 import { fetchAnyStatus } from "../../client/masters.ts";
 import { useLogin } from "../../client/saved-logins.ts";
 import { createServicesClient } from "../../client/services.ts";
 import { DEFAULT_PORT, parseApiAddress } from "../../flags/common-settings.ts";
 import { withoutHttps } from "../../flags/settings.ts";
+import type { AgentRow } from "../cluster/agent-calls.ts";
 
 export interface Candidate {
   readonly word: string;
@@ -84,11 +86,11 @@ async function frameworks(masters: readonly string[]): Promise<readonly Candidat
 
 async function agents(masters: readonly string[]): Promise<readonly Candidate[]> {
   const response = await query<{
-    readonly slaves: readonly { readonly id: string; readonly hostname: string; readonly port: number }[];
+    readonly slaves: readonly AgentRow[];
   }>(masters, "/slaves");
-  return response.slaves.map(({ id, hostname, port }) => ({
-    word: id,
-    description: formatAddress({ host: hostname, port }),
+  return response.slaves.map((agent) => ({
+    word: declaredName(agent) ?? agent.id,
+    description: formatAddress({ host: agent.hostname, port: agent.port }),
   }));
 }
 

@@ -2,6 +2,7 @@
 
 import type { CephInfo } from "../../../contract/named-volumes.ts";
 import { type Finding, finding, listNames } from "../../../host/doctor/finding.ts";
+import { shownName } from "../../../kernel/agents/name.ts";
 import { groupBy } from "../../../kernel/lists.ts";
 import type { Result } from "../../../kernel/result.ts";
 import { poolSpaceText } from "../../../kernel/volumes/rbd.ts";
@@ -66,7 +67,7 @@ function checkAgents(pool: string, { agents = [] }: CephInfo): Finding {
   const failed = agents.filter(({ error }) => error !== null);
   const usable = agents.length - failed.length;
   if (failed.length > 0) {
-    const message = `${listNames(failed.map(({ hostname }) => hostname))} cannot use the Ceph pool ${pool}. ${failed[0]?.error}`;
+    const message = `${listNames(failed.map(shownName))} cannot use the Ceph pool ${pool}. ${failed[0]?.error}`;
     return finding("volumes", usable === 0 ? "failure" : "warning", message, { fix: FIX });
   }
   return usable < 2

@@ -64,14 +64,14 @@ const settings: readonly Setting[] = [
   },
   {
     flags: "--add-agents <agent=count>",
-    description: "add machines like the agent with this hostname or id, such as node3=2; comma-separated",
+    description: "add machines like the agent with this name or id, such as node3=2; comma-separated",
     separator: ",",
     default: [],
   },
   {
     flags: "--without <agents>",
     description:
-      "remove agents by hostname, id, zone=NAME, region=NAME or an attribute such as rack=r2; comma-separated",
+      "remove agents by name, id, zone=NAME, region=NAME or an attribute such as rack=r2; comma-separated",
     separator: ",",
     default: [],
   },

@@ -15,7 +15,7 @@ import {
 } from "../../../frameworks/sdk/index.ts";
 import { isLostLaunch } from "../../../frameworks/sdk/tasks/run-tasks.ts";
 import { EXIT } from "../../../host/exit-codes.ts";
-import { NAME_ATTRIBUTE } from "../../../kernel/agents/name.ts";
+import { nameAmong } from "../../../kernel/agents/name.ts";
 import { isAtNamespaceLimit, taskEndOf } from "../../../kernel/declarations/launch-failure.ts";
 import { noAgentCanJoin } from "../../../placement/networks.ts";
 import { mastersSetting } from "../../flags/common-settings.ts";
@@ -203,7 +203,7 @@ async function run(
           interruption.launched();
           ports.launched(offer);
           waiting.end();
-          const name = offer.attributes?.find((each) => each.name === NAME_ATTRIBUTE)?.text?.value;
+          const name = nameAmong(offer.attributes)?.value;
           if (refusal === undefined) printNotice(`launching on ${name ?? offer.hostname}`);
           output.start(id, offer);
           // The output also shows the progress of fetching and image pulls before the task starts.

@@ -126,7 +126,7 @@ function addRestore(parent: Command): Command {
     .option("--from <name>", "restore a backup of this other volume")
     .option(
       "--agent <agent>",
-      "ID or hostname (default: the volume's agent, or another that can run its tasks)",
+      "ID, name or hostname (default: the volume's agent, or another that can run its tasks)",
     )
     .option("--driver <driver>", "rbd restores onto Ceph (default: the volume's driver)", parseVolumeDriver)
     .option("--replace", "delete the volume's present data once the restore has succeeded")

@@ -1,6 +1,7 @@
 // The preemption parts of the report of `tepui why`.
 
 import type { Resources } from "../../../allocator/index.ts";
+import type { AgentNames } from "../../../kernel/agents/name.ts";
 import type { AgentId, FrameworkId, Millis, RoleName, TaskId } from "../../../kernel/ids.ts";
 import type { WaitReason } from "../../../placement/reason.ts";
 import type { ReachedLimit } from "../../namespaces/share.ts";
@@ -34,9 +35,8 @@ export type VerdictReport =
   | { readonly kind: "in-progress" }
   | ({ readonly kind: "fits" | "preempts" } & VictimsReport);
 
-export interface VictimsReport {
+export interface VictimsReport extends AgentNames {
   readonly agentId: AgentId;
-  readonly hostname: string;
   readonly taskIds: readonly TaskId[];
   /** The victims that are hidden from the user or not listed. */
   readonly otherTasks: number;

@@ -1,4 +1,5 @@
 // The wording of preemption reports. Reports include it, so that the CLI and the web UI show the same text.
+import { shownName } from "../../../kernel/agents/name.ts";
 import { type Explanation, sentenceOf, timeText } from "../../../placement/refusal-text.ts";
 import type { Protection } from "../model.ts";
 import type {
@@ -40,9 +41,9 @@ export function verdictText(
     case "backs-off":
       return `${backoffCause(verdict)}; the next one can start at ${timeText(verdict.until)}`;
     case "fits":
-      return `no preemption is needed, because it fits on ${verdict.hostname}`;
+      return `no preemption is needed, because it fits on ${shownName(verdict)}`;
     case "preempts":
-      return `the master is about to preempt ${victimsText(verdict)} on ${verdict.hostname}`;
+      return `the master is about to preempt ${victimsText(verdict)} on ${shownName(verdict)}`;
     case "fits-no-agent":
       return "preemption cannot help, because it fits on no eligible agent, even an empty one";
     case "at-limit":
@@ -64,12 +65,13 @@ function backoffCause({ cause, failures }: Extract<VerdictReport, { readonly kin
 }
 
 function progressText(progress: ProgressReport): string {
-  const { phase, hostname, until, taskIds, otherTasks } = progress;
-  if (phase === "holding") return `resources on ${hostname} are held for it until ${timeText(until)}`;
-  if (taskIds.length + otherTasks === 0) return `waiting for preempted tasks on ${hostname} to terminate`;
+  const { phase, until, taskIds, otherTasks } = progress;
+  const agent = shownName(progress);
+  if (phase === "holding") return `resources on ${agent} are held for it until ${timeText(until)}`;
+  if (taskIds.length + otherTasks === 0) return `waiting for preempted tasks on ${agent} to terminate`;
   return phase === "notice"
-    ? `preempting ${victimsText(progress)} on ${hostname}; the notice ends at ${timeText(until)}`
-    : `killed ${victimsText(progress)} on ${hostname}; waiting for termination until ${timeText(until)} at the latest`;
+    ? `preempting ${victimsText(progress)} on ${agent}; the notice ends at ${timeText(until)}`
+    : `killed ${victimsText(progress)} on ${agent}; waiting for termination until ${timeText(until)} at the latest`;
 }
 
 function victimsText({ taskIds, otherTasks }: VictimsReport): string {

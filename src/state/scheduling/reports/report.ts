@@ -2,7 +2,7 @@
 // The functions take a state that may be filtered, and name only what its user may view.
 
 import { sum } from "../../../allocator/index.ts";
-import { agentName } from "../../../kernel/agents/name.ts";
+import { agentNames } from "../../../kernel/agents/name.ts";
 import type { Workloads } from "../../../kernel/built-in/frameworks.ts";
 import { workloadsOf } from "../../../kernel/built-in/frameworks.ts";
 import { pathInId, pathOfDemand } from "../../../kernel/built-in/task-ids.ts";
@@ -63,8 +63,8 @@ function reportVictims(state: ClusterState, agentId: AgentId, victims: readonly 
     )
     .slice(0, PREEMPTIONS_LISTED_MAX);
   const total = victims.reduce((count, victim) => count + victim.taskIds.length, 0);
-  const hostname = agentName(state.agents.get(agentId)?.spec) ?? agentId;
-  return { agentId, hostname, taskIds, otherTasks: total - taskIds.length };
+  const names = agentNames(state.agents.get(agentId)?.spec, agentId);
+  return { agentId, ...names, taskIds, otherTasks: total - taskIds.length };
 }
 
 /** Returns null unless the task is a victim. A task that ended on its own during the notice is none. */

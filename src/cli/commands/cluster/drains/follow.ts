@@ -10,6 +10,7 @@ import {
   namesOf,
   waitText,
 } from "../../../../kernel/agents/drain-run.ts";
+import { shownName } from "../../../../kernel/agents/name.ts";
 import { PROGRESS_MS } from "../../../client/volume-moves.ts";
 import { printNotice } from "../../../output/terminal.ts";
 
@@ -64,7 +65,7 @@ function noticesOf({ unfinished, moves }: Progress): readonly string[] {
     ...moves
       .filter(({ phase }) => phase !== "moving")
       .flatMap((move) => [
-        `moved ${namesOf(move)} to ${move.hostname}`,
+        `moved ${namesOf(move)} to ${shownName(move)}`,
         ...(move.needsDrain ? [`${namesOf(move)}: ${STARTS_AFTER_DRAIN}`] : []),
       ]),
   ];
