@@ -1,12 +1,13 @@
 // Measures the whole product in a large cluster with the settings of `tepui setup`. Needs root. See
 // docs/reference/performance.md.
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { progress } from "../fleet/progress.ts";
 import { createCleanup } from "../raft-vs-etcd/cleanup.ts";
 import { parseOptions } from "../suite/benchmark.ts";
-import { startScaleCluster } from "./cluster.ts";
+import { type ScaleCluster, startScaleCluster } from "./cluster.ts";
 import { LastPhaseEnded, Phases } from "./phases.ts";
 import { type Figures, Scenario } from "./scenario.ts";
 import { reportAll } from "./tables.ts";
@@ -43,12 +44,19 @@ async function measure(agents: number): Promise<Figures> {
       new Phases(cluster, 1_000 * options.phaseSeconds, phaseFile, options.lastPhase),
       agents,
     ).run();
+  } catch (error) {
+    if (options.logs === "" && !(error instanceof LastPhaseEnded))
+      saveLogs(cluster, mkdtempSync(join(tmpdir(), "tepui-scale-logs-")));
+    throw error;
   } finally {
     if (options.profile) await sleep(PROFILE_WRITE_MS);
-    if (options.logs !== "")
-      for (const [name, { log }] of cluster.units)
-        writeFileSync(join(directory, `${name.replace("/", ".")}.log`), log());
+    if (options.logs !== "") saveLogs(cluster, directory);
   }
+}
+
+function saveLogs({ units }: ScaleCluster, directory: string): void {
+  for (const [name, { log }] of units) writeFileSync(join(directory, `${name.replace("/", ".")}.log`), log());
+  progress(`the daemons' logs are in ${directory}`);
 }
 
 if (!sizes.every((size) => Number.isInteger(size) && size >= ZONES))
