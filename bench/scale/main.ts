@@ -20,7 +20,7 @@ const PROFILE_WRITE_MS = 4_000;
 const options = parseOptions(
   "Measures a deployment, a rolling update, a failover and the loss of a zone, with the settings of tepui setup. Needs root.",
   {
-    agents: ["4000,1000,400", "the numbers of emulated agents, one for each cluster"],
+    agents: ["2000,1000,400", "the numbers of emulated agents, one for each cluster"],
     phaseSeconds: [1_800, "the time limit of each phase"],
     lastPhase: ["", "stop after this phase, such as 'rolling update', and print no tables"],
     logs: ["", "a directory for the daemons' logs"],

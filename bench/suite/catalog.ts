@@ -60,7 +60,7 @@ export const BENCHMARKS: readonly Benchmark[] = [
   {
     name: "scale",
     about: "the whole product with the settings of tepui setup",
-    seconds: 2_400,
+    seconds: 1_800,
     tables: ["scale", "scale-costs", "scale-totals"],
     needsRoot: true,
   },
