@@ -16,6 +16,7 @@ export class RbdRig extends Rig {
   readonly failing = new Set<string>();
   readonly reports: RbdReport[] = [];
   assignment: RbdAssignment;
+  access = ACCESS;
   isListed = true;
   acceptsClaims = true;
   afterStep: (name: string) => void = () => undefined;
@@ -60,7 +61,7 @@ export class RbdRig extends Rig {
     if (change === null) this.isListed = false;
     this.assignment = { ...this.assignment, ...change };
     const list = this.isListed
-      ? { volumes: [this.assignment], access: ACCESS }
+      ? { volumes: [this.assignment], access: this.access }
       : { volumes: [], access: "none" };
     this.master.send({ kind: "rbd-volumes", ...list });
   }

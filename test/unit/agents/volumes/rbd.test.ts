@@ -1,13 +1,16 @@
 // An agent takes a Ceph volume over, keeps it across restarts, and gives it up, without a second writer or lost data.
 import { describe, expect, test } from "vitest";
+import { onMountChanged } from "../../../../src/agents/volumes/rbd/assignments.ts";
 import { CephTimeoutError } from "../../../../src/agents/volumes/rbd/block-storage.ts";
 import {
   RBD_CHECK_MS,
+  RBD_DAMAGE_RETRY_MS,
   RBD_FLUSH_MS_MAX,
   RBD_RELEASE_MS_MAX,
   RBD_RETRY_MS_MAX,
 } from "../../../../src/agents/volumes/rbd/limits.ts";
 import type { CephTask, RbdAssignment } from "../../../../src/kernel/volumes/rbd.ts";
+import { bareCore, NOW_MS } from "../rig/bare-core.ts";
 import { ACCESS, IMAGE, RbdRig } from "../rig/rbd.ts";
 import { FRAMEWORK, runCommand, seconds } from "../rig/rig.ts";
 
@@ -124,6 +127,19 @@ describe("a takeover", () => {
     expect([[...rig.ceph.blocklist], rig.client, rig.stateOf("t1")]).toEqual([[], undefined, "TASK_KILLED"]);
   });
 
+  test("leaves an image that needs a manual repair detached until the next check", async () => {
+    const rig = await start({}, USED);
+    const image = Object.assign(rig.ceph.images.get(IMAGE) ?? {}, { errors: "severe" });
+    await rig.launch("t1", 60_000);
+    expect([order(rig), rig.problem]).toEqual([
+      "attach claim unmount detach",
+      "its file system needs a manual repair",
+    ]);
+    image.errors = "repairable";
+    await rig.clock.advance(RBD_DAMAGE_RETRY_MS);
+    expect([rig.stateOf("t1"), rig.problem]).toEqual(["TASK_RUNNING", null]);
+  });
+
   test.each(Array.from({ length: 16 }, (_, index) => index + 2))(
     "survives a crash after step %i",
     async (count) => {
@@ -210,6 +226,47 @@ describe("a holder", () => {
     expect(JSON.stringify(rig.reports)).toContain("its file system has errors");
   });
 
+  test("does not ask Ceph about a fence for each task that ends", async () => {
+    const rig = await start();
+    const taskIds = ["t1", "t2", "t3"];
+    for (const taskId of taskIds) await rig.launch(taskId, 0);
+    await rig.clock.advance(8_000);
+    for (const taskId of taskIds) {
+      rig.master.send({ kind: "kill", frameworkId: FRAMEWORK, taskId });
+      await rig.clock.advance(2_000);
+    }
+    const count = (step: string) => rig.steps.filter((each) => each === step).length;
+    expect(count("probe")).toBeGreaterThanOrEqual(taskIds.length);
+    expect(count("isFenced")).toBe(1);
+  });
+
+  test("stops its task when the volume is no longer mounted, and mounts it again for the next", async () => {
+    const rig = await running();
+    Object.assign(rig.client ?? {}, { isMounted: false });
+    await rig.clock.advance(RBD_CHECK_MS + 3_000);
+    expect(rig.stateOf("t1")).toBe("TASK_KILLED");
+    await rig.launch("t2");
+    expect([rig.client?.isMounted, rig.stateOf("t2")]).toEqual([true, "TASK_RUNNING"]);
+  });
+
+  test("does not report a failed probe as a stall, for which the leader would move the volume", async () => {
+    const rig = await running();
+    rig.failing.add("probe");
+    await rig.clock.advance(RBD_CHECK_MS + 3_000);
+    expect(rig.reports.at(-1)).toEqual({ step: "problem", image: IMAGE, epoch: 5, problem: "probe failed" });
+  });
+
+  test("reports once that its mount has outdated settings", async () => {
+    const rig = await running();
+    rig.reports.length = 0;
+    for (const key of [ACCESS.key, "second-key", "third-key"]) {
+      rig.access = { ...ACCESS, key };
+      rig.assign({});
+      await rig.clock.advance(1_000);
+    }
+    expect(rig.reports).toMatchObject([{ step: "problem", problem: null, isOutdated: true }]);
+  });
+
   test("uses neither its client nor its tasks in a new epoch", async () => {
     const rig = await running();
     rig.assign({ epoch: 9 });
@@ -256,6 +313,30 @@ describe("a holder", () => {
     rig.ceph.intercept = intercept;
     expect(await nextHeartbeat()).toBeUndefined();
     expect([rig.assignment.holder, metadataOf(rig)[`tepui.client.${rig.first}`]]).toEqual([null, undefined]);
+  });
+
+  test("sends no heartbeats during a stalled release, so that the next agent does not wait", async () => {
+    const rig = await idle();
+    const client = Object.assign(rig.client ?? {}, { isStalled: true });
+    await rig.clock.advance(2 * RBD_CHECK_MS);
+    rig.assign(null);
+    await rig.clock.advance(2 * RBD_RELEASE_MS_MAX);
+    expect([order(rig), metadataOf(rig)[`tepui.releasing.${rig.first}`]]).toEqual(["", undefined]);
+    client.isStalled = false;
+    await rig.clock.advance(SETTLE_MS);
+    expect([order(rig), rig.assignment.holder]).toEqual(["unmount detach", null]);
+  });
+
+  test("releases a moved volume as soon as its task has ended, without another probe", async () => {
+    const rig = await start();
+    await rig.launch("t1", 8_000, {
+      command: { value: "stubborn" },
+      kill_policy: { grace_period: seconds(2) },
+    });
+    rig.steps.length = 0;
+    rig.assign(null);
+    await rig.clock.advance(5_000);
+    expect([order(rig), rig.steps.includes("probe")]).toEqual(["unmount detach", false]);
   });
 
   test("reports a failed resize as such, and keeps its task", async () => {
@@ -312,6 +393,20 @@ describe("a holder", () => {
     await rig.clock.advance(3_000);
     expect([rig.steps.at(-1), order(rig)]).toEqual(["growFileSystem", ""]);
   });
+});
+
+test.each([
+  ["has been killed", { cause: "kill", killAtMs: NOW_MS }, "ended"],
+  ["is in its grace period", { cause: "kill", killAtMs: NOW_MS + 1 }, "running"],
+  ["is not being stopped", null, "running"],
+])("a container that %s on a blocked volume (%j) counts as %s", (_, ending, phase) => {
+  const { core, container, task } = bareCore();
+  const path = "volume";
+  core.volumes.set(path, { path, phase: "kept", rbd: {} } as never);
+  const user = container("c1", { volumes: [path], ending });
+  task(user, "t1");
+  onMountChanged(core, { kind: "rbd-changed", path, change: "blocked" });
+  expect(user.phase).toBe(phase);
 });
 
 test("a request for a Ceph volume gets neither a local one nor the target of a restore", async () => {

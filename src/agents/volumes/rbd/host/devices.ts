@@ -21,6 +21,8 @@ export interface Device {
   readonly id: string;
   readonly address: string;
   readonly sizeMb: number;
+  /** The prefix of the paths in /sys. It is empty except in tests. */
+  readonly root: string;
 }
 
 export function deviceSteps(commands: Commands) {
@@ -59,17 +61,17 @@ function connectionMode({ monitors, isEncrypted }: CephAccess): string | undefin
 }
 
 /** An attempt that has timed out can still add a device. Its client is not recorded, so nothing may write to it. */
-export async function onlyDeviceOf(image: BlockImage): Promise<Device> {
-  const [device, ...others] = await devicesOf(image);
+export async function onlyDeviceOf(image: BlockImage, root = ""): Promise<Device> {
+  const [device, ...others] = await devicesOf(image, root);
   if (device !== undefined && others.length === 0) return device;
   throw new Error(
     `the image ${specOf(image)} is ${device === undefined ? "not attached" : "attached more than once"}`,
   );
 }
 
-export async function devicesOf(image: BlockImage): Promise<readonly Device[]> {
-  const ids = await readdir(RBD_DEVICES).catch(orElse([], "ENOENT"));
-  const devices = ids.map((id) => readDevice(id, image).catch(orElse(null, "ENOENT", "ENODEV")));
+export async function devicesOf(image: BlockImage, root = ""): Promise<readonly Device[]> {
+  const ids = await readdir(root + RBD_DEVICES).catch(orElse([], "ENOENT"));
+  const devices = ids.map((id) => readDevice(id, image, root).catch(orElse(null, "ENOENT", "ENODEV")));
   return (await Promise.all(devices)).filter((device) => device !== null);
 }
 
@@ -83,16 +85,17 @@ export async function attachedNames(): Promise<readonly string[]> {
 }
 
 /** The kernel has these attributes in memory. */
-async function readDevice(id: string, image: BlockImage): Promise<Device | null> {
-  const read = async (name: string) => (await readFile(`${RBD_DEVICES}/${id}/${name}`, "utf8")).trim();
+async function readDevice(id: string, image: BlockImage, root: string): Promise<Device | null> {
+  const read = async (name: string) => (await readFile(`${root}${RBD_DEVICES}/${id}/${name}`, "utf8")).trim();
   if ((await read("name")) !== image.name || (await read("pool")) !== image.pool) return null;
   if ((await read("current_snap")) !== "-") return null;
   const number = `${await read("major")}:${await read("minor")}`;
   return {
-    path: `/dev/${basename(await readlink(`/sys/dev/block/${number}`))}`,
+    path: `/dev/${basename(await readlink(`${root}/sys/dev/block/${number}`))}`,
     number,
     id,
     address: await read("client_addr"),
-    sizeMb: Number(await readFile(`/sys/dev/block/${number}/size`, "utf8")) / SECTORS_PER_MB,
+    sizeMb: Number(await readFile(`${root}/sys/dev/block/${number}/size`, "utf8")) / SECTORS_PER_MB,
+    root,
   };
 }

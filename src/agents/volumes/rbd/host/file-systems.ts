@@ -17,11 +17,11 @@ const MKFS = ["mkfs.ext4", "-q", "-F", "-T", "default", "-m", "0", "-E", "nodisc
 const FEATURES =
   "none,has_journal,ext_attr,resize_inode,dir_index,filetype,extent,64bit,flex_bg,sparse_super,large_file,huge_file,dir_nlink,extra_isize,metadata_csum";
 
-export function fileSystemSteps(commands: Commands) {
+export function fileSystemSteps(commands: Commands, root = "") {
   const run = (argv: readonly string[]) => commands.run(argv, { timeoutMs: FILE_SYSTEM_COMMAND_MS_MAX });
   return {
     async inspect(image, dir) {
-      const [devices, mount] = await Promise.all([devicesOf(image), mountAt(dir)]);
+      const [devices, mount] = await Promise.all([devicesOf(image, root), mountAt(dir, root)]);
       if (mount !== undefined)
         return {
           address: devices.find(({ number }) => number === mount.device)?.address ?? null,
@@ -33,19 +33,19 @@ export function fileSystemSteps(commands: Commands) {
         : { address: others.length === 0 ? device.address : null, isMounted: false };
     },
     async format(image) {
-      await run([...MKFS, "-O", FEATURES, (await onlyDeviceOf(image)).path]);
+      await run([...MKFS, "-O", FEATURES, (await onlyDeviceOf(image, root)).path]);
     },
     async mount(image, dir, onErrors) {
-      const device = await onlyDeviceOf(image);
-      if ((await mountAt(dir))?.device === device.number) return;
+      const device = await onlyDeviceOf(image, root);
+      if ((await mountAt(dir, root))?.device === device.number) return;
       await checkFileSystem(commands, device, onErrors);
       await mkdir(dir, { recursive: true });
       // With _netdev, systemd unmounts it before it stops the network. With discard, deleted files free space in the pool.
       await run(["mount", "-t", "ext4", "-o", "_netdev,discard,errors=remount-ro", device.path, dir]);
     },
-    probe: async (image, dir) => await probe(commands, await onlyDeviceOf(image), dir),
+    probe: async (image, dir) => await probe(commands, await onlyDeviceOf(image, root), dir),
     async growFileSystem(image, _dir, sizeMb) {
-      const device = await onlyDeviceOf(image);
+      const device = await onlyDeviceOf(image, root);
       if (device.sizeMb < sizeMb) throw new Error("the kernel has not yet seen the image's new size");
       await run(["resize2fs", device.path]);
     },
@@ -55,7 +55,7 @@ export function fileSystemSteps(commands: Commands) {
       const blockMb = blockBytes / 2 ** 20;
       return { usedMb: (blocks - free) * blockMb, capacityMb: (blocks - free + available) * blockMb };
     },
-    unmount: (_image, dir, isForced) => (isForced ? abandon(commands, dir) : unmount(run, dir)),
+    unmount: (_image, dir, isForced) => (isForced ? abandon(commands, dir, root) : unmount(run, dir, root)),
   } satisfies Partial<BlockStorage>;
 }
 
@@ -63,8 +63,8 @@ export function fileSystemSteps(commands: Commands) {
  * A mount namespace that was created meanwhile has a copy of the mount, and then umount(2) writes nothing. The removal of the
  * mount point ends those copies: see mount_namespaces(7).
  */
-async function unmount(run: (argv: readonly string[]) => Promise<string>, dir: string): Promise<void> {
-  if ((await mountAt(dir)) !== undefined) {
+async function unmount(run: (argv: readonly string[]) => Promise<string>, dir: string, root: string) {
+  if ((await mountAt(dir, root)) !== undefined) {
     // Unmount even if the sync fails, unless it timed out, because a damaged file system never syncs.
     await run(["sync", "--file-system", dir]).catch((error: unknown) => {
       if (error instanceof CephTimeoutError) throw error;
@@ -75,8 +75,8 @@ async function unmount(run: (argv: readonly string[]) => Promise<string>, dir: s
 }
 
 /** If only the release of the file system hangs, the mount is detached already. Otherwise the removal fails. */
-async function abandon(commands: Commands, dir: string): Promise<void> {
-  const mount = await mountAt(dir);
+async function abandon(commands: Commands, dir: string, root: string): Promise<void> {
+  const mount = await mountAt(dir, root);
   const attempt = (argv: readonly string[]) =>
     commands.run(argv, { timeoutMs: UNMOUNT_TIMEOUT_MS }).catch(() => undefined);
   if (mount !== undefined) {
@@ -87,7 +87,8 @@ async function abandon(commands: Commands, dir: string): Promise<void> {
   await commands.run(["rm", "--dir", "--force", dir]);
 }
 
-async function mountAt(dir: string): Promise<MountEntry | undefined> {
+async function mountAt(dir: string, root: string): Promise<MountEntry | undefined> {
   const path = join(await realpath(dirname(dir)).catch(orElse(dirname(dir), "ENOENT")), basename(dir));
-  return mountEntries(await readFile("/proc/self/mountinfo", "utf8")).findLast(({ point }) => point === path);
+  const mounts = mountEntries(await readFile(`${root}/proc/self/mountinfo`, "utf8"));
+  return mounts.findLast(({ point }) => point === path);
 }

@@ -25,8 +25,8 @@ const WRITE = [
 const ERRORS_LEFT = 4;
 
 export async function probe(commands: Commands, device: Device, dir: string): Promise<"healthy" | "damaged"> {
-  if (Number(await readFile(`/sys/fs/ext4/${basename(device.path)}/errors_count`, "utf8")) > 0)
-    return "damaged";
+  const errors = await readFile(`${device.root}/sys/fs/ext4/${basename(device.path)}/errors_count`, "utf8");
+  if (Number(errors) > 0) return "damaged";
   const [before, startMs] = [await requestsOf(device), performance.now()];
   try {
     await commands.run([...WRITE, `of=${dir}/${PROBE_FILE}`], { timeoutMs: PROBE_MS_MAX });
@@ -49,6 +49,7 @@ export async function checkFileSystem(
   commands: Commands,
   device: Device,
   onErrors?: () => void,
+  wait = sleep,
 ): Promise<void> {
   // Only a full check resets this count, and the probe reads it.
   const hasErrors = /^FS Error count:/m.test(
@@ -60,7 +61,7 @@ export async function checkFileSystem(
     const check = commands.run(["e2fsck", hasErrors ? "-pf" : "-p", device.path], {
       timeoutMs: IMAGE_SCAN_MS_MAX,
     });
-    await Promise.race([check, rejectAtStall(device, finished.signal)]);
+    await Promise.race([check, rejectAtStall(device, finished.signal, wait)]);
   } catch (cause) {
     // Skip the check of a clean image that is too new for this e2fsck, because the kernel may support it.
     if (!hasErrors && /unsupported feature/.test(errorMessage(cause))) return;
@@ -77,10 +78,10 @@ export async function checkFileSystem(
 }
 
 /** A check may take hours, so its own timeout would reveal a lost link too late. */
-async function rejectAtStall(device: Device, signal: AbortSignal): Promise<never> {
+async function rejectAtStall(device: Device, signal: AbortSignal, wait: typeof sleep): Promise<never> {
   for (;;) {
     const before = await requestsOf(device);
-    await sleep(CEPH_COMMAND_MS_MAX, undefined, { signal });
+    await wait(CEPH_COMMAND_MS_MAX, undefined, { signal });
     const { read, written } = await requestsOf(device);
     if (before.pending > 0 && read === before.read && written === before.written)
       throw new CephTimeoutError("the check of its file system hangs, because Ceph does not respond");
@@ -88,8 +89,8 @@ async function rejectAtStall(device: Device, signal: AbortSignal): Promise<never
 }
 
 /** See the kernel's Documentation/block/stat.rst. A discard counts as a write. */
-async function requestsOf({ number }: Device) {
-  const fields = (await readFile(`/sys/dev/block/${number}/stat`, "utf8")).trim().split(/\s+/);
+async function requestsOf({ number, root }: Device) {
+  const fields = (await readFile(`${root}/sys/dev/block/${number}/stat`, "utf8")).trim().split(/\s+/);
   const field = (index: number) => Number(fields[index] ?? 0);
   return { read: field(0), written: field(4) + field(11), pending: field(8) };
 }

@@ -18,11 +18,11 @@ const PROPERTIES = [
   `ExecStop=/bin/sh ${SCRIPT_PATH}`,
 ];
 
-export function shutdownSteps(commands: Commands) {
+export function shutdownSteps(commands: Commands, root = "") {
   let prepared: Promise<void> | undefined;
   return {
     prepareShutdown() {
-      prepared ??= startUnit(commands).catch((error: unknown) => {
+      prepared ??= startUnit(commands, root).catch((error: unknown) => {
         prepared = undefined;
         throw error;
       });
@@ -31,10 +31,10 @@ export function shutdownSteps(commands: Commands) {
   } satisfies Partial<BlockStorage>;
 }
 
-async function startUnit(commands: Commands): Promise<void> {
-  if (!existsSync("/run/systemd/system")) return;
-  await writeFile(SCRIPT_PATH, SCRIPT, { mode: 0o600 });
-  if (existsSync(`/run/systemd/transient/${UNIT}`)) return;
+async function startUnit(commands: Commands, root: string): Promise<void> {
+  if (!existsSync(`${root}/run/systemd/system`)) return;
+  await writeFile(root + SCRIPT_PATH, SCRIPT, { mode: 0o600 });
+  if (existsSync(`${root}/run/systemd/transient/${UNIT}`)) return;
   const properties = PROPERTIES.map((each) => `--property=${each}`);
   await commands.run(["systemd-run", "--collect", `--unit=${UNIT}`, ...properties, "true"]);
 }
