@@ -80,7 +80,7 @@ export function copyState(volume: UploadVolume, scope: SurveyScope): Promise<Cop
       versions: versionsAt(record, scope.path),
       origins: origins.get(scope.path),
       ...changes,
-      ...(scope.isListed && { listed: await listChanged(cursor, record, scope, changes) }),
+      ...(scope.isListed && { listed: await listChanged(cursor, record, scope, changes, limit) }),
     };
   });
 }

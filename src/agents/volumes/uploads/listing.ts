@@ -3,7 +3,6 @@ import { isUtf8 } from "node:buffer";
 import { readlinkSync } from "node:fs";
 import { INVALID_ENCODING, isAtOrBelowAny, type ListedEntry } from "../../../contract/uploads/api.ts";
 import { isSameTime } from "../../../contract/uploads/file-time.ts";
-import { UPLOAD_LISTED_ENTRIES_MAX } from "../../../contract/uploads/limits.ts";
 import { pacer } from "../../../contract/uploads/pacer.ts";
 import { PERMISSION_BITS } from "../contents/handles.ts";
 import { type Cursor, lstatAt, unless } from "./cursor.ts";
@@ -16,16 +15,17 @@ export async function listChanged(
   { paths }: UploadRecord,
   scope: SurveyScope,
   { modified, added }: TaskChanges,
+  limit: number,
 ): Promise<readonly ListedEntry[] | undefined> {
   const [skipped, changed] = [new Set(scope.skipped), new Set([...modified, ...added])];
-  if (changed.size >= UPLOAD_LISTED_ENTRIES_MAX) return undefined;
+  if (changed.size >= limit) return undefined;
   const listed: ListedEntry[] = [];
   const seen = new Set<string>();
   const pause = pacer();
   const pending = [scope.path];
   for (let path = pending.pop(); path !== undefined; path = pending.pop()) {
     await pause();
-    if (listed.length >= UPLOAD_LISTED_ENTRIES_MAX) return undefined;
+    if (listed.length >= limit) return undefined;
     if (skipped.has(path)) continue;
     const hostPath = volume.entry(path);
     const stats = lstatAt(hostPath);

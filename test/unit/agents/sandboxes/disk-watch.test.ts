@@ -1,5 +1,6 @@
 // With disk enforcement enabled, a container that exceeds its disk allocation is killed.
 import { expect, test } from "vitest";
+import { DISK_WATCH_MS_DEFAULT, VOLUME_SURVEY_MS_MIN } from "../../../../src/agents/limits.ts";
 import { Rig, runCommand } from "../rig/rig.ts";
 
 const MEBIBYTE = 1024 * 1024;
@@ -31,4 +32,22 @@ test("does not enforce disk limits unless configured", async () => {
   const rig = await startRig();
   await rig.clock.advance(60_000);
   expect(rig.master.states("over").at(-1)).toBe("TASK_RUNNING");
+});
+
+test("a volume without a limit is measured less often than limits are checked", async () => {
+  const rig = new Rig();
+  await rig.startAgent();
+  const named = { owner: "", name: "db", initialized: true };
+  const volumes = [{ role: "dev", id: "v1", since: 1, source: null, named }];
+  rig.master.send({ kind: "volumes", registration: "first", asOf: 9, volumes });
+  const reportedAfter = async (megabytes: number, waitMs: number) => {
+    rig.volumes.bytes.set("volumes/roles/dev/v1", megabytes * MEBIBYTE);
+    await rig.clock.advance(waitMs);
+    rig.master.send({ kind: "ping" });
+    await rig.clock.advance(20);
+    return rig.master.frames.findLast((each) => each.kind === "pong")?.volumeUsage;
+  };
+  expect(await reportedAfter(1, DISK_WATCH_MS_DEFAULT)).toMatchObject([{ usedMb: 1 }]);
+  expect(await reportedAfter(2, VOLUME_SURVEY_MS_MIN / 2)).toMatchObject([{ usedMb: 1 }]);
+  expect(await reportedAfter(2, VOLUME_SURVEY_MS_MIN / 2)).toMatchObject([{ usedMb: 2 }]);
 });

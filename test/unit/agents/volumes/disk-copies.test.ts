@@ -2,6 +2,8 @@
 // Guards: data.
 import { expect, test } from "vitest";
 import type { MachineIdentity } from "../../../../src/agents/checkpoints/records.ts";
+import { saveMachineIdentity } from "../../../../src/agents/supervisor/machine-identity.ts";
+import { bareCore } from "../rig/bare-core.ts";
 import { Rig } from "../rig/rig.ts";
 
 const MACHINE = { machineId: "m", bootId: "1", productUuid: "p", instanceId: "i" };
@@ -69,6 +71,15 @@ test("a reported generation survives a power loss, and the masters can raise it"
   await boot({});
   await boot({});
   expect(last("register")).toMatchObject({ disk: { generation: 50 } });
+});
+
+test("the machine's record is written only when it changes", () => {
+  const { core, take } = bareCore();
+  const written = [3, 3, 2, 4].map((generation) => {
+    saveMachineIdentity(core, generation);
+    return take().saved;
+  });
+  expect(written).toEqual([[{ generation: 3 }], [], [], [{ generation: 4 }]]);
 });
 
 test("a copy gets its keys before it registers, and its volumes are neither reported nor replaced", async () => {

@@ -5,8 +5,10 @@ import { Readable } from "node:stream";
 import { setTimeout } from "node:timers/promises";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { PLACEHOLDER_SECONDS } from "../../../../../src/agents/volumes/contents/placeholders.ts";
+import { withRecord } from "../../../../../src/agents/volumes/uploads/apply.ts";
 import { withFrames } from "../../../../../src/agents/volumes/uploads/frames.ts";
-import { isSettled } from "../../../../../src/agents/volumes/uploads/survey.ts";
+import { listChanged } from "../../../../../src/agents/volumes/uploads/listing.ts";
+import { isSettled, survey } from "../../../../../src/agents/volumes/uploads/survey.ts";
 import { UPLOAD_SMALL_FILE_BYTES } from "../../../../../src/contract/uploads/limits.ts";
 import { copyWith, UPLOADED_AT_SECONDS } from "./copy.ts";
 
@@ -47,6 +49,20 @@ test("reads a file that was written, even if its size and modification time are 
   for (const name of ["rebuilt", "grown", "link"]) lutimesSync(copy.at(name), 0, UPLOADED_AT_SECONDS);
   utimesSync(copy.at("older"), 0, UPLOADED_AT_SECONDS - 1);
   expect(await changes(copy)).toBe("grown link older rebuilt");
+});
+
+test("does not read a file whose status change time is as recorded", async () => {
+  const copy = await copyWith({ file: "1" });
+  // Only a read could find the other content.
+  copy.write({ file: "2" });
+  const { ctimeMs } = lstatSync(copy.at("file"));
+  const modifiedIfRecorded = (ctimeMs: number) =>
+    withRecord(copy.volume, async (cursor, record) => {
+      record.paths.set("files/file", { digest: "", ...record.paths.get("files/file"), ctimeMs });
+      return (await survey(cursor, record, { path: "files", skipped: [] })).modified;
+    });
+  expect(await modifiedIfRecorded(ctimeMs)).toEqual([]);
+  expect(await modifiedIfRecorded(ctimeMs - 1)).toEqual(["files/file"]);
 });
 
 test("records the status change time of a file only once no write can get the same time", async () => {
@@ -93,6 +109,24 @@ test("the listing leaves out skipped paths, and names a link whose target is not
   const { listed = [] } = await copy.state({ isListed: true, skipped: ["files/new/cache"] });
   const paths = listed.map(([path]) => path).filter((path) => path.startsWith("files/new/"));
   expect(paths.sort()).toEqual(["files/new/a", "files/new/link"]);
+});
+
+test.each([
+  [
+    "removed files, at which the survey has ended",
+    { a: undefined, b: undefined, c: undefined, d: undefined },
+  ],
+  ["files in one added directory", { "new/a": "", "new/b": "", "new/c": "", "new/d": "" }],
+])("there is no listing of too many %s", async (_, files) => {
+  const copy = await copyWith({ a: "", b: "", c: "", d: "" });
+  copy.write(files);
+  const list = (limit: number) =>
+    withRecord(copy.volume, async (cursor, record) => {
+      const scope = { path: "files", skipped: [], limit };
+      return await listChanged(cursor, record, scope, await survey(cursor, record, scope), limit);
+    });
+  expect(await list(3)).toBeUndefined();
+  expect(await list(10)).toBeDefined();
 });
 
 test("an upload with more content than entries is refused", async () => {
