@@ -80,6 +80,15 @@ test("a drain that marks nothing gone waits too, also under a new leader", async
   expect(await drains()).toMatchObject([{ step: "tasks" }]);
 });
 
+test("the drain of a disconnected agent says that it waits for the agent", async () => {
+  const { master, drain, drains } = await start(true, false);
+  await drain("a0", {});
+  expect(await drains()).toMatchObject([{ waitsFor: { kind: "copies" } }]);
+  master.loseLeadership(null);
+  master.winLeadership();
+  expect(await drains()).toMatchObject([{ waitsFor: { kind: "agents", subject: "the agent to reconnect" } }]);
+});
+
 test("an agent may have a last copy until its report is overdue", async () => {
   const { pass, drain, left } = await start(null, false);
   await drain("a0");

@@ -35,7 +35,7 @@ async function start() {
   const agent = await connect();
   await Promise.all([call("PUT", "ceph", ACCESS), agent.respond({ fsid: "one" })]);
   await call("POST", "rbd-volumes", { name: "data" });
-  return { master, clock, logs, call, connect, agent, list: await agent.fake.nextOf("rbd-volumes") };
+  return { port, master, clock, logs, call, connect, agent, list: await agent.fake.nextOf("rbd-volumes") };
 }
 
 test("the key reaches the agent, is in no response or log, and follows a rotation of the store key", async () => {
@@ -72,6 +72,18 @@ test.each([
   expect(master.state().ceph?.config?.user).toBe("tepui");
   const [get] = await Promise.all([call("GET", "ceph?check=true"), agent.respond(verdict)]);
   expect(JSON.parse(get.text).agents).toMatchObject([{ error: expect.stringContaining(cause) }]);
+});
+
+test("a check says what an agent without Ceph's programs lacks", async () => {
+  const { port, call, agent } = await start();
+  const plain = new FakeAgent(port);
+  plain.register(undefined, { ...AGENT_INFO, hostname: "plain" });
+  await plain.nextOf("registered");
+  const [get] = await Promise.all([call("GET", "ceph?check=true"), agent.respond({ fsid: "one" })]);
+  expect(JSON.parse(get.text).agents).toMatchObject([
+    { error: null },
+    { error: expect.stringContaining("Agent plain cannot attach Ceph volumes: install ceph-common") },
+  ]);
 });
 
 test("invalid settings and volumes are refused by name", async () => {

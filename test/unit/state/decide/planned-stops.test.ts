@@ -1,6 +1,9 @@
 // Every planned stop counts the stops that the others have begun.
 
 import { expect, test } from "vitest";
+import { backupWork } from "../../../../src/api/backups/work.ts";
+import type { ApiContext } from "../../../../src/api/context.ts";
+import { drainedAgent } from "../../../../src/api/drains/agent.ts";
 import { assertDefined } from "../../../../src/kernel/assert.ts";
 import { type AgentId, asId, asMillis, type TaskId } from "../../../../src/kernel/ids.ts";
 import { PlannedStops } from "../../../../src/state/budgets/planned-stops.ts";
@@ -156,6 +159,47 @@ test("backups pause one instance at a time, unless they pause none", () => {
   expect(pauseObstacle(cluster.state, volume(1), [volume(0)])).toContain("would pause service /db");
   cluster.do({ kind: "back-up-volume", ...nameOf(0), changes: { consistency: "none" }, isRequested: false });
   expect(pauseObstacle(cluster.state, volume(1), [volume(0)])).toBeNull();
+});
+
+test.each([
+  ["pause", false],
+  ["none", true],
+] as const)(
+  "a running backup with the consistency %s continues during a drain: %s",
+  (consistency, continues) => {
+    const { cluster, volume, drain } = setUp();
+    cluster.do(SET_REPOSITORY);
+    cluster.do({ kind: "back-up-volume", ...nameOf(1), changes: { consistency }, isRequested: true });
+    const work = backupWork(cluster.state, volume(1), assertDefined(volume(1).backups, "no backups"), true);
+    expect(work.isWanted(cluster.state)).toBe(true);
+    cluster.do(drain(0));
+    expect(work.isWanted(cluster.state)).toBe(continues);
+  },
+);
+
+/** The leader's view of a drain of member 0's agent. */
+function drainedBy({ cluster, agent }: Scene, options: object = {}) {
+  const context = { master: { state: () => cluster.state } } as unknown as ApiContext;
+  return drainedAgent(context, agent(0), { ...CONFIG, ...options }, async () => null);
+}
+
+test("a drain cannot stop two members at once, but can move their volumes in turn", () => {
+  const drained = drainedBy(setUp(undefined, [0, 0, 1]));
+  expect(drained.checkBudgets?.()).toEqual(expect.stringContaining("The drain would disrupt service /db"));
+  expect(drained.checkBudgets?.(nameOf(0))).toBeUndefined();
+});
+
+test.each([
+  ["force", { isForced: true }],
+  ["a deadline", { maxGraceNanos: 1n }],
+])("a drain's move waits for the spare instance, but not with %s", (_, options) => {
+  const scene = setUp();
+  scene.cluster.do(scene.drain(1));
+  expect(drainedBy(scene).checkBudgets?.(nameOf(0))).toMatchObject({
+    kind: "budget",
+    subject: "service /db",
+  });
+  expect(drainedBy(scene, options).checkBudgets?.(nameOf(0))).toBeUndefined();
 });
 
 test("a drain stops replaceable instances one by one", () => {
