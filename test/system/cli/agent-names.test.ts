@@ -18,8 +18,8 @@ test("commands accept and print the names of the agents", async () => {
     await rm(directory, { recursive: true, force: true });
   });
   await eventually("the cluster to be up", () => up.stdout().includes("The cluster is running"));
+  const env = { TEPUI_MASTER: `127.0.0.1:${port}` };
   const run = async (command: string) => {
-    const env = { TEPUI_MASTER: `127.0.0.1:${port}` };
     const { code, stdout, stderr } = await tepui(command.split(" "), { env });
     expect(code, stderr).toBe(0);
     return stdout + stderr;
@@ -38,5 +38,7 @@ test("commands accept and print the names of the agents", async () => {
   expect(await run("volume ls --json")).toContain(`"hostname": "${hostname()}"`);
   const networks = JSON.parse(await run("network ls --json"));
   expect(networks.agents).toContainEqual(expect.objectContaining({ hostname: hostname(), agentName: "a1" }));
+  const window = await tepui("maintenance schedule a1 --start +1h".split(" "), { env });
+  expect(window.stderr).toContain(`all agents of a host: use '${hostname()}'`);
   expect(await run("agents reactivate A1")).toMatch(/^a1 .* active/m);
 });

@@ -1,5 +1,6 @@
 // Machine maintenance. A machine is up, draining (scheduled, which only notifies frameworks) or down.
 
+import { isCalled } from "../../../kernel/agents/name.ts";
 import { pushAll } from "../../../kernel/lists.ts";
 import type { Command, Context, StartMaintenance } from "../../commands.ts";
 import type { Event } from "../../events.ts";
@@ -52,8 +53,7 @@ export function decideWindow(
   const machines = [...new Map(known.filter(isWanted).map((id) => [machineKey(id), id])).values()];
   const found = new Set(machines.flatMap(machineNames));
   const unknown = hosts.find((host) => !found.has(host.toLowerCase()));
-  if (unknown !== undefined)
-    return rejected("maintenance-refused", `No agent has the hostname or IP address '${unknown}'`);
+  if (unknown !== undefined) return rejected("maintenance-refused", unknownHostText(state, unknown));
   const others = windows
     .map((window) => ({ ...window, machines: window.machines.filter((id) => !isWanted(id)) }))
     .filter((window) => window.machines.length > 0);
@@ -152,4 +152,11 @@ function validateMachines(
     if (known.mode !== mode) return `${subject} ${wrongModeMessage}`;
   }
   return null;
+}
+
+function unknownHostText({ agents }: ClusterState, host: string): string {
+  const named = [...agents.values()].find(({ spec }) => isCalled(spec, host));
+  return named === undefined
+    ? `No agent has the hostname or IP address '${host}'`
+    : `'${host}' is the name of an agent, but a window applies to all agents of a host: use '${named.spec.hostname}'`;
 }

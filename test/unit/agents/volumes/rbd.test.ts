@@ -405,7 +405,7 @@ test.each([
   core.volumes.set(path, { path, phase: "kept", rbd: {} } as never);
   const user = container("c1", { volumes: [path], ending });
   task(user, "t1");
-  onMountChanged(core, { kind: "rbd-changed", path, change: "blocked" });
+  onMountChanged(core, { kind: "rbd-changed", requestId: 0, path, change: "blocked" });
   expect(user.phase).toBe(phase);
 });
 
