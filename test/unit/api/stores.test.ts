@@ -11,7 +11,7 @@ import { Store, type StoreWatchEvent } from "../../../src/frameworks/sdk/index.t
 import { createSecretBox } from "../../../src/host/auth/store-key.ts";
 import { FORMAT_VERSION } from "../../../src/state/format.ts";
 import { createNamespace } from "../state/support/namespaces.ts";
-import { sendRequest } from "./support/client.ts";
+import { call, sendRequest } from "./support/client.ts";
 import { type Fixture, startApi } from "./support/fixture.ts";
 
 const CREDENTIALS = [
@@ -154,6 +154,28 @@ test("an invalid change is rejected with the reason and changes nothing", async 
   });
   expect(noName.text).toContain("Specify the store");
   expect(master.state().stores.all.size).toBe(0);
+});
+
+test.each([
+  ["overloaded", "Too many calls"],
+  ["unknown", "may or may not take effect"],
+] as const)("a change with the outcome %s gets a 503 that says so", async (kind, words) => {
+  const { port, master } = await start();
+  master.nextOutcome = { kind };
+  const response = await call(port, "/tepui/v1/stores/state", { put: { a: "x" } });
+  expect(response).toMatchObject({ status: 503, text: expect.stringContaining(words) });
+});
+
+test("a claim of another namespace's port is returned with its reason", async () => {
+  const fixture = await start();
+  for (const name of ["shop", "bank"]) await fixture.master.submit(createNamespace(name));
+  const store = storeOf("web", fixture);
+  const claim = (path: string) =>
+    store.change({ put: { [path]: { value: "", declares: { paths: [path], ports: ["8080"] } } } });
+  expect(await claim("/shop/a")).toMatchObject({ ok: true });
+  expect(await claim("/bank/a")).toMatchObject({
+    error: { kind: "claim-refused", reason: "in-use", message: expect.stringContaining("port 8080") },
+  });
 });
 
 test("a secret decrypts only at its own location and with one of the configured keys", () => {

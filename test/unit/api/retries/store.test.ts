@@ -111,6 +111,17 @@ test("a first attempt that arrives after its retry was rejected is not applied",
   expect(await read()).toBeUndefined();
 });
 
+test("a first attempt that arrives after full disks have refused its retry is not applied", async () => {
+  const { master, network, store, read } = await start();
+  const condition = { subject: "master", id: "m1", type: "disk-full" } as const;
+  const setDiskFull = (isRaised: boolean) => master.submit({ kind: "set-condition", condition, isRaised });
+  const deliver = network.delayRequest(() => setDiskFull(true));
+  expect(await store.change({ put: { a: "1" } })).toMatchObject({ error: { kind: "too-large" } });
+  await setDiskFull(false);
+  expect(await deliver()).toBe(409);
+  expect(await read()).toBeUndefined();
+});
+
 test("in log format 14, a rejected retry is unknown unless its first attempt must be rejected too", async () => {
   const { network, store, other } = await start(14);
   network.delayRequest(() => other.change({ put: { a: "theirs" } }));

@@ -1,0 +1,189 @@
+// The drains that an operator or a maintenance window asks for, and how the leader advances them.
+// Guards: nothing.
+import { expect, test, vi } from "vitest";
+import { WINDOW_DRAINS_SCAN_MS } from "../../../../src/api/limits.ts";
+import { DRAIN_POLL_MS } from "../../../../src/contract/drains/limits.ts";
+import { type AgentId, asId } from "../../../../src/kernel/ids.ts";
+import type { Command } from "../../../../src/state/commands.ts";
+import { DRAIN_RUNS_SINCE, FORMAT_VERSION } from "../../../../src/state/format.ts";
+import { agentOf } from "../../../../src/state/lookups.ts";
+import { policyOf } from "../../../../src/state/policy.ts";
+import { call, sendRequest, subscribe } from "../support/client.ts";
+import { AGENT_INFO, FakeAgent } from "../support/fake-agent.ts";
+import { startApi } from "../support/fixture.ts";
+
+const AGENT = asId<AgentId>("a");
+const OLD_RELEASE = "0.13.0";
+const OLD_AGENT = { status: 400, text: expect.stringContaining("Agent old runs an older release") };
+
+/** The cluster has the agent `a`. Each agent's id is also its hostname. */
+async function start() {
+  const { master, clock, port, logs } = await startApi();
+  await master.submit({ kind: "set-policy", policy: policyOf({ waitingDrains: true }) });
+  const send = (method: string, path: string, body?: object) =>
+    sendRequest(port, { method, path: `/tepui/v1/${path}`, ...(body && { body: JSON.stringify(body) }) });
+  async function connect(hostname: string, version = `0.${FORMAT_VERSION}.0`) {
+    const agent = new FakeAgent(port);
+    agent.register(hostname, { ...AGENT_INFO, hostname }, { version });
+    await agent.nextOf("registered");
+    return agent;
+  }
+  async function launchBatchTask() {
+    const stream = await subscribe(port, { user: "root", name: "batch" });
+    const [{ id, framework_id, agent_id, resources }] = (await stream.nextOf("OFFERS")).offers.offers;
+    const labels = { labels: [{ key: "TEPUI_BATCH", value: "true" }] };
+    const task = {
+      name: "t",
+      task_id: { value: "t" },
+      agent_id,
+      resources,
+      labels,
+      command: { value: "true" },
+    };
+    const accept = { offer_ids: [id], operations: [{ type: "LAUNCH", launch: { task_infos: [task] } }] };
+    const headers = { "Mesos-Stream-Id": stream.streamId() };
+    await call(port, "/api/v1/scheduler", { type: "ACCEPT", framework_id, accept }, headers);
+  }
+  async function pass(ms: number) {
+    for (let left = ms; left > 0; left -= DRAIN_POLL_MS) {
+      clock.advance(DRAIN_POLL_MS);
+      await new Promise(setImmediate);
+    }
+  }
+  return {
+    agent: await connect(AGENT),
+    master,
+    clock,
+    logs,
+    connect,
+    launchBatchTask,
+    pass,
+    drain: (body: object = {}) => send("POST", "drains", { agent: AGENT, ...body }),
+    drains: async () => JSON.parse((await send("GET", "drains")).text).drains,
+    scheduleWindow: (...hosts: string[]) =>
+      send("PUT", "maintenance", { hosts, startMs: clock.wallMs(), drain: { leadMs: 0 } }),
+    /** Starts a drain that takes its steps one by one, although it has nothing to wait for. */
+    requestDrain: (agentId = AGENT) => {
+      const config = { maxGraceNanos: null, markGone: false };
+      return master.submit({ kind: "request-drain", agentId, order: { config }, batchMs: 0 });
+    },
+    count: (kind: Command["kind"]) => master.commands.filter((each) => each.kind === kind).length,
+  };
+}
+
+test("the drain of an unknown agent is refused with the given name, also in a dry run", async () => {
+  const { drain } = await start();
+  for (const dryRun of [true, false])
+    expect(await drain({ agent: "typo", dryRun })).toMatchObject({
+      status: 400,
+      text: 'No connected agent has the id or hostname "typo"',
+    });
+});
+
+test("an agent of an older release is drained only with a maximum grace period", async () => {
+  const { connect, drain, drains } = await start();
+  await connect("old", OLD_RELEASE);
+  for (const force of [true, false]) expect(await drain({ agent: "old", force })).toMatchObject(OLD_AGENT);
+  expect(await drains()).toEqual([]);
+  expect(await drain({ agent: "old", maxGraceSeconds: 10 })).toMatchObject({ status: 200 });
+});
+
+test("before the upgrade is finalized, the leader starts only a drain that has no earlier steps", async () => {
+  const { master, connect, launchBatchTask, drain, drains } = await start();
+  await launchBatchTask();
+  await connect("idle");
+  master.state().format = DRAIN_RUNS_SINCE - 1;
+  expect(await drain()).toMatchObject({ status: 501, text: expect.stringContaining("upgrade finalize") });
+  await drain({ agent: "idle" });
+  expect(await drains()).toMatchObject([{ agentId: "idle", step: "drained" }]);
+});
+
+test("the last step of a drain says how many tasks still have to stop", async () => {
+  const { launchBatchTask, drain, drains, pass } = await start();
+  await launchBatchTask();
+  await drain();
+  await pass(2 * DRAIN_POLL_MS);
+  expect(await drains()).toMatchObject([{ step: "tasks", waitsFor: { subject: "1 task to stop" } }]);
+});
+
+test("all drains share one timer, and end without an error or a remaining timer", async () => {
+  const { clock, logs, connect, requestDrain, drains, pass } = await start();
+  await connect("b");
+  const after = vi.spyOn(clock, "after");
+  const timers = () => after.mock.calls.filter(([delayMs]) => delayMs === DRAIN_POLL_MS).length;
+  await requestDrain();
+  await requestDrain(asId("b"));
+  expect(timers()).toBe(1);
+  await pass(4 * DRAIN_POLL_MS);
+  expect(await drains()).toMatchObject([{ step: "drained" }, { step: "drained" }]);
+  expect(logs.filter(({ fields }) => "error" in fields)).toEqual([]);
+  after.mockClear();
+  await pass(2 * DRAIN_POLL_MS);
+  expect(timers()).toBe(0);
+});
+
+test("a leader that steps down while it prepares a step does not submit it", async () => {
+  const { master, clock, requestDrain, pass, count } = await start();
+  await requestDrain();
+  // The first poll of a term only waits for the agents.
+  await pass(DRAIN_POLL_MS);
+  clock.advance(DRAIN_POLL_MS);
+  master.loseLeadership(null);
+  await pass(DRAIN_POLL_MS);
+  expect(count("advance-drain")).toBe(0);
+});
+
+test("a step that an overloaded leader has refused is retried only at the next poll", async () => {
+  const { master, requestDrain, drains, pass, count } = await start();
+  await requestDrain();
+  // The first poll of a term only waits for the agents.
+  await pass(DRAIN_POLL_MS);
+  master.nextOutcome = { kind: "overloaded" };
+  await pass(DRAIN_POLL_MS);
+  expect(count("advance-drain")).toBe(1);
+  await pass(DRAIN_POLL_MS);
+  expect(await drains()).toMatchObject([{ step: "drained" }]);
+});
+
+test.each([
+  ["batch-tasks", 600],
+  ["tasks", 0],
+])("a window does not replace an operator's drain in the step %s", async (step, waitSeconds) => {
+  const { master, launchBatchTask, drain, drains, scheduleWindow, pass } = await start();
+  await launchBatchTask();
+  await drain({ waitSeconds, markGone: true });
+  await pass(2 * DRAIN_POLL_MS);
+  expect(await scheduleWindow(AGENT)).toMatchObject({ status: 200 });
+  await pass(2 * WINDOW_DRAINS_SCAN_MS);
+  expect(await drains()).toMatchObject([{ step }]);
+  expect(agentOf(master.state(), AGENT).drainRun?.config.markGone).toBe(true);
+});
+
+test("a window asks for one drain, even if an operator then reactivates the agent", async () => {
+  const { master, drains, scheduleWindow, pass, count } = await start();
+  await scheduleWindow(AGENT);
+  await pass(2 * WINDOW_DRAINS_SCAN_MS);
+  expect(await drains()).toMatchObject([{ step: "drained" }]);
+  await master.submit({ kind: "reactivate-agent", agentId: AGENT });
+  await pass(2 * WINDOW_DRAINS_SCAN_MS);
+  expect(await drains()).toEqual([]);
+  expect(count("request-drain")).toBe(1);
+});
+
+test("a window with a drain is refused only for the hosts of older agents", async () => {
+  const { master, connect, scheduleWindow } = await start();
+  await connect("old", OLD_RELEASE);
+  expect(await scheduleWindow(AGENT, "old")).toMatchObject(OLD_AGENT);
+  expect(master.state().maintenance.machines.size).toBe(0);
+  expect(await scheduleWindow(AGENT)).toMatchObject({ status: 200 });
+});
+
+test("a window does not drain an agent that has been rolled back to an older release since", async () => {
+  const { master, agent, connect, drains, scheduleWindow, pass } = await start();
+  expect(await scheduleWindow(AGENT)).toMatchObject({ status: 200 });
+  agent.close();
+  await expect.poll(() => agentOf(master.state(), AGENT).connection.kind).toBe("disconnected");
+  await connect(AGENT, OLD_RELEASE);
+  await pass(2 * WINDOW_DRAINS_SCAN_MS);
+  expect(await drains()).toEqual([]);
+});
