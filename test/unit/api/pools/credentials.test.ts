@@ -159,6 +159,13 @@ test("a pool's token reads and runs only that pool", async () => {
     expect((await send(viewer.token, `POST ${POOLS}/spot/${rest}`)).status).toBe(403);
 });
 
+test("a viewer cannot create a pool", async () => {
+  const { asAdmin, send, master } = await startSecuredMaster();
+  const { token } = await asAdmin("POST /tepui/v1/tokens", { principal: "kim", role: "viewer" });
+  expect((await send(token, `POST ${POOLS}`, { name: "spot" })).status).toBe(403);
+  expect(master.state().pools).toBeUndefined();
+});
+
 test("a machine's invitation works while the machine is ordered and has not joined, and asking again writes nothing", async () => {
   const { asAdmin, joinAs, register, order, master, send } = await withPool();
   const invite = async (): Promise<string> =>
