@@ -130,7 +130,6 @@ function digestsOf(keys: readonly string[], { listed = [] }: MountState): Readon
 
 /** The foreign paths that stay in the cluster: this container has not changed them, or a service may be writing there. */
 export function stillForeign({ foreign }: Output, state: MountState): readonly string[] {
-  if (foreign.length === 0) return [];
   const digests = digestsOf(
     foreign.map(([key]) => key),
     state,
