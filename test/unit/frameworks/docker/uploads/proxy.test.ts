@@ -107,6 +107,24 @@ test("requests pass through, and headers arrive before the body", async () => {
   expect((await open("POST", "/wait")).statusCode).toBe(200);
 });
 
+test("a container without bind mounts costs no further requests, even beside one that has some", async () => {
+  await create(`${base}/data:/data`);
+  seen = [];
+  const routes = ["create", ...["start", "wait"].map((action) => `${"b".repeat(64)}/${action}`)];
+  for (const path of routes) await call("POST", `/containers/${path}`, {});
+  // The proxy's own requests after a response would precede this one.
+  await call("GET", "/_ping");
+  expect(seen.map(({ route }) => route)).toEqual([
+    ...routes.map((path) => `POST /containers/${path}`),
+    "GET /_ping",
+  ]);
+});
+
+test("a creation resolves its paths once", async () => {
+  await create(`${base}/data:/data`);
+  expect(seen.filter(({ route }) => route === `POST ${UPLOAD_ROUTES.resolve}`)).toHaveLength(1);
+});
+
 test("an upgraded connection passes through, with early bytes and a half-close", async () => {
   const socket = connect({ path: paths.socket, allowHalfOpen: true });
   socket.end("POST /grpc HTTP/1.1\r\nHost: docker\r\nConnection: Upgrade\r\nUpgrade: h2c\r\n\r\nearly");

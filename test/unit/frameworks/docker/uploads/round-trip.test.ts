@@ -1,29 +1,17 @@
 // A run starts with the local files as they are, and its changes come back or are refused by name.
 // Guards: data and access.
-import { mkdirSync, rmSync } from "node:fs";
-import { Readable } from "node:stream";
-import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
-import { SOURCE_LIMITS, scan } from "../../../../../src/cli/commands/docker/proxy/copies/scan.ts";
-import { viewOf } from "../../../../../src/cli/commands/docker/proxy/copies/view.ts";
-import {
-  applyChanges,
-  type Compared,
-} from "../../../../../src/cli/commands/docker/proxy/round-trip/apply.ts";
-import { readArchive } from "../../../../../src/cli/commands/docker/proxy/round-trip/archive.ts";
-import { changesOf } from "../../../../../src/cli/commands/docker/proxy/round-trip/changes.ts";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
+import { Reports } from "../../../../../src/cli/commands/docker/proxy/reports.ts";
+import { returnUnattended } from "../../../../../src/cli/commands/docker/proxy/round-trip/exit.ts";
 import { Tracker } from "../../../../../src/cli/commands/docker/proxy/tracker.ts";
-import { tarHeader } from "../../../../../src/contract/images/tar-header.ts";
+import { openWorkstation } from "../../../../../src/cli/commands/docker/proxy/workstation.ts";
 import { UPLOAD_PATHS } from "../../../../../src/contract/uploads/api.ts";
-import type { MountState } from "../../../../../src/frameworks/docker/uploads/api.ts";
+import { Semaphore } from "../../../../../src/kernel/concurrency/semaphore.ts";
 import { REFUSED, rounds, treeAt } from "../../../../docker/tree-changes.ts";
 import { fc } from "../../../../support/seeded.ts";
+import { CURRENT } from "./cluster.ts";
 import { type Created, filesAt, type Site, sh, startSite } from "./desk.ts";
-
-// A source needs several uploads sooner.
-vi.mock("../../../../../src/contract/uploads/limits.ts", async (original) => ({
-  ...(await original<object>()),
-  UPLOAD_ENTRIES_MAX: 40,
-}));
 
 let site: Site;
 let ann: Site["ann"];
@@ -55,6 +43,22 @@ async function run(script: string, meanwhile = "true", begin = start) {
   site.exec(container, "/out", script);
   ann.sh(meanwhile);
   return await wait(container);
+}
+
+type Handler = (typeof CURRENT.UPLOAD_HANDLERS)[typeof UPLOAD_PATHS.files];
+const notFound: Handler = async (_api, _request, response) => void response.writeHead(404).end();
+
+function replaceHandler(path: string, handler: Handler): void {
+  site.cluster.agent = { ...CURRENT, UPLOAD_HANDLERS: { ...CURRENT.UPLOAD_HANDLERS, [path]: handler } };
+}
+
+/** Runs the work once, between the listing of the changes and their download. */
+function beforeDownload(work: () => unknown): void {
+  replaceHandler(UPLOAD_PATHS.files, async (...args) => {
+    site.cluster.agent = CURRENT;
+    await work();
+    await CURRENT.UPLOAD_HANDLERS[UPLOAD_PATHS.files](...args);
+  });
 }
 
 test.each(["remove", "stop"] as const)(
@@ -96,32 +100,92 @@ test("names at the limits of tar's fields come back", async () => {
 });
 
 test("a file that the download lacks fails the command", async () => {
-  const handlers = site.cluster.agent.UPLOAD_HANDLERS;
-  const missing: (typeof handlers)[typeof UPLOAD_PATHS.files] = async (_api, _request, response) =>
-    void response.writeHead(404).end();
-  site.cluster.agent = {
-    ...site.cluster.agent,
-    UPLOAD_HANDLERS: { ...handlers, [UPLOAD_PATHS.files]: missing },
-  };
+  replaceHandler(UPLOAD_PATHS.files, notFound);
   expect([await run("touch a"), site.cluster.volumes.length]).toEqual([failure(/lacks \S+out\/a/), 1]);
+});
+
+test("a file that another container removes during the download does not fail the command", async () => {
+  const other = await start();
+  site.exec(other, "/out", "touch partial");
+  beforeDownload(() => site.exec(other, "/out", "rm partial"));
+  expect([await run("echo 1 > a"), local()]).toEqual([SUCCESS, { a: "1" }]);
+});
+
+test("a copy that is replaced during the download fails the command", async () => {
+  ann.sh("mkdir out; echo 1 > out/a");
+  beforeDownload(() => ann.upload("out"));
+  expect(await run("echo 2 > a")).toEqual(failure(/replaced during the download/));
+});
+
+test("changes come back from an agent that does not list them", async () => {
+  replaceHandler(UPLOAD_PATHS.copy, (api, request, response) => {
+    request.url = request.url?.replace("listed=true", "");
+    return CURRENT.UPLOAD_HANDLERS[UPLOAD_PATHS.copy](api, request, response);
+  });
+  ann.sh("mkdir out; cd out; echo 1 | tee edited removed kept");
+  expect(await run("echo 2 | tee edited added; rm removed", "echo mine > out/kept")).toEqual(SUCCESS);
+  expect(local()).toEqual({ added: "2", edited: "2", kept: "mine" });
+});
+
+test("a container starts and restarts on an agent that cannot report the state of a copy", async () => {
+  replaceHandler(UPLOAD_PATHS.copy, notFound);
+  ann.sh("mkdir out; echo 1 > out/a");
+  const container = await start();
+  await ann.restart(container);
+  expect(site.seen(container, "/out")).toEqual({ a: "1" });
+});
+
+test("a wait that fails leaves the output for the next one", async () => {
+  const container = await start();
+  site.exec(container, "/out", "echo 1 > a");
+  vi.spyOn(site.cluster, "onWait").mockRejectedValueOnce(new Error("no leader"));
+  await expect(wait(container)).rejects.toThrow();
+  site.exec(container, "/out", "echo 2 > a");
+  expect([await wait(container), local()]).toEqual([SUCCESS, { a: "2" }]);
+});
+
+test("a container that an older proxy created has no output before its first start", async () => {
+  const container = await ann.create(["out:/out"], null, { AttachStdout: true });
+  const file = ann.paths.containers;
+  writeFileSync(file, readFileSync(file, "utf8").replace('"runKind":"foreground",', ""));
+  await ann.restartProxy();
+  expect(await wait(container)).toEqual(SUCCESS);
+});
+
+test("a copy that has become data does not fail a command that wrote nothing", async () => {
+  const container = await start();
+  await ann.run(["out:/out"], null);
+  expect(await wait(container)).toEqual(SUCCESS);
+});
+
+test("output that no client waits for comes back only after the exit, and not during a request", async () => {
+  const container = await start();
+  site.exec(container, "/out", "echo 1 > a");
+  // The test polls in place of the proxy's timer.
+  ann.stopProxy();
+  const workstation = await openWorkstation(ann.paths);
+  const [tracker, reports] = [new Tracker(workstation, ann.paths.containers), new Reports(ann.paths.reports)];
+  onTestFinished(() => tracker.close());
+  const context = {
+    ...workstation,
+    tracker,
+    reports,
+    agentPaths: new Set<string>(),
+    planning: new Semaphore(1),
+  };
+  await returnUnattended(context);
+  expect(local()).toEqual({});
+  site.cluster.stop(container.Id);
+  await tracker.retaining(container.Id, () => returnUnattended(context));
+  expect(local()).toEqual({});
+  await returnUnattended(context);
+  expect(local()).toEqual({ a: "1" });
 });
 
 test("a volume that has lost its data fails the command", async () => {
   const container = await start();
   rmSync(site.cluster.dataOf(site.cluster.volumes[0] ?? ""), { recursive: true });
   expect(await wait(container)).toEqual(failure(/no agent has that volume/));
-});
-
-test("a source that exceeds one upload arrives in several, also as a replacement", async () => {
-  expect(await run("mkdir a; cd a; seq 130 | xargs touch")).toEqual(SUCCESS);
-  site.cluster.onWait = (id) => site.cluster.stop(id);
-  expect(await run("test $(ls a | wc -l) = 130")).toEqual(SUCCESS);
-  await ann.upload("out");
-  expect(await run("test $(ls a | wc -l) = 130")).toEqual(SUCCESS);
-  const scanWith = (limits: object) =>
-    scan(ann.directory, "files", () => false, { ...SOURCE_LIMITS, ...limits });
-  await expect(scanWith({ entries: 9 })).rejects.toThrow("SOURCE_ENTRIES_MAX");
-  await expect(scanWith({ bytes: -1 })).rejects.toThrow("SOURCE_BYTES_MAX");
 });
 
 test("a file above UPLOAD_BYTES_MAX is refused at the creation", async () => {
@@ -160,6 +224,15 @@ describe("what cannot come back", () => {
     await ann.remove(container);
     await expect(start()).rejects.toThrow(/FIFOs.*out\/fifo/);
     expect(await run("test ! -e fifo")).toEqual(SUCCESS);
+  });
+
+  test("stays when a detached container starts again", async () => {
+    ann.sh(CHECKOUT);
+    const container = await ann.run(["out:/out"], null);
+    site.exec(container, "/out", "mkfifo fifo");
+    site.cluster.stop(container.Id);
+    await ann.start(container);
+    expect(site.exec(container, "/out", "ls fifo")).toBe("fifo\n");
   });
 
   test("stays while another container is using it", async () => {
@@ -265,74 +338,6 @@ describe("nothing is written outside the mount", () => {
     await run("if [ -L a ]; then rm a; mkdir -p a/b; echo 3 > a/b/c; fi").catch(() => undefined);
     expect(state()).toEqual(before);
   });
-
-  const view = () =>
-    viewOf(
-      { source: "out", real: ann.path("out"), volume: "v", subpath: "files", isFile: false, hidden: [] },
-      "source",
-      [],
-    );
-  const change = (key: string, remote: Compared["remote"], own?: string): Compared => ({
-    key,
-    remote,
-    local: own,
-    base: own === undefined ? undefined : [key, own],
-  });
-  const link = (target: string) => ({ digest: `link ${target}`, mode: 0o120777, target });
-  const directory = { digest: "directory", mode: 0o40755 };
-
-  test.each<[string, Compared[], string?]>([
-    ["an entry below a new link", [change("files/x", link("../outside")), change("files/x/new", directory)]],
-    ["a link in place of the mount", [change("files", link("outside"), "directory")]],
-    [
-      "a parent that becomes a link after the scan",
-      [change("files/a/b/new", directory)],
-      "rm -r out/a; ln -s ../outside out/a",
-    ],
-    [
-      "two entries with one local name",
-      [change("files/x", link("../outside")), change("files/x", directory)],
-    ],
-  ])("with %s", async (_, changes, edit = "true") => {
-    const scanned = await view();
-    ann.sh(edit);
-    expect(() => applyChanges(scanned, changes, undefined)).toThrow(/both changed|in the way/);
-    expect(ann.sh("test ! -L out; find outside")).toBe("outside\noutside/b\noutside/b/c\n");
-  });
-
-  test.each([
-    ["an edit since the scan", "echo mine > out/a/b/c", false],
-    ["an edit between two writes", "echo mine > out/a/b/c", true],
-  ])("and %s is not overwritten", async (_, edit, isLate) => {
-    ann.sh("echo theirs > fetched");
-    const scanned = await view();
-    if (!isLate) ann.sh(edit);
-    // The target is read when the link is written.
-    const first = Object.defineProperty(link("x"), "target", {
-      get: () => ann.sh(`${isLate ? edit : ":"}; printf x`),
-    });
-    const file = { digest: "theirs", mode: 0o100644, file: ann.path("fetched") };
-    const changes = [change("files/0", first), change("files/a/b/c", file, "1")];
-    expect(() => applyChanges(scanned, changes, undefined)).toThrow("both changed");
-    expect(ann.sh("cat out/a/b/c; ls out")).toBe(isLate ? "mine\n0\na\n" : "mine\na\n");
-  });
-
-  test("with a link that has a mode of its own", async () => {
-    const before = ann.sh("stat -c %a outside");
-    applyChanges(await view(), [change("files/x", { ...link("../outside"), mode: 0o120500 })], undefined);
-    expect(ann.sh("stat -c %a outside")).toBe(before);
-  });
-
-  test.each(["files/../outside", "files//a", "other", "files2/a"])("with the path %s", async (key) => {
-    const scanned = await view();
-    const state = { versions: [] } as unknown as MountState;
-    expect(() => changesOf(scanned, state, new Map([[key, directory]]))).toThrow("invalid path");
-  });
-
-  test("and a truncated archive is no result", async () => {
-    const header = tarHeader({ path: "a", type: "Directory", size: 0, mode: 0o755 });
-    await expect(readArchive(Readable.from([header]), ann.directory)).rejects.toThrow("incomplete");
-  });
 });
 
 describe("docker compose run", () => {
@@ -348,6 +353,14 @@ describe("docker compose run", () => {
     ann.sh(before);
     for (const text of ["x", "xx"])
       expect([await run("printf x >> b", "true", oneOff), local().b]).toEqual([SUCCESS, text]);
+  });
+
+  test("returns what it wrote before a repeated start request", async () => {
+    ann.sh(CHECKOUT);
+    const container = await oneOff();
+    site.exec(container, "/out", "echo 1 > a");
+    await ann.start(container);
+    expect([await wait(container), local().a]).toEqual([SUCCESS, "1"]);
   });
 
   test("returns its own changes beside a service's database, which it never merges", async () => {
@@ -384,6 +397,22 @@ describe("the SDKs", () => {
     ann.sh("mkdir out; echo 1 > out/index; echo 1 > out/table");
     expect(await run("echo 2 > table", "echo mine > out/index", detached)).toEqual(failure(/never merged/));
     expect(local()).toEqual({ index: "mine", table: "1" });
+  });
+
+  test("keep local changes if the container has written only to an excluded path", async () => {
+    ann.sh("mkdir out; echo cache > out/.tepuiignore; echo 1 > out/index");
+    expect(await run("touch cache", "echo mine > out/index", detached)).toEqual(SUCCESS);
+    expect(local()).toEqual({ ".tepuiignore": "cache", index: "mine" });
+  });
+
+  test("get no error if the wait for another container has removed the volume", async () => {
+    const [first, second] = [await detached(), await detached()];
+    site.exec(second, "/out", "echo 1 > a");
+    site.cluster.onWait = async (id) => {
+      site.cluster.remove(id);
+      if (id === second.Id) await wait(first);
+    };
+    expect([await wait(second), local(), site.cluster.volumes]).toEqual([SUCCESS, { a: "1" }, []]);
   });
 
   test.each<[string, (container: Created) => Promise<unknown>, () => Promise<unknown>]>([
