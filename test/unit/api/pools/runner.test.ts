@@ -1,0 +1,82 @@
+// The operations that `tepui pool run` starts in the cloud for the leader's orders.
+// Guards: nothing.
+
+import { setImmediate as settle } from "node:timers/promises";
+import { expect, test } from "vitest";
+import { POOL_SYNC_MS, type RunnerPorts, runPool } from "../../../../src/contract/pools/runner.ts";
+import type { CloudOrders } from "../../../../src/kernel/agents/pools.ts";
+import { deferred } from "../../../../src/kernel/deferred.ts";
+import { silentLogger } from "../../../../src/kernel/ports.ts";
+import { ManualClock } from "../support/manual-clock.ts";
+
+/** An operation of the cloud lasts until the test calls `finish`. */
+async function start(create: readonly string[], invite: RunnerPorts["invite"] = async () => "invitation") {
+  const clock = new ManualClock();
+  const calls: string[] = [];
+  const running = new Map<string, () => void>();
+  const operation = (verb: string) => (name: string) => {
+    calls.push(`${verb} ${name}`);
+    return new Promise<void>((resolve) => running.set(name, resolve));
+  };
+  let orders: CloudOrders = { create, delete: [], needsList: false };
+  const runner = runPool({
+    cloud: { create: operation("create"), delete: operation("delete"), list: async () => [] },
+    clock,
+    logger: silentLogger,
+    sync: async () => orders,
+    invite,
+  });
+  await settle();
+  return {
+    runner,
+    calls,
+    finish: async (name: string) => {
+      running.get(name)?.();
+      await settle();
+    },
+    sync: async (changed: Partial<CloudOrders> = {}) => {
+      orders = { ...orders, ...changed };
+      clock.advance(POOL_SYNC_MS);
+      await settle();
+    },
+  };
+}
+
+test("a slow creation is not repeated, and the machine's deletion waits for it", async () => {
+  const { calls, finish, sync } = await start(["m1"]);
+  await sync();
+  await sync({ create: [], delete: ["m1"] });
+  expect(calls).toEqual(["create m1"]);
+  await finish("m1");
+  await sync();
+  expect(calls).toEqual(["create m1", "delete m1"]);
+});
+
+test("at most eight operations run at once", async () => {
+  const { calls, finish, sync } = await start(Array.from({ length: 10 }, (_, at) => `m${at}`));
+  expect(calls).toHaveLength(8);
+  await finish("m0");
+  await sync();
+  expect(calls.slice(8)).toEqual(["create m8"]);
+});
+
+test("a machine is created only once it has an invitation", async () => {
+  let hasLeader = false;
+  const { calls, sync } = await start(["m1"], async () => {
+    if (!hasLeader) throw new Error("no leader");
+    return "invitation";
+  });
+  expect(calls).toEqual([]);
+  hasLeader = true;
+  await sync();
+  expect(calls).toEqual(["create m1"]);
+});
+
+test("a runner that is stopped while it waits for an invitation creates no machine", async () => {
+  const invitation = deferred<string>();
+  const { runner, calls } = await start(["m1"], () => invitation.promise);
+  runner.stop();
+  invitation.resolve("invitation");
+  await settle();
+  expect(calls).toEqual([]);
+});
