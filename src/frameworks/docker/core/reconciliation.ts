@@ -60,7 +60,6 @@ function* waitingIn(step: Step, role: string): Generator<Demand | undefined> {
 }
 
 function sampledWorkOf(step: Step, container: Tracked): Demand | undefined {
-  if (step.builder.volumesOf(container).length > 0) return undefined;
   const demand = describeWaiting(step, container, step.state.volumes);
   return typeof demand === "string" ? undefined : demand;
 }

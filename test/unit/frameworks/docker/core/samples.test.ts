@@ -18,3 +18,14 @@ test("a new container gets a sample of offers, and a stopped one still finds its
   const [home] = world.runsOf("second");
   expect(world.runsOf("second")).toEqual([home, home]);
 });
+
+test("a new container with a volume gets the offers of all agents", async () => {
+  const world = new DockerWorld({ agents: 10 });
+  await world.advance(100);
+  void world.run("first");
+  await world.advance(400);
+  const before = world.cluster.state.minted.offers;
+  void world.run("db", { volumes: ["data"] });
+  await world.advance(400);
+  expect(world.cluster.state.minted.offers - before).toBeGreaterThanOrEqual(10);
+});
