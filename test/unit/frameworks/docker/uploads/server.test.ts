@@ -1,12 +1,20 @@
 // How the Docker API finds the volumes of a client's paths, and what it makes of uploaded mounts.
+import { Readable } from "node:stream";
 import { expect, test } from "vitest";
 import { taskOf } from "../../../../../src/frameworks/docker/containers/task.ts";
 import { inspectView } from "../../../../../src/frameworks/docker/containers/views.ts";
 import type { Tracked } from "../../../../../src/frameworks/docker/core/model.ts";
 import { containerEntries } from "../../../../../src/frameworks/docker/core/store-entries.ts";
 import type { Call } from "../../../../../src/frameworks/docker/http/route.ts";
-import type { Resolution } from "../../../../../src/frameworks/docker/uploads/api.ts";
+import {
+  type Resolution,
+  runKindOf,
+  UPLOAD_ROUTES,
+} from "../../../../../src/frameworks/docker/uploads/api.ts";
+import { copiesIn, saveCopy } from "../../../../../src/frameworks/docker/uploads/copies.ts";
+import type { Copy } from "../../../../../src/frameworks/docker/uploads/model.ts";
 import { resolvePaths } from "../../../../../src/frameworks/docker/uploads/resolve.ts";
+import { uploadRoutes } from "../../../../../src/frameworks/docker/uploads/routes.ts";
 import { AGENT_ADDRESS, testEngine } from "../containers/engine.ts";
 
 function setUp(options?: Parameters<typeof testEngine>[0]) {
@@ -107,4 +115,40 @@ test("without the proxy, the error advises it instead of a rule", async () => {
   const created = setUp().create({ HostConfig: { Binds: ["/home/ann/html:/html"] } });
   await expect(created).rejects.toThrow("tepui docker context --proxy");
   await expect(created).rejects.not.toThrow("--allow");
+});
+
+test.each([
+  [{}, "", "foreground"],
+  [{}, "no", "foreground"],
+  [{}, "always", "service"],
+  [{ "com.docker.compose.project": "blog" }, "no", "service"],
+  [{ "com.docker.compose.project": "blog", "com.docker.compose.oneoff": "True" }, "no", "foreground"],
+])(
+  "an attached container with the labels %j and the restart policy '%s' is a %s run",
+  (Labels, policy, kind) => {
+    expect(runKindOf({ AttachStdout: true, Labels }, policy)).toBe(kind);
+  },
+);
+
+test.each<[Pick<Copy, "reason" | "isReplaced">, string, string]>([
+  [{ reason: "empty" }, "files", "read-only"],
+  [{ reason: "empty" }, "files/part", "empty"],
+  [{ reason: "empty", isReplaced: true }, "files", "empty"],
+  [{ reason: "chosen-data" }, "files", "chosen-data"],
+  [{ reason: "tracked" }, "files", "tracked"],
+])("a copy with %j, of which the client has got back %s, has the reason %s", async (fields, path, reason) => {
+  const { engine, caller } = testEngine({ named: [{ name: "shop/out", namespace: "shop", users: [] }] });
+  Object.assign(engine, {
+    checkRoom: () => undefined,
+    clock: { wallMs: () => 0, now: () => ({ nowMs: 0 }) },
+    services: { list: () => [] },
+    agents: { find: async () => ({ address: AGENT_ADDRESS }) },
+    agentClient: { stream: async () => Readable.from(["{}"]) },
+  });
+  const query = new URLSearchParams({ volume: "out", path, mode: "rebase", returned: "true" });
+  const call = { engine, caller, query } as unknown as Call;
+  const origins = [{ user: "ann", machine: "laptop", path: "/p/out", real: "/p/out" }];
+  await saveCopy(call, { volume: "out", subpath: "files", origins, ...fields });
+  await uploadRoutes.find((each) => each.method === "PUT" && each.path === UPLOAD_ROUTES.copy)?.handle(call);
+  expect(copiesIn(call, "out")).toMatchObject([{ subpath: "files", reason }]);
 });

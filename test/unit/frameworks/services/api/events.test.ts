@@ -1,8 +1,11 @@
 // `/v2/events`, over a real socket.
 import { request } from "node:http";
 import { afterEach, expect, it } from "vitest";
+import { eventStreamHandler } from "../../../../../src/frameworks/services/api/event-stream.ts";
 import { createServicesApi, type ServicesApi } from "../../../../../src/frameworks/services/api/server.ts";
 import { defaultSettings } from "../../../../../src/frameworks/services/definitions/index.ts";
+import { EVENT_STREAMS_MAX } from "../../../../../src/frameworks/shared/api/limits.ts";
+import { message } from "../../../../../src/frameworks/shared/api/reply.ts";
 import { nodeClock } from "../../../../../src/host/node/clock.ts";
 import { silentLogger } from "../../../../../src/kernel/ports.ts";
 import { sendRequest } from "../../../api/support/client.ts";
@@ -73,4 +76,13 @@ it("rejects a client that accepts only JSON", async () => {
     headers: { Accept: "application/json" },
   });
   expect([response.status, response.text]).toEqual([405, ""]);
+});
+
+it("rejects a subscriber beyond EVENT_STREAMS_MAX and names the limit", async () => {
+  const hub = { subscriberCount: EVENT_STREAMS_MAX };
+  const handle = eventStreamHandler(services, hub as never, {} as never, {} as never);
+  const subscriber = { method: "GET", headers: { accept: "text/event-stream" } };
+  expect(await handle(subscriber as never, {} as never, new URLSearchParams(), null)).toEqual(
+    message(503, `${EVENT_STREAMS_MAX} event streams are open (EVENT_STREAMS_MAX)`),
+  );
 });

@@ -26,12 +26,16 @@ function setUp(rights: Rights) {
   const byPath = <Value>(value: Value) => new Map([WEB, DB].map((id) => [id, value]));
   const deployments = {
     own: deployment([WEB]),
-    both: deployment([WEB, DB]),
+    both: {
+      ...deployment([WEB, DB]),
+      step: 0,
+      steps: [WEB, DB].map((specId) => [{ action: "RestartApplication", specId }]),
+    },
     daemon: deployment([WEB], { user: "daemon" }),
     created: { ...deployment([WEB]), before: new Map([[WEB, undefined]]) },
   };
   const state = stateOf(
-    [definition(WEB, { env: { A: "a" } }), definition(DB)],
+    [definition(WEB, { env: { A: "a" } }), definition(DB, { dependencies: [WEB] })],
     [running(WEB, 1), running(DB, 2)],
     {
       deployments: new Map(Object.entries(deployments)),
@@ -204,6 +208,11 @@ test.each<[() => Rights, (services: RestrictedServices) => Promise<Result<unknow
     `kim cancelled the deployment of ${WEB}`,
   ],
   [DEVELOPER, (each) => each.cancelDeployment("both", { force: false }), ""],
+  [
+    DEVELOPER,
+    (each) => each.cancelDeployment("both", { force: false, specId: WEB }),
+    ": the change affects services outside your namespaces",
+  ],
   [ONLY_WEB, (each) => each.cancelDeployment("both", { force: true }), DENIED],
   [ADMIN, (each) => each.cancelDeployment("unknown", { force: false }), ""],
 ])("other requests need the right to change their services: case %#", async (rights, ask, expected) => {

@@ -78,6 +78,25 @@ it("reports a task's host ports, not its container ports", async () => {
   expect(JSON.parse(text).tasks[0].ports).toEqual([31_046]);
 });
 
+it("sends an ingress the list of apps only if its digest differs", async () => {
+  const { port } = await startLeader();
+  const list = async (known: string) =>
+    JSON.parse((await sendRequest(port, { path: `/v2/apps?ingressDigest=${known}` })).text);
+  const { digest, apps } = await list("");
+  expect(apps).toMatchObject([{ id: "/web", backends: [{ servicePort: 10_000, port: 31_046 }] }]);
+  expect(await list(digest)).toEqual({ digest });
+});
+
+it("rejects a malformed report of a proxy", async () => {
+  const { port } = await startLeader();
+  const headers = { "Content-Type": "application/json" };
+  const response = await sendRequest(port, { method: "POST", path: "/v2/ingress/sync", headers, body: "{}" });
+  expect([response.status, JSON.parse(response.text).message]).toEqual([
+    400,
+    "Expected the report of a proxy",
+  ]);
+});
+
 it("lists the allowed methods of a path", async () => {
   const { port } = await startLeader();
   const { status, headers } = await sendRequest(port, { method: "OPTIONS", path: "/v2/apps" });
