@@ -164,6 +164,13 @@ test("the room on the disk is checked periodically, until the archive is closed"
   expect(await after(WEEK)).toBe("s3");
 });
 
+test("a periodic check that finds enough room does not touch the archive", async () => {
+  const { clock, operations } = await open({ s1: WEEK }, { shortages: async () => [0] });
+  operations.length = 0;
+  await clock.advance(ARCHIVE_CHECK_MS);
+  expect(operations).toEqual([]);
+});
+
 test("a segment is moved durably, then compressed, and counts with its new size", async () => {
   const { add, operations, logger } = await open({ s1: 0 }, { bytesMax: 2 * BYTES }, ({ sizes }) =>
     sizes.set("log/archive/old.tmp", 1),
