@@ -144,3 +144,26 @@ test("format 14 writes no new field or state, and its changes are not applied ag
   evictRecentChanges(cluster);
   expect(retry(cluster, change)).toBe("store-outcome-unknown");
 });
+
+test("an attempt that arrives after its cancellation is not applied", () => {
+  const cluster = clusterIn();
+  const change = newChange(cluster);
+  cluster.do({ ...change, attempt: "cancel" });
+  expect(cluster.try(change).decision).toMatchObject({
+    events: [],
+    reply: { kind: "store-change-canceled" },
+  });
+});
+
+test("a change without effect logs nothing, and returns the current revision", () => {
+  const cluster = clusterIn();
+  const revision = cluster.state.eventCount;
+  const { decision } = cluster.try({ ...newChange(cluster), put: [], deleted: ["absent"] });
+  expect(decision).toMatchObject({ events: [], reply: { kind: "store-changed", revision } });
+});
+
+test("a change without an id logs none of the id's fields", () => {
+  const cluster = clusterIn();
+  const { changeId: _, ...change } = newChange(cluster, SECRET_STORE, "secret/shop/password");
+  expect(Object.keys(cluster.try(change).events[0] ?? {})).toEqual(["kind", "store", "put", "deleted"]);
+});

@@ -197,3 +197,14 @@ test("a token with the built-in principal gets the prefix, and takes along only 
     gains("own", "ci", "shop"),
   ]).not.toContain(true);
 });
+
+test.each([
+  ["marathon", []],
+  ["other", ["FrameworkUpdated"]],
+])("an update of the framework %s that changes nothing logs %j", (name, kinds) => {
+  const cluster = clusterAt(FORMAT_VERSION);
+  const frameworkId = cluster.subscribe({ name });
+  const { spec } = cluster.framework(frameworkId);
+  const { events } = cluster.try({ kind: "update-framework", frameworkId, spec, suppressedRoles: [] });
+  expect(events.map(({ kind }) => kind)).toEqual(kinds);
+});

@@ -111,3 +111,14 @@ test("expired certificates are pruned as new ones are recorded", () => {
   note(1_000, "long", 10 * CERTIFICATE_RETENTION_MS);
   expect(cluster.state.certificates.size).toBe(1_000);
 });
+
+test("the masters issue no certificate for an unknown pool, but record one that a client presents", () => {
+  const cluster = clusterAtLatestFormat();
+  const expiresAt = asWallMillis(cluster.now + 60_000);
+  const certificate = { id: "c1", name: "agent:spot/a1", role: "agent", expiresAt };
+  expect(cluster.try({ kind: "note-certificate", certificate, isIssued: true }).decision).toMatchObject({
+    rejection: { code: "certificate-refused", message: expect.stringContaining("does not exist") },
+  });
+  cluster.do({ kind: "note-certificate", certificate });
+  expect([...cluster.state.certificates.keys()]).toEqual(["c1"]);
+});

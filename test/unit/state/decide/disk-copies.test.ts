@@ -102,3 +102,9 @@ test("an older log format records no generation", () => {
   expect(agent().diskGeneration).toBeUndefined();
   expect(claim(cluster, id, { generation: 0 })).toBe("registered");
 });
+
+test("in an older log format, a moved disk needs no decision once the original is unreachable", () => {
+  const { cluster, id, becomeUnreachable } = start(15);
+  becomeUnreachable();
+  expect(claim(cluster, id, {}, MOVED)).toBe("registered");
+});

@@ -1,6 +1,6 @@
 // Every planned stop counts the stops that the others have begun.
 
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { backupWork } from "../../../../src/api/backups/work.ts";
 import type { ApiContext } from "../../../../src/api/context.ts";
 import { drainedAgent } from "../../../../src/api/drains/agent.ts";
@@ -235,4 +235,35 @@ test("a request without the list retains it, an empty list clears it, and format
   expect(older.cluster.state.preemption.statements.get(older.frameworkId)).not.toHaveProperty(
     "plannedBudgets",
   );
+});
+
+test("a drain does not fail when its move has to wait for the spare instance", () => {
+  const { cluster, frameworkId, agent, launch, volume, kill } = setUp();
+  const agentId = agent(0);
+  cluster.do({ kind: "request-drain", agentId, order: { config: CONFIG }, batchMs: 0 });
+  const run = () => agentOf(cluster.state, agentId).drainRun;
+  const target = { agentId: agent(3), hostname: "host" };
+  const move = { volumes: [nameOf(0)], ...target, running: 1, phase: "moving" } as const;
+  const advance = () =>
+    cluster.do({ kind: "advance-drain", agentId, id: run()?.id ?? 0, change: { step: "volumes", move } });
+  kill(1, "user");
+  advance();
+  expect([run()?.step, volume(0).move?.phase]).toEqual(["batch-tasks", undefined]);
+  cluster.status(frameworkId, "db.1", "TASK_KILLED");
+  launch(3, 1);
+  advance();
+  expect([run()?.step, volume(0).move?.phase]).toEqual(["volumes", "copying"]);
+});
+
+test("further checks of the same state neither index the budgets nor search for their tasks again", () => {
+  const { cluster, frameworkId, task } = setUp();
+  const [budget] = cluster.state.preemption.statements.get(frameworkId)?.plannedBudgets ?? [];
+  const get = vi.fn(() => QUORUM.taskIdPrefixes);
+  Object.defineProperty(budget, "taskIdPrefixes", { get });
+  const stops = new PlannedStops(cluster.state);
+  stops.shortfalls([task(0)]);
+  expect(get).toHaveBeenCalled();
+  get.mockClear();
+  expect(stops.shortfalls([task(1), task(2)])).toHaveLength(1);
+  expect(get).not.toHaveBeenCalled();
 });

@@ -6,6 +6,7 @@ import { FORMAT_VERSION } from "../../../../src/state/format.ts";
 import { TOKENS_MAX, TOKENS_PER_PRINCIPAL_MAX } from "../../../../src/state/limits.ts";
 import type { AccessToken } from "../../../../src/state/model.ts";
 import { Cluster } from "../support/cluster.ts";
+import { putPool } from "../support/pools.ts";
 
 const TOKEN = { id: "t1", principal: "web", role: null, hash: "00ff" };
 
@@ -113,4 +114,13 @@ test("agent tickets are limited per principal regardless of free slots", () => {
     cluster.try({ kind: "create-token", token: { ...TOKEN, id, onlyAt: "*" }, lifeMs: 1_000 }).decision;
   for (let i = 0; i < TOKENS_PER_PRINCIPAL_MAX; i++) ticket(`t${i}`);
   expect(ticket("more")).toMatchObject({ rejection: { code: "token-refused" } });
+});
+
+test("a token for a pool is rejected until the pool exists", () => {
+  const cluster = clusterAtLatestFormat();
+  const token = { ...TOKEN, claims: { pool: "spot" } };
+  const create = () => cluster.try({ kind: "create-token", token, lifeMs: null }).decision;
+  expect(create()).toMatchObject({ rejection: { code: "token-refused", message: "Pool spot not found" } });
+  putPool(cluster, "spot");
+  expect(create().kind).toBe("accepted");
 });

@@ -404,3 +404,21 @@ test("an agent that would ignore the encryption gets no volume", () => {
   cluster.do({ kind: "configure-ceph", config: { ...CEPH, isEncrypted: true } });
   expect(textOf(launch("db", a))).toContain("cannot encrypt its connections to Ceph");
 });
+
+test("a stalled volume says whether its agent or a full pool is the cause", () => {
+  const { cluster, a, run, info } = setUp();
+  run();
+  const { image, epoch } = claimOf(cluster, DATA, "").report;
+  const report = { step: "problem", image, epoch, problem: "timed out", isStalled: true } as const;
+  cluster.do({ kind: "report-rbd", agentId: a, report });
+  expect(textOf(info())).toContain("is stalled on agent a: timed out");
+  cluster.do({ kind: "report-ceph-health", health: { space: "full", excludedAgentIds: [] } });
+  expect(textOf(info())).toContain("waits, because the Ceph pool rbd is full");
+});
+
+test("format 14 rejects a limit for the Ceph volumes of each namespace", () => {
+  const cluster = new Cluster();
+  cluster.do({ kind: "raise-format", format: 14 });
+  const { decision } = cluster.try({ kind: "configure-ceph", config: { ...CEPH, namespaceMb: 1_000 } });
+  expect(decision).toMatchObject({ rejection: { code: "masters-too-old" } });
+});
