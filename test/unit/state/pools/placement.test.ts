@@ -10,6 +10,7 @@ import { convertOnAgent } from "../../../../src/state/decide/resources/operator.
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
 import { agentOf } from "../../../../src/state/lookups.ts";
 import { persistentDisk, unreservedDisk } from "../../../../src/state/named-volumes/disk.ts";
+import { withoutReservedPools } from "../../../../src/state/pools/offers.ts";
 import { Cluster, frameworkSpec, statusFields, taskSpec } from "../support/cluster.ts";
 import { putPool, registerIn } from "../support/pools.ts";
 
@@ -50,6 +51,14 @@ test.each<[Predicate | null, string[]]>([
       .map(({ agentId }) => agentId)
       .sort(),
   ).toEqual(agents);
+});
+
+test("without a reserved pool, the allocator has no constraints to evaluate", () => {
+  const cluster = start();
+  const framework = cluster.framework(cluster.subscribe());
+  expect(withoutReservedPools(cluster.state, framework, "dev", null)).not.toBeNull();
+  putPool(cluster, "gpu");
+  expect(withoutReservedPools(cluster.state, framework, "dev", null)).toBeNull();
 });
 
 test("reserving a pool rescinds its offers, and ending that offers it again", () => {

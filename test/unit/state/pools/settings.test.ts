@@ -6,7 +6,7 @@ import { asId, asMillis } from "../../../../src/kernel/ids.ts";
 import type { Decision } from "../../../../src/state/decide.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
 import { putPool as replacePool } from "../../../../src/state/pools/events.ts";
-import { POOLS_MAX } from "../../../../src/state/pools/limits.ts";
+import { POOL_TIMEOUT_MS_MAX, POOLS_MAX } from "../../../../src/state/pools/limits.ts";
 import { EMPTY_INVENTORY } from "../../../../src/state/restore/inventory.ts";
 import { Cluster, scalars } from "../support/cluster.ts";
 import { putPool, registerIn } from "../support/pools.ts";
@@ -32,6 +32,9 @@ test.each([
   ["a", { min: 11, machine }, "The minimum 11"],
   ["a", { min: 1 }, "needs a machine"],
   ["a", { order: -1 }, "The order"],
+  ["a", { bootMs: 0 }, "The boot timeout"],
+  ["a", { idleMs: -1 }, "the idle time"],
+  ["a", { idleMs: POOL_TIMEOUT_MS_MAX + 1 }, "at most a day"],
   ["a", { machine: { ...machine, resources: scalars({ cpus: 1 }) } }, "cpus and mem"],
   [
     "a",
@@ -41,6 +44,17 @@ test.each([
   ["a", { machine: { ...machine, attributes: { a: "b".repeat(5_000) } } }, "POOL_MACHINE_CHARACTERS_MAX"],
 ])("the pool %s with %j is refused", (name, settings, reason) => {
   expect(refusalOf(putPool(start(), name, settings))).toContain(reason);
+});
+
+test("an update creates no pool, and a creation changes none but may be repeated", () => {
+  const cluster = start();
+  const put = (expects: "new" | "existing", max: number) =>
+    cluster.try({ kind: "put-pool", settings: { name: "spot", min: 0, max, order: 0 }, expects });
+  expect(refusalOf(put("existing", 1).decision)).toMatch(/^pool-unknown/);
+  expect(put("new", 1).events).toHaveLength(1);
+  const repeated = put("new", 1);
+  expect([refusalOf(repeated.decision), repeated.events]).toEqual([null, []]);
+  expect(refusalOf(put("new", 2).decision)).toContain("exists with other settings");
 });
 
 test("pools are limited in number, and wait for the end of an upgrade", () => {
