@@ -52,7 +52,7 @@ interface Entry {
 }
 
 /** The first entry is the demand in question. The entries wait in their order, in the role `a` by default. */
-function setUp(entries: readonly Entry[], changes = {}, mayDelay = false) {
+function setUp(entries: readonly Entry[], changes = {}, mayDelay = false, cache = new ConstraintCache()) {
   const all = entries.map(({ role = "a", ...entry }, at) => {
     const wait = { since: NOW, statedAt: NOW, index: at, launchedAt: null };
     const own = demand(role, 1, { name: `${at}`, id: `${at}`, wait: wait as never, ...entry.demand });
@@ -84,12 +84,7 @@ function setUp(entries: readonly Entry[], changes = {}, mayDelay = false) {
   });
   const preemption = { ...state.preemption, holds: new Map(held.map((each) => [each.id, each])) };
   const current = { ...state, preemption, ...changes } as unknown as typeof state;
-  const holds = new Holds(
-    new Shares(new Ledger(current)),
-    { now: NOW, wall: NOW } as never,
-    new ConstraintCache(),
-    all,
-  );
+  const holds = new Holds(new Shares(new Ledger(current)), { now: NOW, wall: NOW } as never, cache, all);
   const rankOf = ({ key }: { key: string }) => entries[all.findIndex((each) => each.key === key)]?.rank;
   const isBefore = (a: Waiting, b: Waiting) => (rankOf(a) ?? 0) < (rankOf(b) ?? 0);
   Object.assign(holds, {
@@ -284,6 +279,31 @@ describe("a rival", () => {
   ])("keeps the hold from the agents that it can use: case %#", (entry, others, at) => {
     const placed = at === undefined ? [] : [{ hold: { parts: [{ agentId: agentIds[at] }] } }];
     expect(setUp([entry, ...others]).renew()).toMatchObject(placed);
+  });
+
+  test("that takes all agents ends the hold, even while constraints are being evaluated", () => {
+    const behind = Object.defineProperty(new ConstraintCache(), "isBehind", { value: true });
+    const { renew } = setUp([{ hold: {} }, launched(0)], {}, false, behind);
+    expect(renew()).toEqual([{ kind: "HoldReleased", id: 0 }]);
+  });
+
+  test("that can use no agent does not make the master divide the agents again for the next rival", () => {
+    const rival = (more: Partial<Demand>) => ({ demand: { ...launched(0).demand, ...more } });
+    const { holds, all, renew } = setUp([
+      {},
+      { demand: { priority: 1 } },
+      rival({ resources: scalars({ cpus: 3 }) }),
+      rival({ priority: 2 }),
+    ]);
+    holds.renew(all[1] as Waiting, { next: 0, agentIds: [] });
+    expect(holds.work).toBe(2);
+    expect([renew(), holds.work]).toEqual([[], 4]);
+  });
+
+  test("costs nothing if there is none: a hold takes only the work of its plan", () => {
+    const [renewed, planned] = [setUp([pinned(1, {})]), setUp([pinned(1, {})])];
+    planned.holds.plan(planned.own, { next: 0, agentIds: [] }, new Set());
+    expect([renewed.renew().length, renewed.holds.work]).toEqual([1, planned.holds.work]);
   });
 });
 

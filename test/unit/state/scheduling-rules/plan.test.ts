@@ -406,6 +406,13 @@ test("a search reads the tasks of no further agent that has only work without a 
   expect(read.mock.calls.flat()).toEqual(["p", "r"]);
 });
 
+test("a search looks for no slots on an agent whose tasks end later than those of the best one", () => {
+  const request = requestOf({ p: [limited(4, 10)], q: [limited(2, 5), limited(2, 20)] });
+  const read = vi.spyOn(request.placement, "roomOn");
+  expect(new Planner(request as never).plan()).toMatchObject({ parts: [{ agentId: "p" }] });
+  expect(read.mock.calls.map(([agentId]) => agentId)).not.toContain("q");
+});
+
 test("a search of a large cluster stops at its limit of work, and continues there", () => {
   const crowded = Array(12_500).fill(service(0));
   const request = requestOf(

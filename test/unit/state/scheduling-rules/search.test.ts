@@ -1,7 +1,8 @@
 // Where a demand finds room, which tasks it may preempt for it, and what its search costs.
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { ConstraintCache } from "../../../../src/allocator/index.ts";
 import { WORKLOAD_LABEL } from "../../../../src/kernel/declarations/workload.ts";
+import { FEW_AGENTS_MAX } from "../../../../src/state/scheduling/limits.ts";
 import type { Demand } from "../../../../src/state/scheduling/model.ts";
 import { Ledger } from "../../../../src/state/scheduling/shares/ledger.ts";
 import { Shares } from "../../../../src/state/scheduling/shares/shares.ts";
@@ -79,6 +80,8 @@ test.each<[string[], Partial<Demand>, string]>([
   [["0 a5 b6"], {}, "||"],
   [["0 a4 b3", "0 c2 d5"], { count: 4 }, "||1c2 0b3 0a4"],
   [["0 a1 b2", "0 c3 d3"], { count: 2, onePerAgent: true }, "||0a1 1d3"],
+  [["0 a1 b1", "0 c1 d1"], { count: 2 }, "||1d1 1c1"],
+  [["0 a1 b1", "0 c1 d1"], { count: 2, replicas: { group: "g", agentIds: [] } }, "||1d1 0b1"],
   [["0 a1 b1", "1 c1"], { resources: scalars({ cpus: 2 }) }, "||1c1"],
 ])("on %j, %j gets %s", (agents, wanted, expected) => {
   expect(setUp(agents).room(wanted)).toBe(expected);
@@ -138,6 +141,14 @@ test("a replacement returns to its own agent only if it is allowed and fits ther
     ["0", "", "", ""],
     4,
   ]);
+});
+
+test("restarts leave their agent only to spread replicas, and no agent gets more than it has room for", () => {
+  const { search, agentIds } = setUp(["0 a0 b0", "1"]);
+  const [home, other] = agentIds as [never, never];
+  expect(search().homesAmong([home, home], 2)).toEqual([home, home]);
+  const replicas = { group: "g", agentIds: [home] };
+  expect(search({ replicas }).homesAmong([home, home], 4)).toEqual([other, home, home]);
 });
 
 test("placements that are taken back leave everything as it was", () => {
@@ -200,6 +211,34 @@ describe("the cost of a search", () => {
     expect([fittingTasks(own, 4), own.work, fittingTasks(own, 3), fittingTasks(own, 9)]).toEqual([
       4, 1.5, 3, 6,
     ]);
+  });
+
+  test("ends when a gang has its agent in a cluster with a sized pool", () => {
+    const { cluster, search, text } = setUp(["2", "2"]);
+    Object.assign(cluster.state, { pools: new Map([["cloud", { settings: { machine: {} } }]]) });
+    const own = search({ ...GANG, count: 2 });
+    expect([text(own.placeInUnused(2)), own.work]).toEqual(["0 0", 1]);
+  });
+
+  test("is low for the second search in a full cluster", () => {
+    const own = setUp(["0 a0", "0 b0"]).search();
+    expect([own.countUnused().size, own.work, own.countUnused().size, own.work]).toEqual([0, 1, 0, 1]);
+  });
+
+  test("includes no full check of an agent whose room is in offers", () => {
+    const { search, onAgents } = setUp(["1", "1"]);
+    const own = search();
+    const check = vi.spyOn(own.placement, "fitsInto");
+    own.restrict(undefined, onAgents([1, 1]) as never);
+    expect([own.countUnused().size, check.mock.calls]).toEqual([0, []]);
+  });
+
+  test("includes no full check of a well-ranked agent that is too small", () => {
+    const { search, text } = setUp(["1", ...Array(FEW_AGENTS_MAX + 1).fill("2")]);
+    const own = search({ resources: scalars({ cpus: 2 }) });
+    const check = vi.spyOn(own.placement, "fitsInto");
+    expect(text(own.placeInUnused(1))).toBe("1");
+    expect(check).not.toHaveBeenCalledWith(scalars({ cpus: 1 }));
   });
 
   test("is limited, and the next search continues where it has stopped", () => {
@@ -348,6 +387,13 @@ describe("between roles", () => {
       "2d9",
       "0s0",
     ]);
+  });
+
+  test("the budget of a framework without tasks is not reported as a protection", () => {
+    const { cluster, search } = contested(["0 a9 b9 c9"]);
+    cluster.team("c", { protectsOtherTasks: true });
+    const own = search(OF_B);
+    expect([own.mayFindVictims(1e9), [...own.protectedBy]]).toEqual([true, []]);
   });
 
   test("a guarantee is reclaimed from several agents, and nothing is held for it", () => {
