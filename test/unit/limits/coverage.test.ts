@@ -120,7 +120,7 @@ const TESTED_ELSEWHERE: Readonly<Record<string, string>> = {
   PROTOBUF_DEPTH_MAX: "contract/codec/codec.test.ts",
   RBD_VOLUMES_MAX: "state/named-volumes/rbd.test.ts",
   REGEXES_CHARACTERS_MAX: "api/scheduler/offer-policy.test.ts",
-  SOURCE_ENTRIES_MAX: "frameworks/docker/uploads/round-trip.test.ts",
+  SOURCE_ENTRIES_MAX: "frameworks/docker/uploads/large-sources.test.ts",
   STORE_OWNER_CHARACTERS_MAX: "state/decide/stores.test.ts",
   STORE_RESERVE_CHARACTERS_MAX: "state/decide/stores.test.ts",
   NAMESPACE_ORDERS_PER_WINDOW_MAX: "frameworks/services/https/orders.test.ts",

@@ -1,5 +1,5 @@
 // The drains that the leader runs: their requests, their failures, and the maintenance windows that start them.
-// Guards: nothing.
+// Guards: data.
 import { expect, test } from "vitest";
 import { maintenanceView } from "../../../src/history/views/maintenance.ts";
 import type { DrainChange } from "../../../src/kernel/agents/drain-run.ts";

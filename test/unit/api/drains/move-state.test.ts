@@ -1,5 +1,5 @@
 // What a drain and `tepui volume move` report about a move.
-// Guards: nothing.
+// Guards: data.
 
 import { expect, test } from "vitest";
 import { moveStateOf } from "../../../../src/contract/drains/move-state.ts";

@@ -1,5 +1,5 @@
 // The drains that an operator or a maintenance window asks for, and how the leader advances them.
-// Guards: nothing.
+// Guards: data.
 import { expect, test, vi } from "vitest";
 import { WINDOW_DRAINS_SCAN_MS } from "../../../../src/api/limits.ts";
 import { DRAIN_POLL_MS } from "../../../../src/contract/drains/limits.ts";

@@ -1,5 +1,5 @@
 // The operations that `tepui pool run` starts in the cloud for the leader's orders.
-// Guards: nothing.
+// Guards: data.
 
 import { setImmediate as settle } from "node:timers/promises";
 import { expect, test } from "vitest";
