@@ -160,3 +160,8 @@ test("a drain that is repeated with --keep-volumes no longer waits for the last 
     step: "tasks",
   });
 });
+
+test("a recorded move lacks the target's name, for which the log has no field", async () => {
+  const step = await firstStep(["a"], { checkMove: async () => ({ ...MOVE, agentName: "a2" }) });
+  expect(step).toEqual({ step: "volumes", move: { ...MOVE, running: 1, phase: "moving" } });
+});
