@@ -1,5 +1,5 @@
 // Resolves the agents that a question adds or removes against the agents of the log.
-import { agentName, isCalled } from "../kernel/agents/name.ts";
+import { agentName } from "../kernel/agents/name.ts";
 import type { AgentId } from "../kernel/ids.ts";
 import type { Entry } from "../state/codec.ts";
 import type { AgentSpec, ClusterState } from "../state/model.ts";
@@ -16,7 +16,7 @@ export interface AgentQuestion {
 export interface AgentChanges {
   /** A machine has several ids if it has lost its work directory. */
   readonly added: readonly { readonly hostname: string; readonly originals: readonly AgentId[] }[];
-  /** With their names. */
+  /** With their hostnames. */
   readonly removed: ReadonlyMap<AgentId, string>;
 }
 
@@ -40,34 +40,35 @@ export function resolveAgents(
   );
   return {
     added: originals.map((each, at) => ({
-      hostname: `${agentName(each[0]?.[1])}-copy${at + 1}`,
+      hostname: `${each[0]?.[1].hostname}-copy${at + 1}`,
       originals: each.map(([id]) => id),
     })),
     removed: new Map(
-      without.flatMap((selector) => select(agents, selector)).map(([id, spec]) => [id, agentName(spec)]),
+      without.flatMap((selector) => select(agents, selector)).map(([id, { hostname }]) => [id, hostname]),
     ),
   };
 }
 
 function select(agents: readonly KnownAgent[], selector: string): readonly KnownAgent[] {
-  const [, key = "hostname", value = selector.trim()] = /^\s*([^=]+?)\s*=\s*(.*?)\s*$/.exec(selector) ?? [];
+  const [, key, value = selector.trim()] = /^\s*([^=]+?)\s*=\s*(.*?)\s*$/.exec(selector) ?? [];
   const found = agents.filter(
     ([id, spec]) =>
-      id === value ||
-      (key === "hostname" && isCalled(spec, value)) ||
-      propertyOf(spec, key)?.toLowerCase() === value.toLowerCase(),
+      id === value || valuesOf(spec, key).some((each) => each.toLowerCase() === value.toLowerCase()),
   );
   if (found.length > 0) return found;
-  const known = [...new Set(agents.flatMap(([, spec]) => propertyOf(spec, key) ?? []))].sort();
+  const known = [...new Set(agents.flatMap(([, spec]) => valuesOf(spec, key)))].sort();
   const names = known.slice(0, KNOWN_NAMES_LISTED_MAX).join(", ") || "none";
   throw new ScenarioError(
-    `no agent has the ${key} "${value}" in this part of the log; known values: ${names}`,
+    `no agent has the ${key ?? "hostname"} "${value}" in this part of the log; known values: ${names}`,
   );
 }
 
-function propertyOf({ hostname, facts, attributes }: AgentSpec, key: string): string | undefined {
+function valuesOf(spec: AgentSpec, key = "agent"): readonly string[] {
+  const { hostname, facts, attributes } = spec;
   const name = key.toLowerCase();
-  if (name === "hostname" || name === "agent") return hostname;
+  if (name === "hostname") return [hostname];
+  if (name === "agent") return [agentName(spec), hostname];
   const ofDomain = name === "zone" || name === "region" ? facts?.[name] : null;
-  return ofDomain ?? Object.entries(attributes).find(([each]) => each.toLowerCase() === name)?.[1];
+  const value = ofDomain ?? Object.entries(attributes).find(([each]) => each.toLowerCase() === name)?.[1];
+  return value === undefined ? [] : [value];
 }
