@@ -112,9 +112,19 @@ function fullName(definition: protobuf.ReflectionObject | null): string {
   return definition === null ? "" : definition.fullName.replace(/^\./, "");
 }
 
+/** protobufjs finds a type anywhere. protoc, which builds the Java drivers, looks only in the enclosing messages and packages. */
+function isInScope(field: protobuf.Field, type: protobuf.ReflectionObject): boolean {
+  const name = `.${field.type.replace(/^\./, "")}`;
+  return field.fullName.startsWith(`${type.fullName.slice(0, -name.length)}.`);
+}
+
 /** A scalar of src/contract/codec/schema.ts, or the name of an enum or message. */
 function fieldType(field: protobuf.Field): string {
-  if (field.resolvedType !== null) return typeName(field.resolvedType);
+  if (field.resolvedType !== null) {
+    if (!isInScope(field, field.resolvedType))
+      throw new Error(`${field.fullName} has the type ${field.type}, which is not in its scope`);
+    return typeName(field.resolvedType);
+  }
   if (field.type === "int64" && field.name === "nanoseconds") return "nanoseconds";
   if (SCALAR_TYPES[field.type] === undefined)
     throw new Error(`${field.fullName} has the unsupported type ${field.type}`);

@@ -2348,17 +2348,6 @@ export interface SchedulerCallKill {
   readonly detail?: string;
 }
 
-export interface SchedulerCallKillPlannedBudget {
-  readonly name: string;
-  readonly task_id_prefixes?: readonly string[];
-  readonly min_healthy: number;
-  readonly instances?: number;
-}
-
-export interface SchedulerCallKillPlannedBudgets {
-  readonly budgets?: readonly SchedulerCallKillPlannedBudget[];
-}
-
 export interface SchedulerCallKillRestart {
   readonly resources?: readonly Resource[];
   readonly agent_id?: AgentID;
@@ -2394,13 +2383,24 @@ export interface SchedulerCallRequest {
   readonly budgets?: readonly SchedulerCallRequestDisruptionBudget[];
   readonly protect_other_tasks?: boolean;
   readonly restarts?: SchedulerCallRequestRestarts;
-  readonly planned?: SchedulerCallKillPlannedBudgets;
+  readonly planned?: SchedulerCallRequestPlannedBudgets;
 }
 
 export interface SchedulerCallRequestDisruptionBudget {
   readonly name: string;
   readonly task_id_prefixes?: readonly string[];
   readonly min_healthy: number;
+}
+
+export interface SchedulerCallRequestPlannedBudget {
+  readonly name: string;
+  readonly task_id_prefixes?: readonly string[];
+  readonly min_healthy: number;
+  readonly instances?: number;
+}
+
+export interface SchedulerCallRequestPlannedBudgets {
+  readonly budgets?: readonly SchedulerCallRequestPlannedBudget[];
 }
 
 export interface SchedulerCallRequestRestart {
@@ -3064,8 +3064,6 @@ export interface MessageShapes {
   readonly SchedulerCallDecline: SchedulerCallDecline;
   readonly SchedulerCallDeclineInverseOffers: SchedulerCallDeclineInverseOffers;
   readonly SchedulerCallKill: SchedulerCallKill;
-  readonly SchedulerCallKillPlannedBudget: SchedulerCallKillPlannedBudget;
-  readonly SchedulerCallKillPlannedBudgets: SchedulerCallKillPlannedBudgets;
   readonly SchedulerCallKillRestart: SchedulerCallKillRestart;
   readonly SchedulerCallMessage: SchedulerCallMessage;
   readonly SchedulerCallReconcile: SchedulerCallReconcile;
@@ -3074,6 +3072,8 @@ export interface MessageShapes {
   readonly SchedulerCallReconcileTask: SchedulerCallReconcileTask;
   readonly SchedulerCallRequest: SchedulerCallRequest;
   readonly SchedulerCallRequestDisruptionBudget: SchedulerCallRequestDisruptionBudget;
+  readonly SchedulerCallRequestPlannedBudget: SchedulerCallRequestPlannedBudget;
+  readonly SchedulerCallRequestPlannedBudgets: SchedulerCallRequestPlannedBudgets;
   readonly SchedulerCallRequestRestart: SchedulerCallRequestRestart;
   readonly SchedulerCallRequestRestarts: SchedulerCallRequestRestarts;
   readonly SchedulerCallRevive: SchedulerCallRevive;

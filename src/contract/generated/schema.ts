@@ -2082,15 +2082,6 @@ export const messageRows: Readonly<Record<string, MessageRow>> = {
     ["cause", 1002, "optional", "string"],
     ["detail", 1003, "optional", "string"],
   ]],
-  SchedulerCallKillPlannedBudget: ["mesos.v1.scheduler.Call.Kill.PlannedBudget", [
-    ["name", 1, "required", "string"],
-    ["task_id_prefixes", 2, "repeated", "string"],
-    ["min_healthy", 3, "required", "uint32"],
-    ["instances", 4, "optional", "uint32"],
-  ]],
-  SchedulerCallKillPlannedBudgets: ["mesos.v1.scheduler.Call.Kill.PlannedBudgets", [
-    ["budgets", 1, "repeated", "SchedulerCallKillPlannedBudget"],
-  ]],
   SchedulerCallKillRestart: ["mesos.v1.scheduler.Call.Kill.Restart", [
     ["resources", 1, "repeated", "Resource"],
     ["agent_id", 2, "optional", "AgentID"],
@@ -2120,12 +2111,21 @@ export const messageRows: Readonly<Record<string, MessageRow>> = {
     ["budgets", 1001, "repeated", "SchedulerCallRequestDisruptionBudget"],
     ["protect_other_tasks", 1002, "optional", "bool"],
     ["restarts", 1003, "optional", "SchedulerCallRequestRestarts"],
-    ["planned", 1004, "optional", "SchedulerCallKillPlannedBudgets"],
+    ["planned", 1004, "optional", "SchedulerCallRequestPlannedBudgets"],
   ]],
   SchedulerCallRequestDisruptionBudget: ["mesos.v1.scheduler.Call.Request.DisruptionBudget", [
     ["name", 1, "required", "string"],
     ["task_id_prefixes", 2, "repeated", "string"],
     ["min_healthy", 3, "required", "uint32"],
+  ]],
+  SchedulerCallRequestPlannedBudget: ["mesos.v1.scheduler.Call.Request.PlannedBudget", [
+    ["name", 1, "required", "string"],
+    ["task_id_prefixes", 2, "repeated", "string"],
+    ["min_healthy", 3, "required", "uint32"],
+    ["instances", 4, "optional", "uint32"],
+  ]],
+  SchedulerCallRequestPlannedBudgets: ["mesos.v1.scheduler.Call.Request.PlannedBudgets", [
+    ["budgets", 1, "repeated", "SchedulerCallRequestPlannedBudget"],
   ]],
   SchedulerCallRequestRestart: ["mesos.v1.scheduler.Call.Request.Restart", [
     ["group", 1, "required", "string"],
