@@ -286,10 +286,25 @@ export function findTask(query: string, tasks: readonly ClusterTask[]): ClusterT
   const [only, another] = candidates;
   if (only === undefined) throw new Error(`task "${query}" not found; see tepui ps -a`);
   if (another === undefined) return only;
-  const names = candidates.slice(0, CANDIDATES_MAX).map(({ id, framework }) => `${id} (${framework.name})`);
+  const names = candidates
+    .slice(0, CANDIDATES_MAX)
+    .map((task) => `${task.id} (${task.framework.name}${isUnreachable(task) ? ", unreachable" : ""})`);
   const more = candidates.length - names.length;
   const all = `${names.join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
   throw new Error(`"${query}" matches ${candidates.length} tasks; use an ID or a unique part of one: ${all}`);
+}
+
+/**
+ * Finds the task for a command that needs its agent. An unreachable task stays listed beside its replacement, so it counts
+ * only if nothing else matches. @throws as `findTask`
+ */
+export function findReachableTask(query: string, tasks: readonly ClusterTask[]): ClusterTask {
+  const reachable = matchTasks(query, tasks).filter((task) => !isUnreachable(task));
+  return findTask(query, reachable.length > 0 ? reachable : tasks);
+}
+
+function isUnreachable({ state }: ClusterTask): boolean {
+  return state === "TASK_UNREACHABLE";
 }
 
 /** Accepts `/shop/db`, `shop_db` and `db.shop`, and `db` in the namespace. */

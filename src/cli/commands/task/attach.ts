@@ -5,7 +5,7 @@ import { DetachKeyDetector, parseDetachKeys } from "../../../frameworks/sdk/agen
 import { EXIT, toShellExitCode } from "../../../host/exit-codes.ts";
 import { clusterTarget } from "../../client/masters.ts";
 import { assertNotPod } from "../../client/pod-tasks.ts";
-import { type ClusterTask, fetchTasks, findTask } from "../../client/tasks.ts";
+import { type ClusterTask, fetchTasks, findReachableTask } from "../../client/tasks.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { withNamespace } from "../../flags/namespace-scope.ts";
 import { validated, withSettings } from "../../flags/settings.ts";
@@ -40,7 +40,7 @@ export function attachCommand(): Command {
 }
 
 async function attach(taskName: string, flags: AttachFlags): Promise<void> {
-  const task = findTask(taskName, await fetchTasks(clusterTarget(flags)));
+  const task = findReachableTask(taskName, await fetchTasks(clusterTarget(flags)));
   assertNotPod(task, "attach");
   if (task.isOver) throw new Error(`task ${task.id} is no longer running (${task.state})`);
   if (task.agent.address === null) throw new Error(`the agent of task ${task.id} is not registered`);

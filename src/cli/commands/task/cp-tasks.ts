@@ -5,7 +5,7 @@ import { jobPath, type RunView } from "../../client/jobs.ts";
 import { clusterTarget } from "../../client/masters.ts";
 import { fetchRuns, OlderServicesError, throwErrors } from "../../client/runs.ts";
 import { createServicesClient } from "../../client/services.ts";
-import { type ClusterTask, fetchTasks, findTask, matchTasks } from "../../client/tasks.ts";
+import { type ClusterTask, fetchTasks, findReachableTask, matchTasks } from "../../client/tasks.ts";
 import type { OperatorFlags } from "../../flags/client-settings.ts";
 import { locateRunTasks } from "../job/logs.ts";
 
@@ -30,7 +30,7 @@ export async function findTasksToCopy(
   if (run === undefined || runId !== name) {
     if (flags.task !== undefined)
       throw new Error(`--task needs the id of a run, and there is no run ${name}`);
-    return findTask(name, tasks);
+    return findReachableTask(name, tasks);
   }
   const byIndex = new Map(tasks.map((task) => [parseTaskId(task.id)?.index ?? 0, task]));
   if (flags.task === undefined && run.count > 1 && byIndex.size > 0) return byIndex;

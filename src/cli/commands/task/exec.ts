@@ -5,7 +5,7 @@ import type { CommandInfo } from "../../../contract/types.ts";
 import { EXIT, toShellExitCode } from "../../../host/exit-codes.ts";
 import { clusterTarget } from "../../client/masters.ts";
 import { assertNotPod } from "../../client/pod-tasks.ts";
-import { fetchTasks, findTask } from "../../client/tasks.ts";
+import { fetchTasks, findReachableTask } from "../../client/tasks.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { withNamespace } from "../../flags/namespace-scope.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
@@ -53,7 +53,7 @@ function parseVariable(text: string, before: unknown): readonly string[] {
 }
 
 async function exec(taskName: string, args: readonly string[], flags: ExecFlags): Promise<void> {
-  const task = findTask(taskName, await fetchTasks(clusterTarget(flags)));
+  const task = findReachableTask(taskName, await fetchTasks(clusterTarget(flags)));
   assertNotPod(task, "exec");
   if (task.isOver) throw new Error(`task ${task.id} is no longer running (${task.state})`);
   if (task.agent.address === null) throw new Error(`the agent of task ${task.id} is not registered`);

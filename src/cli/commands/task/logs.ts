@@ -10,7 +10,14 @@ import { AccessDeniedError } from "../../client/http.ts";
 import { clusterTarget } from "../../client/masters.ts";
 import { assertNotPod } from "../../client/pod-tasks.ts";
 import { AgentTooOldError, TaskLogReader } from "../../client/task-log.ts";
-import { type ClusterTask, displayName, fetchTaskListing, findTask, matchTasks } from "../../client/tasks.ts";
+import {
+  type ClusterTask,
+  displayName,
+  fetchTaskListing,
+  findReachableTask,
+  findTask,
+  matchTasks,
+} from "../../client/tasks.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { type LogFlags, timeSettings } from "../../flags/log-flags.ts";
 import { withNamespace } from "../../flags/namespace-scope.ts";
@@ -64,7 +71,8 @@ async function logs(taskName: string, flags: LogsFlags): Promise<void> {
     const { copyWorkloadLogs } = await import("./workload-logs.ts");
     if (await copyWorkloadLogs(taskName, matches, selection)) return;
   }
-  const task = flags.previous === true ? findPreviousTask(taskName, tasks) : findTask(taskName, tasks);
+  const task =
+    flags.previous === true ? findPreviousTask(taskName, tasks) : findReachableTask(taskName, tasks);
   assertNotPod(task, "logs");
   const { address } = task.agent;
   if (address === null)

@@ -2,6 +2,7 @@
 import { describe, expect, test } from "vitest";
 import {
   type ClusterTask,
+  findReachableTask,
   findTask,
   type LegacyTask,
   matchesAll,
@@ -92,6 +93,18 @@ describe("finding a task", () => {
     );
     expect(() => findTask("nope", tasks)).toThrow('task "nope" not found');
     expect(() => findTask("", tasks)).toThrow("not found");
+  });
+
+  test("after a lost machine, a name leads a session to the replacement, and stays ambiguous for a kill", () => {
+    const listed = cluster(
+      task("web-1", "TASK_UNREACHABLE"),
+      task("web-2", "TASK_RUNNING"),
+      task("db-1", "TASK_UNREACHABLE"),
+      task("db-2", "TASK_FAILED"),
+    );
+    const found = ["web", "web-1", "db"].map((query) => findReachableTask(query, listed).id);
+    expect(found).toEqual(["web-2", "web-1", "db-1"]);
+    expect(() => findTask("web", listed)).toThrow("web-1 (jobs, unreachable), web-2 (jobs)");
   });
 });
 
