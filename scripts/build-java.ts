@@ -12,8 +12,6 @@ const { status, error } = spawnSync(
   { cwd: dir, stdio: "inherit" },
 );
 if (error !== undefined) {
-  process.stderr.write(
-    `Cannot run Maven (${error.message}). Install it with: apt-get install maven default-jdk-headless\n`,
-  );
+  process.stderr.write(`Cannot run Maven (${error.message}). Install Maven 3.10 and Java 25, or newer.\n`);
 }
 process.exit(status ?? 1);
