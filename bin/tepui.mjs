@@ -11,40 +11,36 @@ bundled=$root/node/bin/node
 node=${TEPUI_NODE:-node}
 if [ -z "$TEPUI_NODE" ] && [ -x "$bundled" ]; then
   node=$bundled
-  major=24
+  major=26
 else
   version=$("$node" --version) || exit
   major=${version#v}
   major=${major%%.*}
 fi
+if [ "$major" -lt 26 ]; then
+  echo "tepui needs Node 26 or newer, but $node is $version. Upgrade Node, or set TEPUI_NODE to a newer one." >&2
+  exit 1
+fi
 main=$root/dist/cli/main.js
 compiled=$root/dist/.cache
 flags=
 if [ -e "$root/src/cli/main.ts" ]; then
-  # In a checkout the sources run directly, which requires a Node with type stripping.
+  # In a checkout the sources run directly.
   main=$root/src/cli/main.ts
   compiled=$root/node_modules/.cache/tepui
-  if [ "$major" -lt 24 ]; then
-    pinned=$(echo "$root"/node_modules/.node24/node_modules/node-*"/bin/node")
-    [ -x "$pinned" ] || pinned=$(env -u NODE_CHANNEL_FD "$node" "$root/scripts/node24.mjs" -p process.execPath) || exit
-    node=$pinned
-    major=24
-  fi
-  flags=--disable-warning=ExperimentalWarning
 fi
-# SIGUSR1 opens Node's debugger. Older versions lack --disable-sigusr1: see src/host/node/no-debugger.ts. The flag blocks the
-# signal, which an agent must receive. If it arrives before the agent installs its handler, the debugger opens silently on a
-# random port and is closed immediately.
+# SIGUSR1 opens Node's debugger. --disable-sigusr1 blocks the signal, which an agent must receive. If it arrives before the
+# agent installs its handler, the debugger opens silently on a random port, and src/host/node/no-debugger.ts closes it.
 if [ "$1" = agent ]; then
   flags="$flags --inspect-port=0 --inspect-publish-uid=http"
   # Launches that use network file systems may occupy half of these threads: see src/agents/shares/host-shares.ts.
   export UV_THREADPOOL_SIZE="${UV_THREADPOOL_SIZE:-16}"
-elif [ "$major" -ge 24 ]; then
+else
   flags="$flags --disable-sigusr1"
 fi
 # By default V8 optimizes thousands of functions when a daemon first gets busy, which then takes a fifth of its CPU time.
 case "$major $1" in
-"24 master" | "24 services") flags="$flags --invocation-count-for-turbofan=30000" ;;
+"26 master" | "26 services") flags="$flags --invocation-count-for-turbofan=30000" ;;
 esac
 if [ "$1" = master ]; then
   # A master trades memory and some CPU time for steady latency. By default V8 shrinks the heap after a burst with long
@@ -58,13 +54,13 @@ if [ "$1" = master ]; then
   # the buffers that threads pass to each other would keep about 100 MB of freed memory.
   flags="$flags --no-parallel-scavenge"
   export MALLOC_ARENA_MAX="${MALLOC_ARENA_MAX:-1}"
-  [ "$major" -lt 24 ] || flags="$flags --external-memory-accounted-in-global-limit"
+  flags="$flags --external-memory-accounted-in-global-limit"
   case $NODE_OPTIONS in
   *semi[-_]space*) ;;
   *) flags="$flags --max-semi-space-size=8" ;;
   esac
 fi
-# Enable the compile cache (Node 22 and later; Node detects changed modules). Only in a directory that the current user owns:
+# Enable the compile cache (Node detects changed modules). Only in a directory that the current user owns:
 # write access to the cache allows code execution, and root-owned files in another user's checkout break `npm ci`.
 # Node keys the cache by user id, so the users of a system package cannot share one: each has a cache in the home directory.
 if [ -z "$NODE_COMPILE_CACHE" ]; then
@@ -84,9 +80,4 @@ import { join } from "node:path";
 
 const source = join(import.meta.dirname, "..", "src", "cli", "main.ts");
 
-if (!existsSync(source)) await import("../dist/cli/main.js");
-else if (Number.parseInt(process.versions.node, 10) >= 24) await import(source);
-else {
-  process.argv.splice(2, 0, source);
-  await import("../scripts/node24.mjs");
-}
+await import(existsSync(source) ? source : "../dist/cli/main.js");

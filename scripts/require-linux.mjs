@@ -1,4 +1,4 @@
-// Runs before `npm start`, whose launcher is a shell script and may download Node. Plain JavaScript, for any Node.
+// Runs before `npm start`, whose launcher is a shell script. Plain JavaScript, for any Node.
 const ADVICE = {
   darwin: "On macOS, run it in a Linux VM, for example with Lima, Multipass or UTM.",
   win32:

@@ -30,7 +30,7 @@ function socketOpener(): OpenStream {
   return (port, receiver) => {
     const localAddress = `127.0.1.${1 + (opened++ % SOURCE_ADDRESSES)}`;
     const socket = connect({ host: HOST, port, localAddress, noDelay: true });
-    socket.on("data", (bytes) => receiver.write(bytes));
+    socket.on("data", (bytes: Buffer) => receiver.write(bytes));
     socket.on("error", () => receiver.close());
     socket.on("end", () => receiver.close());
     return { write: (bytes) => void socket.write(bytes), close: () => void socket.destroy() };

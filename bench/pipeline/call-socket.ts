@@ -22,7 +22,7 @@ export class CallSocket {
     const [host = "", port = ""] = api.split(":");
     this.callsMax = callsMax;
     this.socket = connect({ host, port: Number(port), noDelay: true });
-    this.socket.on("data", (bytes) => this.onData(bytes, onFailure));
+    this.socket.on("data", (bytes: Buffer) => this.onData(bytes, onFailure));
     this.socket.on("error", (error) => onFailure(error.message));
     this.socket.on("close", () => {
       if (this.waiting.length > 0) onFailure("the connection closed before the response arrived");

@@ -29,7 +29,7 @@ export class EventSocket {
     const [host = "", port = ""] = api.split(":");
     this.handlers = handlers;
     this.socket = connect({ host, port: Number(port), noDelay: true });
-    this.socket.on("data", (bytes) => this.onData(bytes));
+    this.socket.on("data", (bytes: Buffer) => this.onData(bytes));
     this.socket.on("error", (error) => this.fail(error.message));
     this.socket.on("close", () => this.fail("the stream was closed"));
     this.socket.write(request);

@@ -28,7 +28,7 @@ export function namespaceAt(number: number): string {
 /** The first one is the large service. */
 export function servicesOf(agents: number): readonly Service[] {
   const services: Service[] = [];
-  for (let left = agents * (CONTAINERS_PER_AGENT - 1); left > 0; ) {
+  for (let left = agents * (CONTAINERS_PER_AGENT - 1); left > 0;) {
     const { length } = services;
     const instances =
       length === 0

@@ -72,7 +72,7 @@ export class Leader {
 
   /** Offers all free resources, one entry per allocation command, and launches `count` tasks on each offer. */
   fill(count: number): void {
-    for (let before = -1; this.state.offers.size > before; ) {
+    for (let before = -1; this.state.offers.size > before;) {
       before = this.state.offers.size;
       this.run({ kind: "allocate" });
       this.closeEntry();

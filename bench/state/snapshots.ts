@@ -55,7 +55,7 @@ async function longestPauseMs(work: () => Promise<void>): Promise<number> {
 
 async function* bytesOf(storage: LogStorage): AsyncGenerator<Uint8Array> {
   const meta = storage.snapshot();
-  for (let offset = 0; meta !== undefined; ) {
+  for (let offset = 0; meta !== undefined;) {
     const bytes = (await storage.readSnapshotChunk(meta, offset, READ_BYTES)) ?? new Uint8Array(0);
     yield bytes;
     offset += bytes.length;

@@ -2,7 +2,6 @@
 // new result keep their figures and their dates.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { groupBy } from "../../src/kernel/lists.ts";
 import type { Benchmark } from "./catalog.ts";
 import { renderChart } from "./chart.ts";
 import type { Origin, Results } from "./results.ts";
@@ -77,7 +76,7 @@ function describeOrigin({ origin: { date, commit, isDirty, machine } }: Publishe
 }
 
 function renderOrigins(published: readonly Published[]): string {
-  return [...groupBy(published, describeOrigin)]
+  return [...Map.groupBy(published, describeOrigin)]
     .map(
       ([origin, group]) => `- ${origin}\n  Benchmarks: ${group.map(({ name }) => `\`${name}\``).join(", ")}.`,
     )

@@ -67,7 +67,7 @@ async function untilIndexed({ leader, followers }: BenchCluster): Promise<void> 
   await sleep(QUIET_MS + INDEX_START_MS);
   const cpuOfAll = async () =>
     (await Promise.all([leader, ...followers].map(cpuMicros))).reduce((a, b) => a + b);
-  for (let used = Number.POSITIVE_INFINITY; used > IDLE_MICROS_PER_SECOND; ) {
+  for (let used = Number.POSITIVE_INFINITY; used > IDLE_MICROS_PER_SECOND;) {
     const before = await cpuOfAll();
     await sleep(1_000);
     used = (await cpuOfAll()) - before;

@@ -51,7 +51,7 @@ Maintainer: The Tepui authors
 Section: admin
 Priority: optional
 Installed-Size: ${kibibytes}
-Depends: libc6 (>= 2.28), libstdc++6, libgcc-s1, systemd | systemd-standalone-sysusers | systemd-sysusers
+Depends: libc6 (>= 2.28), libstdc++6, libgcc-s1, libatomic1, systemd | systemd-standalone-sysusers | systemd-sysusers
 Recommends: containerd.io | containerd, containernetworking-plugins, iptables, nftables, conntrack, iproute2, rsync, wireguard-tools, wireguard-go, restic, attr, tini, ca-certificates
 Description: cluster manager with the Mesos v1 APIs
  ${MANIFEST.description}.

@@ -30,7 +30,7 @@ install_files() {
   done
   if ! /usr/lib/tepui.new/node/bin/node --version >/dev/null; then
     for path in $DIRECTORIES $FILES; do rm -rf "/$path.new"; done
-    fail "The tarball's Node does not run here. It needs glibc 2.28 and a tarball for $(uname -m)."
+    fail "The tarball's Node does not run here. It needs glibc 2.28, the package libatomic (libatomic1 on Debian), and a tarball for $(uname -m)."
   fi
   for path in $DIRECTORIES; do rm -rf "/$path"; done
   for path in $DIRECTORIES $FILES; do

@@ -1,7 +1,6 @@
-// Finds or downloads the Node that the packages contain. Everything else in them is independent of the architecture.
-import { existsSync, readFileSync } from "node:fs";
+// Downloads the Node that the packages contain. Everything else in them is independent of the architecture.
 import { join } from "node:path";
-import { MANIFEST, ROOT, run } from "./project.ts";
+import { MANIFEST, run } from "./project.ts";
 
 /** Node's name for each of Debian's. */
 export const ARCHITECTURES = { amd64: "x64", arm64: "arm64" } as const;
@@ -15,10 +14,6 @@ export type Architecture = keyof typeof ARCHITECTURES;
 export function nodeDistribution(architecture: Architecture, work: string): string {
   const name = `node-linux-${ARCHITECTURES[architecture]}`;
   const version = MANIFEST.config.node;
-  const installed = join(ROOT, "node_modules", ".node24", "node_modules", name);
-  const manifest = join(installed, "package.json");
-  if (existsSync(manifest) && JSON.parse(readFileSync(manifest, "utf8")).version === version)
-    return installed;
   // `npm install` refuses a package for another architecture.
   run("npm", ["pack", "--loglevel=error", "--pack-destination", work, `${name}@${version}`]);
   run("tar", ["-xzf", join(work, `${name}-${version}.tgz`), "-C", work]);

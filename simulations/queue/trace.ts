@@ -1,6 +1,6 @@
 // Reads a trace in the Standard Workload Format of the Parallel Workloads Archive, and schedules it by the textbook's
 // EASY backfill for reference.
-import { groupBy, maxOf } from "../../src/kernel/lists.ts";
+import { maxOf } from "../../src/kernel/lists.ts";
 
 /** Times are in seconds from the first job's submission. */
 export interface TraceJob {
@@ -54,7 +54,7 @@ export function outcomeOf(ends: ReadonlyMap<TraceJob, number>, processors: numbe
   const waitOf = (job: TraceJob) => ((ends.get(job) ?? 0) - job.submitAt - job.runSeconds) / 3_600;
   const meanWaitOf = (all: readonly TraceJob[]) =>
     all.reduce((sum, job) => sum + waitOf(job), 0) / all.length;
-  const byUser = [...groupBy(jobs, ({ user }) => user).values()].sort((a, b) => workOf(a) - workOf(b));
+  const byUser = [...Map.groupBy(jobs, ({ user }) => user).values()].sort((a, b) => workOf(a) - workOf(b));
   return {
     utilization: workOf(jobs) / processors / maxOf(ends.values()),
     meanWaitHours: meanWaitOf(jobs),
@@ -78,7 +78,7 @@ export function scheduleByEasy(
   const endOf = (job: TraceJob, seconds: number) => (starts.get(job) ?? 0) + seconds;
   const sizeOf = (all: readonly TraceJob[]) => all.reduce((sum, job) => sum + job.processors, 0);
   let running: TraceJob[] = [];
-  for (let now = 0; starts.size < jobs.length; ) {
+  for (let now = 0; starts.size < jobs.length;) {
     running = running.filter((job) => endOf(job, job.runSeconds) > now);
     let first: { readonly job: TraceJob; readonly at: number } | undefined;
     const queue = jobs.filter((each) => each.submitAt <= now && !starts.has(each));

@@ -284,8 +284,7 @@ export interface DominantShare {
 
 /** A role with all its frameworks, or one framework in one role. */
 export type ShareOwner =
-  | { readonly role: RoleName }
-  | { readonly frameworkId: FrameworkId; readonly role: RoleName };
+  { readonly role: RoleName } | { readonly frameworkId: FrameworkId; readonly role: RoleName };
 
 export function createAllocatorState(): AllocatorState {
   return {

@@ -63,7 +63,7 @@ export class PastStates<Range extends SegmentRange> {
     if (cursor === null) return await this.#openRecent();
     if (cursor.replayed < cursor.last) {
       const spacing = this.#spacing();
-      for (let events = 0; events < EVENTS_PER_SLICE && cursor.replayed < cursor.last; )
+      for (let events = 0; events < EVENTS_PER_SLICE && cursor.replayed < cursor.last;)
         events += cursor.advance(spacing);
       return true;
     }

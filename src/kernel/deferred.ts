@@ -1,4 +1,4 @@
-// `Promise.withResolvers`, which the TypeScript library level of this project (ES2023) lacks.
+// `Promise.withResolvers` for a promise that nobody may await.
 
 export interface Deferred<Value> {
   readonly promise: Promise<Value>;
@@ -8,10 +8,7 @@ export interface Deferred<Value> {
 
 /** The promise may be ignored: its rejection is never reported as unhandled. */
 export function deferred<Value = void>(): Deferred<Value> {
-  let settle!: Omit<Deferred<Value>, "promise">;
-  const promise = new Promise<Value>((resolve, reject) => {
-    settle = { resolve, reject };
-  });
-  promise.catch(() => undefined);
-  return { promise, ...settle };
+  const result = Promise.withResolvers<Value>();
+  result.promise.catch(() => undefined);
+  return result;
 }

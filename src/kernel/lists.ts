@@ -25,13 +25,6 @@ export function replaceAll<Item>(list: Item[], items: Iterable<Item>): void {
   pushAll(list, items);
 }
 
-/** As `Map.groupBy`, which Node 20 lacks. */
-export function groupBy<Item, Key>(items: Iterable<Item>, keyOf: (item: Item) => Key): Map<Key, Item[]> {
-  const groups = new Map<Key, Item[]>();
-  for (const item of items) pushTo(groups, keyOf(item), item);
-  return groups;
-}
-
 /** Returns the items that match and the others, each in order. */
 export function partition<Item>(items: readonly Item[], isFirst: (item: Item) => boolean): [Item[], Item[]] {
   const groups: [Item[], Item[]] = [[], []];

@@ -35,7 +35,7 @@ export class ChunkCompressor {
   }
 
   async write(chunk: Uint8Array): Promise<void> {
-    for (let offset = 0; offset < chunk.length; ) {
+    for (let offset = 0; offset < chunk.length;) {
       const count = Math.min(chunk.length - offset, COMPRESSION_CHUNK_BYTES - this.#filled);
       this.#buffer.set(chunk.subarray(offset, offset + count), this.#filled);
       this.#filled += count;
@@ -82,7 +82,7 @@ export async function* decompressChunks(
   start = 0,
 ): AsyncGenerator<Uint8Array> {
   let chain = 0;
-  for (let offset = start; ; ) {
+  for (let offset = start; ;) {
     const header = await readAt(offset, HEADER_BYTES);
     const compressedBytes = parseChunkLength(file, offset, header);
     const frame = await readAt(offset, HEADER_BYTES + compressedBytes);

@@ -4,7 +4,6 @@
 // then to the first. Batch tasks have no replicas.
 
 import { heapPop, heapPush } from "../kernel/heap.ts";
-import { groupBy } from "../kernel/lists.ts";
 import type { MaintenanceWindow } from "./feasible.ts";
 import { type Loads, type Packing, packingOf } from "./load.ts";
 import type { Needs } from "./needs.ts";
@@ -86,7 +85,7 @@ export function bySpread({
   needs,
   replicas,
 }: Omit<Workload, "loads">): (a: Candidate, b: Candidate) => number {
-  const [zones, agents] = [groupBy(replicas, zoneOf), groupBy(replicas, ({ agentId }) => agentId)];
+  const [zones, agents] = [Map.groupBy(replicas, zoneOf), Map.groupBy(replicas, ({ agentId }) => agentId)];
   const inZone = ({ place }: Candidate) => zones.get(zoneOf(place))?.length ?? 0;
   const onAgent = ({ place }: Candidate) => agents.get(place.agentId)?.length ?? 0;
   const avoids = avoidsGpus(needs);

@@ -1,6 +1,6 @@
 // Keeps the agents of each zone and tier in the order of their scores. The first feasible ones of each group are then the only
 // agents that can get a workload's tasks, so placing it costs about as much as it has tasks.
-import { getOrSet, groupBy } from "../kernel/lists.ts";
+import { getOrSet } from "../kernel/lists.ts";
 import { type Loads, type Packing, packingOf } from "./load.ts";
 import { type Candidate, isSpread, type Workload, zoneOf } from "./rank.ts";
 
@@ -69,14 +69,14 @@ export class Shortlist<Item extends Candidate> {
     const { groups } = this.#sortedFor(packingOf(needs));
     const taken = new Set(isSpread(needs) ? replicas.map(({ agentId }) => agentId) : []);
     const rankOf = (item: Item) => (taken.has(item.place.agentId) ? 2 : Number(!isPreferred(item)));
-    const inZone = groupBy(replicas, zoneOf);
+    const inZone = Map.groupBy(replicas, zoneOf);
     const lists = groups.map((group) => {
       const { place, hasGpus } = (group[0] as Entry<Item>).item;
       const own = inZone.get(zoneOf(place))?.length ?? 0;
       return { group, own, isFirstTier: !hasGpus && place.maintenance == null, best: [] as Entry<Item>[] };
     });
     // Each zone that runs out of agents raises the level of the others.
-    for (let open = lists, zones = lists.filter(({ isFirstTier }) => isFirstTier).length; ; ) {
+    for (let open = lists, zones = lists.filter(({ isFirstTier }) => isFirstTier).length; ;) {
       const level = isSpread(needs) ? Math.ceil((count + replicas.length) / zones) : Number.POSITIVE_INFINITY;
       const shareOf = (own: number) => Math.min(count, level - own);
       for (const list of open) list.best = bestOf(list.group, shareOf(list.own), rankOf, isFeasible);
@@ -111,7 +111,7 @@ export class Shortlist<Item extends Candidate> {
     }
     const entries = this.#items.map((item, order) => ({ item, order, score: 0 }));
     const keyOf = ({ hasGpus, place }: Item) => `${hasGpus} ${place.maintenance == null} ${zoneOf(place)}`;
-    return { groups: [...groupBy(entries, ({ item }) => keyOf(item)).values()], changes: 0, tasksMax: 0 };
+    return { groups: [...Map.groupBy(entries, ({ item }) => keyOf(item)).values()], changes: 0, tasksMax: 0 };
   }
 }
 

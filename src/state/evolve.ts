@@ -44,7 +44,7 @@ export function evolveAll(
   wall: Millis,
   observer: EventObserver,
 ): void {
-  for (let at = 0; at < events.length; ) {
+  for (let at = 0; at < events.length;) {
     const launches = equalLaunchesAt(state, events, at);
     if (launches === null) {
       const event = events[at] as Event;

@@ -54,7 +54,7 @@ async function expectOnBoth(script: string, lines: readonly string[]): Promise<v
 
 test("generated changes give the same tree, or a refusal that names the path", async () => {
   let count = 0;
-  const property = fc.asyncProperty(rounds, fc.constantFrom(...REFUSED), async (steps, refused) => {
+  const property = fc.property(rounds, fc.constantFrom(...REFUSED), async (steps, refused) => {
     const directoryOf = ({ env }: DockerClient) => join(env.HOME ?? "", `tree${count}`);
     // A checkout keeps its volume between runs.
     const setup = ++count % 2 === 0 ? "touch a; git init -q; git add a; echo .git > .tepuiignore" : "";

@@ -10,7 +10,7 @@ const open = new Dashboards(masters, count);
 process.once("message", () => {
   void open.close().then(() => {
     process.send?.(open.responseCount);
-    process.disconnect();
+    process.disconnect?.();
   });
 });
 process.once("disconnect", () => process.exit());

@@ -1,5 +1,5 @@
 // Records shop.tepui, the log of a secured cluster that the tests of forks start from. Needs root.
-// Usage: node scripts/node24.mjs test/forks/record.ts test/forks/shop.tepui
+// Usage: node test/forks/record.ts test/forks/shop.tepui
 import { copyFile, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { createClient, installDockerCli } from "../docker/client.ts";

@@ -1,6 +1,6 @@
 // Records a master's log for test/histories: a seeded cluster history that contains every event kind. Rerun it for a
 // new log or event format until that format is released, and never for a released one.
-// Usage: node scripts/node24.mjs test/histories/record.ts test/histories/v<N>, then git add --force, because *.log is
+// Usage: node test/histories/record.ts test/histories/v<N>, then git add --force, because *.log is
 // ignored.
 
 import { mkdir, readdir, writeFile } from "node:fs/promises";

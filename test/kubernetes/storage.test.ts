@@ -153,7 +153,7 @@ test("the masters' files contain a pod's value, but not a Secret's", async () =>
 async function runRounds(): Promise<void> {
   for (let round = 0; round < ROUNDS_PER_PHASE; round++) {
     await both((side) => watch(side, "/registry/", 0));
-    for (const each of fc.sample(operation, { seed: SEED + rounds++, numRuns: OPERATIONS_PER_ROUND }))
+    for (const each of await fc.sample(operation, { seed: SEED + rounds++, numRuns: OPERATIONS_PER_ROUND }))
       await run(each);
     await settle();
     const current = await revisionOf(etcd);

@@ -3,7 +3,6 @@ import { hash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { groupBy } from "../../src/kernel/lists.ts";
 import { cachedJson } from "./cache.ts";
 import type { Branch, Span } from "./probes.ts";
 import { ROOT } from "./sandbox.ts";
@@ -62,7 +61,7 @@ function identify(target: Target, mutations: readonly Mutation[], guards: readon
 
 export async function compileSample(sample: readonly Mutant[]) {
   const { files, mutants } = await instrument(
-    [...groupBy(sample, ({ target }) => target)].map(([{ file, source }, group]) => ({
+    [...Map.groupBy(sample, ({ target }) => target)].map(([{ file, source }, group]) => ({
       name: file,
       content: source,
       mutate: group.map(({ location }) => location),

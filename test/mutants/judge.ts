@@ -1,6 +1,6 @@
 // Decides whether the tests notice one mutant. On a busy machine, one failure or timeout proves nothing: a test must
 // fail with the mutant, pass without it, and fail with it again when it has three times as long.
-import { groupBy, maxOf } from "../../src/kernel/lists.ts";
+import { maxOf } from "../../src/kernel/lists.ts";
 import type { CoveringTest } from "./coverage.ts";
 import type { Failure, RunTrial, Trial } from "./trial.ts";
 
@@ -33,7 +33,7 @@ export async function judge(
 ): Promise<Verdict> {
   if (tests.length === 0) return { outcome: "uncovered" };
   const chosen = withinBudget(mostPromisingFirst(tests, mutatedFile), budgetMs);
-  for (const [file, group] of groupBy(chosen, (test) => test.file)) {
+  for (const [file, group] of Map.groupBy(chosen, (test) => test.file)) {
     const slowestMs = group.reduce((most, { wallMs }) => Math.max(most, wallMs), 0);
     const timeoutMs = Math.ceil(TIMEOUT_MS_MIN + TIMEOUT_FACTOR * slowestMs);
     const failure = await confirmedFailure(runners, {

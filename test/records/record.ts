@@ -1,5 +1,5 @@
 // Saves the records that a release writes, as test/records/COMMIT.jsonl. It needs root, like the Docker tests.
-// Usage: node scripts/node24.mjs test/records/record.ts COMMIT
+// Usage: node test/records/record.ts COMMIT
 import { existsSync } from "node:fs";
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";

@@ -1,7 +1,7 @@
 // Released versions of Tepui, taken from the repository's history, for upgrade tests.
 
 import { execFile } from "node:child_process";
-import { cp, mkdir, mkdtemp, readFile, rm, symlink } from "node:fs/promises";
+import { cp, mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -34,7 +34,7 @@ export const ROLLBACK_RELEASES = [
 const run = promisify(execFile);
 
 /**
- * Unpacks the sources of a commit into a new directory and links the current node_modules.
+ * Unpacks the sources of a commit into a new directory and links the dependencies of that commit.
  * @returns the directory
  * @throws Error if the clone lacks the commit
  */
@@ -53,8 +53,23 @@ export async function unpackVersion(
   );
   await run("tar", ["-xf", archive, "-C", directory]);
   await rm(archive);
-  await symlink(join(CHECKOUT, "node_modules"), join(directory, "node_modules"));
+  await symlink(await dependenciesOf(revision), join(directory, "node_modules"));
   return directory;
+}
+
+/** A release runs with the libraries that it was released with, because the current ones may have another API or encoding. */
+async function dependenciesOf(revision: string): Promise<string> {
+  const show = async (name: string) =>
+    (await run("git", ["-C", CHECKOUT, "show", `${revision}:${name}`], { maxBuffer: 2 ** 24 })).stdout;
+  const files = {
+    "package.json": await show("package.json"),
+    "package-lock.json": await show("package-lock.json"),
+  };
+  const installed = await cached("dependencies", [files], async (cwd) => {
+    for (const [name, text] of Object.entries(files)) await writeFile(join(cwd, name), text);
+    await run("npm", ["ci", "--ignore-scripts", "--no-audit", "--prefer-offline"], { cwd });
+  });
+  return join(installed, "node_modules");
 }
 
 /** The program and arguments that run `tepui` from the sources in a directory. */
@@ -64,8 +79,7 @@ export function commandOf(directory: string): readonly string[] {
 
 /** Returns the directory of a release's bundle, which is built once. It starts much faster than the sources. */
 export async function installationOf(revision: string): Promise<string> {
-  const dependencies = await readFile(join(CHECKOUT, "package-lock.json"), "utf8");
-  return await cached(`tepui-${revision}`, [dependencies], async (built) => {
+  return await cached(`tepui-${revision}`, [], async (built) => {
     const paths = ["src", "bin", "package.json", "scripts", "web", "tsconfig.json"];
     const sources = await unpackVersion(revision, await mkdtemp(join(tmpdir(), "tepui-release-")), paths);
     await run(process.execPath, ["scripts/build.mjs", join(built, "dist")], { cwd: sources });

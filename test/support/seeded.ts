@@ -1,6 +1,6 @@
 // fast-check with a fixed seed, so that results are reproducible. Set TEPUI_SEED=N or TEPUI_SEED=any to try other
 // inputs.
-import fc from "fast-check";
+import * as fc from "fast-check";
 
 const setting = process.env.TEPUI_SEED?.trim() || "1";
 if (!/^(any|-?\d+)$/.test(setting))

@@ -18,7 +18,7 @@ export const KUBERNETES_LABEL = "kubernetes";
 
 const PACKAGES = [
   ...["linux-image-cloud-amd64", "systemd", "systemd-sysv", "udev", "dbus", "kmod", "e2fsprogs", "xfsprogs"],
-  ...["cloud-init", "qemu-guest-agent", "ca-certificates", "curl", "procps", "zstd"],
+  ...["cloud-init", "qemu-guest-agent", "ca-certificates", "curl", "procps", "zstd", "libatomic1"],
   // The dynamically linked busybox is Debian's default.
   ...[
     "containerd",

@@ -1,5 +1,5 @@
 // Rewrites schemas into the forms from which client generators make usable classes.
-import { groupBy, partition } from "../../../src/kernel/lists.ts";
+import { partition } from "../../../src/kernel/lists.ts";
 import { ref, type Schema } from "./operation.ts";
 
 type Schemas = Readonly<Record<string, Node>>;
@@ -58,7 +58,7 @@ function mergeVariants(schema: Node): Node {
   const entries = objects.flatMap(({ properties = {} }) => Object.entries(properties));
   const properties: Schemas = Object.fromEntries(
     Array.from(
-      groupBy(entries, ([key]) => key),
+      Map.groupBy(entries, ([key]) => key),
       ([key, all]) => [key, unionOf(all.map(([, field]) => field))],
     ),
   );

@@ -174,8 +174,8 @@ const operation = fc
     }),
   );
 
-test("agrees with brute force on registers", () => {
-  fc.assert(
+test("agrees with brute force on registers", async () => {
+  await fc.assert(
     fc.property(fc.array(operation, { maxLength: 6 }), (history) => {
       const verdict = checkLinearizable(register, history);
       expect(verdict.ok).toBe(bruteForce(register, history));
@@ -206,8 +206,8 @@ const flagOperation = fc
     response: took === null ? null : { output, returnAt: callAt + took },
   }));
 
-test("agrees with brute force on flag sets, and the per-flag check has no false positives", () => {
-  fc.assert(
+test("agrees with brute force on flag sets, and the per-flag check has no false positives", async () => {
+  await fc.assert(
     fc.property(fc.array(flagOperation, { maxLength: 5 }), (history) => {
       const verdict = checkLinearizable(flagsModel, history);
       expect(verdict.ok).toBe(bruteForce(flagsModel, history));

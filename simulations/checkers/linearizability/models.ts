@@ -2,8 +2,7 @@
 import type { Model, Operation } from "./types.ts";
 
 export type RegisterInput<Value> =
-  | { readonly kind: "read" }
-  | { readonly kind: "write"; readonly value: Value };
+  { readonly kind: "read" } | { readonly kind: "write"; readonly value: Value };
 
 type RegisterValue = string | number | null;
 

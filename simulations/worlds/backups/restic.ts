@@ -1,7 +1,6 @@
 // A model of restic's commands, with their locks, their durations and their output. It follows restic 0.14 to 0.18.
 import { RESTIC_STALL_MS } from "../../../src/agents/backups/limits.ts";
 import type { Invocation, ResticOutput, ResticProgram } from "../../../src/agents/backups/ports.ts";
-import { groupBy } from "../../../src/kernel/lists.ts";
 import type { Clock, Random } from "../../../src/kernel/ports.ts";
 import { between, chance, pick } from "../../../src/kernel/random.ts";
 import {
@@ -182,7 +181,7 @@ class Run {
 
   #plan(args: readonly string[]): void {
     const last = Number(valuesOf(args, "--keep-last")[0]);
-    const series = groupBy(this.#load(args), ({ hostname }) => hostname).values();
+    const series = Map.groupBy(this.#load(args), ({ hostname }) => hostname).values();
     this.#print(
       JSON.stringify([...series].map((all) => ({ keep: all.slice(-last), remove: all.slice(0, -last) }))),
     );

@@ -79,7 +79,7 @@ class Operator {
     await cluster.until(() => this.#serving() === INSTANCES);
     await cluster.run("2 s");
     this.#watchStops();
-    for (const endMs = cluster.now() + durationMs; cluster.now() < endMs; ) {
+    for (const endMs = cluster.now() + durationMs; cluster.now() < endMs;) {
       this.#reactivate((agent) => agent.deactivation?.drain?.state === "drained" && chance(random, 0.7));
       for (let steps = between(random, 1, 3); steps > 0; steps--) this.#act();
       await cluster.run(between(random, 5_000, 40_000), { faults: [this.#fault()] });

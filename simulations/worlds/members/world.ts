@@ -64,7 +64,7 @@ class User {
     const [cluster, random] = [this.#cluster, this.#random];
     await this.#apply(3);
     cluster.always(() => this.#check());
-    for (const endMs = cluster.now() + durationMs; cluster.now() < endMs; ) {
+    for (const endMs = cluster.now() + durationMs; cluster.now() < endMs;) {
       if (chance(random, 0.15)) await this.#isolateMember();
       // The last steps come when a long partition has made agents unreachable.
       const runMs = pick(random, [5_000, 20_000, 120_000]);

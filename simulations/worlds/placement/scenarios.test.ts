@@ -2,7 +2,6 @@
 // Guards: nothing.
 
 import { expect, test } from "vitest";
-import { groupBy } from "../../../src/kernel/lists.ts";
 import { simulate } from "../../../src/testkit/index.ts";
 import type { AgentSpec, Cluster, SimulationOptions } from "../../../src/testkit/types.ts";
 
@@ -39,7 +38,7 @@ function apps(count: number, fields: object = {}) {
 
 /** The number of tasks on each agent that has any, the largest first. */
 function tasksPerAgent(cluster: Cluster): readonly number[] {
-  const agents = groupBy(cluster.tasks({ state: "TASK_RUNNING" }), ({ agent }) => agent);
+  const agents = Map.groupBy(cluster.tasks({ state: "TASK_RUNNING" }), ({ agent }) => agent);
   return [...agents.values()].map(({ length }) => length).sort((a, b) => b - a);
 }
 

@@ -73,7 +73,7 @@ class Users {
       check(size <= MAX, "the cloud has more machines than the maximum", () => ({ size }));
       return true;
     });
-    for (const endMs = cluster.now() + durationMs; cluster.now() < endMs; ) {
+    for (const endMs = cluster.now() + durationMs; cluster.now() < endMs;) {
       await this.#act();
       await cluster.run(between(random, 10_000, 150_000), { faults: [this.#fault()] });
     }

@@ -1,7 +1,6 @@
 // Deletes the backups that users have deleted or that no retention keeps, and the snapshots that are no backups.
 import type { BackupJob, RetentionGroup } from "../../contract/backups/frames.ts";
 import { backupIdOf, DATA_TAG, numberTag, PRECOPY_TAG, VOLUME_TAG } from "../../contract/backups/tags.ts";
-import { groupBy } from "../../kernel/lists.ts";
 import { isSharpDrop } from "../../kernel/volumes/backup-policy.ts";
 import { backupsAmong, batches, readSnapshots, type Snapshot } from "./repository.ts";
 import type { Restic } from "./restic.ts";
@@ -73,7 +72,7 @@ function backupsBeforeDrops(backups: readonly Snapshot[]): readonly string[] {
     const [before, after] = [backup, series[at + 1]].map((each) => each && numberTag(each, "bytes"));
     return before !== undefined && after !== undefined && isSharpDrop(before, after);
   };
-  return [...groupBy(backups, ({ series }) => series).values()]
+  return [...Map.groupBy(backups, ({ series }) => series).values()]
     .flatMap((series) => series.filter(isBeforeDrop))
     .map(backupIdOf);
 }

@@ -5,6 +5,8 @@
 // null]. A torn final frame is discarded; corruption before it is an error. The file ends with preallocated zeros, so
 // that changes can still be checkpointed on a full disk. When those are used up, the journal is compacted into a
 // preallocated spare file, and the old file becomes the spare.
+
+import { crc32 } from "node:zlib";
 import { Packr } from "msgpackr";
 import { isDiskFull } from "../../kernel/errors.ts";
 import { maxOf } from "../../kernel/lists.ts";
@@ -14,7 +16,6 @@ import {
   CHECKPOINT_FRAME_BYTES_MAX,
   CHECKPOINT_PREALLOCATE_BYTES,
 } from "../limits.ts";
-import { crc32 } from "./crc32.ts";
 
 const HEADER_BYTES = 8;
 const COMPACT_FACTOR = 4;

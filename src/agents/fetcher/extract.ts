@@ -62,8 +62,6 @@ async function decompress(path: string, format: Format, signal: AbortSignal): Pr
     return Readable.from(decompressWithProgram(format, path, signal));
   const content = createReadStream(path, { signal });
   if (format === "plain" || format === "zip") return content;
-  if (format === "zstd" && !("createZstdDecompress" in zlib))
-    throw new Error("zstd requires Node 24 on the agent");
   const decompressor = format === "gzip" ? zlib.createGunzip() : zlib.createZstdDecompress();
   content.on("error", (error) => decompressor.destroy(error));
   decompressor.on("close", () => content.destroy());

@@ -4,7 +4,6 @@
 import { localPath } from "../../contract/container-options/uris.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
-import { groupBy } from "../../kernel/lists.ts";
 import type { ContainerRecord } from "../checkpoints/records.ts";
 import type { Fetcher, MakeRoom, Sandboxes, Shares } from "../ports.ts";
 import type { LaunchPolicy } from "../runtime.ts";
@@ -97,7 +96,7 @@ export class FetchQueue {
 
   /** A slow download holds its slot for as long as data arrives, so one namespace may not have all slots. */
   #takeNext(): Fetch | undefined {
-    const running = groupBy(this.#inFlight.values(), ({ policy }) => policy?.namespace.name);
+    const running = Map.groupBy(this.#inFlight.values(), ({ policy }) => policy?.namespace.name);
     const at = this.#waiting.findIndex(
       ({ policy, isBlocked }) =>
         !isBlocked &&

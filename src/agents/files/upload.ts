@@ -2,11 +2,11 @@
 import { randomUUID } from "node:crypto";
 import { type FileHandle, open, unlink } from "node:fs/promises";
 import { join, posix } from "node:path";
-import { Readable } from "node:stream";
-import type { ReadEntry } from "tar";
+import type { TarError } from "tar";
+import { tarPadding } from "../../contract/images/tar-entry.ts";
+import { type TarItem, tarEntries } from "../../contract/images/tar-reader.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import { openDecompressed } from "../fetcher/extract.ts";
-import { contentOf, readTar, SPARSE_NAME } from "../fetcher/extract-tar.ts";
 import { atPath, FileError } from "./file-error.ts";
 import { hostPath } from "./file-tree.ts";
 import { ARCHIVE_BYTES_MAX, ARCHIVE_ENTRIES_MAX, ENTRY_BYTES, NAME_BYTES, PATH_BYTES } from "./limits.ts";
@@ -101,23 +101,18 @@ async function readEntries(
   let lastSize = 0;
   async function* bytes(): AsyncGenerator<Buffer> {
     const source = await openDecompressed(hostPath({ handle }), new AbortController().signal);
-    // The parser stalls on a partial block at the end of a file, so it gets only whole blocks.
-    let partial: Buffer = Buffer.alloc(0);
     for await (const chunk of source as AsyncIterable<Buffer>) {
       total.bytes += chunk.length;
       assertSize(total.bytes, limits);
       // The parser rejects an archive without entries, which is valid.
       isBlank &&= chunk.every((byte) => byte === 0);
-      const pending = partial.length === 0 ? chunk : Buffer.concat([partial, chunk]);
-      const whole = pending.length - (pending.length % BLOCK_BYTES);
-      partial = pending.subarray(whole);
-      if (whole > 0) yield pending.subarray(0, whole);
+      yield chunk;
     }
     // Docker's clients can end a build context with the last file's content, without its padding.
-    if (partial.length > 0) yield Buffer.concat([partial], BLOCK_BYTES);
+    yield tarPadding(total.bytes);
   }
   try {
-    await readTar(Readable.from(bytes()), async (entry) => {
+    for await (const entry of tarEntries(bytes())) {
       total.entries += 1 + Math.floor(Buffer.byteLength(entry.path) / PATH_BYTES_PER_ENTRY);
       total.content += entry.size;
       lastSize = entry.size;
@@ -125,11 +120,10 @@ async function readEntries(
       if (total.entries > limits.entries)
         throw new FileError(413, `the archive has more than ${limits.entries} entries (ARCHIVE_ENTRIES_MAX)`);
       await visit(toEntry(entry));
-      entry.resume();
-    });
+    }
   } catch (error) {
     if (error instanceof FileError) throw error;
-    if (!isBlank || !errorMessage(error).includes("TAR_BAD_ARCHIVE"))
+    if (!isBlank || (error as TarError).tarCode !== "TAR_BAD_ARCHIVE")
       throw new FileError(400, `invalid archive: ${errorMessage(error)}`);
   }
   const rest = total.bytes % BLOCK_BYTES;
@@ -137,12 +131,12 @@ async function readEntries(
     throw new FileError(400, "invalid archive: it is truncated, or not a tar archive");
 }
 
-function toEntry(entry: ReadEntry): ArchiveEntry {
+function toEntry(entry: TarItem): ArchiveEntry {
   const { path, type, linkpath = "", mode = 0o644, uid = 0, gid = 0, mtime = new Date() } = entry;
+  if (type === "SparseFile")
+    throw new Error(`"${path}" is a sparse file (tar --sparse), which is not supported`);
   const kind = KINDS[type];
   if (kind === undefined) throw new Error(`"${path}" has the unsupported type ${type}`);
-  if (SPARSE_NAME.test(path))
-    throw new Error(`"${path}" is a sparse file (tar --sparse), which is not supported`);
   if (![uid, gid].every((id) => Number.isInteger(id) && id >= 0 && id <= ID_MAX) || Number.isNaN(+mtime))
     throw new Error(`"${path}" has an invalid owner or time`);
   if (!isValidPath(linkpath)) throw new Error(`"${path}" has an invalid link target`);
@@ -150,7 +144,7 @@ function toEntry(entry: ReadEntry): ArchiveEntry {
   if (name === "." && kind !== "directory") throw new Error(`"${path}" must be a directory`);
   const target = kind === "hardlink" ? normalize(linkpath) : linkpath;
   const diskBytes = Math.max(1, Math.ceil(entry.size / ENTRY_BYTES)) * ENTRY_BYTES;
-  return { kind, name, target, mode, uid, gid, mtime, diskBytes, content: () => contentOf(entry) };
+  return { kind, name, target, mode, uid, gid, mtime, diskBytes, content: () => entry.content };
 }
 
 /** An absolute name is relative to the destination too. */

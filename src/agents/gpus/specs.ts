@@ -1,7 +1,6 @@
 // Finds the distinct GPUs in CDI specs. A GPU can have several names, and several specs can describe it.
 import type { CdiDevice, CdiRegistry, ContainerEdits } from "../../contract/devices/cdi-specs.ts";
 import { isGpuDevice } from "../../kernel/agents/gpu-type.ts";
-import { groupBy } from "../../kernel/lists.ts";
 import { type Gpu, overlaps, shortName } from "./model.ts";
 
 export interface DescribedGpu extends Gpu {
@@ -18,7 +17,7 @@ export function describeGpus({ specs, devices }: CdiRegistry): readonly Describe
     const all = spec.filter(({ name }) => isGpuDevice(name));
     // WSL2's spec has only `all`.
     const single = all.length === 1 ? all : all.filter((device) => !isAll(device));
-    const byEdits = groupBy(single, ({ own }) => JSON.stringify(own));
+    const byEdits = Map.groupBy(single, ({ own }) => JSON.stringify(own));
     return [...byEdits.values()]
       .flatMap((aliases) => toGpu(aliases, (device) => devices.get(device.name) === device))
       .sort((a, b) => Number(b.isSlice) - Number(a.isSlice));

@@ -1,6 +1,5 @@
 // Lists the GPUs with the reasons why they are withdrawn, and handles operators' requests to withdraw and return one.
 import type { GpuListing } from "../../contract/devices/gpu-api.ts";
-import { groupBy } from "../../kernel/lists.ts";
 import { GPU_REASON_CHARACTERS_MAX } from "../limits.ts";
 import { type Core, saveGpuRecord } from "../supervisor/core.ts";
 import type { CallReply } from "../supervisor/effects.ts";
@@ -64,7 +63,7 @@ export function listGpus(core: Core, offersAll: boolean): GpuListing {
 /** Such as "GPU 0: the device node /dev/nvidia0 does not exist". Undefined if all GPUs are offered. */
 export function describeProblem({ gpus, notices }: GpuListing): string | undefined {
   const withdrawn = gpus.filter((gpu) => gpu.withdrawn !== null && gpu.name !== null);
-  const parts = [...groupBy(withdrawn, (gpu) => gpu.withdrawn)].map(
+  const parts = [...Map.groupBy(withdrawn, (gpu) => gpu.withdrawn)].map(
     ([reason, group]) =>
       `GPU${group.length > 1 ? "s" : ""} ${group.map(({ name }) => name).join(", ")}: ${reason}`,
   );

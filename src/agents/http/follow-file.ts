@@ -15,7 +15,7 @@ export async function* followFile(
 ): AsyncGenerator<{ readonly bytes: Uint8Array; readonly offset: number }> {
   const change = watchChanges([handle.fd], signal);
   try {
-    for (let offset = size; ; ) {
+    for (let offset = size; ;) {
       // Checked before the read, so that data written before the abort is still delivered.
       const isLast = signal.aborted;
       const { buffer, bytesRead } = await handle.read(

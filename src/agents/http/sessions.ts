@@ -163,7 +163,7 @@ function notRunning(path: ContainerPath): TextResponse {
   };
 }
 
-/** Node 20 never frees a signal of `AbortSignal.any` that has a listener, even after the abort. */
+/** The listener is removed after the abort, because it would keep a signal of `AbortSignal.any` alive. */
 function aborted(signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     if (signal.aborted) resolve();

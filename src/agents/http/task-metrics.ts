@@ -4,7 +4,6 @@ import { namespaceNameOf } from "../../access/namespaces.ts";
 import { METRICS_TASKS_IN_FLIGHT_MAX, METRICS_TASKS_MAX } from "../../contract/metrics/limits.ts";
 import { type MetricRow, PROMETHEUS_TEXT, renderTable } from "../../contract/metrics/table.ts";
 import { writeResponseHead } from "../../http/responses.ts";
-import { groupBy } from "../../kernel/lists.ts";
 import type { ContainerRecord } from "../checkpoints/records.ts";
 import { readInterfaces } from "../runtimes/cgroups/inspection.ts";
 import { liveTasks } from "../usage/sampler.ts";
@@ -40,7 +39,7 @@ export async function serveTaskMetrics(
 ): Promise<void> {
   const tasks = [...api.agent.state.containers.values()].flatMap((each) => visibleTask(api, each) ?? []);
   const rows: (readonly Row[])[] = [];
-  for (const [namespace, own] of groupBy(tasks, ({ labels }) => labels.namespace ?? "")) {
+  for (const [namespace, own] of Map.groupBy(tasks, ({ labels }) => labels.namespace ?? "")) {
     const listed = own.slice(0, METRICS_TASKS_MAX);
     rows.push([{ labels: { namespace }, values: { tepui_tasks_omitted: own.length - listed.length } }]);
     while (listed.length > 0 && !response.destroyed)

@@ -2,7 +2,6 @@
 
 import { readFile } from "node:fs/promises";
 import { isObject } from "../../kernel/is-object.ts";
-import { groupBy } from "../../kernel/lists.ts";
 import { type Attachment, type AttachTarget, attach, detach } from "./attachment.ts";
 import type { JsonObject } from "./configurations.ts";
 import { listRules } from "./firewall.ts";
@@ -31,7 +30,7 @@ export async function readPortMappings(): Promise<readonly PortMappings[] | null
 
 /** @param rules of the nat table, in the format of `iptables -S` */
 export function parsePortMappings(rules: readonly string[]): readonly PortMappings[] {
-  const chains = groupBy(rules, (rule) => rule.split(" ", 2)[1]);
+  const chains = Map.groupBy(rules, (rule) => rule.split(" ", 2)[1]);
   const jumpsTo = (chain: string, target: string) =>
     chains.get(chain)?.some((rule) => rule.endsWith(` -j ${target}`)) === true;
   const isReachable = jumpsTo("PREROUTING", ENTRY_CHAIN) && jumpsTo("OUTPUT", ENTRY_CHAIN);

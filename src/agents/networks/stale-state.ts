@@ -5,7 +5,6 @@
 import { readFile, rm } from "node:fs/promises";
 import { networkInterfaces } from "node:os";
 import { join } from "node:path";
-import { groupBy } from "../../kernel/lists.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import { CNI_NETWORK } from "../cluster-network/layout.ts";
 import { mountPoints } from "../runtimes/mount-points.ts";
@@ -39,7 +38,7 @@ const FORWARD_CHAIN = "CNI-FORWARD";
 export async function removeStaleMappings(own: Ownership, all: readonly PortMappings[]): Promise<void> {
   const owners = new Set(await recordedOwners(own.dir));
   const unknown = all.filter(({ containerId }) => !owners.has(containerId));
-  for (const [network, candidates] of groupBy(unknown, (each) => each.network)) {
+  for (const [network, candidates] of Map.groupBy(unknown, (each) => each.network)) {
     const leases = await leasesOf(own, network);
     if (leases === null) continue;
     const isBuiltIn = network === CNI_NETWORK || isDefaultBridge(network);

@@ -1,6 +1,5 @@
 // Measures what an agent's regular and revocable containers use.
 import type { ContainerId } from "../../kernel/ids.ts";
-import { groupBy } from "../../kernel/lists.ts";
 import type { ContainerRecord } from "../checkpoints/records.ts";
 import { MEBIBYTE } from "../sandboxes/disk-consumers.ts";
 import type { Core } from "../supervisor/core.ts";
@@ -40,7 +39,7 @@ export function createLoadMeter(core: Core, openMeter: OpenMeter): (atMs: number
       ({ phase, pid, spec }) => phase === "running" && pid > 0 && spec.inside === undefined,
     );
     const all = await Promise.all(
-      [...groupBy(running, (each) => topLevelOf(core, each))].map(async ([container, parts]) => ({
+      [...Map.groupBy(running, (each) => topLevelOf(core, each))].map(async ([container, parts]) => ({
         container,
         isRevocable: holdsRevocable(container),
         ...sumOf(await Promise.all(parts.map((each) => measure(each, atMs)))),

@@ -4,7 +4,6 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { uptime } from "node:os";
 import { setImmediate as nextTick, setTimeout as pause } from "node:timers/promises";
-import { groupBy } from "../../kernel/lists.ts";
 
 /** Minimum interval between scans of /proc, so that a thousand tasks exiting together share a few scans. */
 const SCAN_INTERVAL_MS_MIN = 100;
@@ -176,7 +175,7 @@ function lastPid(): number {
 }
 
 function bySession(live: readonly ProcessStat[]): ReadonlyMap<number, readonly ProcessStat[]> {
-  return groupBy(live, ({ session }) => session);
+  return Map.groupBy(live, ({ session }) => session);
 }
 
 export async function processIds(): Promise<readonly number[]> {

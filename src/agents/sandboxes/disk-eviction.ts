@@ -2,7 +2,6 @@
 import { DISK_FULL_BYTES } from "../../contract/limits.ts";
 import { type DiskStatus, diskPressureOf } from "../../contract/metrics/disk-pressure.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
-import { groupBy } from "../../kernel/lists.ts";
 import type { Clock, Logger } from "../../kernel/ports.ts";
 import type { ContainerRecord } from "../checkpoints/records.ts";
 import { EVICTION_CHECK_MS, EVICTION_HORIZON_MS, EVICTION_MEASURE_MS_MAX } from "../limits.ts";
@@ -123,7 +122,7 @@ function createMeasurer(core: Core, options: EvictionOptions): () => Promise<Map
     busy.delete(namespace);
   }
   return async () => {
-    const groups = groupBy(runningContainers(core), (each) => namespaceOfContainer(core, each));
+    const groups = Map.groupBy(runningContainers(core), (each) => namespaceOfContainer(core, each));
     await new Promise<void>((resolve) => {
       const timeout = options.clock.after(EVICTION_MEASURE_MS_MAX, resolve);
       void Promise.all([...groups].map(measureNamespace)).then(() => {

@@ -1,6 +1,5 @@
 // Reports the recent usage by which the queue orders namespaces and users.
 import type { QueueStanding } from "../../contract/usage/accounting.ts";
-import { groupBy } from "../../kernel/lists.ts";
 import { usageUntil } from "../../state/accounting/hours.ts";
 import type { Period } from "../../state/accounting/model.ts";
 import type { ClusterState } from "../../state/model.ts";
@@ -19,7 +18,7 @@ export async function buildStandings(
 ): Promise<readonly QueueStanding[]> {
   if (by === "job" || state.ledger === undefined) return [];
   const usage = new RecentUsage(state, now);
-  const teams = [...groupBy(usage.users(), ({ team }) => team)]
+  const teams = [...Map.groupBy(usage.users(), ({ team }) => team)]
     .sort(([a], [b]) => usage.ofTeam(a) - usage.ofTeam(b))
     .map(([namespace, users], at) => ({
       namespace,

@@ -3,7 +3,7 @@ import type { NamespaceUsage } from "../../access/maxima.ts";
 import type { NamespaceMaxima } from "../../access/workload-policy.ts";
 import type { NamespaceAgentUsage } from "../../contract/agent-protocol.ts";
 import { isMessageObject } from "../../kernel/is-object.ts";
-import { groupBy, maxOf } from "../../kernel/lists.ts";
+import { maxOf } from "../../kernel/lists.ts";
 
 const MEASURED = ["disk", "logs", "burst", "processes", "pids"] as const;
 
@@ -17,7 +17,7 @@ export class NamespaceReports {
     else
       this.#reports.set(
         agentId,
-        groupBy(valid, ({ namespace }) => namespace),
+        Map.groupBy(valid, ({ namespace }) => namespace),
       );
   }
 

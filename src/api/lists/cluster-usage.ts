@@ -1,7 +1,6 @@
 // Computes the used and offered resources of each agent, the first step of most list responses.
 import type { ClientNumber } from "../../allocator/model.ts";
 import type { AgentId, FrameworkId } from "../../kernel/ids.ts";
-import { groupBy } from "../../kernel/lists.ts";
 import type { Resources } from "../../placement/resources/resources.ts";
 import type { AgentInView, ReadView } from "../../state/checkpoint/read-view.ts";
 import type { Agent, AgentSpec, InverseOffer, Offer, Task } from "../../state/model.ts";
@@ -36,13 +35,13 @@ export function* clusterUsage(readView: ReadView): Steps<ClusterUsage> {
     agents.push({ key, agent, usage: usage.add(each), usageInputs });
     yield;
   }
-  const offers = groupBy(readView.offers, ({ frameworkId }) => frameworkId);
+  const offers = Map.groupBy(readView.offers, ({ frameworkId }) => frameworkId);
   const inverse = readView.inverseOffers.map(([agentId, frameworkId, offer]) => ({
     frameworkId,
     of: [agentId, offer] as const,
   }));
   const inverseOffers = new Map(
-    [...groupBy(inverse, ({ frameworkId }) => frameworkId)].map(([id, all]) => [
+    [...Map.groupBy(inverse, ({ frameworkId }) => frameworkId)].map(([id, all]) => [
       id,
       all.map((each) => each.of),
     ]),

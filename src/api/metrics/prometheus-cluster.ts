@@ -2,7 +2,6 @@
 // process.
 
 import { byLabel, counter, gauge, type Labels, type MetricFamily } from "../../contract/metrics/metric.ts";
-import { groupBy } from "../../kernel/lists.ts";
 import { shortStateName } from "../../kernel/task-states.ts";
 import type { CountsByState } from "../../master/metrics/task-counts.ts";
 import { builtInFrameworks } from "../../state/built-in/health.ts";
@@ -70,7 +69,7 @@ function poolMetrics({ state, nowMs }: MetricsSample): readonly MetricFamily[] {
   const perPool = (field: "size" | "wanted" | "max" | "machineHours") =>
     pools.flatMap(({ name: pool, [field]: value }) => (value === null ? [] : [[{ pool }, value] as const]));
   const phases = pools.flatMap(({ name: pool, machines }) =>
-    [...groupBy(machines, ({ phase }) => phase)].map(
+    [...Map.groupBy(machines, ({ phase }) => phase)].map(
       ([phase, { length }]) => [{ pool, phase }, length] as const,
     ),
   );

@@ -11,7 +11,7 @@ import {
 } from "../../allocator/resources/shared.ts";
 import type { Resource as WireResource } from "../../contract/types.ts";
 import type { AgentId, FrameworkId, RoleName } from "../../kernel/ids.ts";
-import { getOrSet, groupBy } from "../../kernel/lists.ts";
+import { getOrSet } from "../../kernel/lists.ts";
 import { isPlain } from "../../placement/resources/metadata.ts";
 import { add, NO_RESOURCES, type Resources, without } from "../../placement/resources/resources.ts";
 import type { AgentInView, ReadView } from "../../state/checkpoint/read-view.ts";
@@ -40,7 +40,7 @@ export class UsageSums {
 
   constructor({ clients, offers }: Pick<ReadView, "clients" | "offers">) {
     this.#clients = clients;
-    this.#offers = groupBy(offers, ({ agentId }) => agentId);
+    this.#offers = Map.groupBy(offers, ({ agentId }) => agentId);
   }
 
   offersOn(agentId: AgentId): readonly Offer[] {

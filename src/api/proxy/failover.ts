@@ -34,7 +34,7 @@ export async function sendWithFailover(
   request: FailoverRequest,
 ): Promise<IncomingMessage | Reply> {
   const { clock, locate, waitMs = SUCCESSOR_WAIT_MS, signal } = failover;
-  for (let deadline = clock.monotonicMs() + waitMs; ; ) {
+  for (let deadline = clock.monotonicMs() + waitMs; ;) {
     const upstream = locate();
     const { result, canRepeat } = upstream.ok
       ? await attempt(failover, upstream.value, request)

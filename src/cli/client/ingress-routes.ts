@@ -22,7 +22,7 @@ export async function* watchApps(flags: ServiceFlags): AsyncGenerator<readonly I
   const client = await createServicesClient(flags, undefined, INGRESS_DISCOVERY_MS);
   const poll = appsPoller((path) => client.get(path));
   const options = { headers: { Accept: ROUTES_TYPE }, timeoutMs: INGRESS_POLL_MS + INGRESS_DISCOVERY_MS };
-  for (let streamAt = 0; ; ) {
+  for (let streamAt = 0; ;) {
     yield await poll();
     const nextPoll = sleep(INGRESS_POLL_MS);
     if (performance.now() >= streamAt) {

@@ -168,7 +168,7 @@ export async function waitForRun(
   runId: string,
   onChange: (run: RunView) => void = () => undefined,
 ): Promise<RunView> {
-  for (let previous = ""; ; ) {
+  for (let previous = ""; ;) {
     const run = await client.get<RunView>(jobPath(job, `/runs/${runId}?${COUNTS_ONLY}`));
     const current = JSON.stringify(run);
     if (current !== previous) onChange(run);

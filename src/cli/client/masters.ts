@@ -99,7 +99,7 @@ export async function fetchAnyStatus(masters: readonly string[]): Promise<Master
     pending.add(status);
   };
   try {
-    for (const untried = mastersToTry(masters); untried.length + pending.size > 0; ) {
+    for (const untried = mastersToTry(masters); untried.length + pending.size > 0;) {
       const next = untried.shift();
       if (next !== undefined) attempt(next);
       const hedge = untried.length === 0 ? [] : [sleep(HEDGE_MS, undefined, { ref: false })];

@@ -38,8 +38,7 @@ export type MembershipChange =
   | { readonly kind: "transfer"; readonly id?: string };
 
 export type MembershipResult =
-  | { readonly kind: "done" }
-  | { readonly kind: "rejected"; readonly reason: string };
+  { readonly kind: "done" } | { readonly kind: "rejected"; readonly reason: string };
 
 /** Retries while the responding leader has been removed but has not yet transferred leadership. */
 export function fetchMembers(target: ClusterTarget): Promise<MembersView> {

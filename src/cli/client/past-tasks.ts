@@ -40,7 +40,7 @@ export async function fetchPastTasks(
 
 async function fetchRows(history: HistoryClient): Promise<readonly Row[]> {
   const rows: Row[] = [];
-  for (let samePosition = {}; ; ) {
+  for (let samePosition = {}; ;) {
     const query = { ...samePosition, offset: `${rows.length}`, limit: `${PAGE_ROWS}` };
     const page = (await history.get("task-statuses", query)) as Page;
     pushAll(rows, page.rows);

@@ -90,7 +90,7 @@ export async function waitForRuns(
   onPoll: (runs: readonly RunDetail[]) => void = () => undefined,
 ): Promise<Omit<Runs, "user">> {
   let result: Omit<Runs, "user"> = { runs: [], errors: [] };
-  for (let active = ids; active.length > 0; ) {
+  for (let active = ids; active.length > 0;) {
     const { runs, errors } = await fetchRuns(client, active);
     onPoll(runs);
     result = {

@@ -47,7 +47,7 @@ export async function pollUntil<Status>(
       if (error instanceof RejectedError || error instanceof AccessDeniedError) throw error;
       return new Retry(error.message);
     });
-  for (let printed = ""; ; ) {
+  for (let printed = ""; ;) {
     const status = (await retryUntil(performance.now() + MASTERS_WAIT_MS, read)) as Status;
     if (isDone(status)) return status;
     const reason = reasonOf(status) ?? printed;

@@ -32,7 +32,7 @@ export function withWatch<Args extends readonly unknown[]>(
 async function watch(render: () => Promise<void>): Promise<never> {
   let before = await captureOutput(render);
   redraw(before);
-  for (let durationMs = 0; ; ) {
+  for (let durationMs = 0; ;) {
     await sleep(Math.max(REFRESH_MS, durationMs * BACKOFF_FACTOR));
     const startedMs = performance.now();
     try {

@@ -85,7 +85,7 @@ function scanSummary(bytes: Buffer): StatusSummary | null {
   let uuid: string | null = null;
   let timestamp: number | null = null;
   let health: Pick<StatusSummary, "healthy"> | undefined;
-  for (const scan = new ProtobufScan(bytes); scan.at < bytes.length; ) {
+  for (const scan = new ProtobufScan(bytes); scan.at < bytes.length;) {
     const tag = scan.varint();
     const end = (tag & 7) === LENGTH_DELIMITED ? scan.varint() + scan.at : 0;
     const start = scan.at;

@@ -5,13 +5,7 @@ import { fail } from "./wire-error.ts";
 
 /** Objects may have a null prototype; a key `__proto__` is an own property. */
 export type JsonValue =
-  | null
-  | boolean
-  | number
-  | bigint
-  | string
-  | readonly JsonValue[]
-  | { readonly [key: string]: JsonValue };
+  null | boolean | number | bigint | string | readonly JsonValue[] | { readonly [key: string]: JsonValue };
 
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;

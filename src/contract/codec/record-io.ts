@@ -21,7 +21,7 @@ export function encodeRecord(record: Uint8Array): Uint8Array {
 /** Splits a complete body. The records share its memory. */
 export function splitRecords(body: Uint8Array, countMax: number): Result<readonly Uint8Array[], string> {
   const records: Uint8Array[] = [];
-  for (let at = 0; at < body.length; ) {
+  for (let at = 0; at < body.length;) {
     if (records.length === countMax) return err(`there are more than ${countMax} records`);
     const start = at + body.subarray(at, at + RECORD_LENGTH_DIGITS_MAX + 1).indexOf(NEWLINE) + 1;
     const digits = body.subarray(at, Math.max(at, start - 1));

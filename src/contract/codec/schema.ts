@@ -6,15 +6,7 @@ import { assert, assertDefined } from "../../kernel/assert.ts";
  * within ±(2^53 - 1).
  */
 export type ScalarKind =
-  | "double"
-  | "int32"
-  | "uint32"
-  | "int64"
-  | "uint64"
-  | "nanoseconds"
-  | "bool"
-  | "string"
-  | "bytes";
+  "double" | "int32" | "uint32" | "int64" | "uint64" | "nanoseconds" | "bool" | "string" | "bytes";
 
 export type FieldLabel = "required" | "optional" | "repeated" | "map";
 

@@ -5,13 +5,7 @@ import type { ContainerId } from "../../kernel/ids.ts";
 
 /** A mount other than the sandbox and the persistent volumes. */
 export type Mount =
-  | HostMount
-  | SandboxMount
-  | TmpfsMount
-  | SecretMount
-  | ImageMount
-  | StorageMount
-  | DockerSocketMount;
+  HostMount | SandboxMount | TmpfsMount | SecretMount | ImageMount | StorageMount | DockerSocketMount;
 
 /** A bind mount of a host path. */
 export interface HostMount {

@@ -185,7 +185,7 @@ export class LeaderTracker {
   async #keepAsking(master: string, query: Query): Promise<void> {
     this.#queries.set(master, query);
     const { signal } = query.abort;
-    for (let intervalMs = LEADER_QUERY_INTERVAL_MS_MIN; !signal.aborted; ) {
+    for (let intervalMs = LEADER_QUERY_INTERVAL_MS_MIN; !signal.aborted;) {
       const startMs = this.#clock.monotonicMs();
       const [asker] = this.#overdue;
       query.after = this.#wantedAfter(master);

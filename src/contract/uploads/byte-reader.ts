@@ -19,7 +19,7 @@ export class ByteReader {
   }
 
   async *parts(length: number): AsyncGenerator<Buffer> {
-    for (let left = length; left > 0; ) {
+    for (let left = length; left > 0;) {
       if (this.#buffer.length === 0) {
         const { done, value } = await this.#chunks.next();
         if (done) throw this.#incomplete();

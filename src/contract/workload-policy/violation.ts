@@ -1,7 +1,7 @@
 // A violation of a namespace's workload policy, and its message.
 import type { Namespace } from "../../access/namespaces.ts";
 import type { RULE_NAMES } from "../../access/workload-policy.ts";
-import { groupBy, takeInTurns } from "../../kernel/lists.ts";
+import { takeInTurns } from "../../kernel/lists.ts";
 
 export type NamespacePolicy = Pick<Namespace, "name" | "policy" | "since">;
 export type RuleName = (typeof RULE_NAMES)[keyof typeof RULE_NAMES];
@@ -66,7 +66,7 @@ export function mergeViolations(
 }
 
 export function describeDenials(namespace: string, denials: readonly Denial[]): string {
-  const rules = [...groupBy(quoted(denials), ({ rule }) => rule)].map(
+  const rules = [...Map.groupBy(quoted(denials), ({ rule }) => rule)].map(
     ([rule, each]) =>
       `${each.map(({ what }) => what.slice(0, QUOTED_CHARACTERS_MAX)).join(", ")} (rule ${rule})`,
   );

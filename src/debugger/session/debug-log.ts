@@ -51,7 +51,7 @@ export async function* segmentsFrom(
   index: number,
   direction: 1 | -1,
 ): AsyncGenerator<DebugSegment> {
-  for (let next = index; next > log.first && next <= log.last; ) {
+  for (let next = index; next > log.first && next <= log.last;) {
     await log.pause();
     const segment = await log.segmentAt(next);
     // The log can end with Raft's internal entries, which belong to no segment.

@@ -87,7 +87,7 @@ function queryOverTcp(message: Buffer, { host, port }: Address): Promise<Buffer 
     const messages = new TcpMessageReader((response) =>
       finish(isResponseTo(response, message) ? response : null),
     );
-    socket.on("data", (bytes) => messages.push(bytes));
+    socket.on("data", (bytes: Buffer) => messages.push(bytes));
     socket.once("error", () => finish(null));
     socket.once("close", () => finish(null));
   });

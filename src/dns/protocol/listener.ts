@@ -126,5 +126,5 @@ function serve(connection: Socket, respond: Respond): void {
   });
   connection.setTimeout(TCP_IDLE_MS_MAX, () => connection.destroy());
   connection.on("error", () => connection.destroy());
-  connection.on("data", (bytes) => messages.push(bytes));
+  connection.on("data", (bytes: Buffer) => messages.push(bytes));
 }

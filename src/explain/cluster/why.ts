@@ -96,8 +96,7 @@ const MACHINES_LISTED_MAX = 10;
 
 /** Omits the stream id, which acts as the framework's credential. */
 export type ConnectionView =
-  | { readonly kind: "connected" }
-  | Exclude<Framework["connection"], { readonly kind: "connected" }>;
+  { readonly kind: "connected" } | Exclude<Framework["connection"], { readonly kind: "connected" }>;
 
 export interface OfferView extends AgentNames {
   readonly id: OfferId;

@@ -3,7 +3,6 @@
 import { hasMembers, healthyMinOf } from "../../frameworks/services/core/run-spec.ts";
 import { ownVolumesOf } from "../../frameworks/services/definitions/members.ts";
 import { agentName } from "../../kernel/agents/name.ts";
-import { groupBy } from "../../kernel/lists.ts";
 import { isConnected } from "../../state/lookups.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { instancesByService } from "./diagnoses.ts";
@@ -20,7 +19,7 @@ export function crowdedMembers(
   return instancesByService(state, inflate).flatMap(({ id, instances, specAt }) => {
     if (!instances.every(({ member, condition }) => member !== undefined && condition === "Running"))
       return [];
-    const byAgent = groupBy(instances, ({ place }) => place?.agentId);
+    const byAgent = Map.groupBy(instances, ({ place }) => place?.agentId);
     const [crowd = []] = [...byAgent.values()].sort((a, b) => b.length - a.length);
     const target = agents.find((each) => (byAgent.get(each.id)?.length ?? 0) < crowd.length - 1);
     const { member, specVersion, place } = crowd.at(-1) ?? {};

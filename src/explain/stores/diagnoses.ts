@@ -7,7 +7,6 @@ import { volumeRequestsOfJob } from "../../frameworks/jobs/definitions/volumes.t
 import { allVolumesOf } from "../../frameworks/services/core/members/member-spec.ts";
 import { releaseIdOf } from "../../frameworks/services/core/releases/release-spec.ts";
 import type { StoredDeployment } from "../../frameworks/services/store/records.ts";
-import { groupBy } from "../../kernel/lists.ts";
 import { findBuiltInStore } from "../../state/built-in/principal.ts";
 import { claimConflicts } from "../../state/claims/conflicts.ts";
 import type { ClusterState } from "../../state/model.ts";
@@ -111,7 +110,7 @@ export function instancesByService(state: ClusterState, inflate: Inflate) {
 
 /** @returns a function that adds the conflicts of the claims at a path, and the problems of its routes */
 function conflictDiagnoser(state: ClusterState) {
-  const byPath = groupBy(claimConflicts(state), ({ path }) => path);
+  const byPath = Map.groupBy(claimConflicts(state), ({ path }) => path);
   return (diagnosis: Diagnosis, path: string): Diagnosis => {
     const conflicts = [
       ...(byPath.get(path) ?? []).map(({ message }) => ({ kind: "claim-conflict", message }) as const),

@@ -3,7 +3,6 @@
 import { driverProblem } from "../../contract/named-volumes.ts";
 import { needsOf, withVolumes } from "../../frameworks/sdk/placement/needs.ts";
 import { asId } from "../../kernel/ids.ts";
-import { groupBy } from "../../kernel/lists.ts";
 import { isMaintenanceNear } from "../../placement/feasible.ts";
 import type { Needs } from "../../placement/needs.ts";
 import { type WaitReason, type WaitReasons, withDetail } from "../../placement/reason.ts";
@@ -48,7 +47,7 @@ export function createDiagnosisEnvironment(state: ClusterState, frameworkName: s
   );
   const isDisconnected =
     schedulers.length > 0 && schedulers.every(({ connection }) => connection.kind !== "connected");
-  const demands = groupBy(
+  const demands = Map.groupBy(
     schedulers.flatMap(({ id }) => visibleDemands(state, id).map((demand) => ({ frameworkId: id, demand }))),
     ({ demand }) => demand.name,
   );

@@ -4,7 +4,6 @@ import { parseTaskId } from "../../frameworks/jobs/core/step.ts";
 import { agentName } from "../../kernel/agents/name.ts";
 import { builtInKindOf } from "../../kernel/built-in/frameworks.ts";
 import { pathInId, pathOfDemand } from "../../kernel/built-in/task-ids.ts";
-import { groupBy } from "../../kernel/lists.ts";
 import { oomKillsOf } from "../../state/declarations/oom-kills.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { unfilteredState } from "../../state/visibility/unfiltered.ts";
@@ -18,7 +17,7 @@ export function oomDiagnoser(state: ClusterState, kind: "services" | "jobs" | "d
   const affected = [...frameworks.values()]
     .flatMap(({ spec, tasks }) => (builtInKindOf(spec) === kind ? [...tasks.values()] : []))
     .filter((task) => task.state === "TASK_RUNNING" && oomKillsOf(task) > 0);
-  const byOwner = groupBy(affected, ({ id }): string | undefined =>
+  const byOwner = Map.groupBy(affected, ({ id }): string | undefined =>
     kind === "docker" ? id : pathInId(kind, id),
   );
   return (diagnosis: Diagnosis, taskId?: string): Diagnosis => {

@@ -2,7 +2,6 @@
 // limit is no obstacle, because a move is not growth.
 import { isOnEveryAgent, isPinned } from "../../frameworks/services/core/run-spec.ts";
 import type { Place } from "../../frameworks/shared/placement/place.ts";
-import { groupBy } from "../../kernel/lists.ts";
 import { obstacleOn } from "../../placement/obstacle.ts";
 import { type Location, zoneOf } from "../../placement/rank.ts";
 import type { ClusterState } from "../../state/model.ts";
@@ -64,8 +63,8 @@ class Sharing {
   readonly #fullest: readonly (readonly Place[])[];
 
   constructor(places: readonly Place[]) {
-    this.#byZone = groupBy(places, zoneOf);
-    this.#byAgent = groupBy(places, ({ agentId }) => agentId);
+    this.#byZone = Map.groupBy(places, zoneOf);
+    this.#byAgent = Map.groupBy(places, ({ agentId }) => agentId);
     const on = ({ agentId }: Location) => this.#byAgent.get(agentId) ?? [];
     this.#fullest = [...this.#byZone.values()].map((own) =>
       own.map(on).reduce((a, b) => (b.length > a.length ? b : a)),

@@ -12,7 +12,7 @@ import {
 } from "../../frameworks/runtime/records/codec.ts";
 import { RUNTIME_RECORDS } from "../../frameworks/runtime/records/runtime-records.ts";
 import { SERVICES_RECORDS } from "../../frameworks/services/store/records.ts";
-import { getOrSet, groupBy } from "../../kernel/lists.ts";
+import { getOrSet } from "../../kernel/lists.ts";
 import { hidePasswordsInJson } from "../../kernel/volumes/passwords.ts";
 import { findBuiltInStore } from "../../state/built-in/principal.ts";
 import type { ClusterState } from "../../state/model.ts";
@@ -46,7 +46,7 @@ const entriesByKind = perRevision(() => new Map<Store, ReadonlyMap<string, reado
 function entriesNear(state: ClusterState, store: Store, prefix: string): Iterable<StoredEntry> {
   if (!prefix.includes("/")) return store.entries.values();
   const kindOf = (key: string) => key.slice(0, key.indexOf("/") + 1);
-  const index = () => groupBy(store.entries.values(), ({ key }) => kindOf(key));
+  const index = () => Map.groupBy(store.entries.values(), ({ key }) => kindOf(key));
   return getOrSet(entriesByKind(state), store, index).get(kindOf(prefix)) ?? [];
 }
 
@@ -86,7 +86,7 @@ export function instancesBySpec(
   inflate: Inflate,
 ): ReadonlyMap<string, readonly Instance[]> {
   const known = instancesOfState(state);
-  known.bySpec ??= groupBy(
+  known.bySpec ??= Map.groupBy(
     Array.from(readRecords(state, "marathon", "instance/", inflate), ([, instance]) => instance),
     ({ specId }) => specId,
   );

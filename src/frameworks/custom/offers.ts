@@ -4,7 +4,7 @@
 
 import { type VolumeListing, VolumePlacement } from "../../contract/named-volumes.ts";
 import type { Offer } from "../../contract/types.ts";
-import { groupBy, pushAll } from "../../kernel/lists.ts";
+import { pushAll } from "../../kernel/lists.ts";
 import { isInWindow } from "../../placement/feasible.ts";
 import type { Demand, Restart } from "../sdk/index.ts";
 import { refuseSecondsFor } from "../sdk/placement/offer.ts";
@@ -69,7 +69,7 @@ export function settleOffers(step: Step, plans: readonly AgentPlan[]): void {
 }
 
 function decline({ state, actions }: Step, offers: readonly Offer[]): void {
-  for (const [refuseSeconds, group] of groupBy(offers, (offer) =>
+  for (const [refuseSeconds, group] of Map.groupBy(offers, (offer) =>
     refuseSecondsFor(offer, OFFER_REFUSE_SECONDS),
   )) {
     const offerIds = group.map(({ id }) => id.value);

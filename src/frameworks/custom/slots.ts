@@ -4,7 +4,6 @@ import { AcceptBudget } from "../../contract/calls/accept.ts";
 import { hasVolumeOptions, isOnAgent, type VolumeRequest } from "../../contract/named-volumes.ts";
 import type { Offer, OfferOperation, TaskInfo } from "../../contract/types.ts";
 import { matchesGpuType, parseGpuType } from "../../kernel/agents/gpu-type.ts";
-import { groupBy } from "../../kernel/lists.ts";
 import type { Site } from "../../placement/feasible.ts";
 import { canJoinNetwork } from "../../placement/networks.ts";
 import { type Candidate, ranked } from "../../placement/rank.ts";
@@ -45,7 +44,7 @@ export function hostOf({ url, hostname }: Offer): string {
 
 /** The best agent comes first. */
 export function plansOf(offers: readonly Offer[]): readonly AgentPlan[] {
-  const groups = groupBy(
+  const groups = Map.groupBy(
     offers,
     (offer) => `${offer.agent_id.value} ${roleOfOffer(offer)} ${offer.demand_id ?? offer.held_for ?? ""}`,
   );

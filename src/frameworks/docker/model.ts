@@ -109,13 +109,7 @@ export interface Run {
 }
 
 export type ContainerStatus =
-  | "created"
-  | "running"
-  | "paused"
-  | "restarting"
-  | "removing"
-  | "exited"
-  | "dead";
+  "created" | "running" | "paused" | "restarting" | "removing" | "exited" | "dead";
 
 export interface HealthResult {
   readonly start: number;

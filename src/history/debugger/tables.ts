@@ -125,7 +125,7 @@ function queue(inflate: Inflate) {
 }
 
 function* queueRows(state: ClusterState, inflate: Inflate): Generator<QueueRow> {
-  for (let offset = 0, total = 1; offset < total; ) {
+  for (let offset = 0, total = 1; offset < total;) {
     const page = queueView(state, state.wall, { offset, limit: Infinity }, inflate);
     yield* page.rows;
     [offset, total] = [offset + page.rows.length, page.total];

@@ -1,6 +1,5 @@
 // Folds repeated and related marks into one. All lists are newest first.
 
-import { groupBy } from "../../kernel/lists.ts";
 import { formatCount } from "../../kernel/text/format-count.ts";
 import { listNames } from "../../kernel/text/list-names.ts";
 import { MARKS_SAMPLED_MAX } from "../limits.ts";
@@ -109,7 +108,7 @@ function foldOutages(marks: readonly Mark[]): readonly Mark[] {
   const effects = new Map<Mark, Mark[]>();
   const absorbed = new Set<Mark>();
   const related = marks.filter(({ outage }) => outage !== undefined).toReversed();
-  for (const own of groupBy(related, ({ outage }) => outage?.agentId).values()) {
+  for (const own of Map.groupBy(related, ({ outage }) => outage?.agentId).values()) {
     let [lost, current]: [Mark[], Mark[] | undefined] = [[], undefined];
     for (const mark of own) {
       // The log has the lost tasks before the agent's event, and the replacements after it.
@@ -145,7 +144,7 @@ export function downsampleMarks(marks: readonly Mark[], count: number): readonly
     if (severity === "neutral" || severity === "success") return kind === "election" ? 0 : 2;
     return kind === "election" || subject.type === "agent" ? 0 : 1;
   };
-  const ranks = [...groupBy(marks, rankOf)].sort(([a], [b]) => a - b).map(([, own]) => own);
+  const ranks = [...Map.groupBy(marks, rankOf)].sort(([a], [b]) => a - b).map(([, own]) => own);
   const kept = new Set<Mark | undefined>();
   for (const [position, own] of ranks.entries()) {
     // No rank takes everything, so that a crash loop does not hide the deployment that caused it.

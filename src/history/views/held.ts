@@ -1,7 +1,6 @@
 // The resources that no task uses and that other work cannot get, because they are held for waiting work or for a restart.
 import { type Resources, sum, withAncestors, without } from "../../allocator/index.ts";
 import type { AgentId, RoleName } from "../../kernel/ids.ts";
-import { groupBy } from "../../kernel/lists.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { allHolds } from "../../state/requirements.ts";
 import { unfilteredState } from "../../state/visibility/unfiltered.ts";
@@ -10,7 +9,7 @@ import { unfilteredState } from "../../state/visibility/unfiltered.ts";
 export function heldByAgent(state: ClusterState): ReadonlyMap<AgentId, Resources> {
   const whole = unfilteredState(state);
   const held = new Map<AgentId, Resources>();
-  for (const [agentId, holds] of groupBy(allHolds(whole, whole.time), (hold) => hold.agentId)) {
+  for (const [agentId, holds] of Map.groupBy(allHolds(whole, whole.time), (hold) => hold.agentId)) {
     const agent = agentId === null ? undefined : whole.allocator.agents.get(agentId);
     if (agentId === null || agent === undefined) continue;
     const wanted = sum(holds.map(({ resources, withheld = resources }) => withheld));

@@ -10,7 +10,6 @@ import { definitionOfRun } from "../../frameworks/jobs/definitions/run-requests.
 import type { RunSpec } from "../../frameworks/jobs/definitions/types.ts";
 import { jobName } from "../../kernel/built-in/task-ids.ts";
 import { exitFields, type TaskExit } from "../../kernel/declarations/launch-failure.ts";
-import { groupBy } from "../../kernel/lists.ts";
 import type { ClusterState } from "../../state/model.ts";
 
 const STORE = "jobs";
@@ -86,7 +85,7 @@ function countResults(runs: readonly Run[]): Progress {
 
 function runsByJob(state: ClusterState, inflate: Inflate): ReadonlyMap<string, readonly JobRun[]> {
   const all = [...readRecords(state, STORE, "run/", inflate)].map(([, run]) => run);
-  return groupBy(all, ({ jobId }) => jobId);
+  return Map.groupBy(all, ({ jobId }) => jobId);
 }
 
 export function findRunOfTask(state: ClusterState, taskId: string, inflate: Inflate): JobRun | undefined {
@@ -153,7 +152,7 @@ export function jobDetail(state: ClusterState, id: string, inflate: Inflate, has
   const runs = [...(runsByJob(state, inflate).get(id) ?? [])]
     .sort((a, b) => b.createdAt - a.createdAt)
     .slice(0, RUNS_LISTED_MAX);
-  const tasks = groupBy(readRecords(state, STORE, "task/", inflate), ([key]) => key.split("/")[0]);
+  const tasks = Map.groupBy(readRecords(state, STORE, "task/", inflate), ([key]) => key.split("/")[0]);
   const [frameworkId] = [...readRecords(state, STORE, "framework", inflate)].map(([, value]) => value);
   return {
     ...row,

@@ -1,7 +1,6 @@
 // The maintenance view: scheduled maintenance windows, and drained or deactivated agents with their remaining tasks.
 
 import { declaredName } from "../../kernel/agents/name.ts";
-import { groupBy } from "../../kernel/lists.ts";
 import { exclusionOf } from "../../state/drains/queries.ts";
 import { machineKey, machineOf, machineText } from "../../state/machines.ts";
 import type { Agent, ClusterState, Machine } from "../../state/model.ts";
@@ -11,7 +10,7 @@ const NANOS_PER_MS = 1_000_000n;
 const LAST_DATE_MS = 8.64e15;
 
 export function maintenanceView(state: ClusterState) {
-  const byMachine = groupBy(state.agents.values(), ({ spec }) => machineKey(machineOf(spec)));
+  const byMachine = Map.groupBy(state.agents.values(), ({ spec }) => machineKey(machineOf(spec)));
   const machines = [...state.maintenance.machines].map(([key, machine]) =>
     machineRow(machine, byMachine.get(key) ?? []),
   );

@@ -106,7 +106,7 @@ class Companion<Daemon extends Methods> {
     const isNeeded = () =>
       this.#sockets.hasListeners && existsSync(this.#path) && performance.now() < deadline;
     // Twice in a row, because a process that exits closes its sockets one after another.
-    for (let accepted = 0; accepted < 2 && isNeeded(); ) {
+    for (let accepted = 0; accepted < 2 && isNeeded();) {
       await sleep(ORPHAN_CHECK_INTERVAL_MS);
       const probe = await dial(address).catch(() => undefined);
       accepted = probe === undefined || probe.localPort === address.port ? 0 : accepted + 1;

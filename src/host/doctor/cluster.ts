@@ -1,7 +1,6 @@
 // Evaluates what the masters and agents of a cluster report.
 import type { ProcessVersion } from "../../contract/calls/upgrade.ts";
 import type { ProbeResult } from "../../http/reachability.ts";
-import { groupBy } from "../../kernel/lists.ts";
 import type { Result } from "../../kernel/result.ts";
 import { checkValidity, expiryFinding, RENEW, ROTATE_CA } from "./certificates.ts";
 import { checkSkew } from "./clock.ts";
@@ -55,7 +54,7 @@ function skipped(
   const reasons = reports.flatMap(({ name, [key]: result }) =>
     result.ok ? [] : { name, reason: result.error },
   );
-  return [...groupBy(reasons, ({ reason }) => reason)].map(([reason, group]) =>
+  return [...Map.groupBy(reasons, ({ reason }) => reason)].map(([reason, group]) =>
     finding(check, "skipped", `${what} ${listNames(group.map(({ name }) => name))}: ${reason}`),
   );
 }
@@ -76,7 +75,7 @@ function checkVersions(
         ({ name }) => !reports.some((report) => report.name === name && versionOf(report) !== undefined),
       ),
   ].filter(({ version }) => version != null);
-  const versions = [...groupBy(known, ({ version }) => version)].map(
+  const versions = [...Map.groupBy(known, ({ version }) => version)].map(
     ([version, group]) => `${version} on ${listNames([...new Set(group.map(({ name }) => name))])}`,
   );
   const unread = reports.filter((report) => !known.some(({ name }) => name === report.name));
@@ -94,7 +93,7 @@ function checkReachability(reports: readonly ProcessReport[]): readonly Finding[
       each.error === null ? [] : { source: name, address: each.address, error: each.error },
     ),
   ]);
-  const problems = [...groupBy(failed, ({ address, error }) => `${address} ${error}`).values()].flatMap(
+  const problems = [...Map.groupBy(failed, ({ address, error }) => `${address} ${error}`).values()].flatMap(
     (group) =>
       group
         .slice(0, 1)

@@ -224,7 +224,7 @@ class ContentReader {
    * @throws LogCorruptionError if there are fewer
    */
   async *take(length: number): AsyncGenerator<Uint8Array> {
-    for (let left = length; left > 0; ) {
+    for (let left = length; left > 0;) {
       if (this.#rest.length === 0 && !(await this.#refill()))
         throw new LogCorruptionError(this.#file, 0, "the content is shorter than its manifest states");
       const part = this.#rest.subarray(0, left);
@@ -295,7 +295,7 @@ async function listFiles(dir: string, omitsArchive: boolean): Promise<readonly s
 }
 
 async function packFile(chunkCompressor: ChunkCompressor, { path, bytes, handle }: OpenFile): Promise<void> {
-  for (let at = 0; at < bytes; ) {
+  for (let at = 0; at < bytes;) {
     const length = Math.min(READ_BYTES, bytes - at);
     const { bytesRead, buffer } = await handle.read(new Uint8Array(length), 0, length, at);
     if (bytesRead === 0) throw new Error(`${path} was truncated while it was being read: try again`);

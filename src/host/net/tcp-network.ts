@@ -124,7 +124,7 @@ export function frameConnection(socket: Socket, handler: () => ConnectionHandler
   });
   let failure: NodeJS.ErrnoException | undefined;
   socket.setNoDelay(true);
-  socket.on("data", (bytes) => {
+  socket.on("data", (bytes: Buffer) => {
     if (closedLocally) return;
     const before = frames;
     if (!reader(bytes)) socket.destroy(new Error("a frame exceeds the size limit"));

@@ -1,4 +1,4 @@
-// Compressors based on node:zlib, which runs in the thread pool: zstd if available (Node 22.15), otherwise gzip.
+// Compressors based on node:zlib, which runs in the thread pool: zstd, and gzip for the files that older releases wrote.
 import { promisify } from "node:util";
 import zlib from "node:zlib";
 import type { Compressor } from "../../log/index.ts";
@@ -11,20 +11,14 @@ const gzip: Compressor = {
     plainBytes(await promisify(zlib.gunzip)(compressed, { maxOutputLength: bytesMax })),
 };
 
-/** Undefined before Node 22.15. */
-function zstd(): Compressor | undefined {
-  const { zstdCompress, zstdDecompress }: Partial<typeof zlib> = zlib;
-  if (zstdCompress === undefined || zstdDecompress === undefined) return undefined;
-  return {
-    suffix: ".zst",
-    compress: async (chunk) => plainBytes(await promisify(zstdCompress)(chunk)),
-    decompress: async (compressed, bytesMax) =>
-      plainBytes(await promisify(zstdDecompress)(compressed, { maxOutputLength: bytesMax })),
-  };
-}
+const zstd: Compressor = {
+  suffix: ".zst",
+  compress: async (chunk) => plainBytes(await promisify(zlib.zstdCompress)(chunk)),
+  decompress: async (compressed, bytesMax) =>
+    plainBytes(await promisify(zlib.zstdDecompress)(compressed, { maxOutputLength: bytesMax })),
+};
 
-/** The compressors that this Node supports, best first. */
+/** The first one compresses new files. */
 export function compressors(): readonly [Compressor, ...Compressor[]] {
-  const best = zstd();
-  return best === undefined ? [gzip] : [best, gzip];
+  return [zstd, gzip];
 }

@@ -1,5 +1,5 @@
 // SIGUSR1 makes Node open its debugger to every user on the machine. bin/tepui.mjs prevents that with
-// `--disable-sigusr1`. This file covers agents, which must receive the signal, and Node versions without that flag.
+// `--disable-sigusr1`. This file covers agents, which must receive the signal, and processes that start without the launcher.
 import inspector from "node:inspector";
 
 const ignore = (): void => undefined;

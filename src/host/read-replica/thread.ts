@@ -226,7 +226,7 @@ async function openLists(follower: LogFollower, own: OwnMasterInfo): Promise<Lis
     import("./list-handler.ts"),
     import("./event-handler.ts"),
   ]);
-  const post: PostMessage = (message, transfer = []) => port.postMessage(message, transfer);
+  const post: PostMessage = (message, transfer = []) => port.postMessage(message, [...transfer]);
   eventStreams = new EventStreamHandler(follower, post);
   return new ListHandler(follower, own, post, logger);
 }

@@ -1,5 +1,5 @@
-// Loads the trusted CA certificates: Node's, the system's and those in NODE_EXTRA_CA_CERTS. Node 20 cannot load the
-// system's, and every version ignores its defaults once a connection specifies a CA.
+// Loads the trusted CA certificates: Node's, the system's and those in NODE_EXTRA_CA_CERTS. Node
+// ignores its defaults once a connection specifies a CA.
 import { readdir, readFile } from "node:fs/promises";
 import { delimiter, join } from "node:path";
 import tls from "node:tls";
@@ -49,7 +49,7 @@ export async function loadTrustStore(environment: NodeJS.ProcessEnv): Promise<Tr
 
 /** macOS and Windows do not keep their CAs in files. */
 function keychainCertificates(): readonly string[] {
-  return process.platform !== "linux" && "getCACertificates" in tls ? tls.getCACertificates("system") : [];
+  return process.platform !== "linux" ? tls.getCACertificates("system") : [];
 }
 
 /** Rejects with an Error that names the file if it has no PEM certificate. */

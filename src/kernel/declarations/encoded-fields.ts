@@ -11,7 +11,7 @@ export interface Cursor {
 export function fieldsAt(message: string, [number, ...rest]: readonly number[]): readonly string[] {
   if (number === undefined) return [message];
   const values: string[] = [];
-  for (const cursor = { message, start: 0, at: 0 }; cursor.at < message.length; )
+  for (const cursor = { message, start: 0, at: 0 }; cursor.at < message.length;)
     if (nextField(cursor) === number * 8 + 2) values.push(message.slice(cursor.start, cursor.at));
   return values.flatMap((each) => fieldsAt(each, rest));
 }

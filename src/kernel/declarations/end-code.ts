@@ -4,12 +4,7 @@ import { type EndCause, taskEndOf } from "./launch-failure.ts";
 
 /** Later releases may add codes. */
 export type EndCode =
-  | KillCause
-  | EndCause
-  | "launch-rejected"
-  | "task-lost"
-  | "launch-deadline"
-  | "predecessor-failed";
+  KillCause | EndCause | "launch-rejected" | "task-lost" | "launch-deadline" | "predecessor-failed";
 
 const CODES_BY_STATE: Readonly<Record<string, EndCode>> = {
   TASK_ERROR: "launch-rejected",

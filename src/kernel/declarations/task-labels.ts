@@ -53,7 +53,7 @@ function encodedLabels(message: string, labelsTag: number, names: readonly strin
     if (nextField(cursor) !== labelsTag) continue;
     values ??= names.map(() => undefined);
     const end = Math.min(cursor.at, message.length);
-    for (cursor.at = cursor.start; cursor.at < end; )
+    for (cursor.at = cursor.start; cursor.at < end;)
       if (nextField(cursor) === TAGS.label) readLabel(cursor, names, values);
   }
   return values ?? NONE;
@@ -63,7 +63,7 @@ function readLabel(cursor: Cursor, names: readonly string[], values: (string | u
   const end = Math.min(cursor.at, cursor.message.length);
   let index = -1;
   let value = "";
-  for (cursor.at = cursor.start; cursor.at < end; ) {
+  for (cursor.at = cursor.start; cursor.at < end;) {
     const tag = nextField(cursor);
     if (tag === TAGS.key) index = names.indexOf(cursor.message.slice(cursor.start, cursor.at));
     else if (tag === TAGS.value) value = cursor.message.slice(cursor.start, cursor.at);

@@ -88,7 +88,7 @@ export class Checkpoints {
    */
   async *#chunks(checkpoint: Checkpoint): AsyncGenerator<Uint8Array> {
     const { clock } = this.#options;
-    for (let delayMs = 0; ; ) {
+    for (let delayMs = 0; ;) {
       const started = clock.monotonicMs();
       const chunks = this.#encode(checkpoint, Math.min(YIELD_AFTER_MS, delayMs / CHECKPOINT_PAUSE_FACTOR));
       const ended = clock.monotonicMs();

@@ -82,7 +82,7 @@ export class Applier {
   private deliverSlice(): void {
     const { clock, apply, onApplied } = this.options;
     const startedMs = clock.monotonicMs();
-    for (let count = 0; this.queue.length > 0; ) {
+    for (let count = 0; this.queue.length > 0;) {
       if (count >= APPLY_ENTRIES_MAX || (count > 0 && clock.monotonicMs() - startedMs >= APPLY_SLICE_MS)) {
         this.deliverLater();
         return;

@@ -81,7 +81,7 @@ export class Ticker {
   }
 
   private feed(ticks: number): void {
-    for (let remaining = ticks; remaining > 0 && this.tickedAt !== null; ) {
+    for (let remaining = ticks; remaining > 0 && this.tickedAt !== null;) {
       const idle = Math.min(remaining, this.options.idleTicks());
       if (idle > 0) this.options.onIdle(idle);
       remaining -= idle;

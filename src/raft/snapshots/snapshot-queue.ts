@@ -65,7 +65,7 @@ export class SnapshotQueue {
   async *read(): AsyncIterable<Uint8Array> {
     const { storage, chunkBytes } = this.options;
     const meta = storage.snapshot();
-    for (let offset = 0; meta !== undefined; ) {
+    for (let offset = 0; meta !== undefined;) {
       const bytes = await storage.readSnapshotChunk(meta, offset, chunkBytes);
       assert(bytes !== undefined, "the newest snapshot must be readable");
       if (bytes.length > 0) yield bytes;

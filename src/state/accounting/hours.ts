@@ -1,5 +1,4 @@
 // Moves the usage of the current hour into the ledger's periods when the hour ends.
-import { groupBy } from "../../kernel/lists.ts";
 import type { ClusterState } from "../model.ts";
 import { pairsOf } from "../pairs.ts";
 import { HOUR_MS } from "./limits.ts";
@@ -95,8 +94,8 @@ function periodsOfAccounts(
 
 function periodsOfCharges({ charges }: Ledger): readonly Period[] {
   const positive = [...charges.values()].filter(({ held }) => isPositive(held));
-  return [...groupBy(positive, ({ from, to }) => `${from} ${to}`).values()].flatMap((group) => {
-    const held = [...groupBy(group, ({ namespace }) => namespace)].map(([namespace, each]) =>
+  return [...Map.groupBy(positive, ({ from, to }) => `${from} ${to}`).values()].flatMap((group) => {
+    const held = [...Map.groupBy(group, ({ namespace }) => namespace)].map(([namespace, each]) =>
       withMergedRows({ namespace, rows: each.map((charge) => charge.held) }),
     );
     return periodsOfHolding(held, group[0] as Charge);

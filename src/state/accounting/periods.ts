@@ -41,7 +41,7 @@ export function periodsOfHolding(held: readonly NamespaceRows[], { from, to }: I
   const monthsEnd = monthContaining(to - (ACCOUNTING_DAYS_KEPT + 4) * DAY_MS).from;
   const daysEnd = dayContaining(to - ACCOUNTING_HOURS_KEPT * HOUR_MS).from;
   const periods: Period[] = [];
-  for (let at = Math.max(from, to - HISTORY_MS); at < to && held.length > 0; ) {
+  for (let at = Math.max(from, to - HISTORY_MS); at < to && held.length > 0;) {
     const period = (at < monthsEnd ? monthContaining : at < daysEnd ? dayContaining : hourContaining)(at);
     const ms = Math.min(period.to, to) - at;
     const namespaces = held.map(({ namespace, rows }) => ({

@@ -1,6 +1,6 @@
 // Sums the rows of the ledger, and keeps their number within the limits. Beyond a limit, rows lose their names but not
 // their amounts.
-import { groupBy, partition } from "../../kernel/lists.ts";
+import { partition } from "../../kernel/lists.ts";
 import { ACCOUNTING_ROLES_MAX, ACCOUNTING_USERS_MAX, ACCOUNTING_WORKLOADS_MAX } from "./limits.ts";
 import { type Amounts, addAmounts, type NamespaceRows, noAmounts, OTHER, type Row, toRow } from "./model.ts";
 
@@ -29,7 +29,7 @@ export function largestFirst<Item>(
 }
 
 function sumByConsumer(rows: readonly Row[]): Row[] {
-  const groups = groupBy(rows, ({ kind, name, user }) => `${kind}\n${name}\n${user}`);
+  const groups = Map.groupBy(rows, ({ kind, name, user }) => `${kind}\n${name}\n${user}`);
   return [...groups.values()].map((group) => toRow(group[0] as Row, totalOf(group)));
 }
 
@@ -47,7 +47,7 @@ export function mergeRows(rows: readonly Row[]): Row[] {
 }
 
 function sumByNamespace(all: readonly NamespaceRows[]): NamespaceRows[] {
-  const groups = groupBy(all, ({ namespace, isFormer }) => `${isFormer} ${namespace}`);
+  const groups = Map.groupBy(all, ({ namespace, isFormer }) => `${isFormer} ${namespace}`);
   return [...groups.values()].map((group) => ({
     ...(group[0] as NamespaceRows),
     rows: mergeRows(group.flatMap(({ rows }) => rows)),

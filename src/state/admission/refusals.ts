@@ -9,8 +9,7 @@ import { REFUSALS_LISTED_MAX } from "../named-volumes/limits.ts";
 import { hasPort } from "./tasks.ts";
 
 export type AdmissionRefusal =
-  | Refusal
-  | { readonly kind: "held" | "invalid-label" | "too-complex" | "volume-peer" };
+  Refusal | { readonly kind: "held" | "invalid-label" | "too-complex" | "volume-peer" };
 
 /** Amounts are in thousandths. */
 export interface QuotaRefusal {

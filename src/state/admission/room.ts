@@ -4,7 +4,6 @@
 import { ConstraintCache, contains, type Resources, scalarOf, without } from "../../allocator/index.ts";
 import { restartGroupOf } from "../../kernel/declarations/restart-group.ts";
 import { type AgentId, asWallMillis, type Millis } from "../../kernel/ids.ts";
-import { groupBy } from "../../kernel/lists.ts";
 import { WORK_PER_CYCLE_MAX } from "../../placement/constraints/limits.ts";
 import { unreserved } from "../../placement/resources/resources.ts";
 import { checkRoom, type RoomNeeds, usableBy } from "../../placement/room.ts";
@@ -112,7 +111,7 @@ export class RoomAfterStop {
 function release(shares: Shares, replaced: readonly Task[]): Resources {
   const { ledger } = shares;
   const running = replaced.filter((task) => task.holdsResources && !ledger.victims.has(task));
-  for (const tasks of groupBy(running, ({ role, agentId }) => `${role} ${agentId}`).values()) {
+  for (const tasks of Map.groupBy(running, ({ role, agentId }) => `${role} ${agentId}`).values()) {
     const [[first], resources] = [tasks, resourcesOf(ledger.state, tasks, null)];
     if (first === undefined) continue;
     ledger.release(first.role, first.agentId, resources);

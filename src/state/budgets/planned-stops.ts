@@ -2,7 +2,7 @@
 // that the others have begun, so two of them cannot each take the same spare instance.
 
 import type { TaskId } from "../../kernel/ids.ts";
-import { groupBy, partition } from "../../kernel/lists.ts";
+import { partition } from "../../kernel/lists.ts";
 import { formatCount } from "../../kernel/text/format-count.ts";
 import { declaredReadiness } from "../declarations/readiness.ts";
 import { frameworkOf } from "../lookups.ts";
@@ -115,7 +115,7 @@ export class PlannedStops {
     const tasks = [...candidateIds(framework, budget)]
       .flatMap((id) => framework.tasks.get(id) ?? [])
       .filter((task) => task.state !== "TASK_FINISHED" && this.#budgetsOf(task).includes(budget));
-    const instances = [...groupBy(tasks, ({ id, group }) => group?.number ?? id).values()];
+    const instances = [...Map.groupBy(tasks, ({ id, group }) => group?.number ?? id).values()];
     const running = instances.filter((instance) => instance.every((task) => this.#keepsRunning(task)));
     this.#instances.set(budget, running);
     return running;
@@ -132,7 +132,7 @@ function indexOf(budgets: readonly PlannedBudget[]): Index {
   if (known !== undefined) return known;
   const entries = budgets.flatMap((budget) => budget.taskIdPrefixes.map((prefix) => ({ prefix, budget })));
   const index = {
-    byPrefix: groupBy(entries, ({ prefix }) => prefix),
+    byPrefix: Map.groupBy(entries, ({ prefix }) => prefix),
     lengths: [...new Set(entries.map(({ prefix }) => prefix.length))],
   };
   INDEXES.set(budgets, index);

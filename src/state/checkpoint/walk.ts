@@ -75,7 +75,7 @@ export function startSnapshotWalk(
 
 /** Collects units up to the allowed weight. Returns true if no units remain. */
 function collectUnits(units: Generator<Unit, void>, weightMax: number, collected: unknown[]): boolean {
-  for (let weight = 0; weight < weightMax; ) {
+  for (let weight = 0; weight < weightMax;) {
     const next = units.next();
     if (next.done === true) return true;
     collected.push(next.value.tag, next.value.value);

@@ -28,7 +28,7 @@ const RESOURCES_COMPARED_MAX = 4;
 export function batchLaunches(events: readonly Event[]): readonly (Event | LaunchBatch)[] {
   if (!events.some(isCompact)) return events;
   const items: (Event | LaunchBatch)[] = [];
-  for (let at = 0; at < events.length; ) {
+  for (let at = 0; at < events.length;) {
     const event = events[at] as Event;
     let end = at + 1;
     if (isCompact(event)) while (fitsBatch(event, events[end])) end++;

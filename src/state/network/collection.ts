@@ -1,7 +1,6 @@
 // Releases the virtual addresses that no task has named for a long time, and earlier if new work needs them.
 
 import { cidrOf } from "../../kernel/cidr.ts";
-import { groupBy } from "../../kernel/lists.ts";
 import { groupOfAddress } from "../../kernel/namespaced-names.ts";
 import { isCrowded } from "../../kernel/retention/fill.ts";
 import { dueForRemoval } from "../../kernel/retention/removal.ts";
@@ -72,7 +71,7 @@ function selectReleased(
     };
     for (const { item } of dueForRemoval(records, ({ usedAt }) => now - usedAt, rule)) released.add(item);
   };
-  for (const [group, records] of groupBy(unused, ({ name }) => groupOfAddress(name))) {
+  for (const [group, records] of Map.groupBy(unused, ({ name }) => groupOfAddress(name))) {
     const before = released.size;
     release(records, () => isNamespaceCrowded(state, group, released.size - before));
   }

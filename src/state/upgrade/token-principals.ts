@@ -3,7 +3,6 @@
 
 import type { Principal } from "../../access/principal.ts";
 import { isBuiltIn, isBuiltInStoreName, SETUP_PRINCIPAL } from "../../kernel/built-in/frameworks.ts";
-import { groupBy } from "../../kernel/lists.ts";
 import { namespaceOwner, namespacePrincipal } from "../../kernel/namespaced-names.ts";
 import { isBuiltInPrincipal } from "../built-in/principal.ts";
 import type { Event } from "../events.ts";
@@ -51,7 +50,7 @@ export function gainsPrefix(state: ClusterState, known: FrameworkSpec, principal
 export function findCollisions(
   state: ClusterState,
 ): (principal: string, namespace: string) => readonly string[] {
-  const tokens = groupBy([...state.tokens.values()], ({ principal }) => principal);
+  const tokens = Map.groupBy([...state.tokens.values()], ({ principal }) => principal);
   const certificates = new Set([...state.certificates.values()].map(({ name }) => name));
   return (principal, own) => {
     if (isReserved(state, principal)) return [BUILT_IN];

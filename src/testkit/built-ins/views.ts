@@ -15,7 +15,6 @@ import { diagnoseByName, queueView } from "../../history/index.ts";
 import { jobRows } from "../../history/views/jobs.ts";
 import { serviceRows } from "../../history/views/services.ts";
 import { jobIdIn } from "../../kernel/built-in/task-ids.ts";
-import { groupBy } from "../../kernel/lists.ts";
 import { findBuiltInStore } from "../../state/built-in/principal.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { suggest } from "../options.ts";
@@ -153,7 +152,10 @@ function cached<Value>(read: (state: ClusterState) => Value): (state: ClusterSta
 function readServices(state: ClusterState) {
   const specOf = (id: string, version: string) =>
     readRecord(state, "marathon", `spec/${id}@${version}`, inflate);
-  const byService = groupBy(readRecords(state, "marathon", "instance/", inflate), ([, { specId }]) => specId);
+  const byService = Map.groupBy(
+    readRecords(state, "marathon", "instance/", inflate),
+    ([, { specId }]) => specId,
+  );
   const describe = (instance: Instance) => {
     const spec = specOf(instance.specId, instance.specVersion);
     // A container of a pod may finish while the others keep serving.

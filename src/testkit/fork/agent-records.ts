@@ -24,7 +24,6 @@ import { frameworkInfo, toAgentMessage } from "../../api/agents/messages.ts";
 import { withScope } from "../../api/network/task-scope.ts";
 import { DIGEST_STATUS_LABEL, HEALTHCHECK_STATUS_LABEL } from "../../contract/image-labels.ts";
 import type { ExecutorInfo, FrameworkInfo, TaskStatus } from "../../contract/types.ts";
-import { groupBy } from "../../kernel/lists.ts";
 import { silentLogger } from "../../kernel/ports.ts";
 import { seededRandom } from "../../kernel/random.ts";
 import { findExecutor, frameworkOf, taskOf } from "../../state/lookups.ts";
@@ -63,7 +62,7 @@ export function agentRecords(state: ClusterState, agent: Agent, settings: Superv
   const isLive = (task: Task) =>
     !isTerminal(task.state) || frameworkOf(state, task.frameworkId).unreachableTasks.has(task.id);
   const live = tasks.filter(isLive);
-  const groups = groupBy(live, (task) => task.group?.number ?? task);
+  const groups = Map.groupBy(live, (task) => task.group?.number ?? task);
   const refused = [...groups.values()].flatMap((group) => launch(core, state, group));
   for (const task of live) catchUp(core, state, task);
   for (const task of tasks) if (!isLive(task)) addEnded(core, state, task);

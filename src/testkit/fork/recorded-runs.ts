@@ -5,7 +5,6 @@ import type { TaskStatus } from "../../contract/types.ts";
 import { workloadInId } from "../../kernel/built-in/task-ids.ts";
 import { taskEndOf } from "../../kernel/declarations/launch-failure.ts";
 import type { FrameworkId } from "../../kernel/ids.ts";
-import { groupBy } from "../../kernel/lists.ts";
 import type { Task } from "../../state/model.ts";
 import { isTerminal } from "../../state/statuses.ts";
 import { launchesOf } from "../../state/task-groups.ts";
@@ -80,7 +79,7 @@ export function runsByPath(
   runs: Iterable<RecordedRun>,
   kind: "service" | "job",
 ): ReadonlyMap<string | undefined, readonly RecordedRun[]> {
-  return groupBy(
+  return Map.groupBy(
     [...runs].sort((a, b) => a.afterMs - b.afterMs),
     ({ frameworkId, taskId }) => {
       const workload = workloadInId(state.frameworks.get(frameworkId)?.spec ?? { name: "" }, taskId);

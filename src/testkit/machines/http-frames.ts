@@ -142,7 +142,7 @@ class FrameResponse extends EventEmitter {
 
   /** Removes HTTP's chunked encoding. A chunk can span several writes, but the line with its length cannot. */
   #writeChunks(bytes: Buffer): void {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       if (this.#chunkBytesLeft === 0) {
         const lineEnd = bytes.indexOf(CR, at);
         this.#chunkBytesLeft = Number.parseInt(bytes.toString("latin1", at, lineEnd), 16) + LINE_END_BYTES;

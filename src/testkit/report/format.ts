@@ -1,5 +1,4 @@
 // Combines the findings of several seeds, and formats findings as text.
-import { groupBy } from "../../kernel/lists.ts";
 import type { SimulationFindings } from "./types.ts";
 
 /** How many names a sentence lists. */
@@ -22,7 +21,7 @@ export function combineFindings(
 ): SimulationFindings {
   const combine = (kind: Exclude<keyof SimulationFindings, "faults">): readonly string[] => {
     const all = runs.flatMap((run) => [...new Set(run[kind])].map((text) => ({ text, seed: run.seed })));
-    return [...groupBy(all, ({ text }) => text)].map(([text, found]) =>
+    return [...Map.groupBy(all, ({ text }) => text)].map(([text, found]) =>
       found.length === runs.length ? text : `${text} (${formatSeeds(found.map(({ seed }) => seed))})`,
     );
   };
@@ -36,7 +35,7 @@ export function combineFindings(
 }
 
 export function findingLines(findings: Partial<SimulationFindings>): readonly string[] {
-  const faults = [...groupBy(findings.faults ?? [], ({ fault }) => fault)].map(([name, all]) => {
+  const faults = [...Map.groupBy(findings.faults ?? [], ({ fault }) => fault)].map(([name, all]) => {
     const targets = listOf([...new Set(all.flatMap(({ on }) => on))].sort());
     return `${name}, ${all.length === 1 ? "once" : `${all.length} times`}, on ${targets}`;
   });

@@ -13,7 +13,7 @@ export async function shrink<Item>(
   }
   let remaining = all;
   for (let size = Math.floor(all.length / 2); size >= 1; size = Math.floor(size / 2)) {
-    for (let at = 0; at < remaining.length; ) {
+    for (let at = 0; at < remaining.length;) {
       const without = [...remaining.slice(0, at), ...remaining.slice(at + size)];
       const stillFails = await fails(without);
       if (stillFails === undefined) return remaining;

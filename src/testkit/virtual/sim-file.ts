@@ -29,7 +29,7 @@ class Content {
   read(offset: number, length: number): Uint8Array {
     const end = Math.min(offset + length, this.#size);
     const bytes = new Uint8Array(Math.max(0, end - offset));
-    for (let at = offset; at < end; ) {
+    for (let at = offset; at < end;) {
       const within = at % PAGE_BYTES;
       const count = Math.min(PAGE_BYTES - within, end - at);
       const page = this.#pages[(at - within) / PAGE_BYTES];
@@ -41,7 +41,7 @@ class Content {
 
   write(offset: number, bytes: Uint8Array): void {
     const end = offset + bytes.length;
-    for (let at = offset; at < end; ) {
+    for (let at = offset; at < end;) {
       const within = at % PAGE_BYTES;
       const count = Math.min(PAGE_BYTES - within, end - at);
       const number = (at - within) / PAGE_BYTES;
@@ -181,7 +181,7 @@ export class SimFile {
 /** Splits a write at sector boundaries. */
 function sectors(offset: number, bytes: Uint8Array): { offset: number; bytes: Uint8Array }[] {
   const parts: { offset: number; bytes: Uint8Array }[] = [];
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const length = SIM_SECTOR_BYTES - ((offset + at) % SIM_SECTOR_BYTES);
     parts.push({ offset: offset + at, bytes: bytes.subarray(at, at + length) });
     at += length;

@@ -4,7 +4,6 @@ import { groupOf } from "../../agents/policy/namespace-groups.ts";
 import { groupLimitBytes, requestBytesOf } from "../../agents/runtime.ts";
 import type { AgentState } from "../../agents/views/agent-state.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
-import { groupBy } from "../../kernel/lists.ts";
 import type { OomKill, SimContainer } from "./sim-runtime.ts";
 
 const MEGABYTE = 1_024 * 1_024;
@@ -30,7 +29,7 @@ export function oomKills(
   const alive = new Set(sizes.sort((a, b) => rankOf(a) - rankOf(b) || a.bytes - b.bytes));
   const kills: OomKill[] = [];
   for (const { cgroupOf, limitBytes, outOfMemory } of levelsOf(state, machineMb))
-    for (const [cgroup, members] of groupBy(alive, ({ container }) => cgroupOf(container))) {
+    for (const [cgroup, members] of Map.groupBy(alive, ({ container }) => cgroupOf(container))) {
       let freeBytes = (cgroup && limitBytes(cgroup)) || Number.POSITIVE_INFINITY;
       for (const member of members) {
         freeBytes -= member.bytes;

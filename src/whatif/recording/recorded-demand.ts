@@ -2,7 +2,7 @@
 // A statement has only counts, so launches are assigned to the longest waits.
 
 import type { FrameworkId, Millis } from "../../kernel/ids.ts";
-import { getOrSet, groupBy, pushAll } from "../../kernel/lists.ts";
+import { getOrSet, pushAll } from "../../kernel/lists.ts";
 import { demandKey, demandsMatching, type Launch } from "../../state/scheduling/demand/demands.ts";
 import type { Demand } from "../../state/scheduling/model.ts";
 import { DEMAND_GAP_MS_MAX, WAITS_PER_DEMAND_MAX } from "../limits.ts";
@@ -23,7 +23,7 @@ export class RecordedDemand {
   /** Sets the framework's whole demand. */
   update(frameworkId: FrameworkId, demands: readonly Demand[], time: Millis): void {
     const lists = this.#currentWaits(frameworkId, time);
-    const stated = groupBy(demands, demandKey);
+    const stated = Map.groupBy(demands, demandKey);
     for (const key of new Set([...lists.keys(), ...stated.keys()])) {
       const waits = lists.get(key) ?? [];
       const perTask = (stated.get(key) ?? []).flatMap((demand) =>

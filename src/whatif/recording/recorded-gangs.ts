@@ -2,7 +2,7 @@
 // again for the next attempt. In a replay, they must be requested at once, and two attempts must not merge.
 import { formatResources } from "../../allocator/index.ts";
 import { asMillis, type Millis } from "../../kernel/ids.ts";
-import { groupBy, minOf } from "../../kernel/lists.ts";
+import { minOf } from "../../kernel/lists.ts";
 import { GANG_LAUNCH_MS_MAX } from "../limits.ts";
 import type { Unknowns } from "../unknowns.ts";
 import type { RecordedTask } from "./recorded-task.ts";
@@ -44,7 +44,7 @@ export class RecordedGangs {
     for (const attempts of this.#attempts.values())
       for (const [number, { id, tasks }] of attempts.entries()) {
         // One demand describes only tasks that are alike.
-        const parts = [...groupBy(tasks, needsKey).values()];
+        const parts = [...Map.groupBy(tasks, needsKey).values()];
         if (parts.length > 1) unknowns.add("mixed-gang", id);
         const gang = number === 0 ? id : `${id}#${number}`;
         for (const [at, part] of parts.entries()) unite(part, gang, at === 0 ? gang : `${gang}#part${at}`);

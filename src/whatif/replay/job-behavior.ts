@@ -2,7 +2,7 @@
 // and index. A recorded attempt that was preempted or stopped tells only that the task needs longer.
 import { parseTaskId } from "../../frameworks/jobs/core/step.ts";
 import { pathInId } from "../../kernel/built-in/task-ids.ts";
-import { groupBy, maxOf } from "../../kernel/lists.ts";
+import { maxOf } from "../../kernel/lists.ts";
 import type { Task } from "../../state/model.ts";
 import { type TaskLife, taskKey } from "../../testkit/fork/task-lives.ts";
 import type { QuickBehavior } from "../../testkit/quick/agent.ts";
@@ -42,8 +42,8 @@ export class JobBehavior {
       const life = lives.get(taskKey(task.frameworkId, task.id));
       if (life !== undefined) this.#ages.set(life, state.wall - task.launchedAt);
     }
-    this.#bySlot = groupBy(attempts, ({ taskId }) => slotOf(taskId));
-    for (const [path, own] of groupBy(attempts, ({ taskId }) => pathInId("jobs", taskId))) {
+    this.#bySlot = Map.groupBy(attempts, ({ taskId }) => slotOf(taskId));
+    for (const [path, own] of Map.groupBy(attempts, ({ taskId }) => pathInId("jobs", taskId))) {
       const finished = own.filter(({ life }) => life.end?.isOwn && life.end.state === "TASK_FINISHED");
       const runMs = finished.map(({ life }) => behaviorLike(life, from).runMs + (this.#ages.get(life) ?? 0));
       this.#jobs.set(path, {

@@ -6,7 +6,7 @@ import { builtInKindOf } from "../../kernel/built-in/frameworks.ts";
 import { creatorLabels } from "../../kernel/declarations/workload.ts";
 import { toEncodedMessage } from "../../kernel/encoded-message.ts";
 import { asId, type FrameworkId, type RoleName, type TaskId } from "../../kernel/ids.ts";
-import { groupBy, partition } from "../../kernel/lists.ts";
+import { partition } from "../../kernel/lists.ts";
 import type { TaskSpec } from "../../state/commands.ts";
 import type { FrameworkEvent } from "../../state/effects.ts";
 import type { Event } from "../../state/events.ts";
@@ -184,7 +184,7 @@ export class OutsideFramework {
   #respond(received: readonly Offer[]): void {
     const { cluster } = this.#replay;
     const offers = received.filter(({ id }) => cluster.state.offers.has(id));
-    const byOffer = groupBy(this.pending.take(cluster.state, offers), ({ offer }) => offer);
+    const byOffer = Map.groupBy(this.pending.take(cluster.state, offers), ({ offer }) => offer);
     for (const [offer, matches] of byOffer) this.#launch(offer, matches);
     if (byOffer.size > 0) this.#idleResponses = 0;
     // A log can be idle for weeks. The model then declines no more often than the recorded framework did.

@@ -2,7 +2,7 @@
 
 import { type Resources, sum, without } from "../../allocator/index.ts";
 import { asWallMillis, type RoleName } from "../../kernel/ids.ts";
-import { getOrSet, groupBy } from "../../kernel/lists.ts";
+import { getOrSet } from "../../kernel/lists.ts";
 import { matchRegex } from "../../placement/constraints/regex.ts";
 import { checkAgent } from "../../placement/feasible.ts";
 import { fitsInto, select } from "../../placement/room.ts";
@@ -88,7 +88,7 @@ export class PendingTasks {
 
   demands(state: ClusterState, wallOffsetMs: number): readonly RequestedDemand[] {
     this.#followVolumes(state);
-    const groups = groupBy(
+    const groups = Map.groupBy(
       unitsOf(this.all()),
       ({ demand }) => `${demand.preemptible} ${demand.agentId} ${demandKey(demand)}`,
     );

@@ -4,7 +4,6 @@ import { configVersionOf, isSameConfig, versionOf } from "../../frameworks/servi
 import type { StateEntry } from "../../frameworks/services/core/state/entries.ts";
 import type { DesiredState, RunSpec } from "../../frameworks/services/model.ts";
 import { pathInId } from "../../kernel/built-in/task-ids.ts";
-import { groupBy } from "../../kernel/lists.ts";
 import { ok } from "../../kernel/result.ts";
 import type { Task } from "../../state/model.ts";
 import { type TaskLife, taskKey } from "../../testkit/fork/task-lives.ts";
@@ -34,7 +33,7 @@ export class ReplayedServices {
     this.#isApplied = isApplied;
     this.#desired = new Map();
     for (const [id, spec] of recording.services.initial) this.#setDesired(id, spec);
-    for (const [version, tasks] of groupBy(recording.services.tasks, ([, task]) => task.version))
+    for (const [version, tasks] of Map.groupBy(recording.services.tasks, ([, task]) => task.version))
       this.#addVersion(
         version,
         tasks.map(([id]) => lifeOf(recording, id)),

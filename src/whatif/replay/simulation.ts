@@ -3,7 +3,6 @@
 
 import { assert } from "../../kernel/assert.ts";
 import type { FrameworkId } from "../../kernel/ids.ts";
-import { groupBy } from "../../kernel/lists.ts";
 import type { Event } from "../../state/events.ts";
 import type { ClusterState, Task } from "../../state/model.ts";
 import { activeRanges } from "../../state/network/subnets.ts";
@@ -132,7 +131,7 @@ class Simulation {
     const { cluster, recording } = this.#replay;
     for (const input of recording.inputs)
       cluster.clock.after(input.at - cluster.now, () => this.#apply(input));
-    for (const [at, tasks] of groupBy(recording.outside.tasks, ({ requestedAt }) => requestedAt))
+    for (const [at, tasks] of Map.groupBy(recording.outside.tasks, ({ requestedAt }) => requestedAt))
       cluster.clock.after(at - cluster.now, () => {
         for (const task of tasks) this.#outsideOf(task.frameworkId)?.want(task);
       });

@@ -7,8 +7,7 @@ import type { Unknowns } from "../unknowns.ts";
 
 /** A number is the share that is done. */
 export type BaselineMessage =
-  | number
-  | { readonly observation: Observation; readonly unknowns: readonly Unknown[] };
+  number | { readonly observation: Observation; readonly unknowns: readonly Unknown[] };
 
 /** @param signal stops the thread; the promise then never settles */
 export function simulateBaselineInThread(

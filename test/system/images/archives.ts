@@ -28,7 +28,7 @@ export function tarOf(files: Readonly<Record<string, Buffer | string | { readonl
 
 export function filesOf(archive: Buffer): Record<string, Buffer> {
   const files: Record<string, Buffer> = {};
-  for (let at = 0; archive[at] !== 0; ) {
+  for (let at = 0; archive[at] !== 0;) {
     const { path = "", size = 0, type } = new Header(archive, at);
     if (type === "File") files[path] = archive.subarray(at + BLOCK_BYTES, at + BLOCK_BYTES + size);
     at += BLOCK_BYTES * (1 + Math.ceil(size / BLOCK_BYTES));

@@ -30,7 +30,7 @@ const NO_AUTHENTICATION = "`tepui up` has no authentication";
 export const RULES: readonly Rule[] = [
   { command: /^npm ci /, skip: "installs from a registry, and `npm test` would run this test again" },
   {
-    command: /^npm run build |^node scripts\/node24/,
+    command: /^npm run build |^node squares\.ts/,
     skip: "needs the README's file; see tutorial.test.ts",
   },
   {

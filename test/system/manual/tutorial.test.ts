@@ -11,7 +11,6 @@ import { eventually } from "../../support/cluster.ts";
 import { examplesIn, linkBuiltPackage, ROOT } from "./examples.ts";
 
 const TUTORIAL = "docs/start/tutorial.md";
-const NODE = [process.execPath, join(ROOT, "scripts/node24.mjs")];
 const START_TIMEOUT_MS = 100_000;
 const FRAMEWORK_GUIDE = "docs/guides/writing-a-framework.md";
 /** A block of code, and the file name at the end of the sentence before it. */
@@ -66,14 +65,14 @@ test("the tutorial's service survives a killed leader, and the log replays the f
 
 test("the README's scheduler runs its five tasks and exits", async () => {
   await saveFilesOf("README.md");
-  const output = await machine.run(`${NODE.join(" ")} squares.ts`);
+  const output = await machine.run(`${process.execPath} squares.ts`);
   expect(output.match(/^square-\d.* TASK_FINISHED$/gm)).toHaveLength(5);
 });
 
 test("the guide's first framework runs the command that the guide submits", async () => {
   await saveFilesOf(FRAMEWORK_GUIDE);
   const [submit = ""] = /^curl -X PUT .+/m.exec(await readFile(join(ROOT, FRAMEWORK_GUIDE), "utf8")) ?? [];
-  const framework = machine.start("once", [...NODE, "once.mjs"]);
+  const framework = machine.start("once", [process.execPath, "once.mjs"]);
   const isAccepted = async () => (await machine.shell(`${submit} --fail`)).code === 0;
   await eventually("the workload to be accepted", isAccepted, START_TIMEOUT_MS, framework.log);
   const hasFinished = async () =>
@@ -84,9 +83,9 @@ test("the guide's first framework runs the command that the guide submits", asyn
 
 test("the guide's scheduler files pass their simulation test and launch three tasks", async () => {
   await saveFilesOf(FRAMEWORK_GUIDE);
-  expect(await machine.run(`${NODE.join(" ")} keep-running.test.ts`)).toContain("passed");
+  expect(await machine.run(`${process.execPath} keep-running.test.ts`)).toContain("passed");
 
-  const scheduler = machine.start("scheduler", [...NODE, "main.ts"]);
+  const scheduler = machine.start("scheduler", [process.execPath, "main.ts"]);
   const hasThreeCopies = async () => {
     const tasks = await machine.run("tepui ps --master 127.0.0.1:5050,127.0.0.1:5060");
     return tasks.match(/^copy-.* running /gm)?.length === 3;

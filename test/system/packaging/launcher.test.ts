@@ -36,13 +36,25 @@ test("npm's wrapper for Windows needs /bin/sh, so the manual refers to WSL2", as
   expect(readFileSync(join(ROOT, "docs/guides/installation.md"), "utf8")).toMatch(/^\| Windows .*WSL2/m);
 });
 
-test.each(["master", "login"])("tepui %s keeps NODE_EXTRA_CA_CERTS on Node 20", (command) => {
+/** Runs the launcher with a Node that reports this version, and otherwise prints NODE_EXTRA_CA_CERTS. */
+function launch(version: string, command: string) {
   const launcher = join(dir, "installed/bin/tepui.mjs");
   cpSync(join(ROOT, "bin/tepui.mjs"), launcher);
   const node = join(dir, "node");
-  writeFileSync(node, '#!/bin/sh\n[ "$1" = --version ] && echo v20.11.0 || echo "$NODE_EXTRA_CA_CERTS"\n', {
-    mode: 0o755,
-  });
+  const script = `#!/bin/sh\n[ "$1" = --version ] && echo ${version} || echo "$NODE_EXTRA_CA_CERTS"\n`;
+  writeFileSync(node, script, { mode: 0o755 });
   const env = { PATH: process.env.PATH, TEPUI_NODE: node, NODE_EXTRA_CA_CERTS: "/corporate.pem" };
-  expect(spawnSync(launcher, [command], { env, encoding: "utf8" }).stdout).toBe("/corporate.pem\n");
+  return spawnSync(launcher, [command], { env, encoding: "utf8" });
+}
+
+test.each(["master", "login"])("tepui %s keeps NODE_EXTRA_CA_CERTS", (command) => {
+  expect(launch("v26.0.0", command).stdout).toBe("/corporate.pem\n");
+});
+
+test("an older Node is refused with the remedy", () => {
+  expect(launch("v24.21.0", "agent")).toMatchObject({
+    status: 1,
+    stdout: "",
+    stderr: expect.stringMatching(/needs Node 26 or newer, but .* is v24\.21\.0\. Upgrade Node/),
+  });
 });

@@ -108,7 +108,7 @@ test("apps, pods and groups round-trip unchanged", async () => {
   );
   const withoutVersions = async (path: string) =>
     (await call("GET", path)).text.replaceAll(/\d{4}-[\d-]+T[\d:.]+Z/g, "");
-  for (const [at, fields] of fc.sample(apps, 8).entries()) {
+  for (const [at, fields] of (await fc.sample(apps, { numRuns: 8 })).entries()) {
     const healthCheck = { http: { endpoint: "web", scheme: "http" } };
     const containers = [
       { name: "c", resources: {}, endpoints: [{ name: "web" }], healthCheck, environment: fields.env },

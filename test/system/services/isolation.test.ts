@@ -203,7 +203,7 @@ test("a full store refuses new work in each API, and allows deletions and the re
   const stops = logLines("framework stopped").length;
   const filler = new Store({ masters: cluster.apis, name: "filler" });
   const keys: string[] = [];
-  for (let size = STORE_VALUE_CHARACTERS_MAX; size >= 1; ) {
+  for (let size = STORE_VALUE_CHARACTERS_MAX; size >= 1;) {
     const key = `k${keys.length}`;
     if ((await filler.change({ put: { [key]: "x".repeat(size) } })).ok) keys.push(key);
     else size /= 4;

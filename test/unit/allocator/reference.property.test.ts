@@ -122,8 +122,8 @@ describe("over random histories", () => {
     ["with shared volumes", historiesWithShared, 100, []],
   ])(
     "offers match the reference and the invariants hold after every step: %s",
-    (_, all, numRuns, excluded) => {
-      fc.assert(
+    async (_, all, numRuns, excluded) => {
+      await fc.assert(
         fc.property(all, (steps) => {
           const [state, model, world] = [createAllocatorState(), { ...emptyModel(), excluded }, newWorld()];
           for (const step of steps) {
@@ -137,8 +137,8 @@ describe("over random histories", () => {
     },
   );
 
-  it("truncated cycles produce the same offers as one full cycle, without quotas", () => {
-    fc.assert(
+  it("truncated cycles produce the same offers as one full cycle, without quotas", async () => {
+    await fc.assert(
       fc.property(histories, fc.integer({ min: 1, max: 3 }), (steps, offersMax) => {
         const [state, model, world] = [createAllocatorState(), emptyModel(), newWorld()];
         for (const step of steps.filter(({ kind }) => kind !== "quota")) apply(state, model, world, step);
@@ -149,8 +149,8 @@ describe("over random histories", () => {
     );
   });
 
-  it("a copy of the state behaves like the original", () => {
-    fc.assert(
+  it("a copy of the state behaves like the original", async () => {
+    await fc.assert(
       fc.property(histories, fc.nat({ max: 60 }), (steps, cut) => {
         const [state, model, world] = [createAllocatorState(), emptyModel(), newWorld()];
         for (const step of steps.slice(0, cut)) apply(state, model, world, step);
@@ -166,8 +166,8 @@ describe("over random histories", () => {
     );
   });
 
-  it("Immer drafts produce the same state and leave the previous state unchanged", () => {
-    fc.assert(
+  it("Immer drafts produce the same state and leave the previous state unchanged", async () => {
+    await fc.assert(
       fc.property(histories, (steps) => {
         const [state, model, world] = [createAllocatorState(), emptyModel(), newWorld()];
         const [draftModel, draftWorld] = [emptyModel(), newWorld()];

@@ -11,8 +11,8 @@ function observe(map: Map<number, object>) {
   return [map.size, [...map], [...map.keys()], [...map.values()], new Map(map), lookups];
 }
 
-test("has the contents and order of a copy after any changes, and leaves the base unchanged", () => {
-  fc.assert(
+test("has the contents and order of a copy after any changes, and leaves the base unchanged", async () => {
+  await fc.assert(
     fc.property(fc.shuffledSubarray(KEYS), fc.array(change), (keys, changes) => {
       const base = new Map<number, object>(keys.map((key) => [key, { key }]));
       const [copy, overlay] = [new Map(base), new OverlayMap(base)];

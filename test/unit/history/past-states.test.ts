@@ -50,7 +50,7 @@ function createLog() {
 test("any sequence of seeks, appends and preparation gives the states of a replay", async () => {
   const actions = fc.array(fc.nat(), { minLength: 200, maxLength: 200 });
   await fc.assert(
-    fc.asyncProperty(steps, actions, async (all, numbers) => {
+    fc.property(steps, actions, async (all, numbers) => {
       const log = createLog();
       for (const entry of clusterAfter(all).entries()) {
         const last = log.append(entry);

@@ -64,8 +64,8 @@ test("no recorded event changes a fork", async () => {
   expectForksUnchanged(await recorded());
 });
 
-test("no event of a random history changes a fork", () => {
-  fc.assert(
+test("no event of a random history changes a fork", async () => {
+  await fc.assert(
     fc.property(steps, (all) => expectForksUnchanged(clusterAfter(all).entries())),
     { numRuns: 2 },
   );

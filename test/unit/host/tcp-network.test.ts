@@ -16,9 +16,9 @@ function framed(frame: Uint8Array): Buffer {
   return Buffer.concat([length, frame]);
 }
 
-test("any chunking gives the same frames, including empty ones", () => {
+test("any chunking gives the same frames, including empty ones", async () => {
   const frames = fc.array(fc.uint8Array({ maxLength: FRAME_BYTES_MAX }), { maxLength: 12 });
-  fc.assert(
+  await fc.assert(
     fc.property(frames, fc.array(fc.nat({ max: 400 }), { maxLength: 60 }), (sent, chunkLengths) => {
       const bytes = Buffer.concat(sent.map(framed));
       const received: Uint8Array[] = [];
@@ -33,8 +33,8 @@ test("any chunking gives the same frames, including empty ones", () => {
   );
 });
 
-test("rejects an oversized frame at its length prefix, after delivering the frames before it", () => {
-  fc.assert(
+test("rejects an oversized frame at its length prefix, after delivering the frames before it", async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: FRAME_BYTES_MAX + 1, max: 2 ** 32 - 1 }), (length) => {
       const received: Uint8Array[] = [];
       const read = createFrameReader(FRAME_BYTES_MAX, (frame) => void received.push(frame));

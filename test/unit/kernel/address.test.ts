@@ -65,8 +65,8 @@ describe("an address", () => {
     expect(parse("::1:5052", null)).toBe("[::1]:5052");
   });
 
-  it("formats IPv6 in the same canonical form as URLs", () => {
-    fc.assert(
+  it("formats IPv6 in the same canonical form as URLs", async () => {
+    await fc.assert(
       fc.property(fc.ipV6(), fc.integer({ min: 1, max: 65_535 }), (ip, port) => {
         const { host } = new URL(`ws://[${ip}]:${port === 80 ? 81 : port}`);
         expect(parse(`[${ip}]:${port === 80 ? 81 : port}`)).toBe(host);

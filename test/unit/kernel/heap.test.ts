@@ -4,9 +4,9 @@ import { fc } from "../../support/seeded.ts";
 
 const isLess = (a: number, b: number): boolean => a < b;
 
-it("pops items in order under interleaved pushes and pops", () => {
+it("pops items in order under interleaved pushes and pops", async () => {
   const actions = fc.array(fc.option(fc.integer({ min: 0, max: 50 }), { nil: null }), { maxLength: 200 });
-  fc.assert(
+  await fc.assert(
     fc.property(actions, (list) => {
       const heap: number[] = [];
       const sorted: number[] = [];

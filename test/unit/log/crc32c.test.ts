@@ -25,8 +25,8 @@ describe("crc32c", () => {
     expect(crc32c(bytes, 0, bytes.length)).toBe(expected);
   });
 
-  it("matches the bitwise reference and can be computed incrementally", () => {
-    fc.assert(
+  it("matches the bitwise reference and can be computed incrementally", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), fc.nat(100), (bytes, cut) => {
         const at = Math.min(cut, bytes.length);
         const first = crc32c(bytes, 0, at);

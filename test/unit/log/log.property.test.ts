@@ -362,7 +362,7 @@ describe("a log on a disk that loses power", () => {
   const size = { minLength: 5, maxLength: 60, size: "max" } as const;
 
   it("retains acknowledged entries and invents none", async () => {
-    await fc.assert(fc.asyncProperty(fc.integer(), preallocateBytes, fc.array(command, size), playAll), {
+    await fc.assert(fc.property(fc.integer(), preallocateBytes, fc.array(command, size), playAll), {
       numRuns: someOf(200),
     });
   });
@@ -373,7 +373,7 @@ describe("a log on a disk that loses power", () => {
     const snapshot = { kind: "snapshot", at: 0, steps: Number.POSITIVE_INFINITY } as const;
     const decay = { kind: "rot", file: 422_372_791, at: 0, bit: 0, power: false } as const;
     const decayed: Command[] = [append, append, snapshot, { kind: "crash" }, decay];
-    await fc.assert(fc.asyncProperty(fc.integer(), preallocateBytes, fc.array(commandOrRot, size), playAll), {
+    await fc.assert(fc.property(fc.integer(), preallocateBytes, fc.array(commandOrRot, size), playAll), {
       numRuns: someOf(150),
       examples: [[-317_618_286, 0, decayed]],
     });

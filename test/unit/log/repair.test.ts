@@ -239,7 +239,7 @@ describe("a member with bit rot in one place", () => {
   it("retains its vote, and has either every acknowledged entry or the repair flag", async () => {
     const places = fc.record({ file: fc.nat(), at: fc.nat(), bit: fc.nat(7), power: fc.boolean() });
     await fc.assert(
-      fc.asyncProperty(places, async ({ file, at, bit, power }) => {
+      fc.property(places, async ({ file, at, bit, power }) => {
         const machine = await createFilledLog(12);
         const paths = machine.sim.paths();
         const path = paths[file % paths.length] as string;

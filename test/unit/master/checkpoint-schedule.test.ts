@@ -74,12 +74,12 @@ describe("a checkpoint is due", () => {
     expect(inStep.length).toBeGreaterThan(20);
   });
 
-  it("at the same entries for a replica that was restored at one of them", () => {
+  it("at the same entries for a replica that was restored at one of them", async () => {
     const entry = fc.record({
       bytes: fc.nat({ max: CHECKPOINT_BYTES / 2 }),
       events: fc.nat({ max: CHECKPOINT_EVENTS / 2 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(entry, { minLength: 5, maxLength: 60 }),
         fc.integer({ min: 1, max: 20 }),

@@ -15,9 +15,9 @@ import { isTerminal } from "../../../src/state/statuses.ts";
 import { fc } from "../../support/seeded.ts";
 import { clusterAfter, steps } from "../state/support/random-commands.ts";
 
-it("matches a full scan after each entry and after the state is replaced", () => {
+it("matches a full scan after each entry and after the state is replaced", async () => {
   const seen = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (all) => {
       const state = createClusterState();
       const counts = new ClusterCounts(asIndex(0));
@@ -53,8 +53,8 @@ it("matches a full scan after each entry and after the state is replaced", () =>
   }
 });
 
-it("counts each event once, and none from before the process started", () => {
-  const log = fc.sample(steps, { numRuns: 10, seed: 7 }).map((all) => clusterAfter(all).log);
+it("counts each event once, and none from before the process started", async () => {
+  const log = (await fc.sample(steps, { numRuns: 10, seed: 7 })).map((all) => clusterAfter(all).log);
   const counted = log.map((entries) => {
     const [fromStart, restarted, ended] = [
       new ClusterCounts(asIndex(0)),

@@ -170,10 +170,10 @@ describe("a regular expression", () => {
     expect(validateRegex("a".repeat(513), { memoryBytes: 1e9, programSize: 1e9 })).toContain("too large");
   });
 
-  it("agrees with JavaScript's engine on simple expressions", () => {
+  it("agrees with JavaScript's engine on simple expressions", async () => {
     const atom = fc.constantFrom("a", "b", "[ab]", "[^a]", ".", "(a|bb)", "a?", "b*", "(ab)+", "\\w", "a{2}");
     const text = fc.string({ unit: fc.constantFrom("a", "b", "c"), maxLength: 8 });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(atom, { minLength: 1, maxLength: 5 }), text, (atoms, value) => {
         const regex = atoms.join("");
         expect(matches(regex, value)).toBe(new RegExp(`^(?:${regex})$`, "u").test(value));

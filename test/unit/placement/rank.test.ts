@@ -77,7 +77,7 @@ test.each([
 
 test.each(["for", "forCertain"] as const)(
   "a shortlist gives each workload the agents that a ranking of all would: %s",
-  (method) => {
+  async (method) => {
     const sizes = fc.record({
       cpus: fc.constantFrom(4, 8),
       used: fc.nat(4),
@@ -90,7 +90,7 @@ test.each(["for", "forCertain"] as const)(
       count: fc.nat(6),
       replicas: fc.array(fc.nat(19), { maxLength: 9 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(sizes, { minLength: 1, maxLength: 20 }),
         fc.array(work),

@@ -49,9 +49,9 @@ const tasks = fc
   )
   .map(([text, more]) => needing(text, more));
 
-test("tasks can be selected as often as they are counted, and get exactly what they need and may use", () => {
+test("tasks can be selected as often as they are counted, and get exactly what they need and may use", async () => {
   let selections = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(tasks, rooms, fc.nat(99), (needs, all, percent) => {
       const { acceptedRoles = ["*", "eng"], reservationOwner, dynamicPorts: count = 0 } = needs;
       const allowed = [
@@ -81,8 +81,8 @@ test("tasks can be selected as often as they are counted, and get exactly what t
   expect(selections).toBeGreaterThan(200);
 });
 
-test("a task fits once what it misses is freed", () => {
-  fc.assert(
+test("a task fits once what it misses is freed", async () => {
+  await fc.assert(
     fc.property(tasks, rooms, ({ acceptedRoles: _, ...needs }, room) => {
       const missing = missingFrom(needs, room, () => [portResources([900, 901])]) ?? [];
       expect(missing.length === 0).toBe(fitsInto(needs, room));
@@ -108,10 +108,10 @@ test.each([
   expect(checkRoom(needs, res("cpus:1;mem:2;ports:[80-81]"))).toEqual(refusal);
 });
 
-test("the master and a framework leave the same reserve for free GPUs", () => {
+test("the master and a framework leave the same reserve for free GPUs", async () => {
   const total = res("cpus:8;mem:8;gpus:2");
   const amount = fc.integer({ min: 1, max: 8 });
-  fc.assert(
+  await fc.assert(
     fc.property(amount, amount, amount, fc.nat(2), fc.nat(2), (cpus, mem, needed, neededMem, gpus) => {
       const [needs, room] = [
         needing(`cpus:${needed};mem:${neededMem}`),

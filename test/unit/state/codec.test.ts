@@ -60,8 +60,8 @@ function plainBytes(value: unknown): unknown {
 }
 
 describe("an entry", () => {
-  it("round-trips with any message content", () => {
-    fc.assert(
+  it("round-trips with any message content", async () => {
+    await fc.assert(
       fc.property(wire, (policy) => {
         const entry = killOf(policy);
         const bytes = encodeEntry(entry, FORMAT_VERSION);
@@ -73,8 +73,8 @@ describe("an entry", () => {
     );
   });
 
-  it("has bytes that do not depend on what was packed before", () => {
-    fc.assert(
+  it("has bytes that do not depend on what was packed before", async () => {
+    await fc.assert(
       fc.property(wire, wire, (one, other) => {
         const first = encodeEntry(killOf(one), FORMAT_VERSION);
         encodeEntry(killOf(other), FORMAT_VERSION);
@@ -119,8 +119,8 @@ describe("an entry", () => {
     expect(decodeEntry(bytes)).toMatchObject({ ok: false, error: { kind: "malformed" } });
   });
 
-  it("never throws, whatever the bytes", () => {
-    fc.assert(
+  it("never throws, whatever the bytes", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         expect(typeof decodeEntry(bytes).ok).toBe("boolean");
         expect(typeof decodeSnapshot(bytes).ok).toBe("boolean");
@@ -128,9 +128,9 @@ describe("an entry", () => {
     );
   });
 
-  it("with corruption at any offset is decoded or rejected without throwing", () => {
+  it("with corruption at any offset is decoded or rejected without throwing", async () => {
     const bytes = encodeEntry(clusterAfter([]).log[1] ?? killOf({}), FORMAT_VERSION);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat({ max: bytes.length - 1 }), fc.nat({ max: 255 }), (at, byte) => {
         const damaged = bytes.slice();
         damaged[at] = byte;
@@ -142,8 +142,8 @@ describe("an entry", () => {
 });
 
 describe("a snapshot", () => {
-  it("round-trips to the same state and the same bytes", () => {
-    fc.assert(
+  it("round-trips to the same state and the same bytes", async () => {
+    await fc.assert(
       fc.property(steps, (all) => {
         const { state } = clusterAfter(all);
         const bytes = encodeSnapshot(state);

@@ -16,9 +16,9 @@ import { StarvationCheckingCluster } from "./support/starvation-cluster.ts";
 const timeout = fc.constantFrom(0, 1_000, 5_000, 30_000);
 
 describe("over every history", () => {
-  it("a framework without an offer for the configured time gets one it can use, and the invariants hold", () => {
+  it("a framework without an offer for the configured time gets one it can use, and the invariants hold", async () => {
     let served = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(steps, timeout, (all, afterMs) => {
         const cluster = new StarvationCheckingCluster(afterMs);
         clusterAfter(all, cluster);
@@ -29,8 +29,8 @@ describe("over every history", () => {
     expect(served).toBeGreaterThan(someOf(100));
   });
 
-  it("gives the same digest when it is replayed from the log's bytes, and from a snapshot at any point", () => {
-    fc.assert(
+  it("gives the same digest when it is replayed from the log's bytes, and from a snapshot at any point", async () => {
+    await fc.assert(
       fc.property(steps, timeout, fc.nat(), (all, afterMs, point) => {
         const whole = clusterAfter(all, new StarvationCheckingCluster(afterMs));
         const replayed = replay(undefined, whole.entries());
@@ -202,8 +202,8 @@ describe("a framework that has the largest share and wants most of an agent", ()
     expect(served.longestGap()).toBeLessThanOrEqual(TIMEOUT_MS + 2 * CYCLE_MS);
   });
 
-  it("is not starved by any combination or number of rivals", () => {
-    fc.assert(
+  it("is not starved by any combination or number of rivals", async () => {
+    await fc.assert(
       fc.property(
         fc.array(behaviors, { minLength: 1, maxLength: 8 }),
         fc.integer({ min: 1, max: 3 }),

@@ -117,8 +117,8 @@ describe("a policy change", () => {
 });
 
 describe("a log", () => {
-  it("contains all allocation inputs: every rebuilt state produces the offers that were logged next", () => {
-    fc.assert(
+  it("contains all allocation inputs: every rebuilt state produces the offers that were logged next", async () => {
+    await fc.assert(
       fc.property(steps, fc.array(policies, { minLength: 1, maxLength: 3 }), (all, settings) => {
         const cluster = new Cluster();
         const before = Math.ceil(all.length / settings.length);
@@ -165,8 +165,8 @@ describe("settings", () => {
     expect(policyChanges(OTHER, withChanges(DEFAULT_POLICY, changes))).toEqual({});
   });
 
-  it("are the same on a replica that reads the log, and in a state that was restored from a snapshot", () => {
-    fc.assert(
+  it("are the same on a replica that reads the log, and in a state that was restored from a snapshot", async () => {
+    await fc.assert(
       fc.property(fc.array(policies, { minLength: 1, maxLength: 4 }), (all) => {
         const cluster = new Cluster();
         for (const settings of all) cluster.setPolicy(settings as Partial<Policy>);

@@ -13,8 +13,8 @@ import { Cluster } from "./support/cluster.ts";
 import { clusterAfter, runStep, steps } from "./support/random-commands.ts";
 
 describe("every history", () => {
-  it("keeps the invariants after each command", () => {
-    fc.assert(
+  it("keeps the invariants after each command", async () => {
+    await fc.assert(
       fc.property(steps, (all) => {
         const cluster = clusterAfter(all);
         expect(cluster.state.eventCount).toBe(cluster.log.flatMap(({ events }) => events).length);
@@ -23,8 +23,8 @@ describe("every history", () => {
     );
   });
 
-  it("gives the same digest when it is replayed from the log's bytes", () => {
-    fc.assert(
+  it("gives the same digest when it is replayed from the log's bytes", async () => {
+    await fc.assert(
       fc.property(steps, (all) => {
         const cluster = clusterAfter(all);
         const replayed = replay(undefined, cluster.entries());
@@ -34,8 +34,8 @@ describe("every history", () => {
     );
   });
 
-  it("gives the same digest when it continues from a snapshot taken at any point", () => {
-    fc.assert(
+  it("gives the same digest when it continues from a snapshot taken at any point", async () => {
+    await fc.assert(
       fc.property(steps, fc.nat(), (all, point) => {
         const whole = clusterAfter(all);
         const cut = point % (all.length + 1);
@@ -50,8 +50,8 @@ describe("every history", () => {
     );
   });
 
-  it("gives the same digest on an Immer draft and leaves earlier states unchanged", () => {
-    fc.assert(
+  it("gives the same digest on an Immer draft and leaves earlier states unchanged", async () => {
+    await fc.assert(
       fc.property(steps, (all) => {
         const cluster = clusterAfter(all);
         const start = createClusterState();
@@ -64,8 +64,8 @@ describe("every history", () => {
     );
   });
 
-  it("is not changed by deciding: the same command decided twice gives the same events", () => {
-    fc.assert(
+  it("is not changed by deciding: the same command decided twice gives the same events", async () => {
+    await fc.assert(
       fc.property(steps, (all) => {
         const cluster = new Cluster();
         cluster.onDecide = (decideAgain, first) => {
@@ -81,9 +81,9 @@ describe("every history", () => {
     );
   });
 
-  it("produces no expiry events unless hasExpired is true", () => {
+  it("produces no expiry events unless hasExpired is true", async () => {
     const later = fc.nat({ max: 700_000 });
-    fc.assert(
+    await fc.assert(
       fc.property(steps, later, fc.option(fc.nat({ max: 10_000 })), (all, waitMs, offerTimeoutMs) => {
         const cluster = clusterAfter(all);
         cluster.now += waitMs;
@@ -96,8 +96,8 @@ describe("every history", () => {
     );
   });
 
-  it("never revives a task after its agent reported a terminal state", () => {
-    fc.assert(
+  it("never revives a task after its agent reported a terminal state", async () => {
+    await fc.assert(
       fc.property(steps, (all) => {
         const state = createClusterState();
         const ended = new Set<object>();

@@ -46,10 +46,10 @@ function withoutWallTimes(name: string, value: unknown): unknown {
   return typeof value === "bigint" ? String(value) : value;
 }
 
-it("wall-clock jumps in either direction affect no deadline", () => {
+it("wall-clock jumps in either direction affect no deadline", async () => {
   const day = 24 * 3_600_000;
   const jumps = fc.array(fc.integer({ min: -400 * day, max: 400 * day }), { minLength: 1, maxLength: 10 });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, jumps, (walk, some) => {
       expect(runHistory(walk, some)).toEqual(runHistory(walk, [0]));
     }),

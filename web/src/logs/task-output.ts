@@ -41,7 +41,7 @@ export function appendChunks(output: TaskOutput, chunks: readonly Chunk[], lines
   for (const { stream, offset, time, bytes } of chunks) {
     const hasGap = offset !== (offsets[stream] ?? offset);
     if (hasGap) partial[stream] = undefined;
-    for (let from = 0; from < bytes.length; ) {
+    for (let from = 0; from < bytes.length;) {
       const newline = bytes.indexOf(NEWLINE, from);
       const end = newline < 0 ? bytes.length : newline;
       const before = partial[stream];

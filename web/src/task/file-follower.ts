@@ -109,7 +109,7 @@ export class FileFollower {
       const { window } = this.#snapshot;
       if (window === null) return;
       match = findLastLine(window, term, above);
-      for (let end = window.start; match === null && end > this.#firstOffset && isActive(); ) {
+      for (let end = window.start; match === null && end > this.#firstOffset && isActive();) {
         const { size, bytes, from } = await this.#readRetained(end - READ_BYTES_MAX, end);
         const start = from + firstLineStart(bytes, from);
         const chunk = parseChunk(bytes.subarray(start - from), start);

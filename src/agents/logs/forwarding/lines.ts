@@ -9,7 +9,7 @@ const CARRIAGE_RETURN = 0x0d;
 /** Yields each line with the offset after it. Invalid UTF-8 becomes U+FFFD. */
 export function* readLines(fd: number, { offset, size }: Position, isFinal: boolean) {
   const buffer = Buffer.allocUnsafe(Math.min(size - offset, 2 * FORWARD_LINE_BYTES_MAX));
-  for (let from = offset, isLast = false; !isLast; ) {
+  for (let from = offset, isLast = false; !isLast;) {
     const bytes = buffer.subarray(0, readSync(fd, buffer, 0, Math.min(buffer.length, size - from), from));
     isLast = bytes.length < buffer.length || from + bytes.length >= size;
     let at = 0;

@@ -9,7 +9,6 @@ import type { LogCollector } from "../../../contract/task-logs.ts";
 import { OutgoingClient } from "../../../http/outgoing/client.ts";
 import { retryAfterMsOf } from "../../../http/outgoing/retry-after.ts";
 import { fieldsAt } from "../../../kernel/declarations/encoded-fields.ts";
-import { groupBy } from "../../../kernel/lists.ts";
 import type { Logger } from "../../../kernel/ports.ts";
 import { OTLP_RESPONSE_BYTES_MAX } from "./limits.ts";
 import type { Exporter, Failure, LogRecord } from "./model.ts";
@@ -114,7 +113,7 @@ function encodeRequest(records: readonly LogRecord[]): Uint8Array {
     message(FIELDS.body, () => string(text));
     message(FIELDS.recordAttributes, () => keyValue("log.iostream", stream));
   }
-  for (const [resource, group] of groupBy(records, (each) => each.resource))
+  for (const [resource, group] of Map.groupBy(records, (each) => each.resource))
     message(FIELDS.resourceLogs, () => {
       message(FIELDS.resource, () => {
         for (const [key, value] of Object.entries(resource)) message(1, () => keyValue(key, value));

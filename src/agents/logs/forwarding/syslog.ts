@@ -8,7 +8,6 @@ import type { LogCollector } from "../../../contract/task-logs.ts";
 import { connectionError } from "../../../http/outgoing/errors.ts";
 import { hostnameOf } from "../../../http/outgoing/proxy.ts";
 import { loadTrustStore } from "../../../http/outgoing/trust-store.ts";
-import { groupBy } from "../../../kernel/lists.ts";
 import type { Clock } from "../../../kernel/ports.ts";
 import { SYSLOG_LINGER_MS, SYSLOG_MESSAGE_BYTES_MAX } from "./limits.ts";
 import { characterStart } from "./lines.ts";
@@ -68,7 +67,7 @@ async function deliver(socket: Socket, messages: string, clock: Clock): Promise<
 
 function encodeMessages(records: readonly LogRecord[]): string {
   const frames: string[] = [];
-  for (const [resource, group] of groupBy(records, (each) => each.resource)) {
+  for (const [resource, group] of Map.groupBy(records, (each) => each.resource)) {
     const { origin, data } = encodeResource(resource);
     let [header, headerBytes, previous] = ["", 0, { stream: "", timeMs: 0 }];
     for (const record of group) {
@@ -108,7 +107,7 @@ function escapeControls(text: string): string {
 function split(text: string, bytesMax: number): readonly string[] {
   if (Buffer.byteLength(text) <= bytesMax) return [text];
   const parts: string[] = [];
-  for (let rest = Buffer.from(text); rest.length > 0; ) {
+  for (let rest = Buffer.from(text); rest.length > 0;) {
     const end = characterStart(rest, bytesMax);
     parts.push(rest.toString("utf8", 0, end));
     rest = rest.subarray(end);

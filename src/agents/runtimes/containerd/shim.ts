@@ -101,7 +101,7 @@ function exchange(address: string, request: Uint8Array): Promise<Uint8Array> {
     );
     socket.on("error", reject);
     socket.on("close", () => reject(new Error("the shim closed the connection")));
-    socket.on("data", (chunk) => {
+    socket.on("data", (chunk: Buffer) => {
       chunks.push(chunk);
       const bytes = Buffer.concat(chunks);
       const length = bytes.length < HEADER_BYTES ? 0 : bytes.readUInt32BE(0);

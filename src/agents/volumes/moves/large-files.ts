@@ -131,7 +131,7 @@ async function writeBlocks(socket: Duplex, copy: FileHandle, key: KeyObject): Pr
     if (!digestOf(key, bytes).equals(header.subarray(2 * COUNT_BYTES)))
       throw new Error("a block arrived damaged");
     // A write is short if the disk is full, and only the next one reports that.
-    for (let done = 0; done < length; )
+    for (let done = 0; done < length;)
       done += (await copy.write(bytes, done, length - done, index * BLOCK_BYTES + done)).bytesWritten;
   }
 }

@@ -1,7 +1,6 @@
 // The supervisor's part of a move: it stops the users of frozen volumes, and lists the moves for the mover. That list is
 // an effect, so the mover never reports what is not checkpointed.
 
-import { groupBy } from "../../../kernel/lists.ts";
 import type { MovePhase } from "../../../kernel/volumes/moves.ts";
 import type { VolumeRecord } from "../../checkpoints/records.ts";
 import { type Core, emitEffect } from "../../supervisor/core.ts";
@@ -19,7 +18,9 @@ export function checkMoves(core: Core): void {
   );
   for (const { path, move } of records.filter(isFrozen))
     stopUsers(core, [...core.containers.values()], { path, name: move?.name ?? "" });
-  const moves = [...groupBy(records, ({ move }) => move?.id).values()].flatMap((each) => toMove(core, each));
+  const moves = [...Map.groupBy(records, ({ move }) => move?.id).values()].flatMap((each) =>
+    toMove(core, each),
+  );
   emitEffect(core, { do: "advance-moves", moves });
   if (moves.length > 0) core.deadlines.set("moves:", core.now.monotonicMs + MOVE_CHECK_MS);
 }

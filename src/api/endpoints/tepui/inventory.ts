@@ -12,7 +12,6 @@ import { messageTypes } from "../../../contract/message-types.ts";
 import { withoutSecrets } from "../../../contract/redact-secrets.ts";
 import type { ExecutorInfo } from "../../../contract/types.ts";
 import { type AgentId, asId, type FrameworkId, type OfferId } from "../../../kernel/ids.ts";
-import { groupBy } from "../../../kernel/lists.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
 import { agentTotal } from "../../../state/agent-resources.ts";
 import type { Agent, ClusterState, Framework, Offer, Task } from "../../../state/model.ts";
@@ -72,7 +71,7 @@ function inventoryOf(
     .flatMap((id) => state.agents.get(asId<AgentId>(id)) ?? [])
     .filter(({ connection }) => connection.kind !== "unreachable");
   const tasks = agents.length === 0 ? [] : [...framework.tasks.values()];
-  const finished = groupBy(
+  const finished = Map.groupBy(
     tasks.filter((task) => task.state === "TASK_FINISHED" && task.launchedAt > since),
     ({ agentId }) => agentId,
   );

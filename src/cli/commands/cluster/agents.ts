@@ -6,7 +6,6 @@ import { DRAINS_PATH, type DrainStatus, isPreparing, waitText } from "../../../k
 import { GPU_TYPE_ATTRIBUTE } from "../../../kernel/agents/gpu-type.ts";
 import { agentName, declaredName } from "../../../kernel/agents/name.ts";
 import { GATE_TEXTS } from "../../../kernel/agents/oversubscription.ts";
-import { groupBy } from "../../../kernel/lists.ts";
 import { clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
@@ -140,7 +139,7 @@ async function fetchAgents(flags: OperatorFlags): Promise<AgentsState> {
 
 async function fetchWithTasks(flags: OperatorFlags) {
   const { slaves, frameworks } = await fetchAgents(flags);
-  const byAgent = groupBy(
+  const byAgent = Map.groupBy(
     frameworks.flatMap(({ tasks }) => tasks),
     ({ slave_id }) => slave_id,
   );

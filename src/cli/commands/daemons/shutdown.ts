@@ -41,7 +41,7 @@ function isResolving(): boolean {
 
 /**
  * `process.exit` joins all threads, and one in getaddrinfo(3) blocks until the resolver gives up. Replacing the process ends them
- * at once; before Node 22.15 only a signal does. The listener runs last, after the logger has flushed.
+ * at once, and so does a signal. The listener runs last, after the logger has flushed.
  */
 function exitWithoutJoining(): never {
   process.once("exit", () => {

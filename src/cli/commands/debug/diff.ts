@@ -3,7 +3,6 @@ import { diffSummaries, formatDifference, summarizeState } from "../../../debugg
 import { formatFieldChange } from "../../../frameworks/shared/definitions/diff-fields.ts";
 import { eventLine, type TimelineLine } from "../../../host/format/timeline-lines.ts";
 import { findChangedDefinitions, TABLES } from "../../../host/log-tools/debug-views.ts";
-import { groupBy } from "../../../kernel/lists.ts";
 import { fetchTimeline } from "../../client/timeline.ts";
 import { type DebugSession, queryView, type Reply, resolvePosition, splitArguments } from "./session.ts";
 
@@ -17,7 +16,7 @@ export async function diffPositions(session: DebugSession, rest: string): Promis
   const summaryAt = (index: number) => log.readState(index, (state) => summarizeState(state, TABLES));
   const differences = diffSummaries(await summaryAt(from), await summaryAt(to));
   const changes = await changesBetween(session, Math.min(from, to), Math.max(from, to));
-  const bySubject = groupBy(changes, ({ subject }) => `${subject.type} ${subject.id}`);
+  const bySubject = Map.groupBy(changes, ({ subject }) => `${subject.type} ${subject.id}`);
   const definitions = (await findChangedDefinitions(log, from, to)).map(({ subject, fields }) => {
     const own = bySubject.get(`${subject.type} ${subject.id}`) ?? [];
     return { subject, fields, by: [...new Set(own.flatMap(({ by }) => by ?? []))] };

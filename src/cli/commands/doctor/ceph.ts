@@ -3,7 +3,6 @@
 import type { CephInfo } from "../../../contract/named-volumes.ts";
 import { type Finding, finding, listNames } from "../../../host/doctor/finding.ts";
 import { shownName } from "../../../kernel/agents/name.ts";
-import { groupBy } from "../../../kernel/lists.ts";
 import type { Result } from "../../../kernel/result.ts";
 import { poolSpaceText } from "../../../kernel/volumes/rbd.ts";
 import { describeOrphans, ORPHANS_ADVICE } from "../../output/ceph-orphans.ts";
@@ -21,14 +20,15 @@ export async function checkCeph(
   ) as Partial<CephInfo>;
   if (config == null) return [];
   const checked = await read("/tepui/v1/ceph?check=true&orphans=true");
-  const deletions = [...groupBy(pendingDeletions, ({ problem }) => problem)].flatMap(([problem, group]) =>
-    problem === undefined
-      ? []
-      : finding(
-          "volumes",
-          "warning",
-          `cannot delete the Ceph images ${listNames(group.map(({ image }) => image))}: ${problem}`,
-        ),
+  const deletions = [...Map.groupBy(pendingDeletions, ({ problem }) => problem)].flatMap(
+    ([problem, group]) =>
+      problem === undefined
+        ? []
+        : finding(
+            "volumes",
+            "warning",
+            `cannot delete the Ceph images ${listNames(group.map(({ image }) => image))}: ${problem}`,
+          ),
   );
   if (!checked.ok)
     return [finding("volumes", "skipped", `cannot check the Ceph pool: ${checked.error}`), ...deletions];

@@ -3,7 +3,6 @@ import { Argument, Command, InvalidArgumentError } from "commander";
 import type { Finding, Status } from "../../../host/doctor/finding.ts";
 import type { DoctorReport } from "../../../host/doctor/problems.ts";
 import { EXIT } from "../../../host/exit-codes.ts";
-import { groupBy } from "../../../kernel/lists.ts";
 import { jsonSetting, servicesSetting } from "../../flags/client-settings.ts";
 import { mastersSetting } from "../../flags/common-settings.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
@@ -162,7 +161,7 @@ function inScope(
   findings: readonly Finding[],
 ): readonly (Finding & { readonly scope: Scope })[] {
   const unique = new Map(findings.map((each) => [`${each.check} ${each.message}`, { scope, ...each }]));
-  return [...groupBy([...unique.values()], ({ check }) => check).values()].flat();
+  return [...Map.groupBy([...unique.values()], ({ check }) => check).values()].flat();
 }
 
 function formatFinding({ check, status, message, fix, commands = [] }: Finding): readonly string[] {

@@ -10,7 +10,6 @@ import {
 } from "../../../host/doctor/finding.ts";
 import { parseAddressOrThrow } from "../../../host/net/tcp-network.ts";
 import { isLocalMachine } from "../../../host/setup/machines.ts";
-import { groupBy } from "../../../kernel/lists.ts";
 import type { Result } from "../../../kernel/result.ts";
 import type { MasterStatus } from "../../client/master-status.ts";
 import { toAgentAccessConfig } from "../daemons/auth-settings.ts";
@@ -66,7 +65,7 @@ function machineOf(text: string): string {
 
 function checkMasters({ members }: ProductionReport): readonly Finding[] {
   const voters = members.filter(({ kind }) => kind === "voter");
-  const machines = groupBy(voters, ({ apiAddress }) => machineOf(apiAddress));
+  const machines = Map.groupBy(voters, ({ apiAddress }) => machineOf(apiAddress));
   const sharing = [...machines.values()].filter((group) => group.length > 1).flat();
   const ids = sharing.map(({ id }) => id);
   const findings = [

@@ -1,6 +1,5 @@
 // Reports the tokens of namespaces that an earlier release gave a principal that others have too.
 import { type Finding, finding, listNames } from "../../../host/doctor/finding.ts";
-import { groupBy } from "../../../kernel/lists.ts";
 import { namespacePrincipal, namespacesOfOwner } from "../../../kernel/namespaced-names.ts";
 import type { Result } from "../../../kernel/result.ts";
 import { BUILT_IN } from "../../../state/upgrade/token-principals.ts";
@@ -18,9 +17,9 @@ export function checkTokenPrincipals(listing: Result<string, string>): readonly 
     readonly tokens?: readonly ListedToken[];
   };
   const colliding = tokens.filter(({ collidesWith }) => collidesWith !== undefined);
-  return [...groupBy(colliding, ({ namespace, principal }) => `${namespace} ${principal}`).values()].flatMap(
-    (group) => group.slice(0, 1).map((first) => collisionFinding(first, group)),
-  );
+  return [
+    ...Map.groupBy(colliding, ({ namespace, principal }) => `${namespace} ${principal}`).values(),
+  ].flatMap((group) => group.slice(0, 1).map((first) => collisionFinding(first, group)));
 }
 
 function collisionFinding(

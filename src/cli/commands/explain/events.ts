@@ -109,7 +109,7 @@ async function follow(
   start: number,
   flags: EventsFlags,
 ): Promise<never> {
-  for (let printed = start, lastError = ""; ; ) {
+  for (let printed = start, lastError = ""; ;) {
     await sleep(EVENTS_POLL_MS);
     try {
       const { lines, index } = await fetchTimeline(history.get, { ...filter, from: `${printed + 1}` });

@@ -61,7 +61,7 @@ async function show(search: string | undefined, flags: QueueFlags): Promise<void
 
 /** The masters limit the rows of one response. */
 async function fetchRows(history: HistoryClient, query: Query, limit: number): Promise<QueuePage> {
-  for (let rows: readonly QueueRow[] = []; ; ) {
+  for (let rows: readonly QueueRow[] = []; ;) {
     const page = (await history.get("queue", {
       ...query,
       offset: `${rows.length}`,

@@ -82,7 +82,7 @@ export async function reportWaitingReason(
   latest: () => RunView,
   printed?: string,
 ): Promise<void> {
-  for (let lastPrinted = printed; ; ) {
+  for (let lastPrinted = printed; ;) {
     await sleep(REASON_POLL_MS, undefined, { ref: false });
     const { status, counts, completedAt } = latest();
     if (completedAt !== null) return;

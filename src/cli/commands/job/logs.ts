@@ -3,7 +3,6 @@
 import { type Command, InvalidArgumentError } from "commander";
 import { parseTaskId } from "../../../frameworks/jobs/core/step.ts";
 import { jobName } from "../../../kernel/built-in/task-ids.ts";
-import { groupBy } from "../../../kernel/lists.ts";
 import {
   JOBS_FRAMEWORK,
   type JobView,
@@ -178,6 +177,6 @@ export function tasksOfRun(
 
 /** Sorts tasks by their run, index and attempt. */
 export function inRunOrder(job: string, tasks: readonly ClusterTask[]): readonly ClusterTask[] {
-  const runs = groupBy(tasks, ({ id }) => parseTaskId(id)?.runId ?? "");
+  const runs = Map.groupBy(tasks, ({ id }) => parseTaskId(id)?.runId ?? "");
   return [...runs.keys()].sort().flatMap((run) => tasksOfRun(job, run, runs.get(run) ?? []));
 }

@@ -2,7 +2,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command } from "commander";
 import { errorMessage } from "../../../kernel/errors.ts";
-import { groupBy } from "../../../kernel/lists.ts";
 import { queryAgent } from "../../client/agents.ts";
 import { clusterTarget } from "../../client/masters.ts";
 import { isPodTask } from "../../client/pod-tasks.ts";
@@ -190,7 +189,7 @@ export function usageTable(usage: readonly TaskUsage[]): readonly Line[] {
 
 /** Sums the measured tasks of each service. Empty if there are none. */
 export function servicesTable(usage: readonly TaskUsage[]): readonly Line[] {
-  const byService = groupBy(
+  const byService = Map.groupBy(
     usage.filter(({ cpus }) => cpus !== null),
     ({ id, framework }) => servicePathOf(id, framework),
   );

@@ -3,7 +3,6 @@ import { Command } from "commander";
 import type { ProcessVersion, UpgradeView } from "../../../contract/calls/upgrade.ts";
 import { listNames } from "../../../host/doctor/finding.ts";
 import { buildVersion } from "../../../host/version.ts";
-import { groupBy } from "../../../kernel/lists.ts";
 import {
   AUTOMATIC_FORMAT_MAX,
   FORMAT_VERSION,
@@ -78,8 +77,8 @@ async function check(flags: CheckFlags): Promise<void> {
 }
 
 function versionTable(processes: readonly ProcessVersion[]): readonly Line[] {
-  const rows = [...groupBy(processes, ({ kind }) => kind)].flatMap(([kind, ofKind]) =>
-    [...groupBy(ofKind, ({ version }) => version)].map(([version, group]) => {
+  const rows = [...Map.groupBy(processes, ({ kind }) => kind)].flatMap(([kind, ofKind]) =>
+    [...Map.groupBy(ofKind, ({ version }) => version)].map(([version, group]) => {
       const [release = "no response", commit = "-"] = version?.split("+") ?? [];
       return [kind, release, commit, listNames(group.map(({ name }) => name))];
     }),

@@ -118,7 +118,7 @@ async function findOrPull({ call, options, output }: Build, name: string): Promi
 
 async function loadResult({ call, options, builder }: Build): Promise<ImageInfo> {
   for await (const entry of builder.read(RESULT_PATH)) {
-    const archive = Readable.from(entry, { objectMode: false });
+    const archive = Readable.from(entry.content, { objectMode: false });
     const [added] = await call.engine.images.client.load(archive, { ...scopeOf(call), tags: options.tags });
     if (added !== undefined) return added.image;
   }

@@ -2,8 +2,8 @@
 // network, quota and workload policy apply to the build's commands.
 
 import type { Readable } from "node:stream";
-import type { ReadEntry } from "tar";
 import { USER_NAMESPACES_PROFILE } from "../../../contract/container-options/types.ts";
+import { type TarItem, tarEntries } from "../../../contract/images/tar-reader.ts";
 import type { PathStat } from "../../../contract/layers/api.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { readArchive, statPath, writeArchive } from "../../sdk/agent/index.ts";
@@ -18,7 +18,7 @@ import { readLines } from "../streams/log-lines.ts";
 import { sourceOf } from "../streams/output.ts";
 import { randomId } from "../volumes/request.ts";
 import { BUILD_DIRECTORY, SCRIPT_PATH } from "./script.ts";
-import { archiveOf, entriesOf } from "./tar.ts";
+import { archiveOf } from "./tar.ts";
 
 const IMAGE_ADVICE =
   ". An operator can select an image that the agents can pull with `tepui services --docker-builder-image`";
@@ -27,7 +27,7 @@ export interface Builder {
   /** About the options that the container does not honor. */
   readonly warnings: readonly string[];
   stat(path: string): Promise<PathStat>;
-  read(path: string): AsyncGenerator<ReadEntry>;
+  read(path: string): AsyncGenerator<TarItem>;
   /** Creates a directory below BUILD_DIRECTORY and extracts the archive there. */
   extract(directory: string, archive: Readable): Promise<void>;
   /** @param files by their paths in BUILD_DIRECTORY */
@@ -109,7 +109,7 @@ async function connect(call: Call, layer: string): Promise<Omit<Builder, "warnin
     write,
     stat: (path) => statPath(client, agent, { layer, path }),
     async *read(path) {
-      yield* entriesOf(await readArchive(client, agent, { layer, path }, signal));
+      yield* tarEntries(await readArchive(client, agent, { layer, path }, signal));
     },
     async extract(path, archive) {
       await write({ [`${path.slice(BUILD_DIRECTORY.length + 1)}/`]: "" });

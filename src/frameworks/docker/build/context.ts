@@ -1,5 +1,6 @@
 // Reads a build's context after the builder's agent has validated and extracted it.
 import { createHash } from "node:crypto";
+import { buffer } from "node:stream/consumers";
 import { EngineError } from "../http/errors.ts";
 import { hasStatus } from "../images/catalog.ts";
 import type { Builder } from "./builder.ts";
@@ -28,7 +29,7 @@ export async function readDockerfile(builder: Builder, name: string | undefined)
           413,
           `the Dockerfile is larger than ${DOCKERFILE_BYTES_MAX} bytes (DOCKERFILE_BYTES_MAX)`,
         );
-      const text = (await entry.concat()).toString();
+      const text = (await buffer(entry.content)).toString();
       if (text.trim() === "") throw new EngineError(400, `the Dockerfile (${candidate}) cannot be empty`);
       return text;
     }
@@ -55,8 +56,8 @@ export async function summarizeContext(builder: Builder): Promise<ContextSummary
     const path = entry.path.slice(entry.path.indexOf("/") + 1);
     const hash = createHash("sha256").update(JSON.stringify([path, entry.type, entry.mode, entry.linkpath]));
     const isIgnoreFile = path === ".dockerignore";
-    for await (const chunk of entry)
-      hash.update(isIgnoreFile ? chunk.toString().replace(RANDOM_DOCKERFILE, "") : chunk);
+    for await (const chunk of entry.content)
+      hash.update(isIgnoreFile ? Buffer.from(chunk).toString().replace(RANDOM_DOCKERFILE, "") : chunk);
     if (path.replace(RANDOM_DOCKERFILE, "") !== "") sum += BigInt(`0x${hash.digest("hex")}`);
     hasIgnoreFile ||= isIgnoreFile;
   }

@@ -11,7 +11,8 @@ import {
   performServerHandshake,
   type ServerHttp2Stream,
 } from "node:http2";
-import { Duplex, PassThrough, type Readable } from "node:stream";
+import { Duplex, PassThrough, type Readable, type Writable } from "node:stream";
+import type { ReadableWritablePair } from "node:stream/web";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { GRPC_CALLS_MAX, GRPC_MESSAGE_BYTES_MAX, GRPC_WINDOW_BYTES } from "./limits.ts";
 import { Message } from "./protobuf.ts";
@@ -101,9 +102,14 @@ function headersOf(raw: readonly string[]): IncomingHttpHeaders {
   return Object.fromEntries(headers);
 }
 
+/** Node accepts a pair of its own streams, but its type declarations list only a pair of web streams. */
+export function duplexOf(readable: Readable, writable: Writable): Duplex {
+  return Duplex.from({ readable, writable } as unknown as ReadableWritablePair);
+}
+
 /** Given a socket, HTTP/2 would read from its handle, past the socket's buffer and its listeners. */
 function plain(connection: Duplex): Duplex {
-  return Duplex.from({ readable: connection, writable: connection }).on("error", () => undefined);
+  return duplexOf(connection, connection).on("error", () => undefined);
 }
 
 function bind<Session extends Http2Session>(session: Session, connection: Duplex): Session {

@@ -1,10 +1,10 @@
 // A session is a gRPC connection in the opposite direction, on which BuildKit asks the client for files, secrets and
 // credentials. The engine responds to the calls about base images itself.
 import type { OutgoingHttpHeaders } from "node:http2";
-import { Duplex, Readable, Writable } from "node:stream";
+import { type Duplex, Readable, Writable } from "node:stream";
 import { type Credentials, STORE } from "./base-images.ts";
 import type { Builder } from "./builders.ts";
-import { CONTENT, CONTROL, frame, open, type Rpc, responsesOf, serveOver } from "./grpc.ts";
+import { CONTENT, CONTROL, duplexOf, frame, open, type Rpc, responsesOf, serveOver } from "./grpc.ts";
 import { encode } from "./protobuf.ts";
 
 export const SESSION_HEADER_PREFIX = "x-docker-expose-session-";
@@ -42,6 +42,6 @@ function connectionOf({ channel }: Builder, { headers, signal }: SessionClient):
     writev: (writes, done) =>
       void stream.write(frame(encode([[1, Buffer.concat(writes.map(({ chunk }) => chunk))]])), done),
   });
-  const connection = Duplex.from({ readable: Readable.from(received(), { objectMode: false }), writable });
+  const connection = duplexOf(Readable.from(received(), { objectMode: false }), writable);
   return connection.once("close", () => stream.destroy());
 }

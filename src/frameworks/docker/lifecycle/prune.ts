@@ -1,5 +1,4 @@
 // POST /containers/prune: removes the stopped containers that match the filters.
-import { groupBy } from "../../../kernel/lists.ts";
 import { listLayers } from "../../sdk/agent/index.ts";
 import { isRunning } from "../containers/status.ts";
 import type { Engine } from "../engine.ts";
@@ -45,7 +44,7 @@ export async function pruneContainers({ engine, caller, query }: Call): Promise<
 
 /** Omits the layers of agents that do not respond. */
 async function layerSizes({ agents, agentClient }: Engine, containers: readonly Container[]) {
-  const agentIds = groupBy(containers, ({ layerAgentId }) => layerAgentId);
+  const agentIds = Map.groupBy(containers, ({ layerAgentId }) => layerAgentId);
   const holders = (await agents.list()).filter(({ id, isActive }) => isActive && agentIds.has(id));
   const listings = await Promise.all(
     holders.map(({ address }) => listLayers(agentClient, address, { withSize: true }).catch(() => [])),

@@ -56,7 +56,7 @@ export async function* readOutput(
   signal: AbortSignal,
 ): AsyncGenerator<OutputChunk> {
   let cursor: LogOffsets | undefined;
-  for (let graceMs = follow ? DOCKER_STREAM_GRACE_MS : 0; !signal.aborted; ) {
+  for (let graceMs = follow ? DOCKER_STREAM_GRACE_MS : 0; !signal.aborted;) {
     try {
       const start = cursor ?? {
         ...from,

@@ -21,7 +21,7 @@ export async function sendLogs(call: Call, service: Service, taskId?: string): P
   response.setHeader("Content-Type", streamContentType(hasTerminal(service), call.version));
   reportUnconfirmedAccess(response, hasTerminal(service));
   response.flushHeaders();
-  for (let current: Service | undefined = service; current !== undefined && !signal.aborted; ) {
+  for (let current: Service | undefined = service; current !== undefined && !signal.aborted;) {
     tasks = tasksOf(current).filter(({ id }) => taskId === undefined || id === taskId);
     for (const task of tasks) {
       if (readers.has(task.id) || !(LIVE_STATES.has(task.state) || ENDED_STATES.has(task.state))) continue;

@@ -1,5 +1,4 @@
 // GET /system/df: the disk space of the namespace's images, containers and volumes.
-import { groupBy } from "../../../kernel/lists.ts";
 import { sizesOf } from "../containers/list.ts";
 import { summaryView } from "../containers/views.ts";
 import { EngineError } from "../http/errors.ts";
@@ -33,7 +32,7 @@ function visibleContainers({ engine, caller }: Call) {
 /** The catalog does not record which layers images share, so each image counts in full. */
 async function images(call: Call): Promise<object> {
   const all = await call.engine.images.client.list({ namespace: call.caller.namespace });
-  const users = groupBy(visibleContainers(call), ({ definition }) => definition.imageId);
+  const users = Map.groupBy(visibleContainers(call), ({ definition }) => definition.imageId);
   return {
     LayersSize: all.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0),
     Images: all.map((image) => ({

@@ -1,7 +1,6 @@
 // Handlers for Metronome's REST API.
 
 import { isObject } from "../../../kernel/is-object.ts";
-import { groupBy } from "../../../kernel/lists.ts";
 import { ok, type Result } from "../../../kernel/result.ts";
 import { errorReply, json, message, type Reply } from "../../shared/api/reply.ts";
 import { type ApiRequest, bodyOf, queryFlag } from "../../shared/api/request.ts";
@@ -220,7 +219,7 @@ function hasTasks(request: ApiRequest): boolean {
 export function getQueue(jobs: RunningJobs): Reply {
   const { runs, waiting } = jobs.state();
   const unstarted = [...waiting].flatMap((id) => runs.get(id) ?? []).filter(({ tasks }) => tasks.size === 0);
-  const byJob = groupBy(unstarted, ({ run }) => run.jobId);
+  const byJob = Map.groupBy(unstarted, ({ run }) => run.jobId);
   return json([...byJob].map(([jobId, own]) => ({ jobId, runs: own.map(({ run }) => ({ runId: run.id })) })));
 }
 

@@ -3,7 +3,6 @@
 import { taskEndOf, withEnd } from "../../../kernel/declarations/launch-failure.ts";
 import { readTaskLabel } from "../../../kernel/declarations/task-labels.ts";
 import { CREATOR_LABEL } from "../../../kernel/declarations/workload.ts";
-import { groupBy } from "../../../kernel/lists.ts";
 import { parseTimestamp } from "../../../kernel/timestamps.ts";
 import { withSkew } from "../../runtime/steady-time.ts";
 import {
@@ -74,7 +73,7 @@ export function adopt(step: Step, { tasks, finished = [] }: Survivors, idBase: n
     const parsed = parseTaskId(task.info.task_id.value);
     return parsed === undefined ? [] : [{ ...task, ...parsed }];
   });
-  for (const [runId, ofRun] of groupBy(attempts, (each) => each.runId)) {
+  for (const [runId, ofRun] of Map.groupBy(attempts, (each) => each.runId)) {
     const [first] = ofRun;
     const job = first && jobOfSurvivor(step.state, first);
     const known = step.state.runs.get(runId);

@@ -7,7 +7,7 @@ import { type VolumeListing, VolumePlacement } from "../../../contract/named-vol
 import type { Offer, OfferOperation } from "../../../contract/types.ts";
 import type { Address } from "../../../kernel/address.ts";
 import { assert } from "../../../kernel/assert.ts";
-import { groupBy, maxOf, pushAll } from "../../../kernel/lists.ts";
+import { maxOf, pushAll } from "../../../kernel/lists.ts";
 import { matchRegex } from "../../../placement/constraints/regex.ts";
 import type { Loads } from "../../../placement/load.ts";
 import { type Candidate, placeOnBest } from "../../../placement/rank.ts";
@@ -79,7 +79,7 @@ export function handleOffers(step: Step, offers: readonly Offer[], listing?: Vol
       step.state.offerControl.onProgress(offer.allocation_info?.role ?? "*", step.nowMs);
   }
   const unused = available.filter(({ operations }) => operations.length === 0);
-  for (const [seconds, plans] of groupBy(unused, secondsOf))
+  for (const [seconds, plans] of Map.groupBy(unused, secondsOf))
     step.actions.push({
       kind: "decline",
       offerIds: plans.map(({ offer }) => offer.id.value),
@@ -91,7 +91,7 @@ export function handleOffers(step: Step, offers: readonly Offer[], listing?: Vol
 /** @returns true if the launch limit per step was reached, so the offers may still fit more tasks */
 function launchAll(step: Step, available: readonly OfferPlan[], listing: VolumeListing | undefined): boolean {
   const volumes = new VolumePlacement(listing);
-  const byRun = groupBy(available, ({ offer }) => offer.demand_id);
+  const byRun = Map.groupBy(available, ({ offer }) => offer.demand_id);
   const ordinary = byRun.get(undefined) ?? [];
   const loads = loadsOf(available.map(({ offer }) => offer));
   const shortlist = new Shortlist(ordinary, loads);

@@ -73,7 +73,7 @@ function isHourly(cron: string): boolean {
 /** Follows elapsed time, one UTC offset transition at a time. */
 function nextHourly(matchAfter: CronMatcher, zone: TimeZone, afterMs: number): number | undefined {
   let localMs = matchAfter(zone.toLocal(afterMs));
-  for (let after = afterMs; localMs !== undefined; ) {
+  for (let after = afterMs; localMs !== undefined;) {
     const at = localMs - zone.offsetAt(after);
     const transition = zone.findTransition(after, at);
     if (transition === undefined) return at;

@@ -1,6 +1,5 @@
 // States the PodDisruptionBudgets to the masters, whose drains, volume moves and preemption then keep them.
 
-import { groupBy } from "../../../kernel/lists.ts";
 import type { PlannedBudget } from "../../sdk/pure.ts";
 import { matchesLabels } from "../client/label-selectors.ts";
 import type { Pod, PodDisruptionBudget } from "../client/types.ts";
@@ -10,7 +9,7 @@ export function plannedBudgetsOf(
   budgets: readonly PodDisruptionBudget[],
   pods: ReadonlyMap<string, Pod>,
 ): readonly PlannedBudget[] {
-  const ready = groupBy(budgets.length === 0 ? [] : [...pods.values()].filter(isReady), namespaceOf);
+  const ready = Map.groupBy(budgets.length === 0 ? [] : [...pods.values()].filter(isReady), namespaceOf);
   return budgets.flatMap((budget) => {
     const { metadata, spec, status: { desiredHealthy = 0, expectedPods = 0 } = {} } = budget;
     // A minimum that no stop could keep counts as all pods but one.

@@ -2,7 +2,6 @@
 // because it usually works, and an update of the host's packages must not keep all nodes from starting.
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
-import { groupBy } from "../../../kernel/lists.ts";
 import type { ProgramName } from "../model.ts";
 import { PROGRAM_VERSION_TIMEOUT_MS } from "./limits.ts";
 
@@ -54,7 +53,7 @@ export async function readVersions<Name extends ProgramName>(
 /** Programs of one version share a message. */
 export function versionProblems(versions: Partial<Versions>): readonly VersionProblem[] {
   const productOf = (name: string) => (name === "containerd" ? "containerd" : "Kubernetes");
-  const groups = groupBy(Object.entries(versions), ([name, version]) => `${productOf(name)} ${version}`);
+  const groups = Map.groupBy(Object.entries(versions), ([name, version]) => `${productOf(name)} ${version}`);
   return [...groups.values()].flatMap((group) => {
     const [name = "", version = ""] = group[0] ?? [];
     const product = productOf(name);

@@ -1,5 +1,4 @@
 // Decides how the objects of a backup must change so that Kubernetes keeps the pods that run now, and starts no others.
-import { groupBy } from "../../../kernel/lists.ts";
 import type { Manifest, Pod } from "../client/types.ts";
 import { hasRole, keyOf, prefixOf, type StoredObject } from "./objects.ts";
 
@@ -67,7 +66,7 @@ export function mergePods(backup: Backup, reports: NodeReports): Changes {
       !reports.silent.has(spec?.nodeName ?? "") &&
       !reported.has(metadata.uid),
   );
-  const vacancies = groupBy(
+  const vacancies = Map.groupBy(
     deleted
       .map(([, pod]) => pod)
       .filter((pod) => isActive(pod) && pod.metadata.ownerReferences !== undefined),

@@ -46,8 +46,7 @@ export type OfferConstraint = OfferConstraintSubject & OfferConstraintTest;
  * The value that a constraint tests: the agent's first attribute with the given name, or its hostname, region or zone.
  */
 export type OfferConstraintSubject =
-  | { readonly attribute: string }
-  | { readonly agent: "hostname" | "region" | "zone" };
+  { readonly attribute: string } | { readonly agent: "hostname" | "region" | "zone" };
 
 /**
  * The predicate of an offer constraint. Non-text attributes, such as numbers, pass every predicate except `exists`.

@@ -8,7 +8,7 @@ import type {
   SchedulerCallRequest,
   SchedulerCallRevive,
 } from "../../../contract/types.ts";
-import { groupBy, takeInTurns } from "../../../kernel/lists.ts";
+import { takeInTurns } from "../../../kernel/lists.ts";
 import type { Needs } from "../../../placement/needs.ts";
 import { canBeRevocable } from "../../../placement/resources/revocable.ts";
 import {
@@ -77,9 +77,9 @@ export function toRequestCall(
 function withinLimit(demands: readonly Demand[], firstRole: string): readonly Demand[] {
   if (demands.length <= DEMANDS_MAX) return demands;
   const teamOf = ({ role = firstRole }: Demand) => namespaceNameOf(role);
-  const parts = groupBy(takeInTurns(demands, DEMANDS_MAX, teamOf), teamOf);
+  const parts = Map.groupBy(takeInTurns(demands, DEMANDS_MAX, teamOf), teamOf);
   const taken = new Set(
-    [...groupBy(demands, teamOf)].flatMap(([team, own]) =>
+    [...Map.groupBy(demands, teamOf)].flatMap(([team, own]) =>
       takeInTurns(own, parts.get(team)?.length ?? 0, ({ owner }) => owner),
     ),
   );
@@ -114,7 +114,7 @@ function namespaceOf({ resources }: Request): string {
 /** The namespaces that have constraints, those with the longest first. */
 function namespacesByConstraints(requests: readonly Request[]): readonly string[] {
   const sizes = [
-    ...groupBy(
+    ...Map.groupBy(
       requests.filter((each) => !isPlain(each)),
       namespaceOf,
     ),

@@ -4,7 +4,6 @@ import { VolumePlacement } from "../../../contract/named-volumes.ts";
 import type { Offer, OfferOperation, TaskInfo, TaskStatus } from "../../../contract/types.ts";
 import { isAtNamespaceLimit, taskEndOf } from "../../../kernel/declarations/launch-failure.ts";
 import { toError } from "../../../kernel/errors.ts";
-import { groupBy } from "../../../kernel/lists.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
 import { FrameworkError } from "../errors.ts";
 import {
@@ -240,7 +239,7 @@ class TaskRun {
     this.pendingWarning.update(this.pending[0]?.request, unused, volumes);
     const calls = placements.map((placement) => this.launch(placement));
     const usualSeconds = this.refuseSeconds();
-    for (const [seconds, group] of groupBy(unused, (offer) => refuseSecondsFor(offer, usualSeconds)))
+    for (const [seconds, group] of Map.groupBy(unused, (offer) => refuseSecondsFor(offer, usualSeconds)))
       calls.push(this.framework.decline(group, seconds));
     for (const call of calls) this.failIfRejected(call);
     if (this.pending.length === 0) this.failIfRejected(this.framework.suppress());

@@ -256,13 +256,7 @@ export interface AppCommandCheck {
 }
 
 export type AppHealthCheckProtocol =
-  | "HTTP"
-  | "HTTPS"
-  | "TCP"
-  | "COMMAND"
-  | "MESOS_TCP"
-  | "MESOS_HTTP"
-  | "MESOS_HTTPS";
+  "HTTP" | "HTTPS" | "TCP" | "COMMAND" | "MESOS_TCP" | "MESOS_HTTP" | "MESOS_HTTPS";
 
 export type IpProtocol = "IPv4" | "IPv6";
 

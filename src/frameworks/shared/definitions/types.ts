@@ -83,11 +83,7 @@ export interface DockerContainer {
 }
 
 export type AppVolume =
-  | AppPersistentVolume
-  | AppExternalVolume
-  | AppSecretVolume
-  | AppHostVolume
-  | NamedVolume;
+  AppPersistentVolume | AppExternalVolume | AppSecretVolume | AppHostVolume | NamedVolume;
 
 /** A Tepui extension: a volume that lives on one agent or on Ceph, and outlives the service. */
 export interface NamedVolume {

@@ -3,7 +3,6 @@
 import { METRICS_AGENTS_CACHE_MS, METRICS_WORKLOADS_MAX } from "../../../contract/metrics/limits.ts";
 import { PROMETHEUS_TEXT, renderTable } from "../../../contract/metrics/table.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
-import { groupBy } from "../../../kernel/lists.ts";
 import type { Clock } from "../../../kernel/ports.ts";
 import type { ListedAgent } from "../../runtime/master-queries.ts";
 import { json, message, type Reply } from "../api/reply.ts";
@@ -52,7 +51,7 @@ function* rowsOf(sources: Sources, scope: RequestScope): Iterable<WorkloadRow> {
   const namespaces = scope.namespaces();
   for (const [kind, all] of Object.entries(sources.workloads())) {
     yield { labels: { kind }, values: { tepui_workloads_up: Number(all !== undefined) } };
-    const byNamespace = groupBy(
+    const byNamespace = Map.groupBy(
       visible(all, scope).filter(({ measure }) => measure !== undefined),
       (each) => each.scope?.namespace ?? namespaceOf(each.path, namespaces) ?? "",
     );

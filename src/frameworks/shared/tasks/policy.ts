@@ -10,7 +10,6 @@ import {
   type PolicyViolation,
   withoutImplied,
 } from "../../../contract/workload-policy/violation.ts";
-import { groupBy } from "../../../kernel/lists.ts";
 import { type Namespaces, namespaceOf } from "../definitions/namespaces.ts";
 import type { PathId, TaskDefinition } from "../definitions/types.ts";
 
@@ -86,7 +85,7 @@ export function checkDefinitionPolicy<Definition extends TaskDefinition>(
 /** For each namespace in which several definitions lack rules, the one command that allows them all. */
 export function commonGrants(violations: readonly (FieldViolation | undefined)[]): readonly string[] {
   const denied = violations.flatMap((each) => (each?.denials.length ? each : []));
-  return [...groupBy(denied, ({ namespace }) => namespace)].flatMap(([namespace, each]) => {
+  return [...Map.groupBy(denied, ({ namespace }) => namespace)].flatMap(([namespace, each]) => {
     const denials = each.flatMap((violation) => withoutImplied(violation.denials, "root"));
     return each.length > 1
       ? `To allow all ${each.length} definitions, ask ${grantRequest(namespace, denials)}`

@@ -8,7 +8,6 @@ import {
 import type { Inflate } from "../../../explain/stores/store-records.ts";
 import { isDocker } from "../../../kernel/built-in/frameworks.ts";
 import { familiarName, shortId } from "../../../kernel/images/short-names.ts";
-import { groupBy } from "../../../kernel/lists.ts";
 import { namespacesOfOwner } from "../../../kernel/namespaced-names.ts";
 import { withoutUploads } from "../../../state/images/catalog.ts";
 import type { ClusterState, Task } from "../../../state/model.ts";
@@ -65,7 +64,7 @@ function containerRow(container: ContainerRecord, task: Task | undefined) {
 
 export function projectRows(state: ClusterState, inflate: Inflate) {
   const members = containerRows(state, inflate).filter(({ projectId }) => projectId !== null);
-  return [...groupBy(members, ({ projectId }) => projectId ?? "")].map(([id, containers]) => {
+  return [...Map.groupBy(members, ({ projectId }) => projectId ?? "")].map(([id, containers]) => {
     const running = containers.filter((each) => each.state === "running").length;
     const hasFailure = containers.some(
       (each) =>
@@ -89,7 +88,7 @@ export function projectRows(state: ClusterState, inflate: Inflate) {
 }
 
 export function imageRows(state: ClusterState, inflate: Inflate) {
-  const users = groupBy(
+  const users = Map.groupBy(
     containerRecords(state, inflate),
     ({ namespace, imageId }) => `${namespace} ${imageId}`,
   );

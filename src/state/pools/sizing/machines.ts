@@ -2,7 +2,6 @@
 
 import { POOL_MACHINE_ATTRIBUTE } from "../../../kernel/agents/pools.ts";
 import type { Millis } from "../../../kernel/ids.ts";
-import { groupBy } from "../../../kernel/lists.ts";
 import { hashText } from "../../../kernel/random.ts";
 import { after } from "../../lookups.ts";
 import type { Agent, AgentSpec, ClusterState } from "../../model.ts";
@@ -51,7 +50,10 @@ export function originOf(state: ClusterState, pool: Pool, name: string): "foreig
 
 /** The key is undefined for the agents that joined by other means. A machine has two agents if it has lost its id. */
 export function agentsByMachine(state: ClusterState, { settings }: Pool): Map<string | undefined, Agent[]> {
-  return groupBy(agentsOfPool(state, settings.name), ({ spec }) => spec.attributes[POOL_MACHINE_ATTRIBUTE]);
+  return Map.groupBy(
+    agentsOfPool(state, settings.name),
+    ({ spec }) => spec.attributes[POOL_MACHINE_ATTRIBUTE],
+  );
 }
 
 /** An agent on a machine that is about to be deleted would take work and lose it. */

@@ -14,14 +14,7 @@ import type { AgentId, Millis } from "../../../kernel/ids.ts";
  * - `kept`: it has no agent, but may hold data, so only a person deletes it.
  */
 export type MachinePhase =
-  | "creating"
-  | "booting"
-  | "open"
-  | "closed"
-  | "idle"
-  | "draining"
-  | "deleting"
-  | "kept";
+  "creating" | "booting" | "open" | "closed" | "idle" | "draining" | "deleting" | "kept";
 
 export interface MachineStatus {
   /** Never reused. The cloud knows the machine by this name. */

@@ -2,7 +2,7 @@
 
 import { multiply, type Resources, scalarOf } from "../../../allocator/index.ts";
 import type { AgentId, FrameworkId, RoleName } from "../../../kernel/ids.ts";
-import { getOrSet, groupBy, pushTo } from "../../../kernel/lists.ts";
+import { getOrSet, pushTo } from "../../../kernel/lists.ts";
 import { allowsAgent } from "../../../placement/feasible.ts";
 import { usesRevocable } from "../../../placement/resources/revocable.ts";
 import { splitVolumeDisk } from "../../../placement/room.ts";
@@ -72,7 +72,8 @@ export function assignPreemptions({
   for (const preemption of active.values()) {
     const { frameworkId, agentId, outcome } = preemption;
     if (outcome !== null) continue;
-    const byKey = indexes.get(frameworkId) ?? groupBy(statements.get(frameworkId)?.demands ?? [], demandKey);
+    const byKey =
+      indexes.get(frameworkId) ?? Map.groupBy(statements.get(frameworkId)?.demands ?? [], demandKey);
     indexes.set(frameworkId, byKey);
     const demand = byKey
       .get(preemption.demandKey)

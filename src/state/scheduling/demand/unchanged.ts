@@ -1,6 +1,6 @@
 // A REQUEST call repeats a framework's whole statement. Its event holds only the new and changed items, and refers to the
 // others by their positions in the state.
-import { groupBy, pushAll } from "../../../kernel/lists.ts";
+import { pushAll } from "../../../kernel/lists.ts";
 import { opaqueEqual } from "../../opaque.ts";
 import type { LoggedRequest, Request, Statement, UnchangedRange } from "../model.ts";
 import { demandKey } from "./demands.ts";
@@ -57,7 +57,7 @@ export function countUnchanged(ranges: readonly UnchangedRange[] = []): number {
 
 /** Uses each known item at most once, because a pass tells equal demands apart by their identity. */
 function compare<Item>(known: readonly Item[], items: readonly Item[], keyOf: (item: Item) => string) {
-  const unused = groupBy([...known.entries()].reverse(), ([, item]) => keyOf(item));
+  const unused = Map.groupBy([...known.entries()].reverse(), ([, item]) => keyOf(item));
   const changed: Item[] = [];
   const ranges: [...UnchangedRange][] = [];
   for (const item of items) {

@@ -1,7 +1,7 @@
 // Remembers the agents on which a framework did not use a grant. It probably has a requirement that its demand does not
 // state, so another grant there would cost victims or idle resources for nothing. Ordinary offers are not affected.
 import type { AgentId, FrameworkId, Millis } from "../../../kernel/ids.ts";
-import { getOrSet, groupBy, maxOf } from "../../../kernel/lists.ts";
+import { getOrSet, maxOf } from "../../../kernel/lists.ts";
 import { hashText } from "../../../kernel/random.ts";
 import { UNUSED_GRANTS_SINCE } from "../../format.ts";
 import { after } from "../../lookups.ts";
@@ -130,7 +130,7 @@ export function reportedUnusedGrants(
 }
 
 function recordsOf(all: readonly UnusedGrant[], work: Pick<Demand, "role" | "name">): readonly UnusedGrant[] {
-  const byName = getOrSet(BY_NAME, all, () => groupBy(all, ({ name }) => name));
+  const byName = getOrSet(BY_NAME, all, () => Map.groupBy(all, ({ name }) => name));
   return byName.get(work.name)?.filter(({ role }) => role === work.role) ?? NONE;
 }
 

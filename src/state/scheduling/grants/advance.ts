@@ -12,7 +12,7 @@ import {
   without,
 } from "../../../allocator/index.ts";
 import type { AgentId, FrameworkId, OfferId } from "../../../kernel/ids.ts";
-import { groupBy, pushAll } from "../../../kernel/lists.ts";
+import { pushAll } from "../../../kernel/lists.ts";
 import { allowsAgent, checkMaintenance } from "../../../placement/feasible.ts";
 import type { Context } from "../../commands.ts";
 import { accepted, type Decision } from "../../decide/decision.ts";
@@ -98,7 +98,7 @@ class AdvancePass {
       const remaining = remainingVictims(this.#state, preemption);
       return { preemption, remaining, outcome: preemption.outcome ?? this.#outcomeOf(preemption, remaining) };
     });
-    const units = [...groupBy(all, ({ preemption: { gang, id } }) => gang ?? id).values()];
+    const units = [...Map.groupBy(all, ({ preemption: { gang, id } }) => gang ?? id).values()];
     const unused = this.#checkRoom(all);
     for (const unit of units) this.#shareOutcome(unit);
     // A framework cannot use a grant while one of its agents is disconnected.
@@ -122,14 +122,14 @@ class AdvancePass {
   /** Returns the unused resources of the agents with preemptions. */
   #checkRoom(all: readonly Progress[]): Map<AgentId, Resources> {
     const dying = all.filter(({ preemption, outcome }) => outcome === null || preemption.phase !== "notice");
-    const victims = groupBy(
+    const victims = Map.groupBy(
       dying.flatMap(({ remaining }) => remaining),
       ({ agentId }) => agentId,
     );
     const byAgent = new Map<AgentId, Resources>();
     const hasNotices = all.some(({ preemption }) => preemption.phase === "notice");
     const keptOn = withheldBy(hasNotices ? keptForRestarts(this.#state) : []);
-    for (const [agentId, own] of groupBy(all, ({ preemption }) => preemption.agentId)) {
+    for (const [agentId, own] of Map.groupBy(all, ({ preemption }) => preemption.agentId)) {
       const unused = this.#state.agents.has(agentId) ? unusedOn(this.#state, agentId) : NO_RESOURCES;
       checkRoom(own, unused, victims.get(agentId) ?? [], keptOn(agentId));
       byAgent.set(agentId, unused);
@@ -334,7 +334,7 @@ class AdvancePass {
       if (unit.some(({ preemption, remaining }) => preemption.phase !== "stopping" || remaining.length > 0))
         continue;
       const preemptions = unit.map(({ preemption }) => preemption);
-      const byAgent = [...groupBy(preemptions, ({ agentId }) => agentId)];
+      const byAgent = [...Map.groupBy(preemptions, ({ agentId }) => agentId)];
       if (
         !byAgent.every(([agentId, own]) =>
           contains(restOn(agentId), own.map(({ held }) => held).reduce(addSharedOnce)),

@@ -1,7 +1,7 @@
 // The grants that one pass makes. The log records a grant as one preemption for each task, with or without victims.
 import { availableOn, contains, sum } from "../../../allocator/index.ts";
 import type { AgentId, FrameworkId, Millis, OfferId } from "../../../kernel/ids.ts";
-import { groupBy, pushAll } from "../../../kernel/lists.ts";
+import { pushAll } from "../../../kernel/lists.ts";
 import type { Event } from "../../events.ts";
 import { QUEUE_SINCE } from "../../format.ts";
 import { after } from "../../lookups.ts";
@@ -101,8 +101,11 @@ export class Grants {
   events(sparesRecent: boolean): readonly Event[] {
     const state = this.#state;
     const offerIds: OfferId[] = [];
-    const all = groupBy([...state.preemption.active.values(), ...this.#started], ({ agentId }) => agentId);
-    for (const [agentId, own] of groupBy(this.#started, (each) => each.agentId)) {
+    const all = Map.groupBy(
+      [...state.preemption.active.values(), ...this.#started],
+      ({ agentId }) => agentId,
+    );
+    for (const [agentId, own] of Map.groupBy(this.#started, (each) => each.agentId)) {
       const preemptions = all.get(agentId) ?? [];
       const held = sum(preemptions.filter((each) => !isOffered(state, each)).map((each) => each.held));
       const isFree = contains(availableOn(state.allocator, agentId), held);

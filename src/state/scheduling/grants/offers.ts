@@ -15,7 +15,7 @@ import {
   without,
 } from "../../../allocator/index.ts";
 import type { AgentId, Millis, OfferId, RoleName } from "../../../kernel/ids.ts";
-import { getOrSet, groupBy } from "../../../kernel/lists.ts";
+import { getOrSet } from "../../../kernel/lists.ts";
 import type { Event } from "../../events.ts";
 import { NEEDS_SINCE } from "../../format.ts";
 import { after, isConnected } from "../../lookups.ts";
@@ -118,11 +118,11 @@ export class HoldOffers {
     const state = this.#state;
     const due = ready.filter((each) => !isOffered(state, each) && !this.#isRecent(each));
     if (due.length === 0) return;
-    const byAgent = groupBy(state.preemption.active.values(), ({ agentId }) => agentId);
+    const byAgent = Map.groupBy(state.preemption.active.values(), ({ agentId }) => agentId);
     const taken = new Set<AgentId>();
-    for (const unit of groupBy(due, unitKey).values()) {
+    for (const unit of Map.groupBy(due, unitKey).values()) {
       const [first] = unit;
-      const parts = [...groupBy(unit, ({ agentId }) => agentId)];
+      const parts = [...Map.groupBy(unit, ({ agentId }) => agentId)];
       const mayNeedPorts = state.format < NEEDS_SINCE || unit.some(({ id }) => demands.get(id)?.dynamicPorts);
       const drafts = parts.flatMap(([agentId, served]) =>
         taken.has(agentId) ? [] : (this.#draft(served, byAgent.get(agentId) ?? [], mayNeedPorts) ?? []),

@@ -2,7 +2,6 @@
 import { sum } from "../../../allocator/index.ts";
 import { restartGroupOf } from "../../../kernel/declarations/restart-group.ts";
 import type { AgentId, ExecutorId, FrameworkId, Millis, TaskId } from "../../../kernel/ids.ts";
-import { groupBy } from "../../../kernel/lists.ts";
 import { isDynamicallyReserved } from "../../../placement/resources/metadata.ts";
 import { tasksOfUsers } from "../../admission/tasks.ts";
 import type { Command, Context } from "../../commands.ts";
@@ -94,7 +93,7 @@ class Changes {
   }
 
   events(): readonly RestartEvent[] {
-    const relaunches = [...groupBy(this.#relaunched, ({ frameworkId }) => frameworkId)].map(
+    const relaunches = [...Map.groupBy(this.#relaunched, ({ frameworkId }) => frameworkId)].map(
       ([frameworkId, own]) =>
         ({ kind: "TasksRelaunched", frameworkId, taskIds: own.map(({ taskId }) => taskId) }) as const,
     );

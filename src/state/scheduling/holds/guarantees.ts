@@ -1,7 +1,6 @@
 // Keeps holds out of the resources that stay unused for guarantees. Stated demand within a guarantee passes a hold, but a
 // framework that states no demand gets only ordinary offers, which leave out what is held.
 import { type Resources, scalarOf, sum } from "../../../allocator/index.ts";
-import { groupBy } from "../../../kernel/lists.ts";
 import type { QueueHold } from "../queue-model.ts";
 import type { Claimant } from "../shares/claimant.ts";
 import type { Ledger } from "../shares/ledger.ts";
@@ -29,7 +28,7 @@ export function withholdsGuarantee(
 /** Returns how much of the resource in the parts no task uses, in thousandths. */
 function unusedIn(ledger: Ledger, parts: Parts, name: string): number {
   let millis = 0;
-  for (const [agentId, own] of groupBy(parts, (part) => part.agentId)) {
+  for (const [agentId, own] of Map.groupBy(parts, (part) => part.agentId)) {
     if (!ledger.state.allocator.agents.has(agentId)) continue;
     const held = sum(own.map(({ resources }) => resources));
     millis += Math.min(unreserved(held, name), unreserved(ledger.room(agentId), name));

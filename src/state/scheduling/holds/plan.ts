@@ -15,7 +15,7 @@ import {
   without,
 } from "../../../allocator/index.ts";
 import type { AgentId, Millis, RoleName } from "../../../kernel/ids.ts";
-import { groupBy, maxOf, pushAll } from "../../../kernel/lists.ts";
+import { maxOf, pushAll } from "../../../kernel/lists.ts";
 import { bySpread } from "../../../placement/rank.ts";
 import { labelsOf } from "../../accounting/consumers.ts";
 import { IDLE_HOLDS_SINCE } from "../../format.ts";
@@ -114,7 +114,7 @@ export class Planner {
     const parts = seniors.flatMap((hold) =>
       hold.awaitsQuota ? [] : hold.parts.map((part) => ({ ...part, hold })),
     );
-    this.#seniors = groupBy(parts, ({ agentId }) => agentId);
+    this.#seniors = Map.groupBy(parts, ({ agentId }) => agentId);
   }
 
   /** Returns null if the demand is not expected to start. */
@@ -127,7 +127,7 @@ export class Planner {
     // Other roles refill the agents meanwhile. If their tasks counted, the role's own could pass the hold for ever.
     const moments = awaitsLimit ? paid : [...paid, ...slots];
     const startAt = maxOf(moments.map(({ knownAt }) => knownAt));
-    const parts = [...groupBy(slots, ({ agentId }) => agentId)]
+    const parts = [...Map.groupBy(slots, ({ agentId }) => agentId)]
       .map(([agentId, own]) => ({ agentId, resources: sum(own.map(({ resources }) => resources)) }))
       .sort((a, b) => (a.agentId < b.agentId ? -1 : 1));
     const { shares, claimant, seniors } = this.#request;

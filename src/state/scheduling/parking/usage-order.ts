@@ -1,5 +1,5 @@
 // Finds when the growth of usage may reorder a contested queue (../shares/queue-order.ts).
-import { groupBy, minOf } from "../../../kernel/lists.ts";
+import { minOf } from "../../../kernel/lists.ts";
 import { HOUR_MS } from "../../accounting/limits.ts";
 import { frameworkOf } from "../../lookups.ts";
 import type { ClusterState } from "../../model.ts";
@@ -27,7 +27,7 @@ export function nextReorderAt(state: ClusterState, now: number): number {
   // The usage is not known for times before the latest event.
   const from = Math.max(now, state.time);
   const usage = new RecentUsage(state, from);
-  const teams = [...groupBy(users, ({ team }) => team)];
+  const teams = [...Map.groupBy(users, ({ team }) => team)];
   const groups = [
     teams.map(([team]) => usage.trendsOf(team)),
     ...teams.map(([team, own]) =>

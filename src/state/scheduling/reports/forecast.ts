@@ -130,7 +130,7 @@ class Forecast {
   /** Starts all that can start now. */
   #settle(): void {
     const first = this.#launches;
-    for (let before = -1; this.#goesOn && before !== this.#launches; ) {
+    for (let before = -1; this.#goesOn && before !== this.#launches;) {
       before = this.#launches;
       this.#allocate();
       this.#schedule.restart();

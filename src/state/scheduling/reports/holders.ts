@@ -2,7 +2,7 @@
 
 import { isInRoleSubtree } from "../../../allocator/index.ts";
 import { type AgentId, asId, compareText, type RoleName } from "../../../kernel/ids.ts";
-import { getOrSet, groupBy } from "../../../kernel/lists.ts";
+import { getOrSet } from "../../../kernel/lists.ts";
 import { formatCount } from "../../../kernel/text/format-count.ts";
 import { obstacleOn } from "../../../placement/obstacle.ts";
 import type { WaitReason, WaitReasons } from "../../../placement/reason.ts";
@@ -91,7 +91,7 @@ export class Holders {
     const visible = users.filter(
       ({ frameworkId, id }) => findTask(this.#state, frameworkId, id) !== undefined,
     );
-    const named = [...groupBy(visible, (task) => this.#nameOf(task))]
+    const named = [...Map.groupBy(visible, (task) => this.#nameOf(task))]
       .map(([name, own]) => ({ name, count: own.length, millis: amountOf(own) }))
       .sort((a, b) => b.millis - a.millis || compareText(a.name, b.name))
       .slice(0, NAMED_MAX);

@@ -29,8 +29,7 @@ export interface PlannedMove {
 }
 
 export type MoveForecast =
-  | { readonly agentId: AgentId; readonly victims: number }
-  | { readonly obstacle: string };
+  { readonly agentId: AgentId; readonly victims: number } | { readonly obstacle: string };
 
 export class MovePlanner {
   readonly #state: ClusterState;

@@ -7,7 +7,6 @@ import type { Workloads } from "../../../kernel/built-in/frameworks.ts";
 import { workloadsOf } from "../../../kernel/built-in/frameworks.ts";
 import { pathInId, pathOfDemand } from "../../../kernel/built-in/task-ids.ts";
 import type { AgentId, FrameworkId } from "../../../kernel/ids.ts";
-import { groupBy } from "../../../kernel/lists.ts";
 import { findTask } from "../../lookups.ts";
 import type { ClusterState, Task } from "../../model.ts";
 import { visibleRoleName } from "../../visibility/hidden-roles.ts";
@@ -96,7 +95,7 @@ export function victimIndex(state: ClusterState, workloads: Workloads) {
   const schedulers = [...unfilteredState(state).frameworks.values()].filter(
     ({ spec }) => workloadsOf(spec).workloads === workloads,
   );
-  const victims = groupBy(
+  const victims = Map.groupBy(
     schedulers.flatMap(({ completedTasks, tasks }) =>
       [...completedTasks, ...tasks.values()].filter(({ preempted }) => preempted !== undefined),
     ),
@@ -114,11 +113,11 @@ export function reportHolds(
     (each) => each.held.length > 0 && isIncluded(each),
   );
   const byRole = (onAgent: readonly Preemption[]): readonly HoldReport[] =>
-    [...groupBy(onAgent, ({ role }) => visibleRoleName(state, role))].map(([role, own]) => ({
+    [...Map.groupBy(onAgent, ({ role }) => visibleRoleName(state, role))].map(([role, own]) => ({
       role,
       resources: sum(own.map(({ held }) => held)),
     }));
   return new Map(
-    [...groupBy(holds, ({ agentId }) => agentId)].map(([agentId, own]) => [agentId, byRole(own)]),
+    [...Map.groupBy(holds, ({ agentId }) => agentId)].map(([agentId, own]) => [agentId, byRole(own)]),
   );
 }

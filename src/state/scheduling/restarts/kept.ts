@@ -2,7 +2,7 @@
 // granted to the replacements.
 import { add, NO_RESOURCES, type Resources, sum, without } from "../../../allocator/index.ts";
 import type { AgentId, RoleName } from "../../../kernel/ids.ts";
-import { getOrSet, groupBy } from "../../../kernel/lists.ts";
+import { getOrSet } from "../../../kernel/lists.ts";
 import { unreserved } from "../../../placement/resources/resources.ts";
 import { findExecutor } from "../../lookups.ts";
 import type { ClusterState } from "../../model.ts";
@@ -30,9 +30,9 @@ const GROUP_KEYS = new WeakMap<RestartHold, string>();
 export function keptByWork(state: ClusterState): Map<string, readonly Kept[]> {
   const { restartHolds, active } = state.preemption;
   if (restartHolds.size === 0) return new Map();
-  const grants = groupBy(active.values(), workKey);
+  const grants = Map.groupBy(active.values(), workKey);
   const workKeys = new Map<string, string>();
-  const holds = groupBy(restartHolds.values(), (hold) =>
+  const holds = Map.groupBy(restartHolds.values(), (hold) =>
     getOrSet(
       workKeys,
       getOrSet(GROUP_KEYS, hold, () => groupKey(hold)),
@@ -56,7 +56,7 @@ export function keptForRestarts(state: ClusterState): readonly Kept[] {
 
 /** Returns a function that tells what is withheld on an agent. */
 export function withheldBy(kept: readonly Kept[]): (agentId: AgentId) => Resources {
-  const byAgent = groupBy(kept, ({ agentId }) => agentId);
+  const byAgent = Map.groupBy(kept, ({ agentId }) => agentId);
   return (agentId) => sum((byAgent.get(agentId) ?? []).map(({ withheld }) => withheld));
 }
 
@@ -100,7 +100,7 @@ export function withoutGranted(
 ): readonly Kept[] {
   const total = (some: typeof grants) => sum(some.map(({ held }) => held));
   const rooms = new Map<AgentId | null, Resources>(
-    [...groupBy(grants, ({ agentId }) => agentId)].map(([agentId, own]) => [agentId, total(own)]),
+    [...Map.groupBy(grants, ({ agentId }) => agentId)].map(([agentId, own]) => [agentId, total(own)]),
   );
   let quota = total(grants);
   return kept.flatMap((each) => {

@@ -5,7 +5,7 @@
 
 import { add, NO_RESOURCES, type Resources, sum, without } from "../../../allocator/index.ts";
 import type { FrameworkId, RoleName } from "../../../kernel/ids.ts";
-import { getOrSet, groupBy } from "../../../kernel/lists.ts";
+import { getOrSet } from "../../../kernel/lists.ts";
 import { findExecutor, findTask, frameworkOf } from "../../lookups.ts";
 import type { ClusterState, Task } from "../../model.ts";
 import { topLevelRole } from "../../namespaces/held.ts";
@@ -56,7 +56,7 @@ export function creditsIn(state: ClusterState, role: string): readonly Credit[] 
 /** A restart gets credit for any move of its team, which may have taken the team beyond its limit. */
 function indexOf(state: ClusterState): Index {
   const credits = new Map(ownCredits(state).map((each) => [each.key, each]));
-  const teams = groupBy(credits.values(), ({ role }) => topLevelRole(role));
+  const teams = Map.groupBy(credits.values(), ({ role }) => topLevelRole(role));
   const byTeam = new Map([...teams].map(([top, own]) => [top, own.flatMap(({ moves }) => moves)]));
   for (const hold of credits.size === 0 ? [] : state.preemption.restartHolds.values()) {
     const { frameworkId, role, group } = hold;
@@ -64,7 +64,7 @@ function indexOf(state: ClusterState): Index {
     if (moves !== undefined)
       credits.set(key, { frameworkId, role, group, key, name: demandNameOf(state, hold), moves });
   }
-  return groupBy(credits.values(), ({ role }) => role);
+  return Map.groupBy(credits.values(), ({ role }) => role);
 }
 
 /** Includes the executor of a task group. A reservation counts against the quota whether or not a task uses it. */

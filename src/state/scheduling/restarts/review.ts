@@ -1,7 +1,6 @@
 // Releases the restart holds that have timed out or that their framework does not want, and extends those that wait
 // for the cluster.
 import type { Millis } from "../../../kernel/ids.ts";
-import { groupBy } from "../../../kernel/lists.ts";
 import { after, isConnected } from "../../lookups.ts";
 import type { ClusterState } from "../../model.ts";
 import { RESTART_CLAIM_MS, RESTART_HOLD_MS, RESTART_HOLD_MS_MAX, RESTART_WITHDRAWAL_MS } from "./limits.ts";
@@ -18,7 +17,7 @@ export function reviewRestartHolds(state: ClusterState, now: Millis): readonly R
   if (state.preemption.restartHolds.size === 0) return [];
   const changed: RestartHold[] = [];
   const releases: RestartRelease[] = [];
-  for (const holds of groupBy(state.preemption.restartHolds.values(), groupKey).values()) {
+  for (const holds of Map.groupBy(state.preemption.restartHolds.values(), groupKey).values()) {
     let stated = 0;
     for (const hold of holds) {
       const claim = claimOf(state, hold, stated, now);

@@ -3,7 +3,6 @@
 // them in the queue's order.
 import type { Allocation, ConstraintCache, OfferGate } from "../../../allocator/index.ts";
 import type { Millis } from "../../../kernel/ids.ts";
-import { groupBy } from "../../../kernel/lists.ts";
 import type { ClusterState } from "../../model.ts";
 import { countLimitOf } from "../../namespaces/launch-limits.ts";
 import { findReachedLimit } from "../../namespaces/share.ts";
@@ -97,7 +96,7 @@ class Contest implements OfferGate {
     const keyOf = ({ framework, demand }: Waiting) =>
       `${framework.id} ${demand.role} ${demand.gang && demand.count} ${taskSizeKey(demand)} ${demand.owner}`;
     return [
-      ...groupBy(
+      ...Map.groupBy(
         all.filter(({ demand }) => isRun(demand)),
         keyOf,
       ).values(),

@@ -18,7 +18,7 @@ import {
   without,
 } from "../../../allocator/index.ts";
 import type { AgentId, FrameworkId, RoleName } from "../../../kernel/ids.ts";
-import { getOrSet, groupBy, maxOf } from "../../../kernel/lists.ts";
+import { getOrSet, maxOf } from "../../../kernel/lists.ts";
 import { isRevocable, regularScalarOf } from "../../../placement/resources/revocable.ts";
 import { frameworkOf } from "../../lookups.ts";
 import type { ClusterState, Framework, Task } from "../../model.ts";
@@ -196,7 +196,7 @@ export class Ledger {
     if (task.terms?.gang === undefined) return undefined;
     const keyOf = ({ role, terms }: Task) => `${role} ${terms?.gang}`;
     const gangs = getOrSet(this.#gangs, id, () =>
-      groupBy(
+      Map.groupBy(
         [...tasks.values()].filter((each) => each.terms?.gang !== undefined && each.holdsResources),
         keyOf,
       ),

@@ -1,7 +1,7 @@
 // What occupies each agent, and until when. One instance serves one decision.
 import { exclusiveOf, type Resources } from "../../../allocator/index.ts";
 import type { AgentId, Millis, RoleName } from "../../../kernel/ids.ts";
-import { getOrSet, groupBy, pushAll } from "../../../kernel/lists.ts";
+import { getOrSet, pushAll } from "../../../kernel/lists.ts";
 import { isRevocable } from "../../../placement/resources/revocable.ts";
 import { findExecutor } from "../../lookups.ts";
 import type { ClusterState, Framework, Task } from "../../model.ts";
@@ -46,7 +46,7 @@ export class Occupancy {
     this.state = state;
     this.now = now;
     this.#victims = victims;
-    this.#granted = groupBy(state.preemption.active.values(), ({ agentId }) => agentId);
+    this.#granted = Map.groupBy(state.preemption.active.values(), ({ agentId }) => agentId);
   }
 
   add(preemption: Preemption): void {
@@ -121,7 +121,7 @@ export class Occupancy {
   /** An executor is expected to end with its last task. */
   *#executors(framework: Framework, agentId: AgentId, tasks: readonly Task[]): Generator<Occupant> {
     const endOf = ({ endsBy }: Occupant) => endsBy ?? Number.POSITIVE_INFINITY;
-    for (const [id, own] of groupBy(tasks, ({ executorId }) => executorId)) {
+    for (const [id, own] of Map.groupBy(tasks, ({ executorId }) => executorId)) {
       const executor = id === null ? undefined : findExecutor(framework, agentId, id);
       if (executor?.holdsResources !== true) continue;
       const last = own

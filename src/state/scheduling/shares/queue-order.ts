@@ -5,7 +5,7 @@
 // longer than the next one by usage, goes before it. `#nextSenior` has the exceptions.
 import { add, NO_RESOURCES } from "../../../allocator/index.ts";
 import type { Millis } from "../../../kernel/ids.ts";
-import { groupBy, partition, takeInTurns } from "../../../kernel/lists.ts";
+import { partition, takeInTurns } from "../../../kernel/lists.ts";
 import type { ClusterState } from "../../model.ts";
 import { isRun, regularDemands, taskSizeKey, unitOf, wholeOf } from "../demand/demands.ts";
 import { stalledAt } from "../demand/waits.ts";
@@ -133,7 +133,7 @@ export class QueueOrder {
       (a, b) => a.teamHours - b.teamHours,
     );
     if (this.#shares.ledger.state.allocator.quotas.size > 0)
-      for (const own of groupBy(byUsage, ({ waiting }) => waiting.demand.role).values())
+      for (const own of Map.groupBy(byUsage, ({ waiting }) => waiting.demand.role).values())
         this.#appendGuaranteed(own, own[0] === byUsage[0]);
     this.#appendWithSeniors(
       byUsage.filter(({ waiting }) => !this.#places.has(waiting.key)),
@@ -190,7 +190,7 @@ export class QueueOrder {
   }
 
   #inTurns<Item>(items: readonly Item[], demandOf: (item: Item) => Demand): Item[] {
-    return [...groupBy(items, (item) => demandOf(item).role)]
+    return [...Map.groupBy(items, (item) => demandOf(item).role)]
       .sort(([a], [b]) => this.#shares.ledger.compareShares(a, b))
       .flatMap(([, own]) => own.map((item, turn) => ({ item, turn })))
       .sort((a, b) => a.turn - b.turn)
@@ -201,7 +201,7 @@ export class QueueOrder {
 /** Users with equal usage, such as none, take turns. */
 function sortByUser(entries: readonly Entry[]): readonly Entry[] {
   const byAge = entries.toSorted((a, b) => compareInRole(a.waiting, b.waiting));
-  return [...groupBy(byAge, ({ user }) => userKey(user)).values()]
+  return [...Map.groupBy(byAge, ({ user }) => userKey(user)).values()]
     .flatMap((own) => own.map((entry, turn) => ({ entry, turn })))
     .sort(
       ({ entry: a, turn }, { entry: b, turn: otherTurn }) =>
@@ -234,7 +234,7 @@ function seniorsAmong(byUsage: readonly Entry[], usage: RecentUsage): readonly S
   const urgent = runs.filter(
     ({ waiting: { demand } }) => demand.priority === firsts.get(demand.role)?.demand.priority,
   );
-  const oldest = [...groupBy(urgent, (each) => `${sizeKey(each)} ${userKey(each.user)}`).values()]
+  const oldest = [...Map.groupBy(urgent, (each) => `${sizeKey(each)} ${userKey(each.user)}`).values()]
     .flatMap((own) => own.slice(0, 1))
     .sort((a, b) => a.stalledAt - b.stalledAt);
   return takeInTurns(oldest, SENIORS_MAX, ({ user }) => userKey(user)).map((entry) => ({
@@ -246,9 +246,9 @@ function seniorsAmong(byUsage: readonly Entry[], usage: RecentUsage): readonly S
 /** The shortest time limit goes first, but not before a higher priority of its role. @param items in the queue's order */
 export function shortestFirst<Item extends Waiting>(items: readonly Item[]): readonly Item[] {
   const limits = new Map<Item, number>();
-  for (const ofRole of groupBy(items, ({ demand }) => demand.role).values()) {
+  for (const ofRole of Map.groupBy(items, ({ demand }) => demand.role).values()) {
     let longestMs = 0;
-    for (const level of groupBy(ofRole, ({ demand }) => demand.priority).values()) {
+    for (const level of Map.groupBy(ofRole, ({ demand }) => demand.priority).values()) {
       const leastMs = longestMs;
       for (const item of level) {
         const ms = Math.max(leastMs, item.demand.timeLimitMs ?? Number.MAX_SAFE_INTEGER);

@@ -10,7 +10,6 @@ import {
   without,
 } from "../../../allocator/index.ts";
 import type { AgentId, Millis, RoleName } from "../../../kernel/ids.ts";
-import { groupBy } from "../../../kernel/lists.ts";
 import type { ClusterState, Task } from "../../model.ts";
 import type { QueueHold } from "../queue-model.ts";
 import { type End, Occupancy } from "./occupancy.ts";
@@ -31,7 +30,7 @@ export class Withheld {
     const parts = holds.flatMap((hold) =>
       hold.awaitsQuota ? [] : hold.parts.map((part) => ({ ...part, hold })),
     );
-    this.#parts = groupBy(parts, ({ agentId }) => agentId);
+    this.#parts = Map.groupBy(parts, ({ agentId }) => agentId);
   }
 
   on(agentId: AgentId): Resources {

@@ -2,7 +2,6 @@
 
 import { add, NO_RESOURCES, type Resources, sum } from "../../../allocator/index.ts";
 import type { AgentId, Millis, TaskId } from "../../../kernel/ids.ts";
-import { groupBy } from "../../../kernel/lists.ts";
 import { withoutRevocable } from "../../../placement/resources/revocable.ts";
 import { findExecutor } from "../../lookups.ts";
 import type { Framework, Task } from "../../model.ts";
@@ -62,8 +61,8 @@ export function addCandidates(
     else withExecutor.push(task);
   }
   if (withExecutor.length === 0) return;
-  for (const tasks of groupBy(withExecutor, (task) => task.executorId).values()) {
-    const units = groupBy(tasks, (task) => task.group?.number ?? task.id);
+  for (const tasks of Map.groupBy(withExecutor, (task) => task.executorId).values()) {
+    const units = Map.groupBy(tasks, (task) => task.group?.number ?? task.id);
     for (const unit of units.values()) addUnit(unit, units.size === 1);
   }
 }
@@ -131,7 +130,7 @@ function resourcesOf(tasks: readonly Task[]): Resources {
 /** Returns one victim for each agent. @param agentId the agent that was searched */
 export function toVictims(candidates: readonly Candidate[], agentId: AgentId): readonly Victim[] {
   return candidates.flatMap(({ frameworkId, role, tasks, executorId, resources, reason }) =>
-    [...groupBy(tasks, (task) => task.agentId)].map(([on, own]): Victim => {
+    [...Map.groupBy(tasks, (task) => task.agentId)].map(([on, own]): Victim => {
       const victim = { frameworkId, role, taskIds: own.map(({ id }) => id), executorId, resources, reason };
       return on === agentId
         ? victim

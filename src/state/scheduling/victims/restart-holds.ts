@@ -1,5 +1,4 @@
 // A restart hold is no safer than its task was: a demand that could preempt the task may take its resources.
-import { groupBy } from "../../../kernel/lists.ts";
 import type { Kept } from "../restarts/kept.ts";
 import { RESTART_AGENTS_TRIED_MAX } from "../restarts/limits.ts";
 import { runningTasksOf } from "../restarts/lookups.ts";
@@ -16,7 +15,7 @@ export function preemptRestartHolds(
   grant: () => boolean,
 ): readonly RestartHold[] {
   const { restarts } = claimant.ledger;
-  const byAgent = groupBy(
+  const byAgent = Map.groupBy(
     all.filter((each) => mayPreempt(claimant, each)),
     ({ agentId }) => agentId,
   );

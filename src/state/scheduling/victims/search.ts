@@ -9,7 +9,7 @@ import {
   without,
 } from "../../../allocator/index.ts";
 import type { AgentId, FrameworkId, Millis, RoleName, TaskId } from "../../../kernel/ids.ts";
-import { getOrSet, groupBy, pushAll } from "../../../kernel/lists.ts";
+import { getOrSet, pushAll } from "../../../kernel/lists.ts";
 import { allowsAgent } from "../../../placement/feasible.ts";
 import { bySpread, isSpread, placeOnBest, ranked, type Workload } from "../../../placement/rank.ts";
 import { agentOf, frameworkOf, taskOf } from "../../lookups.ts";
@@ -171,7 +171,7 @@ export class Search {
     const workload = this.#workload();
     if (workload.replicas.length === 0) return held;
     const { state } = this.#shares.ledger;
-    const own = groupBy(
+    const own = Map.groupBy(
       held.filter((id) => state.agents.has(id) && allowsAgent(this.#demand, id)),
       (id) => id,
     );
@@ -314,7 +314,7 @@ export class Search {
   /** Puts the smallest location that has room for all tasks first or, if there is none, the largest ones. */
   #colocated(name: string, count: number): readonly (readonly [AgentId, number])[] {
     const locations = [
-      ...groupBy(this.countUnused(), ([agentId]) => this.placement.locationOf(agentId, name) ?? []),
+      ...Map.groupBy(this.countUnused(), ([agentId]) => this.placement.locationOf(agentId, name) ?? []),
     ]
       .map(([, agents]) => ({ agents, size: agents.reduce((all, [, each]) => all + each, 0) }))
       .sort((a, b) => b.size - a.size);

@@ -8,7 +8,7 @@ import { cached } from "../../../support/cache.ts";
 
 const GO_MOD = `module otelcol
 
-go 1.25
+go 1.27
 
 require (
 	github.com/open-telemetry/opentelemetry-collector-contrib/exporter/fileexporter v0.165.0

@@ -32,8 +32,8 @@ function counted(history: readonly Check[], graceMs: number): readonly Check[] {
   });
 }
 
-test("reports each counted failure and each recovery, and kills the task after too many consecutive failures", () => {
-  fc.assert(
+test("reports each counted failure and each recovery, and kills the task after too many consecutive failures", async () => {
+  await fc.assert(
     fc.property(configs, checks, (config, history) => {
       let health: Health = { failures: 0 };
       history.forEach((check, at) => {

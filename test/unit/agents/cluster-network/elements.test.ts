@@ -47,11 +47,11 @@ test("a backend beyond BACKENDS_MAX takes the next free slot", () => {
   expect(set(backends.slice(1)).script).toContain(`{ ${address} . 0:0 : ${backendAt(BACKENDS_MAX)} }`);
 });
 
-test("after any changes, the kernel has exactly the current backends, in consecutive slots", () => {
+test("after any changes, the kernel has exactly the current backends, in consecutive slots", async () => {
   const host = fc.nat(6).map(backendAt);
   const targets = fc.array(fc.record({ address: host, port: fc.constantFrom(80, 81) }));
   const key = `${address} . udp . 53`;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(fc.uniqueArray(host), targets)), (steps) => {
       const [set, kernel] = [service(), new Map<string, string>()];
       const at = (prefix: string, slot: number) => kernel.get(`${prefix} . ${slotKey(slot)}`);

@@ -3,7 +3,7 @@ import { getEventListeners } from "node:events";
 import { expect, test, vi } from "vitest";
 import { attachOutput } from "../../../../src/agents/http/sessions.ts";
 
-test("a finished stream leaves no listener on its combined signal, which Node 20 would never free", async () => {
+test("a finished stream leaves no listener on its combined signal", async () => {
   const combine = vi.spyOn(AbortSignal, "any");
   const [exited, closed] = [new AbortController(), new AbortController()];
   const containers = { streams: () => ({ stdout: null, stderr: null }) };

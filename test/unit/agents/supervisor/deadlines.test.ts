@@ -4,13 +4,13 @@ import { expect, test } from "vitest";
 import { Deadlines } from "../../../../src/agents/supervisor/deadlines.ts";
 import { fc } from "../../../support/seeded.ts";
 
-test("behaves like a plain map", () => {
+test("behaves like a plain map", async () => {
   const step = fc.record({
     name: fc.constantFrom("a", "b", "c", "d", "e"),
     atMs: fc.option(fc.nat(100)),
     takeAtMs: fc.option(fc.nat(120)),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const deadlines = new Deadlines();
       const model = new Map<string, number>();

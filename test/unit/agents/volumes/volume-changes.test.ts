@@ -73,7 +73,7 @@ function disk(sizeMb: number, id?: string) {
   return scalars({ disk: sizeMb }).map((each) => ({ ...each, meta }));
 }
 
-test("changes have the same effect as whole lists", () => {
+test("changes have the same effect as whole lists", async () => {
   const steps = fc.array(fc.tuple(fc.nat(10), fc.constantFrom("a", "b"), fc.boolean()), {
     minLength: 40,
     maxLength: 60,
@@ -117,7 +117,7 @@ test("changes have the same effect as whole lists", () => {
     }
     expect(current.frames.filter(({ kind }) => kind === "volumes")).toHaveLength(1);
   });
-  fc.assert(property, { numRuns: 15 });
+  await fc.assert(property, { numRuns: 15 });
 });
 
 test("a persistent volume that shrinks gets its new limit", () => {

@@ -336,13 +336,13 @@ describe("volume locations", () => {
     for (const bad of ["", "..", "a/../b", "a//b", "/a", "a b"]) expect(path(null, bad)).toBeNull();
   });
 
-  test("never escape the volumes directory", () => {
+  test("never escape the volumes directory", async () => {
     const part = fc.constantFrom("..", ".", "", "/", "a", "b c", "\0", "\\", "…");
     const text = fc.oneof(
       fc.string(),
       fc.array(part).map((parts) => parts.join("/")),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(text, text, (role, id) => {
         const found = path(null, role, id);
         if (found === null) return;
@@ -354,9 +354,9 @@ describe("volume locations", () => {
     );
   });
 
-  test("differ for different volumes", () => {
+  test("differ for different volumes", async () => {
     const name = fc.stringMatching(/^[a-z/ ]{1,6}$/);
-    fc.assert(
+    await fc.assert(
       fc.property(name, name, name, name, (roleA, idA, roleB, idB) => {
         const [a, b] = [path(null, roleA, idA), path(null, roleB, idB)];
         if (a === null || b === null || (roleA === roleB && idA === idB)) return;
@@ -413,7 +413,7 @@ describe("a crash at any disk or volume operation", () => {
 
   test("converges to the volumes that the master lists, each with exactly its own data", async () => {
     await fc.assert(
-      fc.asyncProperty(plan, async ({ steps, renewed, crashes, kept }) => {
+      fc.property(plan, async ({ steps, renewed, crashes, kept }) => {
         const rig = new Rig();
         const world: World = { rig, agent: null, current: [], written: new Set() };
         rig.master.onRegister = (_frame, reply) => {

@@ -315,8 +315,8 @@ function naiveHolds(entry: RoleConstraints[number][number], properties: AgentPro
 }
 
 describe("over random histories", () => {
-  it.each([0, 64, 1_000_000])("offers match the reference with a cache of %i bytes", (bytes) => {
-    fc.assert(
+  it.each([0, 64, 1_000_000])("offers match the reference with a cache of %i bytes", async (bytes) => {
+    await fc.assert(
       fc.property(steps, (all) => {
         const [state, model] = [createAllocatorState(), emptyModel()];
         const world = { now: 0, nextAgent: 0, nextFramework: 0 };

@@ -46,8 +46,8 @@ function applyOffers(world: World, allocations: readonly Allocation[], now: numb
 }
 
 describe("when all frameworks except the hoarder have waited for the optimistic offer delay", () => {
-  it("each gets an offer within ⌈L / B⌉ cycles if they hold their offers", () => {
-    fc.assert(
+  it("each gets an offer within ⌈L / B⌉ cycles if they hold their offers", async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 1, max: 20 }),
         fc.integer({ min: 1, max: 4 }),
@@ -73,8 +73,8 @@ describe("when all frameworks except the hoarder have waited for the optimistic 
     );
   });
 
-  it("each gets an offer within ⌈L / B⌉ cycles if they decline immediately and wait again", () => {
-    fc.assert(
+  it("each gets an offer within ⌈L / B⌉ cycles if they decline immediately and wait again", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 20 }), fc.integer({ min: 1, max: 6 }), (others, offersMax) => {
         const world = createHoardedCluster(others, 2);
         const seen = new Set<string>();

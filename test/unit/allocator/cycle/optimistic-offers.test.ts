@@ -113,8 +113,8 @@ function applyOffers({ state, offers }: World, allocations: readonly Allocation[
 }
 
 describe("the slices of a cycle", () => {
-  it("terminate and make the same optimistic offers as one full cycle", () => {
-    fc.assert(
+  it("terminate and make the same optimistic offers as one full cycle", async () => {
+    await fc.assert(
       fc.property(plans, fc.integer({ min: 1, max: 60 }), fc.boolean(), (plan, workMax, isRewound) => {
         const optionsOf = ({ offers }: World) => ({
           optimisticAfterMs: OPTIMISTIC_AFTER_MS,

@@ -132,8 +132,8 @@ describe("the slices of a cycle", () => {
     ["without quotas", histories],
     ["with quotas", historiesWithQuotas],
     ["with shared volumes", historiesWithShared],
-  ])("produce the same offers as a full cycle after every step: %s", (_, all) => {
-    fc.assert(
+  ])("produce the same offers as a full cycle after every step: %s", async (_, all) => {
+    await fc.assert(
       fc.property(all, sliceLimits, (steps, limits) => {
         const [state, model] = [createAllocatorState(), emptyModel()];
         const world = { now: 0, nextAgent: 0, nextFramework: 0 };

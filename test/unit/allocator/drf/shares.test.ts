@@ -22,8 +22,8 @@ function compareExactly(a: Fraction, b: Fraction): number {
 }
 
 describe("compareFractions", () => {
-  it("is exact for arbitrary fractions", () => {
-    fc.assert(
+  it("is exact for arbitrary fractions", async () => {
+    await fc.assert(
       fc.property(fraction, fraction, (a, b) => {
         expect(Math.sign(compareFractions(a, b))).toBe(compareExactly(a, b));
       }),
@@ -31,8 +31,8 @@ describe("compareFractions", () => {
     );
   });
 
-  it("is exact for nearly equal fractions", () => {
-    fc.assert(
+  it("is exact for nearly equal fractions", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 2, max: 2 ** 50 }), fc.integer({ min: -2, max: 2 }), (n, off) => {
         const a = { amount: n, total: n + 1, weight: 1 };
         const b = { amount: n + 1 + off, total: n + 2, weight: 1 };

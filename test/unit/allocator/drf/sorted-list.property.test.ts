@@ -18,8 +18,8 @@ const moves = fc.array(fc.record({ passed: fc.nat({ max: 5 }), by: fc.nat({ max:
   maxLength: 300,
 });
 
-it("moves the first taken element to its new sorted position", () => {
-  fc.assert(
+it("moves the first taken element to its new sorted position", async () => {
+  await fc.assert(
     fc.property(members, moves, (list, all) => {
       const sorted = list.map((each) => ({ ...each }));
       const sortedList = new SortedList(list, compare);

@@ -56,8 +56,8 @@ function sum(numbers: readonly number[]): number {
 describe("on one agent", () => {
   // Section 3: no user is worse off than with 1/n of the cluster. By (a), the shares sum to at most n s(a) plus the
   // other users' d(i). Because a declined, they sum to more than 1 - d(a). With weights, w(a) / W replaces 1/n.
-  it("sharing incentive: each user gets its weighted fraction of the cluster, within one task per user", () => {
-    fc.assert(
+  it("sharing incentive: each user gets its weighted fraction of the cluster, within one task per user", async () => {
+    await fc.assert(
       fc.property(pool, weighted, (capacity, all) => {
         const { tasks } = fill([capacity], all);
         const sizes = sharesOf(all, capacity);
@@ -73,8 +73,8 @@ describe("on one agent", () => {
 
   // With b's allocation, a could run at most s(b) / d(a) tasks. By (a), that is at most tasks(a) + d(b) / d(a) when a
   // declines. By (b), b's later allocations of r fit less than one more of a's tasks.
-  it("envy-freeness: no user could run more tasks with another's allocation, within one task of each", () => {
-    fc.assert(
+  it("envy-freeness: no user could run more tasks with another's allocation, within one task of each", async () => {
+    await fc.assert(
       fc.property(pool, users, (capacity, all) => {
         const { tasks } = fill([capacity], all);
         const sizes = sharesOf(all, capacity);
@@ -93,8 +93,8 @@ describe("on one agent", () => {
   // A user that misreports its demand gets no more of its true demand. This test and the next compare two runs, in each
   // of which every user is within one task of the divisible solution, so the bound is two tasks per user. The bound is
   // empirical, not proved: it held in 10,000 runs, and half of it did not.
-  it("strategy-proofness: misreporting the task size gains at most two tasks per user", () => {
-    fc.assert(
+  it("strategy-proofness: misreporting the task size gains at most two tasks per user", async () => {
+    await fc.assert(
       fc.property(pool, users, fc.nat(), demand, (capacity, all, pick, lie) => {
         const liar = pick % all.length;
         const truth = all[liar]?.demand ?? lie;
@@ -111,8 +111,8 @@ describe("on one agent", () => {
   });
 
   // Table 2: the remaining users lose nothing when a user leaves.
-  it("population monotonicity: when a user leaves, no other loses more than two tasks per user", () => {
-    fc.assert(
+  it("population monotonicity: when a user leaves, no other loses more than two tasks per user", async () => {
+    await fc.assert(
       fc.property(pool, users, (capacity, all) => {
         const before = fill([capacity], all).tasks;
         const after = fill([capacity], all.slice(0, -1)).tasks;
@@ -136,8 +136,8 @@ describe("on one agent", () => {
 });
 
 describe("on several agents", () => {
-  it("(a) an agent goes to the lowest weighted share among the users that have not declined it", () => {
-    fc.assert(
+  it("(a) an agent goes to the lowest weighted share among the users that have not declined it", async () => {
+    await fc.assert(
       fc.property(cluster, weighted, (agents, all) => {
         const capacity = total(agents);
         const declined = new Set<string>();
@@ -152,8 +152,8 @@ describe("on several agents", () => {
     );
   });
 
-  it("Pareto efficiency: no user can gain a task unless another loses one", () => {
-    fc.assert(
+  it("Pareto efficiency: no user can gain a task unless another loses one", async () => {
+    await fc.assert(
       fc.property(cluster, users, (agents, all) => {
         const { state, tasks } = fill(agents, all);
         for (const number of agents.keys()) {

@@ -262,9 +262,9 @@ const tooLarge: Step[] = [
   { kind: "agent" },
 ];
 
-it("reports exactly the obstacles that prevent an offer", () => {
+it("reports exactly the obstacles that prevent an offer", async () => {
   const seen = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(histories, arbitraryRequirements, hosts, (steps, declared, whitelist) => {
       const [state, model] = [createAllocatorState(), emptyModel()];
       const time = { now: 0, nextAgent: 0, nextFramework: 0 };

@@ -187,8 +187,8 @@ describe("over random histories", () => {
     .array(arbitraryStep, { minLength: 1, maxLength: 50 })
     .map((rest) => [...initialSteps, ...rest]);
 
-  it("reported offers match the cycle, and the outranking framework gets the agent", () => {
-    fc.assert(
+  it("reported offers match the cycle, and the outranking framework gets the agent", async () => {
+    await fc.assert(
       fc.property(histories, (steps) => {
         const [state, model] = [createAllocatorState(), emptyModel()];
         const world = { now: 0, nextAgent: 0, nextFramework: 0 };
@@ -223,8 +223,8 @@ describe("over random histories", () => {
     );
   });
 
-  it("explain does not modify the state", () => {
-    fc.assert(
+  it("explain does not modify the state", async () => {
+    await fc.assert(
       fc.property(histories, (steps) => {
         const [state, model] = [createAllocatorState(), emptyModel()];
         const world = { now: 0, nextAgent: 0, nextFramework: 0 };

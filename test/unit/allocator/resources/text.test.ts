@@ -68,16 +68,16 @@ describe("the --resources syntax", () => {
     if (millis > 0) expect(scalarOf(res(`cpus:${text}`), "cpus")).toBe(millis);
   });
 
-  it("round-trips any resources without metadata", () => {
-    fc.assert(
+  it("round-trips any resources without metadata", async () => {
+    await fc.assert(
       fc.property(arbitraryResources(), (resources) => {
         expect(equal(res(formatResources(resources)), resources)).toBe(true);
       }),
     );
   });
 
-  it("round-trips scalars", () => {
-    fc.assert(
+  it("round-trips scalars", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 1_000_000_000_000 }), (millis) => {
         expect(parseMillis(formatMillis(millis))).toEqual({ ok: true, value: millis });
       }),

@@ -115,7 +115,7 @@ describe("malformed frames", () => {
   it("never crash the master, before or after registration", async () => {
     const { port } = await startApi();
     await fc.assert(
-      fc.asyncProperty(malformedFrame, fc.boolean(), async (bytes, registersFirst) => {
+      fc.property(malformedFrame, fc.boolean(), async (bytes, registersFirst) => {
         const agent = new FakeAgent(port);
         if (registersFirst) {
           agent.register();

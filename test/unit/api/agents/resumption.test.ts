@@ -60,7 +60,7 @@ it("an agent learns each new interval before it applies, and an older agent keep
   agent.onFrame = (frame) => frame.kind === "ping" && pings.push([elapsedMs, frame.silenceMsMax]);
   let elapsedMs = 0;
   const run = async (ms: number) => {
-    for (const end = elapsedMs + ms; elapsedMs < end; ) {
+    for (const end = elapsedMs + ms; elapsedMs < end;) {
       elapsedMs += 5_000;
       clock.advance(5_000);
       expect(await older.nextOf("ping")).toEqual({ kind: "ping" });

@@ -60,8 +60,8 @@ const reserved = scalar.chain((resource) =>
 const resources: fc.Arbitrary<Resource[]> = fc.array(fc.oneof(reserved, ports, set), { maxLength: 6 });
 
 describe("resources", () => {
-  it("round-trip through every reservation format", () => {
-    fc.assert(
+  it("round-trip through every reservation format", async () => {
+    await fc.assert(
       fc.property(resources, fc.constantFrom("refined" as const, "plain" as const), (list, format) => {
         const parsed = resourcesFromWire(list);
         if (!parsed.ok) throw new Error(parsed.error);
@@ -197,9 +197,9 @@ const calls: fc.Arbitrary<SchedulerCall> = fc.oneof(
   }),
 );
 
-it("a call produces the same command in JSON and in protobuf", () => {
+it("a call produces the same command in JSON and in protobuf", async () => {
   const state = createClusterState();
-  fc.assert(
+  await fc.assert(
     fc.property(calls, (call) => {
       const frameworkId = asId<FrameworkId>(call.framework_id?.value ?? "");
       const json = decodeJson(messageTypes.SchedulerCall, encodeJson(messageTypes.SchedulerCall, call));
@@ -359,9 +359,9 @@ it("prefers JSON over protobuf regardless of q-values, and rejects a client that
 });
 
 describe("frames", () => {
-  it("round-trip however the byte stream is split", () => {
+  it("round-trip however the byte stream is split", async () => {
     const frames = fc.array(fc.uint8Array({ maxLength: 50 }), { maxLength: 10 });
-    fc.assert(
+    await fc.assert(
       fc.property(frames, fc.array(fc.integer({ min: 1, max: 30 }), { minLength: 1 }), (sent, sizes) => {
         const bytes = Buffer.concat(sent.map((frame) => encodeFrame(frame)));
         expect(Buffer.from(encodeFrames(sent))).toEqual(bytes);
@@ -408,8 +408,8 @@ describe("the resources of the tasks in one call", () => {
     },
   );
 
-  it("parse as they would individually, even if the lists are equal or nearly equal", () => {
-    fc.assert(
+  it("parse as they would individually, even if the lists are equal or nearly equal", async () => {
+    await fc.assert(
       fc.property(fc.array(list, { maxLength: 12 }), (lists) => {
         const read = createResourcesParser();
         for (const each of lists) expect(read(each)).toEqual(resourcesFromWire(each));

@@ -126,7 +126,7 @@ function expectSame(actual: Usage, expected: Usage | undefined): void {
 }
 
 describe("a response built while the state changes", () => {
-  it("reflects the state at its start in every format, whatever it reuses from earlier responses", () => {
+  it("reflects the state at its start in every format, whatever it reuses from earlier responses", async () => {
     const builders: readonly (() => Builder)[] = [
       () => {
         const lists = new OperatorLists("json");
@@ -154,7 +154,7 @@ describe("a response built while the state changes", () => {
       },
       () => (readView) => tasksPage(readView, NEWEST_TASKS),
     ];
-    fc.assert(
+    await fc.assert(
       fc.property(
         steps,
         fc.nat(),
@@ -178,9 +178,9 @@ describe("a response built while the state changes", () => {
     );
   });
 
-  it("equals the encoding of the whole message, and has the same content in both formats", () => {
+  it("equals the encoding of the whole message, and has the same content in both formats", async () => {
     const type = messageTypes.MasterResponseGetState;
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (all) => {
         const state = stateAfter(historyOf(all));
         const json = buildAtOnce((readView) => new OperatorLists("json").state(readView), state);
@@ -196,8 +196,8 @@ describe("a response built while the state changes", () => {
   });
 });
 
-it("the usage of agents and frameworks equals the sum of their tasks, executors and offers", () => {
-  fc.assert(
+it("the usage of agents and frameworks equals the sum of their tasks, executors and offers", async () => {
+  await fc.assert(
     fc.property(steps, (all) => {
       const state = stateAfter(historyOf(all));
       const readView = new ReadView(state);

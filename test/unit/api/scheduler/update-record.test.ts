@@ -23,8 +23,8 @@ function storedAsText(status: TaskStatus) {
   return { ...inBytes, wire: toEncodedMessage(inBytes.wire as Uint8Array) };
 }
 
-it("contains the status and its data at any length", () => {
-  fc.assert(
+it("contains the status and its data at any length", async () => {
+  await fc.assert(
     fc.property(fc.nat(40_000), fc.nat(300), fc.boolean(), (dataBytes, textLength, hasData) => {
       const status: TaskStatus = {
         task_id: { value: "t" },

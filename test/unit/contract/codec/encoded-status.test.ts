@@ -45,8 +45,8 @@ function read(status: TaskStatus) {
 }
 
 describe("an encoded status", () => {
-  it("survives a round trip", () => {
-    fc.assert(
+  it("survives a round trip", async () => {
+    await fc.assert(
       fc.property(anyStatus, (status) => {
         const parsed = read(status);
         if (!parsed.ok) throw new Error(parsed.error);
@@ -58,8 +58,8 @@ describe("an encoded status", () => {
     );
   });
 
-  it("yields its summary", () => {
-    fc.assert(
+  it("yields its summary", async () => {
+    await fc.assert(
       fc.property(anyStatus, (status) => {
         const parsed = read(status);
         const { timestamp, uuid } = status;
@@ -128,9 +128,9 @@ describe("an encoded status", () => {
 });
 
 describe("canonical bytes", () => {
-  it("decode, and re-encode to the same bytes", () => {
+  it("decode, and re-encode to the same bytes", async () => {
     const shortMessages = fc.tuple(anyStatus, fc.array(fc.tuple(fc.nat(60), fc.nat(255)), { maxLength: 3 }));
-    fc.assert(
+    await fc.assert(
       fc.property(shortMessages, ([status, corruptions]) => {
         const bytes = Buffer.from(encodeStatus(status).bytes);
         for (const [at, byte] of corruptions) if (at < bytes.length) bytes[at] = byte;
@@ -172,8 +172,8 @@ describe("canonical bytes", () => {
 });
 
 describe("a status report frame", () => {
-  it("survives a round trip", () => {
-    fc.assert(
+  it("survives a round trip", async () => {
+    await fc.assert(
       fc.property(reports, (sent) => {
         const frame = encodeReports(sent);
         expect(isReportsFrame(frame)).toBe(true);
@@ -188,14 +188,14 @@ describe("a status report frame", () => {
     );
   });
 
-  it("is rejected if it is truncated, padded or otherwise malformed", () => {
+  it("is rejected if it is truncated, padded or otherwise malformed", async () => {
     const report = { frameworkId: "f", latestState: "TASK_RUNNING" } as const;
     const frame = encodeReports([
       { ...report, status: { task_id: { value: "t" }, state: "TASK_RUNNING", data: new Uint8Array(3) } },
     ]);
     for (let end = 0; end < frame.length; end++) expect(decodeReports(frame.subarray(0, end))).toBeNull();
     expect(decodeReports(Buffer.concat([frame, Uint8Array.of(0)]))).toBeNull();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
         const read = decodeReports(Uint8Array.of(0xc1, ...bytes));
         expect(read === null || read.length > 0).toBe(true);

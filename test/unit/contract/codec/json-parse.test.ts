@@ -43,8 +43,8 @@ describe("parseJson", () => {
   /** Prepending a number above 2^53 forces the slow parser. */
   const LONG = "9007199254740993";
 
-  it("accepts the same input as JSON.parse, on both paths", () => {
-    fc.assert(
+  it("accepts the same input as JSON.parse, on both paths", async () => {
+    await fc.assert(
       fc.property(
         fc.json({ maxDepth: 6, stringUnit: "binary" }),
         fc.constantFrom("", " ", "\n\t"),
@@ -57,7 +57,7 @@ describe("parseJson", () => {
     );
   });
 
-  it("rejects the same input as JSON.parse", () => {
+  it("rejects the same input as JSON.parse", async () => {
     const fragments = [
       "{",
       "}",
@@ -79,7 +79,7 @@ describe("parseJson", () => {
       "\n",
       LONG,
     ];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.constantFrom(...fragments), { maxLength: 8 }), (parts) => {
         const text = parts.join("");
         if (platform(text) === "error") expect(outcome(text)).toBe("error");
@@ -89,8 +89,8 @@ describe("parseJson", () => {
     );
   });
 
-  it("keeps every bit of an int64", () => {
-    fc.assert(
+  it("keeps every bit of an int64", async () => {
+    await fc.assert(
       fc.property(fc.bigInt({ min: -(2n ** 63n), max: 2n ** 63n - 1n }), (value) => {
         expect(BigInt(parseJson(String(value)) as number | bigint)).toBe(value);
       }),

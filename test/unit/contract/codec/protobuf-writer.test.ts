@@ -61,8 +61,8 @@ function writeByLibrary(writer: protobuf.Writer, steps: readonly Step[]): void {
   }
 }
 
-it("writes the same bytes as protobufjs", () => {
-  fc.assert(
+it("writes the same bytes as protobufjs", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 20 }), (steps) => {
       const own = new ProtobufWriter();
       write(own, steps);

@@ -30,10 +30,10 @@ describe("encodeRecord", () => {
 });
 
 describe("RecordDecoder", () => {
-  it("returns the records for any chunking of the stream", () => {
+  it("returns the records for any chunking of the stream", async () => {
     const records = fc.array(fc.uint8Array({ minLength: 1, maxLength: 40 }), { maxLength: 8 });
     const cuts = fc.array(fc.nat({ max: 30 }), { maxLength: 20 });
-    fc.assert(
+    await fc.assert(
       fc.property(records, cuts, (sent, lengths) => {
         const decoder = new RecordDecoder();
         const stream = new Uint8Array(Buffer.concat(sent.map(encodeRecord)));

@@ -37,8 +37,8 @@ const anyType: fc.Arbitrary<Untyped> = fc.oneof(fc.constantFrom(...types), fc.co
 const typed = anyType.chain((type) => arbitraryMessage(type).map((message) => ({ type, message })));
 
 describe("arbitrary messages", () => {
-  it("survive a protobuf round trip", () => {
-    fc.assert(
+  it("survive a protobuf round trip", async () => {
+    await fc.assert(
       fc.property(typed, ({ type, message }) => {
         expect(decodeProtobuf(type, encodeProtobuf(type, message))).toEqual({ ok: true, value: message });
       }),
@@ -46,8 +46,8 @@ describe("arbitrary messages", () => {
     );
   });
 
-  it("survive a JSON round trip, apart from the added defaults", () => {
-    fc.assert(
+  it("survive a JSON round trip, apart from the added defaults", async () => {
+    await fc.assert(
       fc.property(typed, ({ type, message }) => {
         const value = withJsonDefaults(type, message);
         expect(decodeJson(type, encodeJson(type, message))).toEqual({ ok: true, value });
@@ -56,8 +56,8 @@ describe("arbitrary messages", () => {
     );
   });
 
-  it("get the same defaults from the SDK's protobuf as from JSON", () => {
-    fc.assert(
+  it("get the same defaults from the SDK's protobuf as from JSON", async () => {
+    await fc.assert(
       fc.property(typed, ({ type, message }) => {
         const viaJson = decodeJson(type, encodeJson(type, message));
         expect(decodeProtobuf(type, encodeProtobufWithDefaults(type, message))).toEqual(viaJson);
@@ -67,8 +67,8 @@ describe("arbitrary messages", () => {
     );
   });
 
-  it("encode to the same JSON after either round trip", () => {
-    fc.assert(
+  it("encode to the same JSON after either round trip", async () => {
+    await fc.assert(
       fc.property(typed, ({ type, message }) => {
         const text = encodeJson(type, message);
         const byProtobuf = decodeProtobuf(type, encodeProtobuf(type, message));
@@ -80,8 +80,8 @@ describe("arbitrary messages", () => {
     );
   });
 
-  it("encode to standard JSON", () => {
-    fc.assert(
+  it("encode to standard JSON", async () => {
+    await fc.assert(
       fc.property(typed, ({ type, message }) => {
         expect(JSON.parse(encodeJson(type, message))).toBeTypeOf("object");
       }),
@@ -93,8 +93,8 @@ describe("arbitrary messages", () => {
 describe("hostile input", () => {
   const corruption = fc.tuple(typed, fc.nat(), fc.nat({ max: 255 }), fc.boolean());
 
-  it("corrupt protobuf gives a message or an error, and never throws", () => {
-    fc.assert(
+  it("corrupt protobuf gives a message or an error, and never throws", async () => {
+    await fc.assert(
       fc.property(corruption, ([{ type, message }, at, byte, isTruncated]) => {
         const bytes = encodeProtobuf(type, message).slice();
         const offset = at % Math.max(1, bytes.length);
@@ -107,8 +107,8 @@ describe("hostile input", () => {
     );
   });
 
-  it("any bytes give a message or an error, and never throw", () => {
-    fc.assert(
+  it("any bytes give a message or an error, and never throw", async () => {
+    await fc.assert(
       fc.property(anyType, fc.uint8Array({ maxLength: 64 }), (type, bytes) => {
         const read = decodeProtobuf(type, bytes);
         if (read.ok) expect(encodeProtobuf(type, read.value).length).toBeGreaterThanOrEqual(0);
@@ -117,8 +117,8 @@ describe("hostile input", () => {
     );
   });
 
-  it("corrupt JSON gives a message or an error, and never throws", () => {
-    fc.assert(
+  it("corrupt JSON gives a message or an error, and never throws", async () => {
+    await fc.assert(
       fc.property(corruption, ([{ type, message }, at, byte, isTruncated]) => {
         const text = encodeJson(type, message);
         const offset = at % text.length;
@@ -131,12 +131,12 @@ describe("hostile input", () => {
     );
   });
 
-  it("JSON of the wrong types gives a message or an error, and never throws", () => {
+  it("JSON of the wrong types gives a message or an error, and never throws", async () => {
     const junk = fc.oneof(
       fc.jsonValue(),
       fc.constantFrom("7", "true", "Infinity", "NaN", 1e300, -1, 1.5, [[]], [null]),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(typed, fc.nat(), junk, ({ type, message }, at, value) => {
         const fields = Object.keys(message);
         const wrong = {

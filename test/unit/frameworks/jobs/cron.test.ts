@@ -83,11 +83,11 @@ describe("with --cron", () => {
   });
 });
 
-it("a schedule that an earlier release stored keeps its times when it is read and posted back", () => {
+it("a schedule that an earlier release stored keeps its times when it is read and posted back", async () => {
   expect(nextThree(schedule("0 4 6-7 * MON"))).toBe("27-01-04T04:00 27-01-06T04:00 27-01-07T04:00");
   const days = fc.constantFrom("*", "?", "1-7", "*/2", "13,30", "30", "L", "15W", "*,1");
   const weekdays = fc.constantFrom("*", "?", "MON", "*/2", "+5", "SAT-SUN", "SUN-SUN", "1#2", "5L", "0-7");
-  fc.assert(
+  await fc.assert(
     fc.property(days, fc.constantFrom("*", "2", "jan-mar"), weekdays, (day, month, weekday) => {
       const stored = schedule(`0 4  ${day} ${month} ${weekday}`);
       expect(posted(renderSchedule(stored))).toEqual(stored);

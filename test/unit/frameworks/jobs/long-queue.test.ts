@@ -10,7 +10,6 @@ import { newTaskPlacement } from "../../../../src/frameworks/jobs/place-task.ts"
 import { createCalendar } from "../../../../src/frameworks/jobs/schedule/calendar.ts";
 import { steadyClock } from "../../../../src/frameworks/runtime/steady-time.ts";
 import { DEMANDS_MAX } from "../../../../src/frameworks/sdk/pure.ts";
-import { groupBy } from "../../../../src/kernel/lists.ts";
 import { seededRandom } from "../../../../src/kernel/random.ts";
 import { fc } from "../../../support/seeded.ts";
 import { VirtualClock } from "../../raft/support/virtual-clock.ts";
@@ -59,9 +58,9 @@ test("a launch, its end and the next statement cost the same in a longer queue",
   expect(await lookupsOfOneRun(4 * DEMANDS_MAX)).toBe(await lookupsOfOneRun(DEMANDS_MAX + 1));
 });
 
-test("the groups merge into the order of the queue after any changes", () => {
+test("the groups merge into the order of the queue after any changes", async () => {
   const work = fc.record({ cpus: fc.integer({ min: 1, max: 3 }), priority: fc.nat(2) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(fc.nat(12), fc.option(work)), { size: "medium" }), (changes) => {
       const [waiting, expected] = [new WaitingRuns(), new Map<string, Run>()];
       for (const [at, fields] of changes) {
@@ -85,7 +84,7 @@ test("the front has an even share for each namespace and owner, with revocable r
     ["dee", 100, { role: "web" }],
   ] as const)
     for (let at = 0; at < count; at++) waiting.put(runOf(waiting.size, work, owner));
-  const byOwner = groupBy(frontOf(waiting.groups()), ({ createdBy }) => createdBy);
+  const byOwner = Map.groupBy(frontOf(waiting.groups()), ({ createdBy }) => createdBy);
   expect([...byOwner.values()].map((own) => [own[0]?.createdAt, own.length])).toEqual([
     [600, 400],
     [1_200, 50],

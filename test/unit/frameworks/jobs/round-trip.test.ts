@@ -99,8 +99,8 @@ const metronomeJobs = merged(
   ),
 ).map((json) => unwrap(parseJob(json)));
 
-it("a job that either API returns is accepted back unchanged, whichever API defined it", () => {
-  fc.assert(
+it("a job that either API returns is accepted back unchanged, whichever API defined it", async () => {
+  await fc.assert(
     fc.property(fc.oneof(chronosJobs, metronomeJobs), (job) => {
       expect(unwrap(parseJob(JSON.parse(JSON.stringify(renderDefinition(job)))))).toEqual(job);
       expect(unwrap(parseChronosJob(asChronos(job), () => job))).toEqual(job);
@@ -109,8 +109,8 @@ it("a job that either API returns is accepted back unchanged, whichever API defi
   );
 });
 
-it("a Chronos job is the same when it is posted to another cluster", () => {
-  fc.assert(
+it("a Chronos job is the same when it is posted to another cluster", async () => {
+  await fc.assert(
     fc.property(chronosJobs, (job) => {
       const copy = unwrap(parseChronosJob(asChronos(job)));
       expect(copy.run).toEqual(job.run);

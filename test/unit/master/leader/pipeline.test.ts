@@ -134,7 +134,7 @@ test("exceeds the inflight byte limit by at most one entry", async () => {
 test("has the same state as a follower at every entry, however commands are batched", async () => {
   const sizes = fc.array(fc.integer({ min: 0, max: 1_500 }), { minLength: 1, maxLength: 40 });
   await fc.assert(
-    fc.asyncProperty(sizes, fc.integer({ min: 4_800, max: 20_000 }), async (bytes, entryBytesMax) => {
+    fc.property(sizes, fc.integer({ min: 4_800, max: 20_000 }), async (bytes, entryBytesMax) => {
       const rig = new PipelineRig({ entryBytesMax });
       rig.submit("lead", lead);
       for (const [i, size] of bytes.entries()) rig.submit(`${i}`, subscribe(`s${i}`, size));

@@ -63,8 +63,8 @@ function expectCanonical(resources: Resources): void {
 const anyResources = arbitraryResources(["", "", "reserved"]);
 
 describe("resource arithmetic matches the naive implementation", () => {
-  it("add", () => {
-    fc.assert(
+  it("add", async () => {
+    await fc.assert(
       fc.property(anyResources, anyResources, (a, b) => {
         expect(naive(add(a, b))).toEqual(naiveAdd(naive(a), naive(b)));
         expectCanonical(add(a, b));
@@ -74,8 +74,8 @@ describe("resource arithmetic matches the naive implementation", () => {
     );
   });
 
-  it("without and subtract", () => {
-    fc.assert(
+  it("without and subtract", async () => {
+    await fc.assert(
       fc.property(anyResources, anyResources, (a, b) => {
         expect(naive(without(a, b))).toEqual(naiveWithout(naive(a), naive(b)));
         expectCanonical(without(a, b));
@@ -85,8 +85,8 @@ describe("resource arithmetic matches the naive implementation", () => {
     );
   });
 
-  it("contains and equal", () => {
-    fc.assert(
+  it("contains and equal", async () => {
+    await fc.assert(
       fc.property(anyResources, anyResources, (a, b) => {
         expect(contains(a, b)).toBe(naiveContains(naive(a), naive(b)));
         expect(contains(add(a, b), b)).toBe(true);
@@ -96,8 +96,8 @@ describe("resource arithmetic matches the naive implementation", () => {
     );
   });
 
-  it("overlap", () => {
-    fc.assert(
+  it("overlap", async () => {
+    await fc.assert(
       fc.property(anyResources, anyResources, (a, b) => {
         const shared = [...naive(b).items].some((item) => naive(a).items.has(item));
         expect(overlap(a, b)).toBe(shared);
@@ -105,8 +105,8 @@ describe("resource arithmetic matches the naive implementation", () => {
     );
   });
 
-  it("sum and scalarOf", () => {
-    fc.assert(
+  it("sum and scalarOf", async () => {
+    await fc.assert(
       fc.property(fc.array(anyResources, { maxLength: 4 }), (all) => {
         const cpus = all.map((resources) => scalarOf(resources, "cpus"));
         expect(scalarOf(sum(all), "cpus")).toBe(cpus.reduce((a, b) => a + b, 0));
@@ -115,8 +115,8 @@ describe("resource arithmetic matches the naive implementation", () => {
     );
   });
 
-  it("does not modify its arguments", () => {
-    fc.assert(
+  it("does not modify its arguments", async () => {
+    await fc.assert(
       fc.property(anyResources, anyResources, (a, b) => {
         const before = structuredClone([a, b]);
         add(a, b);

@@ -27,8 +27,8 @@ function isQuorum({ voters, outgoing }: Membership, holds: (member: MemberId) =>
 }
 
 describe("quorumValue", () => {
-  it("is the highest value that a quorum has reached", () => {
-    fc.assert(
+  it("is the highest value that a quorum has reached", async () => {
+    await fc.assert(
       fc.property(membership, reached, (config, values) => {
         const reachedBy = (member: MemberId): number => values[member] ?? 0;
         let expected = 0;
@@ -43,8 +43,8 @@ describe("quorumValue", () => {
 });
 
 describe("voteResult", () => {
-  it("is won by a quorum of grants, lost when no quorum can be reached any more, open otherwise", () => {
-    fc.assert(
+  it("is won by a quorum of grants, lost when no quorum can be reached any more, open otherwise", async () => {
+    await fc.assert(
       fc.property(membership, votes, (config, cast) => {
         const granted = isQuorum(config, (member) => cast[member] === true);
         const possible = isQuorum(config, (member) => cast[member] !== false);
@@ -58,8 +58,8 @@ describe("voteResult", () => {
 });
 
 describe("members", () => {
-  it("are listed once each, and the voters of both configurations vote", () => {
-    fc.assert(
+  it("are listed once each, and the voters of both configurations vote", async () => {
+    await fc.assert(
       fc.property(membership, (config) => {
         const all = allMembers(config);
         expect(new Set(all).size).toBe(all.length);

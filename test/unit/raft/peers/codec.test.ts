@@ -118,8 +118,8 @@ const message: fc.Arbitrary<Message> = fc.oneof(
 );
 
 describe("membership entries", () => {
-  it("round-trip, also inside an append", () => {
-    fc.assert(
+  it("round-trip, also inside an append", async () => {
+    await fc.assert(
       fc.property(meta, ({ membership }) => {
         const payload = encodeMembershipEntry(membership);
         expect(payload[0]).toBe(0xc1);
@@ -129,8 +129,8 @@ describe("membership entries", () => {
     );
   });
 
-  it("invalidate the whole frame if malformed, without throwing", () => {
-    fc.assert(
+  it("invalidate the whole frame if malformed, without throwing", async () => {
+    await fc.assert(
       fc.property(payload, (garbage) => {
         const tagged = Uint8Array.of(0xc1, 1, ...garbage);
         if (decodeMembershipEntry(tagged) !== null) return;
@@ -177,8 +177,8 @@ describe("membership entries", () => {
 });
 
 describe("messages", () => {
-  it("round-trip", () => {
-    fc.assert(
+  it("round-trip", async () => {
+    await fc.assert(
       fc.property(message, (sent) => {
         expect(decodeMessage(encodeMessage(sent), memberId(2), memberId(1))).toEqual({
           ok: true,
@@ -189,8 +189,8 @@ describe("messages", () => {
     );
   });
 
-  it("are rejected if truncated or too long", () => {
-    fc.assert(
+  it("are rejected if truncated or too long", async () => {
+    await fc.assert(
       fc.property(message, fc.nat(), (sent, cut) => {
         const frame = encodeMessage(sent);
         const shorter = frame.subarray(0, cut % frame.length);
@@ -203,8 +203,8 @@ describe("messages", () => {
     );
   });
 
-  it("never make the decoder throw on garbage", () => {
-    fc.assert(
+  it("never make the decoder throw on garbage", async () => {
+    await fc.assert(
       fc.property(fc.nat(40), fc.uint8Array({ maxLength: 200 }), (code, garbage) => {
         const decoded = decodeMessage(Uint8Array.of(code, ...garbage), memberId(2), memberId(1));
         expect(typeof decoded.ok).toBe("boolean");
@@ -213,8 +213,10 @@ describe("messages", () => {
     );
   });
 
-  it("are rejected if entry terms decrease or exceed the message's term", () => {
-    const sent = fc.sample(append, 50).find((one) => one.kind === "append" && one.entries.length > 0);
+  it("are rejected if entry terms decrease or exceed the message's term", async () => {
+    const sent = (await fc.sample(append, { numRuns: 50 })).find(
+      (one) => one.kind === "append" && one.entries.length > 0,
+    );
     if (sent?.kind !== "append") throw new Error("no append among the samples");
     const one = { index: asIndex(sent.prevIndex + 1), payload: bytes("x") };
     const two = { index: asIndex(sent.prevIndex + 2), payload: bytes("y") };
@@ -265,8 +267,8 @@ describe("the handshake", () => {
     expect(result.ok ? "" : result.error).toMatch(/version 99/);
   });
 
-  it("never throws on garbage", () => {
-    fc.assert(
+  it("never throws on garbage", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 80 }), (garbage) => {
         expect(parseHandshake(garbage, expected).ok).toBe(false);
       }),
@@ -276,8 +278,8 @@ describe("the handshake", () => {
 });
 
 describe("appends to two members", () => {
-  it("share a frame only if they encode to the same bytes", () => {
-    fc.assert(
+  it("share a frame only if they encode to the same bytes", async () => {
+    await fc.assert(
       fc.property(append, fc.boolean(), (one, hasEntries) => {
         if (one.kind !== "append") return;
         const other: Message = { ...one, to: memberId(3), entries: hasEntries ? [...one.entries] : [] };

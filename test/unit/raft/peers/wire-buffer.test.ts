@@ -15,8 +15,8 @@ function isValidInteger(value: number): boolean {
 }
 
 describe("an integer in a frame", () => {
-  it("is a float64 in network order", () => {
-    fc.assert(
+  it("is a float64 in network order", async () => {
+    await fc.assert(
       fc.property(integer, (value) => {
         const writer = new FrameWriter(8);
         writer.integer(value);
@@ -27,14 +27,14 @@ describe("an integer in a frame", () => {
     );
   });
 
-  it("is rejected unless it is a non-negative safe integer", () => {
+  it("is rejected unless it is a non-negative safe integer", async () => {
     const any = fc.oneof(
       fc.double(),
       fc.maxSafeInteger(),
       integer,
       fc.constantFrom(2 ** 53, 2 ** 60, 0.5, -1),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(any, (value) => {
         fc.pre(!Object.is(value, -0));
         const frame = new Uint8Array(8);

@@ -36,13 +36,13 @@ const terms = fc.array(fc.nat(3), { minLength: 1, maxLength: 12 }).map((steps) =
 });
 
 describe("the log", () => {
-  it("matches a plain array after any appends, truncations and compactions", () => {
+  it("matches a plain array after any appends, truncations and compactions", async () => {
     const action = fc.oneof(
       fc.record({ kind: fc.constant("append" as const), term: fc.nat(2) }),
       fc.record({ kind: fc.constant("truncate" as const), at: fc.nat(20) }),
       fc.record({ kind: fc.constant("compact" as const), at: fc.nat(20) }),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(action, { maxLength: 40 }), (actions) => {
         const log = logWith([]);
         const all: number[] = [0];
@@ -68,8 +68,8 @@ describe("the log", () => {
     );
   });
 
-  it("finds the index at which to retry after a conflict", () => {
-    fc.assert(
+  it("finds the index at which to retry after a conflict", async () => {
+    await fc.assert(
       fc.property(terms, fc.nat(14), fc.nat(30), fc.nat(12), (list, index, term, floor) => {
         fc.pre(floor <= list.length);
         const log = logWith(entriesOfTerms(...list));
@@ -81,8 +81,8 @@ describe("the log", () => {
     );
   });
 
-  it("returns as many entries as fit, but at least one", () => {
-    fc.assert(
+  it("returns as many entries as fit, but at least one", async () => {
+    await fc.assert(
       fc.property(terms, fc.nat(400), fc.integer({ min: 1, max: 5 }), (list, bytesMax, countMax) => {
         const entries = entriesOfTerms(...list);
         const batch = entriesWithin(logWith(entries), 1, bytesMax, countMax);

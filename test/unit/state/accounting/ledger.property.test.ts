@@ -44,7 +44,7 @@ function historyOf(all: readonly Step[], times: readonly (readonly [number, numb
 test("the total is the integral of the allocated CPUs over the cluster clock", async () => {
   let largest = 0;
   await fc.assert(
-    fc.asyncProperty(steps, pauses, async (all, times) => {
+    fc.property(steps, pauses, async (all, times) => {
       const replica = new Cluster();
       const state = createClusterState();
       let expected = 0;
@@ -64,8 +64,8 @@ test("the total is the integral of the allocated CPUs over the cluster clock", a
   expect(largest).toBeGreaterThan(1);
 });
 
-test("snapshots in progress, restored snapshots, forks and drafts agree", () => {
-  fc.assert(
+test("snapshots in progress, restored snapshots, forks and drafts agree", async () => {
+  await fc.assert(
     fc.property(steps, pauses, fc.nat(), (all, times, point) => {
       const cluster = historyOf(all, times);
       const entries = cluster.entries();

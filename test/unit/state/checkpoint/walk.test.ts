@@ -79,8 +79,8 @@ function applyDuringWalk(walk: SnapshotWalk, state: ClusterState, { event, time 
 }
 
 describe("a walk", () => {
-  it("is unaffected by the events of a restore", () => {
-    fc.assert(
+  it("is unaffected by the events of a restore", async () => {
+    await fc.assert(
       fc.property(steps, (all) => {
         const cluster = clusterAfter(all);
         const state = createClusterState();
@@ -115,9 +115,9 @@ describe("a walk", () => {
     }
   });
 
-  it("is unaffected by any event applied right after the head was read", () => {
+  it("is unaffected by any event applied right after the head was read", async () => {
     const seen = new Set<Event["kind"]>();
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (all) => {
         const state = createClusterState();
         for (const timedEvent of timedEvents(clusterAfter(all, clusterFor(all)))) {
@@ -133,8 +133,8 @@ describe("a walk", () => {
     expect(seen.size, [...seen].join(", ")).toBeGreaterThanOrEqual(26);
   });
 
-  it("gives the same chunks and digest when events are applied between steps", () => {
-    fc.assert(
+  it("gives the same chunks and digest when events are applied between steps", async () => {
+    await fc.assert(
       fc.property(
         steps,
         fc.nat(),
@@ -251,8 +251,8 @@ describe("a walk", () => {
 });
 
 describe("a snapshot's decoder", () => {
-  it("restores the complete state however the input is split", () => {
-    fc.assert(
+  it("restores the complete state however the input is split", async () => {
+    await fc.assert(
       fc.property(steps, fc.integer({ min: 1, max: 5_000 }), fc.nat({ max: 20 }), (all, length, units) => {
         const { state } = clusterAfter(all);
         const bytes = walkUninterrupted(state, units + 1);
@@ -283,13 +283,13 @@ describe("a snapshot's decoder", () => {
     expect(restored.value).toEqual(cluster.state);
   });
 
-  it("rejects a truncated, overlong or corrupt snapshot without throwing", () => {
+  it("rejects a truncated, overlong or corrupt snapshot without throwing", async () => {
     const bytes = encodeSnapshot(clusterAfter([]).state);
     for (const length of [1, 3, 5, 7, 100, bytes.length - 1]) {
       expect(decodeSnapshot(bytes.subarray(0, length))).toMatchObject({ ok: false });
     }
     expect(decodeSnapshot(Buffer.concat([bytes, new Uint8Array(4)]))).toMatchObject({ ok: false });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat({ max: bytes.length - 1 }), fc.nat({ max: 255 }), (at, byte) => {
         const damaged = bytes.slice();
         damaged[at] = byte;

@@ -37,9 +37,9 @@ const others: fc.Arbitrary<Event> = fc.record({
 });
 
 describe("an entry with launches", () => {
-  it("round-trips with any events between the launches", () => {
+  it("round-trips with any events between the launches", async () => {
     const mixed = fc.array(fc.oneof({ weight: 6, arbitrary: launches }, others), { maxLength: 40 });
-    fc.assert(
+    await fc.assert(
       fc.property(mixed, (events) => {
         const entry = { time: asMillis(7), wall: asWallMillis(9), events };
         expect(decodeEntry(encodeEntry(entry, FORMAT_VERSION))).toEqual({ ok: true, value: entry });

@@ -25,8 +25,8 @@ const { value } = fc.letrec((tie) => ({
   ),
 }));
 
-test("no value packs into more bytes than the bound", () => {
-  fc.assert(
+test("no value packs into more bytes than the bound", async () => {
+  await fc.assert(
     fc.property(value, (one) => {
       expect(maxPackedBytes(one)).toBeGreaterThanOrEqual(packValue(one).length);
     }),

@@ -83,8 +83,8 @@ describe("a status that is a view", () => {
 });
 
 describe("statuses in an entry", () => {
-  it("round-trip among other events and re-encode to the same bytes", () => {
-    fc.assert(
+  it("round-trip among other events and re-encode to the same bytes", async () => {
+    await fc.assert(
       fc.property(events, (all) => {
         const payload = encodeEntry({ time, wall, events: all }, FORMAT_VERSION);
         const decodedEvents = decoded(payload);
@@ -94,9 +94,9 @@ describe("statuses in an entry", () => {
     );
   });
 
-  it("do not exceed the estimated size", () => {
+  it("do not exceed the estimated size", async () => {
     const empty = encodeEntry({ time, wall, events: [] }, FORMAT_VERSION).length;
-    fc.assert(
+    await fc.assert(
       fc.property(events, (all) => {
         const bytesMax = empty + maxEventBytes(all) + 32;
         expect(encodeEntry({ time, wall, events: all }, FORMAT_VERSION).length).toBeLessThanOrEqual(bytesMax);
@@ -114,9 +114,9 @@ describe("statuses in an entry", () => {
     expect(wire instanceof Uint8Array && wire.buffer).toBe(payload.buffer);
   });
 
-  it("return an error instead of throwing when bytes are missing or corrupt", () => {
+  it("return an error instead of throwing when bytes are missing or corrupt", async () => {
     const changes = fc.array(fc.tuple(fc.nat(200), fc.nat(255)), { minLength: 1, maxLength: 4 });
-    fc.assert(
+    await fc.assert(
       fc.property(events, changes, fc.nat(200), (all, changed, end) => {
         const payload = encodeEntry({ time, wall, events: all }, FORMAT_VERSION).slice();
         for (const [at, byte] of changed) if (at < payload.length) payload[at] = byte;

@@ -5,8 +5,8 @@ import { detachString } from "../../../../src/kernel/detach-string.ts";
 import { encodedMessageBytes, toEncodedMessage } from "../../../../src/kernel/encoded-message.ts";
 import { fc } from "../../../support/seeded.ts";
 
-it("bytes round-trip through an encoded string", () => {
-  fc.assert(
+it("bytes round-trip through an encoded string", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 600 }), fc.nat(50), (piece, times) => {
       const bytes = new Uint8Array(piece.length * times).map((_, at) => piece[at % piece.length] ?? 0);
       const text = toEncodedMessage(bytes);
@@ -16,9 +16,9 @@ it("bytes round-trip through an encoded string", () => {
   );
 });
 
-it("a copied string equals the original for any characters and length", () => {
+it("a copied string equals the original for any characters and length", async () => {
   const texts = fc.oneof(fc.string({ maxLength: 100 }), fc.string({ unit: "binary", maxLength: 40 }));
-  fc.assert(
+  await fc.assert(
     fc.property(texts, fc.constantFrom(1, 1, 1, 300), (text, times) => {
       const long = text.repeat(times);
       expect(detachString(long)).toBe(long);

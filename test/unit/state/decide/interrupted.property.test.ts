@@ -62,8 +62,8 @@ function withOperatorActions(step: Step): Step {
   return step.b % 11 === 0 ? { ...step, action: AGENT_CHURN_STEPS[step.a % 4] ?? OPERATOR_STEP } : step;
 }
 
-it("can be interrupted safely, and the remaining work finishes", () => {
-  fc.assert(
+it("can be interrupted safely, and the remaining work finishes", async () => {
+  await fc.assert(
     fc.property(steps, fc.nat({ max: 0xffff }), (all, changes) => {
       const cluster = new LeaderChangingCluster();
       populate(cluster);

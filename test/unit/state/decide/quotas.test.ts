@@ -240,8 +240,8 @@ describe("for any quotas", () => {
   const anyLimit = fc.option(fc.integer({ min: 0, max: 9 }), { nil: undefined });
   const anyQuotas = fc.tuple(...ROLES.map(() => anyLimit));
 
-  it("offers never exceed the limit of a role or its ancestors, before or after a change", () => {
-    fc.assert(
+  it("offers never exceed the limit of a role or its ancestors, before or after a change", async () => {
+    await fc.assert(
       fc.property(anyQuotas, anyQuotas, fc.integer({ min: 1, max: 6 }), (first, second, agents) => {
         const cluster = withAgents(
           Array.from({ length: agents }, () => 3),

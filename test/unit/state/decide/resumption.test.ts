@@ -85,7 +85,7 @@ it("refuses an agent that may have missed a kill, and one that was marked unreac
   expect(cluster.try(command).decision.kind).toBe("rejected");
 });
 
-it("accepts only agents whose full registration needs no correction", () => {
+it("accepts only agents whose full registration needs no correction", async () => {
   let resumed = 0;
   const property = fc.property(steps, (all) => {
     const cluster = clusterAfter(all);
@@ -120,7 +120,7 @@ it("accepts only agents whose full registration needs no correction", () => {
       ]);
     }
   });
-  fc.assert(property, { numRuns: 30, seed: 5 });
+  await fc.assert(property, { numRuns: 30, seed: 5 });
   expect(resumed).toBeGreaterThan(3);
 });
 

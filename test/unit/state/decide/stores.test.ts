@@ -156,8 +156,8 @@ const step = fc.record({
   stale: fc.nat({ max: 3 }),
 });
 
-test("a store behaves like a Map, also after a restore, and its changes reproduce it", () => {
-  fc.assert(
+test("a store behaves like a Map, also after a restore, and its changes reproduce it", async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
       const cluster = clusterAtLatestFormat();
       const model = new Map<string, { value: string; version: number }>();

@@ -146,8 +146,8 @@ describe("for any weights", () => {
   const ROLES: readonly string[] = ["a", "b", "a/x", "a/y", "a/y/z"];
   const anyWeights = fc.tuple(...ROLES.map(() => fc.integer({ min: 1, max: 9_000 })));
 
-  it("no role is ahead of a sibling by more than its last allocation", () => {
-    fc.assert(
+  it("no role is ahead of a sibling by more than its last allocation", async () => {
+    await fc.assert(
       fc.property(anyWeights, fc.integer({ min: 1, max: 40 }), (weights, agents) => {
         const cluster = withAgents(agents, ["b", "a/x", "a/y", "a/y/z"]);
         set(cluster, ...ROLES.map((role, at) => weight(role, weights[at] ?? 1)));

@@ -120,20 +120,20 @@ class World extends PreemptingCluster {
   }
 }
 
-function forAll(check: (world: World, scenario: Scenario) => void): void {
+async function forAll(check: (world: World, scenario: Scenario) => void): Promise<void> {
   let kills = 0;
   const property = fc.property(scenarios, (scenario) => {
     const world = new World(scenario);
     check(world, scenario);
     kills += world.kills();
   });
-  fc.assert(property, RUNS);
+  await fc.assert(property, RUNS);
   expect(kills).toBeGreaterThan(RUNS.numRuns / 2);
 }
 
 describe("preemption", () => {
-  it("comes to rest, and every kill leads to a launch in the freed room", () => {
-    forAll((world) => {
+  it("comes to rest, and every kill leads to a launch in the freed room", async () => {
+    await forAll((world) => {
       expect(world.settle()).toBe(true);
       const events = world.events();
       const killedFor = new Set(
@@ -146,8 +146,8 @@ describe("preemption", () => {
     });
   });
 
-  it("kills nothing for work that has meanwhile started", () => {
-    fc.assert(
+  it("kills nothing for work that has meanwhile started", async () => {
+    await fc.assert(
       fc.property(scenarios, (scenario) => {
         const world = new World(scenario);
         world.step();
@@ -159,8 +159,8 @@ describe("preemption", () => {
     );
   });
 
-  it("reclaims a guarantee whenever one victim would suffice, and takes no role below its own", () => {
-    forAll((world) => {
+  it("reclaims a guarantee whenever one victim would suffice, and takes no role below its own", async () => {
+    await forAll((world) => {
       const kept = [...world.guarantees].map(
         ([role, cpus]) => [role, Math.min(cpus, world.used(role))] as const,
       );
@@ -179,8 +179,8 @@ describe("preemption", () => {
     });
   });
 
-  it("starts no second round after a change of leader", () => {
-    forAll((world, scenario) => {
+  it("starts no second round after a change of leader", async () => {
+    await forAll((world, scenario) => {
       const twin = new World(scenario);
       for (const each of [world, twin]) each.settle(3);
       world.failOver();

@@ -54,9 +54,9 @@ test("a new subscription does not log the queue again", () => {
   expect(logged(cluster, id, queueFrom(0)).bytes).toBeLessThan(1_000);
 });
 
-test("any sequence of statements gives the same state as in format 13", () => {
+test("any sequence of statements gives the same state as in format 13", async () => {
   const items = fc.array(fc.tuple(fc.nat(5), fc.integer({ min: 1, max: 2 })));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.option(items)), (steps) => {
       const [older, newer] = [13, 14].map((format) => {
         const cluster = new PreemptingCluster({}, format);

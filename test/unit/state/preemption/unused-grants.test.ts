@@ -67,7 +67,7 @@ class Scene extends PreemptingCluster {
   }
 
   play(seconds: number, respond: Response): void {
-    for (const end = this.now + 1_000 * seconds; this.now < end; ) {
+    for (const end = this.now + 1_000 * seconds; this.now < end;) {
       this.tick(this.state.preemption.active.size > 0 ? 1_000 : 10_000);
       this.stopKilled();
       if (this.offersOf(this.web).length > 0) respond(this, this.offersOf(this.web));

@@ -27,7 +27,7 @@ export async function indexTar(file: FileHandle): Promise<ReadonlyMap<string, Ta
   // `docker save` writes a repeated layer as a symlink.
   const links = new Map<string, string>();
   let extended: HeaderData = {};
-  for (let position = 0; position + BLOCK_BYTES <= archiveBytes; ) {
+  for (let position = 0; position + BLOCK_BYTES <= archiveBytes;) {
     const header = decodeHeader(tar.Header, await readExactly(file, position, BLOCK_BYTES), extended);
     if (header.nullBlock) break;
     const entry = { offset: position + BLOCK_BYTES, size: header.size ?? 0 };
@@ -87,7 +87,7 @@ async function readExtendedHeader(file: FileHandle, { offset, size }: TarEntry):
 
 export async function readExactly(file: FileHandle, offset: number, length: number): Promise<Buffer> {
   const bytes = Buffer.alloc(length);
-  for (let done = 0; done < length; ) {
+  for (let done = 0; done < length;) {
     const { bytesRead } = await file.read(bytes, done, length - done, offset + done);
     if (bytesRead === 0) throw new Error(TRUNCATED);
     done += bytesRead;

@@ -5,8 +5,8 @@
 import { createHash, randomUUID } from "node:crypto";
 import type { FileHandle } from "node:fs/promises";
 import { posix } from "node:path";
+import { tarEntries } from "../../../../contract/images/tar-reader.ts";
 import type { FileChange } from "../../../../contract/layers/api.ts";
-import { readTar } from "../../../fetcher/extract-tar.ts";
 import { LAYER_DIFF_MS_MAX } from "../../../files/limits.ts";
 import type { Connection } from "../client/connection.ts";
 import {
@@ -72,13 +72,8 @@ export function listChanges(
     if (diff.size <= TRAILER_BYTES) return [];
     const changes: FileChange[] = [];
     const content = connection.readStream(readContent, { digest: diff.digest, offset: 0, size: diff.size });
-    await readTar(
-      content.map(({ data }) => data),
-      async (entry) => {
-        entry.resume();
-        changes.push(await toChange(image, posix.resolve("/", entry.path)));
-      },
-    );
+    for await (const { path } of tarEntries(content.map(({ data }) => data)))
+      changes.push(await toChange(image, posix.resolve("/", path)));
     const system = await Promise.all((record.view?.systemPaths ?? []).map((path) => realPath(image, path)));
     return withoutPaths(changes, system).sort((a, b) => (a.path < b.path ? -1 : 1));
   });

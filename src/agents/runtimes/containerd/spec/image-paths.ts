@@ -45,7 +45,7 @@ export async function resolveInImage(
   const root: Step = { path: "/", layers: layersOf(mounts) };
   let steps: Step[] = [];
   let pending = path.split("/");
-  for (let links = 0; pending.length > 0; ) {
+  for (let links = 0; pending.length > 0;) {
     const name = pending.shift() ?? "";
     if (name === "..") steps.pop();
     if (name === "" || name === "." || name === "..") continue;

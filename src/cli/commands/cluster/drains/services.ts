@@ -3,7 +3,6 @@
 import { STRANDED_CONTAINERS } from "../../../../contract/drains/data-plan.ts";
 import type { DrainPlan } from "../../../../kernel/agents/drain-plan.ts";
 import { errorMessage } from "../../../../kernel/errors.ts";
-import { groupBy } from "../../../../kernel/lists.ts";
 import { clusterTarget, queryLeader } from "../../../client/masters.ts";
 import type { OperatorFlags } from "../../../flags/client-settings.ts";
 import { printNotice } from "../../../output/terminal.ts";
@@ -38,7 +37,7 @@ export function drainPlanLines(
 ): readonly string[] {
   if (plan === undefined || (flags.force && !flags.dryRun)) return [];
   const shown = plan.workloads.filter(({ outcome }) => flags.dryRun || outcome !== "moves");
-  const lines = [...groupBy(shown, ({ text }) => text)].map(([text, { length }]) =>
+  const lines = [...Map.groupBy(shown, ({ text }) => text)].map(([text, { length }]) =>
     length > 1 ? `${text} (${length} instances)` : text,
   );
   return shown.some(({ outcome }) => outcome === "blocked")

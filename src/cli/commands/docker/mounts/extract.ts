@@ -2,7 +2,6 @@
 import { mkdir } from "node:fs/promises";
 import { basename, dirname, posix } from "node:path";
 import type { Readable } from "node:stream";
-import { pipeline } from "node:stream/promises";
 import type { ReadEntry } from "tar";
 
 /**
@@ -11,7 +10,7 @@ import type { ReadEntry } from "tar";
  * @returns the entries that were left out, by their paths in the destination
  */
 export async function extractAs(archive: Readable, to: string): Promise<readonly string[]> {
-  const { Unpack } = await import("tar");
+  const { extract } = await import("tar");
   await mkdir(dirname(to), { recursive: true });
   const renamed = (path: string) => posix.join(basename(to), path.replace(/^[^/]*/, ""));
   const skipped: string[] = [];
@@ -22,12 +21,7 @@ export async function extractAs(archive: Readable, to: string): Promise<readonly
     if (entry.mode !== undefined) entry.mode &= 0o777;
     return true;
   }
-  const options = { cwd: dirname(to), strict: true, preserveOwner: false };
-  const unpack = new Unpack({ ...options, filter: (path, entry) => filter(path, entry as ReadEntry) });
-  await Promise.all([
-    new Promise((done, fail) => unpack.on("close", done).on("error", fail)),
-    pipeline(archive, unpack),
-  ]);
+  await extract({ input: archive, cwd: dirname(to), strict: true, preserveOwner: false, filter });
   return skipped;
 }
 

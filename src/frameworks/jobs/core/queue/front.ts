@@ -1,7 +1,7 @@
 // The front of the queue: the runs among which the SDK chooses those that fit into a statement of demand.
 
 import { namespaceNameOf } from "../../../../contract/auth/namespaces.ts";
-import { groupBy, partition } from "../../../../kernel/lists.ts";
+import { partition } from "../../../../kernel/lists.ts";
 import { DEMANDS_MAX } from "../../../sdk/pure.ts";
 import type { Run, RunGroup } from "../model.ts";
 import { compareByTurn, inTurn } from "./run-group.ts";
@@ -9,10 +9,10 @@ import { compareByTurn, inTurn } from "./run-group.ts";
 /** The SDK may leave out demand with named volumes, so that takes nothing from the shares of other runs. */
 export function frontOf(groups: readonly RunGroup[]): readonly Run[] {
   const [withVolumes, plain] = partition(groups, ({ hasVolumes }) => hasVolumes);
-  const teams = [...groupBy(plain, ({ task }) => namespaceNameOf(task.role ?? "*")).values()];
+  const teams = [...Map.groupBy(plain, ({ task }) => namespaceNameOf(task.role ?? "*")).values()];
   const teamShare = evenShare(teams, DEMANDS_MAX);
   const shared = teams.flatMap((team) => {
-    const owners = [...groupBy(team, ({ task }) => task.owner).values()];
+    const owners = [...Map.groupBy(team, ({ task }) => task.owner).values()];
     const share = evenShare(owners, teamShare);
     return owners.flatMap((own) => firstOf(own, share));
   });

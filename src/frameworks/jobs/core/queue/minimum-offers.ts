@@ -1,6 +1,6 @@
 // The least resources that an offer must have for a role's waiting runs. Without a minimum, the master offers what is left
 // of an agent to every waiting role in turn, each time that a task ends there.
-import { groupBy, minOf } from "../../../../kernel/lists.ts";
+import { minOf } from "../../../../kernel/lists.ts";
 import type { MinimumOffers } from "../../../runtime/core.ts";
 import { MINIMUM_OFFERS_ROLES_MIN } from "../limits.ts";
 import type { RunGroup } from "../model.ts";
@@ -8,7 +8,7 @@ import type { RunGroup } from "../model.ts";
 const RESOURCES = ["cpus", "mem", "gpus"] as const;
 
 export function minimumOffersOf(groups: readonly RunGroup[]): MinimumOffers {
-  const byRole = groupBy(groups, ({ task }) => task.role ?? "*");
+  const byRole = Map.groupBy(groups, ({ task }) => task.role ?? "*");
   if (byRole.size < MINIMUM_OFFERS_ROLES_MIN) return {};
   return Object.fromEntries(
     [...byRole].flatMap(([role, own]) => {

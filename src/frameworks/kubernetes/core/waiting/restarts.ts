@@ -1,6 +1,5 @@
 // Tells the master which tasks will be replaced, so that it holds their resources and their quota. A pod with a claim may
 // have only one agent to go to. After a reboot it also needs a control plane, its node and that node's DaemonSets.
-import { groupBy } from "../../../../kernel/lists.ts";
 import type { Restart } from "../../../sdk/pure.ts";
 import type { Pod } from "../../client/types.ts";
 import { type ClusterSpec, frameworkNameOf } from "../../model.ts";
@@ -83,7 +82,7 @@ export function podRestartsOf(context: Context): readonly Restart[] {
   });
   const shared = own.flatMap(({ pod }) => nodeGroupsFor(context, pod).map((group) => ({ group, pod })));
   return [
-    ...groupBy([...own.filter(({ pod }) => isServable(state, pod)), ...shared], ({ group }) => group),
+    ...Map.groupBy([...own.filter(({ pod }) => isServable(state, pod)), ...shared], ({ group }) => group),
   ].flatMap(([group, all]) =>
     all.slice(0, 1).map(({ pod }) => ({ group, count: all.length, demandName: podNameOf(pod) })),
   );

@@ -1,7 +1,7 @@
 // Renders the launch queue, with the reasons why offers were declined.
 
 import type { Attribute, Resource } from "../../../../contract/types.ts";
-import { groupBy, maxOf, minOf } from "../../../../kernel/lists.ts";
+import { maxOf, minOf } from "../../../../kernel/lists.ts";
 import { toSteady } from "../../../runtime/steady-time.ts";
 import { roleOf as roleOfResource } from "../../../shared/placement/reservations.ts";
 import { REJECT_REASONS } from "../../core/offers/offer-tally.ts";
@@ -36,7 +36,7 @@ export interface QueueView {
 
 export function renderQueue(view: QueueView): readonly object[] {
   const queued = [...view.state.instances.values()].filter(isQueued);
-  const byRole = groupBy(queued, (instance) => `${instance.specId} ${roleOf(view.state, instance)}`);
+  const byRole = Map.groupBy(queued, (instance) => `${instance.specId} ${roleOf(view.state, instance)}`);
   return [...byRole.values()].flatMap((instances) => renderQueueItem(view, instances));
 }
 

@@ -1,7 +1,7 @@
 // Adopts the instances and persistent volumes that were created after the backup from which the store was restored.
 
 import type { Offer, Resource } from "../../../../contract/types.ts";
-import { groupBy, maxOf } from "../../../../kernel/lists.ts";
+import { maxOf } from "../../../../kernel/lists.ts";
 import {
   type Finding,
   type Survivor,
@@ -45,10 +45,10 @@ export function classify(core: Core, task: Survivor): Finding {
 }
 
 export function adopt(core: Core, { tasks, agents, live }: Survivors): void {
-  for (const [specId, ofSpec] of groupBy(tasks, (task) => partsOf(task).specId)) {
+  for (const [specId, ofSpec] of Map.groupBy(tasks, (task) => partsOf(task).specId)) {
     const spec = core.state.specs.get(specId);
     if (spec === undefined) continue;
-    const launches = groupBy(ofSpec, (task) => `${partsOf(task).instanceId} ${partsOf(task).number}`);
+    const launches = Map.groupBy(ofSpec, (task) => `${partsOf(task).instanceId} ${partsOf(task).number}`);
     const adopted = [...launches.values()].flatMap((launch) => adoptInstance(core, spec, launch) ?? []);
     if (adopted.length === 0) continue;
     if (usesCeph(spec.definition) && !hasMembers(spec)) stopFormerHolders(core, specId, live);
@@ -211,7 +211,7 @@ function retainVolumes(core: Core, agent: Offer): void {
   const own = (agent.resources ?? []).filter(
     (each) => ownerOf(each)?.frameworkId === agent.framework_id.value,
   );
-  for (const [id, resources] of groupBy(own, (each) => ownerOf(each)?.instanceId ?? "")) {
+  for (const [id, resources] of Map.groupBy(own, (each) => ownerOf(each)?.instanceId ?? "")) {
     const [first] = resources;
     const known = core.state.instances.get(id);
     if (first === undefined || (known !== undefined && (hasVolumes(known) || !isIdle(known)))) continue;

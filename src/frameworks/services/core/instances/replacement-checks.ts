@@ -2,7 +2,7 @@
 // the replacement. Verdicts are not persisted, so the next leader asks again.
 
 import { isOnCeph } from "../../../../contract/named-volumes.ts";
-import { groupBy, partition } from "../../../../kernel/lists.ts";
+import { partition } from "../../../../kernel/lists.ts";
 import type { AdmissionVerdict } from "../../../sdk/pure.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { ReplacementCheck } from "../../interfaces.ts";
@@ -38,7 +38,7 @@ export function checksFor(
   const running = isSoleWriter
     ? others.filter((each) => each.condition === "Running" || mayReturn(core, spec, each))
     : [];
-  const byAgent = groupBy([...running, ...ready.slice(Math.max(0, replaced))], (each) =>
+  const byAgent = Map.groupBy([...running, ...ready.slice(Math.max(0, replaced))], (each) =>
     keepsAgent(core, spec, each) ? each.place?.agentId : undefined,
   );
   return [...byAgent].map(([agentId, instances]) => ({

@@ -1,6 +1,6 @@
 // Converges a service with members. Each number has one instance, which is relaunched in place and keeps the number until its
 // task is known to have ended. Members start together, and stop one at a time.
-import { groupBy, partition } from "../../../../kernel/lists.ts";
+import { partition } from "../../../../kernel/lists.ts";
 import { numbersUpTo } from "../../definitions/members.ts";
 import type { Instance, Member, RunSpec } from "../../model.ts";
 import { type Core, instancesOf, requestOffers } from "../core.ts";
@@ -55,7 +55,7 @@ function numberOf({ member }: Instance): number {
 /** A restore of the masters can adopt a second instance for a number. The one that runs stays. */
 function retireDuplicates(core: Core, live: readonly Instance[]): void {
   const rank = (each: Instance) => Number(each.condition === "Running") + Number(!isIdle(each));
-  for (const [number, same] of groupBy(live, numberOf))
+  for (const [number, same] of Map.groupBy(live, numberOf))
     for (const each of same.toSorted((a, b) => rank(b) - rank(a)).slice(number === 0 ? 0 : 1))
       retireInstance(core, each, { cause: "superseded" });
 }

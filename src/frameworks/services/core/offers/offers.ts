@@ -6,7 +6,7 @@ import type { VolumeListing } from "../../../../contract/named-volumes.ts";
 import type { Offer, OfferOperation } from "../../../../contract/types.ts";
 import { FORMER_IDS_ATTRIBUTE, parseFormerIds } from "../../../../kernel/agents/former-ids.ts";
 import { assert } from "../../../../kernel/assert.ts";
-import { groupBy, partition, pushAll } from "../../../../kernel/lists.ts";
+import { partition, pushAll } from "../../../../kernel/lists.ts";
 import { matchRegex } from "../../../../placement/constraints/regex.ts";
 import type { Loads } from "../../../../placement/load.ts";
 import type { Peers } from "../../../../placement/peers.ts";
@@ -130,7 +130,7 @@ function batchOf(
 /** Returns a lookup of the offers for a run spec. Volumes may be reserved for an earlier role, so they need all offers. */
 function splitByRole(core: Core, batch: Batch): (spec: RunSpec) => Batch | undefined {
   if (core.launchQueue.size <= LONG_QUEUE_SPECS) return () => batch;
-  const byRole = groupBy(batch.plans, ({ role }) => role);
+  const byRole = Map.groupBy(batch.plans, ({ role }) => role);
   const parts = new Map([...byRole].map(([role, plans]) => [role, batchOf(core, plans, batch)]));
   return (spec) => (isPinned(spec) ? batch : parts.get(roleOf(spec)));
 }
@@ -218,7 +218,7 @@ function acceptOrDecline(
   const usualSeconds = isWaiting ? Math.min(REFUSE_WAITING_SECONDS, refuseSecondsMax) : REFUSE_IDLE_SECONDS;
   const secondsOf = (plan: OfferPlan): number => (wanted.has(plan) || plan.budget.isFull ? 0 : usualSeconds);
   const [used, unused] = partition(plans, ({ operations }) => operations.length > 0);
-  const declined = groupBy(unused, (plan) =>
+  const declined = Map.groupBy(unused, (plan) =>
     isWaiting ? refuseSecondsFor(plan.remaining.offer, secondsOf(plan)) : secondsOf(plan),
   );
   // Declines go first, so that an allocation that follows an ACCEPT includes their resources.

@@ -1,5 +1,5 @@
 // Plans a rebalance. It spreads each run spec as if it were new, but keeps every instance that is where one belongs.
-import { groupBy, maxOf, minOf, pushAll } from "../../../../kernel/lists.ts";
+import { maxOf, minOf, pushAll } from "../../../../kernel/lists.ts";
 import { Loads, loadOf } from "../../../../placement/load.ts";
 import { placeOnBest, type Workload, zoneOf } from "../../../../placement/rank.ts";
 import { NO_RESOURCES, type Resources, without } from "../../../../placement/resources/resources.ts";
@@ -72,7 +72,7 @@ export function planRebalance(core: Core, specIds: readonly PathId[]): Rebalance
 function loadsAmong({ state: { instances } }: Core, agents: readonly KnownAgent[]): Loads {
   const byId = new Map(agents.map((agent) => [agent.place.agentId, agent]));
   const placed = [...instances.values()].flatMap(({ place }) => place?.agentId ?? []);
-  const tasks = groupBy(placed, (agentId) => agentId);
+  const tasks = Map.groupBy(placed, (agentId) => agentId);
   return new Loads((agentId) => {
     const { room = NO_RESOURCES, total = room } = byId.get(agentId) ?? {};
     return loadOf(total, [room], tasks.get(agentId)?.length ?? 0);
@@ -83,7 +83,7 @@ function loadsAmong({ state: { instances } }: Core, agents: readonly KnownAgent[
 function isEven(replicas: readonly Replica[], zones: ReadonlySet<string>): boolean {
   if (replicas.length < 2) return true;
   if (new Set(replicas.map(({ place }) => place.agentId)).size < replicas.length) return false;
-  const byZone = groupBy(replicas, ({ place }) => zoneOf(place));
+  const byZone = Map.groupBy(replicas, ({ place }) => zoneOf(place));
   const sizes = [...new Set([...zones, ...byZone.keys()])].map((zone) => byZone.get(zone)?.length ?? 0);
   return maxOf(sizes) - minOf(sizes) <= 1;
 }
@@ -108,7 +108,7 @@ function targetsOf(
     const room = rooms.get(place.agentId) ?? NO_RESOURCES;
     targets.set(place.agentId, { place, surplus, room, hasGpus: false, isPreferred: surplus.length > 0 });
   };
-  for (const own of groupBy(inKillOrder(core, spec, replicas), ({ place }) => place.agentId).values())
+  for (const own of Map.groupBy(inKillOrder(core, spec, replicas), ({ place }) => place.agentId).values())
     if (own[0] !== undefined) add(own[0].place, [...own]);
   for (const { place } of others) if (!targets.has(place.agentId)) add(place, []);
   return [...targets.values()];

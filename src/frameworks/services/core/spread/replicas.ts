@@ -1,4 +1,3 @@
-import { groupBy } from "../../../../kernel/lists.ts";
 import { NETWORK_ATTRIBUTE } from "../../../../kernel/network-names.ts";
 import { satisfies } from "../../../../placement/constraints/evaluate.ts";
 import { matchRegex } from "../../../../placement/constraints/regex.ts";
@@ -36,7 +35,7 @@ export function replicasOf(core: Core, spec: RunSpec): readonly Replica[] {
 /** Beyond `max`, it leaves out equally many replicas of each zone, so that the zones still compare as they should. */
 export function replicaAgentsOf(core: Core, spec: RunSpec, max: number): readonly string[] {
   const replicas = replicasOf(core, spec).map(({ place }) => place);
-  const zones = [...groupBy(replicas, zoneOf).values()];
+  const zones = [...Map.groupBy(replicas, zoneOf).values()];
   const omitted = Math.ceil(Math.max(0, replicas.length - max) / zones.length);
   return zones.flatMap((places) => places.slice(omitted).map(({ agentId }) => agentId));
 }

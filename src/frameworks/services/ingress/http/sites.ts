@@ -1,6 +1,5 @@
 // The sites: the services with routes, their hosts, and the errors in their routes.
 import { readLabel } from "../../../../contract/labels.ts";
-import { groupBy } from "../../../../kernel/lists.ts";
 import { type Namespaces, namespaceOf } from "../../../shared/definitions/namespaces.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { AppDefinition } from "../../definitions/types.ts";
@@ -32,7 +31,7 @@ export function sitesOf(
   namespaces: Namespaces,
   proxies: ProxyKinds,
 ): readonly Site[] {
-  const conflicts = groupBy(ruleConflicts(state, apps, namespaces), ({ id }) => id);
+  const conflicts = Map.groupBy(ruleConflicts(state, apps, namespaces), ({ id }) => id);
   return apps.flatMap((app) => {
     const routes = routesOfApp(app, namespaces);
     if (routes === undefined || isForOtherProvider(app, proxies)) return [];

@@ -42,9 +42,9 @@ describe("shimScript", () => {
     const script = shimScript({ ...options, environment: {}, runAs: { setpriv: "/sp", account } });
     expect(script).toContain("'/sp' '--reuid=7' '--regid=8' '--groups=8,9' '--' '/bin/echo'");
   });
-  test("quote passes any string through the shell unchanged", () => {
+  test("quote passes any string through the shell unchanged", async () => {
     const text = fc.string({ unit: "grapheme", maxLength: 40 }).filter((value) => !value.includes("\0"));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(text, { maxLength: 20 }), (words) => {
         const output = execFileSync("/bin/sh", ["-c", `printf '%s\\0' begin ${words.map(quote).join(" ")}`]);
         expect(output.toString("utf8").split("\0").slice(1, -1)).toEqual(words);

@@ -1,5 +1,6 @@
 import { Readable } from "node:stream";
 import { expect, test } from "vitest";
+import { tarEntries } from "../../../../../src/contract/images/tar-reader.ts";
 import { replaceImages, upToTarget } from "../../../../../src/frameworks/docker/build/base-images.ts";
 import type { Builder } from "../../../../../src/frameworks/docker/build/builder.ts";
 import { cacheKeyOf } from "../../../../../src/frameworks/docker/build/cache.ts";
@@ -10,7 +11,7 @@ import {
   EXPANDED_CHARACTERS_MAX,
 } from "../../../../../src/frameworks/docker/build/limits.ts";
 import { parseBuildOptions } from "../../../../../src/frameworks/docker/build/options.ts";
-import { archiveOf, entriesOf } from "../../../../../src/frameworks/docker/build/tar.ts";
+import { archiveOf } from "../../../../../src/frameworks/docker/build/tar.ts";
 import { expandWords } from "../../../../../src/frameworks/docker/build/words.ts";
 
 /** Marks the images with angle brackets. `%` stands for `$`. */
@@ -25,7 +26,7 @@ function options(query: string) {
 }
 
 function builderWith(files: Record<string, string>): Builder {
-  const read = () => entriesOf(Readable.from([archiveOf(files)]));
+  const read = () => tarEntries(Readable.from([archiveOf(files)]));
   return { read, stat: async () => ({ linkTarget: "" }) } as unknown as Builder;
 }
 
@@ -101,7 +102,7 @@ test("an archive that breaks off within a file is an error", async () => {
     await new Promise(setImmediate);
     throw new Error("connection lost");
   }
-  const builder = { read: () => entriesOf(Readable.from(truncated())) } as unknown as Builder;
+  const builder = { read: () => tarEntries(Readable.from(truncated())) } as unknown as Builder;
   await expect(summarizeContext(builder)).rejects.toThrow("connection lost");
 });
 

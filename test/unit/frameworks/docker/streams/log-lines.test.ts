@@ -12,7 +12,7 @@ test.each([3, 1_000, 100_000])("splits chunks of up to %i bytes of two interleav
   const output = Buffer.from(LINES.join(""));
   const splitter = new LineSplitter();
   const batches = [];
-  for (let at = 0; at < output.length; ) {
+  for (let at = 0; at < output.length;) {
     const bytes = output.subarray(at, at + between(random, 1, at < 20 ? sizeMax : Math.max(sizeMax, 1_000)));
     at += bytes.length;
     batches.push(

@@ -227,7 +227,7 @@ test.each([
   { timeout: 300_000 },
   async (start, numRuns) => {
     const stepsOf = fc.array(STEP, { minLength: 30, maxLength: 30 });
-    const property = fc.asyncProperty(fc.boolean(), stepsOf, async (hasBobData, steps) => {
+    const property = fc.property(fc.boolean(), stepsOf, async (hasBobData, steps) => {
       const site = await startSite();
       try {
         site.ann.sh(
@@ -241,6 +241,6 @@ test.each([
         site.close();
       }
     });
-    await fc.assert(property, { numRuns, endOnFailure: true, unbiased: true });
+    await fc.assert(property, { numRuns, endOnFailure: true, plugins: [fc.unbiased()] });
   },
 );

@@ -66,7 +66,7 @@ test.each(["remove", "stop"] as const)(
   async (end) => {
     site.cluster.onWait = (id) => site.cluster[end](id);
     let count = 0;
-    const property = fc.asyncProperty(rounds, async (steps) => {
+    const property = fc.property(rounds, async (steps) => {
       const path = ann.path(`out${count++}`);
       mkdirSync(path);
       for (const step of steps) {

@@ -107,10 +107,10 @@ test("a pod that has ended or uses the host's network is no peer", () => {
   ]);
 });
 
-test("a difference of ranges, as CIDR blocks, has exactly the remaining addresses", () => {
+test("a difference of ranges, as CIDR blocks, has exactly the remaining addresses", async () => {
   const range = fc.tuple(fc.nat(60), fc.nat(20)).map(([first, more]): Range => [first, first + more]);
   const members = ([first, last]: Range) => Array.from({ length: last - first + 1 }, (_, i) => first + i);
-  fc.assert(
+  await fc.assert(
     fc.property(range, fc.array(range, { maxLength: 4 }), (whole, holes) => {
       const rest = subtract(whole, holes).flatMap(cidrsOf).map(rangeOfCidr).flatMap(members);
       expect(rest).toEqual(members(whole).filter((each) => !holes.flatMap(members).includes(each)));

@@ -10,8 +10,8 @@ import { fc } from "../../../../support/seeded.ts";
 const key = fc.integer({ min: 0, max: 40 });
 const operation = fc.record({ key, value: fc.option(fc.integer(), { nil: undefined }), isNew: fc.boolean() });
 
-test("matches a Map under any sequence of writes, including nested overlays", () => {
-  fc.assert(
+test("matches a Map under any sequence of writes, including nested overlays", async () => {
+  await fc.assert(
     fc.property(fc.array(operation), (operations) => {
       const plain = new Map([
         [1, 1],

@@ -7,7 +7,7 @@ export function streamedBlob(stream: AsyncIterable<Uint8Array>): OpenBlob {
   let pending: Uint8Array = new Uint8Array();
   return {
     async read(target) {
-      for (let filled = 0; filled < target.length; ) {
+      for (let filled = 0; filled < target.length;) {
         if (pending.length === 0) {
           const next = await chunks.next();
           if (next.done === true) throw new Error("the blob is shorter than its size in the manifest");

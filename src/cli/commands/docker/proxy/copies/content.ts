@@ -30,7 +30,7 @@ export async function* readLarge(file: LocalFile): AsyncGenerator<Buffer> {
   const fd = openScanned(file);
   if (fd === undefined) throw new ChangedError(file.path);
   try {
-    for (let left = file.stats.size; left > 0; ) {
+    for (let left = file.stats.size; left > 0;) {
       const buffer = Buffer.allocUnsafe(Math.min(left, READ_BYTES));
       const { bytesRead } = await promisify(read)(fd, buffer, 0, buffer.length, null);
       if (bytesRead === 0) throw new ChangedError(file.path);

@@ -19,7 +19,7 @@ export async function readArchive(
   const reader = new ByteReader(body, () => new Error("the download is incomplete"));
   const entries = new Map<string, Remote>();
   try {
-    for (let extended = new Map<string, string>(); ; ) {
+    for (let extended = new Map<string, string>(); ;) {
       const header = new Header(await reader.whole(TAR_BLOCK_BYTES));
       // Reading to the end frees the connection for the next request.
       if (header.nullBlock)
@@ -54,7 +54,7 @@ export async function readArchive(
 /** A pax record is `LENGTH KEY=VALUE\n`. */
 function parseExtended(bytes: Buffer): Map<string, string> {
   const fields = new Map<string, string>();
-  for (let rest = bytes; rest.length > 0; ) {
+  for (let rest = bytes; rest.length > 0;) {
     const length = Number.parseInt(rest.toString("latin1", 0, 10), 10);
     const [, key, value] = /^\d+ ([^=]+)=(.*)\n$/s.exec(rest.toString("utf8", 0, length)) ?? [];
     if (key === undefined || value === undefined) throw new Error("the download has an invalid pax header");

@@ -4,7 +4,6 @@ import { mkdir } from "node:fs/promises";
 import { isDeepStrictEqual } from "node:util";
 import { DIRECTORY, isAtOrBelow, lineageOf } from "../../../../../contract/uploads/api.ts";
 import { KINDS, type MountState } from "../../../../../frameworks/docker/uploads/api.ts";
-import { groupBy } from "../../../../../kernel/lists.ts";
 import type { Bind } from "../binds.ts";
 import { hasRunningService, hasTaskChanges, isUsedByServices } from "../copies/data.ts";
 import { ANY_NAME, ignoredAmong, refreshedIndexes } from "../copies/git.ts";
@@ -124,7 +123,7 @@ async function unitsOf({ real, subpath, isFile }: VolumeUpload, { modified, adde
 
 function digestsOf(keys: readonly string[], { listed = [] }: MountState): ReadonlyMap<string, string> {
   const units = new Set(keys);
-  const entries = groupBy(listed, ([key]) => lineageOf(key).find((each) => units.has(each)));
+  const entries = Map.groupBy(listed, ([key]) => lineageOf(key).find((each) => units.has(each)));
   return new Map(keys.map((key) => [key, idOf(entries.get(key)?.map(String).sort() ?? [])]));
 }
 

@@ -9,7 +9,6 @@ import {
   type Version,
 } from "../../../../../contract/uploads/api.ts";
 import type { MountState } from "../../../../../frameworks/docker/uploads/api.ts";
-import { groupBy } from "../../../../../kernel/lists.ts";
 import { shellWord } from "../../../../../kernel/text/shell-word.ts";
 import { repositoryOf } from "../copies/git.ts";
 import { DOWNLOAD_PREFIX, lstatIfPresent } from "../copies/scan.ts";
@@ -137,7 +136,7 @@ export function discardable(refusals: Refusals): readonly string[] {
 }
 
 export function describeRefusals(upload: VolumeUpload, refusals: Refusals): Notice {
-  const parts = [...groupBy([...refusals], ([, reason]) => reason)].map(
+  const parts = [...Map.groupBy([...refusals], ([, reason]) => reason)].map(
     ([reason, found]) =>
       `${REASONS[reason]} (${nameKeys(
         upload,
