@@ -1,12 +1,13 @@
 // Extracts a download.
-import { mkdir } from "node:fs/promises";
-import { basename, dirname, posix } from "node:path";
+import { mkdir, symlink } from "node:fs/promises";
+import { basename, dirname, join, posix } from "node:path";
 import type { Readable } from "node:stream";
 import type { ReadEntry } from "tar";
 
 /**
  * Extracts an archive of one directory or file under another name. The cluster chooses the entries, so none may lead out of
  * the destination, not even as a link that a later upload would follow.
+ * @param to must not exist
  * @returns the entries that were left out, by their paths in the destination
  */
 export async function extractAs(archive: Readable, to: string): Promise<readonly string[]> {
@@ -14,15 +15,28 @@ export async function extractAs(archive: Readable, to: string): Promise<readonly
   await mkdir(dirname(to), { recursive: true });
   const renamed = (path: string) => posix.join(basename(to), path.replace(/^[^/]*/, ""));
   const skipped: string[] = [];
+  const symlinks = new Map<string, string>();
   function filter(path: string, entry: ReadEntry): boolean {
     if (!isSafe(entry)) return !skipped.push(renamed(path).slice(basename(to).length));
     entry.path = renamed(path);
+    if (entry.type === "SymbolicLink")
+      return !symlinks.set(join(dirname(to), entry.path), entry.linkpath ?? "");
     if (entry.type === "Link") entry.linkpath = renamed(entry.linkpath ?? "");
     if (entry.mode !== undefined) entry.mode &= 0o777;
     return true;
   }
   await extract({ input: archive, cwd: dirname(to), strict: true, preserveOwner: false, filter });
+  await createSymlinks(symlinks);
   return skipped;
+}
+
+/**
+ * The tar package refuses a symlink to another symlink, such as `python3` in a virtual environment. All parent directories are
+ * created first, so that no symlink is created through another.
+ */
+async function createSymlinks(targets: ReadonlyMap<string, string>): Promise<void> {
+  for (const path of targets.keys()) await mkdir(dirname(path), { recursive: true });
+  for (const [path, target] of targets) await symlink(target, path);
 }
 
 function isSafe({ path, type, linkpath = "" }: ReadEntry): boolean {

@@ -10,6 +10,7 @@ import { STAGED } from "../../../../../src/agents/volumes/uploads/journal.ts";
 import { extractAs } from "../../../../../src/cli/commands/docker/mounts/extract.ts";
 import { readIgnoreList } from "../../../../../src/cli/commands/docker/proxy/copies/ignore.ts";
 import { scan } from "../../../../../src/cli/commands/docker/proxy/copies/scan.ts";
+import { type TarEntry, tarOf } from "../../../../support/archives.ts";
 import { filesAt, type Site, sh, startSite } from "./desk.ts";
 
 let site: Site;
@@ -196,4 +197,23 @@ test("a download gets the destination's name, and no link that leaves it", async
   expect(ann.sh("cat copy/d/a copy/hard copy/d/in")).toBe("1\n1\n1\n");
   await extractAs(tar("-C files/d a"), ann.path("one"));
   expect(ann.sh("cat one")).toBe("1\n");
+});
+
+test("a download keeps symlinks to symlinks, and creates nothing through one", async () => {
+  const { ann } = site;
+  const link = (path: string, linkpath: string) => ({ path, linkpath, type: "SymbolicLink" }) as const;
+  const download = (to: string, ...entries: TarEntry[]) =>
+    extractAs(Readable.from([tarOf(entries)]), ann.path(to));
+  await download(
+    "chain",
+    { path: "d/s/c", content: "1" },
+    link("d/l", "s"),
+    link("d/b", "l/c"),
+    link("d/a", "b"),
+  );
+  expect(ann.sh("cat chain/a")).toBe("1");
+  const top = link("d/x/y/top", "../..");
+  await expect(download("links", top, link("d/x/y/top/out", "../../.."))).rejects.toThrow("EEXIST");
+  await expect(download("content", top, { path: "d/x/y/top/out" })).rejects.toThrow("EEXIST");
+  expect(ann.sh("ls links content")).not.toContain("out");
 });
