@@ -1,7 +1,8 @@
-// Patches timers, clocks, random sources and `fetch`. Code in a simulated process gets the simulated versions; all
+// Patches timers, clocks, random sources, files and `fetch`. Code in a simulated process gets the simulated versions; all
 // other code gets Node's. The patches are installed once, on import, because modules loaded later may capture these
 // functions.
 import nodeCrypto from "node:crypto";
+import nodeFs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import nodeTimers from "node:timers";
 import nodeTimersPromises from "node:timers/promises";
@@ -27,6 +28,7 @@ export function setUpGlobals(): void {
   replace(AbortSignal, "timeout", abortAfter);
   setUpClocks();
   setUpRandomness();
+  for (const name of WHOLE_FILE_CALLS) trackFileCall(name);
   const { fetch } = globalThis;
   replace(globalThis, "fetch", (process, ...args: Parameters<typeof fetch>) =>
     virtualFetch(process, fetch, ...args),
@@ -93,6 +95,37 @@ function abortAfter(process: UserProcess, delay: unknown): AbortSignal {
   const reason = new DOMException("The operation was aborted due to timeout", "TimeoutError");
   process.clock.after(toDelay(delay), () => controller.abort(reason));
   return controller.signal;
+}
+
+/** Node runs each of these as one job that it does not list as an active resource, so `RealIoTracker` would miss it. */
+const WHOLE_FILE_CALLS = ["readFile", "writeFile", "appendFile", "cp"] as const;
+
+function trackFileCall(name: (typeof WHOLE_FILE_CALLS)[number]): void {
+  const promised = nodeFs.promises[name] as (...args: unknown[]) => Promise<unknown>;
+  const withCallback = nodeFs[name] as Action;
+  replace(nodeFs.promises, name, ({ realIo }, ...args: unknown[]) =>
+    args.some(mayWait) ? promised(...args) : realIo.track("files", promised(...args)),
+  );
+  replace(nodeFs, name, ({ realIo }, ...args: unknown[]) => {
+    const callback = args.at(-1);
+    if (typeof callback !== "function" || args.some(mayWait)) return withCallback(...args);
+    const ended = Promise.withResolvers<void>();
+    args[args.length - 1] = (...results: unknown[]) => {
+      ended.resolve();
+      callback(...results);
+    };
+    withCallback(...args);
+    return void realIo.track("files", ended.promise);
+  });
+}
+
+/** A stream or a filter may wait for virtual time, which therefore must not be frozen for the whole call. */
+function mayWait(argument: unknown): boolean {
+  return (
+    typeof argument === "object" &&
+    argument !== null &&
+    (Symbol.asyncIterator in argument || ("filter" in argument && !ArrayBuffer.isView(argument)))
+  );
 }
 
 function setUpClocks(): void {

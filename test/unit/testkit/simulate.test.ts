@@ -1,10 +1,12 @@
 // `simulate()`: running schedulers, determinism, and failure reports.
 // Guards: nothing.
+import fs from "node:fs";
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { afterAll, expect, expectTypeOf, test } from "vitest";
+import { promisify } from "node:util";
+import { afterAll, expect, expectTypeOf, onTestFinished, test } from "vitest";
 import { describeEvent } from "../../../src/debugger/index.ts";
 import { keepRunning } from "../../../src/frameworks/examples/keep-running.ts";
 import { Framework, runTasks } from "../../../src/frameworks/sdk/index.ts";
@@ -104,6 +106,32 @@ test("simulates timers, clocks and randomness, whichever API the code uses", asy
   await sample();
   expect(seen[0]).toEqual(seen[1]);
   expect(Date.now()).toBeGreaterThan(0);
+});
+
+test("file I/O takes no virtual time, unless it waits for a stream that does", async () => {
+  const directory = fs.mkdtempSync(join(tmpdir(), "tepui-files-"));
+  onTestFinished(() => fs.rmSync(directory, { recursive: true }));
+  const file = join(directory, "from/file");
+  await simulate({ seed: "files" }, async () => {
+    const from = Date.now();
+    await fs.promises.mkdir(join(directory, "from"));
+    for (const api of [fs.promises, fs]) {
+      const call = (name: string, ...args: unknown[]) =>
+        (api === fs ? promisify(Reflect.get(api, name)) : Reflect.get(api, name))(...args);
+      await call("writeFile", file, Buffer.from("a"));
+      await call("appendFile", file, "b");
+      await call("cp", join(directory, "from"), join(directory, "to"), { recursive: true });
+      expect(await call("readFile", join(directory, "to/file"), "utf8")).toBe("ab");
+      await expect(call("readFile", join(directory, "missing"))).rejects.toThrow("ENOENT");
+      await expect(call("readFile", null)).rejects.toThrow("path");
+      expect(Date.now()).toBe(from);
+    }
+    async function* late() {
+      yield await sleep(5_000, "late");
+    }
+    await fs.promises.writeFile(file, late());
+    expect(Date.now() - from).toBe(5_000);
+  });
 });
 
 test("runs jobs on heterogeneous agents and interprets simple commands", async () => {
