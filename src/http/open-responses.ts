@@ -129,5 +129,6 @@ function sendReason(socket: Socket, response: ServerResponse): void {
   if (response.socket === socket && !response.headersSent) socket.write(UNCONFIRMED_RESPONSE);
   else response.emit(UNCONFIRMED_EVENT, UNCONFIRMED_REASON);
   // Node holds a response's writes until the next tick.
+  if (response.writableCorked > 0) response.uncork();
   socket.uncork();
 }
