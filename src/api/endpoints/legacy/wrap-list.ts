@@ -2,7 +2,7 @@
 
 /**
  * Returns the JSON of a message with the list in `field`. Returns null if the body is JSON but not a list, and
- * undefined if it is invalid JSON or too deeply nested to serialize.
+ * undefined if it is invalid JSON.
  */
 export function wrapList(text: string, field: string): string | null | undefined {
   try {

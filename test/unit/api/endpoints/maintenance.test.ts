@@ -10,7 +10,11 @@ it.each([
   ["nothing", "", NO_LIST],
   ["no JSON", "[", NO_LIST],
   ["no list", '{"machines":[]}', NO_LIST],
-  ["deeply nested lists", "[".repeat(NESTED) + "]".repeat(NESTED), NO_LIST],
+  [
+    "deeply nested lists",
+    "[".repeat(NESTED) + "]".repeat(NESTED),
+    expect.stringContaining("Nested deeper than 200 levels"),
+  ],
   ["an empty list", "[]", "List of machines is empty"],
   ["a machine without a name", "[{}]", "Both 'hostname' and 'ip' for a machine are empty"],
 ])("rejects a body with %s and says why", async (_name, body, error) => {

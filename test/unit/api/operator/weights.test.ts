@@ -35,7 +35,7 @@ describe("weights", () => {
   it("in a body that is nested too deeply are rejected", async () => {
     const { port } = await startApi();
     const { status, text } = await put(port, "[".repeat(100_000) + "]".repeat(100_000));
-    expect([status, text.slice(-14)]).toEqual([400, ": syntax error"]);
+    expect([status, text]).toEqual([400, expect.stringContaining("Nested deeper than 200 levels")]);
   });
 
   it("take the last value for a duplicate role", async () => {
