@@ -33,7 +33,7 @@ import { MoveProgressReports } from "./agents/move-progress.ts";
 import { ReturningAgents } from "./agents/returning-agents.ts";
 import { AgentSessions } from "./agents/sessions.ts";
 import type { SocketConnection } from "./agents/socket-connection.ts";
-import { acceptUpgrade, isAgentConnection, rejectUpgrade, serveWithoutUpgrade } from "./agents/upgrade.ts";
+import { acceptUpgrade, isAgentConnection, rejectUpgrade } from "./agents/upgrade.ts";
 import { dependsOnState, mayDiagnose, withCurrentState } from "./auth/current-gate.ts";
 import { ALLOW_ALL_GATE, AUTHENTICATION_PATH, requestsForAll, whenAuthenticated } from "./auth/gate.ts";
 import { withRateLimits } from "./auth/rate-limited-gate.ts";
@@ -376,8 +376,7 @@ class HttpApi implements Api {
     );
     server.on("upgrade", (request: IncomingMessage, socket: Duplex, head: Uint8Array) => {
       if (isAgentConnection(request)) this.upgrade(request, socket, head);
-      else if (isSessionUpgrade(request)) this.joinSession(request, socket, head);
-      else serveWithoutUpgrade(server, request, socket, head);
+      else this.joinSession(request, socket, head);
     });
     return server;
   }

@@ -15,6 +15,7 @@ import { addCaReport } from "./ca-report.ts";
 import { coalesceWrites } from "./coalesce-writes.ts";
 import type { Protocol } from "./connections/pool.ts";
 import { acceptBursts, connections } from "./connections/process-pool.ts";
+import { releaseAfterHeaders } from "./connections/upgrades.ts";
 import { IncomingMessage, Server, ServerResponse, STATUS_CODES } from "./node-http.ts";
 
 const HTTPS_ONLY =
@@ -123,6 +124,7 @@ class HttpServer extends Server {
   #serve(socket: Socket): void {
     connections.setProtocol(socket, httpProtocol(socket));
     super.emit("connection", socket);
+    releaseAfterHeaders(socket);
   }
 
   #reject([error, socket]: readonly unknown[]): void {

@@ -1,5 +1,5 @@
 // The HTTP upgrade that turns an agent's request into a framed connection.
-import type { IncomingMessage, Server } from "node:http";
+import type { IncomingMessage } from "node:http";
 import type { Duplex } from "node:stream";
 import { AGENT_CONNECTION_PATH, AGENT_CONNECTION_UPGRADE } from "../../contract/agent-protocol.ts";
 import type { Connection, ConnectionHandler } from "../../kernel/ports.ts";
@@ -41,26 +41,4 @@ export function acceptUpgrade(
   const connection = new SocketConnection(socket);
   connection.attach(accept(connection), head);
   return connection;
-}
-
-/**
- * Serves an upgrade request as plain HTTP, which RFC 9110, 7.8 permits. Java's HttpClient offers HTTP/2 this way on
- * each first request. Node before 24.9 has no `shouldUpgradeCallback` and detaches the socket, so the request is
- * replayed without the header.
- * @param head the bytes after the headers
- */
-export function serveWithoutUpgrade(
-  server: Server,
-  request: IncomingMessage,
-  socket: Duplex,
-  head: Uint8Array,
-): void {
-  const { method, url, httpVersion, rawHeaders } = request;
-  const lines = [`${method} ${url} HTTP/${httpVersion}`];
-  for (let at = 0; at < rawHeaders.length; at += 2) {
-    const name = rawHeaders[at] ?? "";
-    if (name.toLowerCase() !== "upgrade") lines.push(`${name}: ${rawHeaders[at + 1]}`);
-  }
-  socket.unshift(Buffer.concat([Buffer.from(`${lines.join("\r\n")}\r\n\r\n`, "latin1"), head]));
-  server.emit("connection", socket);
 }

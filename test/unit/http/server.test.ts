@@ -60,3 +60,14 @@ test("names the exceeded limit in the error response", async () => {
   expect(await responseTo(await open(), long)).toMatch(/431 .* 32768 bytes \(REQUEST_HEAD_BYTES_MAX\)$/s);
   expect(await responseTo(await open(), "GET /")).toMatch(/408 .*\(REQUEST_HEAD_TIMEOUT_MS\)/s);
 });
+
+test.each([
+  ["Content-Length: 4", "bodystdin"],
+  ["Content-Length: 9", "half"],
+  ["Transfer-Encoding: chunked", "4\r\nhalf\r\n"],
+])("an upgrade with %s gets the socket itself, and all bytes after the headers", async (header, rest) => {
+  const open = await startServer();
+  servers[0]?.on("upgrade", (request, socket, head) => socket.end(`${socket === request.socket} ${head}`));
+  const request = `POST / HTTP/1.1\r\nHost: here\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n${header}\r\n\r\n${rest}`;
+  expect(await responseTo(await open(), request)).toBe(`true ${rest}`);
+});

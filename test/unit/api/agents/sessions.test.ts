@@ -1,11 +1,6 @@
 // Agent connections over real HTTP upgrades: registration, pings, replacement and invalid frames.
-import { once } from "node:events";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
-import { text } from "node:stream/consumers";
 import { pack } from "msgpackr";
 import { describe, expect, it } from "vitest";
-import { serveWithoutUpgrade } from "../../../../src/api/agents/upgrade.ts";
 import { AGENTS_RECONNECTING_FIRST } from "../../../../src/api/limits.ts";
 import {
   AGENT_CONNECTION_PATH,
@@ -381,16 +376,4 @@ it("rejects the agent path without an upgrade, and ignores upgrades to other pro
     const response = await call(port, "/api/v1", { type: "GET_VERSION" }, headers);
     expect([response.status, response.text]).toEqual([200, expect.stringContaining("version_info")]);
   }
-});
-
-it("ignores other upgrades on Node versions that detach every upgrade request", async () => {
-  const server = createServer(async (request, response) => response.end(await text(request)));
-  server.on("upgrade", (request, socket, head) => serveWithoutUpgrade(server, request, socket, head));
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  const { port } = server.address() as AddressInfo;
-  const headers = { Connection: "Upgrade", Upgrade: "h2c" };
-  for (const body of ["", "short", "x".repeat(1_000_000)]) {
-    expect((await sendRequest(port, { method: "POST", headers, body })).text).toBe(body);
-  }
-  server.close().closeAllConnections();
 });

@@ -6,6 +6,7 @@ import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import { EngineRequest, responseOnReleased } from "../../../../frameworks/docker/http/hijack.ts";
 import { buildVersion } from "../../../../host/version.ts";
+import { releaseAfterHeaders } from "../../../../http/connections/upgrades.ts";
 import { Server } from "../../../../http/node-http.ts";
 import { Semaphore } from "../../../../kernel/concurrency/semaphore.ts";
 import { keepRefreshing } from "../../../client/follow-masters.ts";
@@ -65,6 +66,7 @@ export async function startProxy(paths: ProxyPaths): Promise<RunningProxy> {
       );
     },
   );
+  server.on("connection", releaseAfterHeaders);
   server.on("upgrade", (request: IncomingMessage, socket: Socket, head: Buffer) => {
     socket.on("error", () => socket.destroy());
     if (head.length > 0) socket.unshift(head);

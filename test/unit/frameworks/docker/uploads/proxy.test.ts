@@ -19,6 +19,7 @@ import { knownMasters } from "../../../../../src/contract/known-masters.ts";
 import { SECRET_FILE_BYTES_MAX } from "../../../../../src/contract/uploads/limits.ts";
 import { UPLOAD_ROUTES } from "../../../../../src/frameworks/docker/uploads/api.ts";
 import { createCa, issueCertificate } from "../../../../../src/http/ca.ts";
+import { releaseAfterHeaders } from "../../../../../src/http/connections/upgrades.ts";
 
 const ID = "a".repeat(64);
 let base: string;
@@ -69,6 +70,7 @@ beforeEach(async () => {
     { ...pair, ca, requestCert: true },
     (incoming, response) => void serve(incoming, response).catch(() => undefined),
   );
+  server.on("secureConnection", releaseAfterHeaders);
   server.on("upgrade", (incoming: IncomingMessage, socket: Socket, head: Buffer) => {
     socket.allowHalfOpen = true;
     socket.write(`HTTP/1.1 101 OK\r\n\r\n${incoming.headers.upgrade} ${head}`);
@@ -127,7 +129,8 @@ test("a creation resolves its paths once", async () => {
 
 test("an upgraded connection passes through, with early bytes and a half-close", async () => {
   const socket = connect({ path: paths.socket, allowHalfOpen: true });
-  socket.end("POST /grpc HTTP/1.1\r\nHost: docker\r\nConnection: Upgrade\r\nUpgrade: h2c\r\n\r\nearly");
+  const headers = "Host: docker\r\nConnection: Upgrade\r\nUpgrade: h2c\r\nContent-Length: 2";
+  socket.end(`POST /grpc HTTP/1.1\r\n${headers}\r\n\r\nearly`);
   expect(await text(socket)).toBe("HTTP/1.1 101 OK\r\n\r\nh2c early bye");
 });
 
