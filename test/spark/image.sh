@@ -15,7 +15,7 @@ java=$(dirname "$(dirname "$(readlink -f "$(type -P java)")")")
 take "$java" $(type -P bash cat dirname env head ls mkdir ps readlink rm sed sh uname)
 take $(python3 -c 'import os, sys; print(sys.base_prefix + "/bin/python3", os.path.dirname(os.__file__))')
 libraries=$(find "$root" -type f \( -perm -u+x -o -name '*.so*' \) -exec ldd {} \; 2> /dev/null | grep -o '[[:space:]]/[^ ]*\.so[^ ]*' | sort -u || true)
-take /etc/passwd /etc/group $(grep -v "$root" <<< "$libraries")
+take /etc/passwd /etc/group /etc/ld.so.cache $(grep -v "$root" <<< "$libraries")
 ln -s "$java/bin/java" "$root/usr/bin/java"
 ln -s "$(python3 -c 'import sys; print(sys.base_prefix)')/bin/python3" "$root/usr/bin/python3"
 cp -r "$spark"/{bin,jars,python} "$root/opt/spark"

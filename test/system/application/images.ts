@@ -25,6 +25,8 @@ add() {
   for program; do ln -sf "$program" usr/local/bin/; done
 }
 mkdir -p bin etc usr/local/bin; mkdir -m 1777 tmp
+# The loader needs its cache for libraries outside its default directories.
+cp /etc/ld.so.cache etc/
 add "$(command -v busybox)"
 for applet in $(busybox --list); do [ -e bin/$applet ] || ln -s /usr/local/bin/busybox bin/$applet; done
 printf '%s\\n' root:x:0:0::/:/bin/sh nobody:x:65534:65534::/:/bin/false postgres:x:999:999::/:/bin/sh > etc/passwd
