@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { Machine } from "./machine.ts";
 
-const INSTALLED = ["libc6", "libstdc++6", "libgcc-s1", "systemd"];
+const INSTALLED = ["libc6", "libstdc++6", "libgcc-s1", "libatomic1", "systemd"];
 
 /** The machine has the address 10.0.0.1 and no route out. */
 export async function bootInstallTarget(directory: string): Promise<Machine> {
