@@ -1,7 +1,7 @@
 // Released versions of Tepui, taken from the repository's history, for upgrade tests.
 
 import { execFile } from "node:child_process";
-import { cp, mkdir, mkdtemp, rm, symlink, writeFile } from "node:fs/promises";
+import { cp, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -79,14 +79,28 @@ export function commandOf(directory: string): readonly string[] {
 
 /** Returns the directory of a release's bundle, which is built once. It starts much faster than the sources. */
 export async function installationOf(revision: string): Promise<string> {
-  return await cached(`tepui-${revision}`, [], async (built) => {
+  const node = await releasedNode();
+  return await cached(`tepui-${revision}`, [node], async (built) => {
     const paths = ["src", "bin", "package.json", "scripts", "web", "tsconfig.json"];
     const sources = await unpackVersion(revision, await mkdtemp(join(tmpdir(), "tepui-release-")), paths);
     await run(process.execPath, ["scripts/build.mjs", join(built, "dist")], { cwd: sources });
     for (const name of ["bin", "package.json"])
       await cp(join(sources, name), join(built, name), { recursive: true });
+    // An upgrade replaces the directory but not the command, so the launcher must select its Node.
+    const launcher = join(built, "bin/tepui.mjs");
+    await writeFile(launcher, (await readFile(launcher, "utf8")).replace(/^node=.*$/m, `node='${node}'`));
     await rm(sources, { recursive: true });
   });
+}
+
+/** The Node in the packages of all releases up to 0.15. On Node 26, their `docker exec` hangs. */
+async function releasedNode(): Promise<string> {
+  const name = `node-linux-${process.arch}`;
+  const wanted = `${name}@24.21.0`;
+  const prefix = await cached("node", [wanted], (to) =>
+    run("npm", ["install", "--no-save", "--prefix", to, wanted]),
+  );
+  return join(prefix, "node_modules", name, "bin/node");
 }
 
 /** The command that runs the `tepui` of an installation. The directory may be a symlink that an upgrade replaces. */
