@@ -9,7 +9,7 @@ import { ensurePrograms } from "./programs.ts";
 
 export const PROXY_PASSWORD = "pr0xy-pass";
 
-/** Commands that run the bundle on the Node that runs npm, which may be as old as 20, and on the one that runs the tests. */
+/** Commands that run the bundle on the Node that runs npm, and on the one that runs the tests. */
 export const NODES = [...new Set([process.env.npm_node_execpath ?? process.execPath, process.execPath])].map(
   (node) => ({
     version: execFileSync(node, ["--version"], { encoding: "utf8" }).trim(),
