@@ -17,7 +17,7 @@ take $(python3 -c 'import os, sys; print(sys.base_prefix + "/bin/python3", os.pa
 libraries=$(find "$root" -type f \( -perm -u+x -o -name '*.so*' \) -exec ldd {} \; 2> /dev/null | grep -o '[[:space:]]/[^ ]*\.so[^ ]*' | sort -u || true)
 take /etc/passwd /etc/group /etc/ld.so.cache $(grep -v "$root" <<< "$libraries")
 ln -s "$java/bin/java" "$root/usr/bin/java"
-ln -s "$(python3 -c 'import sys; print(sys.base_prefix)')/bin/python3" "$root/usr/bin/python3"
+[ -e "$root/usr/bin/python3" ] || ln -s "$(python3 -c 'import sys; print(sys.base_prefix)')/bin/python3" "$root/usr/bin/python3"
 cp -r "$spark"/{bin,jars,python} "$root/opt/spark"
 
 # Moves a file into the archive. Prints its descriptor.

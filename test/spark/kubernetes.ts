@@ -52,7 +52,8 @@ async function prepare(site: KubernetesSite, python: string, javaOptions: string
     await machine.run(`sed -i /^127.0.1.1/d /etc/hosts; echo '${hosts}' >> /etc/hosts`);
   await workstation.run(`
     cp -r '${join(import.meta.dirname, "chart")}' '${python}'/lib/*/site-packages/pyspark/examples/src/main/python/pi.py .
-    echo 'spark.executor.extraJavaOptions ${javaOptions}' > spark-defaults.conf`);
+    echo 'spark.executor.extraJavaOptions ${javaOptions}' > spark-defaults.conf
+    cp '${python}'/lib/*/site-packages/pyspark/conf/spark-env.sh .`);
   return {
     ...site.admin,
     PATH: `${python}/bin:${(await workstation.run("echo $PATH")).trim()}`,

@@ -10,11 +10,15 @@ import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { chooseRuntime } from "../../src/host/containers/prepare-runtime.ts";
 import { startTestCluster, type TestCluster } from "../support/cluster.ts";
+import { ensurePrograms } from "../support/programs.ts";
 import { shareWithKubernetes } from "./kubernetes.ts";
 
 const root = join(import.meta.dirname, "..", "..");
 /** The virtual environment, cached between runs. */
 const PYTHON = join(root, "node_modules", ".cache", "tepui-spark");
+/** Spark 3.5, the last release with Mesos support, needs Debian 12's Java and Python, and not the latest ones. */
+const JAVA_HOME = "/usr/lib/jvm/java-17-openjdk-amd64";
+const BASE_PYTHON = "/usr/bin/python3";
 /** In seconds. Long, because in cluster mode the driver and the executor start sequentially. */
 const TIMEOUT_S = 900;
 /** An unused port in the test cluster's range. */
@@ -79,8 +83,13 @@ tepui() { '${join(root, "bin/tepui.mjs")}' "$@"; }
 trap 'jobs -p | xargs -r kill' EXIT
 eventually() { for i in $(seq ${TIMEOUT_S}); do if "$@" 2> /dev/null; then return 0; fi; sleep 1; done; return 1; }
 ls '${root}'/clients/java/target/*-shaded-protobuf.jar > /dev/null 2>&1 || npm --prefix '${root}' run build:java
-[ -d '${PYTHON}' ] || python3 -m venv '${PYTHON}'
-hash -r # the shell remembers the python3 that made it`;
+[ -d '${PYTHON}' ] || ${BASE_PYTHON} -m venv '${PYTHON}'`;
+
+/** Writes the settings that the guide names for machines with a newer Java and Python. */
+const selectVersions = `
+conf=$(python3 -c 'import pyspark; print(pyspark.__path__[0])')/conf
+mkdir -p "$conf"
+echo 'JAVA_HOME=${JAVA_HOME}; PYSPARK_PYTHON=${BASE_PYTHON}' > "$conf/spark-env.sh"`;
 
 async function runGuide(cluster: TestCluster, directory: string): Promise<void> {
   const leader = await cluster.ready();
@@ -103,11 +112,11 @@ eventually grep '^tepui:.*/nowhere/./bin/spark-class.*not found' ${directory}/wh
   let killing: Promise<unknown> | undefined;
   const outputs = await runBlocks(
     [
-      `${preparation}\n${setup}`,
+      `${preparation}\n${setup}\n${selectVersions}`,
       client,
       dynamic,
       archive,
-      `bash ${join(import.meta.dirname, "image.sh")} ${image} $SPARK_HOME\n${container}`,
+      `PATH=${JAVA_HOME}/bin:$PATH bash ${join(import.meta.dirname, "image.sh")} ${image} $SPARK_HOME\n${container}`,
       // On a busy machine spark-submit may hit its 10-second timeout, but the program still runs.
       `${dispatcher}\n${listens}\n${submission.trimEnd()} || true\n${output}`,
       nowhere,
@@ -146,7 +155,12 @@ async function testGuide(): Promise<void> {
 }
 
 const { values } = parseArgs({ options: { kubernetes: { type: "boolean" } } });
+await ensurePrograms(["python3", `${JAVA_HOME}/bin/java`]);
 if (values.kubernetes === true) {
-  await runBlocks([`${preparation}\npip install 'pyspark==3.5.*'\ntepui spark setup`], root, () => undefined);
+  await runBlocks(
+    [`${preparation}\npip install 'pyspark==3.5.*'\ntepui spark setup\n${selectVersions}`],
+    root,
+    () => undefined,
+  );
   await shareWithKubernetes(PYTHON, SHORT_LIVED);
 } else await testGuide();

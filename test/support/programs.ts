@@ -71,6 +71,7 @@ const PACKAGES = {
   "/usr/bin/chromium": "chromium",
   "/usr/bin/chromium-headless-shell": "chromium-headless-shell",
   "/usr/lib/cni/bridge": "containernetworking-plugins",
+  "/usr/lib/jvm/java-17-openjdk-amd64/bin/java": "openjdk-17-jre-headless",
   "/usr/lib/python3/dist-packages/etcd": "python3-etcd",
   "/usr/lib/python3/dist-packages/marathon": "python3-marathon",
   "/var/lib/dpkg/info/rsyslog-gnutls.list": "rsyslog-gnutls",
