@@ -6,6 +6,7 @@ import { type Agent as HttpsAgent, request as requestHttps } from "node:https";
 import { isIP, type LookupFunction } from "node:net";
 import { pipeline, type Readable } from "node:stream";
 import { checkServerIdentity, type SecureContext } from "node:tls";
+import { asFreshSocket } from "../connections/fresh-socket.ts";
 import { type Agent, request as requestHttp } from "../node-http.ts";
 import { proxyRefusal } from "./errors.ts";
 import { hostnameOf, type ProxyServer } from "./proxy.ts";
@@ -139,5 +140,8 @@ async function tunnelAgent(proxy: ProxyServer, route: Route, signal: AbortSignal
   const { HttpsProxyAgent } = await import("https-proxy-agent");
   const tls =
     proxy.url.protocol === "https:" ? { secureContext: (await route.proxyTls()).secureContext } : {};
-  return new HttpsProxyAgent(proxy.url, { headers: proxy.headers, signal, ...tls });
+  const agent = new HttpsProxyAgent(proxy.url, { headers: proxy.headers, signal, ...tls });
+  const connect = agent.connect.bind(agent);
+  agent.connect = (request, options) => connect(request, options).then(asFreshSocket);
+  return agent;
 }

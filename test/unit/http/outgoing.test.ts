@@ -1,7 +1,7 @@
 // The outgoing HTTP client: proxy selection, the trust store, and proxies that misbehave.
 import { once } from "node:events";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
-import { createServer, type Server } from "node:http";
+import { createServer, request, type Server } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import { type AddressInfo, connect, type Socket } from "node:net";
 import { tmpdir } from "node:os";
@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { afterAll, expect, onTestFinished, test } from "vitest";
 import { createCa, issueCertificate } from "../../../src/http/ca.ts";
+import { asFreshSocket } from "../../../src/http/connections/fresh-socket.ts";
 import { OutgoingClient, type OutgoingRequest } from "../../../src/http/outgoing/client.ts";
 import { proxyFor } from "../../../src/http/outgoing/proxy.ts";
 
@@ -162,4 +163,14 @@ test("a request to a proxy that does not respond times out or can be canceled, a
   await expect(get(env, "https://example.test", { timeoutMs: 50 })).rejects.toThrow(
     "timed out: no response for 0.05 s",
   );
+});
+
+test("a new connection is used although the server's first bytes have already arrived", async () => {
+  const server = createServer();
+  const socket = connect(await listen(server), "127.0.0.1");
+  const [[accepted]] = await Promise.all([once(server, "connection"), once(socket, "connect")]);
+  accepted.write("HTTP/1.1 204 No Content\r\n\r\n");
+  const [response] = await once(request({ createConnection: () => asFreshSocket(socket) }).end(), "response");
+  socket.destroy();
+  expect(response.statusCode).toBe(204);
 });

@@ -15,6 +15,7 @@ import { rememberMasters } from "../../../../host/net/saved-masters.ts";
 import { parseAddressOrThrow } from "../../../../host/net/tcp-network.ts";
 import { https } from "../../../../http/client.ts";
 import { setConnectTimeout } from "../../../../http/connect-timeout.ts";
+import { asFreshSocket } from "../../../../http/connections/fresh-socket.ts";
 import { hedgeConnections } from "../../../../http/hedged-connections.ts";
 import { readBody } from "../../../../http/request-body.ts";
 import { dial } from "../../../../http/tcp-proxy.ts";
@@ -123,7 +124,7 @@ export class Upstream {
     done?: (error: Error | null, socket: Duplex) => void,
   ): undefined => {
     const fail = done as (error: Error) => void;
-    this.#connect(false).then((socket) => done?.(null, socket), fail);
+    this.#connect(false).then((socket) => done?.(null, asFreshSocket(socket)), fail);
   };
 
   async #connect(allowHalfOpen: boolean): Promise<TLSSocket> {
