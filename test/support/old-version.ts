@@ -94,7 +94,7 @@ export async function installationOf(revision: string): Promise<string> {
 }
 
 /** The Node in the packages of all releases up to 0.15. On Node 26, their `docker exec` hangs. */
-async function releasedNode(): Promise<string> {
+export async function releasedNode(): Promise<string> {
   const name = `node-linux-${process.arch}`;
   const wanted = `${name}@24.21.0`;
   const prefix = await cached("node", [wanted], (to) =>

@@ -4,6 +4,7 @@ import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { eventually } from "../../support/cluster.ts";
+import { releasedNode } from "../../support/old-version.ts";
 
 export interface AppEvent {
   readonly event: string;
@@ -32,6 +33,8 @@ export async function startApp(options: Readonly<Record<string, unknown>>): Prom
   await mkdir(join(dir, "logs"));
   const child = fork(join(import.meta.dirname, "scheduler-app.mjs"), [JSON.stringify(options)], {
     cwd: dir,
+    // The package expects one `data` event for each HTTP chunk, and the HTTP client of Node 26 merges them.
+    execPath: await releasedNode(),
     stdio: ["ignore", "ignore", "inherit", "ipc"],
     execArgv: ["--no-deprecation"],
   });

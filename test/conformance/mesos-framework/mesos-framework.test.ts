@@ -3,6 +3,7 @@
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
+import { releasedNode } from "../../support/old-version.ts";
 import { type App, startApp } from "./app.ts";
 
 let cluster: TestCluster;
@@ -93,7 +94,7 @@ describe("mesos-framework scheduler", () => {
 describe("mesos-framework executor", () => {
   test("runs as a custom executor and handles status updates, messages and kills", async () => {
     const leader = await cluster.leader();
-    const command = `exec ${process.execPath} --no-deprecation ${join(import.meta.dirname, "executor-app.mjs")}`;
+    const command = `exec ${await releasedNode()} --no-deprecation ${join(import.meta.dirname, "executor-app.mjs")}`;
     const resources = [
       { name: "cpus", type: "SCALAR", scalar: { value: 0.1 } },
       { name: "mem", type: "SCALAR", scalar: { value: 128 } },
