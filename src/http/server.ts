@@ -13,6 +13,7 @@ import {
 import { hasCode } from "../kernel/errors.ts";
 import { addCaReport } from "./ca-report.ts";
 import { coalesceWrites } from "./coalesce-writes.ts";
+import { ChunkedResponse } from "./connections/chunked-response.ts";
 import type { Protocol } from "./connections/pool.ts";
 import { acceptBursts, connections } from "./connections/process-pool.ts";
 import { releaseAfterHeaders } from "./connections/upgrades.ts";
@@ -57,6 +58,7 @@ export function createHttpServer(
   const server = new HttpServer(
     {
       ...options,
+      ServerResponse: ChunkedResponse,
       maxHeaderSize: REQUEST_HEAD_BYTES_MAX,
       headersTimeout: timeoutMs ?? REQUEST_HEAD_TIMEOUT_MS,
       requestTimeout: timeoutMs ?? REQUEST_TIMEOUT_MS,

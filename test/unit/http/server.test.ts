@@ -71,3 +71,11 @@ test.each([
   const request = `POST / HTTP/1.1\r\nHost: here\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n${header}\r\n\r\n${rest}`;
   expect(await responseTo(await open(), request)).toBe(`true ${rest}`);
 });
+
+test("sends each write as its own chunk, as the clients of Mesos expect", async () => {
+  const open = await startServer();
+  servers[0]?.removeAllListeners("request").on("request", (_, response) => {
+    for (const record of ["one", "two"]) response.write(record);
+  });
+  expect(await responseTo(await open(), GET)).toMatch(/\r\n3\r\none\r\n3\r\ntwo\r\n$/);
+});

@@ -6,6 +6,7 @@ import type { IncomingMessage } from "node:http";
 import type { Socket } from "node:net";
 import { EngineRequest, responseOnReleased } from "../../../../frameworks/docker/http/hijack.ts";
 import { buildVersion } from "../../../../host/version.ts";
+import { ChunkedResponse } from "../../../../http/connections/chunked-response.ts";
 import { releaseAfterHeaders } from "../../../../http/connections/upgrades.ts";
 import { Server } from "../../../../http/node-http.ts";
 import { Semaphore } from "../../../../kernel/concurrency/semaphore.ts";
@@ -58,7 +59,12 @@ export async function startProxy(paths: ProxyPaths): Promise<RunningProxy> {
     respond(response, 200, status);
   }
   const server = new Server(
-    { IncomingMessage: ProxyRequest, requestTimeout: 0, keepAliveTimeout: 0 },
+    {
+      IncomingMessage: ProxyRequest,
+      ServerResponse: ChunkedResponse,
+      requestTimeout: 0,
+      keepAliveTimeout: 0,
+    },
     (request, response) => {
       const call = { ...context, request, response };
       (request.url === CONTROL_PATH ? control : handle)(call).catch((error: unknown) =>
