@@ -31,7 +31,7 @@ export async function extractAs(archive: Readable, to: string): Promise<readonly
 }
 
 /**
- * The tar package refuses a symlink to another symlink, such as `python3` in a virtual environment. All parent directories are
+ * The tar package refuses a symlink to another symlink, such as a shared library's `libz.so`. All parent directories are
  * created first, so that no symlink is created through another.
  */
 async function createSymlinks(targets: ReadonlyMap<string, string>): Promise<void> {
