@@ -75,6 +75,8 @@ export const VOLUME_RETRY_MS = 30_000;
 export const VOLUME_EMPTYING_ROUNDS_MAX = 100_000;
 /** A volume with more unused subpaths and mount points than this does not count as empty. */
 export const VOLUME_PLACEHOLDERS_MAX = 256;
+/** How often a launch tries to finish a fill that other launches are finishing too. */
+export const VOLUME_FILL_ATTEMPTS_MAX = 5;
 /** Maximum length of a persistence id or a role component, which become directory names. */
 export const VOLUME_NAME_CHARACTERS_MAX = 255;
 

@@ -5,7 +5,9 @@ import { createHash, randomUUID } from "node:crypto";
 import { constants, type Stats } from "node:fs";
 import { type FileHandle, mkdir, mkdtemp, open, readdir, rename, rm, rmdir, stat } from "node:fs/promises";
 import { join } from "node:path";
+import { hasCode } from "../../../kernel/errors.ts";
 import type { Owner } from "../../files/file-tree.ts";
+import { VOLUME_FILL_ATTEMPTS_MAX } from "../../limits.ts";
 import { BULK, run } from "../../programs/run.ts";
 import { emptyDir } from "../empty-dir.ts";
 import { DIR_MODE, exists, inside, orElse, PERMISSION_BITS } from "./handles.ts";
@@ -14,6 +16,8 @@ import { isUnused } from "./placeholders.ts";
 
 const STAGING_PREFIX = "staging-";
 const MARKER_PREFIX = ".tepui-fill-";
+/** The errors of a fill whose marker another launch has removed, or is still removing. */
+const LOST_RACE_CODES = ["ENOENT", "ESTALE", "ENOTEMPTY"];
 
 /**
  * Copies a directory of the image to `destination`, with its owner and mode. Creates nothing if the image has none.
@@ -58,19 +62,28 @@ async function fillFrom(staged: string, dir: FileHandle, fill: Fill): Promise<vo
   if (!(await needsFill(dir, fill))) return;
   const marker = markerOf(dir, fill);
   await mkdir(marker, 0o700).catch(orElse(undefined, "EEXIST"));
-  try {
-    await dir.sync().catch(() => undefined);
-    await setOwnership(dir, image);
-    const temporary = await open(marker, constants.O_DIRECTORY | constants.O_NOFOLLOW);
-    await merge(Buffer.from(staged), dir, () => inside(temporary, randomUUID())).finally(() =>
-      temporary.close(),
-    );
-  } catch (error) {
-    // Without the marker, another agent has finished the same fill of shared storage.
-    if (await exists(marker)) throw error;
-  }
-  await removeMarker(marker);
   await dir.sync().catch(() => undefined);
+  for (let attempt = 1; ; attempt++) {
+    try {
+      await setOwnership(dir, image);
+      await mergeThrough(marker, staged, dir);
+      await removeMarker(marker);
+      break;
+    } catch (error) {
+      // Without the marker, another launch has finished the same fill of shared storage.
+      if (!(await exists(marker))) break;
+      // It may also have finished, and a third launch has made a new marker. Repeating the merge adds only what is missing.
+      if (attempt === VOLUME_FILL_ATTEMPTS_MAX || !hasCode(error, ...LOST_RACE_CODES)) throw error;
+    }
+  }
+  await dir.sync().catch(() => undefined);
+}
+
+async function mergeThrough(marker: string, staged: string, dir: FileHandle): Promise<void> {
+  const temporary = await open(marker, constants.O_DIRECTORY | constants.O_NOFOLLOW);
+  await merge(Buffer.from(staged), dir, () => inside(temporary, randomUUID())).finally(() =>
+    temporary.close(),
+  );
 }
 
 /** The marker holds temporary files, also of other agents. They must see it gone before they miss a file. */

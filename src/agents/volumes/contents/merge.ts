@@ -1,4 +1,4 @@
-// Moves a trusted directory tree into a volume that tasks may be changing. Each entry appears complete, no existing entry
+// Moves a trusted directory tree into a volume that tasks may be changing. Each file appears complete, no existing entry
 // is replaced, and no symlink in the volume is followed.
 import { createReadStream, type Stats } from "node:fs";
 import {
@@ -37,8 +37,12 @@ export async function merge(from: Buffer, to: FileHandle, temporaryPath: () => B
       if (await place(source, target, stats)) continue;
     } catch (error) {
       if (!hasCode(error, "EXDEV")) throw error;
-      const copy = temporaryPath();
-      if (await copyEntry(source, copy, stats)) await place(copy, target, stats);
+      // A renamed copy could replace the empty directory that another fill has just created and opened.
+      if (stats.isDirectory()) await mkdir(target).catch(orElse(undefined, "EEXIST"));
+      else {
+        const copy = temporaryPath();
+        if (await copyEntry(source, copy, stats)) await place(copy, target, stats);
+      }
     }
     if (!stats.isDirectory()) continue;
     await withDirectory(target, async (dir) => {
@@ -62,12 +66,9 @@ async function place(source: Buffer, target: Buffer, stats: Stats): Promise<bool
   return await work.then(() => true, orElse(false, "EEXIST", "ENOTEMPTY", "ENOTDIR"));
 }
 
-/** Copies a directory without its entries. Returns false for devices, FIFOs and sockets, which are skipped. */
+/** Returns false for devices, FIFOs and sockets, which are skipped. */
 async function copyEntry(source: Buffer, copy: Buffer, stats: Stats): Promise<boolean> {
-  if (stats.isDirectory()) {
-    await mkdir(copy);
-    await withDirectory(copy, (dir) => setOwnership(dir, stats));
-  } else if (stats.isSymbolicLink()) {
+  if (stats.isSymbolicLink()) {
     await symlink(await readlink(source, "buffer"), copy);
     await lchown(copy, stats.uid, stats.gid).catch(ignoreRefusal);
   } else if (stats.isFile()) await copyContent(source, copy, stats);

@@ -1,5 +1,6 @@
 // Filling volumes and opening paths in them, on a real file system. A directory stands in for the image.
 import { execFileSync } from "node:child_process";
+import { mkdirSync, statSync } from "node:fs";
 import { mkdir, mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -11,13 +12,23 @@ import { fillIfEmpty } from "../../../../src/agents/volumes/contents/fill.ts";
 
 /** Runs before each hard link, which is how a file enters a volume. */
 const beforeLink = vi.hoisted(() => vi.fn());
+/** Runs before each call that can create a directory. It gets the new path, and the old one of a rename. */
+const beforeDirectory = vi.hoisted(() => vi.fn());
 vi.mock("node:fs/promises", async (original) => {
   const fs = await original<typeof import("node:fs/promises")>();
   const link: typeof fs.link = async (from, to) => {
     await beforeLink();
     await fs.link(from, to);
   };
-  return { ...fs, link };
+  const rename: typeof fs.rename = async (from, to) => {
+    await beforeDirectory(`${to}`, `${from}`);
+    await fs.rename(from, to);
+  };
+  const mkdir = async (...args: Parameters<typeof fs.mkdir>) => {
+    await beforeDirectory(`${args[0]}`);
+    return await fs.mkdir(...args);
+  };
+  return { ...fs, link, rename, mkdir };
 });
 
 const APP = { "a.txt": "a", "b.txt": "b", "static/c.txt": "c" };
@@ -29,6 +40,7 @@ beforeEach(async () => {
   data = join(root, "volume/data");
   await Promise.all(["volume", "outside"].map((name) => mkdir(join(root, name))));
   beforeLink.mockReset();
+  beforeDirectory.mockReset();
 });
 afterEach(() => rm(root, { recursive: true }));
 
@@ -72,6 +84,7 @@ const listing = () =>
     .split("\n")
     .filter(Boolean)
     .sort();
+const systemError = (code: string) => Object.assign(new Error(code), { code });
 const FILLED = ["a.txt", "b.txt", "static", "static/c.txt"];
 const open = (path: string, options: OpenOptions = {}) =>
   withVolumePath(data, path, options, async (found) => found.path);
@@ -137,6 +150,40 @@ test("a fill that another agent finishes first succeeds, and leaves no marker", 
   });
   await launch(APP);
   expect(listing()).toEqual(FILLED);
+});
+
+test("a copy to another file system keeps the directory that another fill has just created", async () => {
+  let inode: number | undefined;
+  beforeDirectory.mockImplementation((to: string, from?: string) => {
+    if (!/^\/proc\/.*\/static$/.test(to)) return;
+    if (from?.includes("staging-")) throw systemError("EXDEV");
+    mkdirSync(to);
+    inode = statSync(to).ino;
+  });
+  await launch(APP);
+  expect([listing(), statSync(join(data, "static")).ino]).toEqual([FILLED, inode]);
+});
+
+test.each(["ENOENT", "ESTALE"])("after %s, a fill continues under another launch's marker", async (code) => {
+  beforeLink.mockRejectedValueOnce(systemError(code));
+  await launch(APP);
+  expect(listing()).toEqual(FILLED);
+});
+
+test("a fill removes its marker although another launch was still removing an earlier one", async () => {
+  beforeDirectory.mockImplementation((to: string) => {
+    if (!to.endsWith("-done")) return;
+    beforeDirectory.mockReset();
+    throw systemError("ENOTEMPTY");
+  });
+  await launch(APP);
+  expect(listing()).toEqual(FILLED);
+});
+
+test("a fill that keeps losing its files fails, and stays marked", async () => {
+  beforeLink.mockRejectedValue(systemError("ENOENT"));
+  await expect(launch(APP)).rejects.toThrow("ENOENT");
+  expect(listing()).toEqual([expect.stringContaining(".tepui-fill-")]);
 });
 
 test("symlinks that appear during a fill do not lead it out of the volume", async () => {
