@@ -301,8 +301,7 @@ function afterFailure(step: Step, { run }: RunState, task: Task, status: TaskSta
     if (lost >= LOST_LAUNCHES_MAX) skipRetry("retries-exhausted");
     return { ...task, ...UNSTARTED, lost, phase: lost < LOST_LAUNCHES_MAX ? "waiting" : "failed" };
   }
-  if (task.cause === DRAINED.cause)
-    return { ...task, drains: (task.drains ?? 0) + 1, lost: 0, phase: "waiting" };
+  if (task.cause === DRAINED.cause) return afterDrain(task, status);
   const isLost = LOST_STATES.has(status.state);
   const failures = task.failures + (isLost ? 0 : 1);
   // A retry cannot change the workload policy.
@@ -315,6 +314,12 @@ function afterFailure(step: Step, { run }: RunState, task: Task, status: TaskSta
   if (obstacle !== null) return { ...task, failures, phase: "failed" };
   const retryAt = isLost ? wallMs : wallMs + backoffMs(restart, failures);
   return { ...task, failures, lost: 0, phase: "waiting", retryAt };
+}
+
+/** An agent that is shutting down ignores launches, and the master reports them lost. The drain has interrupted no work then. */
+function afterDrain(task: Task, { state }: TaskStatus): Task {
+  const wasIgnored = state === "TASK_LOST" && task.startedAt === undefined;
+  return { ...task, ...(!wasIgnored && { drains: (task.drains ?? 0) + 1 }), lost: 0, phase: "waiting" };
 }
 
 /** Whether the launch was lost or rejected by the agent, so that the task never ran. */
