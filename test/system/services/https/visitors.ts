@@ -11,6 +11,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { connect as connectTls, type TLSSocket } from "node:tls";
 import { Client, credentials } from "@grpc/grpc-js";
 import { WebSocket } from "ws";
+import { asFreshSocket } from "../../../../src/http/connections/fresh-socket.ts";
 import { ECHO } from "./echo-service.ts";
 
 export interface Visit {
@@ -31,7 +32,7 @@ async function open(servername: string): Promise<TLSSocket> {
   for (;;) {
     const socket = connect({ host: addresses[turn++ % addresses.length] ?? "", port: 443 });
     const isOpen = await once(socket, "connect", { signal: AbortSignal.timeout(300) }).catch(() => false);
-    if (isOpen !== false) return connectTls({ socket, servername, ca });
+    if (isOpen !== false) return asFreshSocket(connectTls({ socket, servername, ca }));
     socket.on("error", () => undefined).destroy();
   }
 }
