@@ -234,9 +234,10 @@ test("a database that both sides have changed is never merged, and every member 
   };
   const directory = join(cluster.client.env.HOME ?? "", "pg");
   await cluster.workstation.write(join(directory, "compose.yaml"), JSON.stringify({ services: { db } }));
+  // With its own timeout, a run that hangs fails with its statement and its output.
   const sql = (client: DockerClient, statement: string, path = directory) =>
     run(
-      `cd ${path}; export SQL="${statement}"; docker compose up >&2; docker compose logs; docker compose down`,
+      `cd ${path}; export SQL="${statement}"; timeout -k 5 90 docker compose up >&2; docker compose logs; docker compose down`,
       client,
     );
   const insert = (side: string) => `insert into notes select '${side}' from generate_series(1, 100)`;
