@@ -11,6 +11,21 @@ import type { ReadEntry } from "tar";
  * @returns the entries that were left out, by their paths in the destination
  */
 export async function extractAs(archive: Readable, to: string): Promise<readonly string[]> {
+  // The tar package stops reading at the archive's end marker. An unread response would keep its connection, and so the command, alive.
+  const chunks: AsyncIterator<Uint8Array> = archive[Symbol.asyncIterator]();
+  try {
+    const skipped = await extractEntries(
+      { [Symbol.asyncIterator]: () => ({ next: () => chunks.next() }) },
+      to,
+    );
+    while (!(await chunks.next()).done);
+    return skipped;
+  } finally {
+    archive.destroy();
+  }
+}
+
+async function extractEntries(archive: AsyncIterable<Uint8Array>, to: string): Promise<readonly string[]> {
   const { extract } = await import("tar");
   await mkdir(dirname(to), { recursive: true });
   const renamed = (path: string) => posix.join(basename(to), path.replace(/^[^/]*/, ""));

@@ -199,6 +199,16 @@ test("a download gets the destination's name, and no link that leaves it", async
   expect(ann.sh("cat one")).toBe("1\n");
 });
 
+test("a download is read past the archive's end, or closed, so that its connection lets the command exit", async () => {
+  const download = (path: string) =>
+    Readable.from([tarOf([{ path, content: "1" }]), Buffer.alloc(512), Buffer.alloc(512)]);
+  const [whole, failed] = [download("d/a"), download("d/a/b")];
+  await extractAs(whole, site.ann.path("whole"));
+  expect(whole.readableEnded).toBe(true);
+  await expect(extractAs(failed, site.ann.path("whole/a/below/a/file"))).rejects.toThrow("ENOTDIR");
+  expect(failed.destroyed).toBe(true);
+});
+
 test("a download keeps symlinks to symlinks, and creates nothing through one", async () => {
   const { ann } = site;
   const link = (path: string, linkpath: string) => ({ path, linkpath, type: "SymbolicLink" }) as const;
