@@ -3,6 +3,7 @@
 import { namespaceNameOf } from "../../contract/auth/namespaces.ts";
 import { absolutePath, hostNameOf } from "../../frameworks/shared/definitions/paths.ts";
 import { formatAddress } from "../../kernel/address.ts";
+import { type AgentNames, agentNames } from "../../kernel/agents/name.ts";
 import { jobName } from "../../kernel/built-in/task-ids.ts";
 import { type KillCause, labeledKill } from "../../kernel/declarations/kill-cause.ts";
 import { exitFields, type TaskExit, taskEndOf } from "../../kernel/declarations/launch-failure.ts";
@@ -13,9 +14,8 @@ export interface ClusterTask extends TaskExit {
   readonly id: string;
   readonly name: string;
   readonly framework: { readonly id: string; readonly name: string };
-  readonly agent: {
+  readonly agent: AgentNames & {
     readonly id: string;
-    readonly hostname: string;
     /** `host:port`; null if the agent is no longer registered. */
     readonly address: string | null;
   };
@@ -44,7 +44,12 @@ export interface ClusterTask extends TaskExit {
 
 /** The fields of the `/state` response that are needed here. */
 interface LegacyState {
-  readonly slaves: readonly { readonly id: string; readonly hostname: string; readonly pid: string }[];
+  readonly slaves: readonly {
+    readonly id: string;
+    readonly hostname: string;
+    readonly pid: string;
+    readonly attributes?: Readonly<Record<string, string | number>>;
+  }[];
   readonly frameworks: readonly LegacyFramework[];
   readonly completed_frameworks: readonly LegacyFramework[];
 }
@@ -172,7 +177,7 @@ function toClusterTask(
     framework: { id: framework.id, name: framework.name },
     agent: {
       id: task.slave_id,
-      hostname: agent?.hostname ?? "",
+      ...agentNames(agent),
       // `slave(1)@10.0.0.7:5051`
       address: agent === undefined ? null : agent.pid.replace(/^.*@/, ""),
     },
@@ -243,6 +248,7 @@ export function matchesAll(terms: readonly string[], task: ClusterTask): boolean
     task.framework.name,
     task.agent.id,
     task.agent.hostname,
+    task.agent.agentName,
     task.state,
     ...task.ports,
   ].join("\n");

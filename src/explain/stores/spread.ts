@@ -2,6 +2,7 @@
 // limit is no obstacle, because a move is not growth.
 import { isOnEveryAgent, isPinned } from "../../frameworks/services/core/run-spec.ts";
 import type { Place } from "../../frameworks/shared/placement/place.ts";
+import { nameAmong } from "../../kernel/agents/name.ts";
 import { obstacleOn } from "../../placement/obstacle.ts";
 import { type Location, zoneOf } from "../../placement/rank.ts";
 import type { ClusterState } from "../../state/model.ts";
@@ -87,9 +88,9 @@ class Sharing {
 }
 
 function textOf(id: string, shared: readonly Place[], total: number): string {
-  const [{ agentId, host, zone } = {} as Partial<Place>] = shared;
+  const [{ agentId, host, zone, attributes } = {} as Partial<Place>] = shared;
   const where = shared.every((each) => each.agentId === agentId)
-    ? `on ${host}`
+    ? `on ${nameAmong(attributes) ?? host}`
     : zone
       ? `in zone ${zone}`
       : "in no zone";

@@ -158,6 +158,9 @@ export interface Move {
   /** Host names. Offers decide where the replacement runs, so `to` is a forecast. */
   readonly from: string;
   readonly to: string;
+  /** Set if the agent has a name other than its hostname. */
+  readonly fromName?: string;
+  readonly toName?: string;
 }
 
 /** Running deployments affect the same run specs (HTTP 409). */

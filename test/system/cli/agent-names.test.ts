@@ -40,5 +40,13 @@ test("commands accept and print the names of the agents", async () => {
   expect(networks.agents).toContainEqual(expect.objectContaining({ hostname: hostname(), agentName: "a1" }));
   const window = await tepui("maintenance schedule a1 --start +1h".split(" "), { env });
   expect(window.stderr).toContain(`all agents of a host: use '${hostname()}'`);
+  await run("service run --name site --instances 2 --cpus 0.1 -- sleep 600");
+  expect(await run("ps")).toMatch(/ marathon +a2 +running/);
+  expect((await run("ps -q a2")).match(/^site/gm)).toHaveLength(2);
   expect(await run("agents reactivate A1")).toMatch(/^a1 .* active/m);
+  expect(await run("why site")).toContain("instances of service site run on a2");
+  await eventually("the move", async () => / a2 +a1$/m.test(await run("rebalance --dry-run")));
+  expect(await run("agents drain a2 --dry-run")).not.toContain(hostname());
+  const ambiguous = await tepui(["agents", "drain", hostname()], { env });
+  expect(ambiguous.stderr).toMatch(/use a name \(a\d, a\d\)/);
 });

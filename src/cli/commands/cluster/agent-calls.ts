@@ -1,7 +1,7 @@
 import type { Label, Resource } from "../../../contract/types.ts";
 import { formatAddress } from "../../../kernel/address.ts";
 import type { DrainStatus } from "../../../kernel/agents/drain-run.ts";
-import { isCalled, NAME_ATTRIBUTE } from "../../../kernel/agents/name.ts";
+import { declaredName, isCalled, NAME_ATTRIBUTE } from "../../../kernel/agents/name.ts";
 import type { Gate } from "../../../kernel/agents/oversubscription.ts";
 import { RejectedError } from "../../client/http.ts";
 import { clusterTarget, operatorUpdate, queryLeader } from "../../client/masters.ts";
@@ -92,9 +92,12 @@ export function resolveAgentId(
   const named = exact.length > 0 ? exact : slaves.filter(({ id }) => id.endsWith(`-${text}`));
   const matches = named.some(isPreferred) ? named.filter(isPreferred) : named;
   if (matches.length < 2) return matches[0]?.id ?? given;
-  throw new Error(
-    `"${given}" matches ${matches.length} agents; use an ID (${matches.map(({ id }) => id).join(", ")})`,
-  );
+  const names = new Set(matches.flatMap((agent) => declaredName(agent) ?? []));
+  const choices =
+    names.size === matches.length
+      ? `a name (${[...names].join(", ")})`
+      : `an ID (${matches.map(({ id }) => id).join(", ")})`;
+  throw new Error(`"${given}" matches ${matches.length} agents; use ${choices}`);
 }
 
 export async function fetchAgentsState(flags: OperatorFlags): Promise<AgentsState> {

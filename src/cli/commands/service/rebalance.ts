@@ -49,7 +49,12 @@ async function rebalance(names: readonly string[], flags: RebalanceFlags): Promi
   if (names.length === 0 && flags.namespace !== undefined) query.set("namespace", flags.namespace);
   const plan = await client.send<RebalancePlan>("POST", `/v2/rebalance?${query}`);
   const { moves, skipped } = plan;
-  const rows = moves.map(({ service, instance, from, to }) => [service, instance, from, to]);
+  const rows = moves.map((move) => [
+    move.service,
+    move.instance,
+    move.fromName ?? move.from,
+    move.toName ?? move.to,
+  ]);
   if (flags.json === true) printJson(plan);
   else print(rows.length === 0 ? "nothing to move" : table(["SERVICE", "INSTANCE", "FROM", "TO"], rows));
   for (const { service, reason } of skipped) printNotice(`${service} is skipped: ${reason}`);
@@ -74,6 +79,6 @@ async function waitForMoves(client: ServicesClient, moves: readonly Move[]): Pro
   const stuck = rest.moves.find(({ instance }) => ids.has(instance));
   if (stuck !== undefined)
     throw new Error(
-      `${stuck.service} still runs on ${stuck.from}, because no replacement became ready elsewhere`,
+      `${stuck.service} still runs on ${stuck.fromName ?? stuck.from}, because no replacement became ready elsewhere`,
     );
 }

@@ -63,7 +63,7 @@ export function tasksTable(tasks: readonly ClusterTask[]): readonly Line[] {
     task.id,
     displayName(task, task.framework.name),
     task.framework.name,
-    formatAgentAddress(task),
+    task.agent.agentName ?? formatAgentAddress(task),
     `${task.state.replace(/^TASK_/, "").toLowerCase()}${task.isRevocable ? " (revocable)" : ""}`,
     task.since ?? "",
     ...(hasGpus ? [String(task.gpus ?? "")] : []),

@@ -52,6 +52,8 @@ export interface TaskUsage {
   readonly name: string;
   readonly framework: string;
   readonly agent: string;
+  /** Set if the agent has a name other than its hostname. */
+  readonly agentName?: string;
   /** CPUs in use, such as 0.25. Null until there are two samples. */
   readonly cpus: number | null;
   readonly cpusWanted: number | null;
@@ -147,6 +149,7 @@ export function computeUsage(
       name: task.name,
       framework: task.framework.name,
       agent: formatAgentAddress(task),
+      ...(task.agent.agentName && { agentName: task.agent.agentName }),
       cpus: cpusUsed(before.statistics.get(id), statistics),
       cpusWanted: statistics?.cpus_soft_limit ?? null,
       memoryBytes: statistics?.mem_working_set_bytes ?? statistics?.mem_rss_bytes ?? null,
@@ -176,7 +179,7 @@ export function usageTable(usage: readonly TaskUsage[]): readonly Line[] {
     task.id,
     displayName(task, task.framework),
     task.framework,
-    task.agent,
+    task.agentName ?? task.agent,
     task.cpus === null ? "" : `${(task.cpus * 100).toFixed(1)}%`,
     task.cpusWanted === null ? "" : String(task.cpusWanted),
     [task.memoryBytes, task.memoryLimitBytes]

@@ -9,8 +9,8 @@ import { isOnEveryAgent, isPinned, stopsFirst } from "../../../frameworks/servic
 import { settingsOf } from "../../../frameworks/services/core/settings/settings.ts";
 import type { Instance, RunSpec } from "../../../frameworks/services/model.ts";
 import type { Place } from "../../../frameworks/shared/placement/place.ts";
-import { formatAddress } from "../../../kernel/address.ts";
 import type { DrainedWorkload } from "../../../kernel/agents/drain-plan.ts";
+import { agentName, distinctName } from "../../../kernel/agents/name.ts";
 import { DEFAULT_HANDOVER, HANDOVER_LABEL } from "../../../kernel/declarations/handover-label.ts";
 import { readTaskLabel } from "../../../kernel/declarations/task-labels.ts";
 import { type AgentId, asId } from "../../../kernel/ids.ts";
@@ -117,13 +117,13 @@ function moveOf(state: ClusterState, source: AgentId, leaving: Leaving): Planned
   );
 }
 
-/** Adds the port if the host has several agents. */
+/** Adds the port if the host has several agents, and this one has no name of its own. */
 function agentNameOf(state: ClusterState, agentId: AgentId): string {
-  const { hostname: host, port } = agentOf(state, agentId).spec;
+  const agent = agentOf(state, agentId).spec;
   const isShared = [...state.agents.values()].some(
-    ({ id, spec }) => id !== agentId && spec.hostname === host,
+    ({ id, spec }) => id !== agentId && spec.hostname === agent.hostname,
   );
-  return isShared ? formatAddress({ host, port }) : host;
+  return isShared ? distinctName(agent) : agentName(agent);
 }
 
 function placeOn(state: ClusterState, agentId: AgentId): Place {

@@ -1,4 +1,5 @@
 // Plans a rebalance. It spreads each run spec as if it were new, but keeps every instance that is where one belongs.
+import { nameAmong } from "../../../../kernel/agents/name.ts";
 import { maxOf, minOf, pushAll } from "../../../../kernel/lists.ts";
 import { Loads, loadOf } from "../../../../placement/load.ts";
 import { placeOnBest, type Workload, zoneOf } from "../../../../placement/rank.ts";
@@ -123,7 +124,7 @@ function movesOf(
   targets: readonly Target[],
 ): readonly Move[] {
   const [needs, peers] = [needsOfSpec(spec, core.homeRegion), peersAmong(spec, [])];
-  const hosts: string[] = [];
+  const places: Place[] = [];
   const placed = placeOnBest(targets, workload, count, (target) => {
     const { place, surplus } = target;
     if (surplus.length === 0 && !fitsInto(needs, target.room)) return "never";
@@ -131,17 +132,16 @@ function movesOf(
     if (peers.check(site) !== null) return "later";
     peers.add(site);
     if (surplus.pop() === undefined) {
-      hosts.push(place.host);
+      places.push(place);
       target.room = without(target.room, select(needs, target.room).resources);
     }
     target.isPreferred = surplus.length > 0;
     return "placed";
   });
   const leaving = placed < count ? [] : targets.flatMap(({ surplus }) => surplus);
-  return leaving.map(({ id, specId, place }, at) => ({
-    service: specId,
-    instance: id,
-    from: place.host,
-    to: hosts[at] ?? "",
-  }));
+  return leaving.map(({ id, specId, place }, at) => {
+    const [fromName, toName] = [nameAmong(place.attributes), nameAmong(places[at]?.attributes)];
+    const names = { ...(fromName && { fromName }), ...(toName && { toName }) };
+    return { service: specId, instance: id, from: place.host, to: places[at]?.host ?? "", ...names };
+  });
 }
