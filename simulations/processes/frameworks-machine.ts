@@ -15,7 +15,7 @@ import type { TaskProbes } from "../../src/testkit/task-probes.ts";
 import type { ApiServer } from "../actors/kubernetes/api-server.ts";
 import { type SimDriver, simulatedKubernetes } from "./kubernetes-machine.ts";
 
-const NO_SECRETS = { find: () => undefined, ready: Promise.resolve() };
+const NO_SECRETS = { find: () => undefined, versionOf: () => undefined, ready: Promise.resolve() };
 
 const unsupported = () => Promise.reject(new Error("not supported in a simulation"));
 

@@ -40,6 +40,8 @@ export interface Store extends StoreName {
   charged?: Map<string, number>;
   /** Absent while it would be empty. */
   claims?: ClaimIndex;
+  /** By `NAME@VERSION` of a secret, the number of entries that declare it. Absent while it would be empty. */
+  pins?: Map<string, number>;
 }
 
 export interface StoreName {
@@ -63,6 +65,8 @@ export interface StoreValue {
 export interface StoredEntry extends StoreValue {
   /** The revision of the last change. */
   readonly version: number;
+  /** On one of the cluster's secrets, after a restore: the revision at which it was set. Since format 17. */
+  readonly secretVersion?: number;
 }
 
 export interface RecentChange {
@@ -109,13 +113,34 @@ export function countEntry(store: Store, entry: StoreValue, sign: 1 | -1 = 1): v
     indexClaim(store.claims, claim, sign);
     if (store.claims.size === 0) delete store.claims;
   }
+  for (const pin of entry.declares?.secrets ?? []) addCount(store, "pins", pin, sign);
   const namespace = chargedNamespace(entry.declares);
-  if (namespace === undefined) return;
-  store.charged ??= new Map();
-  const total = (store.charged.get(namespace) ?? 0) + size;
-  if (total > 0) store.charged.set(namespace, total);
-  else store.charged.delete(namespace);
-  if (store.charged.size === 0) delete store.charged;
+  if (namespace !== undefined) addCount(store, "charged", namespace, size);
+}
+
+function addCount(store: Store, field: "charged" | "pins", key: string, amount: number): void {
+  store[field] ??= new Map();
+  const counts = store[field];
+  const total = (counts.get(key) ?? 0) + amount;
+  if (total > 0) counts.set(key, total);
+  else counts.delete(key);
+  if (counts.size === 0) delete store[field];
+}
+
+/** @returns the entry that it replaces */
+export function setEntry(store: Store, entry: StoredEntry): StoredEntry | undefined {
+  const before = store.entries.get(entry.key);
+  countEntry(store, entry);
+  if (before !== undefined) countEntry(store, before, -1);
+  store.entries.set(entry.key, entry);
+  return before;
+}
+
+export function removeEntry(store: Store, key: string): StoredEntry | undefined {
+  const entry = store.entries.get(key);
+  if (entry !== undefined) countEntry(store, entry, -1);
+  store.entries.delete(key);
+  return entry;
 }
 
 export function withoutDeclaration({ declares: _declares, ...entry }: StoreValue): StoreValue {

@@ -4,6 +4,7 @@
 import { namespaceNameOf } from "../../contract/auth/namespaces.ts";
 import type { Principal } from "../../contract/auth/permissions.ts";
 import { isBuiltIn } from "../../kernel/built-in/frameworks.ts";
+import { parsePin } from "../../kernel/secret-versions.ts";
 import { identifyStore } from "../../state/built-in/principal.ts";
 import { namespaceOfPath } from "../../state/claims/conflicts.ts";
 import { claimsIn } from "../../state/claims/index-claims.ts";
@@ -37,6 +38,26 @@ export function authorizeClaims(
   if (denied.size === 0) return put;
   return put.map((each) =>
     claimsOf(each).some((name) => denied.has(name)) ? withoutDeclaration(each) : each,
+  );
+}
+
+/**
+ * Keeping a value of a secret needs the same right as using it, because it takes the space of the secret's namespace. The built-in
+ * frameworks check that right for their own clients.
+ * @returns the error response, if any
+ */
+export function authorizePins(
+  gate: Pick<Gate, "authorize">,
+  state: ClusterState,
+  principal: Principal | null,
+  { store, put }: { readonly store: StoreName; readonly put: readonly StoreValue[] },
+): Reply | null {
+  const pins = put.flatMap(({ declares }) => declares?.secrets ?? []);
+  if (pins.length === 0 || isBuiltIn(identifyStore(state, store))) return null;
+  const paths = [...new Set(pins.map((pin) => `/${parsePin(pin)?.name}`))];
+  return gate.authorize(
+    principal,
+    paths.map((path) => ({ permission: "change_services", object: { path } })),
   );
 }
 

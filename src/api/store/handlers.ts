@@ -2,6 +2,7 @@
 // streams changes. POST changes several keys atomically. DELETE removes a store.
 
 import type { Chunks } from "../../contract/codec/composer.ts";
+import { SECRET_VERSION_KEY_PREFIX } from "../../kernel/secret-versions.ts";
 import { diskOutage } from "../../master/leader/disk-outage.ts";
 import type { Outcome } from "../../master/types.ts";
 import { STORE_LIST_FLAGS } from "../../migrations/contract/capability-flags.ts";
@@ -14,7 +15,7 @@ import { type ApiContext, confirmReply, replyToOutcome, unconfirmedReply } from 
 import type { EndpointHandler, PathRequest } from "../endpoints/request.ts";
 import { badRequest, jsonReply, longLegacyJson, type Reply, text } from "../http/reply.ts";
 import { createTimeSlicer } from "../metrics/time-slicer.ts";
-import { authorizeClaims, checkMemberClaims } from "./claims.ts";
+import { authorizeClaims, authorizePins, checkMemberClaims } from "./claims.ts";
 import { memberStoreRefusal } from "./member-limits.ts";
 import {
   parseAttempt,
@@ -81,7 +82,9 @@ export function changeStore(context: ApiContext, request: PathRequest): Reply | 
   );
   if (tooOld !== null) return badRequest(tooOld);
   const claims = { store: name.value, put: change.value.put };
-  const put = authorizeClaims(context.gate, context.master.state(), principal, claims);
+  const put =
+    authorizePins(context.gate, context.master.state(), principal, claims) ??
+    authorizeClaims(context.gate, context.master.state(), principal, claims);
   if ("status" in put) return put;
   const early = replyAboutClaims(context, request, name.value, { ...change.value, put });
   if (early !== null) return early;
@@ -233,6 +236,8 @@ async function watch(
   const after = query.get("after");
   if (after !== null && !/^\d{1,16}$/.test(after))
     return badRequest('"after" must be a whole number: the revision after which changes are sent');
+  if (isSecretStore(options.name) && options.reader.prefix.startsWith(SECRET_VERSION_KEY_PREFIX))
+    return badRequest("The replaced values of secrets can be listed, but not watched");
   const { master, watchers } = context;
   const { stores, eventCount } = master.state();
   const store = findStore(stores, options.name);

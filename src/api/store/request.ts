@@ -32,6 +32,7 @@ import {
 import { GAUGE_SYNTAX, OBJECT_SYNTAX } from "../../kernel/declarations/objects.ts";
 import { isObject } from "../../kernel/is-object.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
+import { parsePin } from "../../kernel/secret-versions.ts";
 import { parseJson } from "../../kernel/text/json.ts";
 import { tryDecodeUri } from "../../kernel/uri.ts";
 import { USER_REQUEST_PATHS_MAX, USER_REQUESTS_MAX, type UserRequest } from "../../kernel/user-request.ts";
@@ -208,6 +209,7 @@ function isDeclaration(value: unknown): value is Declaration {
 const ITEM_CHECKS: Readonly<Record<string, (item: string) => boolean>> = {
   paths: (item) => item.startsWith("/"),
   images: (item) => item.startsWith("sha256:"),
+  secrets: (item) => parsePin(item) !== undefined,
   objects: (item) => OBJECT_SYNTAX.test(item),
   gauges: (item) => GAUGE_SYNTAX.test(item),
   ports: (item) => parsePorts(item) !== undefined,
@@ -219,7 +221,7 @@ function invalidDeclaration(key: string): string {
     `"declares" of "${key}" must be an object with any of ${DECLARATION_FIELDS.join(", ")}, each a list of at most ` +
     `${DECLARATION_ITEMS_MAX} strings of at most ${DECLARATION_ITEM_CHARACTERS_MAX} characters. A path starts with "/", and an image with "sha256:". ` +
     'A port is like "80" or "30000-30999", and a host name like "example.com" or "*.example.com", in lower case. ' +
-    'An object is like "job:shop.report", and a gauge like "store-used-mb=12"'
+    'A secret is like "shop/token@12". An object is like "job:shop.report", and a gauge like "store-used-mb=12"'
   );
 }
 

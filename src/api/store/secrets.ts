@@ -1,5 +1,8 @@
 // The encryption of store values that are marked as secret.
 
+import { SECRET_KEY_PREFIX, SERVICES_FRAMEWORK } from "../../kernel/built-in/frameworks.ts";
+import { pinOfKey } from "../../kernel/secret-versions.ts";
+
 /**
  * Encrypts with a cluster key that is not in the log. `location` binds a ciphertext to where it is stored: it cannot be
  * decrypted elsewhere.
@@ -24,7 +27,11 @@ export function keyIdOf(sealed: string): string {
   return Buffer.from(sealed.slice(0, 2 * KEY_ID_BYTES), "base64").toString("hex", 0, KEY_ID_BYTES);
 }
 
-/** Omits the owner, because a store can change owners while its name and keys stay the same. */
+/**
+ * Omits the owner, because a store can change owners while its name and keys stay the same. The replaced value of a secret keeps
+ * the location at which it was set.
+ */
 export function secretLocation(storeName: string, key: string): string {
-  return `${storeName}/${key}`;
+  const pin = storeName === SERVICES_FRAMEWORK ? pinOfKey(key) : undefined;
+  return `${storeName}/${pin === undefined ? key : SECRET_KEY_PREFIX + pin.name}`;
 }

@@ -23,16 +23,16 @@ export interface StoreReader {
 
 /** `hidden` marks a secret that this client may not read or this master cannot decrypt. */
 export function entryJson(entry: StoredEntry, { storeName, secrets }: StoreReader): string {
-  const { key, value, version, secret } = entry;
-  if (secret !== true) return JSON.stringify({ key, value, version });
+  const { key, value, version, secret, secretVersion } = entry;
+  if (secret !== true) return JSON.stringify({ key, value, version, secretVersion });
   const plaintext = secrets?.open(value, secretLocation(storeName, key)) ?? null;
   // Its writer did not ask for a secret, and reads it like any other value.
   if (plaintext !== null && entry.redacted !== undefined)
     return JSON.stringify({ key, value: plaintext, version });
   return JSON.stringify(
     plaintext === null
-      ? { key, value: "", version, secret, hidden: true }
-      : { key, value: plaintext, version, secret },
+      ? { key, value: "", version, secretVersion, secret, hidden: true }
+      : { key, value: plaintext, version, secretVersion, secret },
   );
 }
 

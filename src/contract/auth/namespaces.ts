@@ -8,3 +8,6 @@ export const NAMESPACE_SECRET_PREFIX = "secret:";
 export { TIME_LIMIT_SECONDS_MAX } from "../../access/limits.ts";
 export { highestLimit, type Limit, limitMessage, storeLimitMessage } from "../../access/maxima.ts";
 export { defaultTimeLimit, formatTimeLimit } from "../../access/time-limits.ts";
+
+/** A task refers to one version of a secret as `secret-version:NAME@VERSION`. */
+export const PINNED_SECRET_PREFIX = "secret-version:";

@@ -27,7 +27,7 @@ export interface JobsFrameworkOptions extends Pick<JobsPorts, "extendTasks"> {
   readonly store: KeyStore;
   readonly scheduler: Omit<SchedulerSettings, "name">;
   /** Shared with the services. */
-  readonly secrets: Pick<SecretCache, "find" | "ready">;
+  readonly secrets: Pick<SecretCache, "find" | "versionOf" | "ready">;
   readonly namespaces: Pick<NamespaceCache, "ready" | "watch" | "current">;
 }
 
@@ -57,6 +57,7 @@ export function jobsFramework({
           ...ownPorts,
           calendar: createCalendar(),
           place: newTaskPlacement(secrets.find),
+          secretVersion: secrets.versionOf,
         },
         stored.flatMap(({ key, value }) => parseStoreEntry(key, value) ?? []),
       );

@@ -52,7 +52,7 @@ export function newTaskPlacement(secret: FindSecret): PlaceTask {
     const place = placeOf(open.offer, open.site);
     const { resources, dynamicPorts, rest } = takeFrom(open, needs, needs.gang && gangPortPosition(request));
     const address = needs.gang && gangAddressOf(request, place, dynamicPorts[0]);
-    const secretOf = secretsOf(runSpec.secrets, secret);
+    const secretOf = secretsOf(runSpec.secrets, secret, runSpec.secretVersions);
     const task: TaskInfo = {
       ...taskOf(taskDefinitionOf(jobId, runSpec), request, place, secretOf, address),
       agent_id: open.offer.agent_id,

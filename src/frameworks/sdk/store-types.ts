@@ -41,6 +41,8 @@ export interface StoreEntry {
   readonly version: number;
   /** Set if the value is encrypted in the masters' log. */
   readonly secret?: true;
+  /** The version of one of the cluster's secrets, if a restore has changed `version` since the value was set. */
+  readonly secretVersion?: number;
 }
 
 /**

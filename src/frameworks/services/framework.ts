@@ -34,7 +34,7 @@ export interface ServicesFrameworkOptions extends Pick<CorePorts, "diagnoseDeplo
   readonly scheduler: Omit<SchedulerSettings, "name">;
   readonly logger: Logger;
   readonly place: PlaceInstance;
-  readonly secrets: Pick<SecretCache, "find" | "ready">;
+  readonly secrets: Pick<SecretCache, "find" | "versionOf" | "ready">;
   readonly namespaces: Pick<NamespaceCache, "ready" | "watch" | "current">;
   /** Sends one probe of a health or readiness check. */
   readonly probeTask: Prober;
@@ -67,6 +67,7 @@ export function servicesFramework(options: ServicesFrameworkOptions): BuiltInFra
           diagnoseDeployment: options.diagnoseDeployment,
           setVolumeAside: options.setVolumeAside,
           secret: secrets.find,
+          secretVersion: secrets.versionOf,
           namespaces: namespaces.current,
           ...(principal === undefined ? {} : { principal }),
         },

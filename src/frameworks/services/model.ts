@@ -5,6 +5,7 @@ import type { Offer } from "../../contract/types.ts";
 import type { KillReason } from "../../kernel/declarations/kill-cause.ts";
 import type { LaunchFailureCode, TaskEnd } from "../../kernel/declarations/launch-failure.ts";
 import type { Skip } from "../../kernel/declarations/skips.ts";
+import type { SecretVersions } from "../../kernel/secret-versions.ts";
 import type { Skewed } from "../runtime/steady-time.ts";
 import type { PathId } from "../shared/definitions/types.ts";
 import type { Place } from "../shared/placement/place.ts";
@@ -41,6 +42,8 @@ export type RunSpec = (
   readonly dataHost?: string;
   /** Absent without an image, and for a service from an older release until it is deployed with a pull. */
   readonly imagePolicy?: ImagePolicy;
+  /** The values that its tasks get. For a secret that is absent here, a task gets the value at its launch. */
+  readonly secretVersions?: SecretVersions;
   /** The principal that created the service, or that first deployed one from an older release again. */
   readonly createdBy?: string;
 };

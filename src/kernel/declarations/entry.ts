@@ -16,6 +16,8 @@ export interface Declaration {
   readonly unreadyTasks?: readonly string[];
   /** The digests or ids (`sha256:…`) of images that pruning must keep, in the namespaces of `paths`, or else for the principal. */
   readonly images?: readonly string[];
+  /** Versions of the cluster's secrets, as `NAME@VERSION`, whose values the masters must keep. Since log format 17. */
+  readonly secrets?: readonly string[];
   /** One namespace, toward whose limit in the store the entry counts. Defaults to that of the first path. */
   readonly chargedTo?: readonly string[];
   /** Claims published ports, such as `80`, or ranges, such as `30000-30999`, for the namespace of the first path. */
@@ -38,6 +40,7 @@ export const DECLARATION_FIELDS = [
   "pendingTasks",
   "unreadyTasks",
   "images",
+  "secrets",
   "chargedTo",
   "ports",
   "hostNames",

@@ -1,5 +1,4 @@
 // Tells whether another attempt of a store change has been decided already.
-import { SECRET_KEY_PREFIX } from "../../kernel/built-in/frameworks.ts";
 import type { ChangeStore } from "../commands.ts";
 import type { ClusterState } from "../model.ts";
 import { isSecretStore } from "../secrets/store.ts";
@@ -28,7 +27,7 @@ export function findEarlierAttempt(state: ClusterState, command: ChangeStore): E
 export function namespaceOfChange({ store, put, deleted }: ChangeStore): string | undefined {
   if (!isSecretStore(store)) return undefined;
   const key = put[0]?.key ?? deleted[0] ?? "";
-  return /^\/*([^/]+)\//.exec(key.slice(SECRET_KEY_PREFIX.length))?.[1];
+  return /^\/*([^/]+)\//.exec(key.slice(key.indexOf("/") + 1))?.[1];
 }
 
 /** Includes the lists without an owner, because the store may have had none at an earlier attempt. */

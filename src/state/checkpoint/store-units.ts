@@ -27,6 +27,7 @@ export function* storeUnits(forgotten: number, stores: Stores, images: BeforeIma
       characters: _counted,
       charged: _charged,
       claims: _claims,
+      pins: _pins,
       ...head
     } = images.object(store);
     yield unit(TAGS.store, head);

@@ -2,6 +2,7 @@
 
 import { storeLimitMessage } from "../../access/maxima.ts";
 import { chargedNamespace } from "../../kernel/declarations/entry.ts";
+import { SECRET_VERSIONS_SINCE } from "../../kernel/secret-versions.ts";
 import { recordOnWrite } from "../built-in/record.ts";
 import { findEarlierAttempt, namespaceOfChange } from "../change-ids/lookup.ts";
 import { checkClaims } from "../claims/check.ts";
@@ -11,7 +12,16 @@ import { STORE_OWNER_CHARACTERS_MAX, STORE_RESERVE_CHARACTERS_MAX, STORES_MAX } 
 import type { ClusterState, Framework } from "../model.ts";
 import { remainingCharacters } from "../namespaces/store-usage.ts";
 import { chargedOwnerOf, isSecretStore } from "../secrets/store.ts";
-import { charactersOf, entrySize, findStore, type Store, type StoreName } from "../stores.ts";
+import { keptVersionOf } from "../secrets/versions.ts";
+import {
+  charactersOf,
+  entrySize,
+  findStore,
+  type Store,
+  type StoreName,
+  type Stores,
+  type StoreValue,
+} from "../stores.ts";
 import { accepted, type Decision, rejected } from "./decision.ts";
 
 const CANCELED = { kind: "store-change-canceled" } as const;
@@ -35,6 +45,7 @@ function decideNewChange(state: ClusterState, command: ChangeStore): Decision {
   const { store: name, frameworkId, onBehalfOf } = command;
   const store = findStore(state.stores, name);
   const rejection =
+    checkPins(state, command) ??
     checkVersions(store, command) ??
     checkLimits(state, store, command) ??
     checkNamespaces(state, store, command);
@@ -108,6 +119,12 @@ function changed(events: readonly Event[], revision: number): Decision {
   return accepted(events, { kind: "store-changed", revision });
 }
 
+function checkPins({ format }: ClusterState, { put }: ChangeStore): Decision | null {
+  return format < SECRET_VERSIONS_SINCE && put.some(({ declares }) => declares?.secrets !== undefined)
+    ? rejected("operation-invalid", "An entry can pin secrets only after `tepui upgrade finalize`")
+    : null;
+}
+
 function checkVersions(store: Store | undefined, { expect }: ChangeStore): Decision | null {
   const keys: string[] = [];
   for (const [key, version] of expect) {
@@ -127,7 +144,7 @@ function checkLimits(
 ): Decision | null {
   const { put, deleted } = command;
   let growth = 0;
-  for (const value of put) growth += entrySize(value) - currentSize(store, value.key);
+  for (const value of put) growth += growthOf(stores, store, value);
   if (put.length === 0 || growth <= 0) return null;
   for (const key of deleted) growth -= currentSize(store, key);
   if (store === undefined && stores.all.size >= STORES_MAX && !isSecretStore(command.store))
@@ -158,11 +175,19 @@ function checkNamespaces(
   const remaining = remainingCharacters(state, chargedOwnerOf(state, store ?? command.store));
   for (const value of command.put) {
     const namespace = chargedNamespace(value.declares);
-    const grows = entrySize(value) > currentSize(store, value.key);
+    const grows = growthOf(state.stores, store, value) > 0;
     if (namespace !== undefined && grows && remaining(namespace) <= 0)
       return rejected("store-full", storeLimitMessage(namespace));
   }
   return null;
+}
+
+/** A pinned value of a secret stays, so its replacement frees nothing. */
+function growthOf(stores: Stores, store: Store | undefined, value: StoreValue): number {
+  const before = store?.entries.get(value.key);
+  if (store === undefined || before === undefined) return entrySize(value);
+  const kept = isSecretStore(store) ? keptVersionOf(stores, before) : undefined;
+  return entrySize(value) - entrySize(before) + (kept === undefined ? 0 : entrySize(kept));
 }
 
 function currentSize(store: Store | undefined, key: string): number {

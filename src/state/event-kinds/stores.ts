@@ -68,6 +68,8 @@ export const STORE_EVENTS = {
 
 function preserveStore(cow: CopyOnWrite, event: { readonly store: StoreName }): void {
   cow.store(storeIdOf(event.store));
+  // An entry may be the last one that pins a version of a secret.
+  if (cow.state.stores.all.get(storeIdOf(event.store))?.pins) cow.store(storeIdOf(SECRET_STORE));
 }
 
 function changedEffects({ store, changeId }: StoreChanged, state: ClusterState): readonly Effect[] {

@@ -1,20 +1,22 @@
 // Applies key-value store events. Watchers catch up from the list of recent changes. Removing or transferring a store
 // invalidates all earlier changes, so that watchers reload.
+
 import { CHANGE_IDS_SINCE } from "../../migrations/state/old-formats.ts";
 import { recordChangeId } from "../change-ids/evolve.ts";
 import type { EventOf } from "../events.ts";
 import { RECENT_CHANGES_CHARACTERS_MAX, RECENT_CHANGES_MAX } from "../limits.ts";
 import type { ClusterState } from "../model.ts";
+import { dropUnpinnedVersions, settleVersions } from "../secrets/versions.ts";
 import {
   changeIdOf,
   changeSize,
-  countEntry,
   detachEntry,
   type RecentChange,
+  removeEntry,
   type Store,
-  type StoredEntry,
   type StoreName,
   type Stores,
+  setEntry,
   storeIdOf,
 } from "../stores.ts";
 import { shiftOldest } from "./shift-oldest.ts";
@@ -25,9 +27,10 @@ export function storeChanged(state: ClusterState, event: EventOf<"StoreChanged">
   const storeId = storeIdOf(event.store);
   const store = stores.all.get(storeId) ?? newStore(stores, event.store);
   if (frameworkId !== undefined) store.frameworkId = frameworkId;
-  for (const key of deleted) remove(store, key);
+  const removed = deleted.map((key) => removeEntry(store, key));
   const entries = put.map((value) => detachEntry({ ...value, version: revision }));
-  for (const entry of entries) set(store, entry);
+  const replaced = entries.map((entry) => setEntry(store, entry));
+  settleVersions(state, store, removed, replaced);
   if (store.entries.size === 0) stores.all.delete(storeId);
   if (state.format >= CHANGE_IDS_SINCE) recordChangeId(state, event);
   addRecentChange(stores, changeIdOf(storeId, changeId, revision), {
@@ -39,7 +42,9 @@ export function storeChanged(state: ClusterState, event: EventOf<"StoreChanged">
 }
 
 export function storeRemoved({ stores, eventCount }: ClusterState, event: EventOf<"StoreRemoved">): void {
+  const pins = stores.all.get(storeIdOf(event.store))?.pins;
   stores.all.delete(storeIdOf(event.store));
+  dropUnpinnedVersions(stores, pins?.keys() ?? []);
   stores.forgotten = eventCount;
 }
 
@@ -62,8 +67,8 @@ export function moveEntries(
   const source = stores.all.get(storeIdOf(from));
   if (source === undefined) return;
   for (const entry of [...source.entries.values()].filter(({ key }) => isMoved(key))) {
-    set(stores.all.get(storeIdOf(to)) ?? newStore(stores, to), entry);
-    remove(source, entry.key);
+    setEntry(stores.all.get(storeIdOf(to)) ?? newStore(stores, to), entry);
+    removeEntry(source, entry.key);
   }
   if (source.entries.size === 0) stores.all.delete(storeIdOf(from));
 }
@@ -74,20 +79,6 @@ function newStore({ all }: Stores, { owner, name }: StoreName): Store {
   all.set(id, store);
   // An Immer draft returns a proxy, not the object that was inserted.
   return all.get(id) ?? store;
-}
-
-function set(store: Store, entry: StoredEntry): void {
-  const before = store.entries.get(entry.key);
-  countEntry(store, entry);
-  if (before !== undefined) countEntry(store, before, -1);
-  store.entries.set(entry.key, entry);
-}
-
-function remove(store: Store, key: string): void {
-  const entry = store.entries.get(key);
-  if (entry === undefined) return;
-  countEntry(store, entry, -1);
-  store.entries.delete(key);
 }
 
 function addRecentChange(stores: Stores, id: string, change: RecentChange): void {

@@ -3,6 +3,7 @@
 import { formatResources } from "../../allocator/index.ts";
 import { assertDefined } from "../../kernel/assert.ts";
 import type { WallMillis } from "../../kernel/ids.ts";
+import { SECRET_VERSIONS_SINCE, secretVersionOf } from "../../kernel/secret-versions.ts";
 import { RESTORE_SINCE } from "../../migrations/state/old-formats.ts";
 import { preserveAgent } from "../event-kinds/agents.ts";
 import { type EventKinds, preserveNothing } from "../event-kinds/event-kind.ts";
@@ -14,6 +15,7 @@ import { agentOf, frameworkOf } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
 import { forgetMoves, preserveMoves } from "../named-volumes/moves/restore.ts";
 import { skipAddresses } from "../network/evolve.ts";
+import { isSecretStore } from "../secrets/store.ts";
 import { volumeKey } from "../volumes.ts";
 import { afterBackup } from "./model.ts";
 import type { Restore } from "./types.ts";
@@ -103,8 +105,14 @@ function countersAdvanced(state: ClusterState, event: EventOf<"CountersAdvanced"
   state.eventCount = revision;
   state.minted = { ...minted };
   const { stores } = state;
-  for (const { entries } of stores.all.values())
-    for (const entry of [...entries.values()]) entries.set(entry.key, { ...entry, version: revision });
+  for (const store of stores.all.values()) {
+    // The restored records still pin the versions that the secrets had.
+    const isPinnable = isSecretStore(store) && state.format >= SECRET_VERSIONS_SINCE;
+    for (const entry of [...store.entries.values()]) {
+      const kept = isPinnable && { secretVersion: secretVersionOf(entry) };
+      store.entries.set(entry.key, { ...entry, version: revision, ...kept });
+    }
+  }
   stores.forgotten = revision;
   skipAddresses(state.network, minted.agents);
 }

@@ -6,7 +6,7 @@ import type { EventKinds } from "../event-kinds/event-kind.ts";
 import { noEffects } from "../event-kinds/receivers.ts";
 import { findExecutor } from "../lookups.ts";
 import type { ClusterState, Executor, Task } from "../model.ts";
-import { countEntry, detachEntry } from "../stores.ts";
+import { detachEntry, setEntry } from "../stores.ts";
 import type { EntryReencryption, LaunchId, LaunchReencryption, ReencryptSecret } from "./types.ts";
 
 /** Does nothing if the secret has been changed or removed since the leader decrypted it. */
@@ -70,10 +70,7 @@ function reencryptEntry({ stores }: ClusterState, { storeId, key, value }: Entry
   const store = stores.all.get(storeId);
   const before = store?.entries.get(key);
   if (store === undefined || before === undefined) return;
-  const after = detachEntry({ ...before, value });
-  countEntry(store, after);
-  countEntry(store, before, -1);
-  store.entries.set(key, after);
+  setEntry(store, detachEntry({ ...before, value }));
 }
 
 function reencryptLaunch(state: ClusterState, secret: LaunchReencryption): void {

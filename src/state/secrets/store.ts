@@ -3,6 +3,7 @@
 
 import { SECRET_KEY_PREFIX, SERVICES_FRAMEWORK } from "../../kernel/built-in/frameworks.ts";
 import type { Remain } from "../../kernel/declarations/remains.ts";
+import { SECRET_VERSION_KEY_PREFIX } from "../../kernel/secret-versions.ts";
 import { builtInPrincipalOf } from "../built-in/principal.ts";
 import type { ClusterState } from "../model.ts";
 import { findStore, type StoreName } from "../stores.ts";
@@ -21,6 +22,7 @@ export function encryptionNameOf(store: StoreName): string {
 
 export function secretsOfNamespace({ stores }: ClusterState, namespace: string): readonly Remain[] {
   return [...(findStore(stores, SECRET_STORE)?.entries.keys() ?? [])]
+    .filter(isSecretKey)
     .map((key) => key.slice(SECRET_KEY_PREFIX.length).replace(/^\/+/, ""))
     .filter((name) => name.startsWith(`${namespace}/`))
     .map((name) => ({ kind: "secrets", name }));
@@ -28,6 +30,11 @@ export function secretsOfNamespace({ stores }: ClusterState, namespace: string):
 
 export function isSecretKey(key: string): boolean {
   return key.startsWith(SECRET_KEY_PREFIX);
+}
+
+/** The key of a secret, or of one of its replaced values. */
+export function isSecretOrVersionKey(key: string): boolean {
+  return isSecretKey(key) || key.startsWith(SECRET_VERSION_KEY_PREFIX);
 }
 
 /** The owner in whose stores an entry counts toward its namespace's limit. Secrets share the limit of the definitions. */

@@ -7,7 +7,7 @@ import { findBuiltInStore } from "../../state/built-in/principal.ts";
 import { evolve } from "../../state/evolve.ts";
 import { machineKey, machineOf } from "../../state/machines.ts";
 import type { Agent, ClusterState, Framework, MachineId } from "../../state/model.ts";
-import { countEntry, type Store } from "../../state/stores.ts";
+import { type Store, setEntry } from "../../state/stores.ts";
 import { AGENT_IP, CLOSED_PORT } from "../machines/ports.ts";
 import { makeReadable, SECRET_PLACEHOLDER } from "./recorded-messages.ts";
 
@@ -41,11 +41,7 @@ function releaseLease(state: ClusterState): void {
 /** Simulated masters keep secrets in plain text. A record that was encrypted for a password in it has a redacted form. */
 function replaceCiphertext(store: Store): void {
   for (const entry of store.entries.values()) {
-    if (entry.secret !== true) continue;
-    const readable = { ...entry, value: entry.redacted ?? SECRET_PLACEHOLDER };
-    countEntry(store, readable);
-    countEntry(store, entry, -1);
-    store.entries.set(entry.key, readable);
+    if (entry.secret === true) setEntry(store, { ...entry, value: entry.redacted ?? SECRET_PLACEHOLDER });
   }
 }
 

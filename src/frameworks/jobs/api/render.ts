@@ -47,7 +47,15 @@ export function renderDefinition(
   };
 }
 
-function renderRunSpec({ instances, priority, restart, secrets, ucr, ...runSpec }: RunSpec): object {
+function renderRunSpec({
+  instances,
+  priority,
+  restart,
+  secrets,
+  secretVersions: _,
+  ucr,
+  ...runSpec
+}: RunSpec): object {
   return {
     ...runSpec,
     maxLaunchDelay: runSpec.maxLaunchDelay ?? NO_DEADLINE_SECONDS,

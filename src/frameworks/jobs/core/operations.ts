@@ -12,6 +12,7 @@ import type { Job, JobsState, JobsView, Run } from "./model.ts";
 import type { JobRejection } from "./ports.ts";
 import { activeRuns, createRun, deleteRun, recordResult, startDependents, stopRun } from "./runs.ts";
 import { setScheduleAlarm } from "./schedules.ts";
+import { withSecretVersions } from "./secret-versions.ts";
 import { NO_PROGRESS, type Step, saveProgress } from "./step.ts";
 import { purgeSubmissions, submissionsNamed, submit } from "./submissions/submit.ts";
 
@@ -22,7 +23,7 @@ export function defineJob(
 ): Result<Job, JobRejection> {
   const { state, writes, ports, wallMs } = step;
   const schedules = requested.schedules.map((schedule) => ports.calendar.resolveStart(schedule, wallMs));
-  const definition = { ...requested, schedules };
+  const definition = { ...requested, schedules, run: withSecretVersions(step, requested.run) };
   const { id } = definition;
   const existing = state.jobs.get(id);
   if (existing !== undefined && mode === "create") return err({ kind: "already-exists" });
@@ -163,8 +164,9 @@ function removeSubmissions(step: Step, name: string, stopRuns: boolean): Result<
 }
 
 export function submitRun(step: Step, submission: Submission): Result<Run, JobRejection> {
-  const rejection = validateDefinition(step.state, submission.definition);
-  return rejection === null ? submit(step, submission) : err(rejection);
+  const definition = { ...submission.definition, run: withSecretVersions(step, submission.definition.run) };
+  const rejection = validateDefinition(step.state, definition);
+  return rejection === null ? submit(step, { ...submission, definition }) : err(rejection);
 }
 
 export function startJob(step: Step, id: string, parameters: RunParameters = {}): Result<Run, JobRejection> {

@@ -13,6 +13,7 @@ import type { OpenOffer } from "../../sdk/placement/offer.ts";
 import type { Demand } from "../../sdk/pure.ts";
 import type { Namespaces } from "../../shared/definitions/namespaces.ts";
 import type { ImagePin } from "../../shared/tasks/image-pin.ts";
+import type { FindSecretVersion } from "../../shared/tasks/secrets.ts";
 import type { RunUpdate, Submission } from "../definitions/run-requests.ts";
 import type { JobDefinition, RunParameters, RunSpec, Schedule } from "../definitions/types.ts";
 import type { Job, JobsView, Run } from "./model.ts";
@@ -21,6 +22,8 @@ import type { JobsStoreEntry } from "./store-entries.ts";
 export interface JobsPorts extends RuntimePorts<JobsStoreEntry> {
   readonly calendar: Calendar;
   readonly place: PlaceTask;
+  /** If absent, no secret is pinned. */
+  readonly secretVersion?: FindSecretVersion;
   /** Asks the masters to raise the time limit of running tasks. It rejects with their reason. */
   extendTasks?(request: {
     readonly frameworkId: string;

@@ -10,6 +10,7 @@ import {
   constant,
   definition,
   dictionary,
+  type Exact,
   flag,
   list,
   number,
@@ -20,10 +21,10 @@ import {
   variants,
 } from "../../runtime/records/schemas.ts";
 import { runSpec } from "../definitions/schema.ts";
-import type { Schedule } from "../definitions/types.ts";
+import type { RunSpec, Schedule } from "../definitions/types.ts";
 import type { JobProgress, Run, Task } from "./model.ts";
 
-const work = definition(runSpec, [
+const given = definition(runSpec, [
   "cpus",
   "mem",
   "disk",
@@ -38,6 +39,8 @@ const work = definition(runSpec, [
   "instances",
   "priority",
 ]);
+const pins = record<Pick<RunSpec, "secretVersions">>({}, { secretVersions: dictionary(number) });
+const work: Exact<RunSpec> = { read: (...input) => pins.read(...input) && given.read(...input) };
 
 const schedule = record<Schedule>(
   {

@@ -6,6 +6,7 @@ import { NO_DEADLINE } from "./launch-deadline.ts";
 import type { Run, Task } from "./model.ts";
 import type { JobRejection, Retry } from "./ports.ts";
 import { finishRunIfDone, refreshWaiting } from "./runs.ts";
+import { withSecretVersions } from "./secret-versions.ts";
 import { type Step, saveRun, saveTask } from "./step.ts";
 import { checkPredecessors, watchPredecessors } from "./submissions/predecessors.ts";
 import { removeFromHistory } from "./submissions/retention.ts";
@@ -33,7 +34,16 @@ export function retryRun(
     if (task.phase !== "waiting" || end !== undefined) saveTask(step, runState, waitingAgain(task));
   }
   const pin = digestAfterRetry(runState, work);
-  saveRun(step, runState, { ...run, ...pin, work, launchBy: NO_DEADLINE, ...(idBase > 0 && { idBase }) });
+  // So that a retry runs a fix, it takes the secrets that a new run would get.
+  const job = run.isSubmission ? undefined : step.state.jobs.get(run.jobId);
+  const pinned = withSecretVersions(step, work, job?.definition.run.secretVersions ?? {});
+  saveRun(step, runState, {
+    ...run,
+    ...pin,
+    work: pinned,
+    launchBy: NO_DEADLINE,
+    ...(idBase > 0 && { idBase }),
+  });
   removeFromHistory(step.state, run);
   watchPredecessors(step.state, run, step.nowMs);
   refreshWaiting(step, runState);

@@ -17,7 +17,10 @@ import type { StoreRoom } from "./store-room.ts";
 
 export interface Step extends Now {
   readonly state: JobsState;
-  readonly ports: Pick<JobsPorts, "calendar" | "place" | "random" | "recordedRunId" | "quarantine">;
+  readonly ports: Pick<
+    JobsPorts,
+    "calendar" | "place" | "random" | "recordedRunId" | "secretVersion" | "quarantine"
+  >;
   readonly guard: Guard;
   /** The principal whose request the step executes. */
   readonly user?: string | undefined;

@@ -9,6 +9,7 @@ import {
   SUBMISSIONS_FEATURE,
 } from "../../../kernel/declarations/entry.ts";
 import { declareGauges, declareObject } from "../../../kernel/declarations/objects.ts";
+import { declareSecrets } from "../../../kernel/secret-versions.ts";
 import { fromStoredJob, toStoredJob } from "../../../migrations/frameworks/jobs/definitions/stored.ts";
 import { decodeRecord, encodeRecord } from "../../runtime/records/codec.ts";
 import type { JobDefinition } from "../definitions/types.ts";
@@ -58,6 +59,7 @@ export function declarationOf(entry: JobsStoreEntry): Declaration {
     paths: [pathOfJob(jobId)],
     ...((entry.kind === "job" || isSubmission) && declareObject("job", jobId)),
     ...(images.length > 0 && { images }),
+    ...(end === undefined && declareSecrets([run.secretVersions])),
     ...(uploads.length > 0 && end && declareGauges({ "finished-at-ms": Math.ceil(end.at) })),
     ...needsVolumeOptions(jobUsesVolumeOptions(run), usesCeph),
     ...(!usesCeph && (isSubmission ?? hold ?? uploads.length > 0) && { needs: [SUBMISSIONS_FEATURE] }),

@@ -170,7 +170,7 @@ const unreachableStrategy: Schema<NonNullable<RunSpec["unreachableStrategy"]>> =
     (typeof json === "string" ? oneOf("disabled") : unreachableTimeout).read(json, path, issues),
 };
 
-const runFields = object<RunSpec>({
+const runFields = object<Omit<RunSpec, "secretVersions">>({
   cmd: optional(nonEmptyText),
   args: optional(list(text())),
   cpus: withDefault(double({ min: 0.01 }), 1),

@@ -1,5 +1,7 @@
 // The job definition: Metronome's fields plus Tepui's extensions. Chronos jobs are converted to these types.
+
 import type { StorageOptions } from "../../../contract/container-options/storage.ts";
+import type { SecretVersions } from "../../../kernel/secret-versions.ts";
 import type { ConfigFile, EnvVarValueOrSecret, KVLabels, Secrets } from "../../shared/definitions/types.ts";
 
 /** A job with all defaults filled in. */
@@ -64,6 +66,8 @@ export interface RunSpec {
   readonly user?: string;
   readonly env: Readonly<Record<string, EnvVarValueOrSecret>>;
   readonly secrets: Secrets;
+  /** The values that its tasks get. The core sets it, and clients cannot. */
+  readonly secretVersions?: SecretVersions;
   readonly artifacts: readonly JobArtifact[];
   /** Resource limits as `NAME=SOFT[:HARD]`, such as `memlock=-1` for unlimited locked memory. */
   readonly ulimits?: readonly string[];

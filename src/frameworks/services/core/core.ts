@@ -31,7 +31,13 @@ export interface Core {
   readonly random: Random;
   readonly placement: Pick<
     CorePorts,
-    "place" | "secret" | "principal" | "checkReplacement" | "quarantine" | "diagnoseDeployment"
+    | "place"
+    | "secret"
+    | "secretVersion"
+    | "principal"
+    | "checkReplacement"
+    | "quarantine"
+    | "diagnoseDeployment"
   >;
   restore?: Restore | undefined;
   /** The time of the current core step: see `Now`. */

@@ -6,7 +6,7 @@ import type { Adopter } from "../../runtime/survivors.ts";
 import type { Demand, DisruptionBudgets } from "../../sdk/pure.ts";
 import type { Namespaces } from "../../shared/definitions/namespaces.ts";
 import type { PathId } from "../../shared/definitions/types.ts";
-import type { FindSecret } from "../../shared/tasks/secrets.ts";
+import type { FindSecret, FindSecretVersion } from "../../shared/tasks/secrets.ts";
 import type { CheckReplacement, PlaceInstance, Services } from "../interfaces.ts";
 import type { Deployment, RunSpec, ServicesState } from "../model.ts";
 import type { Input } from "./inputs.ts";
@@ -17,6 +17,8 @@ export interface CorePorts extends RuntimePorts<StateEntry> {
   readonly reservedPorts?: readonly number[];
   readonly place: PlaceInstance;
   readonly secret: FindSecret;
+  /** If absent, no secret is pinned. */
+  readonly secretVersion?: FindSecretVersion;
   readonly principal?: string;
   /** Their limits apply from the first step on. Changes arrive as inputs. */
   readonly namespaces?: Namespaces;

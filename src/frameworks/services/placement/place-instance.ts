@@ -85,7 +85,7 @@ function placeAt(
 ): InstanceMatch {
   const { spec, nowMs } = request;
   const place = placeOf(offer, site);
-  const secretOf = secretsOf(spec.definition.secrets, request.secret);
+  const secretOf = secretsOf(spec.definition.secrets, request.secret, spec.secretVersions);
   const grant = { ...allocation, offer, place, request, secretOf };
   const launch = spec.kind === "app" ? launchApp(spec.definition, grant) : launchPod(spec.definition, grant);
   // Persisted before the launch, so that DNS never sees a running task without its readiness state.

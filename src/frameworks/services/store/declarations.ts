@@ -9,6 +9,7 @@ import {
   withinLimits,
 } from "../../../kernel/declarations/entry.ts";
 import { declareObject } from "../../../kernel/declarations/objects.ts";
+import { declareSecrets } from "../../../kernel/secret-versions.ts";
 import type { Declaration } from "../../sdk/index.ts";
 import { hasVolumes } from "../core/instances/instances.ts";
 import { containerHasHealthCheck, hasMembers, imagesOf } from "../core/run-spec.ts";
@@ -31,7 +32,8 @@ export function declarationOf(entry: StateEntry): Declaration {
     hasMembers(entry.value) || usesTemplates(definition.labels)
       ? { needs: [MEMBERS_FEATURE] }
       : needsVolumeOptions(usesVolumeOptions(definition), usesCeph(definition));
-  return { paths: [entry.id], ...(images.length > 0 && { images }), ...needs };
+  const secrets = declareSecrets([entry.value.secretVersions]);
+  return { paths: [entry.id], ...(images.length > 0 && { images }), ...secrets, ...needs };
 }
 
 /** A task with checks is pending from its launch on, because DNS sees it running before the services do. */

@@ -85,6 +85,7 @@ const versionFields = {
     {},
     { hasImageDefaults: flag, pulls: flag, digests: stringMap, fallbacks: stringMap },
   ),
+  secretVersions: dictionary(number),
   createdBy: string,
 };
 

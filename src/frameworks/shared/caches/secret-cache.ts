@@ -3,10 +3,19 @@
 
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Clock, Logger } from "../../../kernel/ports.ts";
+import { SECRET_VERSIONS_SINCE, secretVersionOf } from "../../../kernel/secret-versions.ts";
 import type { KeyStore, StoreEntry, StoreWatchEvent } from "../../sdk/index.ts";
-import { type FindSecret, referenceTo, SECRET_PREFIX, secretNameOf } from "../tasks/secrets.ts";
+import {
+  type FindSecret,
+  type FindSecretVersion,
+  referenceTo,
+  SECRET_PREFIX,
+  secretNameOf,
+} from "../tasks/secrets.ts";
+import { SECRET_CACHE_WAIT_MS_MAX } from "./limits.ts";
 
 const RETRY_MS = 1_000;
+const POLL_MS = 5;
 
 export interface SecretCacheOptions {
   readonly store: KeyStore;
@@ -20,13 +29,18 @@ export class SecretCache {
   readonly #options: SecretCacheOptions;
   readonly #entries = new Map<string, StoreEntry>();
   readonly #stopped = new AbortController();
+  #revision = 0;
+  /** False until the upgrade is finalized, because the masters would not keep a pinned value. */
+  #hasVersions = false;
   #onReady: () => void = () => undefined;
 
   constructor(options: SecretCacheOptions) {
     this.#options = options;
-    this.ready = new Promise((resolve) => {
+    const listed = new Promise<void>((resolve) => {
       this.#onReady = resolve;
     });
+    const isFormatRead = new Promise<void>((resolve) => void this.#followFormat(resolve));
+    this.ready = isFormatRead.then(() => listed);
     void this.#watch();
   }
 
@@ -38,13 +52,26 @@ export class SecretCache {
   /** Undefined if the secret does not exist. */
   readonly read = (source: string): string | undefined => this.#entries.get(secretNameOf(source))?.value;
 
+  readonly versionOf: FindSecretVersion = (name) => {
+    const entry = this.#entries.get(name);
+    // `store put` may have written the name with a leading slash, which no pin can name.
+    return this.#hasVersions && entry?.key === SECRET_PREFIX + name ? secretVersionOf(entry) : undefined;
+  };
+
+  /** Resolves when the cache has the change of this revision, so that a restart after it pins the new value. */
+  async reach(revision: number): Promise<boolean> {
+    for (let waited = 0; this.#revision < revision && waited < SECRET_CACHE_WAIT_MS_MAX; waited += POLL_MS)
+      await this.#sleep(POLL_MS);
+    return this.#revision >= revision;
+  }
+
   stop(): void {
     this.#stopped.abort();
     this.#onReady();
   }
 
   async #watch(): Promise<void> {
-    const { store, clock, logger } = this.#options;
+    const { store, logger } = this.#options;
     const { signal } = this.#stopped;
     while (!signal.aborted) {
       try {
@@ -54,8 +81,24 @@ export class SecretCache {
           error: errorMessage(error),
         });
       }
-      if (!signal.aborted) await new Promise<void>((resolve) => clock.after(RETRY_MS, resolve));
+      if (!signal.aborted) await this.#sleep(RETRY_MS);
     }
+  }
+
+  async #followFormat(onRead: () => void): Promise<void> {
+    while (!this.#stopped.signal.aborted) {
+      // The watch reports the same errors.
+      const format = await this.#options.store.logFormat?.().catch(() => null);
+      this.#hasVersions = (format ?? 0) >= SECRET_VERSIONS_SINCE;
+      if (format === undefined || this.#hasVersions) break;
+      if (format !== null) onRead();
+      await this.#sleep(RETRY_MS);
+    }
+    onRead();
+  }
+
+  #sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => this.#options.clock.after(ms, resolve));
   }
 
   #apply(event: StoreWatchEvent): void {
@@ -63,6 +106,7 @@ export class SecretCache {
     const [put, deleted] = event.kind === "listing" ? [event.entries, []] : [event.put, event.deleted];
     for (const key of deleted) this.#entries.delete(secretNameOf(key.slice(SECRET_PREFIX.length)));
     for (const entry of put) this.#entries.set(secretNameOf(entry.key.slice(SECRET_PREFIX.length)), entry);
+    this.#revision = event.revision;
     this.#onReady();
   }
 }

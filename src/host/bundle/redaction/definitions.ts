@@ -1,5 +1,5 @@
 // The allow-list of the definitions of apps, pods and jobs.
-import { allow, byKey, dictionary, hidden, type Rule, text, unlessText } from "./rules.ts";
+import { allow, byKey, dictionary, hidden, kept, type Rule, text, unlessText } from "./rules.ts";
 import { absolutePath, dockerParameters, labels, redactConfigKey, uri, volumeOptionRule } from "./values.ts";
 
 const variables = dictionary(unlessText(allow("secret")));
@@ -36,6 +36,7 @@ export const definition: Rule = allow(
     env: variables,
     environment: variables,
     secrets: dictionary(allow("source")),
+    secretVersions: dictionary(kept),
     pullConfig: allow("secret"),
     constraints: allow("fieldName attribute operator value"),
     parameters: dockerParameters,

@@ -65,6 +65,7 @@ const services = allow(
     definition,
     skips,
     digests: names,
+    secretVersions: names,
     fallbacks: names,
     before: names,
     after: names,

@@ -1,12 +1,12 @@
 // Redacts the keys and values of stores. Only a valid record of a built-in framework keeps any of its content.
 import { deflateRawSync } from "node:zlib";
-import { NAMESPACE_SECRET_PREFIX } from "../../../contract/auth/namespaces.ts";
+import { NAMESPACE_SECRET_PREFIX, PINNED_SECRET_PREFIX } from "../../../contract/auth/namespaces.ts";
 import { parseStored, readStored, splitKey } from "../../../frameworks/runtime/records/codec.ts";
 import { TERM_KEY } from "../../../frameworks/runtime/store-writer.ts";
 import { inflate } from "../../../frameworks/services/store/codec.ts";
 import { SERVICES_FRAMEWORK } from "../../../kernel/built-in/frameworks.ts";
 import { DECLARATION_FIELDS } from "../../../kernel/declarations/entry.ts";
-import { isSecretKey, SECRET_STORE } from "../../../state/secrets/store.ts";
+import { isSecretOrVersionKey, SECRET_STORE } from "../../../state/secrets/store.ts";
 import { changeIdOf, type Stores } from "../../../state/stores.ts";
 import type { Hide } from "./placeholders.ts";
 import { layoutOf } from "./records.ts";
@@ -16,7 +16,7 @@ import { redactConfigKey } from "./values.ts";
 const CONFIG_KIND = "config";
 
 function redactKey(store: string, key: string, hide: Hide): string {
-  if (isSecretKey(key) && (store === SERVICES_FRAMEWORK || store === SECRET_STORE.name)) return key;
+  if (isSecretOrVersionKey(key) && (store === SERVICES_FRAMEWORK || store === SECRET_STORE.name)) return key;
   const layout = layoutOf(store);
   if (layout === undefined) return hide(key);
   const [kind, id] = splitKey(key);
@@ -90,7 +90,8 @@ export const remains: Rule = text((remain, hide) => {
 export const secretReference: Rule = (value, hide) => {
   const { name = "", key } = value as { readonly name?: string; readonly key?: string };
   const path = key ? `${name}/${key}` : name;
-  if (path.startsWith(NAMESPACE_SECRET_PREFIX)) return { name: path };
+  if (path.startsWith(NAMESPACE_SECRET_PREFIX) || path.startsWith(PINNED_SECRET_PREFIX))
+    return { name: path };
   const [store, entry] = splitKey(path.replace(/^\//, ""));
   return { name: entry === "" ? hide(path) : `${store}/${redactKey(store, entry, hide)}` };
 };

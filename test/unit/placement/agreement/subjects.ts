@@ -41,7 +41,11 @@ function optionsOf(trial: Trial) {
   return {
     store: new Store(settingsOf(trial)),
     scheduler: settingsOf(trial),
-    secrets: { ready, find: () => ({ type: "VALUE", value: { data: Buffer.from("secret") } }) as const },
+    secrets: {
+      ready,
+      versionOf: () => undefined,
+      find: () => ({ type: "VALUE", value: { data: Buffer.from("secret") } }) as const,
+    },
     namespaces: { ready, current: trial.namespaces, watch },
   };
 }

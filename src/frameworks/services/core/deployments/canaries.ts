@@ -1,6 +1,8 @@
 // The canaries of a deployment: when an update has them, when the deployment pauses, and their promotion.
+
 import { err, ok, type Result } from "../../../../kernel/result.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
+import { pinSecrets } from "../../../shared/tasks/secrets.ts";
 import type { Promotion, PromotionRefusal } from "../../interfaces.ts";
 import type { Canaries, RunSpec } from "../../model.ts";
 import { canaryCountOf, canaryObstacleOf, promoteAfterSecondsOf } from "../canary-policy.ts";
@@ -41,7 +43,7 @@ export function planCanaries(core: Core, spec: RunSpec): Canaries | undefined {
   return isSameConfig(stable, spec) && !pulls ? undefined : { stableVersion: versionOf(stable) };
 }
 
-/** Replaces the stable instances too, with the images that they run now. Does nothing without canaries. */
+/** Replaces the stable instances too, with the images that they run now and the current secrets. Does nothing without canaries. */
 export function restartStable(core: Core, specId: PathId, version: string): void {
   const stable = stableVersionOf(core, specId);
   if (stable === undefined) return;
@@ -50,6 +52,7 @@ export function restartStable(core: Core, specId: PathId, version: string): void
   storeVersion(core, specId, {
     ...restarted,
     ...(imagePolicy && { imagePolicy }),
+    ...pinSecrets(stable.definition.secrets, core.placement.secretVersion),
     ...(createdBy && { createdBy }),
   });
   putCanaries(core, specId, { ...canariesOf(core, specId), stableVersion: version });

@@ -44,6 +44,7 @@ import {
 import { amendVersion } from "../state/amend-version.ts";
 import { hasBeenHealthy } from "../state/healthy-versions.ts";
 import { restoresDigests, rollbackSource, withImagePolicy } from "../state/image-policy.ts";
+import { restoresSecrets, withSecretVersions } from "../state/secret-versions.ts";
 import { ServicePorts } from "../state/service-ports.ts";
 import { forgetSkips } from "../state/skips.ts";
 import {
@@ -77,6 +78,7 @@ export function changeDesiredState(
   const restarted = new Set(options.restart);
   for (const id of changedKeys(desired.specs, requested.specs)) {
     if (restoresDigests(core, desired, requested, id)) restarted.add(id);
+    if (restoresSecrets(core, requested.specs.get(id), desired.specs.get(id))) restarted.add(id);
   }
   const specs = diffSpecs(desired.specs, requested.specs, restarted);
   const conflict = conflictOf(core, specs, restarted, options);
@@ -85,7 +87,12 @@ export function changeDesiredState(
     const old = desired.specs.get(id);
     const versioned = withVersion(core.servicePorts.assign(spec, old), old, version, restarted.has(id));
     const isPull = options.pull === true && options.restart?.includes(id) === true;
-    return withImagePolicy(core, withCreator(versioned, old, core.user), { requested: spec, old, isPull });
+    const change = { requested: spec, old, isPull };
+    return withSecretVersions(
+      core,
+      withImagePolicy(core, withCreator(versioned, old, core.user), change),
+      change,
+    );
   };
   const checks = options.onChecks === undefined ? [] : checksBefore(core, specs, finalize);
   if (checks.length > 0) {

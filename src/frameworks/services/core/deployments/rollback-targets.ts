@@ -52,8 +52,16 @@ export function previousVersion(
 
 /** Takes stored versions, because only those have current digests. */
 export function runsSame(a: RunSpec, b: RunSpec): boolean {
-  const [first, second] = [a.imagePolicy?.digests, b.imagePolicy?.digests];
-  return isSameConfig(a, b) && (first === undefined || second === undefined || isDeepEqual(first, second));
+  return (
+    isSameConfig(a, b) &&
+    hasSamePins(a.imagePolicy?.digests, b.imagePolicy?.digests) &&
+    hasSamePins(a.secretVersions, b.secretVersions)
+  );
+}
+
+/** A version without pins may run anything. */
+function hasSamePins(a: object | undefined, b: object | undefined): boolean {
+  return a === undefined || b === undefined || isDeepEqual(a, b);
 }
 
 function isRejected(versions: History, spec: RunSpec): boolean {

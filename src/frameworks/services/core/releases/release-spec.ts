@@ -73,13 +73,14 @@ export function releaseSpecOf(spec: RunSpec): RunSpec | undefined {
       ...(usesTemplates(app.labels) && { [TEMPLATES_LABEL]: "true" }),
     },
   };
-  const { imagePolicy, createdBy, dataHost } = spec;
+  const { imagePolicy, secretVersions, createdBy, dataHost } = spec;
   // It counts as deleted from the start, so that no version of a group contains it.
   return {
     kind: "app",
     definition,
     deletedAt: app.version,
     ...(imagePolicy && { imagePolicy }),
+    ...(secretVersions && { secretVersions }),
     ...(createdBy && { createdBy }),
     ...(dataHost && { dataHost }),
   };
