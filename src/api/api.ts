@@ -41,6 +41,7 @@ import { StateAge } from "./auth/state-age.ts";
 import { createVolumeBackups, type VolumeBackupParts } from "./backups/volume-backups.ts";
 import type { BaseContext } from "./base-context.ts";
 import type { ApiContext } from "./context.ts";
+import { DryRuns } from "./drains/dry-runs.ts";
 import { DrainRunner } from "./drains/runner.ts";
 import { EndpointDispatcher, type PathExchange } from "./endpoints/dispatcher.ts";
 import { findRoute, isPublicRoute, type Route } from "./endpoints/routes.ts";
@@ -290,6 +291,7 @@ class HttpApi implements Api {
       refusals: new Refusals(options.clock),
       volumeReports: new VolumeReports(options.master),
       moveProgress: new MoveProgressReports(),
+      dryRuns: new DryRuns(clock),
       drainWait: (agentId) => this.drains?.waitOf(agentId),
       startedAt: clock.wallMs(),
       isLeading: () => this.leading,

@@ -6,6 +6,7 @@ import type { Clock, Logger, Random } from "../kernel/ports.ts";
 import type { Master } from "../master/types.ts";
 import type { Admission } from "./admission/admission.ts";
 import type { MoveProgressReports } from "./agents/move-progress.ts";
+import type { DryRuns } from "./drains/dry-runs.ts";
 import type { NamespaceReports } from "./health/namespace-reports.ts";
 import type { Refusals } from "./health/refusals.ts";
 import type { VolumeReports } from "./health/volume-reports.ts";
@@ -23,6 +24,7 @@ export interface BaseContext {
   readonly refusals?: Refusals;
   readonly moveProgress?: MoveProgressReports;
   readonly drainWait?: (agentId: AgentId) => DrainWait | undefined;
+  readonly dryRuns?: DryRuns;
   /** If absent, agents are not asked before tasks are stopped. */
   readonly admission?: Admission;
   readonly flags: Readonly<Record<string, string>>;

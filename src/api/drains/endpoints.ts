@@ -71,7 +71,7 @@ export async function startDrain(context: ApiContext, request: PathRequest): Pro
   // No task is known to run on an unreachable agent, and none of its volumes can move.
   const isAbsent = master.state().agents.get(agentId)?.connection.kind === "unreachable" && !markGone;
   const terms = termsOf(isAbsent ? { keepVolumes: true } : body.value, principal);
-  const { preview, isImmediate } = await check(context, principal, agentId, { ...terms, config });
+  const { preview, isImmediate } = await check(context, principal, agentId, { ...terms, config }, dryRun);
   if (dryRun === true) return await confirmReply(context, jsonReply(preview), target);
   if (preview.refusal !== undefined)
     return await confirmReply(
@@ -127,9 +127,13 @@ async function check(
   principal: Principal | null,
   agentId: AgentId,
   order: DrainTerms & { readonly config: DrainConfig },
+  isDryRun = false,
 ): Promise<{ readonly preview: DrainPreview; readonly isImmediate: boolean }> {
   const drained = drainedAgent(context, agentId, order.config, async () => principal);
-  const planned = await new DataPlanner(drained, { ...order, markGone: order.config.markGone }).plan();
+  const { config, ...terms } = order;
+  const options = { ...terms, markGone: config.markGone };
+  const dryRuns = isDryRun ? context.dryRuns : undefined;
+  const planned = await (dryRuns?.plan(drained, options) ?? new DataPlanner(drained, options).plan());
   const plan: DataPlan = "kind" in planned ? { moves: [], stays: [], obstacles: [] } : planned;
   const hasBatchTasks = (await drained.batchTasks()).length > 0;
   const state = context.master.state();
@@ -145,7 +149,7 @@ async function check(
     isStranding && STRANDED_CONTAINERS,
     verdicts.some((each) => typeof each === "string") && BELOW_MINIMUM,
   ].find((each) => each !== false);
-  const stopsAll = agent === undefined || drainVerdict(state, agent, order.config).kind === "stop-all";
+  const stopsAll = agent === undefined || drainVerdict(state, agent, config).kind === "stop-all";
   const preview = mayViewAll(context, principal)
     ? { ...plan, ...("kind" in planned && { waitsFor: planned }), ...(budgets.length > 0 && { budgets }) }
     : { moves: [], stays: [], obstacles: [] };
@@ -153,7 +157,7 @@ async function check(
   const copies = agent === undefined ? [] : strandedCopies(context, agent);
   const losses = [...copies, ...(agent === undefined ? [] : finishedOutput(state, agent))];
   // Only a run records the consent to lose the copies.
-  const needsRun = hasBatchTasks || isMoving || (copies.length > 0 && order.config.markGone);
+  const needsRun = hasBatchTasks || isMoving || (copies.length > 0 && config.markGone);
   return {
     preview: { ...preview, ...(losses.length > 0 && { losses }), ...(refusal && { refusal }) },
     isImmediate: stopsAll && !("kind" in planned || plan.moves.length > 0 || needsRun),

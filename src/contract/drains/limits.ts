@@ -12,6 +12,9 @@ export const DRAIN_NAMES_MAX = 5;
 /** How often a drain checks what it waits for. */
 export const DRAIN_POLL_MS = 250;
 
+/** How long the leader keeps the progress of a dry run whose client has stopped asking. */
+export const DRY_RUN_IDLE_MS_MAX = 10_000;
+
 /** How long the drains of a new leader wait for the agents, without which every move would be refused. */
 export const DRAIN_AGENTS_WAIT_MS_MAX = 30_000;
 
