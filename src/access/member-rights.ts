@@ -112,7 +112,7 @@ function namespacesOf({ namespace, role, path, isFormer }: AclObject): readonly 
   return [namespace ?? role, path].filter((each) => each !== undefined).map(namespaceNameOf);
 }
 
-/** Expresses memberships as rules by path, for the services and for older agents. */
+/** Expresses memberships as rules by path, for the services. */
 export function membershipRules(principal: Principal | null, action: Action): readonly ServiceRule[] {
   const needed = REQUIRED_ROLES.get(action);
   return (principal?.memberships ?? [])

@@ -5,7 +5,7 @@ export interface ServiceRule {
   readonly isAllowed: boolean;
   /** The path patterns from the ACL. Absent if the rule covers all paths. */
   readonly paths?: readonly string[];
-  /** Names the rule in an error response. Older masters do not send it. */
+  /** Names the rule in an error response. */
   readonly reason?: string;
   /** Set if the rule expresses a membership of this namespace rather than an ACL. */
   readonly namespace?: string;

@@ -29,7 +29,6 @@ export class ElectionWatch {
     if (!this.#isCrowded) this.#start(master);
   }
 
-  /** @param termText absent from older masters */
   onRegistered(master: string, termText: string | undefined, isCrowded: boolean): void {
     this.end();
     this.#isCrowded = isCrowded;

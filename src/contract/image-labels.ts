@@ -1,5 +1,4 @@
-// The labels through which frameworks and agents exchange information about a task's image. Unlike an unknown Docker
-// parameter, an unknown label is no error on an older agent.
+// The labels through which frameworks and agents exchange information about a task's image.
 import type { Labels } from "./types.ts";
 
 /** Task label. If "true", the image's HEALTHCHECK applies unless the task has a health check of its own. */

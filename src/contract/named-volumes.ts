@@ -221,13 +221,6 @@ export function isOnAgent({ driverOptions }: Pick<VolumeRequest, "driverOptions"
   return driverOptions === undefined;
 }
 
-/** Whether any of the mounts is shared storage or a subpath. */
-export function hasVolumeOptions(
-  mounts: readonly Pick<VolumeRequest, "driverOptions" | "subpath">[],
-): boolean {
-  return mounts.some((mount) => !isOnAgent(mount) || mount.subpath !== undefined);
-}
-
 export function isSharedStorage(volume: Volume): boolean {
   const request = containerVolume(volume, undefined);
   return request !== null && typeof request !== "string" && !isOnAgent(request);

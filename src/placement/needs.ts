@@ -32,8 +32,6 @@ export interface Needs {
   readonly networks?: readonly string[];
   /** The fully qualified images that the task runs. The agent's CPU architecture must suit them. */
   readonly containerImages?: readonly string[];
-  /** The task mounts shared storage or a subpath. Every agent can, so this rules out none. */
-  readonly usesVolumeOptions?: true;
   /** The roles whose reservations the task uses, with `*` for unreserved resources. Default: all that its role may use. */
   readonly acceptedRoles?: readonly string[];
   /** The task may also use the reservations that were made for this instance. */

@@ -496,7 +496,7 @@ export interface RegisterAgent {
   readonly moved?: boolean;
   /** This process of the agent has begun its own drain. */
   readonly isLeaving?: boolean;
-  /** `id` tells the processes apart that claim one agent id. Omitted by older agents. */
+  /** `id` tells the processes apart that claim one agent id. */
   readonly disk?: { readonly id: string; readonly generation: number; readonly hasVolumes: boolean };
   /** The name on the agent's certificate, if it has one. */
   readonly holder?: string;
@@ -511,7 +511,7 @@ export interface RegisterAgent {
     readonly state: TaskStateName;
   }[];
   readonly executors: readonly { readonly frameworkId: FrameworkId; readonly executorId: ExecutorId }[];
-  /** Requested after a restore. Older agents cannot report it. */
+  /** Requested after a restore. */
   readonly inventory?: Inventory;
   /** How far earlier log entries of this registration have adopted the inventory. */
   readonly adoption?: readonly [step: number, index: number] | "done";

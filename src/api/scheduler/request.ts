@@ -208,7 +208,6 @@ function placementFieldsOf(request: Request): Partial<RequestedDemand> {
     ...(agent_ids.length > 0 && { agentIds: agent_ids.map(({ value }) => asId<AgentId>(value)) }),
     ...(dynamic_ports > 0 && { dynamicPorts: dynamic_ports }),
     ...(networks.length > 0 && { networks }),
-    ...(request.uses_volume_options === true && { usesVolumeOptions: true }),
     ...(accepted_roles.length > 0 && { acceptedRoles: accepted_roles }),
     ...(reservation_owner !== undefined && { reservationOwner: reservation_owner }),
     ...(request.volume_disk_mb && { volumeDiskMb: request.volume_disk_mb }),

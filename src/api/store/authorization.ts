@@ -23,7 +23,7 @@ export function authorizeStore(
   if (denial !== null) return denial;
   const { name } = requested;
   const isOwnerless = findStore(state.stores, requested)?.owner === "";
-  // Clients of earlier releases find the stores of the services and jobs by name.
+  // A store with the name of a built-in one could be mistaken for it.
   const isReserved = isMember(principal)
     ? isOwnerless || workloadsOf({ name }).workloads !== undefined
     : isOwnerless && identifyStore(state, requested).isNamesake === true && builtInPrincipalOf(state) !== "";

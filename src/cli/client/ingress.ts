@@ -2,10 +2,7 @@
 
 import { type ProcessVersion, UNNUMBERED_RELEASE } from "../../contract/calls/upgrade.ts";
 import { HTTP_INGRESS_ID } from "../../frameworks/services/ingress/http/proxy-spec.ts";
-import {
-  INGRESS_CHECK_WAIT_SECONDS,
-  INGRESS_SILENT_CHECKS_MAX,
-} from "../../frameworks/services/ingress/limits.ts";
+import { INGRESS_CHECK_WAIT_SECONDS } from "../../frameworks/services/ingress/limits.ts";
 import { Semaphore } from "../../kernel/concurrency/semaphore.ts";
 import { compareText } from "../../kernel/ids.ts";
 import { AccessDeniedError } from "./http.ts";
@@ -19,22 +16,11 @@ const TASK_NAMES = [INGRESS_ID, `${HTTP_INGRESS_ID} (supervisor)`];
 export const VERSION_FILE = "ingress.version";
 /** Written to the sandbox with the first routes. */
 export const READY_FILE = "ingress.ready";
-/** Has a line for each health check that found neither of the other files. */
-const CHECKS_FILE = "ingress.checks";
 const VERSION_BYTES_MAX = 100;
 const READS_AT_ONCE_MAX = 64;
 
-/**
- * An ingress without either file is of an earlier release, or is still starting. It passes once it has logged an open
- * port. An earlier release without ports logs nothing, so it passes after `INGRESS_SILENT_CHECKS_MAX` failed checks.
- */
-const CHECK_SCRIPT = [
-  'cd "$MESOS_SANDBOX"',
-  `for i in $(seq ${INGRESS_CHECK_WAIT_SECONDS}); do [ -e ${READY_FILE} ] && exit; sleep 1; done`,
-  `[ -e ${VERSION_FILE} ] && exit 1`,
-  `echo >> ${CHECKS_FILE}`,
-  `[ $(wc -l < ${CHECKS_FILE}) -gt ${INGRESS_SILENT_CHECKS_MAX} ] || grep -qs ingress.port-opened stderr`,
-].join("; ");
+/** Passes as soon as the ingress has its routes. */
+const CHECK_SCRIPT = `cd "$MESOS_SANDBOX"; for i in $(seq ${INGRESS_CHECK_WAIT_SECONDS}); do [ -e ${READY_FILE} ] && exit; sleep 1; done; exit 1`;
 
 /** The check kills nothing, because an ingress without routes exits by itself. */
 export const INGRESS_HEALTH_CHECK = {

@@ -59,7 +59,7 @@ export interface TaskProbe {
 
 /**
  * After `pending`, repeat the request. `no-response`: the agent has not responded to the leader. `unsupported`: the agent
- * cannot send this probe, for example because it runs an earlier release.
+ * cannot send this probe.
  */
 export type TaskProbeResult =
   | { readonly kind: "connected" }

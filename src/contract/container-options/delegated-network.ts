@@ -20,7 +20,7 @@ export interface DelegatedNetwork {
   readonly cniPluginDir: string;
   /**
    * The directory for libcni's cache, which is normally /var/lib/cni. The agent reads it to restore the containers' port
-   * mappings after a firewall reload. Older agents omit it.
+   * mappings after a firewall reload. A node that still runs may lack it.
    */
   readonly cniCacheDir?: string;
   /** The addresses for containers. */

@@ -162,8 +162,5 @@ export interface DeviceMapping {
 /** The built-in seccomp profile that lets a container create user namespaces and mount file systems in them. */
 export const USER_NAMESPACES_PROFILE = "user-namespaces";
 
-/**
- * With this entry in its environment, a container's /proc shows each process only those that it may trace. Unlike an
- * option, a variable does not make an older agent refuse the container.
- */
+/** With this entry in its environment, a container's /proc shows each process only those that it may trace. */
 export const HIDE_PROCESSES_VARIABLE = "TEPUI_HIDE_PROCESSES=1";

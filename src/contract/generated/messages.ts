@@ -2001,7 +2001,6 @@ export interface Request {
   readonly agent_ids?: readonly AgentID[];
   readonly dynamic_ports?: number;
   readonly networks?: readonly string[];
-  readonly uses_volume_options?: boolean;
   readonly accepted_roles?: readonly string[];
   readonly reservation_owner?: string;
   readonly uses_gpu_reserve?: boolean;

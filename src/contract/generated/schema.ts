@@ -1776,7 +1776,6 @@ export const messageRows: Readonly<Record<string, MessageRow>> = {
     ["agent_ids", 1014, "repeated", "AgentID"],
     ["dynamic_ports", 1015, "optional", "uint32"],
     ["networks", 1016, "repeated", "string"],
-    ["uses_volume_options", 1017, "optional", "bool"],
     ["accepted_roles", 1018, "repeated", "string"],
     ["reservation_owner", 1019, "optional", "string"],
     ["uses_gpu_reserve", 1020, "optional", "bool"],

@@ -20,7 +20,7 @@ type ImageAction =
       /** The digests of the owner's images whose layers the archive may omit. */
       readonly bases?: readonly string[];
     }
-  /** With `pushTo`, the image goes to a registry. An older agent refuses that, but would not respond to a new action. */
+  /** With `pushTo`, the image goes to a registry. */
   | { readonly action: "save"; readonly digests: readonly string[]; readonly pushTo?: string }
   /** Stores a directory for tasks' sandboxes. `user` is the Unix user to which the client is bound. */
   | { readonly action: "upload"; readonly owner: string; readonly user?: string }

@@ -1,5 +1,4 @@
-// How a task requests a writable layer that outlives it. The request consists of Docker parameters rather than labels,
-// because an agent of an older release rejects an unknown parameter but would ignore a label.
+// How a task requests a writable layer that outlives it. The request consists of Docker parameters.
 import { LAYER_PARAMETER } from "../../kernel/declarations/persistent-layer.ts";
 import type { Parameter } from "../types.ts";
 

@@ -64,7 +64,7 @@ export interface AccountingReport {
   /** The length of each of `periods`, in UTC. */
   readonly step: "hour" | "day" | "month";
   readonly periods: readonly AccountingPeriod[];
-  /** As of now, whatever the period. Empty in a report by job, and omitted by older masters. */
+  /** As of now, whatever the period. Empty in a report by job. */
   readonly standings?: readonly QueueStanding[];
 }
 

@@ -3,7 +3,6 @@
 
 import { shownName } from "../../kernel/agents/name.ts";
 import { POOL_ATTRIBUTE, RESERVED_ATTRIBUTE } from "../../kernel/agents/pools.ts";
-import { killText } from "../../kernel/declarations/kill-cause.ts";
 import { pushAll } from "../../kernel/lists.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
 import { formatSpan } from "../../kernel/text/span.ts";
@@ -92,18 +91,10 @@ function describeTask({ task, at }: Report): string[] {
   return lines;
 }
 
-function endLines({
-  state,
-  kill,
-  message,
-  exitCode,
-  wasDrained,
-  preempted,
-}: NonNullable<Report["task"]>): string[] {
+function endLines({ state, kill, message, exitCode, preempted }: NonNullable<Report["task"]>): string[] {
   const ending = message === undefined ? [] : [`  it ended with: ${message}`];
-  // A preemption has a line of its own, and an older master reports only a drain.
-  if (kill === undefined || preempted !== undefined)
-    return wasDrained ? [...ending, `  it was killed because ${killText({ cause: "drain" })}`] : ending;
+  // A preemption has a line of its own.
+  if (kill === undefined || preempted !== undefined) return ending;
   // Nobody has seen the end of a task that is lost with its agent.
   const end = state === "TASK_KILLED" || state === "TASK_FAILED" ? "was killed" : "was lost";
   const cause = `  it ${isTerminal(state) ? end : "is being killed"} because ${kill.text}`;
@@ -383,8 +374,7 @@ function quotaBoundText(bound: QuotaBound): string {
   if (bound.kind === "limit")
     return `role ${bound.role} has ${amount(bound.consumed)} of its limit ${amount(bound.limit)}`;
   const withheld = `${amount(Math.min(bound.free, bound.needed))} of the ${amount(bound.free)} that is free in the cluster`;
-  // Older leaders do not report the roles.
-  const roles = (bound.roles ?? []).map(
+  const roles = bound.roles.map(
     ({ role, guarantee, consumed }) =>
       `role ${role}, which has ${amount(consumed)} of its guarantee ${amount(guarantee)}`,
   );

@@ -132,8 +132,6 @@ export interface TaskView {
   /** Set if the agent saw the command exit. */
   readonly exitCode?: number;
   readonly peakMemoryBytes?: number;
-  /** It was killed while its agent was being drained or shut down. */
-  readonly wasDrained?: true;
   /** While its agent is absent or cannot mount them: the state of each of its named volumes, with the remedies. */
   readonly volumeProblems?: readonly string[];
 }
@@ -410,14 +408,12 @@ function taskView(state: ClusterState, framework: Framework, task: Task): TaskVi
 function endOf(
   { statuses }: Task,
   decode: DecodeMessage,
-): Pick<TaskView, "message" | "wasDrained" | "exitCode" | "peakMemoryBytes"> {
+): Pick<TaskView, "message" | "exitCode" | "peakMemoryBytes"> {
   const last = statuses.at(-1);
   if (last === undefined || !isTerminal(last.state)) return {};
   const fields = decode(last);
-  const { message, reason } = fields;
   return {
-    ...(message && { message: statusText(fields) }),
-    ...(reason === "REASON_AGENT_DRAINING" && { wasDrained: true }),
+    ...(fields.message && { message: statusText(fields) }),
     ...exitFields(taskEndOf(fields)),
   };
 }

@@ -1,7 +1,7 @@
 // Presents the held offers to a core as slots, and builds the task for a slot.
 
 import { AcceptBudget } from "../../contract/calls/accept.ts";
-import { hasVolumeOptions, isOnAgent, type VolumeRequest } from "../../contract/named-volumes.ts";
+import { isOnAgent, type VolumeRequest } from "../../contract/named-volumes.ts";
 import type { Offer, OfferOperation, TaskInfo } from "../../contract/types.ts";
 import { matchesGpuType, parseGpuType } from "../../kernel/agents/gpu-type.ts";
 import type { Site } from "../../placement/feasible.ts";
@@ -73,7 +73,6 @@ export function describeSlot(state: FrameworkState, path: string, resources: Tas
     ...(gpuType !== undefined && { constraints: [gpuTypeConstraints(gpuType)] }),
     ...(network?.isRequired === true && { networks: [network.name] }),
     ...(namedVolumes.some(isOnAgent) && { namedVolumes: namedVolumes.filter(isOnAgent) }),
-    ...(hasVolumeOptions(namedVolumes) && { usesVolumeOptions: true }),
   };
 }
 

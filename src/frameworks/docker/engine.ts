@@ -96,8 +96,6 @@ export interface Table<Value> {
 
 export interface WriteOptions {
   readonly secret?: boolean;
-  /** See `Declaration.needs`. */
-  readonly needs?: readonly string[];
   /** For the audit log; see `userRequestOf`. */
   readonly request?: UserRequest | undefined;
 }

@@ -2,7 +2,6 @@
 // milliseconds since the epoch.
 
 import type { StorageOptions } from "../../contract/container-options/storage.ts";
-import { hasVolumeOptions } from "../../contract/named-volumes.ts";
 import type { EndCode } from "../../kernel/declarations/end-code.ts";
 import type { Skewed } from "../runtime/steady-time.ts";
 import type { ContainerConfig, EndpointSettings, HostConfig, MountPoint } from "./containers/api-types.ts";
@@ -174,10 +173,6 @@ export interface RecordedEvent extends EngineEvent {
 /** The path by which the masters and their ACLs know a container. */
 export function pathOfContainer({ namespace, name }: Pick<Container, "namespace" | "name">): string {
   return `${namespace === "" ? "" : `/${namespace}`}/${name}`;
-}
-
-export function usesVolumeOptions({ mounts = [] }: ContainerDefinition): boolean {
-  return hasVolumeOptions(mounts.flatMap(({ options }) => options ?? []));
 }
 
 /** Compose's services have no restart policy by default either, but they do not end by themselves. */

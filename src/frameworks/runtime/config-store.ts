@@ -87,7 +87,7 @@ export class ConfigStore {
       const { content: _, ...rest } = file;
       const contentKey = configKeyOf(file);
       keys.push(contentKey);
-      // Quoted, because earlier releases parse every value of their store as JSON.
+      // Quoted, because every value of a framework's store is JSON.
       if (!this.#stored.has(contentKey)) add(contentKey, `"${bytesOf(file).toString("base64")}"`);
       this.#stored.add(contentKey);
       return { ...rest, contentKey };

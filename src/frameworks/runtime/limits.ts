@@ -87,7 +87,7 @@ export const CLAIMS_SYNC_MS = 5_000;
 /** Workloads whose claims are recorded in one store change. */
 export const CLAIMS_PER_CHANGE_MAX = 20;
 
-/** A sample asks an older master for this many agents of each zone. A role with more waiting tasks than the maximum asks for all. */
+/** A sample asks for this many agents of each zone, until the master has ranked them. A role with more waiting tasks than the maximum asks for all. */
 export const SAMPLE_OFFERS_MIN = 16;
 export const SAMPLE_OFFERS_MAX = 128;
 /** A role that keeps getting new work, and never runs out of it, asks for all offers after this time. Milliseconds. */

@@ -17,7 +17,7 @@ export function sampleOf(role: string, waiting: Iterable<Demand | undefined>): O
     if (demands.push(demand) > SAMPLED_WORKLOADS_MAX || tasks > SAMPLE_OFFERS_MAX) return undefined;
   }
   if (tasks === 0) return undefined;
-  // An older master offers the first agents of each zone that have the least CPUs and memory.
+  // An agent counts only if it has room for the smallest task.
   const least = (name: string) => minOf(demands.map(({ resources }) => resources[name] ?? 0));
   const sizes = demands.map(({ count = 1, replicas }) => count + (replicas?.agentIds.length ?? 0));
   return {

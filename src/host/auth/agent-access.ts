@@ -205,21 +205,18 @@ async function withMemberships(principal: Principal, lookUp: LookUp): Promise<Pr
   });
   const found = await lookUp(`${WHOAMI_PATH}?${query}`);
   if (found === null) return null;
-  // A master from before namespaces describes the agent instead.
-  if (found.name !== name) return principal;
   // The masters' ACLs do not apply to clients that the agent authenticates itself.
   const { serviceRules: _serviceRules, ...identity } = found;
   return { ...principal, ...identity };
 }
 
 async function isRevoked(principal: Principal, lookUp: LookUp): Promise<boolean> {
-  const { holder, name, memberships } = principal;
+  const { holder, memberships } = principal;
   if (holder === undefined) return false;
   // A response from before the client gained a membership would look like its loss.
   const key = JSON.stringify([holder, memberships]);
   const now = await lookUp(`${WHOAMI_PATH}?${new URLSearchParams({ holder })}`, key);
-  // An older master describes the agent instead.
-  return (now === null || now.name === name) && hasLostRights(principal, now);
+  return hasLostRights(principal, now);
 }
 
 interface WhoamiRequest {

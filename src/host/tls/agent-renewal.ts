@@ -33,7 +33,7 @@ const RENEW_AT_FRACTION = 1 / 3;
 const RENEWAL_WAIT_MS = 3_000;
 /** The masters record every certificate, so the agent backs off if theirs do not satisfy it. */
 const RENEWAL_BACKOFF_MS = { min: 5_000, max: 3_600_000 };
-/** How often the CAs are fetched from masters of older releases, which name no interval. */
+/** How often the CAs are fetched after a response without `max-age`, such as an error. */
 const AUTHORITY_POLL_SECONDS_DEFAULT = 300;
 const DAY_MS = 86_400_000;
 const MOVED_PREFIX = "moved-";

@@ -24,12 +24,9 @@ export interface Declaration {
   readonly ports?: readonly string[];
   /** Claims host names in lower case, such as `example.com` or `*.example.com`, for the namespace of the first path. */
   readonly hostNames?: readonly string[];
-  /** For the built-in frameworks: features that the value uses and earlier releases ignore. Those then get no lease. */
+  /** Has no effect. It counts toward the size of the entries that have it. */
   readonly needs?: readonly string[];
-  /**
-   * For the built-in frameworks: what the entry stands for, as `KIND:NAME`, in the namespace that is charged for it. Masters
-   * record this field and `gauges` since log format 12.
-   */
+  /** For the built-in frameworks: what the entry stands for, as `KIND:NAME`, in the namespace that is charged for it. */
   readonly objects?: readonly string[];
   /** For the built-in frameworks: measurements of the entry's object, as `NAME=NUMBER`. */
   readonly gauges?: readonly string[];
@@ -87,21 +84,3 @@ export function chargedNamespace(declaration: Declaration | undefined): string |
 export function chargeTo(namespace: string | undefined): { readonly declares?: Declaration } {
   return namespace === undefined || namespace === "" ? {} : { declares: { chargedTo: [namespace] } };
 }
-
-/** An item of `needs`. The releases up to log format 12 would start a held or dependent run at once. */
-export const SUBMISSIONS_FEATURE = "a submission or a held run";
-
-/** An item of `needs`. The releases before log format 14 would continue a paused update. */
-export const CANARIES_FEATURE = "canaries";
-
-/** An item of `needs`. The releases before log format 14 would create a local volume. */
-export const CEPH_FEATURE = "a Ceph volume";
-
-/** The field for an entry whose workload mounts shared storage, a subpath or a Ceph volume. It names the newest feature. */
-export function needsVolumeOptions(isUsed: boolean, usesCeph: boolean): Pick<Declaration, "needs"> {
-  if (usesCeph) return { needs: [CEPH_FEATURE] };
-  return isUsed ? { needs: ["shared storage or a subpath"] } : {};
-}
-
-/** An item of `needs`. The releases before log format 16 would start all members on one volume. */
-export const MEMBERS_FEATURE = "numbered members or templates";

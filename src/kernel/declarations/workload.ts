@@ -1,5 +1,5 @@
 // The workload that a framework declares for a task. The declaration is a label of the TaskInfo, so it needs no event,
-// passes through older masters, and comes back with the agents' tasks after a restore.
+// and comes back with the agents' tasks after a restore.
 import type { StoredTaskInfo } from "../encoded-message.ts";
 import { readTaskLabel } from "./task-labels.ts";
 

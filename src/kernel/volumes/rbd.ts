@@ -127,7 +127,7 @@ export interface OrphanImages {
   readonly images: readonly OrphanImage[];
 }
 
-/** Work that any agent can do for the leader. An agent of format 14 takes any unknown `do` for a deletion. */
+/** Work that any agent can do for the leader. */
 export type CephTask =
   /** Checks that the user can read the pool, and finds its space and the `fsid`. */
   | {

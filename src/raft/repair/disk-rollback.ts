@@ -5,8 +5,7 @@
 // The follower commits only up to `verifiedIndex`. A heartbeat with a higher commit index proves the rollback.
 //
 // The leader's heartbeats commit only entries acknowledged since the follower last connected (`Progress.confirmed`),
-// and the leader checks the match index with an append after a reconnect. This protects followers of earlier releases,
-// which trust every heartbeat.
+// and the leader checks the match index with an append after a reconnect.
 //
 // A follower that detects a rollback repairs its log like a corrupt one (log-repair.ts) and does not vote until it is
 // done. Before it hears from a leader it votes normally: docs/internals/safety.md states that limit.
@@ -21,8 +20,7 @@ import { knownLeader, newRepairState, type RaftState } from "../state.ts";
 import { requestRepair } from "./log-repair.ts";
 
 /**
- * Marks an unsolicited `repair-target`, whose index is what the follower had acknowledged. No request uses this nonce, so
- * earlier releases ignore the message. They would close the connection on a new message kind.
+ * Marks an unsolicited `repair-target`, whose index is what the follower had acknowledged. No request uses this nonce.
  */
 export const LOSS_NOTICE_NONCE = REPAIR_NONCES;
 

@@ -61,8 +61,8 @@ export function onHeartbeat(state: RaftState, message: Heartbeat, out: Output): 
 
 /**
  * An entry cannot be split, so on a slow link it can delay the heartbeats behind it for many election timeouts. Its
- * bytes count as contact instead, for both sides. The response names no snapshot, so every release takes it as contact
- * and nothing else; a heartbeat response would make earlier releases send the entry again.
+ * bytes count as contact instead, for both sides. The response names no snapshot, so the leader takes it as contact
+ * and nothing else.
  */
 export function onPartialMessage(state: RaftState, member: MemberId, out: Output): void {
   const { self: from, term, role } = state;

@@ -53,7 +53,6 @@ function parse(text: string): DeclaredPlacement | null {
         containerImages: json.containerImages.filter(isString).slice(0, DEMAND_NAMES_MAX),
       }),
       ...(Array.isArray(acceptedRoles) && { acceptedRoles: acceptedRoles.filter(isString) }),
-      ...(json.usesVolumeOptions === true && { usesVolumeOptions: true }),
       ...(typeof leadSeconds === "number" && leadSeconds > 0 && { maintenanceLeadMs: leadSeconds * 1_000 }),
       ...(json.usesGpuReserve === true && { usesGpuReserve: true }),
     },

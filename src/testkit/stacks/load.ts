@@ -89,7 +89,7 @@ function runDocker(
   });
 }
 
-/** Omits headings, and the hint about --detach, a flag that older CLIs lack. */
+/** Omits headings, and the hint about --detach, which only some versions of the docker CLI print. */
 function messagesIn(stderr: string): readonly string[] {
   return stderr
     .split("\n")

@@ -2,7 +2,6 @@
 // services.
 
 import { writeFile } from "node:fs/promises";
-import { networkInterfaces } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command, Option } from "commander";
@@ -11,7 +10,6 @@ import { Ingress } from "../../../frameworks/services/ingress/ingress.ts";
 import {
   INGRESS_CA_POLL_MS,
   INGRESS_HANDOVER_MS,
-  INGRESS_OWN_ADDRESSES_MAX,
   INGRESS_POLL_MS,
   INGRESS_START_MS_MAX,
   INGRESS_STOP_SECONDS,
@@ -103,14 +101,14 @@ async function run(flags: IngressFlags, command: Command): Promise<void> {
     await followCluster(flags);
     return await superviseTraefik(flags, logger);
   }
-  const ingress = new Ingress(flags.listen, logger, addressesWithin(flags.listen));
+  const ingress = new Ingress(flags.listen, logger);
   let [hasRoutes, isStopping] = [false, false];
   void untilStopped().then(async () => {
     isStopping = true;
     await Promise.race([ingress.drain(), sleep(INGRESS_STOP_SECONDS * 1_000)]);
     process.exit();
   });
-  // The definitions of earlier releases have no health check.
+  // Its health check kills nothing, so an ingress that gets no routes exits by itself.
   void sleep(INGRESS_START_MS_MAX, undefined, { ref: false }).then(() => {
     if (hasRoutes || process.env.MESOS_SANDBOX === undefined) return;
     logger.error("ingress.no-routes", { masters: knownMasters(flags.master).addresses.join() });
@@ -134,15 +132,6 @@ async function run(flags: IngressFlags, command: Command): Promise<void> {
       await sleep(INGRESS_POLL_MS);
     }
   }
-}
-
-/** Empty unless the host is a wildcard address. */
-function addressesWithin(host: string): readonly string[] {
-  return Object.values(networkInterfaces())
-    .flatMap((addresses) => addresses ?? [])
-    .filter(({ family, scopeid }) => (host === "::" ? !scopeid : host === "0.0.0.0" && family === "IPv4"))
-    .map(({ address }) => address)
-    .slice(0, INGRESS_OWN_ADDRESSES_MAX);
 }
 
 /** A full disk must not stop the ingress. */

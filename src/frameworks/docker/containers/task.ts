@@ -21,7 +21,7 @@ import {
 import { placementLabelFor } from "../../sdk/placement/label.ts";
 import { restartGroupOf } from "../core/restarts.ts";
 import type { Container, ContainerDefinition } from "../model.ts";
-import { isOneOff, pathOfContainer, usesVolumeOptions } from "../model.ts";
+import { isOneOff, pathOfContainer } from "../model.ts";
 import { taskNetworkFields } from "../networks/task-networks.ts";
 import { ARCHITECTURE } from "../system/architecture.ts";
 import { beforeUpload, secretFileVolumes } from "../uploads/mounts.ts";
@@ -216,6 +216,5 @@ export function describeContainer(container: Launchable): Demand {
     networks,
     containerImages: [definition.imageReference],
     ...(agentIds && { agentIds }),
-    ...(usesVolumeOptions(definition) && { usesVolumeOptions: true }),
   };
 }

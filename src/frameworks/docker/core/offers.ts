@@ -197,7 +197,7 @@ function launchOn(
   return true;
 }
 
-/** The master explains the other refusals. It does not know these before log format 13, nor Docker's name of a network. */
+/** The refusals that a start's error names, with Docker's name of a network. The master explains the others. */
 function textOf(refusal: OfferRefusal, { endpoints }: Tracked, { hostname }: Offer): string | undefined {
   if (refusal.kind === "no-images" || refusal.kind === "no-gpu-spec")
     return `agent ${hostname} is ${refusalText(refusal)}`;

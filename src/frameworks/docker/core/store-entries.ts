@@ -1,15 +1,7 @@
-// The core's keys in the store. A container has two, so that a change of its state does not write its definition again.
-
-import { isOnCeph } from "../../../contract/named-volumes.ts";
-import {
-  chargeTo,
-  type Declaration,
-  digestsIn,
-  needsVolumeOptions,
-} from "../../../kernel/declarations/entry.ts";
+import { chargeTo, type Declaration, digestsIn } from "../../../kernel/declarations/entry.ts";
 import { declareObject, FILES_ON } from "../../../kernel/declarations/objects.ts";
 import { decodeRecord, type RecordType, type StoredText } from "../../runtime/records/codec.ts";
-import { pathOfContainer, usesVolumeOptions } from "../model.ts";
+import { pathOfContainer } from "../model.ts";
 import { CONTAINER_RECORDS } from "../records/containers.ts";
 import type { Leftover, Tracked } from "./model.ts";
 
@@ -40,10 +32,6 @@ export function containerEntries(before: Tracked | undefined, after: Tracked): r
     paths: [pathOfContainer(after)],
     objects: [...objects, ...homes],
     images: digestsIn([definition.imageId]),
-    ...needsVolumeOptions(
-      usesVolumeOptions(definition),
-      definition.mounts.some(({ options = {} }) => isOnCeph(options)),
-    ),
   };
   const stateEntry: Entry = [STATE_PREFIX + after.id, state, false, declares];
   if (before?.definition === definition && before.endpoints === endpoints) return [stateEntry];

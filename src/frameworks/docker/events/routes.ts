@@ -98,7 +98,7 @@ function scopeOf({ type }: RecordedEvent): string {
 function viewOf(event: RecordedEvent, isRedacted: boolean): object {
   const { type, id, attributes, time } = event;
   const action = isRedacted ? event.action.replace(/^(exec_\w+):.*/s, "$1") : event.action;
-  // Older clients read these fields.
+  // Docker has deprecated these fields, but some of its clients read them.
   const legacy = {
     container: { status: action, id: id || undefined, from: attributes.image },
     image: { status: action, id },

@@ -79,7 +79,7 @@ function openTable(
     get: (namespace, key) => namespaces.get(namespace)?.get(key),
     list,
     all: () => [...namespaces.keys()].flatMap(list),
-    async put(namespace, key, value, { secret = false, request, needs } = {}) {
+    async put(namespace, key, value, { secret = false, request } = {}) {
       const storeKey = `${kind}/${namespace}/${key}`;
       if (storeKey.length > KEY_CHARACTERS_MAX) throw new EngineError(400, "the name is too long");
       checkStoredSize(value);
@@ -89,7 +89,6 @@ function openTable(
       const declares = {
         ...chargeTo(namespace).declares,
         ...objectOf(kind, key, value),
-        ...(needs && { needs }),
       };
       await write(
         [storeKey, value, secret, Object.keys(declares).length === 0 ? undefined : declares],

@@ -2,7 +2,6 @@
 // named volume appears at the first launch, on the agent of that container.
 
 import { driverProblem, isOnCeph, type VolumeInfo, volumePath } from "../../../contract/named-volumes.ts";
-import { needsVolumeOptions } from "../../../kernel/declarations/entry.ts";
 import { FrameworkError, type Volumes as NamedVolumes } from "../../sdk/index.ts";
 import type { Engine, Table, Volumes } from "../engine.ts";
 import type { Caller } from "../http/caller.ts";
@@ -76,10 +75,7 @@ export class DockerVolumes implements Volumes {
     if (existing !== undefined) return existing;
     const record = { ...spec, createdAt: this.#engine.clock.wallMs() };
     const request = userRequestOf(caller, "created volume", spec.name);
-    await this.#records.put(namespace, spec.name, record, {
-      request,
-      ...needsVolumeOptions(isShared(spec), isOnCeph(spec)),
-    });
+    await this.#records.put(namespace, spec.name, record, { request });
     this.#emit(namespace, "create", spec);
     return record;
   }
@@ -150,12 +146,7 @@ export class DockerVolumes implements Volumes {
     const request = userRequestOf(owner, "removed volume", name);
     // The masters saw only this process, so a foreign volume needs a store write to name the user in the audit log.
     if (request !== undefined && this.recorded(namespace, name) === undefined)
-      await this.#records.put(
-        namespace,
-        name,
-        { name, labels, options, createdAt },
-        needsVolumeOptions(isShared({ options }), false),
-      );
+      await this.#records.put(namespace, name, { name, labels, options, createdAt });
     await this.#records.delete(namespace, name, { request });
     this.#emit(namespace, "destroy", volume);
   }

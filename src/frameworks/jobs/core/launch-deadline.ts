@@ -4,7 +4,7 @@ import type { JobDefinition } from "../definitions/types.ts";
 import type { JobsState, Run } from "./model.ts";
 import { setAlarm } from "./step.ts";
 
-/** A number, because earlier releases read it. */
+/** A number, because the schema of a run requires one. */
 export const NO_DEADLINE = Number.MAX_SAFE_INTEGER;
 
 export function launchDeadlineOf(

@@ -2,18 +2,12 @@
 
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
 import { uploadIdOf } from "../../../contract/container-options/upload-uri.ts";
-import {
-  type Declaration,
-  digestsIn,
-  needsVolumeOptions,
-  SUBMISSIONS_FEATURE,
-} from "../../../kernel/declarations/entry.ts";
+import { type Declaration, digestsIn } from "../../../kernel/declarations/entry.ts";
 import { declareGauges, declareObject } from "../../../kernel/declarations/objects.ts";
 import { declareSecrets } from "../../../kernel/secret-versions.ts";
 import { fromStoredJob, toStoredJob } from "../../../migrations/frameworks/jobs/definitions/stored.ts";
 import { decodeRecord, encodeRecord } from "../../runtime/records/codec.ts";
 import type { JobDefinition } from "../definitions/types.ts";
-import { jobUsesCeph, jobUsesVolumeOptions } from "../definitions/volumes.ts";
 import type { JobProgress, Run, Task } from "./model.ts";
 import { JOBS_RECORDS } from "./records.ts";
 
@@ -51,18 +45,15 @@ export function declarationOf(entry: JobsStoreEntry): Declaration {
   const [jobId, run] =
     entry.kind === "job" ? [entry.id, entry.value.run] : [entry.value.jobId, entry.value.work];
   const uploads = run.artifacts.flatMap(({ uri }) => uploadIdOf(uri) ?? []);
-  const { isSubmission, hold, end, imageDigest }: Partial<Run> = entry.kind === "run" ? entry.value : {};
+  const { isSubmission, end, imageDigest }: Partial<Run> = entry.kind === "run" ? entry.value : {};
   const pinned = end?.outcome === "succeeded" ? undefined : imageDigest;
   const images = digestsIn([run.docker?.image, run.ucr?.image.id, pinned, ...uploads]);
-  const usesCeph = jobUsesCeph(run);
   return {
     paths: [pathOfJob(jobId)],
     ...((entry.kind === "job" || isSubmission) && declareObject("job", jobId)),
     ...(images.length > 0 && { images }),
     ...(end === undefined && declareSecrets([run.secretVersions])),
     ...(uploads.length > 0 && end && declareGauges({ "finished-at-ms": Math.ceil(end.at) })),
-    ...needsVolumeOptions(jobUsesVolumeOptions(run), usesCeph),
-    ...(!usesCeph && (isSubmission ?? hold ?? uploads.length > 0) && { needs: [SUBMISSIONS_FEATURE] }),
   };
 }
 

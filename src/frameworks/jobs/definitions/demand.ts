@@ -8,7 +8,7 @@ import { networkNamesOf } from "../../shared/placement/networks.ts";
 import { agentConstraintsOf } from "../../shared/placement/offer-constraints.ts";
 import { isOnHostNetwork } from "./gangs.ts";
 import type { RunSpec } from "./types.ts";
-import { jobUsesVolumeOptions, volumeRequestsOfJob } from "./volumes.ts";
+import { volumeRequestsOfJob } from "./volumes.ts";
 
 export function describeTask(jobId: string, work: RunSpec): Demand {
   const { role = "*", cpus, mem, disk, gpus, priority, networks, placement } = work;
@@ -24,7 +24,6 @@ export function describeTask(jobId: string, work: RunSpec): Demand {
     batch: true,
     resources: { cpus, mem, disk, gpus },
     namedVolumes: volumeRequestsOfJob(jobId, work),
-    usesVolumeOptions: jobUsesVolumeOptions(work),
     constraints: [agentConstraintsOf(constraints, networks)],
     networks: networkNamesOf(networks),
     ...(image && { containerImages: [image] }),

@@ -1,11 +1,6 @@
 // The container and the named volumes of a job.
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
-import {
-  hasVolumeOptions,
-  isOnAgent,
-  isOnCeph,
-  type VolumeRequest,
-} from "../../../contract/named-volumes.ts";
+import { isOnAgent, type VolumeRequest } from "../../../contract/named-volumes.ts";
 import { scopedVolumes } from "../../shared/definitions/named-volumes.ts";
 import type { AppVolume, Container } from "../../shared/definitions/types.ts";
 import { type Write, writesOf } from "../../shared/definitions/writes.ts";
@@ -46,14 +41,6 @@ export function writesOfJob(id: string, runSpec: RunSpec): readonly Write[] {
 /** Without shared storage. */
 export function volumeRequestsOfJob(id: string, runSpec: RunSpec): readonly VolumeRequest[] {
   return mountsOfJob(id, runSpec).filter(isOnAgent);
-}
-
-export function jobUsesVolumeOptions(runSpec: RunSpec): boolean {
-  return hasVolumeOptions(scopedVolumes("/job", containerOfJob(runSpec)));
-}
-
-export function jobUsesCeph(runSpec: RunSpec): boolean {
-  return mountsOfJob("job", runSpec).some(isOnCeph);
 }
 
 /** Whether a task can write outside its sandbox. Any directory of a host may be a network file system. */

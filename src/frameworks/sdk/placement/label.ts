@@ -4,7 +4,7 @@ import type { Demand } from "../scheduler/demand.ts";
 import { placementLabel, type TaskPlacement } from "../scheduler/placement-label.ts";
 
 export function placementLabelFor(demand: Demand, spread?: TaskPlacement): ReturnType<typeof placementLabel> {
-  const { constraints, ports, networks = [], usesVolumeOptions, acceptedRoles, usesGpuReserve } = demand;
+  const { constraints, ports, networks = [], acceptedRoles, usesGpuReserve } = demand;
   return placementLabel({
     ...(constraints && { constraints }),
     ...(demand.agentIds && { agentIds: demand.agentIds }),
@@ -13,7 +13,6 @@ export function placementLabelFor(demand: Demand, spread?: TaskPlacement): Retur
     ...(demand.containerImages?.length && {
       containerImages: demand.containerImages.map(normalizeReference),
     }),
-    ...(usesVolumeOptions && { usesVolumeOptions }),
     ...(acceptedRoles && { acceptedRoles }),
     ...(usesGpuReserve && { usesGpuReserve }),
     ...spread,

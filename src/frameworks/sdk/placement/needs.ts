@@ -49,7 +49,6 @@ export function needsOf(demand: WithVolumes, defaultRole = "*"): Needs {
     ...(demand.containerImages?.length && {
       containerImages: demand.containerImages.map(normalizeReference),
     }),
-    ...(demand.usesVolumeOptions === true && { usesVolumeOptions: true }),
     ...(acceptedRoles !== undefined && { acceptedRoles }),
     ...(reservationOwner !== undefined && { reservationOwner }),
     ...(demand.usesGpuReserve === true && { usesGpuReserve: true }),

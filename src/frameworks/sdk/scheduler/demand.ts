@@ -28,8 +28,6 @@ export interface Demand {
   readonly reservationOwner?: string;
   /** Whether tasks without GPUs may use the CPUs and memory that an agent keeps for its free GPUs. Default: false. */
   readonly usesGpuReserve?: boolean;
-  /** Whether the tasks mount shared storage or a subpath. Every agent can, so this rules none out. Default: false. */
-  readonly usesVolumeOptions?: boolean;
   /** The images that the tasks run, which rule out agents of another CPU architecture. Default: none. */
   readonly containerImages?: readonly string[];
   /** Within a role, the tasks may preempt tasks with a lower priority. Launch them with the same priority. Default: 0. */

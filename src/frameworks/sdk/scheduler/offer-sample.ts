@@ -16,6 +16,6 @@ export interface OfferSample {
   readonly mem: number;
   /** Only these agents count. A list of more than 1,000 asks for all offers. */
   readonly agentIds?: readonly string[];
-  /** The waiting tasks. The master then offers the best agents for them, and the other fields apply only to older masters. */
+  /** The waiting tasks. The master then offers the best agents for them, instead of the first ones of each zone. */
   readonly demands?: readonly Demand[];
 }

@@ -7,12 +7,7 @@ import type { OfferConstraint } from "./offer-preferences.ts";
 export interface TaskPlacement
   extends Pick<
     Demand,
-    | "networks"
-    | "containerImages"
-    | "usesVolumeOptions"
-    | "acceptedRoles"
-    | "usesGpuReserve"
-    | "maintenanceLeadSeconds"
+    "networks" | "containerImages" | "acceptedRoles" | "usesGpuReserve" | "maintenanceLeadSeconds"
   > {
   /** An agent must satisfy all constraints of at least one group. Every attribute is compared as text. Default: all agents. */
   readonly constraints?: readonly (readonly OfferConstraint[])[];

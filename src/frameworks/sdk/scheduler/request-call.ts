@@ -165,15 +165,13 @@ function toRequest(demand: Demand, role: string): Request {
 
 /** Has an entry for each field of `Needs`, so that the compiler notices one that the master would not get. */
 function wireFieldsOf(needs: Needs, demand: Demand): Record<Exclude<keyof Needs, "role">, Request | false> {
-  const { role, agentIds, excludedAgentIds, gang, timeLimitMs, maintenanceLeadMs } = needs;
+  const { role, agentId, agentIds, excludedAgentIds, gang, timeLimitMs, maintenanceLeadMs } = needs;
   const { dynamicPorts, networks, acceptedRoles, reservationOwner } = needs;
-  // Older masters ignore `agent_ids`.
-  const agentId = needs.agentId ?? (agentIds?.length === 1 ? agentIds[0] : undefined);
   const toIds = (ids: readonly string[]) => ids.map((value) => ({ value }));
   return {
     resources: { resources: resourcesOf(demand).map((each) => ({ ...each, allocation_info: { role } })) },
     constraints: needs.constraints !== null && { constraints: toRoleConstraints(demand.constraints ?? []) },
-    agentId: agentId !== undefined && { agent_id: { value: agentId } },
+    agentId: agentId !== null && { agent_id: { value: agentId } },
     agentIds: agentIds !== undefined && { agent_ids: toIds(agentIds) },
     excludedAgentIds: excludedAgentIds.length > 0 && { excluded_agent_ids: toIds(excludedAgentIds) },
     onePerAgent: needs.onePerAgent && { one_per_agent: true },
@@ -190,7 +188,6 @@ function wireFieldsOf(needs: Needs, demand: Demand): Record<Exclude<keyof Needs,
     volumeDiskMb: needs.volumeDiskMb !== undefined && { volume_disk_mb: needs.volumeDiskMb },
     containerImages: needs.containerImages !== undefined && { container_images: needs.containerImages },
     networks: networks !== undefined && { networks },
-    usesVolumeOptions: needs.usesVolumeOptions === true && { uses_volume_options: true },
     acceptedRoles: acceptedRoles !== undefined && { accepted_roles: acceptedRoles },
     reservationOwner: reservationOwner !== undefined && { reservation_owner: reservationOwner },
     usesGpuReserve: needs.usesGpuReserve === true && { uses_gpu_reserve: true },

@@ -1,6 +1,5 @@
 // Describes what the tasks of `runTasks` need, for offers and for demand.
 
-import { hasVolumeOptions } from "../../../contract/named-volumes.ts";
 import { hashText } from "../../../kernel/random.ts";
 import { portDemandOf } from "../placement/needs.ts";
 import type { Demand } from "../scheduler/demand.ts";
@@ -57,7 +56,7 @@ function withTimeLimit(demand: Demand, { timeLimitSeconds = 0, killGraceSeconds 
 }
 
 function describeRequest(request: TaskRequest): Demand {
-  const { cpus, mem, gpus, gpuType, priority = 0, ports, namedVolumes = [] } = request;
+  const { cpus, mem, gpus, gpuType, priority = 0, ports } = request;
   const image = request.image ?? request.container?.docker?.image;
   return {
     resources: { cpus, mem, ...(gpus ? { gpus } : {}) },
@@ -65,7 +64,6 @@ function describeRequest(request: TaskRequest): Demand {
     ...portDemandOf(requestedPorts(ports)),
     networks: networksOf(request),
     ...(image && { containerImages: [image] }),
-    usesVolumeOptions: hasVolumeOptions(namedVolumes),
     namedVolumes: volumesOf(request),
     constraints: [
       [

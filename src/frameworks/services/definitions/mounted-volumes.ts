@@ -1,12 +1,7 @@
 // The named volumes that an app or a pod mounts, and the data that it writes to.
 
 import { readLabel } from "../../../contract/labels.ts";
-import {
-  hasVolumeOptions,
-  isOnAgent,
-  isOnCeph,
-  type VolumeRequest,
-} from "../../../contract/named-volumes.ts";
+import { isOnAgent, isOnCeph, type VolumeRequest } from "../../../contract/named-volumes.ts";
 import { scopedVolumes } from "../../shared/definitions/named-volumes.ts";
 import { sharesVolumes } from "../../shared/definitions/one-writer.ts";
 import type { Container } from "../../shared/definitions/types.ts";
@@ -21,10 +16,6 @@ export type LabeledDefinition = Definition &
 /** Without shared storage. */
 export function namedVolumesOf(definition: Definition): readonly VolumeRequest[] {
   return mountsOf(definition).filter(isOnAgent);
-}
-
-export function usesVolumeOptions(definition: Definition): boolean {
-  return hasVolumeOptions(mountsOf(definition));
 }
 
 export function usesCeph(definition: Definition): boolean {

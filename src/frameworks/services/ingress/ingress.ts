@@ -11,25 +11,19 @@ import { TargetPool } from "./pool.ts";
 import type { LiveTasks, Target, Targets } from "./targets.ts";
 
 interface Listener {
-  /** Empty if the port could not be opened. */
-  readonly servers: Promise<readonly Server[]>;
+  /** Undefined if the port could not be opened. */
+  readonly server: Promise<Server | undefined>;
   readonly pool: TargetPool;
 }
 
 export class Ingress {
   readonly #host: string;
-  readonly #ownAddresses: readonly string[];
   readonly #logger: Logger;
   readonly #warn: Warn;
   readonly #listeners = new Map<number, Listener>();
   readonly #upstreams = new Map<Socket, NonNullable<Target["task"]>>();
 
-  /**
-   * @param ownAddresses addresses within the wildcard `host` that get a socket of their own. Linux prefers such a socket,
-   * so an ingress from before 0.13, which cuts its connections when it stops, gets no new ones while it is replaced.
-   */
-  constructor(host: string, logger: Logger, ownAddresses: readonly string[] = []) {
-    this.#ownAddresses = ownAddresses;
+  constructor(host: string, logger: Logger) {
     this.#host = host;
     this.#logger = logger;
     this.#warn = throttledWarnings(logger, () => performance.now());
@@ -37,9 +31,9 @@ export class Ingress {
 
   /** Updates the listening ports and their targets. Established connections are not affected. */
   setTargets(targets: Targets): void {
-    for (const [port, { pool, servers }] of this.#listeners) {
+    for (const [port, { pool, server }] of this.#listeners) {
       if (targets.has(port)) continue;
-      void servers.then(closeAll);
+      void server.then(closeServer);
       pool.setTargets([]);
       this.#listeners.delete(port);
       this.#logger.info("ingress.port-closed", { port });
@@ -72,7 +66,7 @@ export class Ingress {
 
   /** Stops listening, and resolves when the established connections have ended. Do not set targets afterwards. */
   async drain(): Promise<void> {
-    await Promise.all([...this.#listeners.values()].map(({ servers }) => servers.then(closeAll)));
+    await Promise.all([...this.#listeners.values()].map(({ server }) => server.then(closeServer)));
   }
 
   /** If the port is in use, the next update retries it. */
@@ -80,25 +74,22 @@ export class Ingress {
     const pool = new TargetPool();
     pool.setTargets(targets);
     // `reusePort` lets a replacement ingress start before this one exits.
-    const open = (host: string) =>
-      listenAndProxy(
-        { host, port, reusePort: true },
-        (client) => this.#connect(client, port, pool),
-        () => pool.namespace,
-      );
-    const servers = open(this.#host).then(
-      async (opened) => {
+    const server = listenAndProxy(
+      { host: this.#host, port, reusePort: true },
+      (client) => this.#connect(client, port, pool),
+      () => pool.namespace,
+    ).then(
+      (opened) => {
         this.#logger.info("ingress.port-opened", { port, instances: targets.length });
-        const own = await Promise.all(this.#ownAddresses.map((host) => open(host).catch(() => [])));
-        return [opened, ...own.flat()];
+        return opened;
       },
       (error: unknown) => {
         this.#warn(`listen ${port}`, "ingress.port-not-opened", { port, error: errorMessage(error) });
         if (this.#listeners.get(port)?.pool === pool) this.#listeners.delete(port);
-        return [];
+        return undefined;
       },
     );
-    this.#listeners.set(port, { servers, pool });
+    this.#listeners.set(port, { server, pool });
   }
 
   #track(upstream: Socket, { task }: Target): Socket {
@@ -127,7 +118,7 @@ export class Ingress {
   }
 }
 
-/** Resolves when their connections have ended. */
-async function closeAll(servers: readonly Server[]): Promise<void> {
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))));
+/** Resolves when its connections have ended. */
+async function closeServer(server: Server | undefined): Promise<void> {
+  if (server !== undefined) await new Promise((resolve) => server.close(resolve));
 }

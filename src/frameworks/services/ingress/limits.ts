@@ -20,13 +20,9 @@ export const ENDED_TASK_IDLE_MS = 2_000;
 export const INGRESS_START_MS_MAX = 30_000;
 /** How long one health check waits for the first routes. */
 export const INGRESS_CHECK_WAIT_SECONDS = 10;
-/** How many health checks fail before an ingress that has written nothing counts as an earlier release without ports. */
-export const INGRESS_SILENT_CHECKS_MAX = 2;
 /** How long a stopping ingress waits for its connections to end. */
 export const INGRESS_STOP_SECONDS = 10;
 /** How long a new ingress serves before it reports that it is ready, so that its predecessor's requests can end. */
 export const INGRESS_HANDOVER_MS = 3_000;
-/** How many of the host's addresses get a socket of their own for each port. */
-export const INGRESS_OWN_ADDRESSES_MAX = 8;
 /** How often an ingress asks the masters while the services are silent. Every agent may run one. Milliseconds. */
 export const INGRESS_DISCOVERY_MS = 2_000;

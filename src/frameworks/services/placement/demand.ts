@@ -14,7 +14,6 @@ import { networkNamesOf } from "../../shared/placement/networks.ts";
 import { agentConstraintsOf } from "../../shared/placement/offer-constraints.ts";
 import { dataHostOf, imagesOf, isOnEveryAgent, isPinned, isResident } from "../core/run-spec.ts";
 import { settingsOf } from "../core/settings/settings.ts";
-import { usesVolumeOptions } from "../definitions/mounted-volumes.ts";
 import type { Instance, RunSpec } from "../model.ts";
 import { totalOf } from "./resources/requests.ts";
 import { hasRegionConstraint } from "./spec-constraints.ts";
@@ -55,7 +54,6 @@ export function describeInstance(spec: RunSpec, homeRegion: string | undefined, 
     networks: networkNamesOf(networks),
     ...(containerImages.length > 0 && { containerImages }),
     namedVolumes: settingsOf(spec).namedVolumes,
-    usesVolumeOptions: usesVolumeOptions(spec.definition),
     // In the first two cases, the instance has no other agent to go to.
     usesGpuReserve:
       hasVolumes || isOnEveryAgent(spec) || labels?.[GPU_LABEL]?.toLowerCase() === "unrestricted",

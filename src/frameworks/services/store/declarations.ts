@@ -1,21 +1,12 @@
 // What the masters need to know about the core's entries: whose they are, which tasks are not ready, and which images to keep.
 
-import {
-  CANARIES_FEATURE,
-  DECLARATION_ITEMS_MAX,
-  digestsIn,
-  MEMBERS_FEATURE,
-  needsVolumeOptions,
-  withinLimits,
-} from "../../../kernel/declarations/entry.ts";
+import { DECLARATION_ITEMS_MAX, digestsIn, withinLimits } from "../../../kernel/declarations/entry.ts";
 import { declareObject } from "../../../kernel/declarations/objects.ts";
 import { declareSecrets } from "../../../kernel/secret-versions.ts";
 import type { Declaration } from "../../sdk/index.ts";
 import { hasVolumes } from "../core/instances/instances.ts";
-import { containerHasHealthCheck, hasMembers, imagesOf } from "../core/run-spec.ts";
+import { containerHasHealthCheck, imagesOf } from "../core/run-spec.ts";
 import type { StateEntry } from "../core/state/entries.ts";
-import { usesTemplates } from "../definitions/members.ts";
-import { usesCeph, usesVolumeOptions } from "../definitions/mounted-volumes.ts";
 import type { Deployment, Instance, RunSpec } from "../model.ts";
 
 export function declarationOf(entry: StateEntry): Declaration {
@@ -27,13 +18,8 @@ export function declarationOf(entry: StateEntry): Declaration {
   if (entry.kind === "wanted") return { paths: [entry.id], ...declareObject("service", entry.id) };
   if (entry.kind !== "spec") return { paths: [entry.id] };
   const images = pinnedImages(entry.value);
-  const { definition } = entry.value;
-  const needs =
-    hasMembers(entry.value) || usesTemplates(definition.labels)
-      ? { needs: [MEMBERS_FEATURE] }
-      : needsVolumeOptions(usesVolumeOptions(definition), usesCeph(definition));
   const secrets = declareSecrets([entry.value.secretVersions]);
-  return { paths: [entry.id], ...(images.length > 0 && { images }), ...secrets, ...needs };
+  return { paths: [entry.id], ...(images.length > 0 && { images }), ...secrets };
 }
 
 /** A task with checks is pending from its launch on, because DNS sees it running before the services do. */
@@ -56,10 +42,9 @@ function instanceDeclaration(instance: Instance, spec: RunSpec | undefined): Dec
 }
 
 /** A deployment of more services than a declaration can list is hidden from users who may view only some paths. */
-function deploymentDeclaration({ steps, canaries = {} }: Deployment): Declaration {
+function deploymentDeclaration({ steps }: Deployment): Declaration {
   const paths = [...new Set(steps.flat().map(({ specId }) => specId))];
-  const needs = Object.keys(canaries).length === 0 ? {} : { needs: [CANARIES_FEATURE] };
-  return paths.length === 0 || paths.length > DECLARATION_ITEMS_MAX ? needs : { paths, ...needs };
+  return paths.length === 0 || paths.length > DECLARATION_ITEMS_MAX ? {} : { paths };
 }
 
 function pinnedImages(spec: RunSpec): readonly string[] {

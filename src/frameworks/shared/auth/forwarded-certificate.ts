@@ -1,5 +1,5 @@
-// How a standby tells the leader which client certificate it has verified. It uses the Authorization header, so that a
-// leader of an older release rejects the request instead of authenticating it with the standby's own certificate.
+// How a standby tells the leader which client certificate it has verified. It uses the Authorization header, so that the
+// leader never authenticates the request with the standby's own certificate.
 import type { CertificateInfo } from "../../../contract/auth/certificate-info.ts";
 
 const SCHEME = "Tepui-Forwarded ";

@@ -29,7 +29,7 @@ export function withImagePin<Info extends Task>(task: Info, { digest, fallback, 
   if (digest !== undefined) return { ...task, container: withImage(container, `${name}@${digest}`, false) };
   if (pulls === true) return { ...task, container: withImage(container, name, true) };
   if (!isTag(name)) return task;
-  // An agent of an earlier release ignores the label, and runs the fallback.
+  // The label makes the agent ask the registry before it runs the fallback.
   return {
     ...task,
     container: fallback === undefined ? container : withImage(container, `${name}@${fallback}`, false),

@@ -167,7 +167,7 @@ function* frameworks({ state }: Context): Generator<QueueRow> {
 /** In the order in which the jobs framework states them. */
 function runs({ state, now, inflate, stated }: Context): readonly QueueRow[] {
   const statedRuns = stated.filter(({ kind }) => kind === "job");
-  // Older masters and frameworks record no id.
+  // The demand of an old log has no id.
   const keys = new Set(statedRuns.map(({ id, workload }) => id ?? workload));
   const active = activeRuns(state, inflate, ({ id, jobId }) => !keys.has(id) && !keys.has(jobId));
   const usual = usualReason(state);

@@ -16,7 +16,7 @@ export function checkDisk(state: ClusterState, command: RegisterAgent): Decision
   const { agentId, disk, spec } = command;
   if (agentId === null) return null;
   const known = state.agents.get(agentId);
-  // An older agent counts no generations, and moves as it did.
+  // A disk without a generation is stale only once an operator has chosen another.
   const isStale = (disk?.generation ?? GENERATIONS_PER_CHOICE - 1) < (known?.diskGeneration ?? 0);
   const choice = known?.diskChoice?.disk === disk?.id ? known?.diskChoice : undefined;
   if (choice?.isUsed || !(isStale || (command.moved && disk))) return null;

@@ -186,7 +186,7 @@ function capacityOf({ resources, reservationOwner }: Needs, total: Resources): R
   return sum(total.map((each) => [traitsOfResource(each).owner === null ? each : { ...each, meta: "" }]));
 }
 
-/** Before log format 13, demand states the cluster network as a constraint. */
+/** A framework may state the cluster network as a constraint. */
 function asNetwork(refusal: Refusal): Refusal {
   const selector = refusal.kind === "constraint" ? refusal.failures[0]?.constraint.selector : undefined;
   const isNetwork = selector?.kind === "attribute" && selector.name === NETWORK_ATTRIBUTE;

@@ -23,8 +23,7 @@ export interface DemandReport extends Pick<Demand, "name" | "role" | "resources"
   readonly verdict: VerdictReport;
   /** What preemption does for it. */
   readonly text: string;
-  /** Absent in the reports of older masters. */
-  readonly reason?: WaitReason;
+  readonly reason: WaitReason;
   /** Its place in the queue, if that adds to the verdict. */
   readonly queue?: WaitReport;
 }

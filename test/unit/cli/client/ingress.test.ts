@@ -6,13 +6,10 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { INGRESS_HEALTH_CHECK, READY_FILE, VERSION_FILE } from "../../../../src/cli/client/ingress.ts";
 
-const stderr = '{"port":9080,"msg":"ingress.port-opened"}\n';
-
 test.each([
   ["has its routes", { [VERSION_FILE]: "", [READY_FILE]: "" }, [true, true, true]],
-  ["is not ready", { [VERSION_FILE]: "", stderr }, [false, false, false]],
-  ["is of an earlier release, and listens", { stderr }, [true, true, true]],
-  ["starts slowly, or is of an earlier release and has no port", { stderr: "" }, [false, false, true]],
+  ["has written nothing yet", {}, [false, false, false]],
+  ["is not ready", { [VERSION_FILE]: "" }, [false, false, false]],
 ])("the first checks of an ingress that %s", (_, files, results) => {
   const sandbox = mkdtempSync(join(tmpdir(), "tepui-ingress-"));
   onTestFinished(() => rmSync(sandbox, { recursive: true }));

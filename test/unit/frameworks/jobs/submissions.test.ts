@@ -7,11 +7,10 @@ import {
 } from "../../../../src/frameworks/jobs/core/limits.ts";
 import type { Run } from "../../../../src/frameworks/jobs/core/model.ts";
 import type { JobRejection } from "../../../../src/frameworks/jobs/core/ports.ts";
-import { declarationOf, parseStoreEntry } from "../../../../src/frameworks/jobs/core/store-entries.ts";
+import { parseStoreEntry } from "../../../../src/frameworks/jobs/core/store-entries.ts";
 import type { RunUpdate, Submission } from "../../../../src/frameworks/jobs/definitions/run-requests.ts";
 import type { RunSpec } from "../../../../src/frameworks/jobs/definitions/types.ts";
 import { assertDefined } from "../../../../src/kernel/assert.ts";
-import { CEPH_FEATURE } from "../../../../src/kernel/declarations/entry.ts";
 import type { Result } from "../../../../src/kernel/result.ts";
 import { JobRequestReader } from "../../../../src/whatif/recording/job-requests.ts";
 import { JobsWorld, job, schedule } from "./world.ts";
@@ -177,9 +176,4 @@ test("whatif recovers a submission and its updates from the records", async () =
   expect(read()).toMatchObject([{ kind: "start", owner: "kim", run: { isSubmission: true, hold: {} } }]);
   await update(run, { held: false, priority: 2 });
   expect(read()).toMatchObject([{ kind: "update", update: { held: false, priority: 2 } }]);
-});
-
-test("a job with a Ceph volume declares that it needs that feature", () => {
-  const definition = job("dump", { run: { volumes: [{ name: "a", containerPath: "a", driver: "rbd" }] } });
-  expect(declarationOf({ kind: "job", id: "dump", value: definition }).needs).toEqual([CEPH_FEATURE]);
 });

@@ -178,19 +178,3 @@ test("closes the connections to a task that has ended, but not to one that only 
   ingress.disconnectEndedTasks(liveTasksOf([{ ...app, tasks: [] }]));
   await once(client, "end");
 });
-
-test("a new ingress takes all new connections from one that listens only on the wildcard address", async () => {
-  const port = await freePort();
-  const [older, newer] = [new Ingress("0.0.0.0", silentLogger), new Ingress("0.0.0.0", silentLogger, [HOST])];
-  cleanups.push(
-    () => older.close(),
-    () => newer.close(),
-  );
-  older.setTargets(new Map([[port, [await instance("older")]]]));
-  expect(await sendRequest(port)).toBe("older");
-  newer.setTargets(new Map([[port, [await instance("newer")]]]));
-  await expect.poll(() => sendRequest(port), { timeout: 30_000 }).toBe("newer");
-  for (let i = 0; i < 30; i++) expect(await sendRequest(port)).toBe("newer");
-  await newer.drain();
-  expect(await sendRequest(port)).toBe("older");
-});

@@ -69,7 +69,6 @@ test.each([
   [200, '{"name":null}', true],
   [200, '{"name":"kim","role":"member"}', true],
   [200, '{"name":"kim","role":"viewer"}', false],
-  [200, '{"name":"agents","role":"agent"}', false],
   [401, "The agent's own credential is unknown", "unknown"],
 ])(
   "a master's response %i %s about the holder of a session means revoked: %s",

@@ -173,7 +173,6 @@ describe("the needs of a demand", () => {
       agentIds: ["x", "y"],
       dynamicPorts: 1,
       networks: ["n"],
-      usesVolumeOptions: true,
       acceptedRoles: ["*"],
       reservationOwner: "db",
       usesGpuReserve: true,

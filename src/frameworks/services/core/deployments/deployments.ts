@@ -259,7 +259,7 @@ function idsOf(step: readonly DeploymentAction[] = []): Set<PathId> {
   return new Set(step.map(({ specId }) => specId));
 }
 
-/** Older clients expect the `original` and `target` groups, but read only their ids. */
+/** Marathon's clients expect the `original` and `target` groups, but read only their ids. */
 function renderPlan({ id, steps, version }: Deployment): object {
   return { id, steps: steps.map(renderStep), version, original: { id: "/" }, target: { id: "/", version } };
 }
