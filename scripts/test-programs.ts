@@ -3,6 +3,7 @@ import { ensureBuildKit, ensureDocker } from "../test/docker/programs.ts";
 import { Inputs } from "../test/suites/inputs.ts";
 import { ROOT } from "../test/suites/recorded-durations.ts";
 import { pathOf, testFiles, WITHOUT_ROOT } from "../test/suites/shards.ts";
+import { useNewContainerd } from "../test/support/new-containerd.ts";
 import {
   ensureKubernetes,
   ensureMetricsServer,
@@ -98,4 +99,5 @@ export async function prepare(suite: string, install: () => Promise<unknown>): P
     });
   if (process.getuid?.() !== 0)
     process.stderr.write("Warning: not running as root. Tests that need root will fail.\n");
+  else await useNewContainerd();
 }

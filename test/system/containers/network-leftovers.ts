@@ -3,7 +3,7 @@ import { readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { run } from "../../netns/commands.ts";
 
-/** `npm run test:containerd2` sets the variable. */
+/** `useNewContainerd` sets the variable. */
 export const PLUGINS = process.env.TEPUI_TEST_CNI_PLUGINS ?? "/usr/lib/cni";
 const LEASES = "/var/lib/cni/networks";
 
