@@ -16,8 +16,10 @@ const TEMPLATE = "--template production/cloud-init/heat.yaml";
 let cloud: TestCloud;
 
 const flags = (parameters: string) => parameters.replaceAll(/\S+/g, "--parameter $&");
-const create = () =>
-  cloud.run(`openstack stack create production --wait ${TEMPLATE} ${flags(`${REQUIRED} agent_count=1`)}`);
+const create = (more = "") =>
+  cloud.run(
+    `openstack stack create production --wait ${TEMPLATE} ${flags(`${REQUIRED} agent_count=1 ${more}`)}`,
+  );
 const update = (args: string) => cloud.run(`openstack stack update production --existing --wait ${args}`);
 const expectAgents = (...names: readonly string[]) =>
   expect
@@ -77,6 +79,7 @@ test("no update erases a master or a permanent agent", async () => {
       "image=debian-13-patched",
       "network=other",
       "key_name=kim",
+      "root_volume_size=10",
       "master_policy=soft-anti-affinity",
     ])
       await expect(update(flags(change))).rejects.toThrow("immutable");
@@ -124,6 +127,18 @@ test("a new flavor restarts the master with its disk", async () => {
   expect(events).toEqual(["shutdown m1", "boot m1 debian-13"]);
   await expectAgents("agent-0", "pool-1", "pool-2");
   expect(await cloud.run("tepui pool list")).toContain("workers");
+});
+
+test("flavors without a disk boot from volumes that are deleted with the servers", async () => {
+  await cloud.run(`if openstack stack show production; then openstack stack delete production --yes --wait; fi
+    rm -rf production; tepui setup production --masters 10.0.0.1 --no-encrypt-network
+    openstack flavor create diskless --vcpus 1 --ram 512 --disk 0`);
+  await create("master_flavor=diskless agent_flavor=diskless root_volume_size=10 web_cidr=0.0.0.0/0");
+  await expectAgents("agent-0");
+  for (const name of ["m1", "agent-0"])
+    expect(JSON.parse(await cloud.run(`openstack server show production-${name} -f json`))).toMatchObject({
+      volumes_attached: [{ delete_on_termination: true }],
+    });
 });
 
 test("the new template keeps the servers of a stack from the previous release, and protects them at once", async () => {

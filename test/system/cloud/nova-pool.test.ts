@@ -1,7 +1,8 @@
 // `tepui pool run` with the packaged OpenStack program, on real Nova and a secured cluster without other agents.
 // Guards: nothing beyond test/unit/host/pools/cloud-program.test.ts.
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import type { PoolInfo } from "../../../src/kernel/agents/pools.ts";
 import type { Daemon, Environment } from "../../machines/machine.ts";
 import { eventually } from "../../support/cluster.ts";
@@ -71,6 +72,30 @@ test("the program is idempotent, follows pages, and touches only the servers of 
   await poll(servers).toEqual(["a", MASTER]);
   await callProgram("c2/p", "delete a");
   await expectZero();
+});
+
+test("the program boots a flavor without a disk from a volume that is deleted with the server", async () => {
+  await cloud.run("openstack flavor create diskless --vcpus 1 --ram 512 --disk 0");
+  const volumesWith = async (settings: object) => {
+    await callProgram("c1/p", "create a", settings);
+    const server = JSON.parse(await cloud.run("openstack server show a -f json"));
+    await callProgram("c1/p", "delete a");
+    await poll(() => callProgram("c1/p", "list")).toBe("");
+    return server.volumes_attached;
+  };
+  for (const settings of [{ POOL_FLAVOR: "diskless" }, { POOL_VOLUME_SIZE: " 5 " }])
+    expect(await volumesWith(settings)).toMatchObject([{ delete_on_termination: true }]);
+  expect(await volumesWith({})).toEqual([]);
+  await expect(volumesWith({ POOL_VOLUME_SIZE: "5G" })).rejects.toThrow("\nreason: POOL_VOLUME_SIZE must be");
+});
+
+test("the program fails while a cell is down, although Nova responds with 200", async () => {
+  const switchFile = join(cloud.site.directory, "openstack/cell-down");
+  writeFileSync(switchFile, "");
+  onTestFinished(() => rmSync(switchFile));
+  expect(await cloud.run(`openstack server list -f value --name ${MASTER}`)).toBe("");
+  for (const args of ["list", `delete ${MASTER}`, `create ${MASTER}`])
+    await expect(callProgram("none/masters", args)).rejects.toThrow(/\nreason: .*a cell is down/);
 });
 
 test("the program names the cause of a failure", async () => {

@@ -85,10 +85,25 @@ test("clients reach NodePorts and Docker's published ports, and no internal port
       ),
     );
   };
-  for (const protocol of ["tcp", "udp"])
-    expect(open("master_group", protocol)).toEqual([80, 5432, 8080, 30_000, 30_999, 60_999]);
+  expect(open("master_group", "tcp")).toEqual([80, 4789, 5432, 7453, 8080, 30_000, 30_999, 60_999]);
+  expect(open("master_group", "udp")).toEqual([80, 5052, 5432, 8080, 8123, 10_250, 30_000, 30_999, 60_999]);
   expect(open("agent_group", "tcp")).toEqual([80, 30_000, 30_999]);
   expect(open("agent_group", "udp")).toEqual([30_000, 30_999]);
+});
+
+test.for([
+  ["", []],
+  [PARAMETERS.client_cidr, []],
+  ["0.0.0.0/0", [80, 443]],
+] as const)("web_cidr '%s' adds rules for the ports %j", async ([web_cidr, added]) => {
+  const rulesWith = async (more: object) =>
+    Object.values(await validateTemplate(file("heat.yaml"), { ...PARAMETERS, ...more })).flatMap(
+      ({ properties }) => (properties.rules ?? []) as readonly Readonly<Record<string, unknown>>[],
+    );
+  const [before, after] = await Promise.all([rulesWith({}), rulesWith({ web_cidr })]);
+  expect(after.slice(before.length)).toMatchObject(
+    added.map((port) => ({ remote_ip_prefix: web_cidr, port_range_min: port, port_range_max: port })),
+  );
 });
 
 test("Heat would reject a misspelled property of the agents", async () => {

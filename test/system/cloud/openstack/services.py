@@ -133,7 +133,7 @@ def patch_driver():
         setattr(FakeDriver, method, replacement)
 
     def boot(_context, instance, *_, **__):
-        image = next(name for name, value in IMAGES.items() if value == instance.image_ref)
+        image = next((name for name, value in IMAGES.items() if value == instance.image_ref), "volume")
         tell_hypervisor("boot", instance, image=image, userData=base64.b64decode(instance.user_data or "").decode())
 
     before("spawn", boot)
@@ -141,6 +141,19 @@ def patch_driver():
     # The timeout is the fifth argument after the instance. The fake driver ends a resize with `spawn`.
     before("migrate_disk_and_power_off", lambda _, instance, *args: tell_hypervisor("shutdown", instance, seconds=args[4]))
     before("destroy", lambda _context, instance, *_, **__: tell_hypervisor("erase", instance))
+
+
+def patch_cells():
+    """The cells' databases do not respond to a listing while the file `cell-down` exists."""
+    from nova.compute.instance_list import InstanceLister
+
+    original = InstanceLister.get_by_filters
+
+    def get_by_filters(*args, **options):
+        if (HERE / "cell-down").exists():
+            raise ConnectionError("the cell is down")
+        return original(*args, **options)
+    InstanceLister.get_by_filters = get_by_filters
 
 
 def nova():
@@ -153,6 +166,7 @@ def nova():
     from keystonemiddleware import auth_token
 
     patch_driver()
+    patch_cells()
     authenticate = auth_token.filter_factory
     auth_token.filter_factory = lambda conf, **more: authenticate(
         conf, auth_type="password", www_authenticate_uri=LOGIN["auth_url"], interface="public", **LOGIN, **more)
@@ -167,6 +181,9 @@ def nova():
             # Every list of more than two servers has several pages.
             self.flags(max_limit=2, group="api")
             self.stub_out("nova.compute.api.API._check_requested_secgroups", lambda *_: [])
+            # The policy exempts the admin, whom the tests use.
+            self.policy.set_rules({"os_compute_api:servers:create:zero_disk_flavor": "!"}, overwrite=False)
+            self.stub_out("nova.volume.cinder.API.delete", lambda *_: None)
             super()._setup_services()
 
         def runTest(self):
