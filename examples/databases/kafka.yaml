@@ -4,8 +4,6 @@
 #
 # Kafka moves no partitions by itself. Before a scale-down, move them off the highest brokers with
 # kafka-reassign-partitions.sh. A replaced member copies its partitions again without help.
-#
-# Tested with the jars of Kafka 4.1.0 from Maven Central on Java 17, and not with the public image.
 id: kafka
 instances: 3
 cpus: 0.5
@@ -13,7 +11,7 @@ mem: 1024
 labels: { TEPUI_MEMBERS: "true" }
 networks: [{ name: cluster }]
 container:
-  docker: { image: "apache/kafka:4.1.0" }
+  docker: { image: "apache/kafka:4.4.0" }
   volumes: [{ name: kafka, containerPath: /var/lib/kafka/data }]
 env:
   # Give each cluster its own: kafka-storage.sh random-uuid

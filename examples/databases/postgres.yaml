@@ -1,16 +1,14 @@
 # Postgres with Patroni, which keeps its leader lock in the etcd of etcd.yaml. Deploy both:
 #   tepui secret set postgres-password
 #   tepui apply -f etcd.yaml && tepui apply -f postgres.yaml
-# Clients find the primary themselves:
-#   postgresql://postgres@postgres-1,postgres-2,postgres-3/postgres?target_session_attrs=read-write
+# Clients write to postgresql://postgres@postgres-primary/postgres. The name `postgres` leads to any member, for reads.
 #
 # A commit waits for one standby, so no acknowledged write is lost with one machine. Members above 3 are read replicas, which
 # never become the primary, so a scale-down cannot remove it. Keep at least three.
 #
 # Patroni has no official image. Build and push one, and put its name below:
-#   FROM postgres:15
+#   FROM postgres:19
 #   RUN apt-get update && apt-get install -y --no-install-recommends patroni python3-etcd
-# Tested with Debian's Postgres 15 and Patroni 3.0.2, and not with that image.
 id: postgres
 instances: 3
 cpus: 0.5
@@ -19,8 +17,8 @@ user: postgres
 labels: { TEPUI_MEMBERS: "true" }
 networks: [{ name: cluster }]
 container:
-  docker: { image: "example/patroni:15" }
-  volumes: [{ name: postgres, containerPath: /var/lib/postgresql/data }]
+  docker: { image: "example/patroni:19" }
+  volumes: [{ name: postgres, containerPath: /var/lib/postgresql }]
 secrets:
   password: { source: postgres-password }
 env:
@@ -57,9 +55,51 @@ cmd: |
   postgresql:
     listen: 0.0.0.0:5432
     connect_address: $TEPUI_MEMBER_NAME:5432
-    data_dir: /var/lib/postgresql/data/pgdata
+    data_dir: /var/lib/postgresql/pgdata
     pgpass: /tmp/pgpass
     authentication: { superuser: { username: postgres }, replication: { username: replicator } }
     pg_hba: [local all all trust, host all all all scram-sha-256, host replication replicator all scram-sha-256]
   END
   exec patroni /tmp/patroni.yaml
+---
+# Sends each connection to the primary, and closes the connections to a former one.
+id: postgres-primary
+instances: 2
+cpus: 0.1
+mem: 128
+networks: [{ name: cluster }]
+container:
+  docker: { image: "haproxy:3.4" }
+# Passes while there is a primary.
+healthChecks:
+  - protocol: MESOS_HTTP
+    port: 8008
+    path: /health
+    delaySeconds: 1
+    intervalSeconds: 1
+    maxConsecutiveFailures: 0
+configs:
+  - containerPath: /usr/local/etc/haproxy/haproxy.cfg
+    content: |
+      global
+        maxconn 1000
+      resolvers cluster
+        parse-resolv-conf
+      defaults
+        timeout connect 3s
+        timeout check 3s
+        timeout client 24d
+        timeout server 24d
+        option tcpka
+      listen primary
+        bind :5432
+        option httpchk GET /primary
+        default-server check port 8008 inter 1s fall 3 rise 1 on-marked-down shutdown-sessions resolvers cluster init-addr none
+        server postgres-1 postgres-1:5432
+        server postgres-2 postgres-2:5432
+        server postgres-3 postgres-3:5432
+      frontend health
+        mode http
+        bind :8008
+        monitor-uri /health
+        monitor fail unless { nbsrv(primary) eq 1 }

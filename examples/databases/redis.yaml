@@ -1,11 +1,9 @@
 # Redis Cluster with three shards. Deploy it with `tepui apply -f redis.yaml`; clients start from redis:6379, in cluster mode.
-# It has neither TLS nor authentication, so keep it in a namespace.
+# It has neither TLS nor authentication, so keep it in a namespace. For a job queue, use redis-queue.yaml.
 #
 # Each member runs two servers. Members 1 to 3 have the master of one shard on port 6379, and the replica of the next one on
 # 6380, so keep at least three. Further members add replicas. The slots are fixed: do not reshard this cluster.
 # Redis replicates asynchronously, so a lost machine can take the latest writes with it.
-#
-# Tested with Debian's Redis 7.0.15, and not with the public image.
 id: redis
 instances: 3
 cpus: 0.25
@@ -13,7 +11,7 @@ mem: 512
 labels: { TEPUI_MEMBERS: "true" }
 networks: [{ name: cluster }]
 container:
-  docker: { image: "redis:7" }
+  docker: { image: "redis:8.12" }
   volumes: [{ name: redis, containerPath: /data }]
 # A failover needs two of the three masters, so only one member may be down, however many there are.
 upgradeStrategy: { minimumHealthCapacity: 1, maximumOverCapacity: 0 }

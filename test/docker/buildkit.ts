@@ -1,6 +1,9 @@
 // Stand-ins for the official images of BuildKit and its Dockerfile frontend, and buildx for a client.
+
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { DEFAULT_IMAGES } from "../../src/contract/images/defaults.ts";
+import { storeStandIns } from "../images/stand-in.ts";
 import type { Site } from "../machines/site.ts";
 import { pushImages } from "../system/application/images.ts";
 import type { DockerClient } from "./client.ts";
@@ -9,13 +12,16 @@ import { ensureBuildKit } from "./programs.ts";
 /** The site's registry mirrors Docker Hub, so the services need no setting. */
 export async function pushBuildKitImage({ directory }: Pick<Site, "directory">): Promise<void> {
   const { directory: programs } = await ensureBuildKit();
+  const own = {
+    buildkitd: join(programs, "buildkitd"),
+    "buildkit-runc": '#!/bin/sh\nexec /opt/runc "$@"',
+    "buildkitd-entrypoint": '#!/bin/sh\nexec buildkitd "$@"',
+  };
+  const build = 'install -D "$(type -P runc)" opt/runc; libraries opt/runc';
+  await storeStandIns(join(directory, "registry"), [
+    { image: DEFAULT_IMAGES.buildKit, programs: own, build },
+  ]);
   await pushImages(join(directory, "registry"), [
-    {
-      name: "moby/buildkit",
-      tag: "v0.33.1",
-      build: `add "$(command -v runc)"; cp ${programs}/buildkitd usr/local/bin/`,
-      config: { Env: ["PATH=/usr/local/bin:/bin"], Volumes: { "/var/lib/buildkit": {} } },
-    },
     {
       name: "docker/dockerfile",
       tag: "1",

@@ -17,9 +17,12 @@ const PAUSE = { Cmd: ["/bin/sh", "-c", "trap exit TERM; sleep 999999d & wait"] }
 
 const IMAGES = [
   { name: "busybox", tag: "latest", config: {} },
+  { name: "busybox", tag: "1.38", config: {} },
   { name: "pause", tag: "latest", config: PAUSE },
-  { name: "pause", tag: "3.10.1", config: PAUSE },
+  { name: "pause", tag: "3.10.2", config: PAUSE },
   { name: "nginx", tag: "latest", config: webServer("Welcome to nginx") },
+  { name: "nginx", tag: "1.30", config: webServer("Welcome to nginx") },
+  { name: "nginx", tag: "1.31", config: webServer("Welcome to nginx 1.31") },
   { name: "nginx", tag: "alpine", config: webServer("Welcome to nginx on Alpine") },
 ];
 

@@ -28,6 +28,7 @@ const PACKAGES = {
   fsfreeze: "util-linux",
   getfacl: "acl",
   getfattr: "attr",
+  haproxy: "haproxy",
   ip: "iproute2",
   iperf3: "iperf3",
   iptables: "iptables",
@@ -84,6 +85,7 @@ const UNITS: Readonly<Record<string, string>> = {
   containerd: "containerd",
   "docker-registry": "docker-registry",
   "etcd-server": "etcd",
+  haproxy: "haproxy",
   munge: "munge",
   nginx: "nginx",
   patroni: "patroni",
@@ -150,6 +152,12 @@ export async function ensureNewRestic(): Promise<string> {
   const advice = "install micromamba, which provides restic 0.18";
   const [path = ""] = await ensureFromConda("restic", ["restic"], ["restic>=0.18"], advice, process.env, "");
   return path;
+}
+
+/** Returns the paths of the server and the client of Redis 8. Debian 12 has Redis 7. */
+export function ensureRedis(): Promise<readonly string[]> {
+  const advice = "install micromamba, which provides Redis 8";
+  return ensureFromConda("redis", ["redis-server", "redis-cli"], ["redis-server=8"], advice, process.env, "");
 }
 
 /** Returns the paths of mdBook and lychee, which build and check the manual's site. */
@@ -240,7 +248,7 @@ export async function ensureBuildx(env = process.env): Promise<string> {
 
 /** Returns the path of metrics-server. Compiling it takes minutes, so scripts/test-programs.ts does that beforehand. */
 export async function ensureMetricsServer(): Promise<string> {
-  const module = "sigs.k8s.io/metrics-server@v0.8.1";
+  const module = "sigs.k8s.io/metrics-server@v0.9.2";
   return join(await ensureFromGo("metrics-server", module, ["./cmd/metrics-server"]), "metrics-server");
 }
 

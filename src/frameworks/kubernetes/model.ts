@@ -57,12 +57,6 @@ export interface ClusterSpec {
 export const ADD_ONS = ["metrics-server", "traefik"] as const;
 export type AddOnName = (typeof ADD_ONS)[number];
 
-/** A cluster stores the image, so a later release's default does not change a running add-on. */
-export const ADD_ON_IMAGES_DEFAULT: Readonly<Record<AddOnName, string>> = {
-  "metrics-server": "registry.k8s.io/metrics-server/metrics-server:v0.8.1",
-  traefik: "docker.io/library/traefik:v3.7",
-};
-
 export function frameworkNameOf(cluster: string): string {
   return `kubernetes-${cluster}`;
 }

@@ -5,12 +5,13 @@ import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect } from "vitest";
+import type { StandIn } from "../../images/stand-in.ts";
 import { cached } from "../../support/cache.ts";
 import { ensurePrograms } from "../../support/programs.ts";
-import type { Recipe } from "../application/images.ts";
 import { type Run, testDatabase } from "./scenario.ts";
 
-const VERSION = "4.1.0";
+const VERSION = "4.4.0";
+const IMAGE = `apache/kafka:${VERSION}` as const;
 const ARTIFACTS = [
   ["org.apache.kafka", "kafka_2.13", VERSION],
   ["org.apache.kafka", "kafka-tools", VERSION],
@@ -47,30 +48,26 @@ async function downloadJars(to: string): Promise<void> {
   });
 }
 
-/** It has the paths, the user and the volume of the public image. */
-async function image(): Promise<Recipe> {
+async function image(): Promise<StandIn> {
   await ensurePrograms(["mvn", "javac"]);
   const jars = await cached("kafka", ARTIFACTS, downloadJars);
   const scripts = Object.entries(MAIN_CLASSES).map(([name, main]) => [
-    `opt/kafka/bin/kafka-${name}.sh`,
+    `kafka-${name}.sh`,
     `#!/bin/sh\nexec ${JAVA} ${main} "$@"`,
   ]);
   return {
-    name: "apache/kafka",
-    tag: VERSION,
+    image: IMAGE,
+    programs: Object.fromEntries(scripts),
     build: `cp -r ${jars}/libs opt/kafka/
       jlink --add-modules java.se,jdk.unsupported,jdk.management,jdk.crypto.ec --strip-java-debug-attributes --output opt/java
       cp --parents --dereference $(ldd opt/java/lib/server/libjvm.so opt/java/bin/java opt/java/lib/libzip.so | grep -o ' /lib[^ ]*\\|/lib64[^ ]*') .
-      echo appuser:x:1000:1000::/:/bin/sh >> etc/passwd
-      install -d -o 1000 -g 1000 var/lib/kafka/data`,
-    scripts: Object.fromEntries(scripts),
-    config: {
-      User: "appuser",
-      Env: ["PATH=/opt/kafka/bin:/usr/local/bin:/bin"],
-      Volumes: { "/var/lib/kafka/data": {} },
-    },
+      install -d -o 1000 -g 0 var/lib/kafka/data`,
   };
 }
+
+/** The tools are not on the image's PATH. */
+const exec = (run: Run, task: string, script: string) =>
+  run.exec(task, `PATH=/opt/kafka/bin:$PATH; ${script}`);
 
 async function reassign(run: Run, replicas: readonly number[]): Promise<void> {
   const plan = {
@@ -78,7 +75,8 @@ async function reassign(run: Run, replicas: readonly number[]): Promise<void> {
     partitions: PARTITIONS.map((partition) => ({ topic: "writes", partition, replicas })),
   };
   const tool = `kafka-reassign-partitions.sh ${SERVER} --reassignment-json-file /tmp/plan.json`;
-  await run.exec(
+  await exec(
+    run,
     "writer",
     `echo '${JSON.stringify(plan)}' > /tmp/plan.json; ${tool} --execute; while ${tool} --verify | grep 'in progress'; do sleep 1; done`,
   );
@@ -88,13 +86,14 @@ testDatabase({
   name: "kafka",
   images: async () => [await image()],
   writer: {
-    image: `apache/kafka:${VERSION}`,
+    image: IMAGE,
     mem: 768,
-    script: `while :; do kafka-verifiable-producer.sh ${SERVER} --topic writes --acks -1 --throughput 5 --value-prefix $(date +%s); done`,
+    script: `while :; do /opt/kafka/bin/kafka-verifiable-producer.sh ${SERVER} --topic writes --acks -1 --throughput 5 --value-prefix $(date +%s); done`,
   },
   acknowledged: /"producer_send_success".*"value":"([\d.]+)"/g,
   async afterBootstrap(run) {
-    await run.exec(
+    await exec(
+      run,
       "kafka-1",
       `kafka-topics.sh ${SERVER} --create --topic writes --partitions ${PARTITIONS.length}`,
     );
@@ -104,12 +103,12 @@ testDatabase({
     const consume = `kafka-console-consumer.sh ${SERVER} --topic writes --offset earliest --timeout-ms 20000`;
     const script = `kafka-get-offsets.sh ${SERVER} --topic writes > /tmp/ends; test $(wc -l < /tmp/ends) = ${PARTITIONS.length}
       while IFS=: read _ partition end; do [ $end = 0 ] || ${consume} --partition $partition --max-messages $end; done < /tmp/ends`;
-    return (await run.exec("writer", script)).split("\n");
+    return (await exec(run, "writer", script)).split("\n");
   },
   afterScaleUp: (run) => reassign(run, [4, 5, 1]),
   beforeScaleDown: (run) => reassign(run, [1, 2, 3]),
   async expectMembers(run) {
-    const topic = await run.exec("writer", `kafka-topics.sh ${SERVER} --describe --topic writes`);
+    const topic = await exec(run, "writer", `kafka-topics.sh ${SERVER} --describe --topic writes`);
     expect(topic.match(/Isr: \d,\d,\d\b/g)).toHaveLength(PARTITIONS.length);
   },
 });

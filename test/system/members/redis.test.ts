@@ -1,26 +1,23 @@
-// examples/databases/redis.yaml, with Debian's Redis.
+// examples/databases/redis.yaml and redis-queue.yaml, with conda-forge's Redis.
 // Guards: nothing.
 import { expect } from "vitest";
-import { ensurePrograms } from "../../support/programs.ts";
-import type { Recipe } from "../application/images.ts";
+import { redisStandIn } from "../../images/databases.ts";
 import { testDatabase } from "./scenario.ts";
 
-const REDIS: Recipe = {
-  name: "library/redis",
-  tag: "7",
-  build: "add $(command -v redis-server redis-cli); mkdir data",
-  config: { Cmd: ["redis-server"], Env: ["PATH=/usr/local/bin:/bin"], Volumes: { "/data": {} } },
-};
 const SET = "timeout 2 redis-cli -c -h redis set";
 
 testDatabase({
   name: "redis",
-  async images() {
-    await ensurePrograms(["redis-server"]);
-    return [REDIS];
+  images: async () => [await redisStandIn()],
+  async beforeBootstrap(run) {
+    await run.apply("redis-queue.yaml");
+    await run.exec(
+      "queue",
+      "redis-cli -e -h queue rpush jobs first; test $(ls -ld appendonlydir | cut -d' ' -f3) = redis",
+    );
   },
   writer: {
-    image: "redis:7",
+    image: "redis:8.12",
     script: `n=0; while n=$((n + 1)); do ${SET} $MESOS_TASK_ID-$n x | grep -qx OK && echo ack $MESOS_TASK_ID-$n; sleep 0.2; done`,
   },
   read: async (run) =>
@@ -34,5 +31,8 @@ testDatabase({
       Array(3).fill(expect.stringContaining(":6379@")),
     );
     expect(nodes.join()).not.toContain("noaddr");
+    // The queue has no replica, so it cannot survive the lost disk.
+    if (!run.hasLostDisk)
+      expect(await run.exec("redis-1", "redis-cli -h queue lrange jobs 0 -1")).toBe("first\n");
   },
 });

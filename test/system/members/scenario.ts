@@ -7,16 +7,16 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, expect, onTestFailed, test, vi } from "vitest";
 import type { MemberView } from "../../../src/frameworks/services/api/handlers/members.ts";
 import { assertDefined } from "../../../src/kernel/assert.ts";
+import { type StandIn, storeStandIns } from "../../images/stand-in.ts";
 import type { Environment, Machine } from "../../machines/machine.ts";
 import { type SetupCluster, startSetupCluster, workDirectory } from "../../machines/setup-cluster.ts";
-import { pushImages, type Recipe } from "../application/images.ts";
 
 export interface Database {
   /** The service's name. Its file is examples/databases/NAME.yaml, unless `file` names another. */
   readonly name: string;
   readonly file?: string;
   /** Installs the programs, and returns stand-ins for the public images. */
-  images(): Promise<readonly Recipe[]>;
+  images(): Promise<readonly StandIn[]>;
   /** A service that writes without end, and prints `ack KEY` for each acknowledged write. `$MESOS_TASK_ID` makes keys unique. */
   readonly writer: { readonly image: string; readonly script: string; readonly mem?: number };
   /** Finds the keys in the writer's output instead. */
@@ -28,6 +28,10 @@ export interface Database {
   /** Deploys what the file needs, such as secrets or another service. */
   beforeBootstrap?(run: Run): Promise<void>;
   afterBootstrap?(run: Run): Promise<void>;
+  /** Runs before the command that replaces a member. */
+  beforeReplace?(run: Run, member: number): Promise<void>;
+  /** Replaces `tepui service scale`, if the database must be told of each new member. */
+  scaleUp?(run: Run, count: number): Promise<void>;
   afterScaleUp?(run: Run): Promise<void>;
   beforeScaleDown?(run: Run): Promise<void>;
   afterScaleDown?(run: Run): Promise<void>;
@@ -40,10 +44,11 @@ const POLL = { timeout: 180_000, interval: 1_000 };
 const STEP_MS_MAX = 900_000;
 const CURL = "curl -fsS --max-time 10 --cacert $TEPUI_CA --cert $TEPUI_CERT --key $TEPUI_KEY";
 /** Registries of the examples' images, besides Docker Hub. */
-const REGISTRIES = ["quay.io", "ghcr.io"];
+const REGISTRIES = ["registry.k8s.io"];
 
 export class Run {
   readonly cluster: SetupCluster;
+  hasLostDisk = false;
   readonly #database: Database;
   readonly #developer: Environment;
   /** The acknowledged keys that must be stored, and those whose loss was allowed. */
@@ -160,6 +165,7 @@ async function loseDisk(run: Run): Promise<MemberView> {
   );
   await cluster.powerCycle([server]);
   await server.run(`rm -r ${workDirectory(cluster, server)}`);
+  run.hasLostDisk = true;
   await run.boot(server);
   return member;
 }
@@ -174,10 +180,13 @@ export function testDatabase(database: Database): void {
       await body();
     });
 
+  const scaleUp = (count: number) =>
+    database.scaleUp?.(run, count) ?? run.shell(`tepui service scale ${name} ${count}`);
+
   beforeAll(async () => {
     const images = await database.images();
     cluster = await startSetupCluster({ masters: 1, resources: "cpus:4;mem:8192" });
-    await pushImages(join(cluster.directory, "registry"), images);
+    await storeStandIns(join(cluster.directory, "registry"), images);
     for (const server of cluster.servers)
       for (const host of REGISTRIES) await server.run(`cd /etc/containerd/certs.d; cp -r docker.io ${host}`);
     await cluster.workstation.run("tepui namespace create shop", { env: cluster.admin });
@@ -190,6 +199,9 @@ export function testDatabase(database: Database): void {
       `tepui service run shop/writer --image ${writer.image} --mem ${writer.mem ?? 128} --no-healthcheck -- "$SCRIPT"`,
       { env: { ...cluster.admin, ...env } },
     );
+    await run.shell(
+      "tepui service run resolver --image busybox:1.38 --cpus 0.01 --mem 32 -- 'trap exit TERM; sleep 9999 & wait'",
+    );
   }, STEP_MS_MAX);
 
   afterAll(() => cluster?.destroy(), STEP_MS_MAX);
@@ -200,7 +212,8 @@ export function testDatabase(database: Database): void {
   });
 
   step("keeps its quorum and its members' addresses in an update", async () => {
-    const addresses = () => run.exec(`${name}-2`, "echo $TEPUI_MEMBER_ADDRESS");
+    const addresses = () =>
+      run.exec("resolver", `nslookup -type=a ${name}-2.shop.svc.mesos | grep -o "198.1[89].*" | tail -1`);
     const [before, address] = [await run.members(), await addresses()];
     await run.keepingQuorum(() => run.shell(`tepui service update ${name} -e UPDATED=1`));
     for (const { taskId } of await run.members())
@@ -239,6 +252,7 @@ export function testDatabase(database: Database): void {
     await run.collect(mayLose ? "excused" : "stored");
     const [command] = /tepui service replace [^`]+/.exec(await run.shell(`tepui why ${name} || true`)) ?? [];
     expect(command).toBe(`tepui service replace /shop/${name} --member ${number}`);
+    await database.beforeReplace?.(run, number);
     await run.shell(`${command}`);
     expect(await run.shell("tepui volume ls")).toContain(`-${number}-replaced-`);
     await run.expectIntact();
@@ -246,7 +260,7 @@ export function testDatabase(database: Database): void {
 
   step("keeps its quorum while it scales to five and back", async () => {
     await run.keepingQuorum(async () => {
-      await run.shell(`tepui service scale ${name} 5`);
+      await scaleUp(5);
       await database.afterScaleUp?.(run);
       await run.expectIntact(5);
       // A founder that has restarted is the youngest instance, and must still stay.
@@ -260,7 +274,7 @@ export function testDatabase(database: Database): void {
   });
 
   step("takes back a member whose volume a scale-down has kept", async () => {
-    await run.keepingQuorum(() => run.shell(`tepui service scale ${name} 4`));
+    await run.keepingQuorum(() => scaleUp(4));
     await run.expectIntact(4);
   });
 }

@@ -1,6 +1,7 @@
 // `tepui services`: runs the scheduler for services and jobs, which serves Marathon's REST API.
 
 import { Command, InvalidArgumentError } from "commander";
+import { DEFAULT_IMAGES } from "../../../contract/images/defaults.ts";
 import { parsePortRanges } from "../../../frameworks/docker/ports/ranges.ts";
 import { defaultSettings, type Feature } from "../../../frameworks/services/definitions/index.ts";
 import { DEFAULT_FEATURES } from "../../../frameworks/services/definitions/settings.ts";
@@ -31,9 +32,6 @@ import { print } from "../../output/terminal.ts";
 import { watchShutdown } from "./shutdown.ts";
 import { type TlsSettings, tlsSettings, toApiTls } from "./tls-settings.ts";
 
-const BUILDKIT_IMAGE_DEFAULT = "docker.io/moby/buildkit:v0.33.1";
-const BUILDER_IMAGE_DEFAULT = "quay.io/buildah/stable:latest";
-
 export const settings: readonly Setting[] = [
   mastersSetting,
   {
@@ -57,12 +55,12 @@ export const settings: readonly Setting[] = [
   {
     flags: "--docker-buildkit-image <image>",
     description: "the image with BuildKit that carries out `docker build`",
-    defaultText: BUILDKIT_IMAGE_DEFAULT,
+    defaultText: DEFAULT_IMAGES.buildKit,
   },
   {
     flags: "--docker-builder-image <image>",
     description: "the image with buildah; if set, it carries out all builds of clients without buildx",
-    defaultText: BUILDER_IMAGE_DEFAULT,
+    defaultText: DEFAULT_IMAGES.buildah,
   },
   {
     flags: "--docker-port <port>",
@@ -181,8 +179,8 @@ async function run(flags: ServicesFlags): Promise<void> {
           docker: {
             port: flags.dockerPort,
             builderImages: {
-              buildKit: flags.dockerBuildkitImage ?? BUILDKIT_IMAGE_DEFAULT,
-              buildah: flags.dockerBuilderImage ?? BUILDER_IMAGE_DEFAULT,
+              buildKit: flags.dockerBuildkitImage ?? DEFAULT_IMAGES.buildKit,
+              buildah: flags.dockerBuilderImage ?? DEFAULT_IMAGES.buildah,
               prefersBuildah: flags.dockerBuilderImage !== undefined,
             },
             socketPath: flags.dockerSocket,

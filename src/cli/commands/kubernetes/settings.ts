@@ -1,5 +1,7 @@
 // The flags of `tepui kubernetes create` and `upgrade`, and the requests that they stand for.
+
 import { readFile } from "node:fs/promises";
+import { DEFAULT_IMAGES } from "../../../contract/images/defaults.ts";
 import { KUBERNETES_MIN_NODES_MAX } from "../../../frameworks/kubernetes/api/limits.ts";
 import type { CreateRequest, UpgradeRequest } from "../../../frameworks/kubernetes/api/types.ts";
 import { ADD_ONS, type ExternalEtcd, type ProgramSources } from "../../../frameworks/kubernetes/model.ts";
@@ -75,7 +77,7 @@ const changeableSettings: readonly Setting[] = [
   { flags: "--sha256 <program=checksum>", description: "checksum of a download; repeatable", separator: "," },
   {
     flags: "--pause-image <image>",
-    description: "image of the pods' sandbox containers; a new cluster uses registry.k8s.io/pause",
+    description: `image of the pods' sandbox containers; a new cluster uses ${DEFAULT_IMAGES.pause}`,
   },
   {
     flags: "--node-idle-timeout <seconds>",

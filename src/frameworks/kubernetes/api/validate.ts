@@ -1,6 +1,7 @@
 // Validates the requests that create and upgrade a Kubernetes cluster, and fills in the defaults.
 
 import { createPrivateKey, X509Certificate } from "node:crypto";
+import { DEFAULT_IMAGES } from "../../../contract/images/defaults.ts";
 import {
   type Fields,
   list,
@@ -22,7 +23,6 @@ import {
 } from "../../../contract/schema/requests.ts";
 import { isSpecialUse, overlaps, parseCidr } from "../../../kernel/cidr.ts";
 import {
-  ADD_ON_IMAGES_DEFAULT,
   ADD_ONS,
   type ClusterSpec,
   CONTROL_PLANE_PROGRAMS,
@@ -43,7 +43,7 @@ const SCALING_FIELDS = ["replicas", "nodeIdleTimeoutMs", "minNodes", "addOns"];
 const DEFAULTS = {
   replicas: 1,
   programs: { downloads: {} },
-  pauseImage: "registry.k8s.io/pause:3.10.1",
+  pauseImage: DEFAULT_IMAGES.pause,
   nodeIdleTimeoutMs: 300_000,
 } as const;
 /** Ends below the ports that agents offer by default. */
@@ -262,7 +262,7 @@ function withChanges(spec: ClusterSpec, { addOns: wanted = {}, ...changes }: Cha
     const addOn = name in wanted ? wanted[name] : current[name];
     return addOn == null
       ? []
-      : [[name, { image: addOn.image ?? current[name]?.image ?? ADD_ON_IMAGES_DEFAULT[name] }]];
+      : [[name, { image: addOn.image ?? current[name]?.image ?? DEFAULT_IMAGES[name] }]];
   });
   return {
     ...rest,

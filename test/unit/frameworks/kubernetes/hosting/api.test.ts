@@ -1,6 +1,8 @@
 // Validation and authorization of the requests that create and upgrade a Kubernetes cluster.
+
 import { expect, it } from "vitest";
 import { DEFAULT_WORKLOAD_POLICY } from "../../../../../src/access/workload-policy.ts";
+import { DEFAULT_IMAGES } from "../../../../../src/contract/images/defaults.ts";
 import { checkAdministration, mayView } from "../../../../../src/frameworks/kubernetes/api/authorization.ts";
 import { findConflict } from "../../../../../src/frameworks/kubernetes/api/conflicts.ts";
 import {
@@ -12,7 +14,7 @@ import {
   parseCreateRequest,
   parseUpgradeRequest,
 } from "../../../../../src/frameworks/kubernetes/api/validate.ts";
-import { ADD_ON_IMAGES_DEFAULT, type ClusterSpec } from "../../../../../src/frameworks/kubernetes/model.ts";
+import type { ClusterSpec } from "../../../../../src/frameworks/kubernetes/model.ts";
 import { Rights } from "../../../../../src/frameworks/shared/auth/rights.ts";
 
 const NETWORKS = { range: "10.240.0.0/12", virtualRange: "198.18.0.0/15" };
@@ -91,7 +93,7 @@ it("changes the minimum of nodes and the add-ons without a new generation", () =
   expect(parseUpgradeRequest({ addOns: { traefik: {}, "metrics-server": {} } }, spec)).toEqual({
     ...spec,
     minNodes: 2,
-    addOns: { traefik, "metrics-server": { image: ADD_ON_IMAGES_DEFAULT["metrics-server"] } },
+    addOns: { traefik, "metrics-server": { image: DEFAULT_IMAGES["metrics-server"] } },
   });
   const most = { minNodes: KUBERNETES_MIN_NODES_MAX };
   expect(parseUpgradeRequest(most, spec)).toEqual({ ...spec, ...most });
