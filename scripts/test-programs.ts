@@ -10,6 +10,7 @@ import {
   ensureNewRestic,
   ensurePrograms,
   ensureRclone,
+  ensureRedis,
   ensureTraefik,
 } from "../test/support/programs.ts";
 import { ensureCollector } from "../test/system/logs/collector/build.ts";
@@ -64,6 +65,7 @@ async function installFromConda(): Promise<void> {
   await ensureTraefik();
   await ensureRclone();
   await ensureNewRestic();
+  await ensureRedis();
 }
 
 /** Files that run at the same time would install a missing program into the same directory. */

@@ -17,7 +17,7 @@ export interface PublicImage {
 /** Both Debian's essential packages and Alpine's busybox have these. Debian's images lack wget, curl, nc and ps. */
 const BASIC = [
   ...["sh", "cat", "chmod", "chown", "cut", "date", "grep", "head", "hostname", "id", "ls", "mkdir"],
-  ...["mkfifo", "mv", "rm", "sed", "sleep", "tail", "tar", "timeout", "touch", "wc"],
+  ...["mkfifo", "mv", "rm", "sed", "sleep", "tail", "tar", "timeout", "touch", "wc", "yes"],
 ];
 const DEBIAN = [...BASIC, "mountpoint", "setpriv"];
 const ALPINE = [...BASIC, "nc", "unshare", "wget"];
@@ -141,8 +141,9 @@ export const PUBLIC_IMAGES = {
     programs: [...DEBIAN, "python"],
     config: { Cmd: ["python3"] },
   },
-  "debian:13-slim": {
-    dockerfile: "debuerreotype/docker-debian-artifacts trixie/slim",
+  // Spark 3 needs Java 17, which Debian 13 lacks.
+  "debian:12-slim": {
+    dockerfile: "debuerreotype/docker-debian-artifacts bookworm/slim",
     programs: [...DEBIAN, "apt-get"],
     config: { Cmd: ["bash"] },
   },

@@ -2,18 +2,17 @@
 import { join } from "node:path";
 import { expect, vi } from "vitest";
 import { assertDefined } from "../../../src/kernel/assert.ts";
+import { postgresStandIn } from "../../images/databases.ts";
+import { storeStandIns } from "../../images/stand-in.ts";
 import { startSetupCluster, workDirectory } from "../../machines/setup-cluster.ts";
 import type { Site } from "../../machines/site.ts";
 import { ensureRclone } from "../../support/programs.ts";
-import { POSTGRES, pushImages } from "../application/images.ts";
 
 export const SECRET_KEY = "your-secret-key";
 export const BTRFS_IMAGE = "/var/lib/btrfs.img";
 
 async function prepare(site: Site): Promise<void> {
-  await pushImages(join(site.directory, "registry"), [
-    { ...POSTGRES, build: `${POSTGRES.build}; add $pg/psql` },
-  ]);
+  await storeStandIns(join(site.directory, "registry"), [await postgresStandIn()]);
   const server = assertDefined(site.servers[0], "host-1");
   await server.run(`set -e; truncate --size 1G ${BTRFS_IMAGE}; mkfs.btrfs -q ${BTRFS_IMAGE}
     dir=${workDirectory(site, server)}/volumes; mkdir -p $dir; mount -o loop ${BTRFS_IMAGE} $dir; btrfs quota enable $dir`);

@@ -12,7 +12,7 @@ import { BTRFS_IMAGE, SECRET_KEY, startBackupCluster } from "./cluster.ts";
 import { createQuickRepository } from "./quick-repository.ts";
 
 const POLL = { timeout: 90_000, interval: 1_000 };
-const PGDATA = "/var/lib/postgresql/data";
+const DATA = "/var/lib/postgresql";
 const S3 = {
   AWS_ACCESS_KEY_ID: "backup",
   AWS_SECRET_ACCESS_KEY: SECRET_KEY,
@@ -29,7 +29,8 @@ const rowsOf = new Map<string, readonly [number, number]>();
 const run = (script: string, env = shop) => cluster.workstation.run(`set -e\nexec 2>&1\n${script}`, { env });
 const asAdmin = (script: string) => run(script, { ...cluster.admin, ...S3 });
 const restic = (words: string) => asAdmin(`restic --no-cache --no-lock -r ${location} ${words}`);
-const sql = (service: string, query: string) => run(`tepui exec ${service} -- psql -qtAc "${query}"`);
+const sql = (service: string, query: string) =>
+  run(`tepui exec ${service} -- psql -U postgres -qtAc "${query}"`);
 const count = async () => Number(await sql("db", "select count(*) from orders"));
 const inDatabase = (script: string) => run(`tepui exec db -- sh -ec '${script}'`);
 const problems = () => asAdmin("tepui doctor cluster || true");
@@ -53,7 +54,7 @@ async function expectWholeFrom(backupId: string, flags = ""): Promise<void> {
   expect(await run(`tepui volume restore ${copy} --from pgdata ${flags}`)).toContain(
     `from backup ${backupId}`,
   );
-  await run(`tepui service run ${copy} --image postgres:17 --mem 256 -v ${copy}:${PGDATA}`);
+  await run(`tepui service run ${copy} --image postgres:19 --mem 256 -v ${copy}:${DATA}`);
   const query = "select count(*), max(id), count(*) filter (where note = md5(id::text)) from orders";
   const [rows = 0, ...others] = (await vi.waitFor(() => sql(copy, query), POLL)).split("|").map(Number);
   const [least, most] = assertDefined(rowsOf.get(backupId), "a known backup");
@@ -87,11 +88,11 @@ beforeAll(async () => {
   await createQuickRepository(`${cluster.workstation.home}/s3/backups/production`, S3.RESTIC_PASSWORD);
   await setRepository();
   await run(`tepui volume create pgdata --agent host-1
-    tepui service run db --image postgres:17 --mem 256 -e POSTGRES_PASSWORD=secret -v pgdata:${PGDATA}`);
+    tepui service run db --image postgres:19 --mem 256 -e POSTGRES_PASSWORD=secret -v pgdata:${DATA}`);
   await vi.waitFor(() => sql("db", "create table orders (id int primary key, note text)"), POLL);
   const insert = `insert into orders select n, md5(n::text)
     from (select count(*)::int c from orders) t, generate_series(c + 1, c + 100) n`;
-  const writes = `while psql -qc "${insert}"; do sleep 0.3; done`;
+  const writes = `while psql -U postgres -qc "${insert}"; do sleep 0.3; done`;
   cluster.workstation.start("writes", ["tepui", "exec", "db", "--", "sh", "-c", writes], { env: shop });
   await run("tepui volume backup pgdata --keep last=2");
   await vi.waitFor(async () => {

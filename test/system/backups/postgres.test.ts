@@ -25,7 +25,7 @@ let shop: Environment;
 let location: string;
 
 const run = (script: string, env = shop) => cluster.workstation.run(`set -e\n${script}`, { env });
-const sql = (query: string) => run(`tepui exec db -- psql -qtAc "${query}"`);
+const sql = (query: string) => run(`tepui exec db -- psql -U postgres -qtAc "${query}"`);
 
 async function machineOfVolume(): Promise<Machine> {
   const volumes: readonly VolumeInfo[] = JSON.parse(await run("tepui volume ls --json"));
@@ -79,7 +79,7 @@ test("Postgres returns from its last backup after its machine is destroyed", asy
   await run(BACK_UP);
   await vi.waitFor(() => sql("create table orders (id serial primary key, note text)"), POLL);
   const insert = "insert into orders (note) select md5(n::text) from generate_series(1, 100) n";
-  const writes = `while psql -qc "${insert}"; do sleep 0.05; done`;
+  const writes = `while psql -U postgres -qc "${insert}"; do sleep 0.05; done`;
   cluster.workstation.start("writes", ["tepui", "exec", "db", "--", "sh", "-c", writes], { env: shop });
   const count = async () => Number(await sql("select count(*) from orders"));
   await expect.poll(count, POLL).toBeGreaterThan(0);

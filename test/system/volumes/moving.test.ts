@@ -5,8 +5,10 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import type { VolumeInfo } from "../../../src/contract/named-volumes.ts";
 import { createClient, type DockerClient, installDockerCli } from "../../docker/client.ts";
+import { postgresStandIn } from "../../images/databases.ts";
+import { storeStandIns } from "../../images/stand-in.ts";
 import { type SetupCluster, startSetupCluster, workDirectory } from "../../machines/setup-cluster.ts";
-import { pushShopImages } from "../application/images.ts";
+import { pushImages, webApp } from "../application/images.ts";
 
 const GUIDE = readFileSync(join(import.meta.dirname, "../../../docs/guides/moving-volumes.md"), "utf8");
 const [START = "", DRAIN = "", MOVE = ""] = [...GUIDE.matchAll(/^```sh\n(.*?)^```$/gms)].map(
@@ -22,7 +24,9 @@ let shop: DockerClient;
 
 beforeAll(async () => {
   cluster = await startSetupCluster({ masters: 1, prepare: installDockerCli });
-  await pushShopImages(join(cluster.directory, "registry"));
+  const registry = join(cluster.directory, "registry");
+  await storeStandIns(registry, [await postgresStandIn()]);
+  await pushImages(registry, [webApp("1"), webApp("2")]);
   await asAdmin("tepui namespace create shop; tepui namespace create bank");
   shop = await createClient(cluster.workstation, "kim", "", await cluster.member("kim", "shop", "developer"));
 });
