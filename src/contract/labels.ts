@@ -1,5 +1,6 @@
 // The table of the TEPUI_* labels of apps, pods, jobs and tasks. Every reader of such a label goes through it. The labels of
 // executors are in executor-labels.ts.
+import { isHostName } from "../kernel/declarations/claims.ts";
 import { partition } from "../kernel/lists.ts";
 import { parseDurationMs } from "../kernel/parse-duration.ts";
 import { closestMatch, editDistance } from "../kernel/suggest.ts";
@@ -51,6 +52,22 @@ const command: LabelType<string> = {
   readStored: (text) => text.trim() || undefined,
 };
 
+const flagOrText: LabelType<boolean | string> = {
+  expected: "true, false or a text",
+  parse: command.parse,
+  readStored: (text) => flag.parse(normalized(text)) ?? (text.trim() || undefined),
+};
+
+const hostNames: LabelType<readonly string[]> = {
+  expected: "DNS names such as www.example.com, separated by commas",
+  parse(word) {
+    const names = [...new Set(word.split(/[\s,]+/).map((name) => name.replace(/\.$/, "")))].filter(Boolean);
+    return names.length > 0 && names.every((name) => isHostName(name) && !name.includes("*"))
+      ? names
+      : undefined;
+  },
+};
+
 function integerFrom(min: number, max: number, expected: string): LabelType<number> {
   return {
     expected,
@@ -79,6 +96,8 @@ const LABELS = {
     parse: (word) => (/^\/*[^\s/]\S*$/.test(word) ? word : undefined),
     readStored: (text) => text.trim().replace(/^\/+/, "") || undefined,
   }),
+  TEPUI_REDIRECT_FROM: on(["service"], hostNames),
+  TEPUI_MAINTENANCE: on(["service"], flagOrText),
   TEPUI_PIN_IMAGE: on(["service", "job"], flag),
   TEPUI_FORWARD_LOGS: on(["service", "container", "job"], flag),
   TEPUI_SHARED_VOLUMES: on(["service", "job"], flag),
@@ -107,6 +126,7 @@ type ValueOf<Name extends LabelName> = ReturnType<(typeof LABELS)[Name]["parse"]
 /** These say how a version is rolled out, and not what runs. Changing them replaces no instance, and a rollback keeps them. */
 const ROLLOUT_LABELS: ReadonlySet<string> = new Set<LabelName>([
   "TEPUI_CANARY",
+  "TEPUI_MAINTENANCE",
   "TEPUI_PROMOTE_AFTER_SECONDS",
   "TEPUI_ROLLBACK_AFTER_SECONDS",
   "TEPUI_UPDATE_DELAY_SECONDS",
