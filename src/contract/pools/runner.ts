@@ -8,6 +8,7 @@ import type { Clock, Logger, Timer } from "../../kernel/ports.ts";
 export const POOL_SYNC_MS = 2_000;
 const LIST_INTERVAL_MS = 60_000;
 const RETRY_MS = 15_000;
+/** Of each verb, so that deletions that hang delay no creation. */
 const OPERATIONS_MAX = 8;
 
 /** Each verb rejects with the reason of its failure, and ends within a bounded time. */
@@ -34,7 +35,7 @@ export function runPool(ports: RunnerPorts): { stop(): void } {
 
 class Runner {
   readonly #ports: RunnerPorts;
-  readonly #busy = new Set<string>();
+  readonly #busy = { create: new Set<string>(), delete: new Set<string>() };
   /** The results that the leader has not yet taken note of. */
   readonly #created = new Set<string>();
   readonly #failed = new Map<string, string>();
@@ -90,11 +91,11 @@ class Runner {
     const now = this.#ports.clock.monotonicMs();
     for (const results of [this.#created, this.#failed]) retain(results, create);
     for (const results of [this.#deleted, this.#deletions]) retain(results, doomed);
-    for (const name of doomed)
-      if (now >= (this.#deletions.get(name)?.at ?? -Infinity) + RETRY_MS)
-        this.#start(name, () => this.#delete(name));
+    const triedAt = (name: string) => this.#deletions.get(name)?.at ?? Number.MIN_SAFE_INTEGER;
+    for (const name of doomed.toSorted((a, b) => triedAt(a) - triedAt(b)))
+      if (now >= triedAt(name) + RETRY_MS) this.#start("delete", name);
     for (const name of create)
-      if (!this.#created.has(name) && !this.#failed.has(name)) this.#start(name, () => this.#create(name));
+      if (!this.#created.has(name) && !this.#failed.has(name)) this.#start("create", name);
     const isUrgent =
       needsList || [...this.#deleted].some((name) => (this.#deletions.get(name)?.at ?? 0) >= this.#listedAt);
     const intervalMs = this.#listError === undefined ? (isUrgent ? 0 : LIST_INTERVAL_MS) : RETRY_MS;
@@ -103,10 +104,11 @@ class Runner {
   }
 
   /** A machine has one operation at a time, so a deletion never overtakes its creation. */
-  #start(name: string, operation: () => Promise<void>): void {
-    if (this.#busy.has(name) || this.#busy.size >= OPERATIONS_MAX) return;
-    this.#busy.add(name);
-    void operation().finally(() => this.#busy.delete(name));
+  #start(verb: "create" | "delete", name: string): void {
+    const busy = this.#busy[verb];
+    if (busy.has(name) || this.#busy.create.has(name) || busy.size >= OPERATIONS_MAX) return;
+    busy.add(name);
+    void (verb === "create" ? this.#create(name) : this.#delete(name)).finally(() => busy.delete(name));
   }
 
   /** A failure to get the invitation is not the cloud's, so the order is tried again. */

@@ -60,6 +60,18 @@ test("at most eight operations run at once", async () => {
   expect(calls.slice(8)).toEqual(["create m8"]);
 });
 
+test("deletions that hang delay no creation, and take turns", async () => {
+  const { calls, finish, sync } = await start([]);
+  const doomed = Array.from({ length: 17 }, (_, at) => `d${at}`);
+  await sync({ create: ["new"], delete: doomed });
+  expect(calls.at(-1)).toBe("create new");
+  for (const name of doomed.slice(0, 8)) await finish(name);
+  for (let step = 0; step < 10; step++) await sync();
+  await finish("d8");
+  await sync();
+  expect(calls.at(-1)).toBe("delete d16");
+});
+
 test("a machine is created only once it has an invitation", async () => {
   let hasLeader = false;
   const { calls, sync } = await start(["m1"], async () => {
