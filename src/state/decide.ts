@@ -156,6 +156,7 @@ function dispatch(state: ClusterState, command: Command, context: Context): Deci
       return decidePool(state, command);
     case "size-pools":
     case "sync-pool":
+    case "delete-pool-machine":
       return decideSizing(state, command, context);
     case "set-condition":
       return decideSetCondition(state, command);

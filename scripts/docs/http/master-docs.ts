@@ -382,10 +382,19 @@ export const VOLUME_DOCS: RouteDocs = {
     body: typed("PoolRequest"),
     responses: { ...NO_SUCH_POOL, 409: ["The pool's volumes or machines prevent the change.", TEXT] },
   }),
-  "DELETE /tepui/v1/pools": ok("Delete a pool", json(UNSPECIFIED), {
-    suffix: "/{name}",
-    responses: { ...NO_SUCH_POOL, 409: ["The pool has machines.", TEXT] },
-  }),
+  "DELETE /tepui/v1/pools": [
+    ok("Delete a pool", json(UNSPECIFIED), {
+      suffix: "/{name}",
+      responses: { ...NO_SUCH_POOL, 409: ["The pool has machines.", TEXT] },
+    }),
+    ok("Delete an ordered machine that has no agent, with its data", json(UNSPECIFIED), {
+      suffix: "/{name}/machines/{machine}",
+      responses: {
+        404: ["There is no such pool or machine.", TEXT],
+        409: ["The machine has an agent.", TEXT],
+      },
+    }),
+  ],
   "GET /tepui/v1/drains": ok(
     "The step of each drain that the user may start, and what it waits for",
     typed("DrainList"),

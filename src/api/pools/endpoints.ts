@@ -10,6 +10,7 @@ import { POOL_MACHINES_DEFAULT } from "../../state/pools/limits.ts";
 import { unknownPoolText } from "../../state/pools/queries.ts";
 import type { MachineShape, PoolCommand, PoolSettings } from "../../state/pools/types.ts";
 import { poolInfo, poolInfos } from "../../state/pools/view.ts";
+import { visibleState } from "../../state/read-filter.ts";
 import { type ApiContext, confirmReply, replyToOutcome } from "../context.ts";
 import type { PathRequest } from "../endpoints/request.ts";
 import { badRequest, jsonReply, type Reply, text } from "../http/reply.ts";
@@ -36,10 +37,12 @@ const REQUEST = shape<PoolRequest>(
   { expected: 'Expecting a body such as {"name": "batch", "max": 50}', unknown: unknownField },
 );
 
-export function getPools(context: ApiContext, { rest, target }: PathRequest): Promise<Reply> {
+export function getPools(context: ApiContext, { rest, target, principal }: PathRequest): Promise<Reply> {
   const name = rest.slice(1);
-  const pools = () => poolInfos(context.master.state(), context.clock.wallMs());
-  const reply = name === "" ? jsonReply({ pools: pools() } satisfies PoolListing) : poolReply(context, name);
+  const state = visibleState(context.master.state(), context.gate.acls(), principal);
+  const pools = () => poolInfos(state, context.clock.wallMs());
+  const reply =
+    name === "" ? jsonReply({ pools: pools() } satisfies PoolListing) : poolReply(context, name, state);
   return confirmReply(context, reply, target);
 }
 
@@ -73,8 +76,12 @@ export const updatePool: Handler = async (context, request) => {
   return await putPool(context, request, changed(pool.settings, body.value), "existing");
 };
 
+/** Also `…/NAME/machines/MACHINE`. */
 export const deletePool: Handler = async (context, { rest, target }) => {
-  const outcome = await context.master.submit({ kind: "remove-pool", name: rest.slice(1) });
+  const [, pool, name] = /^\/([^/]+)\/machines\/([^/]+)$/.exec(rest) ?? [];
+  const outcome = await context.master.submit(
+    pool && name ? { kind: "delete-pool-machine", pool, name } : { kind: "remove-pool", name: rest.slice(1) },
+  );
   return await replyToOutcome(context, outcome, jsonReply({}), target);
 };
 
@@ -91,11 +98,11 @@ async function putPool(
   return await replyToOutcome(context, outcome, poolReply(context, settings.value.name), target);
 }
 
-function poolReply({ master, clock }: ApiContext, name: string): Reply {
-  const pool = master.state().pools?.get(name);
+function poolReply({ master, clock }: ApiContext, name: string, state = master.state()): Reply {
+  const pool = state.pools?.get(name);
   return pool === undefined
     ? text(404, unknownPoolText(name))
-    : jsonReply(poolInfo(master.state(), pool, clock.wallMs()));
+    : jsonReply(poolInfo(state, pool, clock.wallMs()));
 }
 
 function changed(before: PoolSettings, request: PoolRequest): Result<PoolSettings, string> {

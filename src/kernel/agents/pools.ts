@@ -24,6 +24,13 @@ export function ephemeralText(pool: string): string {
   return `in the ephemeral pool ${pool}, which takes no local volumes`;
 }
 
+/** Follows "pool run". */
+export function runnerText(pool: string, hasRunner: boolean): string {
+  return hasRunner
+    ? "running"
+    : `not running, so no machine is created or deleted; start tepui pool run ${pool}`;
+}
+
 /** An update changes only the given fields. */
 export interface PoolRequest {
   readonly name?: string;
@@ -50,6 +57,8 @@ export interface PoolInfo extends Required<PoolRequest> {
   readonly wanted: number | null;
   /** Since the pool was created. */
   readonly machineHours: number;
+  /** Whether `tepui pool run` takes the pool's orders. Null if the leader does not size the pool, or until an upgrade is finalized. */
+  readonly hasRunner: boolean | null;
   readonly machines: readonly PoolMachineInfo[];
   /** What keeps the pool from growing or shrinking. */
   readonly problems: readonly string[];
@@ -61,6 +70,8 @@ export interface PoolMachineInfo {
   /** The start of the phase, in milliseconds since the epoch. */
   readonly since: number;
   readonly agentId: string | null;
+  /** Why the pool has not returned an ordered machine. Null for an agent that joined by other means. */
+  readonly reason: string | null;
 }
 
 export interface PoolListing {

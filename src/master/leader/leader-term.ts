@@ -115,6 +115,7 @@ export class LeaderTerm {
   }
 
   submit(command: Command, done: (outcome: Outcome) => void): void {
+    this.sizing.observe(command, this.options.replica.now());
     this.pipeline.submit(command, done);
   }
 
@@ -221,12 +222,18 @@ export class LeaderTerm {
       this.expire();
       this.collectAddresses();
       this.preempt();
-      if (this.sizing.take(this.state(), this.options.replica.now()))
-        this.submitInternal({ kind: "size-pools" });
+      this.sizePools();
     });
     this.timers.every(this.state().policy.allocationIntervalMs, () => this.requestCycle());
     if (this.options.master.tuning?.hasIdlePass !== false)
       this.timers.every(IDLE_PASS_MS, () => this.parking.searches.wake());
+  }
+
+  private sizePools(): void {
+    const state = this.state();
+    const now = this.options.replica.now();
+    if (this.sizing.take(state, now))
+      this.submitInternal({ kind: "size-pools", silentPools: this.sizing.silentPools(state, now) });
   }
 
   /** Records the digest of a checkpoint that finished while there was no leader, so that it is still compared. */

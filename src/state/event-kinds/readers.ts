@@ -92,6 +92,7 @@ export const EVENT_READERS = {
   PoolMachineRemoved: { view: "agents", timeline: "audit", metrics: false, whatif: "never" },
   PoolSized: { view: "agents", timeline: "audit", metrics: false, whatif: "never" },
   PoolBackedOff: { view: "agents", timeline: "cluster", metrics: false, whatif: "never" },
+  PoolRunnerChanged: { view: "agents", timeline: "audit", metrics: false, whatif: "never" },
   PoolProgramChanged: { view: "agents", timeline: "audit", metrics: false, whatif: "never" },
   CephConfigured: { view: "volumes", timeline: "audit", metrics: false, whatif: "always" },
   CephHealthChanged: { view: "volumes", timeline: "audit", metrics: false, whatif: "always" },

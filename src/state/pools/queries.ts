@@ -64,7 +64,8 @@ export function poolFigures(state: ClusterState, pool: Pool, now: Millis = state
     ({ spec }) => !(POOL_MACHINE_ATTRIBUTE in spec.attributes),
   );
   const ages = [
-    ...(sizing?.machines ?? []).map(({ orderedAt }) => now - orderedAt),
+    // The cloud may never have had an unconfirmed machine, and hours that were counted are never taken back.
+    ...(sizing?.machines ?? []).map(({ orderedAt, isUnconfirmed }) => (isUnconfirmed ? 0 : now - orderedAt)),
     ...others.map(({ registeredAt }) => toWallTime(state, now) - registeredAt),
   ];
   return {

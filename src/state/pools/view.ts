@@ -5,10 +5,13 @@ import { POOL_MACHINE_ATTRIBUTE, type PoolInfo, type PoolMachineInfo } from "../
 import { asMillis } from "../../kernel/ids.ts";
 import { exclusionOf } from "../drains/queries.ts";
 import type { Agent, ClusterState } from "../model.ts";
+import { unfilteredState } from "../visibility/unfiltered.ts";
 import { toWallTime } from "../wall-time.ts";
 import { agentsOfPool, poolFigures } from "./queries.ts";
 import { MACHINE_BOOT_MS_DEFAULT, MACHINE_IDLE_MS_DEFAULT } from "./sizing/limits.ts";
 import { sizingProblems } from "./sizing/problems.ts";
+import { type Life, livesOf, STATES } from "./sizing/states.ts";
+import { MACHINE_STATES_SINCE } from "./sizing/types.ts";
 import type { Pool } from "./types.ts";
 
 /** @param wallMs the current time, which may be long after the latest entry of an idle cluster */
@@ -18,12 +21,6 @@ export function poolInfos(state: ClusterState, wallMs: number): readonly PoolInf
 
 export function poolInfo(state: ClusterState, pool: Pool, wallMs: number): PoolInfo {
   const { name, min, max, order, machine, isEphemeral, isReserved } = pool.settings;
-  const ordered = (pool.sizing?.machines ?? []).map(({ name, phase, since, agentId = null }) => ({
-    name,
-    phase,
-    since: toWallTime(state, since),
-    agentId,
-  }));
   const others = agentsOfPool(state, name).filter(({ spec }) => !(POOL_MACHINE_ATTRIBUTE in spec.attributes));
   return {
     name,
@@ -37,14 +34,31 @@ export function poolInfo(state: ClusterState, pool: Pool, wallMs: number): PoolI
     reserved: isReserved === true,
     machine: machine === undefined ? null : formatResources(machine.resources),
     attributes: machine?.attributes ?? {},
-    machines: [...ordered, ...others.map(machineOfAgent)],
+    hasRunner:
+      machine === undefined || state.format < MACHINE_STATES_SINCE
+        ? null
+        : pool.sizing?.runner?.isRunning === true,
+    machines: [...livesOf(unfilteredState(state), pool).map(orderedMachine), ...others.map(machineOfAgent)],
     problems: sizingProblems(state, pool, wallMs).map(({ text }) => text),
+  };
+}
+
+function orderedMachine(life: Life): PoolMachineInfo {
+  const { state, current, machine, since } = life;
+  const { name, agentId = null } = machine;
+  const reason = STATES[current].reason?.(life) ?? "the leader is about to return it";
+  return {
+    name,
+    phase: current,
+    since: toWallTime(state, current === "creating" ? machine.since : since),
+    agentId,
+    reason,
   };
 }
 
 function machineOfAgent(agent: Agent): PoolMachineInfo {
   const { id: agentId, spec, connection, deactivation, registeredAt } = agent;
-  const common = { name: spec.hostname, agentId };
+  const common = { name: spec.hostname, agentId, reason: null };
   if (connection.kind !== "connected") return { ...common, phase: connection.kind, since: connection.since };
   return deactivation === undefined
     ? { ...common, phase: "open", since: registeredAt }

@@ -1,5 +1,10 @@
 // The pools with their machines, above the list of agents.
-import type { PoolInfo, PoolListing, PoolMachineInfo } from "../../../src/kernel/agents/pools.ts";
+import {
+  type PoolInfo,
+  type PoolListing,
+  type PoolMachineInfo,
+  runnerText,
+} from "../../../src/kernel/agents/pools.ts";
 import { useView } from "../api/history.ts";
 import { Link } from "../components/link.tsx";
 import { ErrorMessage, StateLabel } from "../components/status.tsx";
@@ -24,7 +29,7 @@ export function Pools() {
 }
 
 function PoolCard({ pool }: { readonly pool: PoolInfo }) {
-  const { name, size, wanted, min, max, machineHours, machine, ephemeral, reserved } = pool;
+  const { name, size, wanted, min, max, machineHours, machine, ephemeral, reserved, hasRunner } = pool;
   const machines = pool.machines.toSorted((a, b) => Number(a.phase === "open") - Number(b.phase === "open"));
   const figures = [
     `Size ${formatNumber(size)}`,
@@ -39,15 +44,29 @@ function PoolCard({ pool }: { readonly pool: PoolInfo }) {
         <span className="cell-note">
           {[ephemeral && "ephemeral", reserved && "reserved", machine].filter(Boolean).join(" · ")}
         </span>
+        {hasRunner !== null && (
+          <span className="cell-note">tepui pool run: {runnerText(name, hasRunner)}</span>
+        )}
       </p>
       {pool.problems.map((text) => (
         <p key={text} className="notice">
           {text}
         </p>
       ))}
-      {machines.slice(0, MACHINES_SHOWN_MAX).map((each) => (
-        <Machine key={each.agentId ?? each.name} machine={each} />
-      ))}
+      {[...Map.groupBy(machines.slice(0, MACHINES_SHOWN_MAX), ({ reason }) => reason)].map(
+        ([reason, alike]) => (
+          <p key={reason}>
+            {alike.map((each) => (
+              <Machine key={each.agentId ?? each.name} machine={each} />
+            ))}
+            {reason !== null && (
+              <span className="cell-note">
+                {alike.length === 1 ? "It" : "Each"} stays because {reason}.
+              </span>
+            )}
+          </p>
+        ),
+      )}
       {machines.length > MACHINES_SHOWN_MAX &&
         `and ${formatNumber(machines.length - MACHINES_SHOWN_MAX)} more`}
     </article>

@@ -7,6 +7,7 @@ import {
   type PoolInfo,
   type PoolListing,
   type PoolRequest,
+  runnerText,
 } from "../../../kernel/agents/pools.ts";
 import { toTextAttribute } from "../../../placement/attributes.ts";
 import { POOL_MACHINES_MAX, POOL_ORDER_MAX, POOL_TIMEOUT_MS_MAX } from "../../../state/pools/limits.ts";
@@ -103,6 +104,10 @@ export function poolCommand(): Command {
       await sendChange(flags, "DELETE", pathOf(name));
       printResult({ json: { deleted: name.trim() }, lines: [`Deleted pool ${name.trim()}.`] }, flags);
     });
+  add("delete-machine", "delete a machine that the pool keeps without an agent, with the data on it")
+    .argument(...NAME)
+    .argument("<machine>", "name of the machine, as in tepui pool show")
+    .action(deleteMachine);
   add("invite", "create an invitation that admits agents to the pool until you revoke it", inviteSettings)
     .argument(...NAME)
     .action((name: string, flags: OperatorFlags) => invite(pathOf(name), flags));
@@ -143,6 +148,14 @@ async function update(name: string, flags: PoolFlags): Promise<void> {
   printPool(await sendChange(flags, "PUT", pathOf(name), body), flags);
 }
 
+async function deleteMachine(name: string, given: string, flags: OperatorFlags): Promise<void> {
+  const machine = given.trim();
+  if (machine === "") throw new Error("the machine's name is empty");
+  await sendChange(flags, "DELETE", `${pathOf(name)}/machines/${encodeURIComponent(machine)}`);
+  const lines = [`Ordered the deletion of ${machine}, which tepui pool run carries out.`];
+  printResult({ json: { deleting: machine }, lines }, flags);
+}
+
 async function list(flags: OperatorFlags): Promise<void> {
   const { pools } = (await queryLeader(POOLS_PATH, clusterTarget(flags))) as PoolListing;
   if (flags.json === true) return printJson(pools);
@@ -166,8 +179,9 @@ function printPool(pool: PoolInfo, { json }: OperatorFlags): void {
 }
 
 function printFields(pool: PoolInfo): void {
-  const { name, machines, problems, machineHours, ephemeral: _, reserved: __, ...rest } = pool;
-  print(fieldLines({ name, type: traitsOf(pool), ...rest, machineHours: machineHours.toFixed(1) }));
+  const { name, machines, problems, machineHours, hasRunner, ephemeral: _, reserved: __, ...rest } = pool;
+  const poolRun = hasRunner === null ? null : runnerText(name, hasRunner);
+  print(fieldLines({ name, type: traitsOf(pool), ...rest, machineHours: machineHours.toFixed(1), poolRun }));
   if (problems.length > 0) print(["", ...problems]);
   if (machines.length === 0) return;
   const rows = machines.map((each) => [
@@ -175,6 +189,7 @@ function printFields(pool: PoolInfo): void {
     each.phase,
     new Date(each.since).toISOString(),
     each.agentId ?? "-",
+    each.reason ?? "-",
   ]);
-  print(["", ...table(["MACHINE", "PHASE", "SINCE", "AGENT"], rows)]);
+  print(["", ...table(["MACHINE", "PHASE", "SINCE", "AGENT", "STAYS BECAUSE"], rows)]);
 }

@@ -47,7 +47,7 @@ const AGENTS = `agent agents goneAgents absentAgents agentId agentIds hostname i
   corrections run shutdownExecutors shutdownFrameworks lostExecutors deactivation drain draining drainRun drainedFor
   order requester window change step moves unfinished
   maintenance windows machines mode unavailability inverse answer architecture emulates refusedImages oversubscription gate`;
-const POOLS = "disk diskChoice pools pool settings machine sizing size programError";
+const POOLS = "disk diskChoice pools pool settings machine sizing size programError runner";
 const TASKS = `task tasks unreachableTasks completedTasks taskId taskIds executor executors executorId starts group statuses
   latestState uuid unacknowledged acknowledgedUuid kill grace_period terms deadline`;
 const QUEUE = `preemption preempted statements active demand demands demandId demandKey dropped wait gang colocateBy

@@ -1,5 +1,6 @@
 // Records what `pool run` reports about the cloud. The cloud's program may be wrong, so a report never deletes a machine
-// that has an agent, and adopts only names that the leader has issued.
+// that has had an agent, and adopts only names that the leader has issued. A list may omit any machine: that only confirms
+// a deletion that the leader has decided, or frees a place for a replacement.
 
 import type { CloudList, CloudReport } from "../../../kernel/agents/pools.ts";
 import type { Millis } from "../../../kernel/ids.ts";
@@ -8,7 +9,8 @@ import type { ClusterState } from "../../model.ts";
 import type { Pool } from "../types.ts";
 import { MACHINE_CHANGES_MAX, MACHINE_UNCONFIRMED_MS, POOL_PROBLEM_MS } from "./limits.ts";
 import { agentsByMachine, backOff, changed, originOf, sizingOf } from "./machines.ts";
-import type { SizingEvent } from "./types.ts";
+import { livesOf } from "./states.ts";
+import { MACHINE_STATES_SINCE, type SizingEvent } from "./types.ts";
 
 export function reportEvents(
   state: ClusterState,
@@ -26,7 +28,8 @@ export function reportEvents(
   return [
     ...creationEvents(state, pool, report, now),
     ...(list ? foundEvents(state, pool, list) : []),
-    ...(list && omitted === undefined ? absenceEvents(pool, list, now) : []),
+    ...(list ? listingEvents(state, pool, list, now) : []),
+    ...(list && omitted === undefined ? removalEvents(pool, list, now) : []),
     ...(isChanged ? [{ kind: "PoolProgramChanged", pool: pool.settings.name, error } as const] : []),
   ];
 }
@@ -71,15 +74,35 @@ function foundEvents(state: ClusterState, pool: Pool, { names }: CloudList): rea
   });
 }
 
-function absenceEvents(pool: Pool, { names, deleted }: CloudList, now: Millis): readonly SizingEvent[] {
+function removalEvents(pool: Pool, { names, deleted }: CloudList, now: Millis): readonly SizingEvent[] {
   const listed = new Set(names);
   const gone = sizingOf(pool).machines.filter(({ name, phase, since, isUnconfirmed }) => {
     if (listed.has(name) || (isUnconfirmed === true && now < since + MACHINE_UNCONFIRMED_MS)) return false;
-    return phase === "kept" || (phase === "deleting" && deleted.includes(name));
+    return phase === "deleting" && deleted.includes(name);
   });
   return gone
     .slice(0, MACHINE_CHANGES_MAX)
     .map(({ name }) => ({ kind: "PoolMachineRemoved", pool: pool.settings.name, name }));
+}
+
+/** Notes which of the machines that have lost their agents the cloud no longer lists. */
+function listingEvents(
+  state: ClusterState,
+  pool: Pool,
+  { names }: CloudList,
+  now: Millis,
+): readonly SizingEvent[] {
+  const listed = new Set(names);
+  const events = livesOf(state, pool).flatMap(({ machine: { unlistedAt, ...machine }, current }) => {
+    const isLost = ["disconnected", "unreachable", "kept"].includes(current);
+    if (unlistedAt === undefined)
+      return isLost && !listed.has(machine.name)
+        ? changed(pool, machine, "unlisted", { unlistedAt: now })
+        : [];
+    const isBack = listed.has(machine.name) || !(isLost || current === "deleting");
+    return isBack ? changed(pool, machine, "listed") : [];
+  });
+  return state.format >= MACHINE_STATES_SINCE ? events.slice(0, MACHINE_CHANGES_MAX) : [];
 }
 
 /** A list without a machine whose agent is connected proves the absence of no other. A young machine may be newer than the list. */

@@ -1,11 +1,11 @@
 // Decides the sizes of the pools. The leader does so periodically, but orders machines only when `pool run` asks for
 // orders. A pool without that process therefore only reports its wanted size.
 
-import type { CloudOrders } from "../../../kernel/agents/pools.ts";
+import type { CloudOrders, CloudReport } from "../../../kernel/agents/pools.ts";
 import type { Millis } from "../../../kernel/ids.ts";
 import { pushAll } from "../../../kernel/lists.ts";
 import type { Context } from "../../commands.ts";
-import { accepted, type Decision, dropped, partiallyAccepted, rejected } from "../../decide/decision.ts";
+import { accepted, type Decision, partiallyAccepted, rejected } from "../../decide/decision.ts";
 import type { Event } from "../../events.ts";
 import type { ClusterState } from "../../model.ts";
 import { isRestoring } from "../../restore/model.ts";
@@ -14,23 +14,47 @@ import { unknownPoolText } from "../queries.ts";
 import type { Pool } from "../types.ts";
 import type { Supply } from "./bins.ts";
 import { reportEvents } from "./cloud-report.ts";
-import { followAgents } from "./lifecycle.ts";
+import { decideDeleteMachine, followAgents, followData } from "./lifecycle.ts";
 import { MACHINE_CHANGES_MAX, SIZING_ELECTION_PAUSE_MS, UNHELPED_DEMANDS_MAX } from "./limits.ts";
 import { changed, isBackingOff, machineName, shapeOf, sizedPools, sizingOf } from "./machines.ts";
 import { Packing } from "./packing.ts";
 import { fillToMinimum, Resize } from "./resize.ts";
 import { tenantsOf } from "./tenants.ts";
-import type { PoolSize, SizingCommand } from "./types.ts";
+import { MACHINE_STATES_SINCE, type PoolSize, type SizingCommand } from "./types.ts";
 import { Vacancy } from "./vacancy.ts";
+import { keepWitness } from "./witness.ts";
 
 export function decideSizing(state: ClusterState, command: SizingCommand, context: Context): Decision {
-  if (command.kind === "sync-pool") return decideSync(state, command, context.now);
-  if (isPaused(state, context.now)) return dropped();
-  const followed = command.isFollowUp
-    ? []
-    : sizedPools(state).flatMap((pool) => followAgents(state, pool, context.now));
+  if (command.kind === "size-pools") return decideSizes(state, command, context);
+  const pool = state.pools?.get(command.pool);
+  if (pool === undefined) return rejected("pool-unknown", unknownPoolText(command.pool));
+  if (command.kind === "delete-pool-machine") return decideDeleteMachine(state, pool, command.name);
+  return accepted([
+    ...syncEvents(state, pool, command.report, context.now),
+    ...runnerEvents(state, pool, true),
+  ]);
+}
+
+function decideSizes(
+  state: ClusterState,
+  { isFollowUp, silentPools = [] }: Extract<SizingCommand, { kind: "size-pools" }>,
+  context: Context,
+): Decision {
+  const pools = isFollowUp ? [] : sizedPools(state);
+  if (isPaused(state, context.now)) return accepted(pools.flatMap((pool) => followData(state, pool)));
+  const followed = pools.flatMap((pool) => [
+    ...followAgents(state, pool, context),
+    ...(silentPools.includes(pool.settings.name) ? runnerEvents(state, pool, false) : []),
+  ]);
   if (followed.length > 0) return partiallyAccepted(followed, { kind: "size-pools", isFollowUp: true });
   return accepted(resizeEvents(state, context));
+}
+
+function runnerEvents(state: ClusterState, pool: Pool, isRunning: boolean): readonly Event[] {
+  const isChanged = isRunning !== (sizingOf(pool).runner?.isRunning ?? false);
+  return isChanged && state.format >= MACHINE_STATES_SINCE
+    ? [{ kind: "PoolRunnerChanged", pool: pool.settings.name, isRunning }]
+    : [];
 }
 
 /** The leader does not know yet which agents run, or what waits. */
@@ -44,6 +68,7 @@ export function isPaused(state: ClusterState, now: Millis): boolean {
 export function plan(state: ClusterState, now: Millis, ignoresBackoff = false): Packing {
   const packing = new Packing(state, now, ignoresBackoff);
   for (const supply of packing.supplies) fillToMinimum(state, supply);
+  keepWitness(state, packing, now);
   return packing;
 }
 
@@ -65,10 +90,8 @@ function resizeEvents(state: ClusterState, context: Context): readonly Event[] {
     const isBlocked = isBackingOff(pool, now);
     const agents = supply.bins.filter(({ agent }) => agent !== undefined).length;
     const size = {
-      wanted: Math.min(
-        pool.settings.max,
-        resize.wanted + (isBlocked ? missingOf(unhindered.supplies[at]) : 0),
-      ),
+      wanted: (isBlocked ? new Resize(state, context, unhindered.supplies[at] ?? supply, vacancyOf) : resize)
+        .wanted,
       missing: missingOf(supply),
       spare: isBlocked ? 0 : Math.max(0, pool.settings.max - agents),
       unhelped: [...unhelped].slice(0, UNHELPED_DEMANDS_MAX),
@@ -91,17 +114,11 @@ function sized(pool: Pool, changes: Partial<PoolSize>): readonly Event[] {
 }
 
 /** Orders follow in a later call than a report, so that a failure holds them back and a found machine counts. */
-function decideSync(
-  state: ClusterState,
-  command: Extract<SizingCommand, { kind: "sync-pool" }>,
-  now: Millis,
-): Decision {
-  const pool = state.pools?.get(command.pool);
-  if (pool === undefined) return rejected("pool-unknown", unknownPoolText(command.pool));
-  const reported = reportEvents(state, pool, command.report, now);
+function syncEvents(state: ClusterState, pool: Pool, report: CloudReport, now: Millis): readonly Event[] {
+  const reported = reportEvents(state, pool, report, now);
   // Only a list shows the machines that a restore has lost, and they count toward the maximum.
-  const mayOrder = command.report.list !== undefined && !isPaused(state, now) && sizingOf(pool).missing > 0;
-  return accepted(reported.length > 0 || !mayOrder ? reported : orderEvents(state, pool, now));
+  const mayOrder = report.list !== undefined && !isPaused(state, now) && sizingOf(pool).missing > 0;
+  return reported.length > 0 || !mayOrder ? reported : orderEvents(state, pool, now);
 }
 
 function orderEvents(state: ClusterState, pool: Pool, now: Millis): readonly Event[] {

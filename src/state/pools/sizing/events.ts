@@ -7,7 +7,7 @@ import type { EventOf } from "../../events.ts";
 import type { ClusterState } from "../../model.ts";
 import { putPool } from "../events.ts";
 import { sizingOf } from "./machines.ts";
-import type { MachineCause, Sizing } from "./types.ts";
+import { MACHINE_STATES_SINCE, type MachineCause, type Sizing } from "./types.ts";
 
 const COMMON = { since: 16, preserve: preserveNothing, effects: noEffects };
 
@@ -18,12 +18,15 @@ export const MACHINE_CAUSES: Readonly<Record<MachineCause, string>> = {
   found: "it exists without an order in the log",
   joined: "its agent has registered",
   "join-timeout": "its agent has not registered in time",
-  data: "its volumes have changed",
+  data: "its data has changed",
   unneeded: "the pool can do without it",
   "jobs-finished": "it runs no more jobs",
   reactivated: "an operator has reactivated its agent",
   "drain-failed": "its drain has failed",
   "agent-gone": "its agent is gone",
+  listed: "the cloud lists it again, or its agent has returned",
+  unlisted: "the cloud does not list it",
+  operator: "an operator has asked for that",
 };
 
 export const SIZING_EVENTS = {
@@ -31,6 +34,12 @@ export const SIZING_EVENTS = {
     ...COMMON,
     evolve: machineChanged,
     text: ({ machine, cause }) => `${machine.name} is ${machine.phase}: ${MACHINE_CAUSES[cause]}`,
+    subjects: ({ machine, cause }) => (cause === "operator" ? [machine.name] : undefined),
+    onWallClock: ({ machine, ...event }, toWall) => ({
+      ...event,
+      machine:
+        machine.unlistedAt === undefined ? machine : { ...machine, unlistedAt: toWall(machine.unlistedAt) },
+    }),
   },
   PoolMachineRemoved: {
     ...COMMON,
@@ -57,6 +66,13 @@ export const SIZING_EVENTS = {
       ...event,
       backoff: backoff && { ...backoff, until: toWall(backoff.until) },
     }),
+  },
+  PoolRunnerChanged: {
+    ...COMMON,
+    since: MACHINE_STATES_SINCE,
+    evolve: (state, { pool, isRunning }) =>
+      change(state, pool, (sizing) => ({ ...sizing, runner: { isRunning, since: state.time } })),
+    text: ({ pool, isRunning }) => `tepui pool run ${pool} has ${isRunning ? "started" : "stopped"}`,
   },
   PoolProgramChanged: {
     ...COMMON,

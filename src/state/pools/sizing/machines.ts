@@ -8,7 +8,7 @@ import { after } from "../../lookups.ts";
 import type { Agent, AgentSpec, ClusterState } from "../../model.ts";
 import { agentsOfPool, poolOf } from "../queries.ts";
 import type { Pool } from "../types.ts";
-import { POOL_BACKOFF_MS_MAX, POOL_BACKOFF_MS_MIN } from "./limits.ts";
+import { MACHINE_UNLISTED_MS, POOL_BACKOFF_MS_MAX, POOL_BACKOFF_MS_MIN } from "./limits.ts";
 import type { MachineCause, MachineStatus, PoolMachine, Sizing, SizingEvent } from "./types.ts";
 
 const UNSIZED: Sizing = { machines: [], wanted: 0, missing: 0, spare: 0, unhelped: [] };
@@ -16,6 +16,11 @@ const CLUSTER_TAG_CHARACTERS = 8;
 
 export function sizingOf({ sizing }: Pool): Sizing {
   return sizing ?? UNSIZED;
+}
+
+/** The machines that count toward the maximum. */
+export function countedMachines(pool: Pool, now: Millis): readonly PoolMachine[] {
+  return sizingOf(pool).machines.filter(({ unlistedAt = now }) => now < unlistedAt + MACHINE_UNLISTED_MS);
 }
 
 /** In the order in which they grow. */
@@ -40,7 +45,8 @@ function namePrefix({ clusterId }: ClusterState, { settings }: Pool): string {
 
 /**
  * Tells what a name without a record is. The name is all that remains of an order that a restore has lost.
- * `foreign`: the leader has not issued it. `deleted`: the log has its whole life. `lost`: it is from before a restore.
+ * `foreign`: the leader has not issued it. `deleted`: the log has its whole life, with the decision to delete it.
+ * `lost`: it is from before a restore.
  */
 export function originOf(state: ClusterState, pool: Pool, name: string): "foreign" | "deleted" | "lost" {
   const revision = Number(name.slice(namePrefix(state, pool).length));

@@ -1,15 +1,33 @@
 // Tells the leader when to size the pools again.
 
 import type { Millis } from "../../../kernel/ids.ts";
+import type { Command } from "../../commands.ts";
 import type { ClusterState } from "../../model.ts";
 import { isPaused } from "./decide.ts";
-import { MACHINE_SETTLE_MS, SIZING_IDLE_INTERVAL_MS, SIZING_INTERVAL_MS } from "./limits.ts";
+import {
+  MACHINE_SETTLE_MS,
+  RUNNER_SILENCE_MS,
+  SIZING_IDLE_INTERVAL_MS,
+  SIZING_INTERVAL_MS,
+} from "./limits.ts";
 import { isBackingOff, sizedPools, sizingOf } from "./machines.ts";
 
 export class SizingSchedule {
   #at = Number.NEGATIVE_INFINITY as Millis;
   #eventCount = 0;
   #awaitsTimeout = false;
+  /** When each pool's `pool run` last reported. It gets the same time to find a new leader. */
+  readonly #heardAt = new Map<string, Millis>();
+
+  /** Call it with each command of a client. */
+  observe(command: Command, now: Millis): void {
+    if (command.kind === "sync-pool" && this.#heardAt.has(command.pool)) this.#heardAt.set(command.pool, now);
+  }
+
+  silentPools(state: ClusterState, now: Millis): readonly string[] {
+    const names = sizedPools(state).map(({ settings }) => settings.name);
+    return names.filter((name) => now >= this.#heardAt.getOrInsert(name, now) + RUNNER_SILENCE_MS);
+  }
 
   /** In cluster time. Infinity if no pool needs it. */
   nextAt(state: ClusterState): number {

@@ -3,7 +3,11 @@
 import type { CloudReport } from "../../../kernel/agents/pools.ts";
 import type { AgentId, Millis } from "../../../kernel/ids.ts";
 
+/** The first log format that records unlisted machines, an operator's deletion, and whether `pool run` is running. */
+export const MACHINE_STATES_SINCE = 17;
+
 /**
+ * states.ts has the transitions and the deadlines.
  * - `creating`: `pool run` has the order, and the cloud has not confirmed it.
  * - `booting`: the cloud has the machine, but its agent has not registered.
  * - `open`: the agent takes work.
@@ -11,7 +15,7 @@ import type { AgentId, Millis } from "../../../kernel/ids.ts";
  * - `idle`: as `closed`, but its last job has finished.
  * - `draining`: its services move away.
  * - `deleting`: `pool run` deletes it. This phase is final.
- * - `kept`: it has no agent, but may hold data, so only a person deletes it.
+ * - `kept`: it has no agent, but may hold data, so only an operator's request deletes it.
  */
 export type MachinePhase =
   "creating" | "booting" | "open" | "closed" | "idle" | "draining" | "deleting" | "kept";
@@ -25,8 +29,10 @@ export interface MachineStatus {
   readonly shape?: number;
   /** The cloud never confirmed the machine, so it may yet appear. */
   readonly isUnconfirmed?: boolean;
-  /** Its agent had volumes when the leader last saw it. */
+  /** Its agent may have had data when the leader last saw it. */
   readonly hasData?: boolean;
+  /** Since then, it has had no connected agent and the cloud has not listed it. */
+  readonly unlistedAt?: Millis;
   readonly failedDrains?: number;
   readonly drainFailure?: string;
 }
@@ -63,11 +69,19 @@ export interface Sizing extends PoolSize {
   readonly backoff?: PoolBackoff;
   /** Why the cloud's program cannot list or delete machines. */
   readonly programError?: { readonly message: string; readonly since: Millis };
+  /** Omitted until `pool run` first reports. */
+  readonly runner?: { readonly isRunning: boolean; readonly since: Millis };
 }
 
 export type SizingCommand =
-  /** `isFollowUp`: the machines' records already follow their agents. */
-  | { readonly kind: "size-pools"; readonly isFollowUp?: true }
+  | {
+      readonly kind: "size-pools";
+      /** The machines' records already follow their agents. */
+      readonly isFollowUp?: true;
+      /** The pools whose `pool run` has not reported to this leader lately. */
+      readonly silentPools?: readonly string[];
+    }
+  | { readonly kind: "delete-pool-machine"; readonly pool: string; readonly name: string }
   | { readonly kind: "sync-pool"; readonly pool: string; readonly report: CloudReport };
 
 export type SizingEvent =
@@ -81,6 +95,7 @@ export type SizingEvent =
   | { readonly kind: "PoolMachineRemoved"; readonly pool: string; readonly name: string }
   | { readonly kind: "PoolSized"; readonly pool: string; readonly size: PoolSize }
   | { readonly kind: "PoolBackedOff"; readonly pool: string; readonly backoff: PoolBackoff | null }
+  | { readonly kind: "PoolRunnerChanged"; readonly pool: string; readonly isRunning: boolean }
   | { readonly kind: "PoolProgramChanged"; readonly pool: string; readonly error: string | null };
 
 export type MachineCause =
@@ -95,4 +110,7 @@ export type MachineCause =
   | "jobs-finished"
   | "reactivated"
   | "drain-failed"
-  | "agent-gone";
+  | "agent-gone"
+  | "listed"
+  | "unlisted"
+  | "operator";

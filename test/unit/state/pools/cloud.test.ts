@@ -1,8 +1,10 @@
 // What the leader does with the reports of a failing, slow or wrong cloud, and after a failover or a restore.
 import { expect, test } from "vitest";
+import { containerEntries } from "../../../../src/frameworks/docker/core/store-entries.ts";
 import type { CloudReport } from "../../../../src/kernel/agents/pools.ts";
 import { assert } from "../../../../src/kernel/assert.ts";
 import { asId, type LogIndex } from "../../../../src/kernel/ids.ts";
+import { FORMAT_VERSION, ROLLBACK_FORMAT } from "../../../../src/state/format.ts";
 import { ordersOf } from "../../../../src/state/pools/sizing/decide.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../../../src/state/snapshot.ts";
 import { machineInfo } from "../../../../src/testkit/pools/machine-info.ts";
@@ -37,6 +39,23 @@ class Manual extends Scene {
       each.name === resources ? { ...each, scalar: { value: 4 } } : each,
     );
     return this.world.fleet.add(asId(name), agentSpecOf({ ...info, resources: smaller ?? [] })).register();
+  }
+
+  /** Rents the machines of the minimum. */
+  async rent(): Promise<readonly string[]> {
+    const names = await this.order();
+    this.report({ created: names });
+    for (const name of names) this.join(name);
+    await this.run(MINUTE);
+    return names;
+  }
+
+  hang(name: string): void {
+    this.world.fleet.agents.get(asId(name))?.leave(10_000 * MINUTE, true);
+  }
+
+  states(): string[] {
+    return this.info().machines.map(({ phase }) => phase);
   }
 
   backup() {
@@ -250,3 +269,170 @@ test.each([
     expect(scene.phases()).toEqual(["open", phase]);
   },
 );
+
+/** A permanent pool of one machine, beside an agent that stays connected. */
+async function withOneMachine(hasVolume = false) {
+  const scene = new Manual({ min: 1, max: 1 });
+  scene.world.addAgent("own", 1);
+  const [name = ""] = await scene.rent();
+  if (hasVolume)
+    scene.submit({ kind: "create-volume", owner: "", name: "rows", sizeMb: 10, agentId: asId(name) });
+  return { scene, name };
+}
+
+test.each([ROLLBACK_FORMAT, FORMAT_VERSION])(
+  "no list deletes a machine that is kept for its data, but an operator does: format %i",
+  async (format) => {
+    const { scene, name } = await withOneMachine(true);
+    scene.cluster.state.format = format;
+    const request = { kind: "delete-pool-machine", pool: "batch", name } as const;
+    expect(scene.cluster.submit(request).kind).toBe("rejected");
+    scene.submit({ kind: "mark-agent-gone", agentId: asId(name) });
+    for (const names of [[], [name], [], [], [name]]) {
+      await scene.run(MINUTE);
+      expect([scene.list(names, [name]).delete, scene.phases()]).toEqual([[], ["kept"]]);
+    }
+    scene.submit(request);
+    expect(scene.report().delete).toEqual([name]);
+    scene.list([], [name]);
+    expect(scene.machines()).toEqual([]);
+  },
+);
+
+test("a hung machine without data is a problem, and is deleted and replaced", async () => {
+  const { scene, name } = await withOneMachine();
+  scene.hang(name);
+  await scene.run(5 * MINUTE);
+  expect(scene.info().problems).toEqual([
+    expect.stringContaining(`cannot reach ${name}: it is deleted unless`),
+  ]);
+  expect([scene.states(), scene.list([name])]).toMatchObject([["unreachable"], { create: [], delete: [] }]);
+  await scene.run(10 * MINUTE);
+  expect(scene.report().delete).toEqual([name]);
+  scene.list([], [name]);
+  expect(await scene.order()).toHaveLength(1);
+});
+
+test.each<[string, (scene: Manual, name: string) => unknown]>([
+  [
+    "a volume",
+    (scene, name) =>
+      scene.submit({ kind: "create-volume", owner: "", name: "v", sizeMb: 1, agentId: asId(name) }),
+  ],
+  ["data that the restored log lacks", (scene) => scene.restore(scene.backup())],
+  [
+    "the files of a container",
+    (scene, agentId) => {
+      const container = {
+        id: "1",
+        name: "db",
+        namespace: "a",
+        definition: { mounts: [] },
+        home: { agentId },
+      };
+      const [key = "", , , declares = {}] = containerEntries(undefined, container as never).at(-1) ?? [];
+      const store = { owner: "", name: "docker" };
+      scene.submit({
+        kind: "change-store",
+        store,
+        expect: [],
+        put: [{ key, value: "{}", declares }],
+        deleted: [],
+      });
+    },
+  ],
+])("a hung machine that may hold %s stays, also after its agent is marked gone", async (data, prepare) => {
+  const { scene, name } = await withOneMachine();
+  const prepared = prepare(scene, name);
+  scene.hang(name);
+  await prepared;
+  await scene.run(26 * 60 * MINUTE);
+  expect(scene.info().machines).toMatchObject([
+    { phase: "unreachable", reason: expect.stringContaining(data) },
+  ]);
+  scene.submit({ kind: "mark-agent-gone", agentId: asId(name) });
+  await scene.run(MINUTE);
+  expect(scene.phases()).toEqual(["kept"]);
+});
+
+test.skip("a lost machine frees its place once the lists have omitted it for two minutes", async () => {
+  const { scene, name } = await withOneMachine(true);
+  scene.hang(name);
+  await scene.run(3 * MINUTE);
+  scene.list([]);
+  await scene.run(5 * MINUTE);
+  expect([scene.list([name]).create, scene.list([]).create, scene.list([]).create]).toEqual([[], [], []]);
+  await scene.run(3 * MINUTE);
+  expect(scene.list([])).toMatchObject({ create: [expect.any(String)], delete: [] });
+});
+
+test.each([true, false])("a pool that loses every agent recovers: ephemeral %s", async (isEphemeral) => {
+  const scene = new Scene({ min: 2, max: 2, ...(isEphemeral && { isEphemeral }) });
+  scene.service("/a/web", { cpus: 5, instances: 2 });
+  await scene.run(5 * MINUTE);
+  const lost = [...scene.cloud.servers];
+  for (const agent of scene.world.fleet.agents.values()) agent.leave(1_000 * MINUTE, true);
+  await scene.run(30 * MINUTE);
+  expect([scene.phases(), scene.running(), scene.largest]).toEqual([["open", "open"], 2, 3]);
+  expect(lost.filter((name) => scene.cloud.servers.has(name))).toEqual([]);
+});
+
+test("masters that no agent reaches delete none of the machines that had joined", async () => {
+  const scene = new Manual({ min: 2, max: 2, isEphemeral: true });
+  const names = await scene.rent();
+  for (const name of names) scene.hang(name);
+  for (let round = 0; round < 12; round++) {
+    await scene.run(5 * MINUTE);
+    const { create, delete: deleted } = scene.report();
+    scene.report({ created: create });
+    scene.list(
+      scene.machines().flatMap(({ name }) => (deleted.includes(name) ? [] : name)),
+      deleted,
+    );
+    expect(deleted.filter((name) => names.includes(name))).toEqual([]);
+  }
+  expect(scene.largest).toBe(3);
+});
+
+test("orders that wait for slow creations do not time out, and orders that nothing takes do", async () => {
+  const scene = new Manual({ max: 12 });
+  scene.job("wide", { cpus: 8, instances: 12, gang: true });
+  for (const name of await scene.order()) {
+    await scene.run(100_000);
+    expect(scene.report({ created: [name] }).delete).toEqual([]);
+    scene.join(name);
+  }
+  await scene.run(MINUTE);
+  expect([scene.running(), scene.largest]).toEqual([12, 12]);
+  scene.put({ min: 13, max: 13 });
+  const late = await scene.order();
+  await scene.run(6 * MINUTE);
+  expect(scene.info().problems).toEqual([expect.stringContaining(`has not created ${late}`)]);
+  await scene.run(11 * MINUTE);
+  expect(scene.report().delete).toEqual(late);
+});
+
+test("refusals neither raise the wanted size nor add machine hours", async () => {
+  const scene = new Manual({ min: 2 });
+  for (let round = 0; round < 3; round++) {
+    const names = await scene.order();
+    scene.report({ failed: names.map((name) => ({ name, message: "Quota exceeded" })) });
+    await scene.run(50_000);
+    expect([names.length, scene.info().wanted, scene.info().machineHours]).toEqual([2, 2, 0]);
+    await scene.run(4 * MINUTE);
+    scene.list([], names);
+  }
+});
+
+test("a pool says whether pool run is running, and its end is a problem", async () => {
+  const scene = new Manual();
+  expect(scene.info()).toMatchObject({ hasRunner: false, problems: [] });
+  await scene.order();
+  expect(scene.info().hasRunner).toBe(true);
+  scene.submit({ kind: "size-pools", silentPools: ["batch"] });
+  await scene.run(3 * MINUTE);
+  expect(scene.info()).toMatchObject({
+    hasRunner: false,
+    problems: [expect.stringContaining("start tepui pool run")],
+  });
+});
