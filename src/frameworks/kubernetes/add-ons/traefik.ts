@@ -1,10 +1,23 @@
 // The objects of Traefik, as the controller of the default IngressClass.
+import { traefikEnvironment, traefikScript } from "../../shared/traefik-settings.ts";
 import type { Manifest } from "../client/types.ts";
 import { identityOf, NAMESPACE, READ, serviceOf, workloadOf } from "./workload.ts";
 
 const NAME = "traefik";
 /** Traefik's entry points, with their ports in the container. */
 const PORTS = { web: 8000, websecure: 8443, ping: 8082 };
+const OPTIONS = {
+  ...Object.fromEntries(
+    Object.entries(PORTS).map(([name, port]) => [`entryPoints.${name}.address`, `:${port}`]),
+  ),
+  // No Ingress gets a route on the entry point of the probes.
+  "entryPoints.web.asDefault": "true",
+  "entryPoints.websecure.asDefault": "true",
+  "ping.entryPoint": "ping",
+  "providers.kubernetesIngress.ingressEndpoint.publishedService": `${NAMESPACE}/${NAME}`,
+  // An Ingress can then lead to a Tepui service, which cannot have port 80 itself.
+  "providers.kubernetesIngress.allowExternalNameServices": "true",
+};
 
 export function traefik(image: string): readonly Manifest[] {
   return [
@@ -32,19 +45,8 @@ function containerOf(image: string): object {
   const httpGet = { path: "/ping", port: "ping" };
   return {
     image,
-    args: [
-      "--global.checknewversion=false",
-      "--global.sendanonymoususage=false",
-      ...Object.entries(PORTS).map(([name, port]) => `--entrypoints.${name}.address=:${port}`),
-      // No Ingress gets a route on the entry point of the probes.
-      "--entrypoints.web.asdefault=true",
-      "--entrypoints.websecure.asdefault=true",
-      "--entrypoints.websecure.http.tls=true",
-      "--ping.entrypoint=ping",
-      `--providers.kubernetesingress.ingressendpoint.publishedservice=${NAMESPACE}/${NAME}`,
-      // An Ingress can then lead to a Tepui service, which cannot have port 80 itself.
-      "--providers.kubernetesingress.allowexternalnameservices=true",
-    ],
+    command: ["sh", "-c", traefikScript()],
+    env: Object.entries(traefikEnvironment(OPTIONS)).map(([name, value]) => ({ name, value })),
     ports: Object.entries(PORTS).map(([name, containerPort]) => ({ name, containerPort })),
     resources: { requests: { cpu: "100m", memory: "128Mi" }, limits: { memory: "1Gi" } },
     readinessProbe: { httpGet, periodSeconds: 2, timeoutSeconds: 5 },
