@@ -202,7 +202,7 @@ function healthCheckText(spec: RunSpec): string {
   const checks = healthChecksOf(spec).map(({ protocol = "HTTP", path, command }) =>
     `${protocol} ${command?.value ?? (protocol.includes("HTTP") ? (path ?? "/") : "")}`.trim(),
   );
-  return checks.join(", ") || (spec.kind === "app" ? "of the image" : "of a container");
+  return checks.join(", ") || `the health check of ${spec.kind === "app" ? "the image" : "a container"}`;
 }
 
 function readinessCheckText(spec: RunSpec): string {
