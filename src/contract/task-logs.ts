@@ -30,6 +30,29 @@ export const LOG_FORWARDING_PATH = "/tepui/v1/log-forwarding";
 /** `false` on a task or an executor: its output is not forwarded. */
 export const FORWARD_LOGS_LABEL = "TEPUI_FORWARD_LOGS";
 
+/**
+ * On a task outside namespaces that writes lines on behalf of other workloads, such as a proxy. A line of its `stdout` that
+ * is JSON and starts with the fields of `LogOwner` is forwarded with that workload's attributes.
+ */
+export const SHARED_LOG_LABEL = "tepui.shared-log";
+
+export interface LogOwner {
+  /** Its path. */
+  readonly workload: string;
+  /** Empty outside namespaces. */
+  readonly namespace: string;
+}
+
+/** How the owner's lines start. */
+export function linePrefixOf({ workload, namespace }: LogOwner): string {
+  return `${JSON.stringify({ workload, namespace }).slice(0, -1)},`;
+}
+
+export function ownerOfLine(line: string): LogOwner | undefined {
+  const [, workload, namespace = ""] = /^\{"workload":"([^"\\]+)","namespace":"([^"\\]*)",/.exec(line) ?? [];
+  return workload === undefined ? undefined : { workload, namespace };
+}
+
 /** Where agents forward the output of tasks. */
 export interface LogCollector {
   /** `http` or `https` for OTLP; `syslog+tcp` or `syslog+tls`. */

@@ -1,5 +1,7 @@
 // Finds the containers and pods that write output. Their attributes come only from the agent's records.
 import { parseExecutorLabels, taskCgroupOf } from "../../../contract/executor-labels.ts";
+import { labelTextsOf } from "../../../contract/labels.ts";
+import { SHARED_LOG_LABEL } from "../../../contract/task-logs.ts";
 import { optsOutOfForwarding } from "../../../contract/workload-policy/log-opt-out.ts";
 import { workloadInId } from "../../../kernel/built-in/task-ids.ts";
 import { readWorkloadLabel } from "../../../kernel/declarations/workload.ts";
@@ -9,6 +11,7 @@ import { type AgentState, tasksWithin } from "../../views/agent-state.ts";
 import { writesOwnFiles } from "../task-logs.ts";
 import { FORWARD_ATTRIBUTE_CHARACTERS_MAX } from "./limits.ts";
 import type { Attributes, SourceState } from "./model.ts";
+import { workloadAttributes } from "./shared-log.ts";
 
 /** By ids that are valid file names. Only a new source is described; null if it has opted out. */
 export type LiveSources = ReadonlyMap<string, () => Omit<SourceState, "positions"> | null>;
@@ -23,7 +26,7 @@ export function liveSources(state: AgentState): LiveSources {
     if (phase === "ended" || container.kind === "pod" || !writesOwnFiles(spec)) continue;
     const { sandbox } = spec;
     sources.set(containerId, () =>
-      isForwarded(state, container) ? { sandbox, resource: describe(state, container) } : null,
+      isForwarded(state, container) ? { sandbox, ...attributionOf(state, container) } : null,
     );
     if (executor === null || !parseExecutorLabels(executor).delegatesCgroup) continue;
     for (const task of tasksWithin(state, containerId)) {
@@ -54,6 +57,18 @@ function isForwarded(state: AgentState, container: ContainerRecord): boolean {
   return task !== undefined && !optsOutOfForwarding(task.info);
 }
 
+/** No task in a namespace may write into another workload's log. */
+function attributionOf(
+  state: AgentState,
+  container: ContainerRecord,
+): Pick<SourceState, "resource" | "isShared"> {
+  const resource = describe(state, container);
+  const [task] = tasksWithin(state, container.containerId);
+  const isShared =
+    labelTextsOf(task?.info ?? {})[SHARED_LOG_LABEL] === "true" && !("service.namespace" in resource);
+  return { resource, ...(isShared && { isShared }) };
+}
+
 /** An executor and its nested containers count toward the workload of its first task. */
 function describe(state: AgentState, container: ContainerRecord, pod?: TaskRecord): Attributes {
   const { containerId, parent = containerId, executorId, frameworkId } = container;
@@ -63,11 +78,9 @@ function describe(state: AgentState, container: ContainerRecord, pod?: TaskRecor
     task && (readWorkloadLabel({ labels: task.info.labels }) ?? workloadInId(framework, task.taskId));
   const { kind, path } = declared ?? { kind: "framework", path: `/${framework.name}` };
   const namespace = container.namespace ?? policyOf(state, container)?.name;
-  const prefix = namespace !== undefined && path.startsWith(`/${namespace}/`) ? `/${namespace}/` : "/";
   const instance = (container.kind === "member" ? task : pod)?.taskId ?? (executorId || containerId);
   return {
-    ...(namespace !== undefined && { "service.namespace": namespace }),
-    "service.name": path.slice(prefix.length).slice(0, FORWARD_ATTRIBUTE_CHARACTERS_MAX),
+    ...workloadAttributes({ workload: path, namespace: namespace ?? "" }),
     "service.instance.id": instance.slice(-FORWARD_ATTRIBUTE_CHARACTERS_MAX),
     "tepui.workload.kind": kind,
     "host.name": state.settings.info.hostname,

@@ -5,7 +5,7 @@ import type { LogStream } from "../../../contract/task-logs.ts";
 export type Attributes = Readonly<Record<string, string>>;
 
 export interface LogRecord {
-  /** The records of one container share this object. */
+  /** The records of one container and workload share this object. */
   readonly resource: Attributes;
   /** `tepui` for the agent's own notices, which a task therefore cannot imitate. */
   readonly stream: LogStream | "tepui";
@@ -31,6 +31,8 @@ export interface SourceState {
   /** The directory of a Kubernetes pod's logs, relative to the sandbox. */
   readonly podLogs?: string;
   readonly resource: Attributes;
+  /** See SHARED_LOG_LABEL. */
+  readonly isShared?: boolean;
   readonly positions: Record<string, Position>;
 }
 

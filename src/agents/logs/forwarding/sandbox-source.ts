@@ -8,6 +8,7 @@ import type { TaskLogs } from "../task-logs.ts";
 import { FORWARD_HOLD_BYTES_MAX, FORWARD_INDEX_RECORDS, FORWARD_TIME_SHIFT_MS_MAX } from "./limits.ts";
 import { merge, readLines } from "./lines.ts";
 import { gapUntil, type Part, type Position, type Source, type SourceState } from "./model.ts";
+import { attributesByLine } from "./shared-log.ts";
 
 interface Line {
   readonly stream: LogStream;
@@ -19,7 +20,7 @@ interface Line {
 }
 
 export function sandboxSource(
-  { sandbox, resource, positions }: SourceState,
+  { sandbox, resource, positions, isShared }: SourceState,
   logs: TaskLogs,
   clock: Clock,
 ): Source {
@@ -76,6 +77,7 @@ export function sandboxSource(
     const isStderrLater =
       ((stderr.timeMs ?? 0) - (stdout.timeMs ?? 0) || (stderr.nanos ?? 0) - (stdout.nanos ?? 0)) > 0;
     let { timeMs = 0, nanos = 0 } = isStderrLater ? stderr : stdout;
+    const attributesOf = attributesByLine(resource);
     const streams = LOG_STREAMS.map((stream) => readStream(stream, isFinal));
     for (const { stream, text, end, writtenMs, hasNewline } of merge(
       streams,
@@ -93,7 +95,8 @@ export function sandboxSource(
       if (writtenMs >= timeMs + 1 || isBehind) [timeMs, nanos] = [Math.floor(writtenMs), 0];
       // The lines of one millisecond are a nanosecond apart, so that a collector keeps their order and merges none.
       else nanos += 1;
-      const record = { resource, stream, timeMs, nanos, text };
+      const own = isShared && stream === "stdout" ? attributesOf(text) : resource;
+      const record = { resource: own, stream, timeMs, nanos, text };
       yield { record, bytes, position, next: { offset: end, timeMs, nanos } };
     }
   }

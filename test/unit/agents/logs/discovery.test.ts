@@ -67,3 +67,17 @@ test("the Docker parameter log-driver=none opts out, and so does a container who
     [...liveSources(each).values()].map((describe) => describe() !== null);
   expect([isForwarded(state), isForwarded({ ...state, tasks: new Map() })]).toEqual([[true], [false]]);
 });
+
+test("only a task outside namespaces can write into other workloads' logs", async () => {
+  const rig = new Rig();
+  const agent = await rig.startAgent();
+  await rig.run(
+    runCommand("proxy", "run", { labels: { labels: [{ key: "tepui.shared-log", value: "true" }] } }),
+  );
+  await rig.run(runCommand("other", "run"));
+  const areShared = () => [...liveSources(agent.state).values()].map((describe) => describe()?.isShared);
+  expect(areShared()).toEqual([true, undefined]);
+  rig.master.send({ kind: "policy", namespace: "dev", policy: DEFAULT_WORKLOAD_POLICY });
+  await rig.clock.advance(1_000);
+  expect(areShared()).toEqual([undefined, undefined]);
+});
