@@ -3,9 +3,10 @@
 import { INVENTORY_PATH, type Inventory, type InventoryRequest } from "../../contract/calls/inventory.ts";
 import type { NamespaceInfo } from "../../contract/namespace-listing.ts";
 import type { NetworkListing } from "../../contract/network-listing.ts";
-import type { Offer } from "../../contract/types.ts";
+import type { ContainerID, Offer, TaskState } from "../../contract/types.ts";
 import type { TaskUsage } from "../../contract/usage/frames.ts";
 import { USAGE_AGENTS_LISTED_MAX } from "../../contract/usage/limits.ts";
+import { isTerminal } from "../../kernel/task-states.ts";
 import { FrameworkError } from "../sdk/errors.ts";
 import { type Identity, identityHeaders, identityTrust } from "../sdk/identity.ts";
 import type { Platform } from "../sdk/platform.ts";
@@ -78,6 +79,49 @@ export async function fetchAgents(
   );
   if (status !== 200) throw new FrameworkError("refused", text, status);
   return (JSON.parse(text) as { readonly slaves: readonly ListedAgent[] }).slaves;
+}
+
+export interface ListedSandbox {
+  readonly taskId: string;
+  readonly hostname: string;
+  /** The agent's `host:port`. */
+  readonly agent: string;
+  /** In the agent's files API. */
+  readonly path: string;
+}
+
+interface ListedTask {
+  readonly id: string;
+  readonly executor_id: string;
+  readonly slave_id: string;
+  readonly state: TaskState;
+  readonly statuses: readonly { readonly container_status?: { readonly container_id?: ContainerID } }[];
+}
+
+/** Those of a framework's pods on registered agents: the running ones, and then the newest. @throws FrameworkError */
+export async function fetchPodSandboxes(
+  masters: readonly string[],
+  platform: Platform,
+  frameworkId: string,
+): Promise<readonly ListedSandbox[]> {
+  const path = `/tasks?${new URLSearchParams({ framework_id: frameworkId, limit: String(2 ** 31 - 1) })}`;
+  const { status, text } = await query(masters, platform, {}, { method: "GET", path });
+  if (status !== 200) throw new FrameworkError("refused", text, status);
+  const agents = new Map((await fetchAgents(masters, platform)).map((agent) => [agent.id, agent]));
+  return (JSON.parse(text).tasks as readonly ListedTask[])
+    .toSorted((a, b) => Number(isTerminal(a.state)) - Number(isTerminal(b.state)))
+    .flatMap(({ id: taskId, executor_id, slave_id, statuses }) => {
+      const { hostname = "", pid } = agents.get(slave_id) ?? {};
+      const container = statuses.flatMap((each) => each.container_status?.container_id ?? []).at(-1);
+      if (pid === undefined || container?.parent === undefined) return [];
+      const run = `/frameworks/${frameworkId}/executors/${executor_id}/runs/${container.parent.value}`;
+      return {
+        taskId,
+        hostname,
+        agent: pid.replace(/^.*@/, ""),
+        path: `${run}/containers/${container.value}`,
+      };
+    });
 }
 
 /** The latest sample of each of a service's tasks, by id. @throws FrameworkError */

@@ -32,6 +32,7 @@ export const tailSetting: Setting = {
 
 export interface LogsFlags extends ServiceFlags, LogFlags {
   readonly follow?: boolean;
+  readonly access?: boolean;
 }
 
 export function addLogs(parent: Command): void {
@@ -43,6 +44,7 @@ export function addLogs(parent: Command): void {
       )
       .argument("<name>", "service name, such as shop/web")
       .option("--canary", "print only the output of the canaries")
+      .option("--access", "print the requests that the HTTP ingress has routed to the service instead")
       .action(logs),
     [
       {
@@ -61,6 +63,7 @@ export function addLogs(parent: Command): void {
 }
 
 async function logs(name: string, flags: LogsFlags & { readonly canary?: boolean }): Promise<void> {
+  if (flags.access === true) return await (await import("./access-log.ts")).printAccessLog(name, flags);
   const id = absolutePath(name);
   const which = flags.previous === true ? "terminated instances" : "instances";
   const select =

@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { Command } from "commander";
 import type { SandboxAddress } from "../../../frameworks/sdk/index.ts";
+import { qualifyPath } from "../../../host/definitions/namespace-scope.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
 import { queryAgent } from "../../client/agents.ts";
@@ -20,7 +21,7 @@ import {
 } from "../../client/tasks.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { type LogFlags, timeSettings } from "../../flags/log-flags.ts";
-import { withNamespace } from "../../flags/namespace-scope.ts";
+import { type NamespaceFlags, withNamespace } from "../../flags/namespace-scope.ts";
 import { wholeNumber, withSettings } from "../../flags/settings.ts";
 import { printNotice } from "../../output/terminal.ts";
 import { LogPrinter } from "./log-printer.ts";
@@ -29,10 +30,11 @@ const POLL_MS = 200;
 /** Interval between checks of whether the task is still running. */
 const STATE_POLL_MS = 1_000;
 
-interface LogsFlags extends OperatorFlags, LogFlags {
+interface LogsFlags extends OperatorFlags, LogFlags, NamespaceFlags {
   readonly follow?: boolean;
   readonly stderr?: boolean;
   readonly raw?: boolean;
+  readonly access?: boolean;
 }
 
 export function logsCommand(): Command {
@@ -40,7 +42,8 @@ export function logsCommand(): Command {
     .description(
       "Print the standard output and standard error of a task, or of all tasks of a service or job.",
     )
-    .argument("<task>", "task ID or name, a unique part of either, or the name of a service or job");
+    .argument("<task>", "task ID or name, a unique part of either, or the name of a service or job")
+    .option("--access", "print the requests that the HTTP ingress has routed to the service instead");
   return withNamespace(
     withSettings(command, [
       { flags: "-f, --follow", description: "keep printing new output until the tasks exit" },
@@ -63,6 +66,10 @@ export function logsCommand(): Command {
 }
 
 async function logs(taskName: string, flags: LogsFlags): Promise<void> {
+  if (flags.access === true) {
+    const { printAccessLog } = await import("../service/access-log.ts");
+    return await printAccessLog(qualifyPath(taskName, flags), flags);
+  }
   const tasks = await fetchCandidates(taskName, flags);
   const selection = { ...flags, stream: flags.stderr === true ? ("stderr" as const) : undefined };
   const matches = matchTasks(taskName, tasks);

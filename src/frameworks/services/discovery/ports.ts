@@ -1,5 +1,6 @@
 // Resolves a port label to the addresses of an app's ready instances.
 import { formatAddress } from "../../../kernel/address.ts";
+import type { PathId } from "../../shared/definitions/types.ts";
 import { backendsOfInstance } from "../api/render/backends.ts";
 import { instancesOf, specOf } from "../api/render/specs.ts";
 import { isServing } from "../core/instances/serving.ts";
@@ -39,6 +40,13 @@ function portIndex(app: AppDefinition, text: string): number {
   if (Number(text) === 0) return -1;
   const mapped = portsOfApp(app).findIndex(({ containerPort }) => containerPort === Number(text));
   return mapped >= 0 ? mapped : servicePortsOfApp(app).indexOf(Number(text));
+}
+
+export function servingInstancesOf(state: ServicesState, id: PathId): readonly Instance[] {
+  return instancesOf(state, id).filter((instance) => {
+    const spec = specOf(state, instance);
+    return spec !== undefined && isServing(spec, instance);
+  });
 }
 
 /** Returns `host:port` of each ready instance. */

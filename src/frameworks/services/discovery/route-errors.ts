@@ -1,13 +1,17 @@
 // The errors for which a change of routes is refused. Stored definitions are read with fewer checks, so that one bad router
 // of an earlier release leaves the service's other routers alone.
 import { RE2JS } from "re2js";
+import { readLabel } from "../../../contract/labels.ts";
 import { closestMatch } from "../../../kernel/suggest.ts";
 import type { Namespaces } from "../../shared/definitions/namespaces.ts";
-import type { AppDefinition } from "../definitions/types.ts";
 import { HTTPS_ENTRY_POINT } from "../ingress/http/proxy-spec.ts";
+import type { RunSpec } from "../model.ts";
 import type { LabelError } from "./ports.ts";
-import { type AppRoutes, type Router, routesOfApp } from "./traefik-app.ts";
-import { hostsOfRule } from "./traefik-hosts.ts";
+import { MAINTENANCE_LABEL, REDIRECT_LABEL } from "./site-labels.ts";
+import { type AppRoutes, routerLabel, routesOfApp } from "./traefik-app.ts";
+import { optionOf, parseBoolean } from "./traefik-labels.ts";
+import type { Router } from "./traefik-model.ts";
+import { hostsOfRule, STRING } from "./traefik-rules.ts";
 
 /** Which proxies the cluster has: the HTTP ingress, and a Traefik that a user has defined as a service. */
 export interface ProxyKinds {
@@ -28,14 +32,26 @@ const MATCHERS: Readonly<Record<string, readonly [number, number]>> = {
   Query: [1, 2],
   QueryRegexp: [1, 2],
 };
-const STRING = /`[^`]*`|"(?:\\.|[^"\\])*"/g;
 const MATCHER = new RegExp(`(\\w+)\\s*\\(((?:${STRING.source}|[\\s,])*)\\)`, "g");
 /** Labels of Traefik 1, and of features that only Traefik's own providers have. */
 const OTHER_PROVIDERS_LABEL =
   /^traefik\.(tcp|udp|tls|([\w-]+\.)?(frontend|backend|port|portIndex|protocol|weight)|http\.middlewares\.[^.]+\.plugin)\b/i;
 
+/** The options that need something which the HTTP ingress lacks, as `optionOf` writes them. */
+export const OWN_TRAEFIK_OPTIONS: Readonly<Record<string, string>> = {
+  "tls.options": "TLS options",
+  "tls.domains": "ACME orders for other names than the hosts",
+  "observability.tracing": "tracing",
+  serverstransport: "transports",
+  passtlsclientcert: "client certificates",
+  usersfile: "files",
+};
+
 /** Traefik's Swarm and Marathon providers read labels themselves. Without a proxy of Tepui's, these labels may be for them. */
-export function isForOtherProvider({ labels }: AppDefinition, { hasIngress, hasOwn }: ProxyKinds): boolean {
+export function isForOtherProvider(
+  { labels = {} }: RunSpec["definition"],
+  { hasIngress, hasOwn }: ProxyKinds,
+): boolean {
   if (hasIngress || hasOwn) return false;
   return Object.keys(labels).some(
     (label) => label.startsWith("TEPUI_DOCKER_") || OTHER_PROVIDERS_LABEL.test(label),
@@ -43,13 +59,36 @@ export function isForOtherProvider({ labels }: AppDefinition, { hasIngress, hasO
 }
 
 export function routeErrors(
-  app: AppDefinition,
+  spec: RunSpec,
   namespaces: Namespaces,
   proxies: ProxyKinds,
 ): readonly LabelError[] {
-  const routes = routesOfApp(app, namespaces);
-  if (routes === undefined) return [];
-  return routes.ok ? unservedRouters(routes.value, proxies) : routes.error;
+  const routes = spec.kind === "app" ? routesOfApp(spec.definition, namespaces) : undefined;
+  if (routes === undefined) return labelsWithoutRoutes(spec, proxies);
+  if (!routes.ok) return routes.error;
+  const isOnlyIngress = proxies.hasIngress && !proxies.hasOwn;
+  return [...unservedRouters(routes.value, proxies), ...(isOnlyIngress ? labelsForOwnTraefik(spec) : [])];
+}
+
+function labelsWithoutRoutes({ kind, definition: { labels = {} } }: RunSpec, { hasIngress }: ProxyKinds) {
+  const own = ([REDIRECT_LABEL, MAINTENANCE_LABEL] as const).filter((label) => readLabel(labels, label));
+  if (kind === "app") return own.map((label) => ({ label, message: "has no effect without a host" }));
+  const others = Object.keys(labels).filter((label) => hasIngress && optionOf(label) !== undefined);
+  return [...own, ...others].map((label) => ({
+    label,
+    message: "has no effect, because pods get no routes",
+  }));
+}
+
+/** A stored definition with such a label keeps its routes. */
+function labelsForOwnTraefik({ definition: { labels = {} } }: RunSpec): readonly LabelError[] {
+  return Object.entries(labels).flatMap(([label, value]) => {
+    const words = `.${optionOf(label)?.replace(/\[\d+\]/, "")}.`;
+    const [, missing] =
+      Object.entries(OWN_TRAEFIK_OPTIONS).find(([each]) => words.includes(`.${each}.`)) ?? [];
+    if (missing === undefined || value.trim() === "default" || parseBoolean(value) === false) return [];
+    return { label, message: `has no effect, because the HTTP ingress has no ${missing}` };
+  });
 }
 
 /** A user's own Traefik may have other entry points, other providers and another default syntax. */
@@ -65,7 +104,7 @@ export function unservedRouters(
       ...(isOnlyIngress && ingressErrors(router, isAnyServed)),
     };
     return Object.entries(errors).flatMap(([option, message]) =>
-      message === undefined ? [] : { label: `traefik.http.routers.${name}.${option}`, message },
+      message === undefined ? [] : { label: routerLabel(name, option), message },
     );
   });
 }

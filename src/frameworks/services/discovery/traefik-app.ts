@@ -4,16 +4,10 @@ import { err, ok, type Result } from "../../../kernel/result.ts";
 import { type Namespaces, namespaceOf } from "../../shared/definitions/namespaces.ts";
 import type { AppDefinition } from "../definitions/types.ts";
 import { type LabelError, NO_SUCH_PORT, type SelectedPort, selectPort } from "./ports.ts";
+import { REDIRECT_LABEL, redirectsOf } from "./site-labels.ts";
 import { type Options, parseBoolean, parseHttpLabels, withoutLabelProvider } from "./traefik-labels.ts";
+import type { Router } from "./traefik-model.ts";
 import { refusedLabels } from "./traefik-namespaces.ts";
-
-export interface Router extends Options {
-  rule: string;
-  service: string;
-  entryPoints?: readonly string[];
-  middlewares?: readonly string[];
-  tls?: Options;
-}
 
 interface Service {
   readonly port: SelectedPort;
@@ -44,6 +38,11 @@ const parsedRoutes = new WeakMap<AppDefinition, Map<string | undefined, ParsedRo
 
 /** YAML limits a key to 1,024 characters. */
 const ID_CHARACTERS_MAX = 800;
+
+/** The label that defines an option of a router. */
+export function routerLabel(name: string, option: string): string {
+  return name.startsWith("~") ? REDIRECT_LABEL : `traefik.http.routers.${name}.${option}`;
+}
 
 /** An id contains no underscore, so the result identifies both parts. */
 export function qualifiedName({ id }: AppDefinition, name: string): string {
@@ -83,6 +82,10 @@ function parseRoutes(app: AppDefinition, namespaces: Namespaces): ParsedRoutes {
     services: buildAll(scope, "services", buildService),
     middlewares: buildAll(scope, "middlewares", buildMiddleware),
   };
+  for (const { name, router, middleware } of redirectsOf(app, routes.routers.values(), scope.errors)) {
+    routes.routers.set(name, { ...router, middlewares: [qualifiedName(app, name)] });
+    routes.middlewares.set(name, middleware);
+  }
   return scope.errors.length === 0 ? ok(routes) : err(scope.errors);
 }
 
@@ -99,7 +102,7 @@ function buildAll<Built>(
   scope: Scope,
   kind: Kind,
   build: (scope: Scope, prefix: string, options: Options) => Built,
-): ReadonlyMap<string, Built> {
+): Map<string, Built> {
   const entries = [...scope.objects[kind]];
   return new Map(entries.map(([name, each]) => [name, build(scope, `traefik.http.${kind}.${name}`, each)]));
 }

@@ -33,6 +33,12 @@ export function parseHttpLabels(
   return errors.length === 0 ? ok(root) : err(errors);
 }
 
+/** A label in lower case and without its object's name, such as `routers.tls.options`. Undefined if it is no option. */
+export function optionOf(label: string): string | undefined {
+  const [, kind, option] = /^traefik\.http\.(\w+)\.[^.]+\.(.+)$/.exec(label.trim().toLowerCase()) ?? [];
+  return kind && `${kind}.${option}`;
+}
+
 /** Labels that were written for another provider can refer to the service's own objects as `auth@docker`. */
 export function withoutLabelProvider(reference: string): string {
   return reference.replace(/@(docker|swarm|marathon)$/, "");

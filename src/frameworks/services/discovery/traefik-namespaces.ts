@@ -4,7 +4,7 @@ import { type Namespaces, namespaceOf } from "../../shared/definitions/namespace
 import type { AppDefinition } from "../definitions/types.ts";
 import { isHostNetwork } from "../placement/spec-ports.ts";
 import { type LabelError, selectPort } from "./ports.ts";
-import { parseBoolean, withoutLabelProvider } from "./traefik-labels.ts";
+import { optionOf, parseBoolean, withoutLabelProvider } from "./traefik-labels.ts";
 
 interface Context {
   readonly app: AppDefinition;
@@ -35,8 +35,7 @@ export function refusedLabels(app: AppDefinition, namespaces: Namespaces): reado
   const namespace = namespaceOf(app.id, namespaces);
   if (namespace === undefined) return [];
   return Object.entries(app.labels).flatMap(([label, value]) => {
-    const [, kind, option] = /^traefik\.http\.(\w+)\.[^.]+\.(.+)$/.exec(label.trim().toLowerCase()) ?? [];
-    const [, check] = CHECKS.find(([pattern]) => pattern.test(`${kind}.${option}`)) ?? [];
+    const [, check] = CHECKS.find(([pattern]) => pattern.test(optionOf(label) ?? "")) ?? [];
     const reason = check?.(value.trim(), { app, namespace });
     if (reason === undefined) return [];
     return { label, message: `is not allowed in namespace '${namespace}', because ${reason}` };

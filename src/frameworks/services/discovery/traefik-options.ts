@@ -74,10 +74,18 @@ const middleware: Section = {
   }),
   contentType: {},
   digestAuth: auth,
-  errors: options({ list: "status", string: "service query" }),
+  encodedCharacters: options({
+    boolean:
+      "allowEncodedSlash allowEncodedBackSlash allowEncodedNullCharacter allowEncodedSemicolon " +
+      "allowEncodedPercent allowEncodedQuestionMark allowEncodedHash",
+  }),
+  errors: options(
+    { list: "status errorRequestHeaders", string: "service query" },
+    { statusRewrites: { "*": "integer" } },
+  ),
   forwardAuth: options(
     {
-      string: "address authResponseHeadersRegex headerField",
+      string: "address authResponseHeadersRegex headerField authSigninURL",
       boolean: "trustForwardHeader forwardBody preserveLocationHeader preserveRequestMethod",
       list: "authResponseHeaders authRequestHeaders addAuthCookiesToResponse",
       integer: "maxBodySize maxResponseBodySize",
@@ -109,7 +117,12 @@ const middleware: Section = {
   redirectScheme: options({ string: "scheme port", boolean: "permanent" }),
   replacePath: { path: "string" },
   replacePathRegex: options({ string: "regex replacement" }),
-  retry: { attempts: "integer", initialInterval: "duration" },
+  retry: options({
+    integer: "attempts maxRequestBodyBytes",
+    duration: "initialInterval timeout",
+    list: "status",
+    boolean: "disableRetryOnNetworkError retryNonIdempotentMethod",
+  }),
   stripPrefix: { prefixes: "list", forceSlash: "boolean" },
   stripPrefixRegex: { regex: "list" },
 };

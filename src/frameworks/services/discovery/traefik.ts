@@ -6,11 +6,13 @@ import { configVersionOf, versionOf } from "../core/run-spec.ts";
 import type { AppDefinition } from "../definitions/types.ts";
 import type { ServicesState } from "../model.ts";
 import { addressesOf, addressesOfInstance, type LabelError } from "./ports.ts";
-import { type AppRoutes, qualifiedName, type Router, routesOfApp } from "./traefik-app.ts";
+import { MAINTENANCE_SERVICE, maintenanceOf } from "./site-labels.ts";
+import { type AppRoutes, qualifiedName, routerLabel, routesOfApp } from "./traefik-app.ts";
 import { FAILOVER, FAILOVER_RETRY, FAILOVER_TRANSPORT, healthCheckOf } from "./traefik-failover.ts";
+import type { HttpConfiguration, Router } from "./traefik-model.ts";
 
 export interface TraefikConfiguration {
-  readonly http?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
+  readonly http?: HttpConfiguration;
 }
 
 interface Claim {
@@ -52,13 +54,25 @@ export function traefikConfiguration(
         loadBalancer: { ...defaults, ...loadBalancer, ...(servers.length > 0 && { servers }) },
       });
     }
-    for (const [name, router] of routers) {
-      if (rejected.has(router)) continue;
-      const retries = !hasRetry && redundant.has(router.service);
-      if (retries) add("middlewares", FAILOVER, FAILOVER_RETRY);
-      const chain = retries && { middlewares: [...(router.middlewares ?? []), FAILOVER] };
-      add("routers", qualifiedName(app, name), { ...router, ...chain });
-    }
+    const maintenance = maintenanceOf(state, app);
+    const withLast = (router: Router, name: string, middleware: unknown): Router => {
+      add("middlewares", name, middleware);
+      return { ...router, middlewares: [...(router.middlewares ?? []), name] };
+    };
+    const complete = (router: Router): Router => {
+      if (maintenance === undefined)
+        return !hasRetry && redundant.has(router.service)
+          ? withLast(router, FAILOVER, FAILOVER_RETRY)
+          : router;
+      add("services", MAINTENANCE_SERVICE, { loadBalancer: { passHostHeader: true } });
+      return withLast(
+        { ...router, service: MAINTENANCE_SERVICE },
+        qualifiedName(app, "~maintenance"),
+        maintenance,
+      );
+    };
+    for (const [name, router] of routers)
+      if (!rejected.has(router)) add("routers", qualifiedName(app, name), complete(router));
   }
   return Object.keys(http).length === 0 ? {} : { http };
 }
@@ -88,7 +102,7 @@ export function ruleConflicts(
 ): readonly (LabelError & { readonly id: PathId })[] {
   return conflictingClaims(state, exposedApps(apps, namespaces)).map(({ app, name, router }) => ({
     id: app.id,
-    label: `traefik.http.routers.${name}.rule`,
+    label: routerLabel(name, "rule"),
     message: `is ignored: another service already uses the rule ${router.rule}`,
   }));
 }

@@ -1,6 +1,6 @@
 // The host names that a Traefik rule can match.
 import { expect, test } from "vitest";
-import { hostsOfRule } from "../../../../src/frameworks/services/discovery/traefik-hosts.ts";
+import { hostsOfRule } from "../../../../src/frameworks/services/discovery/traefik-rules.ts";
 
 test.each([
   ["HOST ( `A.Example.com.` )", ["a.example.com"]],

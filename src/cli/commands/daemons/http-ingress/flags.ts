@@ -2,9 +2,10 @@
 // not name.
 import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
+import { isIP } from "node:net";
 import { InvalidArgumentError, Option } from "commander";
+import { DEFAULT_IMAGES } from "../../../../contract/images/defaults.ts";
 import type { IngressSettings } from "../../../../frameworks/services/ingress/http/proxy-spec.ts";
-import { TRAEFIK_IMAGE } from "../../../../frameworks/services/ingress/traefik/pod.ts";
 import { errorMessage } from "../../../../kernel/errors.ts";
 
 export const LETS_ENCRYPT = "https://acme-v02.api.letsencrypt.org/directory";
@@ -39,6 +40,11 @@ export function httpOptions(): readonly Option[] {
     ),
     option("--acme-ca <file>", "the CA certificate of a private ACME server's own address", readCa),
     option(
+      "--acme-domain-limit <count>",
+      "the ACME server's limit of new certificates for one registered domain in a week (default: 50 for Let's Encrypt, otherwise none)",
+      matching(/^[1-9]\d{0,8}$/, "a positive whole number"),
+    ),
+    option(
       "--certificate <secret>",
       "a secret with a certificate chain and its key, for the hosts of all teams",
     ),
@@ -50,8 +56,34 @@ export function httpOptions(): readonly Option[] {
       "run only on the agents with this attribute",
       matching(/^[^\s:]+:\S+$/, "NAME:VALUE"),
     ),
-    option("--image <image>", `Traefik's image, which needs sh and wget (default: ${TRAEFIK_IMAGE})`),
+    option(
+      "--trusted-proxies <addresses>",
+      "accept X-Forwarded-For and related headers from these addresses or CIDR ranges",
+      parseRanges,
+    ),
+    option(
+      "--proxy-protocol <addresses>",
+      "accept the PROXY protocol from these addresses or CIDR ranges",
+      parseRanges,
+    ),
+    option(
+      "--image <image>",
+      `Traefik's image, which needs sh and wget (default: ${DEFAULT_IMAGES.traefik})`,
+    ),
   ];
+}
+
+/** Traefik would exit on an invalid one. */
+function parseRanges(text: string): string {
+  const ranges = [...new Set(text.split(/[\s,]+/).filter(Boolean))];
+  for (const range of ranges) {
+    const [, address = "", prefix = 1] = /^([^/%]+)(?:\/(0|[1-9]\d*))?$/.exec(range) ?? [];
+    if (isIP(address) === 0 || Number(prefix) > (isIP(address) === 4 ? 32 : 128))
+      throw new InvalidArgumentError(`Expected an IP address or a range such as 10.0.0.0/24, not ${range}.`);
+    if (prefix === "0")
+      throw new InvalidArgumentError(`With ${range}, any visitor could choose its address.`);
+  }
+  return ranges.join();
 }
 
 /** Only the certificates are kept, because the setting is public and the file may also have a key. */

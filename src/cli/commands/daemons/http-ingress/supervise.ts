@@ -1,5 +1,6 @@
 // The process beside each Traefik of the HTTP ingress, which `tepui ingress --http` deploys.
 
+import { writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import {
   MACHINE_PROBE_INTERVAL_MS,
@@ -8,19 +9,25 @@ import {
 } from "../../../../frameworks/services/ingress/http/limits.ts";
 import { SYNC_PATH, type SyncResponse } from "../../../../frameworks/services/ingress/http/protocol.ts";
 import { INGRESS_DISCOVERY_MS, INGRESS_POLL_MS } from "../../../../frameworks/services/ingress/limits.ts";
+import { AccessLog } from "../../../../frameworks/services/ingress/traefik/access-log.ts";
 import { createConnectionGate } from "../../../../frameworks/services/ingress/traefik/connection-gate.ts";
 import {
   abortConnections,
   MachineProbes,
   responds,
 } from "../../../../frameworks/services/ingress/traefik/machine-probes.ts";
-import { KEY_VARIABLE } from "../../../../frameworks/services/ingress/traefik/pod.ts";
+import {
+  KEY_VARIABLE,
+  TRUSTED_PROXIES_VARIABLE,
+} from "../../../../frameworks/services/ingress/traefik/pod.ts";
 import { TraefikSupervisor } from "../../../../frameworks/services/ingress/traefik/supervisor.ts";
 import { errorMessage } from "../../../../kernel/errors.ts";
 import type { Logger } from "../../../../kernel/ports.ts";
 import { createServicesClient } from "../../../client/services.ts";
 import type { ServiceFlags } from "../../../flags/client-settings.ts";
 import { untilStopped } from "../../../stop-signal.ts";
+
+const STDOUT = 1;
 
 export async function superviseTraefik(flags: ServiceFlags, logger: Logger): Promise<never> {
   const {
@@ -33,7 +40,18 @@ export async function superviseTraefik(flags: ServiceFlags, logger: Logger): Pro
   const probes = new MachineProbes({ responds, abort: abortConnections, logger });
   const ports = { port: Number(ENDPOINT_SUPERVISOR), adminPort: Number(ENDPOINT_ADMIN) };
   const gate = createConnectionGate(ports.port, logger);
-  const supervisor = new TraefikSupervisor({ key, taskId, ...ports, probes, gate });
+  const trustedProxies = process.env[TRUSTED_PROXIES_VARIABLE]?.split(",") ?? [];
+  // Unlike process.stdout, it throws for only the batch that meets a full disk.
+  const accessLog = new AccessLog(trustedProxies, (lines) => writeFileSync(STDOUT, lines));
+  const supervisor = new TraefikSupervisor({
+    key,
+    taskId,
+    ...ports,
+    probes,
+    gate,
+    trustedProxies,
+    accessLog,
+  });
   await supervisor.listen();
   void untilStopped()
     .then(() => supervisor.stop())

@@ -6,11 +6,12 @@ import type { PathId } from "../../../shared/definitions/types.ts";
 import { isSameConfig } from "../../core/run-spec.ts";
 import { changedKeys } from "../../definitions/edits/overlay-map.ts";
 import { isForOtherProvider, routeErrors } from "../../discovery/route-errors.ts";
+import { isRouteLabel } from "../../discovery/site-labels.ts";
 import { routesOfApp } from "../../discovery/traefik-app.ts";
 import { ingressSettingsOf, isOwnTraefik } from "../../ingress/http/proxy-spec.ts";
 import type { RunningProxy } from "../../ingress/http/proxy-tracker.ts";
 import { staleProxyText } from "../../ingress/http/status.ts";
-import type { DesiredState } from "../../model.ts";
+import type { DesiredState, RunSpec } from "../../model.ts";
 import { checkIngressPorts } from "./ingress-ports.ts";
 
 /** @param next the result of a change to `desired` */
@@ -30,29 +31,30 @@ function checkHttpRoutes(
 ): Result<DesiredState, Rejection> {
   if (!next.ok) return next;
   const { specs } = next.value;
-  const apps = [...changedKeys(desired.specs, specs)].flatMap((id) => {
-    const spec = specs.get(id);
-    return spec?.kind === "app" && routesOfApp(spec.definition, namespaces) !== undefined
-      ? spec.definition
-      : [];
-  });
-  if (apps.length === 0) return next;
+  const changed = [...changedKeys(desired.specs, specs)]
+    .flatMap((id) => specs.get(id) ?? [])
+    .filter(hasRouteLabels);
+  if (changed.length === 0) return next;
   const proxies = {
     hasIngress: ingressSettingsOf(next.value) !== undefined,
     hasOwn: specs.values().some(isOwnTraefik),
   };
-  const details = apps.flatMap((app) => {
-    if (isForOtherProvider(app, proxies)) return [];
-    const old = desired.specs.get(app.id);
-    const stored = old?.kind === "app" ? routeErrors(old.definition, namespaces, proxies) : [];
-    const prefix = apps.length > 1 ? `${app.id}: ` : "";
-    return routeErrors(app, namespaces, proxies)
+  const details = changed.flatMap((spec) => {
+    if (isForOtherProvider(spec.definition, proxies)) return [];
+    const old = desired.specs.get(spec.definition.id);
+    const stored = old === undefined ? [] : routeErrors(old, namespaces, proxies);
+    const prefix = changed.length > 1 ? `${spec.definition.id}: ` : "";
+    return routeErrors(spec, namespaces, proxies)
       .filter(
         ({ label, message }) => !stored.some((each) => each.label === label && each.message === message),
       )
       .map(({ label, message }) => ({ path: "/labels", errors: [`${prefix}${label} ${message}`] }));
   });
   return details.length === 0 ? next : err(createRejection(422, "Object is not valid", details));
+}
+
+function hasRouteLabels({ definition }: RunSpec): boolean {
+  return Object.keys(definition.labels ?? {}).some(isRouteLabel);
 }
 
 /** A proxy with outdated routes would send every request to the instances that the change stops. */

@@ -10,6 +10,7 @@ import { labelErrors } from "../../discovery/label-errors.ts";
 import { targetGroups } from "../../discovery/prometheus.ts";
 import { routedApps } from "../../discovery/routed-version.ts";
 import { ruleConflicts, traefikConfiguration } from "../../discovery/traefik.ts";
+import { withCheckFallbacks } from "../../discovery/traefik-failover.ts";
 import type { ServicesState } from "../../model.ts";
 import type { ApiContext } from "../context.ts";
 import { treeOf } from "../group-tree.ts";
@@ -21,7 +22,8 @@ export function getTraefikConfiguration(
   ingress?.recordPoll(request.forwardedFor ?? request.clientIp);
   const state = services.state();
   const apps = routedApps(state, appsOf(state), services.unrestrictedState?.());
-  return json(traefikConfiguration(state, apps, settings.namespaces));
+  const { http } = traefikConfiguration(state, apps, settings.namespaces);
+  return json(http === undefined ? {} : { http: withCheckFallbacks(http) });
 }
 
 export function listPrometheusTargets({ services }: ApiContext): Reply {

@@ -1,5 +1,6 @@
 // Traefik's router metrics: a proxy sums them up, and the services label them with the site, so that a team gets only its own.
 import { type MetricRow, renderTable } from "../../../../contract/metrics/table.ts";
+import { routerNameOf } from "../traefik/trusted-proxies.ts";
 import { PROXY_SERIES_MAX } from "./limits.ts";
 import type { RouterSeries } from "./protocol.ts";
 import type { RunningProxy } from "./proxy-tracker.ts";
@@ -29,7 +30,7 @@ export function routerSeriesOf(text: string): readonly RouterSeries[] {
   )) {
     const labelOf = (name: string) => new RegExp(`(?:^|,)${name}="([^"]*)"`).exec(labels)?.[1] ?? "";
     if (!Object.hasOwn(METRICS, metric)) continue;
-    const router = labelOf("router").replace(/@http$/, "");
+    const router = routerNameOf(labelOf("router"));
     const label = labelOf(metric === REQUESTS ? "code" : "le");
     const key = `${metric} ${router} ${label}`;
     sums.set(key, { router, metric, label, value: (sums.get(key)?.value ?? 0) + Number(sample) });

@@ -1,4 +1,5 @@
 // The messages between a proxy of the HTTP ingress and the services: `POST /v2/ingress/sync`.
+import type { LogOwner } from "../../../../contract/task-logs.ts";
 import { list, number, record, string } from "../../../runtime/records/schemas.ts";
 import type { TraefikConfiguration } from "../../discovery/traefik.ts";
 
@@ -14,8 +15,16 @@ export interface ProxyReport {
   readonly loadedAt: number;
   /** The routers that Traefik has disabled. */
   readonly errors: readonly { readonly router: string; readonly message: string }[];
+  readonly unusable?: readonly UnusableService[];
   /** Omitted unless they were scraped since the last report. */
   readonly series?: readonly RouterSeries[];
+}
+
+/** A Traefik service that has servers, none of which the proxy can use. */
+export interface UnusableService {
+  readonly service: string;
+  readonly reason: string;
+  readonly forMs: number;
 }
 
 /** One of Traefik's router metrics, summed over the labels that are not listed. */
@@ -36,6 +45,7 @@ export const PROXY_REPORT = record<ProxyReport>(
     errors: list(record({ router: string, message: string }, {})),
   },
   {
+    unusable: list(record<UnusableService>({ service: string, reason: string, forMs: number }, {})),
     series: list(record<RouterSeries>({ router: string, metric: string, label: string, value: number }, {})),
   },
 );
@@ -56,4 +66,6 @@ export interface ProxyRoutes {
   readonly thumbprint?: string;
   /** By an agent's address, the `host:port` of the instances on it. */
   readonly machines: Readonly<Record<string, readonly string[]>>;
+  /** By the router's name: whose access log its requests belong to. */
+  readonly owners?: Readonly<Record<string, LogOwner>>;
 }

@@ -13,7 +13,8 @@ export const CERTIFICATE_LABEL = "TEPUI_CERTIFICATE";
 const LABEL_PREFIX = "http-ingress.";
 const SETTINGS = [
   ...["release", "tokenId", "image", "listen", "agents", "agentAttribute"],
-  ...["acme", "acmeDirectory", "acmeCa", "certificate"],
+  ...["acme", "acmeDirectory", "acmeCa", "acmeDomainLimit", "certificate"],
+  ...["trustedProxies", "proxyProtocol"],
 ] as const;
 
 /** `release` is the Tepui version that has deployed it. The others are the flags of `tepui ingress --http`. */

@@ -4,26 +4,18 @@ import { createHash } from "node:crypto";
 import { readLabel } from "../../../../contract/labels.ts";
 import type { Namespaces } from "../../../shared/definitions/namespaces.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
-import { treeOf } from "../../api/group-tree.ts";
 import { instancesOf } from "../../api/render/specs.ts";
-import { routedApps } from "../../discovery/routed-version.ts";
-import { machinesOf, traefikConfiguration } from "../../discovery/traefik.ts";
 import type { ServicesState } from "../../model.ts";
 import { thumbprintOf } from "./acme.ts";
 import { type CertificatePlan, type PlanSources, planCertificates } from "./certificate-plan.ts";
 import type { ProxyRoutes } from "./protocol.ts";
-import {
-  CERTIFICATE_LABEL,
-  HTTP_INGRESS_ID,
-  type IngressSettings,
-  ingressSettingsOf,
-  isOwnTraefik,
-} from "./proxy-spec.ts";
-import { type Site, sitesOf } from "./sites.ts";
+import { CERTIFICATE_LABEL, HTTP_INGRESS_ID, type IngressSettings, ingressSettingsOf } from "./proxy-spec.ts";
+import { isSameList, type Routing, routingOf } from "./routing.ts";
+import type { Site } from "./sites.ts";
 
 export interface Snapshot {
   readonly sources: PlanSources;
-  readonly desired: ServicesState["desired"];
+  readonly routing: Routing;
   readonly sites: readonly Site[];
   /** The services that run Traefik. */
   readonly proxyIds: readonly PathId[];
@@ -34,46 +26,39 @@ export interface Snapshot {
         readonly plan: CertificatePlan;
         readonly routes: ProxyRoutes;
         readonly revision: string;
+        /** What the routes are made of. */
+        readonly inputs: readonly unknown[];
       }
     | undefined;
 }
 
-/** @param last spares a cluster without routes the work until a definition changes */
+/** @param last what has not changed since is reused */
 export function takeSnapshot(
   state: ServicesState,
   namespaces: Namespaces,
   sources: PlanSources,
   last?: Snapshot,
 ): Snapshot {
-  const { desired } = state;
-  if (last?.desired === desired && last.sites.length + last.proxyIds.length === 0)
-    return { ...last, sources };
-  const settings = ingressSettingsOf(desired);
-  const own = [...state.desired.specs].flatMap(([id, spec]) => (isOwnTraefik(spec) ? id : []));
-  const apps = routedApps(state, treeOf(state.desired).appsWithin("/"));
-  const sites = sitesOf(state, apps, namespaces, {
-    hasIngress: settings !== undefined,
-    hasOwn: own.length > 0,
-  });
-  if (settings === undefined) return { sources, desired, sites, proxyIds: own, ingress: undefined };
+  const routing = routingOf(state, namespaces, last?.routing);
+  const { sites, ownProxyIds } = routing;
+  const settings = ingressSettingsOf(state.desired);
+  if (settings === undefined || routing.routes === undefined)
+    return { sources, routing, sites, proxyIds: ownProxyIds, ingress: undefined };
   const secret = readLabel(state.desired.specs.get(HTTP_INGRESS_ID)?.definition.labels, CERTIFICATE_LABEL);
   const plan = planCertificates(sites, secret, sources);
-  const certificates = new Set([...plan.hosts.values()].flatMap(({ certificate }) => certificate ?? []));
+  const certificates = [...new Set([...plan.hosts.values()].flatMap(({ certificate }) => certificate ?? []))];
   const accountKey = settings.acme === undefined ? undefined : sources.records.all("account").get("");
+  const inputs = [routing.digest, accountKey, ...certificates.map(({ chain }) => chain)];
+  const proxyIds = [HTTP_INGRESS_ID, ...ownProxyIds];
+  if (last?.ingress !== undefined && isSameList(last.ingress.inputs, inputs))
+    return { sources, routing, sites, proxyIds, ingress: { ...last.ingress, settings, plan } };
   const routes: ProxyRoutes = {
-    configuration: traefikConfiguration(state, apps, namespaces),
-    certificates: [...certificates].map(({ chain, key }) => ({ certFile: chain, keyFile: key })),
+    ...routing.routes,
+    certificates: certificates.map(({ chain, key }) => ({ certFile: chain, keyFile: key })),
     ...(accountKey !== undefined && { thumbprint: thumbprintOf(accountKey) }),
-    machines: machinesOf(state, apps, namespaces),
   };
-  const revision = createHash("sha256").update(JSON.stringify(routes)).digest("hex");
-  return {
-    sources,
-    desired,
-    sites,
-    proxyIds: [HTTP_INGRESS_ID, ...own],
-    ingress: { settings, plan, routes, revision },
-  };
+  const revision = createHash("sha256").update(inputs.join()).digest("hex");
+  return { sources, routing, sites, proxyIds, ingress: { settings, plan, routes, revision, inputs } };
 }
 
 /** The agents on which a service has a host port that a proxy needs. */

@@ -1,9 +1,13 @@
 // Builds the dynamic configuration of one Traefik of the HTTP ingress.
 import { isOnHttps } from "../../discovery/route-errors.ts";
-import type { Router } from "../../discovery/traefik-app.ts";
+import { MAINTENANCE_SERVICE } from "../../discovery/site-labels.ts";
+import { withCheckFallbacks } from "../../discovery/traefik-failover.ts";
+import type { LoadBalancer, Router } from "../../discovery/traefik-model.ts";
 import type { ProxyRoutes } from "../http/protocol.ts";
 import { HTTPS_ENTRY_POINT } from "../http/proxy-spec.ts";
+import { UNHEALTHY_INTERVAL_SECONDS } from "./limits.ts";
 import { ADMIN_ENTRY_POINT } from "./pod.ts";
+import { withTrustedProxies } from "./trusted-proxies.ts";
 
 export const CHALLENGE_PATH = "/.well-known/acme-challenge/";
 /** Every host process can connect to the loopback interface, so a request to Traefik's API needs a password. */
@@ -15,19 +19,30 @@ export interface LocalSettings {
   readonly revision: string;
   readonly supervisorPort: number;
   readonly password: string;
+  readonly trustedProxies: readonly string[];
   /** The `host:port` of the instances on machines that do not respond. */
   readonly lost: ReadonlySet<string>;
-}
-
-interface Service {
-  readonly loadBalancer: { readonly servers?: readonly { readonly url: string }[] };
 }
 
 export function dynamicConfiguration(
   { configuration, certificates }: ProxyRoutes,
   local: LocalSettings,
 ): object {
-  const { routers = {}, services = {}, middlewares = {}, ...others } = configuration.http ?? {};
+  const given = configuration.http ?? {};
+  const balancers = Object.entries(given.services ?? {}).map(([name, { loadBalancer = {} }]) => [
+    name,
+    { loadBalancer: withQuickReturn(withoutLost(loadBalancer, local.lost)) },
+  ]);
+  const served = {
+    ...given,
+    routers: httpsRouters(given.routers ?? {}),
+    services: Object.fromEntries(balancers),
+  };
+  const { routers, services, middlewares, ...others } = withTrustedProxies(
+    withCheckFallbacks(served),
+    local.trustedProxies,
+  );
+  const supervisor = { loadBalancer: { servers: [{ url: `http://127.0.0.1:${local.supervisorPort}` }] } };
   const admin = (path: string, service: string) => ({
     rule: `PathPrefix(\`${path}\`) && Header(\`${PASSWORD_HEADER}\`, \`${local.password}\`)`,
     entryPoints: [ADMIN_ENTRY_POINT],
@@ -37,7 +52,7 @@ export function dynamicConfiguration(
   const http = {
     ...others,
     routers: {
-      ...httpsRouters(routers as Readonly<Record<string, Router>>),
+      ...routers,
       "tepui-acme": {
         rule: `PathPrefix(\`${CHALLENGE_PATH}\`)`,
         entryPoints: ["web"],
@@ -46,15 +61,7 @@ export function dynamicConfiguration(
       "tepui-api": admin("/api", "api@internal"),
       "tepui-metrics": admin("/metrics", "prometheus@internal"),
     },
-    services: {
-      ...Object.fromEntries(
-        Object.entries(services).map(([name, service]) => [
-          name,
-          withoutLost(service as Service, local.lost),
-        ]),
-      ),
-      "tepui-acme": { loadBalancer: { servers: [{ url: `http://127.0.0.1:${local.supervisorPort}` }] } },
-    },
+    services: { ...services, "tepui-acme": supervisor, [MAINTENANCE_SERVICE]: supervisor },
     middlewares: {
       ...middlewares,
       "tepui-revision": { headers: { customResponseHeaders: { [REVISION_HEADER]: local.revision } } },
@@ -76,8 +83,13 @@ function httpsRouters(routers: Readonly<Record<string, Router>>): Readonly<Recor
 }
 
 /** If all instances seem lost, the fault may be this machine's, and trying them costs nothing. */
-function withoutLost(service: Service, lost: ReadonlySet<string>): Service {
-  const servers =
-    service.loadBalancer.servers?.filter(({ url }) => !lost.has(url.replace(/^\w+:\/\//, ""))) ?? [];
-  return servers.length === 0 ? service : { loadBalancer: { ...service.loadBalancer, servers } };
+function withoutLost(balancer: LoadBalancer, lost: ReadonlySet<string>): LoadBalancer {
+  const servers = balancer.servers?.filter(({ url }) => !lost.has(url.replace(/^\w+:\/\//, ""))) ?? [];
+  return servers.length === 0 ? balancer : { ...balancer, servers };
+}
+
+/** One failed check removes an instance, by default for a whole interval. */
+function withQuickReturn(balancer: LoadBalancer): LoadBalancer {
+  const healthCheck = { unhealthyInterval: `${UNHEALTHY_INTERVAL_SECONDS}s`, ...balancer.healthCheck };
+  return balancer.healthCheck === undefined ? balancer : { ...balancer, healthCheck };
 }

@@ -4,9 +4,10 @@
 import { createHash, randomBytes, timingSafeEqual } from "node:crypto";
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type Server } from "node:http";
-import { text } from "node:stream/consumers";
+import { buffer, text } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";
 import { requestDirectly } from "../../../../http/client.ts";
+import { MAINTENANCE_PATH } from "../../discovery/site-labels.ts";
 import {
   GATE_POLL_MS,
   GATE_SECONDS_MAX,
@@ -18,10 +19,14 @@ import {
 } from "../http/limits.ts";
 import { routerSeriesOf } from "../http/metrics.ts";
 import type { ProxyReport, ProxyRoutes, SyncResponse } from "../http/protocol.ts";
+import type { AccessLog } from "./access-log.ts";
+import { BackendProbes, probeBackend } from "./backend-probes.ts";
 import { CHALLENGE_PATH, dynamicConfiguration, PASSWORD_HEADER, REVISION_HEADER } from "./configuration.ts";
 import type { ConnectionGate } from "./connection-gate.ts";
 import type { MachineProbes } from "./machine-probes.ts";
+import { MAINTENANCE_HEADERS, maintenancePage } from "./maintenance-page.ts";
 import { PATHS } from "./pod.ts";
+import { routerNameOf } from "./trusted-proxies.ts";
 
 export interface SupervisorOptions {
   readonly key: string;
@@ -31,7 +36,11 @@ export interface SupervisorOptions {
   readonly adminPort: number;
   readonly probes: Pick<MachineProbes, "lostAddresses">;
   readonly gate: ConnectionGate;
+  readonly trustedProxies: readonly string[];
+  readonly accessLog: Pick<AccessLog, "append">;
 }
+
+type Response = readonly [status: number, body: string, headers?: Readonly<Record<string, string>>];
 
 interface RouterInfo {
   readonly name: string;
@@ -41,6 +50,11 @@ interface RouterInfo {
 export class TraefikSupervisor {
   readonly #options: SupervisorOptions;
   readonly #password = randomBytes(24).toString("hex");
+  readonly #backends = new BackendProbes({
+    probe: probeBackend,
+    removedServers: (service) => this.#removedServers(service),
+    monotonicMs: () => performance.now(),
+  });
   #latest: Required<SyncResponse> | undefined;
   #rendered = { key: "", text: "" };
   #loaded: Pick<ProxyReport, "loadedAt" | "errors"> = { loadedAt: 0, errors: [] };
@@ -58,8 +72,10 @@ export class TraefikSupervisor {
 
   async listen(): Promise<Server> {
     const server = createServer(async (request, response) => {
-      const [status, body] = await this.#respond(request);
-      response.writeHead(status, { "content-type": "text/plain" }).end(body);
+      const [status, body, headers] = await this.#respond(request).catch(
+        (): Response => [400, "Bad request\n"],
+      );
+      response.writeHead(status, { "content-type": "text/plain", ...headers }).end(body);
     });
     await once(server.listen(this.#options.port, "127.0.0.1"), "listening");
     return server;
@@ -72,11 +88,12 @@ export class TraefikSupervisor {
   /** Asks Traefik itself what it has loaded, so that a configuration that it rejects counts as outdated routes. */
   async report(): Promise<ProxyReport> {
     const { key, taskId } = this.#options;
-    const { revision = "", time = 0 } = this.#latest ?? {};
+    const { revision = "", time = 0, routes } = this.#latest ?? {};
+    const unusable = await this.#backends.unusable(routes?.configuration.http);
     const disabled = await this.#query(`/api/http/routers?status=disabled&per_page=${ROUTER_ERRORS_MAX}`);
     if (disabled?.revision === revision) {
       const errors = (JSON.parse(disabled.body) as readonly RouterInfo[]).map(({ name, error = [] }) => ({
-        router: name.replace(/@http$/, ""),
+        router: routerNameOf(name),
         message: error.join("; ").slice(0, PROBLEM_CHARACTERS_MAX),
       }));
       this.#loaded = { loadedAt: time, errors };
@@ -89,6 +106,7 @@ export class TraefikSupervisor {
       taskId,
       revision,
       ...this.#loaded,
+      unusable,
       ...(metrics && { series: routerSeriesOf(metrics.body) }),
     };
   }
@@ -106,7 +124,16 @@ export class TraefikSupervisor {
     await this.#options.gate.open();
   }
 
-  async #respond({ url = "", headers }: IncomingMessage): Promise<readonly [status: number, body: string]> {
+  async #removedServers(service: string): Promise<readonly string[]> {
+    const { body = "{}" } = (await this.#query(`/api/http/services/${service}@http`)) ?? {};
+    return Object.entries(JSON.parse(body).serverStatus ?? {}).flatMap(([url, status]) =>
+      status === "DOWN" ? url : [],
+    );
+  }
+
+  async #respond(request: IncomingMessage): Promise<Response> {
+    const { url = "", headers } = request;
+    if (url.startsWith(MAINTENANCE_PATH)) return [503, maintenancePage(url), MAINTENANCE_HEADERS];
     const latest = this.#latest;
     if (latest === undefined) return [503, "The proxy has no routes yet\n"];
     const { thumbprint } = latest.routes;
@@ -118,10 +145,13 @@ export class TraefikSupervisor {
     }
     if (url === PATHS.health)
       return (await this.#query("/api/version")) ? [200, ""] : [503, "Traefik has not loaded its routes\n"];
-    if (url !== PATHS.configuration) return [404, "Not found\n"];
+    if (url !== PATHS.configuration && url !== PATHS.accessLog) return [404, "Not found\n"];
     const digest = (value: string) => createHash("sha256").update(value.trim()).digest();
     const isTraefik = timingSafeEqual(digest(headers.authorization ?? ""), digest(this.#options.key));
-    return isTraefik ? [200, this.#configuration(latest)] : [403, "Permission denied\n"];
+    if (!isTraefik) return [403, "Permission denied\n"];
+    if (url === PATHS.configuration) return [200, this.#configuration(latest)];
+    await this.#options.accessLog.append(await buffer(request), latest.routes);
+    return [200, ""];
   }
 
   #configuration({ revision, routes }: Required<SyncResponse>): string {
@@ -132,6 +162,7 @@ export class TraefikSupervisor {
         revision,
         supervisorPort: this.#options.port,
         password: this.#password,
+        trustedProxies: this.#options.trustedProxies,
         lost: new Set(lost),
       };
       this.#rendered = { key, text: JSON.stringify(dynamicConfiguration(routes, local)) };

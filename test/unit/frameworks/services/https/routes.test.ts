@@ -1,14 +1,23 @@
 // The failover options of routes, the guards of a change, and the labels of `--host`.
 // Guards: data.
+import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
+import { httpOptions } from "../../../../../src/cli/commands/daemons/http-ingress/flags.ts";
 import { hostOptions, withHostLabels } from "../../../../../src/cli/flags/host-flags.ts";
 import { checkRoutes } from "../../../../../src/frameworks/services/api/guards/routes.ts";
 import type { AppDefinition } from "../../../../../src/frameworks/services/definitions/types.ts";
+import { OWN_TRAEFIK_OPTIONS } from "../../../../../src/frameworks/services/discovery/route-errors.ts";
 import { traefikConfiguration } from "../../../../../src/frameworks/services/discovery/traefik.ts";
+import { hostNamesOf } from "../../../../../src/frameworks/services/discovery/traefik-hosts.ts";
+import {
+  HTTP_OPTIONS,
+  type Section,
+} from "../../../../../src/frameworks/services/discovery/traefik-options.ts";
+import { routingOf } from "../../../../../src/frameworks/services/ingress/http/routing.ts";
 import type { DesiredState, RunSpec } from "../../../../../src/frameworks/services/model.ts";
 import { NO_NAMESPACES } from "../../../../../src/frameworks/shared/definitions/namespaces.ts";
 import { ok } from "../../../../../src/kernel/result.ts";
-import { definitionOf, running } from "../core/scenario.ts";
+import { definitionOf, running, taskIdsOf, web as webSpecs } from "../core/scenario.ts";
 import { app, pod } from "../placement/samples.ts";
 
 const RULE = "traefik.http.routers.web.rule";
@@ -103,4 +112,97 @@ test("--host accepts names as people write them, and a host keeps its router's l
     ...before,
     "traefik.http.routers.host-1.rule": "Host(`c`)",
   });
+});
+
+const isAcceptedByIngress = (spec: RunSpec) => isAccepted(desired(INGRESS), desired(INGRESS, spec));
+
+test("a label is accepted only if it takes effect", () => {
+  const withOption = (option: string, value: string) => web({ ...VALID, [`traefik.http.${option}`]: value });
+  expect(isAcceptedByIngress(withOption("middlewares.m.retry.status", "502-504"))).toBe(true);
+  expect(isAcceptedByIngress(withOption("middlewares.m.errors.statusRewrites.502-504", "500"))).toBe(true);
+  expect(isAcceptedByIngress(withOption("routers.web.observability.tracing", "false"))).toBe(true);
+  for (const spec of [
+    withOption("routers.web.tls.options", "modern"),
+    withOption("routers.web.tls.domains[0].main", "*.example.com"),
+    withOption("routers.web.observability.tracing", "true"),
+    withOption("services.s.loadbalancer.serversTransport", "insecure"),
+    withOption("middlewares.m.passtlsclientcert.pem", "true"),
+    withOption("middlewares.m.basicauth.usersfile", "/users"),
+    pod({ id: "/pod", labels: VALID }),
+  ])
+    expect([isAccepted(desired(), desired(spec)), isAcceptedByIngress(spec)]).toEqual([true, false]);
+  for (const labels of [
+    { TEPUI_MAINTENANCE: "true" },
+    { TEPUI_REDIRECT_FROM: "www.example.com" },
+    { ...VALID, TEPUI_REDIRECT_FROM: "a.example.com" },
+  ])
+    expect(isAcceptedByIngress(web(labels))).toBe(false);
+});
+
+test("the guide lists the supported middlewares, and the options that are refused", () => {
+  const guide = readFileSync(new URL("../../../../../docs/guides/http-routing.md", import.meta.url), "utf8");
+  const row = (title: string) =>
+    guide
+      .split(`\n| ${title} |`)[1]
+      ?.split("\n")[0]
+      ?.match(/(?<=[ (]`)[\w.]+(?=`)/g) ?? [];
+  expect(row("Supported middlewares")).toEqual(Object.keys((HTTP_OPTIONS.middlewares as Section)["*"] ?? {}));
+  expect(row("Only with your own Traefik").map((name) => name.toLowerCase())).toEqual(
+    Object.keys(OWN_TRAEFIK_OPTIONS),
+  );
+  expect(row("Refused").length).toBeGreaterThan(5);
+  for (const option of row("Refused"))
+    for (const prefix of ["routers.web", "services.s", "services.s.loadbalancer", "middlewares.m"]) {
+      const spec = web({ ...VALID, [`traefik.http.${prefix}.${option}`]: "1" });
+      expect(
+        JSON.stringify(checkRoutes(desired(INGRESS), ok(desired(INGRESS, spec)), NO_NAMESPACES)),
+      ).toContain("unknown option");
+    }
+});
+
+test("a redirected name is a host of the service, and leads to its namesake", async () => {
+  const rule = "Host(`a.example.com`) || Host(`example.com`)";
+  const labels = { [RULE]: rule, TEPUI_REDIRECT_FROM: " WWW.example.com., old.example " };
+  const world = await running({ labels, portDefinitions: [{ port: 0 }] });
+  expect(hostNamesOf(definitionOf(world)).slice(2)).toEqual(["www.example.com", "old.example"]);
+  const { http } = traefikConfiguration(world.services.state(), [definitionOf(world)], NO_NAMESPACES);
+  expect(Object.values(http?.middlewares ?? {})).toMatchObject([
+    { redirectRegex: { replacement: "https://example.com$1", permanent: true } },
+    { redirectRegex: { replacement: "https://a.example.com$1" } },
+  ]);
+});
+
+test("maintenance replaces no instance, and routes are rebuilt only after a change", async () => {
+  const world = await running({ labels: VALID, portDefinitions: [{ port: 0 }] });
+  const tasks = taskIdsOf(world);
+  const state = world.services.state();
+  let routing = routingOf(state, NO_NAMESPACES);
+  const isRebuilt = () => {
+    const last = routing;
+    routing = routingOf(world.services.state(), { ...NO_NAMESPACES, policies: new Map() }, last);
+    return routing !== last;
+  };
+  await world.services.resetDelay("/web");
+  await world.clock.advance(60_000);
+  expect([world.services.state() === state, isRebuilt()]).toEqual([false, false]);
+  await world.change(webSpecs({ ...definitionOf(world), labels: { ...VALID, TEPUI_MAINTENANCE: "yes" } }));
+  await world.settle();
+  expect([isRebuilt(), taskIdsOf(world)]).toEqual([true, tasks]);
+  const { http } = traefikConfiguration(world.services.state(), [definitionOf(world)], NO_NAMESPACES);
+  expect(http?.services?.[http.routers?.web__web?.service ?? ""]).toEqual({
+    loadBalancer: { passHostHeader: true },
+  });
+  await world.services.kill([...state.instances.keys()]);
+  await world.settle();
+  expect([isRebuilt(), isRebuilt()]).toEqual([true, false]);
+});
+
+test("the addresses of a balancer are checked, because Traefik would not start", () => {
+  const parse = (text: string) =>
+    httpOptions()
+      .find(({ long }) => long === "--trusted-proxies")
+      ?.parseArg?.(text, "");
+  expect(parse(" 10.0.0.0/24, 2001:db8::/32 10.1.1.1\r\n")).toBe("10.0.0.0/24,2001:db8::/32,10.1.1.1");
+  for (const text of ["lb.example.com", "10.0.0.0/33", "10.0.0.0/", "0.0.0.0/0"])
+    expect(() => parse(text), text).toThrow(text);
 });
