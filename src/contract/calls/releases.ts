@@ -32,7 +32,7 @@ export interface PartChange {
   readonly id: string;
   readonly kind: "new" | "changed" | "deleted";
   /** Empty unless the part is changed. */
-  readonly fields: readonly { readonly field: string; readonly before: unknown; readonly after: unknown }[];
+  readonly fields: readonly { readonly field: string; readonly before?: unknown; readonly after?: unknown }[];
 }
 
 /**
@@ -45,7 +45,8 @@ export interface ReleaseView {
   readonly application: string;
   /** From 1. */
   readonly number: number;
-  readonly kind: "apply" | "rollback" | "removal";
+  /** A `snapshot` records what ran before an apply, if no release had that. */
+  readonly kind: "apply" | "snapshot" | "rollback" | "removal";
   readonly restores?: number;
   readonly createdAt: string;
   readonly createdBy?: string;
@@ -75,3 +76,6 @@ export interface ApplicationView {
   /** Newest first. */
   readonly releases: readonly ReleaseView[];
 }
+
+/** The first log format in which the services record releases. */
+export const RELEASES_SINCE = 17;

@@ -12,7 +12,9 @@ import type { OpenOffer } from "../sdk/placement/offer.ts";
 import type { AdmissionVerdict } from "../sdk/pure.ts";
 import type { PathId } from "../shared/definitions/types.ts";
 import type { Place } from "../shared/placement/place.ts";
-import type { FindSecret } from "../shared/tasks/secrets.ts";
+import type { FindSecret, FindSecretVersion } from "../shared/tasks/secrets.ts";
+import type { ReleaseAmendment } from "./core/applications/commit.ts";
+import type { Release, ReleasePlan, ReleasePorts } from "./core/applications/model.ts";
 import type { DesiredState, Instance, InstanceTask, RejectReason, RunSpec, ServicesState } from "./model.ts";
 
 /** The core's interface for the REST API and the CLI. */
@@ -23,6 +25,8 @@ export interface Services {
   readonly quarantine?: Quarantine | undefined;
   /** Absent if the core runs without masters. */
   readonly checkReplacement?: CheckReplacement | undefined;
+  /** Absent if the core runs without the jobs. */
+  readonly releases?: ReleaseSupport | undefined;
   /** Returns an immutable snapshot. */
   state(): ServicesState;
   /** The time on the clocks that the state uses. */
@@ -40,6 +44,8 @@ export interface Services {
     instanceIds: readonly string[],
     options?: KillOptions,
   ): Promise<Result<KillResult, DeploymentConflict>>;
+  /** Resolves to false if the release is no longer the latest, or is past that point. */
+  amendRelease?(release: Release, amendment: ReleaseAmendment): Promise<boolean>;
   /** Resolves to the refusal, if any, once the request is persisted. */
   changeMember(request: MemberRequest): Promise<string | undefined>;
   /** Rolls a deployment back. The result is undefined if there is no such deployment, or nothing to roll back to. */
@@ -67,6 +73,12 @@ export interface Services {
   listen(listener: (event: MarathonEvent) => void): () => void;
 }
 
+export interface ReleaseSupport extends Pick<ReleasePorts, "jobs"> {
+  /** False until the upgrade is finalized, because the previous version would leave a release half done. */
+  isSupported(): Promise<boolean>;
+  readonly secretVersion: FindSecretVersion;
+}
+
 export interface CancelOptions {
   /** Stops the deployment, and rolls back only its canaries. */
   readonly force: boolean;
@@ -81,8 +93,10 @@ export interface ChangeOptions {
   readonly force?: boolean;
   /** A deployment locks only the run specs that it has not finished, and continues with those that the change leaves alone. */
   readonly isScoped?: boolean;
-  /** The change rolls this run spec back. It supersedes a scaling, and has no canaries. */
-  readonly rollback?: PathId;
+  /** The change rolls these run specs back. It supersedes a scaling, and has no canaries. */
+  readonly rollback?: readonly PathId[];
+  /** The change is recorded as this release, which also changes jobs. */
+  readonly release?: ReleasePlan;
   /** Run specs to restart even though their definitions are unchanged. */
   readonly restart?: readonly PathId[];
   /** The run specs in `restart` resolve their image tags in the registry again. */

@@ -9,6 +9,7 @@ import type { SecretVersions } from "../../kernel/secret-versions.ts";
 import type { Skewed } from "../runtime/steady-time.ts";
 import type { PathId } from "../shared/definitions/types.ts";
 import type { Place } from "../shared/placement/place.ts";
+import type { Applications } from "./core/applications/model.ts";
 import type { AppDefinition, Autoscaling, PodDefinition } from "./definitions/types.ts";
 
 /** One version of an app or a pod. */
@@ -34,6 +35,8 @@ export type RunSpec = (
   readonly wasHealthy?: true;
   /** On a stored version: a rollback has left it, so later rollbacks skip it and the older versions that run the same. */
   readonly isRolledBack?: true;
+  /** On a stored version: its instances kept crashing, and have not recovered. No rollback chooses its configuration. */
+  readonly keptCrashing?: true;
   /** On a stored version: how its latest deployment ended. Older releases did not record it. */
   readonly lastDeployment?: DeploymentRecord;
   /** On a stored version: the task that has run its release step. */
@@ -357,6 +360,7 @@ export interface ServicesState {
   readonly instances: ReadonlyMap<string, Instance>;
   readonly instancesOf: ReadonlyMap<PathId, ReadonlySet<string>>;
   readonly deployments: ReadonlyMap<string, Deployment>;
+  readonly applications?: Applications;
   readonly delays: ReadonlyMap<PathId, Delay>;
   readonly lastFailures: ReadonlyMap<PathId, TaskFailure>;
   /** By run spec: the instances that are due, but not created yet because the launch queue has no room. */

@@ -1,16 +1,6 @@
-// Describes config files by size and digest, because their content is too long to print.
-import { configKeyOf } from "../../frameworks/runtime/config-store.ts";
-import { sizeOfConfig } from "../../frameworks/shared/definitions/config-files.ts";
+// Lists the config files of a service or a job.
+import { summarizeConfig } from "../../frameworks/shared/config-summary.ts";
 import type { ConfigFile } from "../../frameworks/shared/definitions/types.ts";
-
-const DIGEST_CHARACTERS = 12;
-
-/** For example `412 bytes, sha256 3f2a9c01d2e4, mode 0555`. The digest is a prefix of what `sha256sum` prints. */
-export function summarizeConfig(file: ConfigFile): string {
-  const [, digest = ""] = configKeyOf(file).split("/");
-  const mode = file.mode === undefined ? "" : `, mode ${file.mode}`;
-  return `${sizeOfConfig(file)} bytes, sha256 ${digest.slice(0, DIGEST_CHARACTERS)}${mode}`;
-}
 
 /** A section of `service show` and `job show`. */
 export function configLines(files: readonly ConfigFile[] = []): readonly string[] {

@@ -1,20 +1,23 @@
 // Compares definitions of jobs with the deployed ones, and sends them.
+
 import { admitJob } from "../../frameworks/jobs/api/namespaces.ts";
 import { renderDefinition, renderSchedule } from "../../frameworks/jobs/api/render.ts";
 import { checkDayMatch, checkVolumesKept } from "../../frameworks/jobs/api/strict.ts";
 import { parseChronosJob } from "../../frameworks/jobs/definitions/chronos.ts";
+import { sortByDependencies } from "../../frameworks/jobs/definitions/dependencies.ts";
 import { confinedRunSpec } from "../../frameworks/jobs/definitions/namespaces.ts";
 import { parseJob } from "../../frameworks/jobs/definitions/parse.ts";
 import type { JobDefinition, Schedule } from "../../frameworks/jobs/definitions/types.ts";
 import { checkJobPolicy } from "../../frameworks/jobs/place-task.ts";
 import { withDayMatch } from "../../frameworks/jobs/schedule/cron.ts";
+import { withStartOf } from "../../frameworks/jobs/schedule/interval.ts";
+import { summarizeConfig } from "../../frameworks/shared/config-summary.ts";
 import { diffFields } from "../../frameworks/shared/definitions/diff-fields.ts";
 import type { Namespaces } from "../../frameworks/shared/definitions/namespaces.ts";
 import { commonGrants } from "../../frameworks/shared/tasks/policy.ts";
 import { jobName } from "../../kernel/built-in/task-ids.ts";
 import { MultiError } from "../format/multi-error.ts";
 import { formatValidationError, type Removals, type ServicesClient, strictQuery } from "./client.ts";
-import { summarizeConfig } from "./config-summary.ts";
 import type { Fields } from "./definition-files.ts";
 import { type NamespacesInfo, parseNamespaces } from "./namespace-info.ts";
 import type { SpecChange } from "./preview.ts";
@@ -61,7 +64,7 @@ export async function planJobs(
   if (drops.length > 0) throw new MultiError(drops);
   const changes = jobs.flatMap(({ definition }) => diffJob(definition, before.get(definition.id)) ?? []);
   const changed = new Set(changes.map(({ id }) => id));
-  const toSend = sortByDependencies(jobs.map(({ definition }) => definition)).flatMap((id) => {
+  const toSend = sortByDependencies(jobs.map(({ definition }) => definition)).flatMap(({ id }) => {
     const job = jobs.findLast(({ definition }) => definition.id === id);
     return job !== undefined && changed.has(id) ? { ...job, exists: before.has(id) } : [];
   });
@@ -86,22 +89,6 @@ export function sendJob<Response>(
   return client.send("PUT", `/v0/scheduled-jobs/${encodeURIComponent(String(body.id))}?${query}`, body);
 }
 
-/** Returns the job IDs in topological order, dependencies first. */
-export function sortByDependencies(
-  jobs: readonly { readonly id: string; readonly dependencies?: readonly { readonly id: string }[] }[],
-): string[] {
-  const byId = new Map(jobs.map((job) => [job.id, job]));
-  const sorted = new Set<string>();
-  const visit = (id: string, visiting: ReadonlySet<string>): void => {
-    const job = byId.get(id);
-    if (job === undefined || sorted.has(id) || visiting.has(id)) return;
-    for (const parent of job.dependencies ?? []) visit(parent.id, new Set([...visiting, id]));
-    sorted.add(id);
-  };
-  for (const { id } of jobs) visit(id, new Set());
-  return [...sorted];
-}
-
 /** @throws MultiError with all jobs that violate a rule of their namespace */
 export function admitAll(jobs: readonly DesiredJob[], namespaces: Namespaces): readonly DesiredJob[] {
   const problems: string[] = [];
@@ -118,16 +105,9 @@ export function admitAll(jobs: readonly DesiredJob[], namespaces: Namespaces): r
   throw new MultiError([...problems, ...commonGrants(violations)]);
 }
 
-/**
- * An interval without a start time starts when its job is first defined. Applying the job again preserves that start.
- */
 export function preserveIntervalStart(job: DesiredJob, before: Fields | undefined): DesiredJob {
   const existingSchedules = (before?.schedules ?? []) as readonly Schedule[];
-  const schedules = job.definition.schedules.map((schedule) => {
-    const existingInterval = existingSchedules.find(({ id }) => id === schedule.id)?.interval;
-    const isSame = existingInterval?.replace(/\/.*\//, "//") === schedule.interval;
-    return existingInterval !== undefined && isSame ? { ...schedule, interval: existingInterval } : schedule;
-  });
+  const schedules = job.definition.schedules.map((schedule) => withStartOf(existingSchedules, schedule));
   const body =
     job.chronos === undefined
       ? { ...job.body, schedules: schedules.map((each) => withDayMatch(renderSchedule(each))) }

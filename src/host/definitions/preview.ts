@@ -24,6 +24,7 @@ import {
 import { addedClaims } from "../../frameworks/services/discovery/claims.ts";
 import { labelWarnings } from "../../frameworks/services/discovery/label-errors.ts";
 import type { DesiredState, RunSpec } from "../../frameworks/services/model.ts";
+import { summarizeConfig } from "../../frameworks/shared/config-summary.ts";
 import {
   diffFields,
   type FieldChange,
@@ -39,7 +40,6 @@ import type { Result } from "../../kernel/result.ts";
 import { MultiError } from "../format/multi-error.ts";
 import type { Removals, ServicesClient } from "./client.ts";
 import { formatValidationError } from "./client.ts";
-import { summarizeConfig } from "./config-summary.ts";
 import type { DefinitionItem } from "./definition-files.ts";
 import { flagOfField } from "./field-flags.ts";
 import { type NamespacesInfo, parseNamespaces } from "./namespace-info.ts";

@@ -1,6 +1,6 @@
 // `tepui job stop` and `rm`.
 import type { Command } from "commander";
-import { sortByDependencies } from "../../../host/definitions/job-plan.ts";
+import { sortByDependencies } from "../../../frameworks/jobs/definitions/dependencies.ts";
 import { isRunId, jobName } from "../../../kernel/built-in/task-ids.ts";
 import { type JobView, jobPath } from "../../client/jobs.ts";
 import {
@@ -106,7 +106,7 @@ async function removeAll(names: readonly string[], flags: RemoveFlags): Promise<
   const owned = jobs.flatMap(({ activeRuns = [] }) => activeRuns.filter(({ owner }) => owner !== undefined));
   const stopped = await fetchRuns(client, idsOf(owned));
   // Delete dependents first: a job cannot be deleted while another depends on it.
-  for (const name of sortByDependencies(jobs).reverse()) {
+  for (const { id: name } of sortByDependencies(jobs).reverse()) {
     await client.send("DELETE", jobPath(name, `?stopCurrentJobRuns=${flags.force === true}`));
     print(`${jobName(name)} deleted`);
   }

@@ -14,10 +14,12 @@ import {
 } from "../../shared/definitions/one-writer.ts";
 import { unlocatedStorageError } from "../../shared/definitions/storage-names.ts";
 import type { Write } from "../../shared/definitions/writes.ts";
+import type { JobsView } from "../core/model.ts";
 import type { RunningJobs } from "../core/ports.ts";
 import type { JobDefinition } from "../definitions/types.ts";
 import { mountsOfJob, writesOfJob } from "../definitions/volumes.ts";
 
+type Jobs = JobsView["jobs"];
 type Find = (id: string) => JobDefinition | undefined;
 
 export function withWriterCheck(
@@ -26,59 +28,76 @@ export function withWriterCheck(
   namespaces: () => Namespaces,
 ): RunningJobs | undefined {
   if (jobs === undefined) return undefined;
-  const find: Find = (id) => jobs.state().jobs.get(id)?.definition;
-  function errorOf(job: JobDefinition): string | undefined {
-    const stored = find(job.id);
-    const write = abandonedWriteOf(job);
-    if (write !== undefined && !(stored && abandonedWriteOf(stored)))
-      return refusalText(
-        `if an agent is unreachable, two tasks of job ${job.id}`,
-        write,
-        "Remove the unreachableStrategy",
-      );
-    const writer = writerOfJob(job, find);
-    const before = stored && writerOfJob(stored, find);
-    return (
-      writer && secondWriterError(writer, before, [...services.writers(), ...jobWriters(jobs)], namespaces())
-    );
-  }
-  function storageErrorOf({ id, run }: JobDefinition, stored?: JobDefinition): string | undefined {
-    const others = () => [...services.mounts(), ...jobMounts(jobs, id)];
-    return unlocatedStorageError(
-      `job ${id}`,
-      mountsOfJob(id, run),
-      stored ? mountsOfJob(id, stored.run) : [],
-      others,
-    );
-  }
   const refusal = (error: string) => err({ kind: "invalid", path: "/run/volumes", error } as const);
   return {
     ...jobs,
     async define(definition, mode) {
-      const error = storageErrorOf(definition, find(definition.id)) ?? errorOf(definition);
+      const all = jobs.state().jobs;
+      const error = volumeErrorOf(
+        definition,
+        all.get(definition.id)?.definition,
+        all,
+        services,
+        namespaces(),
+      );
       return error === undefined ? await jobs.define(definition, mode) : refusal(error);
     },
     async submit(submission) {
-      const error = storageErrorOf(submission.definition);
+      const error = storageErrorOf(submission.definition, undefined, jobs.state().jobs, services);
       return error === undefined ? await jobs.submit(submission) : refusal(error);
     },
   };
 }
 
-export function jobWorkloads(running: () => RunningJobs | undefined): OtherWorkloads {
-  return { writers: () => jobWriters(running()), mounts: () => jobMounts(running()) };
+export function volumeErrorOf(
+  job: JobDefinition,
+  stored: JobDefinition | undefined,
+  jobs: Jobs,
+  services: OtherWorkloads,
+  namespaces: Namespaces,
+): string | undefined {
+  const storageError = storageErrorOf(job, stored, jobs, services);
+  if (storageError !== undefined) return storageError;
+  const write = abandonedWriteOf(job);
+  if (write !== undefined && !(stored && abandonedWriteOf(stored)))
+    return refusalText(
+      `if an agent is unreachable, two tasks of job ${job.id}`,
+      write,
+      "Remove the unreachableStrategy",
+    );
+  const find: Find = (id) => jobs.get(id)?.definition;
+  const writer = writerOfJob(job, find);
+  const before = stored && writerOfJob(stored, find);
+  return (
+    writer && secondWriterError(writer, before, [...services.writers(), ...jobWriters(jobs)], namespaces)
+  );
 }
 
-function jobMounts(running: RunningJobs | undefined, exceptId?: string): readonly VolumeRequest[] {
-  return [...(running?.state().jobs.values() ?? [])].flatMap(({ definition: { id, run } }) =>
+function storageErrorOf(
+  { id, run }: JobDefinition,
+  stored: JobDefinition | undefined,
+  jobs: Jobs,
+  services: OtherWorkloads,
+): string | undefined {
+  const others = () => [...services.mounts(), ...jobMounts(jobs, id)];
+  const before = stored ? mountsOfJob(id, stored.run) : [];
+  return unlocatedStorageError(`job ${id}`, mountsOfJob(id, run), before, others);
+}
+
+export function jobWorkloads(running: () => RunningJobs | undefined): OtherWorkloads {
+  const jobs = (): Jobs => running()?.state().jobs ?? new Map();
+  return { writers: () => jobWriters(jobs()), mounts: () => jobMounts(jobs()) };
+}
+
+function jobMounts(jobs: Jobs, exceptId?: string): readonly VolumeRequest[] {
+  return [...jobs.values()].flatMap(({ definition: { id, run } }) =>
     id === exceptId ? [] : mountsOfJob(id, run),
   );
 }
 
-function jobWriters(running: RunningJobs | undefined): readonly Writer[] {
-  const jobs = running?.state().jobs;
-  const find: Find = (id) => jobs?.get(id)?.definition;
-  return [...(jobs?.values() ?? [])].flatMap(({ definition }) => writerOfJob(definition, find) ?? []);
+function jobWriters(jobs: Jobs): readonly Writer[] {
+  const find: Find = (id) => jobs.get(id)?.definition;
+  return [...jobs.values()].flatMap(({ definition }) => writerOfJob(definition, find) ?? []);
 }
 
 /** Undefined if only users start the job, or if it writes to nothing or declares the sharing. */

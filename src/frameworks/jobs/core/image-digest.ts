@@ -7,12 +7,12 @@ import { readLabel } from "../../../contract/labels.ts";
 import type { TaskStatus } from "../../../contract/types.ts";
 import { skipAt } from "../../../kernel/declarations/skips.ts";
 import { isTag } from "../../shared/tasks/image-pin.ts";
-import type { RunSpec } from "../definitions/types.ts";
+import type { JobDefinition, RunSpec } from "../definitions/types.ts";
 import type { Run, RunState } from "./model.ts";
 import { recordRunSkip } from "./skips.ts";
 import { jobOf, type Step, saveRun } from "./step.ts";
 
-function imageOf({ docker, ucr }: RunSpec): string | undefined {
+export function imageOf({ docker, ucr }: RunSpec): string | undefined {
   return docker?.image ?? ucr?.image.id;
 }
 
@@ -45,4 +45,11 @@ export function digestAfterRetry({ run, tasks }: RunState, work: RunSpec): Pick<
   const { imageDigest } = run;
   const keepsTask = tasks.values().some(({ phase }) => phase === "live" || phase === "succeeded");
   return imageDigest !== undefined && keepsTask && imageOf(work) === imageOf(run.work) ? { imageDigest } : {};
+}
+
+/** A run starts with the digest of its job's release, so that it has the same image as the release's services. */
+export function initialDigest({ pinnedImage, run }: JobDefinition): Pick<Run, "imageDigest"> {
+  return pinnedImage !== undefined && pinnedImage.name === imageOf(run)
+    ? { imageDigest: pinnedImage.digest }
+    : {};
 }

@@ -105,12 +105,15 @@ const COUNTS = [
 ] as const;
 
 /** A stored job that is above a limit can still be changed, as long as it does not grow. */
-export function validateDefinition(state: JobsView, definition: JobDefinition): JobRejection | null {
-  const stored = state.jobs.get(definition.id)?.definition;
+export function validateDefinition(
+  state: Pick<JobsView, "jobs">,
+  definition: JobDefinition,
+  stored = state.jobs.get(definition.id)?.definition ?? null,
+): JobRejection | null {
   for (const [path, what, limit, countOf] of COUNTS) {
     const count = countOf(definition);
     const [violation] = atMost(count, path, what, limit);
-    if (violation !== undefined && (stored === undefined || count > countOf(stored)))
+    if (violation !== undefined && (stored === null || count > countOf(stored)))
       return { kind: "invalid", ...violation };
   }
   const [violation] = validateLabels(definition.labels, "job", stored?.labels);
@@ -119,7 +122,10 @@ export function validateDefinition(state: JobsView, definition: JobDefinition): 
     : { kind: "invalid", ...violation };
 }
 
-function validateDependencies({ jobs }: JobsView, { id, dependencies }: JobDefinition): JobRejection | null {
+function validateDependencies(
+  { jobs }: Pick<JobsView, "jobs">,
+  { id, dependencies }: JobDefinition,
+): JobRejection | null {
   const parents = dependencies.map((dependency) => dependency.id);
   const unknown = parents.filter((parent) => parent !== id && !jobs.has(parent));
   if (unknown.length > 0) return { kind: "unknown-dependencies", ids: unknown };

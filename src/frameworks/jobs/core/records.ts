@@ -61,7 +61,7 @@ const job = record<StoredJob>(
     schedules: list(schedule),
     run: work,
   },
-  { description: string, ownDeadlines: strings },
+  { description: string, ownDeadlines: strings, pinnedImage: record({ name: string, digest: string }, {}) },
 );
 
 const pair = converted(

@@ -10,6 +10,7 @@ import { hasDisabledDependency } from "../definitions/dependencies.ts";
 import { withDefaultTimeLimit } from "../definitions/namespaces.ts";
 import type { RunParameters } from "../definitions/types.ts";
 import { surplusRuns } from "./history.ts";
+import { initialDigest } from "./image-digest.ts";
 import { launchDeadlineOf, NO_DEADLINE, setLaunchAlarm } from "./launch-deadline.ts";
 import { CLOCK_AHEAD_MS_MAX } from "./limits.ts";
 import type { Job, JobsState, JobsView, Run, RunCause, RunResult, RunState, Task } from "./model.ts";
@@ -57,6 +58,7 @@ export function createRun(step: Step, { definition, progress }: Job, request: Ru
     {
       id: step.ports.recordedRunId?.(definition.id, request.cause) ?? newRunId(step),
       ...next,
+      ...initialDigest(definition),
       createdAt: wallMs,
       ...(createdBy === undefined ? {} : { createdBy }),
       launchBy: launchDeadlineOf(definition, { createdAt: wallMs, cause: request.cause }),

@@ -46,7 +46,8 @@ export function declarationOf(entry: JobsStoreEntry): Declaration {
     entry.kind === "job" ? [entry.id, entry.value.run] : [entry.value.jobId, entry.value.work];
   const uploads = run.artifacts.flatMap(({ uri }) => uploadIdOf(uri) ?? []);
   const { isSubmission, end, imageDigest }: Partial<Run> = entry.kind === "run" ? entry.value : {};
-  const pinned = end?.outcome === "succeeded" ? undefined : imageDigest;
+  const ofJob = entry.kind === "job" ? entry.value.pinnedImage?.digest : undefined;
+  const pinned = end?.outcome === "succeeded" ? undefined : (imageDigest ?? ofJob);
   const images = digestsIn([run.docker?.image, run.ucr?.image.id, pinned, ...uploads]);
   return {
     paths: [pathOfJob(jobId)],

@@ -220,7 +220,7 @@ export const retrySchema = object<RetryRequest>({
 });
 
 export const scheduleSchema = schedule;
-export const jobSchema = object<JobDefinition>({
+export const jobSchema = object<Omit<JobDefinition, "pinnedImage">>({
   id: required(id),
   description: optional(text()),
   labels: withDefault(labels, {}),

@@ -14,6 +14,8 @@ export interface JobDefinition {
   readonly dependencies: readonly JobDependency[];
   readonly schedules: readonly Schedule[];
   readonly run: RunSpec;
+  /** Set by a release whose services have the same image. Clients cannot set it. */
+  readonly pinnedImage?: { readonly name: string; readonly digest: string };
 }
 
 export interface JobDependency {

@@ -1,4 +1,5 @@
 // ISO 8601 repeating intervals, such as `R5/2026-12-24T18:00:00Z/PT1H`: repetitions, start and period.
+import type { Schedule } from "../definitions/types.ts";
 import type { TimeZone } from "./time-zone.ts";
 
 export interface Interval {
@@ -112,4 +113,11 @@ function addCalendarPeriods(start: number, { months, days }: Period, times: numb
   if (months === 0) return start + days * times * DAY_MS;
   const first = Temporal.Instant.fromEpochMilliseconds(start).toZonedDateTimeISO("UTC");
   return first.add({ months: months * times, days: days * times }).epochMilliseconds;
+}
+
+/** An interval without a start time starts when its job is first defined. Applying the job again preserves that start. */
+export function withStartOf(stored: readonly Schedule[] | undefined, schedule: Schedule): Schedule {
+  const interval = stored?.find(({ id }) => id === schedule.id)?.interval;
+  const isSame = interval?.replace(/\/.*\//, "//") === schedule.interval;
+  return interval !== undefined && isSame ? { ...schedule, interval } : schedule;
 }

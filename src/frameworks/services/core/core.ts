@@ -15,6 +15,7 @@ import type { PathId } from "../../shared/definitions/types.ts";
 import type { MarathonEvent } from "../interfaces.ts";
 import type { Autoscaler, Instance, RunSpec, ServicesState, Skips } from "../model.ts";
 import type { Action } from "./actions.ts";
+import type { ReleaseProgress } from "./applications/model.ts";
 import { LAUNCH_CONFIRM_TIMEOUT_MS, OFFER_TIMEOUT_MS, REVIVE_INTERVAL_MS_MIN } from "./limits.ts";
 import { OfferTallies } from "./offers/offer-tally.ts";
 import { QueuedRoles } from "./offers/queued-roles.ts";
@@ -37,6 +38,7 @@ export interface Core {
     | "principal"
     | "checkReplacement"
     | "quarantine"
+    | "releases"
     | "diagnoseDeployment"
   >;
   restore?: Restore | undefined;
@@ -99,6 +101,7 @@ export interface Core {
   readonly progress: Map<string, DeploymentProgress>;
   /** The deployment that affects each run spec. There is at most one. */
   readonly deploymentOf: Map<PathId, string>;
+  readonly releases: ReleaseProgress;
   readonly servicePorts: ServicePorts;
   readonly offerTallies: OfferTallies;
   readonly offerControl: OfferControl;
@@ -216,6 +219,7 @@ export function newCore(random: Random, placement: Core["placement"]): Core {
     checks: new Map(),
     progress: new Map(),
     deploymentOf: new Map(),
+    releases: { awaitedBy: new Map(), pending: new Map(), commitAt: new Map() },
     servicePorts: new ServicePorts(),
     offerTallies: new OfferTallies(),
     offerControl: new OfferControl(["*"], {

@@ -173,3 +173,16 @@ export const DRAIN_WAIT_REPORTED_MS = 30_000;
 export const MEMBERS_MAX = 100;
 /** The masters refuse to set a volume aside while its task stops. */
 export const SET_ASIDE_RETRY_MS = 1_000;
+
+/** The releases that an application keeps. The versions of their services stay in the history. */
+export const RELEASES_MAX = 10;
+/** The applications whose parts were all deleted one by one. Beyond this, the oldest are forgotten. */
+export const EMPTY_APPLICATIONS_MAX = 100;
+/** The length of an application's path. */
+export const APPLICATION_ID_CHARACTERS_MAX = 255;
+/** The longest expiry of an application: a year. */
+export const EXPIRY_SECONDS_MAX = 31_536_000;
+/** How soon a release tries again to change its jobs or to delete its volumes. */
+export const COMMIT_RETRY_MS = 1_000;
+/** A version has kept crashing once its instances have crashed this often on average, without a recovery in between. */
+export const CRASHES_OF_BAD_VERSION = 2;

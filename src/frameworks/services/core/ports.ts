@@ -9,6 +9,7 @@ import type { PathId } from "../../shared/definitions/types.ts";
 import type { FindSecret, FindSecretVersion } from "../../shared/tasks/secrets.ts";
 import type { CheckReplacement, PlaceInstance, Services } from "../interfaces.ts";
 import type { Deployment, RunSpec, ServicesState } from "../model.ts";
+import type { ReleasePorts } from "./applications/model.ts";
 import type { Input } from "./inputs.ts";
 import type { StateEntry } from "./state/entries.ts";
 
@@ -26,6 +27,8 @@ export interface CorePorts extends RuntimePorts<StateEntry> {
   readonly checkReplacement?: CheckReplacement | undefined;
   /** Resolves when the masters keep the named volume under another name. */
   readonly setVolumeAside?: ((name: string) => Promise<void>) | undefined;
+  /** If absent, a release can have no jobs, and deletes no named volumes. */
+  readonly releases?: ReleasePorts | undefined;
   /** Says what a deployment that has timed out was waiting for. */
   readonly diagnoseDeployment?:
     | ((state: ServicesState, deployment: Deployment) => readonly string[])

@@ -29,6 +29,16 @@ import type { DesiredState, ServicesState } from "../model.ts";
 import type { Action } from "./actions.ts";
 import { adopt, classify } from "./adoption/adopt.ts";
 import { adjustToRestore } from "./adoption/restored-entries.ts";
+import {
+  amendRelease,
+  type Commit,
+  commit,
+  handleCommit,
+  type ReleaseAmendment,
+} from "./applications/commit.ts";
+import type { Release } from "./applications/model.ts";
+import { removableReleases } from "./applications/records.ts";
+import { startRelease } from "./applications/start-release.ts";
 import { autoscale } from "./autoscaling/autoscale.ts";
 import { type Core, guardSpec, instancesOf, newCore, snapshotOf } from "./core.ts";
 import { promote } from "./deployments/canaries.ts";
@@ -100,7 +110,10 @@ class CoreServices implements RunningServices {
           for (const action of actions) this.send(action);
         },
         check: () => checkInvariants(core),
-        history: (isCrowded, { wallMs }) => removableVersions(core, isCrowded, wallMs),
+        history: (isCrowded, { wallMs }) => [
+          ...removableReleases(core, isCrowded, wallMs),
+          ...removableVersions(core, isCrowded, wallMs),
+        ],
         nameOf: nameOfInput,
         batchEntriesMax: CHANGE_KEYS_MAX,
         batchesInputs: true,
@@ -125,7 +138,7 @@ class CoreServices implements RunningServices {
 
   async change<ChangeError>(
     change: (desired: DesiredState, version: string) => Result<DesiredState, ChangeError>,
-    options?: ChangeOptions,
+    options: ChangeOptions = {},
   ): Promise<Result<ChangeResult, ChangeError | DeploymentConflict>> {
     const audit = this.driver.currentRequest;
     if (this.driver.lacksRoom()) await this.driver.makeRoom();
@@ -139,7 +152,9 @@ class CoreServices implements RunningServices {
         // Comparing all definitions is slow, so it is done only while some store is full.
         if (this.driver.lacksRoom()) {
           const grown = pathsWithMoreWork(this.core, desired, outcome.value, options);
-          if (grown.length > 0) this.driver.checkRoom(grown.map(namespaceNameOf));
+          const { application, kind, jobs = [] } = options.release ?? {};
+          const paths = kind === "apply" && application && jobs.length > 0 ? [...grown, application] : grown;
+          if (paths.length > 0) this.driver.checkRoom(paths.map(namespaceNameOf));
         }
         return outcome.value;
       } catch (error) {
@@ -147,7 +162,13 @@ class CoreServices implements RunningServices {
         return undefined;
       }
     };
-    const changed = await this.driver.run((core) => changeDesiredState(core, next, options), { audit });
+    const changed = await this.driver.run(
+      (core) =>
+        options.release === undefined
+          ? changeDesiredState(core, next, options)
+          : startRelease(core, next, options.release, options),
+      { audit },
+    );
     // The masters refuse a secret without asking the frameworks for room.
     if (this.driver.lacksRoom()) await this.driver.makeRoom();
     if (!changed.ok) return changed;
@@ -162,6 +183,10 @@ class CoreServices implements RunningServices {
     options: KillOptions = {},
   ): Promise<Result<KillResult, DeploymentConflict>> {
     return this.driver.run((core) => killInstances(core, instanceIds, options));
+  }
+
+  amendRelease(release: Release, amendment: ReleaseAmendment): Promise<boolean> {
+    return this.driver.run((core) => amendRelease(core, release, amendment));
   }
 
   changeMember(request: MemberRequest): Promise<string | undefined> {
@@ -253,6 +278,7 @@ class CoreServices implements RunningServices {
   private send(action: Action): void {
     if (action.kind === "check-replacement") void this.requestVerdict(action.check).catch(() => undefined);
     else if (action.kind === "set-volumes-aside") void this.setAside(action).catch(() => undefined);
+    else if (action.kind === "commit-release") void this.commit(action).catch(() => undefined);
     else if (action.kind === "repairs-persisted") void this.handle(action).catch(() => undefined);
     else if (action.kind !== "event") this.ports.send(action);
     else for (const listener of this.listeners) listener(action.event);
@@ -262,6 +288,11 @@ class CoreServices implements RunningServices {
     const results = await Promise.allSettled(names.map((name) => this.ports.setVolumeAside?.(name)));
     const isDone = results.every(({ status }) => status === "fulfilled");
     await this.driver.run((core) => handleSetAside(core, instanceId, isDone));
+  }
+
+  private async commit(action: Commit): Promise<void> {
+    const result = await commit(this.ports.releases, action);
+    await this.driver.run((core) => handleCommit(core, action.release, result));
   }
 
   /** Rejects if the term has ended meanwhile. */

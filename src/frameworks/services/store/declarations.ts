@@ -1,9 +1,12 @@
 // What the masters need to know about the core's entries: whose they are, which tasks are not ready, and which images to keep.
 
+import { namespaceNameOf } from "../../../contract/auth/namespaces.ts";
 import { DECLARATION_ITEMS_MAX, digestsIn, withinLimits } from "../../../kernel/declarations/entry.ts";
 import { declareObject } from "../../../kernel/declarations/objects.ts";
 import { declareSecrets } from "../../../kernel/secret-versions.ts";
 import type { Declaration } from "../../sdk/index.ts";
+import type { Release } from "../core/applications/model.ts";
+import { pathsOf } from "../core/applications/parts.ts";
 import { hasVolumes } from "../core/instances/instances.ts";
 import { containerHasHealthCheck, imagesOf } from "../core/run-spec.ts";
 import type { StateEntry } from "../core/state/entries.ts";
@@ -15,6 +18,7 @@ export function declarationOf(entry: StateEntry): Declaration {
   if (entry.kind === "instance") return instanceDeclaration(entry.value, entry.spec);
   if (entry.kind === "expunged") return { paths: [entry.value.specId] };
   if (entry.kind === "deployment") return deploymentDeclaration(entry.value);
+  if (entry.kind === "release") return releaseDeclaration(entry.value);
   if (entry.kind === "wanted") return { paths: [entry.id], ...declareObject("service", entry.id) };
   if (entry.kind !== "spec") return { paths: [entry.id] };
   const images = pinnedImages(entry.value);
@@ -45,6 +49,16 @@ function instanceDeclaration(instance: Instance, spec: RunSpec | undefined): Dec
 function deploymentDeclaration({ steps }: Deployment): Declaration {
   const paths = [...new Set(steps.flat().map(({ specId }) => specId))];
   return paths.length === 0 || paths.length > DECLARATION_ITEMS_MAX ? {} : { paths };
+}
+
+/** The stored versions of its services keep their own images and secrets. */
+function releaseDeclaration(release: Release): Declaration {
+  const paths = pathsOf(release);
+  return {
+    ...(paths.length > 0 && paths.length <= DECLARATION_ITEMS_MAX && { paths }),
+    chargedTo: [namespaceNameOf(release.application)],
+    ...declareSecrets(release.jobs.map(({ secretVersions }) => secretVersions)),
+  };
 }
 
 function pinnedImages(spec: RunSpec): readonly string[] {

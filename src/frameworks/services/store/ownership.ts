@@ -16,10 +16,16 @@ function ownersOf({ key, value }: StoredText): readonly string[] {
   const [kind, id] = splitKey(key);
   if (kind === "claims") return [`/${id}`];
   if (kind === "spec") return /^(\/.+)@/.exec(id)?.slice(1) ?? [];
+  if (kind === "release") return [releasesOwnerOf(id.slice(0, id.lastIndexOf("@")))];
   if (kind === "deployment") return deployedBy(parseStored(value, inflate));
   if (id === "/" || typeOfKey(SERVICES_RECORDS, kind) === undefined) return [];
   const path = id.startsWith("/") ? id : pathInId("services", id);
   return path === undefined ? [] : [path];
+}
+
+/** No service has this path, so an unreadable release stops none. */
+export function releasesOwnerOf(application: string): string {
+  return `${application}/RELEASES`;
 }
 
 function deployedBy(deployment: unknown): readonly string[] {

@@ -3,6 +3,7 @@
 import { kill, skips } from "../../runtime/records/causes.ts";
 import { type RecordTypes, recordType } from "../../runtime/records/codec.ts";
 import {
+  anyObject,
   boolean,
   code,
   constant,
@@ -20,6 +21,7 @@ import {
 } from "../../runtime/records/schemas.ts";
 import type { PathId } from "../../shared/definitions/types.ts";
 import type { Place } from "../../shared/placement/place.ts";
+import type { JobPart, Release } from "../core/applications/model.ts";
 import { storedAppSchema } from "../definitions/schema/app.ts";
 import { autoscaling } from "../definitions/schema/common.ts";
 import { storedPodSchema } from "../definitions/schema/pod.ts";
@@ -75,6 +77,7 @@ const versionFields = {
   removedSince: string,
   wasHealthy: flag,
   isRolledBack: flag,
+  keptCrashing: flag,
   lastDeployment: record<DeploymentRecord>(
     { id: string, outcome: code() },
     { reason: string, nextVersion: string },
@@ -226,6 +229,34 @@ const deployment = record<StoredDeployment>(
   },
 );
 
+const release = record<Release>(
+  {
+    application: string,
+    number,
+    kind: constant("apply", "snapshot", "rollback", "removal"),
+    version: string,
+    services: stringMap,
+    before: versions,
+    jobs: list(
+      record<JobPart>(
+        { id: string, definition: anyObject, volumes: strings },
+        { secretVersions: dictionary(number), role: constant("created", "kept") },
+      ),
+    ),
+    removedJobs: strings,
+  },
+  {
+    restores: number,
+    createdBy: string,
+    deployment: record({ deploymentId: string, version: string }, {}),
+    isServed: flag,
+    outcome: code(),
+    reason: string,
+    expiry: record({ afterSeconds: number, at: number, sinceMs: number }, { skewMs: number }),
+    volumes: record({ names: strings }, { sinceMs: number }),
+  },
+);
+
 const autoscaler = record<Autoscaler>(
   {
     policy: autoscaling,
@@ -268,6 +299,7 @@ export const SERVICES_RECORDS: RecordTypes<{
   instance: Instance;
   expunged: Instance;
   deployment: StoredDeployment;
+  release: Release;
   autoscaler: Autoscaler;
   delay: Delay;
   failure: StoredFailure;
@@ -280,6 +312,7 @@ export const SERVICES_RECORDS: RecordTypes<{
   instance: recordType(instance),
   expunged: recordType(instance),
   deployment: recordType(deployment),
+  release: recordType(release),
   autoscaler: recordType(autoscaler),
   delay: recordType(record({ specVersion: string, ms: number, until: number }, { skewMs: number })),
   failure: recordType(failure),

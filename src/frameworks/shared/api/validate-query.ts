@@ -15,7 +15,8 @@ const BOOLEANS = [
   "volumes",
   "wipe",
 ];
-const DRY_RUN_ROUTES = /^POST \/v2\/rebalance$|^(PUT \/v2\/groups|POST \/v2\/definitions)/;
+const DRY_RUN_ROUTES =
+  /^POST \/v2\/(rebalance|releases)$|^(PUT \/v2\/groups|POST \/v2\/definitions|\w+ \/v2\/applications)/;
 
 /** Returns HTTP 400 if ignoring a parameter would change what the request does. */
 export function validateQuery(
@@ -37,7 +38,7 @@ export function validateQuery(
     if (name === "dryRun" && value === "true" && !DRY_RUN_ROUTES.test(`${method} ${path}`))
       return message(
         400,
-        "dryRun is only supported by PUT /v2/groups, POST /v2/definitions and POST /v2/rebalance",
+        "dryRun is only supported by PUT /v2/groups, POST /v2/definitions, POST /v2/rebalance, POST /v2/releases and /v2/applications",
       );
   }
   return undefined;

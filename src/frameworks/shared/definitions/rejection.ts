@@ -27,3 +27,12 @@ export function createRejection(
 ): Rejection {
   return { kind: "rejected", status, body: { message, ...(details === undefined ? {} : { details }) } };
 }
+
+/** Names the service or job that an error is about, in a request with several. A client shows only the details, if there are any. */
+export function rejectionOfPart(name: string, { status, body }: Rejection): Rejection {
+  const { details } = body;
+  const named = typeof details === "object" && {
+    details: details.map((each) => ({ ...each, path: each.path === "/" ? name : `${name}: ${each.path}` })),
+  };
+  return { kind: "rejected", status, body: { ...body, message: `${name}: ${body.message}`, ...named } };
+}

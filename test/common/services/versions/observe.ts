@@ -20,7 +20,7 @@ export const ROUTE_LABEL = "traefik.http.routers.main.rule";
 
 /** Each version has a host name of its own. */
 export function ruleOf(name: string, version: string): string {
-  return `Host(\`${version}.${name}.example\`)`;
+  return `Host(\`${version}.${name.replaceAll("/", "-")}.example\`)`;
 }
 
 export function commandOf(version: string): string {

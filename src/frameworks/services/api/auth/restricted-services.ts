@@ -11,6 +11,9 @@ import type { Rights } from "../../../shared/auth/rights.ts";
 import { parentsOf } from "../../../shared/definitions/paths.ts";
 import { createRejection, type Rejection } from "../../../shared/definitions/rejection.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
+import type { ReleaseAmendment } from "../../core/applications/commit.ts";
+import type { Release } from "../../core/applications/model.ts";
+import { pathsOf } from "../../core/applications/parts.ts";
 import { rollbackTargets } from "../../core/deployments/rollback-targets.ts";
 import { settingsOf } from "../../core/settings/settings.ts";
 import { changedIds } from "../../definitions/edits/overlay-map.ts";
@@ -36,7 +39,16 @@ import { visibleDesiredState, visibleState } from "./visible-state.ts";
 export interface HandlerServices
   extends Pick<
     Services,
-    "state" | "now" | "resetDelay" | "claims" | "checkReplacement" | "refreshAgents" | "rebalance"
+    | "state"
+    | "now"
+    | "resetDelay"
+    | "claims"
+    | "checkReplacement"
+    | "refreshAgents"
+    | "rebalance"
+    | "releases"
+    | "quarantine"
+    | "amendRelease"
   > {
   /** Includes what the client may not view, for conflict checks. A response must not reveal it. */
   unrestrictedState?(): ServicesState;
@@ -82,6 +94,14 @@ export class RestrictedServices implements HandlerServices {
     return this.#services.checkReplacement;
   }
 
+  get releases(): Services["releases"] {
+    return this.#services.releases;
+  }
+
+  get quarantine(): Services["quarantine"] {
+    return this.#services.quarantine;
+  }
+
   unrestrictedState(): ServicesState {
     return this.#services.state();
   }
@@ -122,7 +142,7 @@ export class RestrictedServices implements HandlerServices {
       const next = change(desired, version);
       if (!next.ok) return next;
       for (const id of new Set([...changedPaths(desired, next.value), ...restart])) affectedPaths.push(id);
-      if (restart.length === 0)
+      if (restart.length === 0 || options.release !== undefined)
         record.action = options.rollback ? "rolled back" : actionOf(desired, next.value);
       const isHidden = this.#rights.isMember && !affectedPaths.every(this.#rights.mayView);
       const forbidden = isHidden ? OUTSIDE_NAMESPACES : this.#checkChanges(affectedPaths);
@@ -150,6 +170,16 @@ export class RestrictedServices implements HandlerServices {
     if (rejection !== undefined) return err(rejection);
     return await this.#audited({ action: "killed instances of", about: affectedPaths }, () =>
       this.#services.kill(instanceIds, options),
+    );
+  }
+
+  async amendRelease(release: Release, amendment: ReleaseAmendment): Promise<boolean> {
+    const about = pathsOf(release);
+    if (this.#checkChanges(about) !== undefined) return false;
+    const action = amendment.kind === "renew" ? "renewed the expiry of" : "rolled back";
+    return (
+      (await this.#audited({ action, about }, () => this.#services.amendRelease?.(release, amendment))) ===
+      true
     );
   }
 
@@ -260,7 +290,7 @@ function actionOf(desired: DesiredState, next: DesiredState): string {
   return ids.length > 0 && ids.every((id) => !next.specs.has(id)) ? "deleted service" : "changed service";
 }
 
-function combinedRequirements(specs: readonly (RunSpec | undefined)[]): LaunchRequirements {
+export function combinedRequirements(specs: readonly (RunSpec | undefined)[]): LaunchRequirements {
   const all = specs.flatMap((spec) => (spec === undefined ? [] : [requirementsOfSpec(spec)]));
   return {
     users: all.flatMap(({ users }) => users),

@@ -28,6 +28,8 @@ export function visibleState(state: ServicesState, rights: Rights): ServicesStat
     instances: new VisibleMap(instances, (each) => (mayView(each.specId) ? each : undefined)),
     instancesOf: byPath(state.instancesOf),
     deployments: new VisibleMap(deployments, (each) => (each.after.keys().every(mayView) ? each : undefined)),
+    // Their handlers decide what a client sees of them.
+    applications: new Map(),
     delays: byPath(state.delays),
     lastFailures: byPath(state.lastFailures),
     offers: byPath(state.offers, (each) => (isMember ? withOwnOffers(each, rights) : each)),

@@ -12,15 +12,16 @@ import type { Edit } from "../../definitions/index.ts";
 import type { AppDefinition, PodDefinition } from "../../definitions/types.ts";
 import { addedClaims } from "../../discovery/claims.ts";
 import type { ChangeOptions, ChangeResult, DeploymentConflict } from "../../interfaces.ts";
-import type { DesiredState, ServicesState } from "../../model.ts";
-import type { ApiContext } from "../context.ts";
+import type { DesiredState, RunSpec, ServicesState } from "../../model.ts";
+import { combinedRequirements } from "../auth/restricted-services.ts";
+import { type ApiContext, currentTimestamp } from "../context.ts";
 import { changeErrorReply } from "../deployment-replies.ts";
 import { checkCanaries } from "../guards/canaries.ts";
 import { checkCounts } from "../guards/counts.ts";
 import { checkDefinitionSizes } from "../guards/definition-size.ts";
 import { withWarning } from "../guards/ignored-input.ts";
 import { checkMembers } from "../guards/members.ts";
-import { checkNamespaceRules } from "../guards/namespaces.ts";
+import { checkNamespaceRules, launchedBy } from "../guards/namespaces.ts";
 import { changeIfReplaceable } from "../guards/replacements.ts";
 import { checkRoutes } from "../guards/routes.ts";
 import { checkStorageNames } from "../guards/storage-names.ts";
@@ -99,8 +100,36 @@ async function changeWithClaims(
   return await changeWithClaims(context, change, options, needed).finally(() => claims.release(needed));
 }
 
-function firstDenial({ rights }: ApiContext, paths: readonly string[]): Rejection | undefined {
+export function firstDenial({ rights }: ApiContext, paths: readonly string[]): Rejection | undefined {
   return paths.map((path) => rights?.checkChange(path)).find((each) => each !== undefined);
+}
+
+/** For a dry run: what `applyEdit` would refuse, except for running deployments and replacements that cannot start. */
+export async function checkEdit(
+  context: ApiContext,
+  edit: Edit,
+  { restart = [] }: ChangeOptions,
+): Promise<Rejection | undefined> {
+  const { services, settings, otherWorkloads } = context;
+  const state = services.state();
+  const { desired } = state;
+  const edited = edit.change(desired, currentTimestamp(context));
+  const next = checkChange(desired, edited, state, settings, otherWorkloads);
+  if (!next.ok) return next.error;
+  const needed = addedClaims(desired, next.value);
+  return (
+    (await checkLaunches(context, launchedBy(desired, next.value, restart))) ??
+    (await rejectionOfClaims(context, needed, () => services.claims?.check(needed)))
+  );
+}
+
+export async function checkLaunches(
+  { rights }: ApiContext,
+  specs: readonly (RunSpec | undefined)[],
+): Promise<Rejection | undefined> {
+  const requirements = combinedRequirements(specs);
+  await rights?.loadUserVerdicts(requirements);
+  return rights?.checkLaunch(requirements);
 }
 
 const UNCLAIMED = createRejection(409, "The change needs claims");

@@ -23,11 +23,10 @@ import { addedClaims, servicePortsIn } from "../../discovery/claims.ts";
 import { labelWarnings } from "../../discovery/label-errors.ts";
 import type { RunSpec } from "../../model.ts";
 import { describeInstance } from "../../placement/demand.ts";
-import { requirementsOfSpec } from "../auth/launch-requirements.ts";
 import { type ApiContext, currentTimestamp } from "../context.ts";
 import { strictEdit } from "../guards/strict.ts";
 import { versionHistoryOf } from "../version-history.ts";
-import { applyEdit, checkChange, conflictOptions, rejectionOfClaims } from "./apply-edit.ts";
+import { applyEdit, checkChange, checkLaunches, conflictOptions, rejectionOfClaims } from "./apply-edit.ts";
 
 export function getServiceDefinition(context: ApiContext, request: ApiRequest): Reply {
   const id = idParam(request);
@@ -103,7 +102,7 @@ function invalid(details: readonly Detail[]): Result<never, Rejection> {
 }
 
 /** As in `tepui service apply`, a definition without an instance count keeps the current one. */
-function countFieldsOf(spec: RunSpec | undefined): object {
+export function countFieldsOf(spec: RunSpec | undefined): object {
   if (spec === undefined) return {};
   return spec.kind === "app"
     ? { instances: spec.definition.instances }
@@ -111,7 +110,7 @@ function countFieldsOf(spec: RunSpec | undefined): object {
 }
 
 async function dryRun(context: ApiContext, edit: Edit): Promise<Reply> {
-  const { services, settings, rights, otherWorkloads } = context;
+  const { services, settings, otherWorkloads } = context;
   const state = services.state();
   const { desired, deployments } = state;
   const [id = ROOT] = edit.ids;
@@ -126,11 +125,9 @@ async function dryRun(context: ApiContext, edit: Edit): Promise<Reply> {
   if (!next.ok) return json({ ...next.error.body, warnings }, next.error.status);
   const [before, after] = [desired.specs.get(id), next.value.specs.get(id)];
   if (after === undefined) return notFound(`Service '${id}' does not exist`);
-  const requirements = requirementsOfSpec(after);
-  await rights?.loadUserVerdicts(requirements);
   const needed = addedClaims(desired, next.value);
   const denial =
-    rights?.checkLaunch(requirements) ??
+    (await checkLaunches(context, [after])) ??
     (await rejectionOfClaims(context, needed, () => services.claims?.check(needed)));
   if (denial !== undefined) return errorReply(denial);
   return json({

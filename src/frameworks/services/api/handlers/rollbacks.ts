@@ -102,7 +102,7 @@ async function restore(
     putSpec(draft, restored(target, current));
     return finishDraft(draft, [id]);
   };
-  const options = { force, isScoped: true, rollback: id };
+  const options = { force, isScoped: true, rollback: [id] };
   return await applyEdit(context, ok({ ids: [id], ignoredFields: [], change }), options, (applied) =>
     rollbackReply(state, applied, new Map([[id, target]])),
   );

@@ -68,7 +68,7 @@ export function setLogLevel({ verbosity }: ProcessContext, request: ApiRequest):
 }
 
 /** Uses Marathon's format. The ZooKeeper fields are placeholders for clients that require them. */
-export function getInfo({ services, settings, serverInfo, rights }: ProcessContext): Reply {
+export async function getInfo({ services, settings, serverInfo, rights }: ProcessContext): Promise<Reply> {
   const [hostname = "", port = ""] = splitAddress(serverInfo.address);
   const frameworkId = services?.state().frameworkId;
   const { policies, ...networks } = settings.namespaces;
@@ -79,6 +79,7 @@ export function getInfo({ services, settings, serverInfo, rights }: ProcessConte
     buildref: `tepui-${serverInfo.version}`,
     elected: true,
     supportsStrict: true,
+    ...((await services?.releases?.isSupported()) && { supportsReleases: true }),
     leader: serverInfo.address,
     frameworkId,
     marathon_config: {

@@ -17,11 +17,16 @@ export function adjustToRestore(core: Core, entries: Iterable<StateEntry>): Iter
 
 /**
  * Later launches get task ids that nobody has seen. Timeouts start again, because their cause may have ended since the
- * backup: they would roll back a finished deployment, or give up an instance whose agent has returned.
+ * backup: they would roll back a finished deployment, remove a renewed preview, or give up an instance whose agent has returned.
  */
 function adjusted(core: Core, entry: StateEntry, idBase: number): StateEntry {
   if (entry.kind === "deployment" && entry.value !== undefined)
     return { ...entry, value: withSkew({ ...withoutPauses(entry.value), startedAt: core.wallMs }, core) };
+  if (entry.kind === "release" && entry.value?.expiry !== undefined) {
+    const { expiry } = entry.value;
+    const at = core.wallMs + expiry.afterSeconds * 1_000;
+    return { ...entry, value: { ...entry.value, expiry: withSkew({ ...expiry, at }, core) } };
+  }
   if (entry.kind === "autoscaler" && entry.value !== undefined)
     return { ...entry, value: { ...entry.value, lower: [] } };
   if (entry.kind !== "instance" || entry.value === undefined) return entry;

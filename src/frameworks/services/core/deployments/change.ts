@@ -104,11 +104,13 @@ export function changeDesiredState(
     const old = desired.specs.get(id);
     const next = spec && finalize(id, spec);
     if (spec && next && old && configVersionOf(next) !== configVersionOf(old)) {
-      if (options.rollback === id) markRolledBack(core, old, spec);
-      if (options.rollback === id || rollbackSource(core, spec, old)?.wasHealthy) rolledBack.add(id);
+      const isRollback = options.rollback?.includes(id) === true;
+      if (isRollback) markRolledBack(core, old, spec);
+      if (isRollback || rollbackSource(core, spec, old)?.wasHealthy) rolledBack.add(id);
       else if (stableVersion && options.pull !== true && isSameConfig(old, next))
         restartStable(core, id, stableVersion);
     }
+    if (old === undefined && options.rollback?.includes(id)) rolledBack.add(id);
     specs.set(id, next);
     updateServicePorts(core, old, next);
   }
@@ -166,7 +168,7 @@ function isHealthyVersion(core: Core, spec: RunSpec, old: RunSpec): boolean {
   );
 }
 
-function deleteVolumes(core: Core, specId: PathId): void {
+export function deleteVolumes(core: Core, specId: PathId): void {
   for (const instance of instancesOf(core, specId)) {
     if (hasVolumes(instance)) killInstance(core, instance, "Decommissioned", { cause: "deleted" });
   }
@@ -219,8 +221,14 @@ export function cancelDeployment(
   }
   if (targets.size === 0 && options.specId !== undefined) return undefined;
   if (targets.size === 0 && options.force) return { version: deployment.version, desired };
+  return rollBack(core, targets, failure);
+}
+
+/** @param targets stored versions, which keep their instances */
+export function rollBack(core: Core, targets: Specs, failure?: Failure): ChangeResult {
+  const desired = desiredStateOf(core);
   for (const [specId, target] of targets) {
-    const spec = deployment.after.get(specId);
+    const spec = desired.specs.get(specId);
     updateServicePorts(core, spec, target);
     if (spec === undefined || target === undefined) continue;
     const amend = ({ isRolledBack: _, ...each }: RunSpec) =>

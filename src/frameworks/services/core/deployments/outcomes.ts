@@ -63,18 +63,23 @@ function carriesOn(next: RunSpec, sent: RunSpec): boolean {
 export function failuresOf(state: FailureState, deployment: Deployment): ReadonlyMap<PathId, TaskFailure> {
   const failures = new Map<PathId, TaskFailure>();
   for (const { specId } of deployment.steps[deployment.step] ?? []) {
-    const spec = deployment.after.get(specId);
-    const failure = spec && streakFailureOf(state, spec);
-    if (spec === undefined || failure === undefined) continue;
-    const own = [...(state.instancesOf.get(specId) ?? [])]
-      .flatMap((id) => state.instances.get(id) ?? [])
-      .filter(({ specVersion, incarnation }) => specVersion >= configVersionOf(spec) && incarnation > 0);
-    const isLooping =
-      (failure.streak?.count ?? 0) >= FAILING_AFTER_EXITS * Math.max(1, own.length) &&
-      failure.at - deployment.startedAt >= FAILING_AFTER_MS;
-    if (isLooping || own.some(({ outcome }) => outcome === "failed")) failures.set(specId, failure);
+    const failure = failureOf(state, deployment, specId);
+    if (failure !== undefined) failures.set(specId, failure);
   }
   return failures;
+}
+
+export function failureOf(state: FailureState, deployment: Deployment, id: PathId): TaskFailure | undefined {
+  const spec = deployment.after.get(id);
+  const failure = spec && streakFailureOf(state, spec);
+  if (spec === undefined || failure === undefined) return undefined;
+  const own = [...(state.instancesOf.get(id) ?? [])]
+    .flatMap((each) => state.instances.get(each) ?? [])
+    .filter(({ specVersion, incarnation }) => specVersion >= configVersionOf(spec) && incarnation > 0);
+  const isLooping =
+    (failure.streak?.count ?? 0) >= FAILING_AFTER_EXITS * Math.max(1, own.length) &&
+    failure.at - deployment.startedAt >= FAILING_AFTER_MS;
+  return isLooping || own.some(({ outcome }) => outcome === "failed") ? failure : undefined;
 }
 
 const ENDINGS = {

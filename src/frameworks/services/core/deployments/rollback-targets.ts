@@ -27,7 +27,7 @@ type State = { readonly versions: History } & Pick<ServicesState, "desired">;
 type Targets = Map<PathId, RunSpec | undefined>;
 
 /**
- * The newest healthy version that runs something other than `current`, and that no rollback has left. Without a record of
+ * The newest healthy version that runs something other than `current`, and that is not rejected. Without a record of
  * health, as in the history of an older release, any version counts.
  * @param isRestartUndone an older version that runs the same counts too
  */
@@ -64,10 +64,13 @@ function hasSamePins(a: object | undefined, b: object | undefined): boolean {
   return a === undefined || b === undefined || isDeepEqual(a, b);
 }
 
-function isRejected(versions: History, spec: RunSpec): boolean {
-  return [...(versions.get(spec.definition.id)?.values() ?? [])].some(
-    (each) => each.isRolledBack === true && versionOf(each) >= versionOf(spec) && runsSame(each, spec),
-  );
+/** Whether the version, or a later one that runs the same, was rolled back or kept crashing. */
+export function isRejected(versions: History, spec: RunSpec): boolean {
+  const isAgainst = (each: RunSpec) =>
+    (each.isRolledBack === true && versionOf(each) >= versionOf(spec)) ||
+    (each.keptCrashing === true && configVersionOf(each) >= configVersionOf(spec));
+  const history = [...(versions.get(spec.definition.id)?.values() ?? [])];
+  return history.some((each) => isAgainst(each) && runsSame(each, spec));
 }
 
 /** What `target` runs, with the rollout labels of `current` and the count of `scaled`, as far as they suit it. */
@@ -144,9 +147,9 @@ export function rollbackTargets(
 }
 
 /** @param isByService as in Marathon, the rollback of a whole deployment also undoes a scaling and an earlier rollback */
-function targetsOf(
+export function targetsOf(
   { versions }: State,
-  { before, after, canaries }: Deployment,
+  { before, after, canaries }: Pick<Deployment, "before" | "after" | "canaries">,
   ids: readonly PathId[],
   isByService: boolean,
 ): Targets {

@@ -65,7 +65,7 @@ export function conflictOf(
       isFixed ||
       (isFinished && isDivisible(deployment, options)) ||
       ((hasCanaries || isBehindCanaries) && isSame && !restarted.has(id)) ||
-      (options.rollback === id && !updates(deployment, id));
+      (options.rollback?.includes(id) === true && !updates(deployment, id));
     if (!isFree && options.force !== true) locking.add(deployment.id);
   }
   return locking.size === 0 ? undefined : { kind: "locked", deploymentIds: [...locking] };

@@ -5,6 +5,7 @@ import type { KillReason } from "../../../../kernel/declarations/kill-cause.ts";
 import { partition } from "../../../../kernel/lists.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Instance, RunSpec } from "../../model.ts";
+import { followPart } from "../applications/progress.ts";
 import { type Core, emitEvent, guardSpec, instancesOf } from "../core.ts";
 import { stableVersionOf } from "../deployments/canaries.ts";
 import { completeAction, isAwaited, type Target, targetOf } from "../deployments/deployments.ts";
@@ -47,6 +48,7 @@ export function convergeAll(core: Core, mayWait: (specId: PathId) => boolean): v
     guardSpec(core, specId, () => {
       if (released === undefined) converge(core, specId);
       convergeRelease(core, released ?? specId);
+      followPart(core, specId);
     });
     deploymentIds.add(core.deploymentOf.get(specId));
   }

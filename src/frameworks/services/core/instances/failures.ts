@@ -4,9 +4,16 @@
 import { toSteady, withSkew } from "../../../runtime/steady-time.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Instance, RunSpec, ServicesState, TaskFailure } from "../../model.ts";
-import { type Core, instancesOf, persist, steadySince } from "../core.ts";
-import { FAILURE_HOSTS_MAX, STABLE_MS_MAX, STABLE_MS_MIN, STABLE_UPTIME_FACTOR } from "../limits.ts";
-import { configVersionOf } from "../run-spec.ts";
+import { type Core, instancesOf, persist, specOf, steadySince } from "../core.ts";
+import {
+  CRASHES_OF_BAD_VERSION,
+  FAILURE_HOSTS_MAX,
+  STABLE_MS_MAX,
+  STABLE_MS_MIN,
+  STABLE_UPTIME_FACTOR,
+} from "../limits.ts";
+import { configVersionOf, instanceCountOf } from "../run-spec.ts";
+import { markCrashing, markRecovered } from "../state/healthy-versions.ts";
 import { isReady } from "./instances.ts";
 
 export interface RecordedFailure extends TaskFailure {
@@ -71,6 +78,14 @@ export function recordFailure(
     core,
   );
   saveFailure(core, specId, TASK_CAUSED_STATES.has(termination.state) ? { ...failure, streak } : failure);
+  const spec = specOf(core, instance);
+  if (spec && isCrash(failure) && streak.count >= CRASHES_OF_BAD_VERSION * Math.max(1, instanceCountOf(spec)))
+    markCrashing(core, spec);
+}
+
+/** A task that could not start says little about its version: its registry may be down, or its namespace full. */
+function isCrash({ state, neverStarted }: RecordedFailure): boolean {
+  return (state === "TASK_FAILED" || state === "TASK_KILLED") && neverStarted !== true;
 }
 
 /** The latest failure, if it is one of this configuration's tasks, and no instance has recovered from it. */
@@ -101,8 +116,11 @@ export function recordRecovery(core: Core, specId: PathId): void {
         ? steadySince(instance)
         : core.nowMs;
   const stableAt = upSince + streak.stableAfterMs;
-  if (core.nowMs < stableAt) core.timers.add(stableAt, specId);
-  else saveFailure(core, specId, failure);
+  if (core.nowMs < stableAt) return void core.timers.add(stableAt, specId);
+  saveFailure(core, specId, failure);
+  // The instance that crashed may be gone, so only a ready one proves its version.
+  const ready = instancesOf(core, specId).filter((each) => isReady(core, each));
+  for (const spec of new Set(ready.flatMap((each) => specOf(core, each) ?? []))) markRecovered(core, spec);
 }
 
 function saveFailure(core: Core, specId: PathId, failure: RecordedFailure): void {

@@ -1,5 +1,6 @@
 // The persisted state of the services, as one entry per store key. The core orders entries so that every prefix of them
 // is a state that it can recover from.
+
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type {
   Autoscaler,
@@ -11,6 +12,7 @@ import type {
   Skips,
   TaskFailure,
 } from "../../model.ts";
+import type { Release } from "../applications/model.ts";
 
 /** An undefined `value` deletes the key. */
 export type StateEntry =
@@ -39,6 +41,8 @@ export type StateEntry =
   | { readonly kind: "expunged"; readonly id: string; readonly value: Instance | undefined }
   /** The run specs in `before` and `after` have their own `spec` entries, so only their versions need to be stored. */
   | { readonly kind: "deployment"; readonly id: string; readonly value: Deployment | undefined }
+  /** The id is `APPLICATION@NUMBER`. */
+  | { readonly kind: "release"; readonly id: string; readonly value: Release | undefined }
   | { readonly kind: "autoscaler"; readonly id: PathId; readonly value: Autoscaler | undefined }
   | { readonly kind: "skips"; readonly id: PathId; readonly value: Skips | undefined }
   | { readonly kind: "delay"; readonly id: PathId; readonly value: Delay | undefined }

@@ -17,18 +17,32 @@ export function hasBeenHealthy(core: Core, spec: RunSpec): boolean {
   return false;
 }
 
+/** A version may pass its checks before each crash, so its health alone does not make it a target for a rollback. */
+export function markCrashing(core: Core, spec: RunSpec): void {
+  if (spec.keptCrashing !== true) amendVersion(core, spec, (stored) => ({ ...stored, keptCrashing: true }));
+}
+
+export function markRecovered(core: Core, spec: RunSpec): void {
+  for (const each of [...(core.state.versions.get(spec.definition.id)?.values() ?? [])])
+    if (each.keptCrashing === true && configVersionOf(each) === configVersionOf(spec))
+      amendVersion(core, each, ({ keptCrashing: _, ...stored }) => stored);
+}
+
 export function markHealthy(core: Core, spec: RunSpec): void {
   amendVersion(core, spec, (stored) => ({ ...stored, wasHealthy: true }));
 }
 
 /**
- * The version that a cancelled deployment returns to: `previous`, unless its configuration was never healthy and an older one was.
+ * The version that a cancelled deployment returns to: `previous`, unless its configuration was never healthy or kept crashing, and an older one has worked.
  * Older releases recorded no health, so their versions roll back to `previous`.
  */
 export function rollbackTarget(versions: Pick<ServicesState["versions"], "get">, previous: RunSpec): RunSpec {
   if (instanceCountOf(previous) === 0) return previous;
-  const healthy = [...(versions.get(previous.definition.id)?.values() ?? [])]
+  const history = [...(versions.get(previous.definition.id)?.values() ?? [])];
+  const crashed = new Set(history.filter(({ keptCrashing }) => keptCrashing).map(configVersionOf));
+  const healthy = history
     .filter((each) => each.wasHealthy === true && versionOf(each) <= versionOf(previous))
+    .filter((each) => !crashed.has(configVersionOf(each)))
     .sort((a, b) => (versionOf(a) < versionOf(b) ? 1 : -1));
   const [newest] = healthy;
   if (newest === undefined || configVersionOf(newest) === configVersionOf(previous)) return previous;

@@ -21,9 +21,9 @@ export function withImagePolicy(core: Core, next: RunSpec, { requested, old, isP
   if (images.length === 0) return next;
   const isNew = old === undefined || imagesOf(old).length === 0;
   const rolledBack = rollbackSource(core, requested, old);
-  const previous = isNew
-    ? { hasImageDefaults: true as const }
-    : (rolledBack ?? stored(core, old))?.imagePolicy;
+  const source = rolledBack ?? (old && stored(core, old));
+  const isDefault = isNew && rolledBack?.imagePolicy === undefined;
+  const previous = isDefault ? { hasImageDefaults: true as const } : source?.imagePolicy;
   if (previous === undefined && !isPull) return next;
   if (old !== undefined && configVersionOf(old) === configVersionOf(next)) {
     return { ...next, imagePolicy: { ...stored(core, old)?.imagePolicy } };
@@ -55,8 +55,9 @@ export function rollbackSource(
   requested: RunSpec,
   old: RunSpec | undefined,
 ): RunSpec | undefined {
-  if (old === undefined || versionOf(requested) === versionOf(old)) return undefined;
   const named = stored(core, requested);
+  if (old === undefined) return named;
+  if (versionOf(requested) === versionOf(old)) return undefined;
   if (named !== undefined || requested.kind === "app" || isSameConfig(requested, old)) return named;
   const history = [...(core.state.versions.get(old.definition.id)?.values() ?? [])];
   return history.findLast((each) => isSameConfig(each, requested));

@@ -4,6 +4,8 @@ import { formatTimestamp, parseTimestamp } from "../../../../kernel/timestamps.t
 import { upgradeLoadedState } from "../../../../migrations/frameworks/services/core/loaded-state.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Deployment, RunSpec } from "../../model.ts";
+import { resumeReleases } from "../applications/progress.ts";
+import { setRelease } from "../applications/records.ts";
 import { syncAutoscalers } from "../autoscaling/records.ts";
 import { type Core, persist } from "../core.ts";
 import { resumeDeployment } from "../deployments/deployments.ts";
@@ -25,6 +27,7 @@ export function load(core: Core, entries: Iterable<StateEntry>): void {
     else if (entry.kind === "instance") core.state.putInstance(entry.value);
     else if (entry.kind === "expunged") indexExpunged(core, entry.value);
     else if (entry.kind === "deployment") deployments.push(entry.value);
+    else if (entry.kind === "release") setRelease(core, entry.value);
     else if (entry.kind === "delay") core.state.delays.set(entry.id, entry.value);
     else if (entry.kind === "autoscaler") core.autoscalers.set(entry.id, entry.value);
     else if (entry.kind === "skips") core.skips.set(entry.id, entry.value);
@@ -37,6 +40,7 @@ export function load(core: Core, entries: Iterable<StateEntry>): void {
   }
   loadVersions(core, specs, desiredVersions);
   resumeDeployments(core, deployments, desiredVersions);
+  resumeReleases(core);
   upgradeLoadedState(core);
   syncAutoscalers(core);
   for (const spec of core.state.specs.values()) {

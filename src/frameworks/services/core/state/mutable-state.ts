@@ -1,5 +1,6 @@
 // The mutable state behind `ServicesState` snapshots. Collections are copy-on-write, so a snapshot never changes and a
 // core step copies only the collections that it modifies.
+
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type {
   Delay,
@@ -11,6 +12,7 @@ import type {
   ServicesState,
   TaskFailure,
 } from "../../model.ts";
+import type { Release } from "../applications/model.ts";
 import { ShardedMap } from "./sharded-map.ts";
 
 export class MutableState {
@@ -21,6 +23,7 @@ export class MutableState {
   readonly instances = new ShardedMap<Instance>();
   readonly instancesOf = new CopyOnWriteMap<PathId, ReadonlySet<string>>();
   readonly deployments = new CopyOnWriteMap<string, Deployment>();
+  readonly applications = new CopyOnWriteMap<PathId, readonly Release[]>();
   readonly delays = new CopyOnWriteMap<PathId, Delay>();
   readonly lastFailures = new CopyOnWriteMap<PathId, TaskFailure>();
   readonly deferred = new CopyOnWriteMap<PathId, number>();
@@ -38,6 +41,7 @@ export class MutableState {
       instances: this.instances.snapshot(),
       instancesOf: this.instancesOf.snapshot(),
       deployments: this.deployments.snapshot(),
+      applications: this.applications.snapshot(),
       delays: this.delays.snapshot(),
       lastFailures: this.lastFailures.snapshot(),
       deferred: this.deferred.snapshot(),

@@ -7,6 +7,7 @@ import type { Removable } from "../../../runtime/driver.ts";
 import { type Namespaces, namespaceOf } from "../../../shared/definitions/namespaces.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { RunSpec } from "../../model.ts";
+import { releasedVersions } from "../applications/records.ts";
 import { type Core, instancesOf, persist } from "../core.ts";
 import { deploymentFor } from "../deployments/deployments.ts";
 import { previousVersion } from "../deployments/rollback-targets.ts";
@@ -115,7 +116,7 @@ function pruneOldestVersion(core: Core, id: PathId): void {
   if (oldest !== undefined) pruneVersion(core, id, oldest);
 }
 
-/** The versions that no instance, deployment or rollback needs, oldest first. */
+/** The versions that no instance, deployment, release or rollback needs, oldest first. */
 function dispensableVersions(core: Core, id: PathId): readonly string[] {
   const history = [...(core.state.versions.get(id)?.values() ?? [])];
   const current = core.state.specs.get(id);
@@ -132,6 +133,7 @@ function dispensableVersions(core: Core, id: PathId): readonly string[] {
     ...instances.map(({ specVersion }) => specVersion),
     deployment?.canaries?.[id]?.stableVersion,
     deployment?.releases?.[id],
+    ...releasedVersions(core, id),
   ]);
   return history.map(versionOf).filter((each) => !used.has(each));
 }
