@@ -245,6 +245,18 @@ export const SERVICES_DOCS: RouteDocs = {
   ),
   "GET /v2/ingress/sites": ok("List the hosts of the services and their problems", typed("SiteList")),
   "GET /v2/ingress/metrics": ok("Get the hosts' requests and certificates in Prometheus format", TEXT),
+  "GET /v2/ingress/access-log/{id}": ok(
+    "Read the requests that were routed to a service",
+    json(UNSPECIFIED),
+    {
+      description:
+        "The response has `entries`, a `cursor`, `hasMore`, and the `unreachable` agents of proxies.",
+      query: {
+        since: [STRING, "Omits the requests before this time, in milliseconds since the epoch."],
+        cursor: [STRING, "Continues after the response that had this cursor."],
+      },
+    },
+  ),
   "POST /v2/ingress/sync": ok(
     "Get the routes and certificates of a proxy of the HTTP ingress",
     json(UNSPECIFIED),

@@ -21,6 +21,7 @@ import { Clusters } from "../../frameworks/kubernetes/hosting/clusters.ts";
 import { withGateway } from "../../frameworks/kubernetes/hosting/gateway.ts";
 import {
   fetchAgents,
+  fetchPodSandboxes,
   fetchPrincipal,
   fetchTaskUsage,
   fetchWhy,
@@ -30,9 +31,11 @@ import {
 import { createProbe, followingElections } from "../../frameworks/runtime/probe.ts";
 import { FrameworkRuntime } from "../../frameworks/runtime/runtime.ts";
 import { Admission } from "../../frameworks/sdk/admission.ts";
+import { connectToAgents } from "../../frameworks/sdk/agent/index.ts";
 import { resolvePlatform } from "../../frameworks/sdk/default-platform.ts";
 import { Store } from "../../frameworks/sdk/index.ts";
 import { extendTasks } from "../../frameworks/sdk/time-limits.ts";
+import { mountAccessLogRoutes } from "../../frameworks/services/api/access-log-route.ts";
 import { createServicesApi, type ServicesApi } from "../../frameworks/services/api/server.ts";
 import { createProber } from "../../frameworks/services/checks/prober.ts";
 import type { DefinitionSettings } from "../../frameworks/services/definitions/index.ts";
@@ -181,6 +184,11 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     clock: nodeClock,
     logger,
   });
+  const accessLog = {
+    services: () => leadership.now().services,
+    sandboxes: (frameworkId: string) => fetchPodSandboxes(masters, platform, frameworkId),
+    agents: connectToAgents({ masters, platform }),
+  };
   const api: ServicesApi = createServicesApi({
     ingress,
     otherWorkloads: jobWorkloads(() => jobs?.core),
@@ -189,6 +197,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
       ...mountKubernetesRoutes(() => (kubernetes.isStarted ? kubernetes : undefined), nodeClock),
       ...mountDockerRoutes(docker?.api),
       ...mountMetricsRoutes(sources, nodeClock),
+      ...mountAccessLogRoutes(accessLog, nodeClock),
     ],
     namespaces,
     secretStore: store,

@@ -16,6 +16,7 @@ import { mountKubernetesRoutes } from "../../../src/frameworks/kubernetes/api/ro
 import type { KubernetesClusters } from "../../../src/frameworks/kubernetes/api/types.ts";
 import { parseCreateRequest } from "../../../src/frameworks/kubernetes/api/validate.ts";
 import { resolvePlatform } from "../../../src/frameworks/sdk/default-platform.ts";
+import { mountAccessLogRoutes } from "../../../src/frameworks/services/api/access-log-route.ts";
 import { createServicesApi } from "../../../src/frameworks/services/api/server.ts";
 import { defaultSettings } from "../../../src/frameworks/services/definitions/index.ts";
 import type { Deployment, Instance } from "../../../src/frameworks/services/model.ts";
@@ -149,6 +150,10 @@ export async function startServices(): Promise<Server> {
       ...mountJobRoutes(() => world.jobs),
       ...mountKubernetesRoutes(() => KUBERNETES, clock),
       ...mountDockerRoutes(docker),
+      ...mountAccessLogRoutes(
+        { services: () => leadership.now().services, sandboxes: async () => [], agents: undefined as never },
+        clock,
+      ),
       ...mountMetricsRoutes({ isLeader: () => true, workloads: () => ({}), agents: async () => [] }, clock),
     ],
   });
