@@ -11,6 +11,7 @@ import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { fetchCanaries } from "./canaries.ts";
 import { DeploymentFollower } from "./following/follower.ts";
 import type { SentChange } from "./following/outcomes.ts";
+import { awaitBackends } from "./hosts.ts";
 import { undefinedIfNotFound } from "./progress.ts";
 
 const MS_PER_SECOND = 1_000;
@@ -120,6 +121,7 @@ export async function finishDeployment(
   const canaries = await followDeployment(client, { ...deployed, service: id }, flags, endsAt);
   const isWaiting = canaries.length > 0 && (await fetchWaiting(client)).has(id);
   const isCanary = endsAt === undefined && canaries.some(({ service }) => service === id);
+  if (flags.detach !== true && canaries.length === 0) await awaitBackends(client, [id]);
   const lines = isWaiting ? [`${id} waits for the promotion`] : isCanary ? [] : [`${id} is ${done}`];
   reportDeployment(deployed, flags, lines, canaries);
 }
