@@ -141,7 +141,8 @@ export class ReadFilter {
       images: new Map([...state.images].filter(([owner]) => this.#canViewImages(state, owner))),
       stores: { ...state.stores, all, recent: new Map() },
     };
-    if (this.#canViewAllWorkloads) return withOrigin(visible, { state, canViewWork: () => true });
+    const origin = { state, canViewSecret: (path: string) => this.canViewSecret(path) };
+    if (this.#canViewAllWorkloads) return withOrigin(visible, { ...origin, canViewWork: () => true });
     const frameworks = this.#frameworks(state.frameworks);
     const agents = [...state.agents].map(([id, agent]) => {
       const isReadable = ([frameworkId]: readonly [Framework["id"], unknown]) => frameworks.has(frameworkId);
@@ -156,7 +157,7 @@ export class ReadFilter {
       ] as const;
     });
     const filtered = {
-      ...withOrigin(visible, { state, canViewWork: (work) => this.#canViewWork(state, work) }),
+      ...withOrigin(visible, { ...origin, canViewWork: (work) => this.#canViewWork(state, work) }),
       namedVolumes: this.#namedVolumes(state),
       conditions: withoutTaskNames(state.conditions),
       frameworks,
@@ -241,9 +242,12 @@ export class ReadFilter {
     return !authorize(this.#acls, this.#principal, "view_environment", { path }).isAllowed;
   }
 
-  /** A viewer of the cluster sees which secrets exist, and a viewer of a namespace does not. */
-  canListSecret(path: string): boolean {
-    return this.#principal?.role === "viewer" || !this.isRedacted(path);
+  /** The rule of `GET /v2/secrets`: a viewer of the cluster sees which secrets exist, and a viewer of a namespace does not. */
+  canViewSecret(path: string): boolean {
+    return (
+      this.#canView("view_services", { path }) &&
+      (this.#principal?.role === "viewer" || !this.isRedacted(path))
+    );
   }
 
   get canViewAllWorkloads(): boolean {

@@ -10,6 +10,7 @@ import type {
   VolumeBackupListing,
   VolumeBackupStatus,
 } from "../../../src/contract/backups/views.ts";
+import type { DestroyedVersions, SecretRollout, SecretView } from "../../../src/contract/calls/secrets.ts";
 import type { ReencryptionResult, StoreKeysView } from "../../../src/contract/calls/store-keys.ts";
 import type { UpgradeView } from "../../../src/contract/calls/upgrade.ts";
 import type { NetworkMembership } from "../../../src/contract/cluster-network.ts";
@@ -327,7 +328,9 @@ export interface Bodies {
   TargetGroupList: TargetGroup[];
   LabelErrorList: { errors: { id: string; label: string; message: string }[] };
   SecretValue: { value: string };
-  SecretVersion: { name: string; version: number };
+  SecretVersion: SecretView;
+  DestroyedVersions: DestroyedVersions;
+  SecretRollout: SecretRollout;
   SecretList: { secrets: Bodies["SecretVersion"][] };
   DockerCertificateRequest: {
     /** A certificate signing request in PEM format. */

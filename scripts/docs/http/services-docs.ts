@@ -274,14 +274,30 @@ export const SERVICES_DOCS: RouteDocs = {
   "GET /v2/discovery/errors": ok("List errors in Traefik and Prometheus labels", typed("LabelErrorList"), {
     query: { id: [STRING, "Lists only the errors of this app, such as `/shop/web`."] },
   }),
-  "GET /v2/secrets": ok("List secrets, without their values", typed("SecretList")),
+  "GET /v2/secrets": ok(
+    "List secrets with their versions and users, without their values",
+    typed("SecretList"),
+  ),
   "PUT /v2/secrets/{name}": ok("Set a secret", typed("SecretVersion"), {
     body: typed("SecretValue"),
     responses: {
       409: ["The masters rejected the secret, for example because they have no store key.", typed("Message")],
     },
   }),
-  "DELETE /v2/secrets/{name}": ok("Delete a secret", typed("SecretVersion")),
+  "DELETE /v2/secrets/{name}": ok("Delete a secret with all its values", typed("SecretVersion")),
+  "DELETE /v2/secret-versions/{name}": ok(
+    "Destroy the older values of a secret",
+    typed("DestroyedVersions"),
+    {
+      query: { version: [STRING, "Destroys only this version."] },
+      responses: { 409: ["The version is the current one.", typed("Message")] },
+    },
+  ),
+  "POST /v2/secret-rollouts/{name}": ok(
+    "Give a secret's current value to the services and jobs that have an older one",
+    typed("SecretRollout"),
+    { query: FORCE },
+  ),
   "GET /v2/kubernetes": ok("List Kubernetes clusters", typed("KubernetesList")),
   "POST /v2/kubernetes": {
     summary: "Create a Kubernetes cluster",

@@ -13,6 +13,7 @@ import {
 } from "../../../src/allocator/index.ts";
 import { assert } from "../../../src/kernel/assert.ts";
 import type { AgentId, FrameworkId, RoleName } from "../../../src/kernel/ids.ts";
+import { formatPin, pinOfKey } from "../../../src/kernel/secret-versions.ts";
 import { isRevocable } from "../../../src/placement/resources/revocable.ts";
 import { agentTotal, allocatableTotal } from "../../../src/state/agent-resources.ts";
 import { isRemote } from "../../../src/state/evolve/agents.ts";
@@ -169,6 +170,7 @@ function checkStores({ stores, frameworks, eventCount }: ClusterState): void {
     }
     assert(counted === characters, "a store's cached size is wrong", { id, counted, characters });
   }
+  checkSecretVersions(stores);
   let characters = 0;
   let before = 0;
   for (const change of stores.recent.values()) {
@@ -177,6 +179,19 @@ function checkStores({ stores, frameworks, eventCount }: ClusterState): void {
     characters += changeSize(change);
   }
   assert(characters === stores.recentCharacters, "the cached size of recent store changes is wrong");
+}
+
+function checkSecretVersions({ all }: ClusterState["stores"]): void {
+  for (const key of all.get(storeIdOf(SECRET_STORE))?.entries.keys() ?? []) {
+    const pin = pinOfKey(key);
+    if (pin === undefined) continue;
+    const isPinned = all
+      .values()
+      .some(({ entries }) =>
+        entries.values().some(({ declares }) => declares?.secrets?.includes(formatPin(pin))),
+      );
+    assert(isPinned, "a replaced value of a secret has outlived its pins", { key });
+  }
 }
 
 /** Checks that each machine is in exactly one window and that agents on down machines have no offers. */

@@ -53,7 +53,8 @@ const NAMESPACES_PATH = "/tepui/v1/namespaces";
 /** The REST API of services and jobs. All methods and subpaths are allowed. */
 const SERVICES_PATHS = [
   ...["/v2/apps", "/v2/pods", "/v2/groups", "/v2/definitions", "/v2/deployments", "/v2/queue", "/v2/tasks"],
-  ...["/v2/canaries", "/v2/outcomes", "/v2/rollbacks", "/v2/secrets", "/v1/jobs", "/v1/queue"],
+  ...["/v2/canaries", "/v2/outcomes", "/v2/rollbacks", "/v1/jobs", "/v1/queue"],
+  ...["/v2/secrets", "/v2/secret-versions", "/v2/secret-rollouts"],
 ];
 
 export interface ProxyRequest {

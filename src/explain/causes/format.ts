@@ -21,7 +21,7 @@ const KIND_NAMES = {
 } as const;
 
 export function describeDiagnosis(diagnosis: Diagnosis): DiagnosisReport {
-  const { kind, name, wanted, running, run, stopMessage, notSpread, idleGpus } = diagnosis;
+  const { kind, name, wanted, running, run, stopMessage, notSpread, idleGpus, olderSecrets } = diagnosis;
   const exit = formatExit(diagnosis);
   const causes = diagnosis.causes.map((cause) => {
     const { label, text } = describeCause(cause);
@@ -31,7 +31,9 @@ export function describeDiagnosis(diagnosis: Diagnosis): DiagnosisReport {
   const subject = run === undefined ? KIND_NAMES[kind] : `Run ${run.id} of`;
   // The diagnosis of a Kubernetes cluster has only skips.
   const verdict =
-    causes.length === 0 && kind !== "kubernetes" && (stopMessage ?? notSpread ?? idleGpus) === undefined
+    causes.length === 0 &&
+    kind !== "kubernetes" &&
+    (stopMessage ?? notSpread ?? idleGpus ?? olderSecrets) === undefined
       ? ", no problem found"
       : "";
   return {
@@ -69,6 +71,7 @@ export function reportLines({
   skips = [],
   notSpread,
   idleGpus,
+  olderSecrets = [],
 }: DiagnosisReport): readonly string[] {
   return [
     summary,
@@ -80,6 +83,7 @@ export function reportLines({
       ]),
     ...(notSpread === undefined ? [] : [`  not spread: ${notSpread}`]),
     ...(idleGpus === undefined ? [] : [`  idle GPUs: ${idleGpus}`]),
+    ...olderSecrets.map((line) => `  older secret: ${line}`),
     ...skips.map(({ text }) => `  ${text}`),
     ...autoscaling.map((line) => `  autoscaling: ${line}`),
     ...(canaries === undefined ? [] : canaryLines(canaries)),

@@ -32,6 +32,8 @@ export interface Diagnosis {
   readonly notSpread?: string;
   /** For a workload with a task that has left GPUs idle. It is no cause, because the task runs. */
   readonly idleGpus?: string;
+  /** One line for each secret whose pinned value is not the current one. It is no cause, because the workload runs. */
+  readonly olderSecrets?: readonly string[];
   /** What its scheduler and the master have recently decided not to do. Omitted if there is nothing. */
   readonly skips?: readonly DescribedSkip[];
 }

@@ -20,6 +20,7 @@ import { diagnoseService } from "../workloads/service.ts";
 import { mountedVolumes } from "./container-records.ts";
 import { createDiagnosisEnvironment } from "./environment.ts";
 import { withLostDisks } from "./lost-disks.ts";
+import { olderSecrets } from "./older-secrets.ts";
 import { oomDiagnoser } from "./oom-causes.ts";
 import { preemptionDiagnoser } from "./preemption-causes.ts";
 import { routeCauses } from "./route-causes.ts";
@@ -74,7 +75,11 @@ export function serviceDiagnoser(state: ClusterState, inflate: Inflate, wallMs?:
       instances: instances.get(id) ?? [],
       failure: records.failure,
     });
-    return describeDiagnosis({ ...withOomKills(withConflicts(withVolumes, id)), ...autoscaling });
+    return describeDiagnosis({
+      ...withOomKills(withConflicts(withVolumes, id)),
+      ...autoscaling,
+      ...olderSecrets(state, spec.secretVersions),
+    });
   };
   const awaitedBy = new Map<object, readonly string[]>();
   // The store does not record which services have completed the current step, so their diagnoses decide.
@@ -142,18 +147,20 @@ export function jobDiagnosis(
   const last = selected.toSorted((a, b) => (a.end?.at ?? 0) - (b.end?.at ?? 0)).at(-1);
   const isActive = ({ end }: Run) => end === undefined;
   const runs = withTasks(state, inflate, selected.filter(isActive));
+  const job = readRecord(state, "jobs", `job/${id}`, inflate);
   const found = diagnoseJob(
     id,
     runs,
     last,
     environment ?? createDiagnosisEnvironment(state, "jobs"),
     named.filter(isActive),
-    readRecord(state, "jobs", `job/${id}`, inflate)?.labels,
+    job?.labels,
   );
   const [ended] = last === undefined || runs.length > 0 ? [] : withTasks(state, inflate, [last]);
   const stopMessage = only?.end?.outcome === "stopped" ? runEndText(only) : undefined;
   const diagnosis = {
     ...found,
+    ...(isJob && olderSecrets(state, job?.run.secretVersions)),
     ...(ended && { exit: exitOfRun(ended.run, ended.tasks) }),
     ...(only && { run: { id: only.id, outcome: only.end?.outcome ?? null } }),
     ...(stopMessage !== undefined && { stopMessage }),

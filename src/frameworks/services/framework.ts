@@ -34,7 +34,7 @@ export interface ServicesFrameworkOptions extends Pick<CorePorts, "diagnoseDeplo
   readonly scheduler: Omit<SchedulerSettings, "name">;
   readonly logger: Logger;
   readonly place: PlaceInstance;
-  readonly secrets: Pick<SecretCache, "find" | "versionOf" | "ready">;
+  readonly secrets: Pick<SecretCache, "find" | "versionOf" | "ready"> & Partial<Pick<SecretCache, "watch">>;
   readonly namespaces: Pick<NamespaceCache, "ready" | "watch" | "current">;
   /** Sends one probe of a health or readiness check. */
   readonly probeTask: Prober;
@@ -99,6 +99,9 @@ export function servicesFramework(options: ServicesFrameworkOptions): BuiltInFra
         void services.handle({ kind: "namespaces", namespaces: next }).catch(() => undefined);
         void claims.sync();
       });
+      const pinStored = () => void services.handle({ kind: "secrets" }).catch(() => undefined);
+      const unwatchSecrets = secrets.watch?.(pinStored);
+      pinStored();
       const putAgents = (listed: readonly ListedAgent[]) =>
         services.handle({ kind: "agents", agents: knownAgentsOf(listed) });
       const refreshAgents = async () => await putAgents(await options.fetchAgents());
@@ -132,6 +135,7 @@ export function servicesFramework(options: ServicesFrameworkOptions): BuiltInFra
         budgets: () => services.budgets(),
         stop(cause) {
           unwatch();
+          unwatchSecrets?.();
           unlisten();
           claims.stop();
           unfollow();

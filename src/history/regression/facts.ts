@@ -3,6 +3,7 @@
 import { namespaceNameOf } from "../../access/namespaces.ts";
 import { type Inflate, readRecord } from "../../explain/stores/store-records.ts";
 import { instanceIdOf } from "../../frameworks/services/core/tasks/find-task.ts";
+import { pinnedVersion, type SecretVersions } from "../../kernel/secret-versions.ts";
 import { formatTimestamp } from "../../kernel/timestamps.ts";
 import type { ClusterState, Task } from "../../state/model.ts";
 import type { ReadFilter } from "../../state/read-filter.ts";
@@ -36,16 +37,21 @@ interface FactsQuery {
   readonly inflate: Inflate;
 }
 
+type Pinned = { readonly secretVersions?: SecretVersions };
+
 /** @param state filtered for the reader */
 export function readFacts(state: ClusterState, query: FactsQuery): Facts {
   const { workload, task, taskId, filter } = query;
   const whole = unfilteredState(state);
-  const definition = definitionOf(state, query);
+  const { secretVersions: pins, ...fields }: Pinned = definitionOf(state, query) ?? {};
+  const definition = Object.keys(fields).length === 0 ? undefined : fields;
   const others = new Map<string, Fact>();
   const [paths, versions] = [secretPathsOf(definition ?? {}), secretVersions(whole)];
   const visible = paths.filter((path) => canViewSecret(filter, path));
   for (const path of visible) {
-    const value = versions.has(path) ? `version ${versions.get(path)}` : "missing";
+    const value = versions.has(path)
+      ? `version ${pinnedVersion(pins, path.slice(1)) ?? versions.get(path)}`
+      : "missing";
     others.set(`secret ${path.slice(1)}`, { value, subject: `secret ${path}` });
   }
   for (const { id, name, hostname, sizeMb, createdAt, restore } of state.namedVolumes.values()) {
@@ -74,12 +80,19 @@ export function teamOf(name: string): string {
 function definitionOf(
   state: ClusterState,
   { workload: { type, name }, taskId, filter, inflate }: FactsQuery,
-) {
+): object | undefined {
   if (type === "job") return findRunOfTask(state, taskId, inflate)?.work;
   if (type === "service") {
     const version = findInstance(state, instanceIdOf(taskId) ?? "", inflate)?.specVersion;
     const spec = findVersion(state, `/${name}`, version, inflate);
-    return spec && { ...spec.definition, instances: undefined, scaling: undefined };
+    return (
+      spec && {
+        ...spec.definition,
+        secretVersions: spec.secretVersions,
+        instances: undefined,
+        scaling: undefined,
+      }
+    );
   }
   // The reader may view the container's task. Its record is not visible by path, so the fields are selected here.
   const stored = readRecord(unfilteredState(state), "docker", `container/${taskId.split(".")[0]}`, inflate);

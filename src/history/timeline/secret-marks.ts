@@ -2,6 +2,7 @@
 
 import type { Secrets } from "../../frameworks/shared/definitions/types.ts";
 import { SECRET_PREFIX, SERVICES_STORE, secretNameOf } from "../../frameworks/shared/tasks/secrets.ts";
+import { pinOfKey, secretVersionOf } from "../../kernel/secret-versions.ts";
 import { findBuiltInStore, isBuiltInPrincipal, isBuiltInStore } from "../../state/built-in/principal.ts";
 import type { EventOf } from "../../state/events.ts";
 import type { ClusterState } from "../../state/model.ts";
@@ -19,23 +20,40 @@ export function secretMarks(
   if (!isSecretStore(store) && store.name !== SERVICES_STORE) return [];
   const written = put.filter(({ key }) => isSecretKey(key)).map(({ key }) => pathOfKey(key));
   const paths = [...written, ...deleted.filter(isSecretKey).map(pathOfKey)];
-  if (paths.length === 0 || !(isSecretStore(store) || isBuiltInStore(state, store))) return [];
-  const [versions, users] = [secretVersions(state), secretUsers(state)];
-  return [...new Set(paths)].map((path) => ({
-    access: atPath("secret", path).access,
-    subject: { type: "secret", id: path, name: `Secret ${path.slice(1)}` },
-    kind: "order",
-    severity: "neutral",
-    action: !written.includes(path) ? "removed" : versions.has(path) ? "changed" : "created",
-    by: askedBy === undefined || isBuiltInPrincipal(state, askedBy) ? undefined : askedBy,
-    change: { kind: written.includes(path) ? "definition" : "deletion", fields: [] },
-    users: users.get(path) ?? [],
-  }));
+  const destroyed = deleted.flatMap((key) => pinOfKey(key) ?? []);
+  if (paths.length + destroyed.length === 0 || !(isSecretStore(store) || isBuiltInStore(state, store)))
+    return [];
+  const versions = secretVersions(state);
+  const users = secretUsers(state);
+  const markOf = (path: string) =>
+    ({
+      access: atPath("secret", path).access,
+      subject: { type: "secret", id: path, name: `Secret ${path.slice(1)}` },
+      kind: "order",
+      severity: "neutral",
+      by: askedBy === undefined || isBuiltInPrincipal(state, askedBy) ? undefined : askedBy,
+    }) as const;
+  const changes = [...new Set(paths)].map(
+    (path): MarkContent => ({
+      ...markOf(path),
+      action: !written.includes(path) ? "removed" : versions.has(path) ? "changed" : "created",
+      // The state is the one before the event.
+      ...(written.includes(path) && { detail: `version ${state.eventCount + 1}` }),
+      change: { kind: written.includes(path) ? "definition" : "deletion", fields: [] },
+      users: users.get(path) ?? [],
+    }),
+  );
+  return [
+    ...changes,
+    ...destroyed.map(({ name, version }) => ({
+      ...markOf(`/${name}`),
+      action: `version ${version} destroyed`,
+    })),
+  ];
 }
 
-/** The rule of `GET /v2/secrets`. */
 export function canViewSecret(filter: ReadFilter | null, path: string): boolean {
-  return filter === null || (filter.canViewMark(atPath("secret", path).access) && filter.canListSecret(path));
+  return filter?.canViewSecret(path) ?? true;
 }
 
 /** By path. Older log formats keep the secrets in the services' store. */
@@ -43,7 +61,9 @@ export function secretVersions(state: ClusterState): ReadonlyMap<string, number>
   const { entries = [] } =
     findStore(state.stores, SECRET_STORE) ?? findBuiltInStore(state, SERVICES_STORE) ?? {};
   return new Map(
-    [...entries].filter(([key]) => isSecretKey(key)).map(([key, { version }]) => [pathOfKey(key), version]),
+    [...entries]
+      .filter(([key]) => isSecretKey(key))
+      .map(([key, entry]) => [pathOfKey(key), secretVersionOf(entry)]),
   );
 }
 

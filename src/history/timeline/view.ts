@@ -160,7 +160,8 @@ export function markSelector(
 function withDetail(mark: Mark, filter: ReadFilter | null): Mark {
   const { restricted, users } = mark;
   const names = users && visibleNames(users, filter);
-  if (names?.length) return { ...mark, names, detail: `used by ${listNames(names)}` };
+  if (names?.length)
+    return { ...mark, names, detail: [mark.detail ?? [], `used by ${listNames(names)}`].flat().join(", ") };
   const isAllowed =
     restricted !== undefined && filter?.at(mark.wall).canViewMark(restricted.access) !== false;
   return isAllowed ? { ...mark, detail: restricted.detail } : mark;

@@ -38,9 +38,12 @@ export function jobMarks(change: StoreChange): readonly MarkContent[] {
   ];
 }
 
+/** Not every viewer of a job may know the versions of its secrets. */
 function jobOf(text: string | undefined): object | undefined {
   const job = tryDecode(JOBS_RECORDS.job, text);
-  return job && fromStoredJob(job);
+  if (job === undefined) return undefined;
+  const { secretVersions: _, ...run } = job.run;
+  return fromStoredJob({ ...job, run });
 }
 
 const CAUSES = { request: "", schedule: " on schedule", dependencies: " after its dependencies" } as const;

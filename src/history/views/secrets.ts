@@ -11,7 +11,9 @@ export async function secretsView(source: MarkSource) {
   const paths = [...secretVersions(state).keys()].filter((path) => canViewSecret(filter, path));
   const latest = new Map<string, Mark>();
   for await (const marks of marksBetween(source, { from: LOG_START, to: LOG_END }, "summary")) {
-    for (const mark of markSelector(filter)(marks.filter(({ subject }) => subject.type === "secret")))
+    for (const mark of markSelector(filter)(
+      marks.filter(({ subject, change }) => subject.type === "secret" && change !== undefined),
+    ))
       if (!latest.has(mark.subject.id)) latest.set(mark.subject.id, mark);
     if (paths.every((path) => latest.has(path))) break;
   }

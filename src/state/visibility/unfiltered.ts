@@ -13,6 +13,8 @@ export interface NamedWork {
 interface Origin {
   readonly state: ClusterState;
   readonly canViewWork: (work: NamedWork) => boolean;
+  /** Without it, the user may view none. */
+  readonly canViewSecret?: (path: string) => boolean;
 }
 
 /** A symbol, so that no serialization of a filtered state includes the whole one. */
@@ -31,4 +33,9 @@ export function unfilteredState(state: ClusterState): ClusterState {
 
 export function canViewWork(state: ClusterState, work: NamedWork): boolean {
   return (state as LinkedState)[ORIGIN]?.canViewWork(work) ?? true;
+}
+
+export function canViewSecret(state: ClusterState, path: string): boolean {
+  const origin = (state as LinkedState)[ORIGIN];
+  return origin === undefined || origin.canViewSecret?.(path) === true;
 }

@@ -1,5 +1,7 @@
 // The REST API of the services and the jobs, and a client that calls it without HTTP.
+
 import { mountJobRoutes } from "../../frameworks/jobs/api/routes.ts";
+import { jobSecrets } from "../../frameworks/jobs/api/secrets.ts";
 import { jobWorkloads, withWriterCheck } from "../../frameworks/jobs/api/writers.ts";
 import type { RunningJobs } from "../../frameworks/jobs/core/ports.ts";
 import { RequestError } from "../../frameworks/runtime/errors.ts";
@@ -26,7 +28,7 @@ export const DEFINITION_SETTINGS: DefinitionSettings = {
 interface LocalApiOptions
   extends Pick<
     ServicesApiOptions,
-    "namespaces" | "clock" | "logger" | "secretStore" | "ingress" | "peerGuard"
+    "namespaces" | "clock" | "logger" | "secretStore" | "awaitSecrets" | "ingress" | "peerGuard"
   > {
   services(): Services | undefined;
   jobs(): RunningJobs | undefined;
@@ -40,6 +42,7 @@ export function createLocalApi({ services, jobs, address, ...ports }: LocalApiOp
     ...ports,
     otherRoutes: mountJobRoutes(() => withWriterCheck(jobs(), api, namespaces)),
     otherWorkloads: jobWorkloads(jobs),
+    jobSecrets: jobSecrets(jobs),
     leadership: {
       now: () => ({ isLeader: true, services: services(), address: address?.() }),
       abdicate: () => undefined,

@@ -59,6 +59,7 @@ export class ServicesMachine extends Machine {
   /** Undefined while the process is down. */
   ports: ProcessPorts | undefined;
   swarm: SimulatedSwarm | undefined;
+  secrets: Partial<Pick<SecretCache, "reach" | "ready">> | undefined;
 
   /** @param partsOf called at each start of the process */
   constructor(
@@ -106,6 +107,7 @@ export class ServicesMachine extends Machine {
       probeTask = async () => ({ kind: "failed", error: "the simulation has no probes" }),
       fetchUsage = async () => ({}),
     }: ServicesParts = this.#partsOf(ports);
+    this.secrets = secrets;
     const { principal } = this.world.options;
     const scheduler = {
       masters,
@@ -169,6 +171,7 @@ export class ServicesMachine extends Machine {
     this.#jobs = undefined;
     this.ports = undefined;
     this.swarm = undefined;
+    this.secrets = undefined;
   }
 }
 

@@ -83,7 +83,7 @@ async function team(cluster: Cluster, name: string) {
   return { kim, lee, stage, drain };
 }
 
-test("a wrong secret, which takes effect at a drain", async (cluster) => {
+test("a wrong secret, which takes effect at a restart after a drain", async (cluster) => {
   const { kim, lee, stage, drain } = await team(cluster, "shop");
   await kim.run("secret set db-key", "hunter1");
   await kim.run("service apply -", WITH_SECRET);
@@ -92,14 +92,15 @@ test("a wrong secret, which takes effect at a drain", async (cluster) => {
   const { differences, others } = await stage(async () => {
     await kim.run("secret set db-key", "hunter2");
     host = await drain();
+    await kim.run("service restart web -d");
   });
   expect(differences).toEqual([
     expect.stringMatching(/^secret shop\/db-key: version \d+ → version \d+ \(changed by shop:kim\)$/),
   ]);
   expect(others).toContain(`${host}:1 drain started by admin`);
   for (const filter of ["shop/web", "--changes"])
-    expect(await lee.run(`events ${filter}`)).toContain(
-      "Secret shop/db-key changed by shop:kim (used by shop/web)",
+    expect(await lee.run(`events ${filter}`)).toMatch(
+      /Secret shop\/db-key changed by shop:kim \(version \d+, used by shop\/web\)/,
     );
   expect(await lee.run("events")).toMatch(/shop\/web crashed, \d+ times until .*EDIT: 1 → 2/s);
   expect(JSON.parse(await lee.get("/tepui/v1/history/secrets")).secrets).toEqual([

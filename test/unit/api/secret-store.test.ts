@@ -1,6 +1,8 @@
 // The secrets move from the services' store into the kernel's, and clients keep their address.
 
+import { inspect } from "node:util";
 import { expect, test } from "vitest";
+import { createPrincipal } from "../../../src/access/principal.ts";
 import { DEFAULT_WORKLOAD_POLICY } from "../../../src/access/workload-policy.ts";
 import { encryptedValues } from "../../../src/api/store-keys/encrypted-values.ts";
 import { authorizeSecrets } from "../../../src/api/task-secrets/authorization.ts";
@@ -177,4 +179,113 @@ test("a services process sets, lists, watches and deletes secrets with the reque
   await store.change({ delete: ["secret/a"] });
   expect((await watch.next()).value).toMatchObject({ deleted: ["secret/a"] });
   await watch.return();
+});
+
+/** Sets the secret `shop/token`. @returns its pin */
+function setToken(cluster: Cluster, value: string): string {
+  cluster.do(change({ put: [sealed("shop/token", value)] }));
+  return `shop/token@${cluster.state.eventCount}`;
+}
+
+function pin(key: string, secrets: readonly string[], store = SERVICES): ChangeStore {
+  return change({ store, put: [{ key, value: "{}", declares: { secrets } }] });
+}
+
+function withLease(): Cluster {
+  const cluster = upgraded(new Cluster());
+  cluster.do(change({ put: [LEASE] }));
+  cluster.do(createNamespace("shop", { policy: { ...DEFAULT_WORKLOAD_POLICY, max: { store: 1 } } }));
+  return cluster;
+}
+
+const valueAt = (cluster: Cluster, pinned: string, box = BOX) =>
+  resolve(cluster, `secret-version:${pinned}`, "shop:ci", box);
+const keysOf = (cluster: Cluster) => entriesOf(cluster, SECRET_STORE).map(({ key }) => key);
+
+test("a replaced value stays exactly while an entry of any store pins it", () => {
+  const cluster = withLease();
+  const other = { owner: "etl", name: "etl" };
+  const first = setToken(cluster, "first");
+  cluster.do(pin("a", [first]));
+  cluster.do(pin("b", [first], other));
+  setToken(cluster, "unpinned");
+  const third = setToken(cluster, "third");
+  expect(keysOf(cluster)).toEqual(["secret/shop/token", `secret-version/${first}`]);
+  expect([first, third].map((each) => valueAt(cluster, each))).toEqual(["first", "third"]);
+  expect(resolve(cluster, `marathon/secret-version/${first}`)).toBe("first");
+  expect(resolve(cluster, `marathon/secret-version/${first}`, "etl")).toContain("does not exist");
+  cluster.do(pin("a", [third]));
+  expect(valueAt(cluster, first)).toBe("first");
+  cluster.do({ kind: "remove-store", store: other });
+  expect(keysOf(cluster)).toEqual(["secret/shop/token"]);
+});
+
+test("pins outlast a restore and a rotation of the key, and no version is reused", () => {
+  const cluster = withLease();
+  const pins = ["first", "second"].map((value) => {
+    const pinned = setToken(cluster, value);
+    cluster.do(pin(value, [pinned]));
+    return pinned;
+  });
+  const restore = backUp(cluster);
+  const lost = setToken(cluster, "lost");
+  const restored = restore();
+  pins.push(setToken(restored, "third"));
+  expect(pins).not.toContain(lost);
+  const next = "another key of at least 32 characters";
+  for (const value of [...encryptedValues(restored.state)])
+    restored.do({ kind: "reencrypt-secret", secret: value.reencrypt(createSecretBox([next, KEY])) as never });
+  expect(pins.map((each) => valueAt(restored, each, createSecretBox([next])))).toEqual([
+    "first",
+    "second",
+    "third",
+  ]);
+});
+
+test.each([(pinned: string) => `secret-version/${pinned}`, () => "secret/shop/token"])(
+  "a deletion leaves no ciphertext of a pinned value in the state, and its pin gets the current value (%#)",
+  (keyOf) => {
+    const cluster = withLease();
+    const leaked = setToken(cluster, "leaked");
+    const [{ value: ciphertext = "" } = {}] = entriesOf(cluster, SECRET_STORE);
+    cluster.do(pin("a", [leaked]));
+    setToken(cluster, "second");
+    cluster.do(change({ deleted: [keyOf(leaked)] }));
+    expect(inspect(cluster.state, { depth: null })).not.toContain(ciphertext);
+    setToken(cluster, "third");
+    expect(valueAt(cluster, leaked)).toBe("third");
+    const forged = change({ put: [{ key: `secret-version/${leaked}`, value: "forged" }] });
+    expect(cluster.try(forged).decision).toMatchObject({ rejection: { code: "operation-invalid" } });
+  },
+);
+
+test("pinned values count toward their namespace's limit", () => {
+  const cluster = withLease();
+  const large = (letter: string) => letter.repeat(450_000);
+  cluster.do(pin("a", [setToken(cluster, large("a"))]));
+  cluster.do(pin("b", [setToken(cluster, large("b"))]));
+  const third = change({ put: [sealed("shop/token", large("c"))] });
+  expect(cluster.try(third).decision).toMatchObject({ rejection: { code: "store-full" } });
+  cluster.do(change({ deleted: ["b"] }));
+  cluster.do(third);
+});
+
+test("an old version needs the right to the secret, and a pin needs a finalized upgrade", () => {
+  const asked: unknown[] = [];
+  const client = {
+    principal: createPrincipal("etl", "operator"),
+    framework: frameworkSpec({ principal: "etl" }),
+  };
+  authorizeSecrets(
+    [{ reference: { name: "secret-version:shop/a@b@7" } }],
+    { ...client, state: withLease().state },
+    (all) => {
+      asked.push(all.at(-1));
+      return null;
+    },
+  );
+  expect(asked).toEqual([{ permission: "change_services", object: { path: "/shop/a@b" } }]);
+  expect(Cluster.inOldFormat(16).try(pin("a", ["shop/token@1"])).decision).toMatchObject({
+    kind: "rejected",
+  });
 });

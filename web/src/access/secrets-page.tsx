@@ -1,7 +1,16 @@
-// Lists, sets and deletes secrets. No API returns their values.
+// Lists, sets, rolls out and deletes secrets. No API returns their values.
 
 import { useMutation, useQuery } from "@tanstack/react-query";
 import { type FormEvent, useState } from "react";
+import {
+  DESTROYED_VALUES_REMAIN,
+  destroyedText,
+  nameOf,
+  namesOf,
+  setText,
+  usersText,
+} from "../../../src/contract/calls/secret-texts.ts";
+import type { DestroyedVersions, SecretRollout, SecretView } from "../../../src/contract/calls/secrets.ts";
 import { Action } from "../actions/action.tsx";
 import { useHistoryQuery } from "../api/history.ts";
 import { useIsAllowed, useIsMember } from "../api/identity.ts";
@@ -17,10 +26,9 @@ interface SecretHistory {
   readonly name: string;
   readonly setAt?: number | null;
   readonly setBy?: string | null;
-  readonly usedBy?: readonly string[];
 }
 
-type Secret = SecretHistory & { readonly version: number };
+type Secret = SecretHistory & SecretView;
 
 const PATH = "services/v2/secrets";
 const QUERY_KEY = ["secrets"];
@@ -29,6 +37,13 @@ const REFRESH_MS = 10_000;
 const COLUMNS: readonly Column<Secret>[] = [
   { field: "name", title: "Secret", width: 3, render: ({ name }) => name },
   { field: "version", title: "Version", isNumber: true, render: ({ version }) => version },
+  {
+    field: "oldVersions",
+    title: "Older versions",
+    width: 2,
+    isOptional: true,
+    render: ({ oldVersions }) => oldVersions?.join(", "),
+  },
   {
     field: "setAt",
     title: "Changed",
@@ -42,9 +57,9 @@ const COLUMNS: readonly Column<Secret>[] = [
     title: "Used by",
     width: 3,
     isOptional: true,
-    render: ({ usedBy = [] }) => <span title={usedBy.join(", ")}>{usedBy.join(", ")}</span>,
+    render: ({ usedBy = [] }) => <span title={usersText(usedBy)}>{usersText(usedBy)}</span>,
   },
-  { field: "", title: "Actions", render: ({ name }) => <DeleteSecret name={name} /> },
+  { field: "", title: "Actions", width: 3, render: (secret) => <SecretActions secret={secret} /> },
 ];
 
 export function SecretsPage() {
@@ -59,7 +74,7 @@ export function SecretsPage() {
   });
   const history = useHistoryQuery<{ secrets: readonly SecretHistory[] }>("secrets", {}, true).data;
   const byName = new Map(history?.secrets.map((each) => [each.name, each]));
-  const secrets = data?.secrets.map((each) => ({ ...byName.get(each.name), ...each }));
+  const secrets = data?.secrets.map((each) => ({ ...byName.get(each.name), usedBy: [], ...each }));
   return (
     <>
       {at !== "" && <p className="notice">Secrets are shown as they are now.</p>}
@@ -81,28 +96,74 @@ export function SecretsPage() {
   );
 }
 
-/** Sets a secret; without a value, deletes it. */
-async function changeSecret(name: string, value?: string): Promise<void> {
+async function send<Body>(
+  method: "PUT" | "POST" | "DELETE",
+  route: string,
+  name: string,
+  body?: object,
+): Promise<Body> {
   // As one segment, so that URL parsers do not resolve `..` in it.
-  const path = `${PATH}/${encodeURIComponent(`/${name}`)}`;
-  await (value === undefined ? proxyRequest(path, "DELETE") : proxyRequest(path, "PUT", { value }));
+  const response = await proxyRequest<Body>(
+    `services/v2/${route}/${encodeURIComponent(`/${name}`)}`,
+    method,
+    body,
+  );
   await queryClient.invalidateQueries({ queryKey: QUERY_KEY });
+  return response;
 }
 
-function DeleteSecret({ name }: { readonly name: string }) {
+async function rollOut(name: string): Promise<string> {
+  const { updated, refused } = await send<SecretRollout>("POST", "secret-rollouts", name);
+  const started = updated.length === 0 ? "" : `The rollout to ${namesOf(updated)} has started. `;
+  if (refused.length === 0) return started || "Nothing has an older value.";
+  throw new Error(
+    started + refused.map((each) => `${nameOf(each)} keeps its value: ${each.message}`).join("; "),
+  );
+}
+
+function SecretActions({ secret: { name, oldVersions = [], usedBy = [] } }: { readonly secret: Secret }) {
   // A member may change every secret that it sees.
   const permissions = useIsMember() ? [] : [["change", "service", `/${name}`]];
-  const run = () => changeSecret(name).then(() => "Deleted.");
+  const outdated = usedBy.filter(({ isOutdated }) => isOutdated);
+  const destroy = async () =>
+    destroyedText(await send<DestroyedVersions>("DELETE", "secret-versions", name)).join(" ");
   return (
-    <Action
-      title="Delete"
-      heading={`Delete the secret ${name}?`}
-      permissions={permissions}
-      isDangerous
-      run={run}
-    >
-      <p>Its value cannot be recovered. Running tasks keep it, and new tasks that use it fail.</p>
-    </Action>
+    <>
+      <Action
+        title="Roll out"
+        heading={`Roll out the secret ${name}?`}
+        permissions={permissions}
+        isAvailable={outdated.length > 0}
+        run={() => rollOut(name)}
+      >
+        <p>
+          The services restart with the current value, and the jobs use it from their next run:{" "}
+          {namesOf(outdated)}.
+        </p>
+      </Action>
+      <Action
+        title="Destroy older"
+        heading={`Destroy the older values of ${name}?`}
+        permissions={permissions}
+        isDangerous
+        isAvailable={oldVersions.length > 0}
+        run={destroy}
+      >
+        <p>
+          No rollback can restore them. Running tasks keep their value, and new tasks get the current one.
+        </p>
+        <p>{DESTROYED_VALUES_REMAIN}</p>
+      </Action>
+      <Action
+        title="Delete"
+        heading={`Delete the secret ${name}?`}
+        permissions={permissions}
+        isDangerous
+        run={() => send("DELETE", "secrets", name).then(() => "Deleted.")}
+      >
+        <p>Its values cannot be recovered. Running tasks keep theirs, and new tasks that use it fail.</p>
+      </Action>
+    </>
   );
 }
 
@@ -124,10 +185,12 @@ function SecretForm({ choices, existing }: SecretFormProps) {
   const { mutate, data, error, isPending } = useMutation({
     mutationFn: async (form: HTMLFormElement) => {
       const field = form.elements.namedItem("value") as HTMLTextAreaElement;
-      await changeSecret(name, field.value.replace(/\n$/, ""));
+      const secret = await send<SecretView>("PUT", "secrets", name, {
+        value: field.value.replace(/\n$/, ""),
+      });
       field.value = "";
       setTyped("");
-      return `Secret ${name} is set. Running tasks keep their value until they are restarted.`;
+      return setText(secret);
     },
   });
   const submit = (event: FormEvent<HTMLFormElement>): void => {

@@ -31,6 +31,7 @@ export interface Diagnosis {
   readonly autoscaling?: readonly string[];
   readonly notSpread?: string;
   readonly idleGpus?: string;
+  readonly olderSecrets?: readonly string[];
   readonly skips?: readonly { readonly text: string }[];
 }
 
@@ -49,6 +50,7 @@ export function DiagnosisNotices({ name }: { readonly name: string }) {
     skips,
     notSpread,
     idleGpus,
+    olderSecrets = [],
   } = data?.diagnoses.find((diagnosis) => diagnosis.kind === kind) ?? {};
   const failed = workload?.lastFailure ?? null;
   const explained = failed === null ? undefined : causes.find((cause) => isExplainedBy(cause, failed));
@@ -64,6 +66,9 @@ export function DiagnosisNotices({ name }: { readonly name: string }) {
       {idleGpus !== undefined && (
         <CauseNotices causes={[{ kind: "gpus-idle", label: "idle GPUs", text: idleGpus }]} />
       )}
+      <CauseNotices
+        causes={olderSecrets.map((text) => ({ kind: "older-secret", label: "older secret", text }))}
+      />
       <SkipNotices skips={skips} />
       {failed !== null && (
         <LastFailure

@@ -3,6 +3,8 @@
 import { isUtf8 } from "node:buffer";
 import { readFile } from "node:fs/promises";
 import { Command } from "commander";
+import { destroyedText, namesOf, setText, usersText } from "../../../contract/calls/secret-texts.ts";
+import type { DestroyedVersions, SecretView } from "../../../contract/calls/secrets.ts";
 import { absolutePath } from "../../../frameworks/shared/definitions/paths.ts";
 import { qualifyPath } from "../../../host/definitions/namespace-scope.ts";
 import { createServicesClient } from "../../client/services.ts";
@@ -10,32 +12,44 @@ import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/cli
 import { fetchNamespaces, isInScope, withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
-import { print, printJson } from "../../output/terminal.ts";
+import { print, printJson, printNotice } from "../../output/terminal.ts";
+import { type FollowFlags, followSettings } from "../service/follow-deployment.ts";
 import { addShow } from "../show.ts";
 import { readSecret } from "./secret-input.ts";
+import { rollOut, secretPath } from "./secret-rollout.ts";
 
-const PATH = "/v2/secrets";
 const settings = [...serviceSettings, jsonSetting];
 
-interface SecretView {
-  readonly name: string;
-  readonly version: number;
-}
+type SetFlags = FollowFlags & { readonly fromFile?: string; readonly restart?: boolean };
 
 export function secretCommand(): Command {
   const command = new Command("secret").description("set, list and remove the secrets of services and jobs");
   withSettings(command.command("set"), [
     { flags: "--from-file <path>", description: "read the value from this text file, unchanged" },
+    {
+      flags: "--restart",
+      description: "give the value to the services and jobs that use the secret, and wait for the outcome",
+    },
+    ...followSettings,
     ...settings,
   ])
     .description("set a secret from a prompt, standard input or a file")
     .argument("<name>", "a path such as shop/db-password")
     .allowExcessArguments()
     .action(set);
+  withSettings(command.command("rollout"), [...followSettings, ...settings])
+    .description("give a secret's current value to the services and jobs that have an older one")
+    .argument("<name>", "name of the secret")
+    .action((name: string, flags: FollowFlags) => rollOut(name, flags));
   withSettings(command.command("ls").description("list the names of secrets").action(list), settings);
   withSettings(showCommand(command), settings);
+  withSettings(command.command("destroy"), settings)
+    .description("destroy the older values of a secret, such as a leaked one")
+    .argument("<name>", "name of the secret")
+    .argument("[version]", "only this version")
+    .action(destroy);
   withSettings(command.command("rm"), settings)
-    .description("remove a secret")
+    .description("remove a secret with all its values")
     .argument("<name>", "name of the secret")
     .action(remove);
   for (const subcommand of command.commands) withNamespace(subcommand, qualifyPath);
@@ -45,36 +59,57 @@ export function secretCommand(): Command {
 function showCommand(group: Command): Command {
   return addShow(group, {
     noun: "secret",
-    description: "show a secret's version, but not its value",
+    description: "show a secret's versions and what uses them, but no value",
     argument: ["<name>", "name of the secret"],
     fetch: fetchSecrets,
     namesOf: ({ name }) => [absolutePath(name)],
     resolve: (name) => absolutePath(name),
+    fieldsOf: ({ name, version, oldVersions = [], usedBy }) => ({
+      name,
+      version,
+      ...(oldVersions.length > 0 && { oldVersions: oldVersions.join(", ") }),
+      ...(usedBy?.length && { usedBy: usersText(usedBy) }),
+    }),
   });
 }
 
-async function set(
-  name: string,
-  flags: ServiceFlags & { readonly fromFile?: string },
-  command: Command,
-): Promise<void> {
+async function set(name: string, flags: SetFlags, command: Command): Promise<void> {
   if (command.args.length > 1 || name.includes("="))
     command.error(
       "error: other users can see arguments: type the value at the prompt, pipe it in, or use --from-file",
     );
+  if (flags.restart !== true && (flags.detach ?? flags.rollbackAfter ?? flags.force) !== undefined)
+    command.error("error: --detach, --rollback-after and --force require --restart");
   const client = await createServicesClient(flags);
   const value =
     flags.fromFile === undefined
       ? await readSecret(`Value of ${name}: `)
       : await readTextFile(flags.fromFile);
-  const secret = await client.send<SecretView>("PUT", secretPath(name), { value });
-  if (flags.json === true) printJson(secret);
-  else print(`Secret ${secret.name} is set. Running tasks keep their value until they are restarted.`);
+  const secret = await client.send<SecretView>("PUT", secretPath("secrets", name), { value });
+  if (flags.restart === true) {
+    if (flags.json !== true) printNotice(setText({ ...secret, usedBy: [] }));
+    await rollOut(name, flags);
+  } else if (flags.json === true) printJson(secret);
+  else print([setText(secret), ...rolloutHint(secret)]);
+}
+
+function rolloutHint({ name, usedBy = [] }: SecretView): readonly string[] {
+  return usedBy.some(({ isOutdated }) => isOutdated)
+    ? [`To give them the current value, run: tepui secret rollout ${name}`]
+    : [];
+}
+
+async function destroy(name: string, version: string | undefined, flags: ServiceFlags): Promise<void> {
+  const client = await createServicesClient(flags);
+  const query = version === undefined ? "" : `?${new URLSearchParams({ version: version.trim() })}`;
+  const result = await client.send<DestroyedVersions>("DELETE", secretPath("secret-versions", name) + query);
+  if (flags.json === true) printJson(result);
+  else print([...destroyedText(result), ...rolloutHint(result)]);
 }
 
 async function fetchSecrets(flags: ServiceFlags): Promise<readonly SecretView[]> {
   const client = await createServicesClient(flags);
-  return (await client.get<{ readonly secrets: readonly SecretView[] }>(PATH)).secrets;
+  return (await client.get<{ readonly secrets: readonly SecretView[] }>("/v2/secrets")).secrets;
 }
 
 async function list(flags: ServiceFlags): Promise<void> {
@@ -84,8 +119,8 @@ async function list(flags: ServiceFlags): Promise<void> {
   else
     print(
       table(
-        ["NAME", "VERSION"],
-        secrets.map(({ name, version }) => [name, `${version}`]),
+        ["NAME", "VERSION", "USED BY"],
+        secrets.map(({ name, version, usedBy = [] }) => [name, `${version}`, usersText(usedBy)]),
       ),
     );
 }
@@ -102,9 +137,12 @@ async function describeEmptyList(flags: ServiceFlags): Promise<string> {
 
 async function remove(name: string, flags: ServiceFlags): Promise<void> {
   const client = await createServicesClient(flags);
-  const secret = await client.send<SecretView>("DELETE", secretPath(name));
+  const secret = await client.send<SecretView>("DELETE", secretPath("secrets", name));
   if (flags.json === true) printJson(secret);
-  else print(`Secret ${secret.name} is removed. New tasks that use it will fail.`);
+  else
+    print(
+      `Secret ${secret.name} is removed. New tasks ${secret.usedBy?.length ? `of ${namesOf(secret.usedBy)}` : "that use it"} will fail.`,
+    );
 }
 
 async function readTextFile(path: string): Promise<string> {
@@ -113,9 +151,4 @@ async function readTextFile(path: string): Promise<string> {
   if (!isUtf8(bytes))
     throw new Error(`${path} is not UTF-8 text: encode a binary secret first, for example with base64`);
   return bytes.toString("utf8");
-}
-
-/** Encodes the name as one path segment, so that URL parsers do not resolve `..` in it. */
-function secretPath(name: string): string {
-  return `${PATH}/${encodeURIComponent(`/${name.trim()}`)}`;
 }

@@ -7,6 +7,7 @@ import type { EnvVars } from "../../../frameworks/services/definitions/types.ts"
 import { isOwnTraefik } from "../../../frameworks/services/ingress/http/proxy-spec.ts";
 import { INGRESS_STOP_SECONDS } from "../../../frameworks/services/ingress/limits.ts";
 import type { Secrets } from "../../../frameworks/shared/definitions/types.ts";
+import { INGRESS_CA_SECRET } from "../../../frameworks/shared/tasks/secrets.ts";
 import { fetchCurrentDefinitions } from "../../../host/definitions/preview.ts";
 import { launcherCommand } from "../../../host/launcher.ts";
 import { trustFromEnvironment } from "../../../http/client.ts";
@@ -21,8 +22,6 @@ import { applyItems } from "../service/apply.ts";
 import type { FollowFlags } from "../service/follow-deployment.ts";
 
 const IDENTITY: Identity = { principal: "tepui-ingress", secret: "ingress/token" };
-/** A secret can be replaced without restarting the tasks. */
-const CA_SECRET = "ingress/ca";
 /** Holds the token's ID, so that a new token restarts the instances. */
 const TOKEN_LABEL = "TEPUI_INGRESS_TOKEN_ID";
 const TOKENS_PATH = "/tepui/v1/tokens";
@@ -85,7 +84,7 @@ export async function provideCredentials(
   const ca = trustFromEnvironment()?.ca;
   // Only an ingress that knows the masters can follow their CA.
   const isCaSecret = ca !== undefined && tokenId !== undefined && services === undefined;
-  if (isCaSecret) await client.send("PUT", `/v2/secrets/${CA_SECRET}`, { value: String(ca) });
+  if (isCaSecret) await client.send("PUT", `/v2/secrets/${INGRESS_CA_SECRET}`, { value: String(ca) });
   return {
     tokenId,
     args:
@@ -98,7 +97,7 @@ export async function provideCredentials(
     },
     secrets: {
       ...(tokenId !== undefined && { token: { source: identity.secret } }),
-      ...(isCaSecret && { ca: { source: CA_SECRET } }),
+      ...(isCaSecret && { ca: { source: INGRESS_CA_SECRET } }),
     },
     async revokeOthers() {
       for (const id of tokenId === undefined ? [] : await listTokens(identity, operator))
@@ -121,8 +120,8 @@ export async function listSecrets(client: ServicesClient): Promise<readonly stri
 /** Gives the CAs to the tasks of both ingresses that start from now on. Running ones get them from the masters. */
 export async function updateIngressCa(flags: ServiceFlags, ca: string): Promise<void> {
   const client = await createServicesClient(flags);
-  if ((await listSecrets(client)).includes(CA_SECRET))
-    await client.send("PUT", `/v2/secrets/${CA_SECRET}`, { value: ca });
+  if ((await listSecrets(client)).includes(INGRESS_CA_SECRET))
+    await client.send("PUT", `/v2/secrets/${INGRESS_CA_SECRET}`, { value: ca });
   for (const [id, spec] of (await fetchCurrentDefinitions(client)).desired.specs)
     if (isOwnTraefik(spec))
       printNotice(

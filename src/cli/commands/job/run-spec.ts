@@ -1,7 +1,6 @@
 // The flags that describe the tasks of a job or of a submission.
 
 import type { RunSpec } from "../../../frameworks/jobs/definitions/types.ts";
-import { qualifyPath } from "../../../host/definitions/namespace-scope.ts";
 import type { ServiceFlags } from "../../flags/client-settings.ts";
 import { containerSettings, validateContainerFlags } from "../../flags/container-flags.ts";
 import { toGpuConstraints } from "../../flags/gpu-flags.ts";
@@ -9,6 +8,7 @@ import { parseSeconds } from "../../flags/health-flags.ts";
 import { toPoolConstraints } from "../../flags/pool-flags.ts";
 import { parseNetwork } from "../../flags/port-flags.ts";
 import { prioritySetting } from "../../flags/priority-flags.ts";
+import { toEnvSecrets } from "../../flags/secret-flags.ts";
 import { type Setting, wholeNumber } from "../../flags/settings.ts";
 import {
   sizeSettings,
@@ -178,13 +178,5 @@ function toUnreachableStrategy({ unreachableTimeout: timeout }: RunSpecFlags): P
 }
 
 function withSecrets(run: Partial<RunSpec>, flags: RunSpecFlags): Partial<RunSpec> {
-  const { envSecret } = flags;
-  if (envSecret === undefined) return run;
-  const references = envSecret.map(([variable]) => [variable, { secret: variable }]);
-  const sources = envSecret.map(([variable, name]) => [variable, { source: qualifyPath(name, flags) }]);
-  return {
-    ...run,
-    env: { ...run.env, ...Object.fromEntries(references) },
-    secrets: Object.fromEntries(sources),
-  };
+  return { ...run, ...toEnvSecrets(run, flags) };
 }

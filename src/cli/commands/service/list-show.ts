@@ -257,7 +257,11 @@ async function causeLines(
     ];
   const isQuiet =
     diagnosis.causes.length === 0 &&
-    (diagnosis.canaries ?? diagnosis.autoscaling ?? diagnosis.skips ?? diagnosis.notSpread) === undefined;
+    (diagnosis.canaries ??
+      diagnosis.autoscaling ??
+      diagnosis.skips ??
+      diagnosis.notSpread ??
+      diagnosis.olderSecrets) === undefined;
   return isQuiet ? [] : ["", ...(await linesWithStderr(diagnosis, master))];
 }
 

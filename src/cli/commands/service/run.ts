@@ -29,6 +29,7 @@ import { withPositionalName } from "../../flags/namespace-scope.ts";
 import { toPoolConstraints } from "../../flags/pool-flags.ts";
 import { type PortFlags, portSettings } from "../../flags/port-flags.ts";
 import { minHealthySetting, prioritySetting } from "../../flags/priority-flags.ts";
+import { type SecretFlags, toEnvSecrets } from "../../flags/secret-flags.ts";
 import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
 import {
   sizeSettings,
@@ -37,6 +38,7 @@ import {
   toWorkloadFields,
   type WorkloadFlags,
 } from "../../flags/workload-flags.ts";
+import { secretSetting } from "../task/run-namespace.ts";
 import { applyItems } from "./apply.ts";
 import { type FollowFlags, followSettings } from "./follow-deployment.ts";
 import { networksOfRun } from "./network.ts";
@@ -120,6 +122,7 @@ const settings: readonly Setting[] = [
     description: "the instances can write to their volumes and host directories together with other tasks",
   },
   labelSetting,
+  secretSetting,
   dropVolumesSetting,
   { flags: "--dry-run", description: "show the changes without applying them" },
   ...followSettings,
@@ -137,7 +140,8 @@ interface RunFlags
     HealthFlags,
     AutoscalingFlags,
     HostFlags,
-    LabelFlags {
+    LabelFlags,
+    SecretFlags {
   readonly sharedVolumes?: boolean;
   readonly members?: boolean;
   readonly dropVolumes?: boolean;
@@ -218,7 +222,7 @@ export function toAppDefinition(
       ? hostFields(flags)
       : containerFields(flags, networks)),
   };
-  return withMinHealthy(app, minHealthy);
+  return withMinHealthy({ ...app, ...toEnvSecrets(app, flags) }, minHealthy);
 }
 
 function toLabels(flags: RunFlags): Partial<App> {

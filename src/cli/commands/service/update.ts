@@ -20,6 +20,7 @@ import { conflictQuery } from "../../../host/definitions/service-plan.ts";
 import type { DeploymentResult } from "../../../host/definitions/service-types.ts";
 import { GPU_TYPE_ATTRIBUTE } from "../../../kernel/agents/gpu-type.ts";
 import { POOL_ATTRIBUTE } from "../../../kernel/agents/pools.ts";
+import { isObject } from "../../../kernel/is-object.ts";
 import { RejectedError } from "../../client/http.ts";
 import { createServicesClient } from "../../client/services.ts";
 import { type AutoscalingFlags, autoscalingSettings, toAutoscaling } from "../../flags/autoscaling-flags.ts";
@@ -32,10 +33,12 @@ import { type HostFlags, hostOptions, withHostLabels } from "../../flags/host-fl
 import { addPair, type Pair, warnOfUnknownLabels } from "../../flags/label-flags.ts";
 import { poolSetting, toPoolConstraints } from "../../flags/pool-flags.ts";
 import { minHealthySetting, prioritySetting } from "../../flags/priority-flags.ts";
+import { type SecretFlags, toEnvSecrets } from "../../flags/secret-flags.ts";
 import { positiveNumber, wholeNumber, withSettings } from "../../flags/settings.ts";
 import { megabytes } from "../../flags/sizes.ts";
 import { toMounts } from "../../flags/workload-flags.ts";
 import { printNotice } from "../../output/terminal.ts";
+import { secretSetting } from "../task/run-namespace.ts";
 import { type CanaryFlags, withCanaryLabels } from "./canaries.ts";
 import { type FollowFlags, finishDeployment, followSettings } from "./follow-deployment.ts";
 import { awaitSites, hasNewRoutes } from "./hosts.ts";
@@ -44,7 +47,7 @@ import { checkServiceDrivers } from "./volumes.ts";
 
 const CANARIES_MAX = 1_000_000;
 
-interface UpdateFlags extends FollowFlags, AutoscalingFlags, GpuFlags, HostFlags, CanaryFlags {
+interface UpdateFlags extends FollowFlags, AutoscalingFlags, GpuFlags, HostFlags, CanaryFlags, SecretFlags {
   readonly pool?: string | false;
   readonly autoscaling?: boolean;
   readonly image?: string;
@@ -88,6 +91,10 @@ export function addUpdate(parent: Command): void {
     .option(prioritySetting.flags, prioritySetting.description, prioritySetting.parse)
     .option(minHealthySetting.flags, minHealthySetting.description, minHealthySetting.parse)
     .option("-e, --env <name=value>", "set an environment variable; can be repeated", addPair)
+    .option<unknown[]>(secretSetting.flags, secretSetting.description, (text, all = []) => [
+      ...all,
+      secretSetting.parse?.(text, undefined),
+    ])
     .option("--env-rm <name>", "remove an environment variable; can be repeated", addName)
     .option(
       configFileSetting.flags,
@@ -201,9 +208,26 @@ function changedFields(app: AppDefinition, argv: readonly string[], flags: Updat
     args: argv.length > 1 ? argv : undefined,
     container: withVolumes(app.id, container ?? app.container, flags) ?? container,
     configs: editByPath(app.configs, flags.configFile, flags.configFileRm, `${app.id} has no config file at`),
-    env: editMap(app.env, flags.env, flags.envRm, `${app.id} has no variable`),
+    ...withVariables(app, flags),
     labels: withCanaryLabels(labels ?? app.labels, flags) ?? labels,
   });
+}
+
+/** A secret that only a removed or replaced variable has used leaves the definition, so that it is no longer pinned. */
+function withVariables(app: AppDefinition, flags: UpdateFlags): Pick<App, "env" | "secrets"> {
+  // These variables get their secrets below.
+  const cleared = (flags.envSecret ?? []).map(([variable]): Pair => [variable, ""]);
+  const env = editMap(app.env, [...(flags.env ?? []), ...cleared], flags.envRm, `${app.id} has no variable`);
+  if (env === undefined) return {};
+  const { volumes = [], docker } = app.container ?? {};
+  const namesIn = (uses: readonly unknown[]) => uses.map((each) => isObject(each) && each.secret);
+  const before = namesIn(Object.values(app.env ?? {}));
+  const after = namesIn([...Object.values(env), ...volumes, docker?.pullConfig]);
+  const kept = Object.entries(app.secrets ?? {}).filter(
+    ([name]) => after.includes(name) || !before.includes(name),
+  );
+  const fields = { env, ...(app.secrets && { secrets: Object.fromEntries(kept) }) };
+  return { ...fields, ...toEnvSecrets(fields, flags) };
 }
 
 /** Undefined if the constraints stay. An app without GPUs has no type of GPU. */

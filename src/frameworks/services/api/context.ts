@@ -4,6 +4,7 @@ import type { Verbosity } from "../../../http/verbosity.ts";
 import type { Logger } from "../../../kernel/ports.ts";
 import type { KeyStore, PlatformClock } from "../../sdk/index.ts";
 import type { RequestCounter } from "../../shared/api/request-counter.ts";
+import type { JobSecrets } from "../../shared/api/secret-users.ts";
 import type { Rights } from "../../shared/auth/rights.ts";
 import type { OtherWorkloads } from "../../shared/definitions/one-writer.ts";
 import type { DefinitionSettings } from "../definitions/index.ts";
@@ -22,6 +23,9 @@ export interface ProcessContext {
   /** The client's rights, on routes that are authorized by path. */
   readonly rights?: Rights | undefined;
   readonly secretStore?: KeyStore | undefined;
+  /** Resolves to true when new versions of services and jobs get the secrets of this revision, or to false after a timeout. */
+  readonly awaitSecrets?: ((revision: number) => Promise<boolean>) | undefined;
+  readonly jobSecrets?: JobSecrets | undefined;
   readonly ingress?: IngressController | undefined;
   /** The workloads of other frameworks that write to volumes. */
   readonly otherWorkloads?: OtherWorkloads | undefined;

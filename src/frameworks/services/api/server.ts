@@ -33,6 +33,8 @@ export interface ServicesApiOptions
   readonly otherRoutes?: readonly MountedRoute[];
   /** The store behind /v2/secrets. */
   readonly secretStore?: KeyStore;
+  readonly awaitSecrets?: ProcessContext["awaitSecrets"];
+  readonly jobSecrets?: ProcessContext["jobSecrets"];
   readonly ingress?: ProcessContext["ingress"];
   readonly otherWorkloads?: ProcessContext["otherWorkloads"];
   readonly verbosity?: Verbosity;
@@ -118,6 +120,8 @@ function contextOf(
     clock,
     logger,
     secretStore,
+    awaitSecrets,
+    jobSecrets,
     ingress,
     otherWorkloads,
     verbosity = FIXED_VERBOSITY,
@@ -127,6 +131,8 @@ function contextOf(
   return {
     rights,
     secretStore,
+    awaitSecrets,
+    jobSecrets,
     ingress,
     otherWorkloads,
     settings: {

@@ -31,6 +31,8 @@ export type Input =
   /** The combined result of a task's readiness checks. */
   | { readonly kind: "readiness"; readonly taskId: string; readonly isReady: boolean }
   | { readonly kind: "namespaces"; readonly namespaces: Namespaces }
+  /** Secrets that services use may have got their first version. */
+  | { readonly kind: "secrets" }
   /** The IP addresses of agents, by id. */
   | { readonly kind: "agent-addresses"; readonly addresses: ReadonlyMap<string, string> }
   /** The agents that the masters can offer. */

@@ -22,6 +22,7 @@ import { reviveOrSuppress } from "./offers/revive.ts";
 import { handlePreemptionNotice, handleRescindedNotice } from "./preemption/notice.ts";
 import { forgetDeletedNamespaces } from "./state/deleted-namespaces.ts";
 import { confineRoles } from "./state/namespace-roles.ts";
+import { pinStoredVersions } from "./state/secret-versions.ts";
 import { pruneFormerSpecs } from "./state/versions.ts";
 import { instanceIdOf } from "./tasks/find-task.ts";
 import { handleHealthResult, handleReadinessResult } from "./tasks/health.ts";
@@ -86,6 +87,9 @@ export function handleInput(core: Core, input: Input): void {
       core.offerControl.onNamespaces(input.namespaces.policies);
       pruneFormerSpecs(core, input.namespaces);
       confineRoles(core, input.namespaces);
+      break;
+    case "secrets":
+      pinStoredVersions(core);
       break;
     case "agent-addresses":
       for (const [agentId, address] of input.addresses) updateAgentAddress(core, agentId, address);

@@ -29,6 +29,7 @@ export class SecretCache {
   readonly #options: SecretCacheOptions;
   readonly #entries = new Map<string, StoreEntry>();
   readonly #stopped = new AbortController();
+  readonly #listeners = new Set<() => void>();
   #revision = 0;
   /** False until the upgrade is finalized, because the masters would not keep a pinned value. */
   #hasVersions = false;
@@ -65,6 +66,12 @@ export class SecretCache {
     return this.#revision >= revision;
   }
 
+  /** Calls the listener whenever a secret may have got its first version. @returns a function that removes it */
+  watch(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+
   stop(): void {
     this.#stopped.abort();
     this.#onReady();
@@ -95,6 +102,7 @@ export class SecretCache {
       await this.#sleep(RETRY_MS);
     }
     onRead();
+    this.#notify();
   }
 
   #sleep(ms: number): Promise<void> {
@@ -105,8 +113,14 @@ export class SecretCache {
     if (event.kind === "listing") this.#entries.clear();
     const [put, deleted] = event.kind === "listing" ? [event.entries, []] : [event.put, event.deleted];
     for (const key of deleted) this.#entries.delete(secretNameOf(key.slice(SECRET_PREFIX.length)));
+    const known = this.#entries.size;
     for (const entry of put) this.#entries.set(secretNameOf(entry.key.slice(SECRET_PREFIX.length)), entry);
     this.#revision = event.revision;
     this.#onReady();
+    if (this.#entries.size > known) this.#notify();
+  }
+
+  #notify(): void {
+    if (this.#hasVersions) for (const listener of this.#listeners) listener();
   }
 }

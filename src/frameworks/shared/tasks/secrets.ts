@@ -7,6 +7,8 @@ import type { Secrets } from "../definitions/types.ts";
 /** The name of the services' store. The masters serve the cluster's secrets as its keys that start with SECRET_PREFIX. */
 export const SERVICES_STORE = "marathon";
 export const SECRET_PREFIX = "secret/";
+/** The CAs that the ingresses trust. A rotation of the CA replaces the value, and restarts nothing. */
+export const INGRESS_CA_SECRET = "ingress/ca";
 
 /** @param name the key in the definition's `secrets` */
 export type SecretOf = (name: string) => Secret;

@@ -1,11 +1,27 @@
 // /v2/secrets: sets, lists and removes the secrets that services and jobs use. A secret is authorized like the service path of
 // the same name. No route returns a value.
+import type { DestroyedVersions, SecretView } from "../../../../contract/calls/secrets.ts";
 import { chargeTo } from "../../../../kernel/declarations/entry.ts";
-import { FrameworkError, type KeyStore, type StoreChange, type StoreEntry } from "../../../sdk/index.ts";
+import {
+  pinOfKey,
+  SECRET_VERSION_KEY_PREFIX,
+  type SecretPin,
+  secretVersionOf,
+  versionKeyOf,
+} from "../../../../kernel/secret-versions.ts";
+import { CHANGE_KEYS_MAX } from "../../../runtime/limits.ts";
+import {
+  FrameworkError,
+  type KeyStore,
+  type StoreChange,
+  type StoreEntry,
+  type StoreRejection,
+} from "../../../sdk/index.ts";
 import { json, message, type Reply } from "../../../shared/api/reply.ts";
 import type { ApiRequest } from "../../../shared/api/request.ts";
 import { SECRET_PREFIX, secretNameOf } from "../../../shared/tasks/secrets.ts";
 import type { ProcessContext } from "../context.ts";
+import { type FindUsers, secretUsers } from "../secret-users.ts";
 
 const NAME_RULE =
   "A secret's name is a path such as shop/db-password, without whitespace, control characters, or '.' and '..' as segments";
@@ -13,13 +29,17 @@ const NAME_RULE =
 export function listSecrets(context: ProcessContext): Promise<Reply> {
   return withStore(context, async (store) => {
     const { entries, restore } = await store.list(SECRET_PREFIX);
+    const replaced = Map.groupBy(await listReplaced(store), ({ name }) => name);
+    const usersOf = secretUsers(context);
     const secrets = entries
-      .map((entry) => ({
-        name: nameOf(entry),
-        version: entry.version,
-        ...(entry.version === restore?.revision && { isRestored: true }),
-      }))
-      .filter(({ name }) => context.rights?.mayViewSecret(`/${name}`) ?? true);
+      .filter((entry) => context.rights?.mayViewSecret(`/${nameOf(entry)}`) ?? true)
+      .map(
+        (entry): SecretView => ({
+          ...viewOf(nameOf(entry), secretVersionOf(entry), usersOf),
+          ...(secretVersionOf(entry) === restore?.revision && { isRestored: true }),
+          oldVersions: (replaced.get(nameOf(entry)) ?? []).map(({ version }) => version),
+        }),
+      );
     return json({ secrets });
   });
 }
@@ -32,43 +52,101 @@ export async function putSecret(context: ProcessContext, request: ApiRequest): P
   if (value === null)
     return message(400, 'Expected a JSON body such as {"value": "text"}, with a value that is not empty');
   const key = SECRET_PREFIX + name;
-  return await withWritableSecret(context, name, (store, keys) =>
-    commit(
-      store,
-      {
-        put: { [key]: { value, secret: true, ...chargeTo(name.includes("/") ? name.split("/")[0] : "") } },
-        delete: keys.filter((each) => each !== key),
-        ...audited(context, "set secret", name),
-      },
-      name,
-    ),
-  );
+  return await withWritableSecret(context, name, async (store) => {
+    const stored = await store.get(key);
+    // A pipeline that sets its secrets in every run must not make their users outdated.
+    if (stored?.secret === true && stored.value === value)
+      return json({ ...viewOf(name, secretVersionOf(stored), secretUsers(context)), isUnchanged: true });
+    const changed = await store.change({
+      put: { [key]: { value, secret: true, ...chargeTo(name.includes("/") ? name.split("/")[0] : "") } },
+      delete: [keyWithSlash(name)],
+      ...audited(context, "set secret", name),
+    });
+    if (!changed.ok) return refusalReply(changed.error);
+    const { revision } = changed.value;
+    // A restart that follows the response must pin this version.
+    if (context.services !== undefined && (await context.awaitSecrets?.(revision)) === false)
+      return message(503, `Secret '${name}' is set, but the services have not received it yet`);
+    return json(viewOf(name, revision, secretUsers(context)));
+  });
 }
 
+/** The masters destroy its replaced values too. */
 export function deleteSecret(context: ProcessContext, request: ApiRequest): Promise<Reply> {
   const name = secretNameOf(request.params.name ?? "");
-  return withWritableSecret(context, name, async (store, keys) =>
-    keys.length === 0
-      ? message(404, `Secret '${name}' does not exist`)
-      : await commit(store, { delete: keys, ...audited(context, "removed secret", name) }, name),
-  );
+  return withWritableSecret(context, name, async (store) => {
+    if ((await findSecret(store, name)) === undefined) return secretNotFound(name);
+    const keys = [SECRET_PREFIX + name, keyWithSlash(name)];
+    const changed = await store.change({ delete: keys, ...audited(context, "removed secret", name) });
+    return changed.ok
+      ? json(viewOf(name, changed.value.revision, secretUsers(context)))
+      : refusalReply(changed.error);
+  });
 }
 
-/** @param action receives all keys that hold the secret, since `store put` may have written one with a leading slash */
-async function withWritableSecret(
+/** Destroys all replaced values of a secret, or the one that the query names. */
+export function destroyVersions(context: ProcessContext, { params, query }: ApiRequest): Promise<Reply> {
+  const name = secretNameOf(params.name ?? "");
+  const only = query.get("version");
+  return withWritableSecret(context, name, async (store) => {
+    const current = await findSecret(store, name);
+    if (current === undefined) return secretNotFound(name);
+    if (only === `${secretVersionOf(current)}`)
+      return message(
+        409,
+        `Version ${only} is the current value of '${name}'. Set a new value first, or remove the secret`,
+      );
+    const pins = (await listReplaced(store, `${name}@`)).filter(
+      (pin) => pin.name === name && (only === null || only === `${pin.version}`),
+    );
+    if (only !== null && pins.length === 0) return message(404, `Secret '${name}' has no version ${only}`);
+    for (let at = 0; at < pins.length; at += CHANGE_KEYS_MAX) {
+      const keys = pins.slice(at, at + CHANGE_KEYS_MAX).map(versionKeyOf);
+      const changed = await store.change({
+        delete: keys,
+        ...audited(context, "destroyed old values of secret", name),
+      });
+      if (!changed.ok) return refusalReply(changed.error);
+    }
+    const destroyed = pins.map(({ version }) => version);
+    return json({
+      ...viewOf(name, secretVersionOf(current), secretUsers(context)),
+      destroyed,
+    } satisfies DestroyedVersions);
+  });
+}
+
+export async function findSecret(store: KeyStore, name: string): Promise<StoreEntry | undefined> {
+  return (await store.get(SECRET_PREFIX + name)) ?? (await store.get(keyWithSlash(name)));
+}
+
+/** `store put` may have written the name with a leading slash. */
+function keyWithSlash(name: string): string {
+  return `${SECRET_PREFIX}/${name}`;
+}
+
+/** Oldest first. */
+async function listReplaced(store: KeyStore, prefix = ""): Promise<readonly SecretPin[]> {
+  const { entries } = await store.list(SECRET_VERSION_KEY_PREFIX + prefix);
+  return entries.flatMap(({ key }) => pinOfKey(key) ?? []).sort((a, b) => a.version - b.version);
+}
+
+function viewOf(name: string, version: number, usersOf: FindUsers | undefined): SecretView {
+  return { name, version, ...(usersOf && { usedBy: usersOf(name, version) }) };
+}
+
+export function secretNotFound(name: string): Reply {
+  return message(404, `Secret '${name}' does not exist`);
+}
+
+export async function withWritableSecret(
   context: ProcessContext,
   name: string,
-  action: (store: KeyStore, keys: readonly string[]) => Promise<Reply>,
+  action: (store: KeyStore) => Promise<Reply>,
 ): Promise<Reply> {
-  if (context.rights?.mayChange(`/${name}`) === false)
-    return message(403, `Permission denied (change_services /${name})`);
-  return await withStore(context, async (store) => {
-    const { entries } = await store.list(SECRET_PREFIX);
-    return await action(
-      store,
-      entries.filter((entry) => nameOf(entry) === name).map(({ key }) => key),
-    );
-  });
+  return context.rights?.mayChange(`/${name}`) === false
+    ? message(403, `Permission denied (change_services /${name})`)
+    : await withStore(context, action);
 }
 
 function audited({ rights }: ProcessContext, action: string, name: string): Pick<StoreChange, "onBehalfOf"> {
@@ -76,12 +154,8 @@ function audited({ rights }: ProcessContext, action: string, name: string): Pick
   return principal === null ? {} : { onBehalfOf: [{ principal, action, about: [`/${name}`] }] };
 }
 
-async function commit(store: KeyStore, storeChange: StoreChange, name: string): Promise<Reply> {
-  const result = await store.change(storeChange);
-  if (result.ok) return json({ name, version: result.value.revision });
-  return result.error.kind === "too-large"
-    ? message(413, result.error.message)
-    : message(409, "The secret has changed");
+function refusalReply(error: StoreRejection): Reply {
+  return error.kind === "too-large" ? message(413, error.message) : message(409, "The secret has changed");
 }
 
 /** Forwards errors from the masters, such as a missing store encryption key, to the client. */

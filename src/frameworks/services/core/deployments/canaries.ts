@@ -11,6 +11,7 @@ import { lastHealthyVersion } from "../instances/repairs.ts";
 import { servingPredecessorOf } from "../instances/serving.ts";
 import { PROMOTION_AFTER_FAILOVER_MS_MIN } from "../limits.ts";
 import { configVersionOf, imagesOf, instanceCountOf, isSameConfig, versionOf } from "../run-spec.ts";
+import { pinnableSecretsOf } from "../state/secret-versions.ts";
 import { storeVersion, withVersion } from "../state/versions.ts";
 import { deploymentFor, putDeployment, targetOf } from "./deployments.ts";
 
@@ -52,7 +53,7 @@ export function restartStable(core: Core, specId: PathId, version: string): void
   storeVersion(core, specId, {
     ...restarted,
     ...(imagePolicy && { imagePolicy }),
-    ...pinSecrets(stable.definition.secrets, core.placement.secretVersion),
+    ...pinSecrets(pinnableSecretsOf(stable), core.placement.secretVersion),
     ...(createdBy && { createdBy }),
   });
   putCanaries(core, specId, { ...canariesOf(core, specId), stableVersion: version });

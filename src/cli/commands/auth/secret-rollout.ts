@@ -1,0 +1,43 @@
+// `tepui secret rollout` and `secret set --restart`: starts the rollout of a secret, and follows it.
+
+import { nameOf, namesOf } from "../../../contract/calls/secret-texts.ts";
+import type { SecretRollout } from "../../../contract/calls/secrets.ts";
+import { canaryLines } from "../../../frameworks/services/canary-status.ts";
+import { conflictQuery } from "../../../host/definitions/service-plan.ts";
+import { createServicesClient } from "../../client/services.ts";
+import { print, printJson } from "../../output/terminal.ts";
+import { type FollowFlags, followDeployment } from "../service/follow-deployment.ts";
+
+export async function rollOut(name: string, flags: FollowFlags): Promise<void> {
+  const client = await createServicesClient(flags);
+  const rollout = await client.send<SecretRollout>(
+    "POST",
+    `${secretPath("secret-rollouts", name)}?${conflictQuery(flags)}`,
+  );
+  const { deployment, refused } = rollout;
+  const canaries = deployment === undefined ? [] : await followDeployment(client, deployment, flags);
+  if (flags.json === true) printJson(rollout);
+  else
+    print([
+      ...resultLines(rollout, flags.detach === true || canaries.length > 0),
+      ...canaries.flatMap(canaryLines),
+    ]);
+  if (refused.length > 0)
+    throw new Error(refused.map((each) => `${nameOf(each)} keeps its value: ${each.message}`).join("; "));
+}
+
+function resultLines(
+  { name, version, updated, refused }: SecretRollout,
+  isUnfinished: boolean,
+): readonly string[] {
+  if (updated.length > 0)
+    return [
+      `Version ${version} of ${name} is ${isUnfinished ? "being " : ""}rolled out to ${namesOf(updated)}.`,
+    ];
+  return refused.length > 0 ? [] : [`No service or job that you may view has an older value of ${name}.`];
+}
+
+/** Encodes the name as one path segment, so that URL parsers do not resolve `..` in it. */
+export function secretPath(route: "secrets" | "secret-versions" | "secret-rollouts", name: string): string {
+  return `/v2/${route}/${encodeURIComponent(`/${name.trim()}`)}`;
+}
