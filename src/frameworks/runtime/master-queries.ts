@@ -1,6 +1,7 @@
 // One-off requests from a built-in framework to the masters.
 
 import { INVENTORY_PATH, type Inventory, type InventoryRequest } from "../../contract/calls/inventory.ts";
+import type { VolumeListing } from "../../contract/named-volumes.ts";
 import type { NamespaceInfo } from "../../contract/namespace-listing.ts";
 import type { NetworkListing } from "../../contract/network-listing.ts";
 import type { ContainerID, Offer, TaskState } from "../../contract/types.ts";
@@ -250,4 +251,25 @@ async function query(
 ): ReturnType<LeaderClient["requestText"]> {
   const client = connectToLeader({ ...identity, masters, platform });
   return await client.requestText(request).finally(() => client.close());
+}
+
+/** Succeeds if the volume does not exist, and leaves one that was created before `sinceMs`. @throws FrameworkError */
+export async function removeVolume(
+  masters: readonly string[],
+  platform: Platform,
+  name: string,
+  sinceMs = 0,
+): Promise<void> {
+  const path = `/tepui/v1/volumes?${new URLSearchParams({ name })}`;
+  const listed = await query(masters, platform, {}, { method: "GET", path });
+  if (listed.status !== 200) throw new FrameworkError("refused", listed.text, listed.status);
+  const [volume] = (JSON.parse(listed.text) as VolumeListing).volumes;
+  if (volume === undefined || volume.createdAt < sinceMs) return;
+  const request = {
+    method: "DELETE",
+    path: `${path}&createdAt=${volume.createdAt}`,
+    mayBeMissing: true,
+  } as const;
+  const { status, text } = await query(masters, platform, {}, request);
+  if (status !== 200 && status !== 404) throw new FrameworkError("refused", text, status);
 }

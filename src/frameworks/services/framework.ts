@@ -1,5 +1,6 @@
 // Plugs the services core into the framework runtime, and runs health checks during each term.
 
+import { RELEASES_SINCE } from "../../contract/calls/releases.ts";
 import { ipVersionOf } from "../../kernel/address.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import { followAgentAddresses } from "../runtime/agent-addresses.ts";
@@ -29,7 +30,8 @@ import { pollUsage, type UsagePollerOptions } from "./usage-poller.ts";
 /** Mesos-DNS and load balancers look for this name. */
 const FRAMEWORK_NAME = "marathon";
 
-export interface ServicesFrameworkOptions extends Pick<CorePorts, "diagnoseDeployment" | "setVolumeAside"> {
+export interface ServicesFrameworkOptions
+  extends Pick<CorePorts, "diagnoseDeployment" | "setVolumeAside" | "releases"> {
   readonly store: KeyStore;
   readonly scheduler: Omit<SchedulerSettings, "name">;
   readonly logger: Logger;
@@ -49,6 +51,15 @@ export function servicesFramework(options: ServicesFrameworkOptions): BuiltInFra
   const { store, logger, secrets, namespaces, probeTask } = options;
   const place = withPolicyCheck(options.place, () => namespaces.current);
   const checkReplacement = replacementChecker(options.admission, secrets.find);
+  let format = 0;
+  const releases: Services["releases"] = options.releases && {
+    jobs: options.releases.jobs,
+    secretVersion: secrets.versionOf,
+    async isSupported() {
+      if (format < RELEASES_SINCE) format = (await store.logFormat?.().catch(() => 0)) ?? 0;
+      return format >= RELEASES_SINCE;
+    },
+  };
   return {
     store,
     scheduler: { ...options.scheduler, name: FRAMEWORK_NAME },
@@ -57,6 +68,8 @@ export function servicesFramework(options: ServicesFrameworkOptions): BuiltInFra
     ownership: () => SERVICES_OWNERSHIP,
     encode: encodeEntry,
     async recover(stored, ports) {
+      // A restore may have lowered it.
+      format = 0;
       const [principal] = await Promise.all([options.fetchPrincipal(), secrets.ready, namespaces.ready]);
       const services = startServices(
         {
@@ -66,6 +79,7 @@ export function servicesFramework(options: ServicesFrameworkOptions): BuiltInFra
           checkReplacement,
           diagnoseDeployment: options.diagnoseDeployment,
           setVolumeAside: options.setVolumeAside,
+          releases: options.releases,
           secret: secrets.find,
           secretVersion: secrets.versionOf,
           namespaces: namespaces.current,
@@ -125,7 +139,7 @@ export function servicesFramework(options: ServicesFrameworkOptions): BuiltInFra
       });
       const roles = [...services.state().desired.specs.values()].map(({ definition }) => definition.role);
       return {
-        core: Object.assign(services, { claims, refreshAgents, quarantine: ports.quarantine }),
+        core: Object.assign(services, { claims, releases, refreshAgents, quarantine: ports.quarantine }),
         roles: [...new Set(["*", ...roles])],
         handle: (input) => services.handle(input),
         adopter: services.adopter,

@@ -10,6 +10,7 @@ import { diagnoseDeployment } from "../../explain/workloads/deployment.ts";
 import type { BuilderImages } from "../../frameworks/docker/build/routes.ts";
 import { mountDockerRoutes } from "../../frameworks/docker/hosting/certificate-route.ts";
 import type { DockerListeners } from "../../frameworks/docker/hosting/docker-api.ts";
+import { releasedJobs } from "../../frameworks/jobs/api/released-jobs.ts";
 import { mountJobRoutes } from "../../frameworks/jobs/api/routes.ts";
 import { jobWorkloads, withWriterCheck } from "../../frameworks/jobs/api/writers.ts";
 import type { RunningJobs } from "../../frameworks/jobs/core/ports.ts";
@@ -26,6 +27,7 @@ import {
   fetchTaskUsage,
   fetchWhy,
   namespacesFetcher,
+  removeVolume,
   setVolumeAside,
 } from "../../frameworks/runtime/master-queries.ts";
 import { createProbe, followingElections } from "../../frameworks/runtime/probe.ts";
@@ -239,6 +241,10 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     admission: new Admission({ masters, platform }),
     fetchAgents: () => fetchAgents(masters, platform),
     setVolumeAside: (name) => setVolumeAside(masters, platform, name),
+    releases: {
+      jobs: () => jobs?.core && releasedJobs(jobs.core, secrets.versionOf),
+      removeVolume: (name, sinceMs) => removeVolume(masters, platform, name, sinceMs),
+    },
     fetchUsage: (service, agentIds) => fetchTaskUsage(masters, platform, service, agentIds),
     fetchPrincipal: () => fetchPrincipal(masters, platform),
   });

@@ -1,11 +1,17 @@
 // A machine that runs the services process: the services and jobs frameworks, with the production code and SDK.
 
 import { diagnoseDeployment } from "../../explain/workloads/deployment.ts";
+import { releasedJobs } from "../../frameworks/jobs/api/released-jobs.ts";
 import type { RunningJobs } from "../../frameworks/jobs/core/ports.ts";
 import { jobsFramework } from "../../frameworks/jobs/framework.ts";
 import { JOBS_STORE } from "../../frameworks/jobs/place-task.ts";
 import type { ProbeResult } from "../../frameworks/runtime/lease.ts";
-import { fetchAgents, namespacesFetcher, setVolumeAside } from "../../frameworks/runtime/master-queries.ts";
+import {
+  fetchAgents,
+  namespacesFetcher,
+  removeVolume,
+  setVolumeAside,
+} from "../../frameworks/runtime/master-queries.ts";
 import { FrameworkRuntime } from "../../frameworks/runtime/runtime.ts";
 import { Admission } from "../../frameworks/sdk/admission.ts";
 import { resolvePlatform } from "../../frameworks/sdk/default-platform.ts";
@@ -127,6 +133,10 @@ export class ServicesMachine extends Machine {
       admission: new Admission({ masters, platform }),
       fetchAgents: () => fetchAgents(masters, platform),
       setVolumeAside: (name) => setVolumeAside(masters, platform, name),
+      releases: {
+        jobs: () => this.#jobs?.core && releasedJobs(this.#jobs.core, secrets.versionOf),
+        removeVolume: (name, sinceMs) => removeVolume(masters, platform, name, sinceMs),
+      },
       fetchUsage,
       fetchPrincipal: async () => principal,
     });

@@ -3,6 +3,7 @@
 import type { Reply } from "../../shared/api/reply.ts";
 import type { ApiRequest } from "../../shared/api/request.ts";
 import type { RouteSpec } from "../../shared/api/route.ts";
+import { APPLICATION_ROUTES } from "./applications/routes.ts";
 import type { ApiContext, ProcessContext } from "./context.ts";
 import { deleteApp, postApp, restartApp, updateApp, updateApps } from "./handlers/app-changes.ts";
 import { getAppOrApps, listApps } from "./handlers/apps.ts";
@@ -166,6 +167,8 @@ export const SERVICE_ROUTES: readonly Route[] = [
     handle: postServiceDefinition,
     body: "json",
   },
+
+  ...APPLICATION_ROUTES,
 
   { method: "GET", path: "/v2/deployments", permission: "view", handle: listDeployments },
   { method: "DELETE", path: "/v2/deployments/{id}", permission: "change", handle: cancelDeployment },

@@ -2,6 +2,9 @@
 
 import type { TaskStatus } from "../../../contract/types.ts";
 import { assertNever } from "../../../kernel/assert.ts";
+import { wakeApplications } from "./applications/commit.ts";
+import { APPLICATIONS_TIMER } from "./applications/progress.ts";
+import { forgetFormerApplications } from "./applications/records.ts";
 import { type Core, endPart, persist, requestOffers, type StepOutput, snapshotOf } from "./core.ts";
 import { cancelDeployment } from "./deployments/change.ts";
 import { rollbackAt } from "./deployments/deployments.ts";
@@ -82,6 +85,7 @@ export function handleInput(core: Core, input: Input): void {
       handleReadinessResult(core, input);
       break;
     case "namespaces":
+      forgetFormerApplications(core, input.namespaces);
       forgetDeletedNamespaces(core, input.namespaces);
       setNamespaces(core, input.namespaces);
       core.offerControl.onNamespaces(input.namespaces.policies);
@@ -140,7 +144,8 @@ function onSubscribed(core: Core, frameworkId: string): void {
 
 function onTime(core: Core): void {
   for (const due of core.timers.popDue(core.nowMs)) {
-    if (due === undefined) continue;
+    if (due === APPLICATIONS_TIMER) wakeApplications(core);
+    if (due === undefined || due === APPLICATIONS_TIMER) continue;
     const deployment = core.state.deployments.get(due);
     if (deployment === undefined) {
       core.dirty.add(due);
