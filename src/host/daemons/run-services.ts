@@ -12,6 +12,7 @@ import { mountDockerRoutes } from "../../frameworks/docker/hosting/certificate-r
 import type { DockerListeners } from "../../frameworks/docker/hosting/docker-api.ts";
 import { releasedJobs } from "../../frameworks/jobs/api/released-jobs.ts";
 import { mountJobRoutes } from "../../frameworks/jobs/api/routes.ts";
+import { jobSecrets } from "../../frameworks/jobs/api/secrets.ts";
 import { jobWorkloads, withWriterCheck } from "../../frameworks/jobs/api/writers.ts";
 import type { RunningJobs } from "../../frameworks/jobs/core/ports.ts";
 import { jobsFramework } from "../../frameworks/jobs/framework.ts";
@@ -203,6 +204,8 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     ],
     namespaces,
     secretStore: store,
+    awaitSecrets: (revision) => secrets.reach(revision),
+    jobSecrets: jobSecrets(() => jobs?.core),
     leadership: { now: () => leadership.now(), abdicate: () => leadership.abdicate() },
     settings: definitions,
     serverInfo: { version, masters },

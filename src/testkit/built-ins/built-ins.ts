@@ -115,6 +115,7 @@ export class BuiltIns {
         refresh: async () => await cache()?.refresh(),
       },
       secretStore: new Store({ ...operator.connection, name: SERVICES_STORE }),
+      awaitSecrets: async (revision) => (await this.active?.secrets?.reach?.(revision)) ?? true,
       clock: operator.connection.platform.clock,
       logger,
     });

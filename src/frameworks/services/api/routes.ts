@@ -51,7 +51,8 @@ import {
 import { getQueue, resetDelay } from "./handlers/queue.ts";
 import { listMoves, rebalance } from "./handlers/rebalance.ts";
 import { rollBack } from "./handlers/rollbacks.ts";
-import { deleteSecret, listSecrets, putSecret } from "./handlers/secrets.ts";
+import { rollOutSecret } from "./handlers/secret-rollouts.ts";
+import { deleteSecret, destroyVersions, listSecrets, putSecret } from "./handlers/secrets.ts";
 import {
   deleteLeader,
   getInfo,
@@ -89,6 +90,7 @@ export const PROCESS_ROUTES: readonly Route<ProcessContext>[] = [
   { method: "GET", path: "/v2/secrets", permission: "view", handle: listSecrets },
   { method: "PUT", path: "/v2/secrets/{name+}", permission: "change", handle: putSecret, body: "json" },
   { method: "DELETE", path: "/v2/secrets/{name+}", permission: "change", handle: deleteSecret },
+  { method: "DELETE", path: "/v2/secret-versions/{name+}", permission: "change", handle: destroyVersions },
 ];
 
 export const SERVICE_ROUTES: readonly Route[] = [
@@ -176,6 +178,7 @@ export const SERVICE_ROUTES: readonly Route[] = [
   { method: "GET", path: "/v2/canaries", permission: "view", handle: listCanaries },
   { method: "POST", path: "/v2/canaries/{id+}/promote", permission: "change", handle: promoteCanaries },
   { method: "POST", path: "/v2/rollbacks/{id+}", permission: "change", handle: rollBack },
+  { method: "POST", path: "/v2/secret-rollouts/{name+}", permission: "change", handle: rollOutSecret },
   { method: "GET", path: "/v2/members", permission: "view", handle: listAllMembers },
   { method: "GET", path: "/v2/members/{id+}", permission: "view", handle: listMembers },
   { method: "POST", path: "/v2/members/{id+}/{number}/restart", permission: "change", handle: restartMember },
