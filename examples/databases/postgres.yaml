@@ -17,7 +17,8 @@ user: postgres
 labels: { TEPUI_MEMBERS: "true" }
 networks: [{ name: cluster }]
 container:
-  docker: { image: "example/patroni:19" }
+  # The image of Postgres asks for SIGINT, which Patroni ignores as the first process of a container.
+  docker: { image: "example/patroni:19", parameters: [{ key: stop-signal, value: SIGTERM }] }
   volumes: [{ name: postgres, containerPath: /var/lib/postgresql }]
 secrets:
   password: { source: postgres-password }
@@ -93,7 +94,7 @@ configs:
         option tcpka
       listen primary
         bind :5432
-        option httpchk GET /primary
+        option httpchk OPTIONS /primary
         default-server check port 8008 inter 1s fall 3 rise 1 on-marked-down shutdown-sessions resolvers cluster init-addr none
         server postgres-1 postgres-1:5432
         server postgres-2 postgres-2:5432

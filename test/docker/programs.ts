@@ -10,7 +10,7 @@ import { ensureBuildx, ensureDockerClients, ensureFromGo, ensurePrograms } from 
 const run = promisify(execFile);
 const PYTHON_PACKAGES = ["docker==7.2.*", "testcontainers==4.15.*"];
 const CWLTOOL = "cwltool==3.*";
-const BUILDKIT = "github.com/moby/buildkit@v0.33.1";
+const BUILDKIT = "github.com/moby/buildkit@v0.35.1";
 const NODE_PACKAGES = ["dockerode@5.0", "testcontainers@10.28"];
 
 export interface DockerPrograms {
