@@ -20,8 +20,8 @@ export function usersText(users: readonly SecretUser[]): string {
     .join(", ");
 }
 
-export function setText({ name, version, isUnchanged, usedBy }: SecretView): string {
-  const result = `Secret ${name} ${isUnchanged ? "has this value already" : "is set"} (version ${version}).`;
+export function setText({ name, isUnchanged, usedBy }: SecretView): string {
+  const result = `Secret ${name} ${isUnchanged ? "has this value already" : "is set"}.`;
   if (usedBy === undefined) return `${result} Running tasks keep their value.`;
   const outdated = usedBy.filter(({ isOutdated }) => isOutdated);
   const others = usedBy.filter(({ isOutdated }) => !isOutdated);

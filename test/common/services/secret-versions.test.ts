@@ -71,7 +71,7 @@ test("a rollout reaches apps, pods and jobs, and a rollback restores the value",
   };
   expect((await kim.request("POST", "/v1/jobs", { id: "shop.report", run })).status).toBe(201);
   const { version } = await show("key");
-  expect(await kim.run("secret set key", "one")).toContain(`has this value already (version ${version})`);
+  expect(await kim.run("secret set key", "one")).toContain("has this value already");
   await kim.run("secret set key", "two");
   expect(await kim.run("job start report")).toContain("one");
   expect(await kim.run("why report")).toContain("older secret");
