@@ -2,7 +2,6 @@
 
 import { isBuiltIn, SERVICES_FRAMEWORK, SETUP_PRINCIPAL } from "../../kernel/built-in/frameworks.ts";
 import type { EventKinds } from "../event-kinds/event-kind.ts";
-import { noEffects } from "../event-kinds/receivers.ts";
 import type { Event } from "../events.ts";
 import type { ClusterState, FrameworkSpec } from "../model.ts";
 import { SECRET_STORE } from "../secrets/store.ts";
@@ -19,7 +18,13 @@ export const BUILT_IN_EVENTS = {
     preserve(cow) {
       for (const framework of cow.state.frameworks.values()) cow.framework(framework);
     },
-    effects: noEffects,
+    // A watch is routed when it starts, so one of the secrets that is older than this event follows the services' store.
+    effects: ({ principal }) =>
+      [...new Set([principal, ""])].map((owner) => ({
+        to: "watchers",
+        storeId: storeIdOf({ owner, name: SERVICES_FRAMEWORK }),
+        change: null,
+      })),
     text: ({ principal }) => principal || "anonymous clients",
   },
 } satisfies Partial<EventKinds>;

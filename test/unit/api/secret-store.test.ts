@@ -181,6 +181,17 @@ test("a services process sets, lists, watches and deletes secrets with the reque
   await watch.return();
 });
 
+test("a watch of the secrets that starts before the first lease gets their changes", async () => {
+  const { port } = await startApi({}, undefined, { secrets: BOX });
+  const store = new Store({ masters: `127.0.0.1:${port}`, name: "marathon", clientVersion: "0.16.0" });
+  const watch = store.watch("secret/");
+  await watch.next();
+  await store.change({ put: { lease: "{}" } });
+  await store.change({ put: { "secret/a": { value: "sesame", secret: true } } });
+  expect((await watch.next()).value).toMatchObject({ put: [{ key: "secret/a" }] });
+  await watch.return();
+});
+
 /** Sets the secret `shop/token`. @returns its pin */
 function setToken(cluster: Cluster, value: string): string {
   cluster.do(change({ put: [sealed("shop/token", value)] }));

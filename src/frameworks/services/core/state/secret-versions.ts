@@ -54,13 +54,6 @@ export function restoresSecrets(
   return pins !== undefined && !isDeepEqual(pins, pinsOf(core, old));
 }
 
-/** Whether a secret has been set since the version was pinned to it. */
-export function hasOlderSecrets(core: Core, spec: RunSpec | undefined): boolean {
-  return Object.entries((spec && pinsOf(core, spec)) ?? {}).some(
-    ([name, version]) => (core.placement.secretVersion?.(name) ?? version) !== version,
-  );
-}
-
 /**
  * Pins the versions in use whose secrets had no version when they were created. They get the current values, which a replaced
  * instance would get too.
