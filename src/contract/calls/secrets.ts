@@ -1,4 +1,5 @@
 // The responses of `/v2/secrets`. None has a value.
+import type { ReleaseView } from "./releases.ts";
 
 /** A service or a job that the client may view. */
 export interface SecretUser {
@@ -30,7 +31,9 @@ export interface DestroyedVersions extends SecretView {
 export interface SecretRollout {
   readonly name: string;
   readonly version: number;
-  /** For `/v2/outcomes`. Absent if no service is restarted. */
+  /** One for each application whose parts use the secret. */
+  readonly releases: readonly ReleaseView[];
+  /** Restarts the services that belong to no application, if there are any. For `/v2/outcomes`. */
   readonly deployment?: { readonly deploymentId: string; readonly version: string };
   readonly updated: readonly SecretUser[];
   /** These keep their value. */

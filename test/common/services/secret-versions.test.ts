@@ -129,3 +129,25 @@ test("--env-secret adds, replaces and releases a secret, which is pinned once it
   await kim.run("service update cli --force --env-rm P");
   expect((await show("db")).usedBy).toEqual([]);
 });
+
+test("the parts of an application get a secret in a release, whose job waits for its service", async () => {
+  const cmd = "test $PASSWORD = good || exit 1; touch ready; echo $PASSWORD; sleep 9000";
+  const run = {
+    cmd: "echo $KEY",
+    cpus: 0.1,
+    mem: 32,
+    env: { KEY: { secret: "key" } },
+    secrets: { key: { source: "shop/app" } },
+  };
+  await kim.run("secret set app", "good");
+  const services = [{ kind: "app", body: { ...serviceWith("site/web", "shop/app"), cmd, labels: {} } }];
+  await kim.post("/v2/releases", {
+    application: "/shop/site",
+    services,
+    jobs: [{ id: "shop.site.mail", run }],
+  });
+  await until(async () => expect(JSON.parse(await kim.get("/v2/applications/shop/site")).current).toBe(1));
+  expect(await kim.fails("secret set app --restart", "wrong")).toContain("release 2 of /shop/site");
+  expect(await kim.run("job start site/mail")).toContain("good");
+  expect(await replaced("site/web")).toBe("good");
+});

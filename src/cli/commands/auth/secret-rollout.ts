@@ -1,12 +1,18 @@
 // `tepui secret rollout` and `secret set --restart`: starts the rollout of a secret, and follows it.
 
+import { setTimeout as sleep } from "node:timers/promises";
+import type { ApplicationView, ReleaseView } from "../../../contract/calls/releases.ts";
 import { nameOf, namesOf } from "../../../contract/calls/secret-texts.ts";
 import type { SecretRollout } from "../../../contract/calls/secrets.ts";
 import { canaryLines } from "../../../frameworks/services/canary-status.ts";
 import { conflictQuery } from "../../../host/definitions/service-plan.ts";
+import { errorMessage } from "../../../kernel/errors.ts";
+import type { ServicesClient } from "../../client/services.ts";
 import { createServicesClient } from "../../client/services.ts";
 import { print, printJson } from "../../output/terminal.ts";
 import { type FollowFlags, followDeployment } from "../service/follow-deployment.ts";
+
+const POLL_MS = 300;
 
 export async function rollOut(name: string, flags: FollowFlags): Promise<void> {
   const client = await createServicesClient(flags);
@@ -14,16 +20,44 @@ export async function rollOut(name: string, flags: FollowFlags): Promise<void> {
     "POST",
     `${secretPath("secret-rollouts", name)}?${conflictQuery(flags)}`,
   );
-  const { deployment, refused } = rollout;
-  const canaries = deployment === undefined ? [] : await followDeployment(client, deployment, flags);
+  const { deployment, releases, refused } = rollout;
+  const errors = refused.map((each) => `${nameOf(each)} keeps its value: ${each.message}`);
+  const failed = (error: unknown) => void errors.push(errorMessage(error));
+  // The failure of one application must not hide the outcomes of the others.
+  const paused = await Promise.all([
+    deployment && followDeployment(client, deployment, flags).catch(failed),
+    ...releases.map((each) => followRelease(client, each, flags).then(({ canaries }) => canaries, failed)),
+  ]);
+  if (errors.length > refused.length) throw new Error(errors.join("\n"));
+  const canaries = paused.flatMap((each) => each ?? []);
   if (flags.json === true) printJson(rollout);
   else
     print([
       ...resultLines(rollout, flags.detach === true || canaries.length > 0),
       ...canaries.flatMap(canaryLines),
     ]);
-  if (refused.length > 0)
-    throw new Error(refused.map((each) => `${nameOf(each)} keeps its value: ${each.message}`).join("; "));
+  if (errors.length > 0) throw new Error(errors.join("\n"));
+}
+
+async function followRelease(client: ServicesClient, sent: ReleaseView, flags: FollowFlags) {
+  const { application, number, deployment } = sent;
+  const failure = (reason: string) =>
+    new Error(`release ${number} of ${application} has not finished: ${reason}`);
+  const canaries =
+    deployment === undefined
+      ? []
+      : await followDeployment(client, deployment, flags).catch((error: unknown) =>
+          Promise.reject(failure(errorMessage(error))),
+        );
+  while (flags.detach !== true && canaries.length === 0) {
+    const [{ status, reason } = sent] = (
+      await client.get<ApplicationView>(`/v2/applications${application}?release=${number}`)
+    ).releases;
+    if (status === "finished") break;
+    if (status !== "running") throw failure(reason ?? status);
+    await sleep(POLL_MS);
+  }
+  return { canaries };
 }
 
 function resultLines(

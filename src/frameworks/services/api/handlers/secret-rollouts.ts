@@ -1,10 +1,14 @@
 // /v2/secret-rollouts: gives the current value of a secret to the services and jobs that have an older one.
+import type { ReleaseResponse } from "../../../../contract/calls/releases.ts";
 import type { SecretRollout, SecretUser } from "../../../../contract/calls/secrets.ts";
 import { ok } from "../../../../kernel/result.ts";
 import { secretVersionOf } from "../../../../kernel/secret-versions.ts";
 import { json, message, type Reply } from "../../../shared/api/reply.ts";
 import type { ApiRequest } from "../../../shared/api/request.ts";
 import { secretNameOf } from "../../../shared/tasks/secrets.ts";
+import { ownersOf, releaseStateOf } from "../../core/applications/parts.ts";
+import { releaseAgain } from "../applications/apply.ts";
+import { wholeState } from "../applications/views.ts";
 import type { ApiContext } from "../context.ts";
 import { changeErrorReply, deploymentIdOf } from "../deployment-replies.ts";
 import { checkNamespaceRules } from "../guards/namespaces.ts";
@@ -13,55 +17,101 @@ import { secretUsers } from "../secret-users.ts";
 import { conflictOptions } from "./apply-edit.ts";
 import { findSecret, secretNotFound, withWritableSecret } from "./secrets.ts";
 
+/** What one part of a rollout has started, and whom it has left out. */
+type Started = Partial<Pick<SecretRollout, "releases" | "deployment" | "refused">>;
+
+/** Each application gets a release of its own, so that a refusal or a failure in one leaves the others alone. */
 export function rollOutSecret(context: ApiContext, request: ApiRequest): Promise<Reply> {
   const name = secretNameOf(request.params.name ?? "");
   return withWritableSecret(context, name, async (store) => {
     const entry = await findSecret(store, name);
     if (entry === undefined) return secretNotFound(name);
     const version = secretVersionOf(entry);
-    const users =
-      (await context.awaitSecrets?.(entry.version)) === false
-        ? undefined
-        : secretUsers(context)?.(name, version);
+    const isKnown = (await context.awaitSecrets?.(entry.version)) ?? true;
+    const users = isKnown
+      ? secretUsers(context)?.(name, version).filter(({ isOutdated }) => isOutdated)
+      : undefined;
     if (users === undefined) return message(503, "The jobs or the secrets are not available yet");
-    return await rollOut(
-      context,
-      request,
-      { name, version },
-      users.filter(({ isOutdated }) => isOutdated),
+    const owners = ownersOf(releaseStateOf(wholeState(context)));
+    const byApplication = Map.groupBy(
+      users,
+      ({ kind, id }) => (kind === "job" ? owners.jobs : owners.services).get(id)?.application,
     );
+    const started: Started[] = [];
+    for (const [application, parts] of byApplication)
+      started.push(await (application === undefined ? restart : release)(context, request, parts));
+    const refused = started.flatMap(({ refused = [] }) => refused);
+    const { deployment } = started.find((each) => each.deployment !== undefined) ?? {};
+    return json({
+      name,
+      version,
+      releases: started.flatMap(({ releases = [] }) => releases),
+      ...(deployment && { deployment }),
+      updated: users.filter(({ kind, id }) => !refused.some((each) => each.kind === kind && each.id === id)),
+      refused,
+    } satisfies SecretRollout);
   });
 }
 
-/** The services restart in one deployment. If that is refused, the jobs stay as they are too. */
-async function rollOut(
+async function release(
   context: ApiContext,
   request: ApiRequest,
-  secret: Pick<SecretRollout, "name" | "version">,
+  parts: readonly SecretUser[],
+): Promise<Started> {
+  const reply = await releaseAgain(context, request, {
+    services: idsOf(parts, "service"),
+    jobs: idsOf(parts, "job"),
+  });
+  if (reply.status >= 300) return refusedWith(reply, parts);
+  const { release } = bodyOf(reply) as ReleaseResponse;
+  return { releases: release === undefined ? [] : [release] };
+}
+
+/** The services restart in one deployment. If that is refused, the jobs stay as they are too. */
+async function restart(
+  context: ApiContext,
+  request: ApiRequest,
   users: readonly SecretUser[],
-): Promise<Reply> {
+): Promise<Started> {
   const { rights, settings, jobSecrets } = context;
-  const refusals = new Map<SecretUser, string | undefined>();
-  const services = users.filter(({ kind }) => kind === "service");
-  for (const user of services) refusals.set(user, rights?.checkChange(user.id)?.body.message);
-  const restart = services.filter((user) => refusals.get(user) === undefined).map(({ id }) => id);
+  const ids = idsOf(users, "service").filter((id) => rights?.mayChange(id) ?? true);
   const changed =
-    restart.length === 0
+    ids.length === 0
       ? undefined
       : await changeIfReplaceable(
           context,
-          (desired) => checkNamespaceRules(desired, ok(desired), settings.namespaces, restart),
-          { ...conflictOptions(request), isScoped: true, restart },
+          (desired) => checkNamespaceRules(desired, ok(desired), settings.namespaces, ids),
+          { ...conflictOptions(request), isScoped: true, restart: ids },
         );
-  if (changed?.ok === false) return changeErrorReply(changed.error);
-  for (const user of users.filter(({ kind }) => kind === "job"))
-    refusals.set(user, await jobSecrets?.refresh(user.id, { rights, namespaces: () => settings.namespaces }));
-  return json({
-    ...secret,
-    ...(changed && {
-      deployment: { deploymentId: deploymentIdOf(changed.value), version: changed.value.version },
-    }),
-    updated: users.filter((user) => refusals.get(user) === undefined),
-    refused: [...refusals].flatMap(([user, message]) => (message === undefined ? [] : { ...user, message })),
-  } satisfies SecretRollout);
+  if (changed?.ok === false) return refusedWith(changeErrorReply(changed.error), users);
+  const refused: SecretRollout["refused"][number][] = [];
+  for (const user of users) {
+    const message =
+      user.kind === "job"
+        ? await jobSecrets?.refresh(user.id, { rights, namespaces: () => settings.namespaces })
+        : rights?.checkChange(user.id)?.body.message;
+    if (message !== undefined) refused.push({ ...user, message });
+  }
+  const deployment = changed && {
+    deploymentId: deploymentIdOf(changed.value),
+    version: changed.value.version,
+  };
+  return { refused, ...(deployment && { deployment }) };
+}
+
+function idsOf(users: readonly SecretUser[], kind: SecretUser["kind"]): readonly string[] {
+  return users.filter((each) => each.kind === kind).map(({ id }) => id);
+}
+
+function refusedWith(reply: Reply, users: readonly SecretUser[]): Started {
+  const body = bodyOf(reply) as { readonly message: string; readonly deployments?: unknown };
+  const message =
+    body.deployments === undefined
+      ? body.message
+      : "a deployment is in progress; wait for it, or use --force";
+  return { refused: users.map((user) => ({ ...user, message })) };
+}
+
+function bodyOf({ content }: Reply): unknown {
+  return content?.kind === "json" ? content.value : {};
 }
