@@ -6,6 +6,7 @@ import type { PoolInfo } from "../kernel/agents/pools.ts";
 import { poolInfo } from "../state/pools/view.ts";
 import { applyFile, suggestCeph } from "./built-ins/apply.ts";
 import { endCanaries, startJob } from "./built-ins/requests.ts";
+import { setSecret } from "./built-ins/secrets.ts";
 import type {
   ApplyOptions,
   ApplyResult,
@@ -108,6 +109,10 @@ export class SimulatedCluster implements Cluster {
 
   async promote(name: string): Promise<void> {
     await endCanaries(this.#world, this.service(name).path, "promote");
+  }
+
+  async setSecret(name: string, value: string, options: { readonly restart?: boolean } = {}): Promise<void> {
+    await setSecret(this.#world, name, value, options.restart === true);
   }
 
   async rollback(name: string): Promise<void> {

@@ -288,6 +288,12 @@ export interface Cluster {
   /** Rolls back a service's canaries, like `tepui service rollback`, and waits for that. @throws Error if it has none */
   rollback(name: string): Promise<void>;
 
+  /**
+   * Sets a secret, like `tepui secret set`. Services and jobs keep their pinned value, unless `restart` rolls it out.
+   * @throws Error if a restarted service does not serve in time
+   */
+  setSecret(name: string, value: string, options?: { readonly restart?: boolean }): Promise<void>;
+
   /** Starts a run of a job, without waiting for it. Returns the run's id. */
   startJob(name: string, parameters?: JobParameters): Promise<string>;
 

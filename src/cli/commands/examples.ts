@@ -274,7 +274,12 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   "secret set": [
     ["Enter the value at a prompt", "tepui secret set shop/db-password"],
     ["Read the value from a file", "tepui secret set shop/tls-key --from-file key.pem"],
+    ["Change the value, and restart the services that use it", "tepui secret set shop/db-password --restart"],
   ],
+  "secret rollout": [
+    ["Give the current value to its services and jobs", "tepui secret rollout shop/db-password"],
+  ],
+  "secret destroy": [["Destroy all older values", "tepui secret destroy shop/db-password"]],
   "secret ls": [["List the names of all secrets", "tepui secret ls"]],
   "secret show": [["Show a secret's version", "tepui secret show shop/db-password"]],
   "secret rm": [["Delete a secret", "tepui secret rm shop/db-password"]],
