@@ -185,3 +185,56 @@ test(
     ),
   TIMEOUT_MS,
 );
+
+/** Fills every agent with equal batch tasks, which any service may preempt. */
+async function fillWithBatch(cluster: Cluster, cpus: number): Promise<void> {
+  const instances = (4 * cluster.agents().length) / cpus;
+  const run = { cmd: "sleep 9000", docker: { image: "busybox" }, cpus, mem: 64, instances };
+  await cluster.apply({ id: "a.batch", run: { ...run, priority: -10 } });
+  await cluster.startJob("a.batch");
+  await cluster.until(() => cluster.tasks({ state: "TASK_RUNNING" }).length === instances, {
+    within: "2 minutes",
+  });
+}
+
+test.each([
+  [6, 4, "in turn"],
+  [30, 1, "in turn"],
+  [30, 4, "in turn"],
+  [30, 4, "at once"],
+  [30, 2, "at once"],
+  [402, 4, "in turn"],
+])(
+  "on %d agents that are full of batch tasks with %d CPUs, services that preempt %s are spread",
+  (count, cpus, order) => {
+    // The victims stop at different times, so the room that the first leaves is offered while the others still run.
+    const tasks: SimulationOptions["tasks"] = ({ agent }) => ({
+      stopsAfter: `${Number(agent.slice(1)) % 7} s`,
+    });
+    return inCluster({ agents: inZones({ count: count / 3, cpus: 4 }), tasks }, async (cluster) => {
+      await fillWithBatch(cluster, cpus);
+      const all = apps(5, { instances: 3, cpus: 1 });
+      for (const each of order === "in turn" ? all : [all]) await cluster.apply(each);
+      expect(all.map(({ id }) => instancesPerZone(cluster, id))).toEqual(all.map(() => [1, 1, 1]));
+      expect(cluster.tasks({ state: "TASK_KILLED" }).length).toBeLessThanOrEqual(3 * Math.ceil(5 / cpus));
+    });
+  },
+  TIMEOUT_MS,
+);
+
+test.each([
+  [true, /not spread: All 3 instances of service a\/web run on a\d+\. Only preemption would make room/],
+  [false, /no problem found/],
+])(
+  "why names instances that share a host of a full cluster, if preemption is on: %s",
+  (preemption, expected) =>
+    inCluster({ agents: inZones({ count: 2, cpus: 4 }), preemption }, async (cluster) => {
+      const run = { cmd: "sleep 9000", docker: { image: "busybox" }, cpus: 4, mem: 64, instances: 5 };
+      await cluster.apply({ id: "a.batch", run: { ...run, priority: -10 } });
+      await cluster.startJob("a.batch");
+      await cluster.run("10 s");
+      await cluster.apply(app("web", { instances: 3, cpus: 1 }));
+      expect(cluster.why("/a/web")).toMatch(expected);
+    }),
+  TIMEOUT_MS,
+);

@@ -1,8 +1,10 @@
-// Finds the services that one agent could take below their minimum, although another agent has fewer members.
+// Finds the services that one agent could take below their minimum, although another agent has fewer members, or that agent
+// is a machine of a pool, which could have more.
 
 import { hasMembers, healthyMinOf } from "../../frameworks/services/core/run-spec.ts";
 import { ownVolumesOf } from "../../frameworks/services/definitions/members.ts";
 import { agentName } from "../../kernel/agents/name.ts";
+import { POOL_ATTRIBUTE } from "../../kernel/agents/pools.ts";
 import { isConnected } from "../../state/lookups.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { instancesByService } from "./diagnoses.ts";
@@ -24,12 +26,18 @@ export function crowdedMembers(
     const target = agents.find((each) => (byAgent.get(each.id)?.length ?? 0) < crowd.length - 1);
     const { member, specVersion, place } = crowd.at(-1) ?? {};
     const spec = specAt(specVersion);
-    if (spec?.kind !== "app" || !hasMembers(spec) || target === undefined) return [];
-    const [volume] = ownVolumesOf(spec.definition, member?.number ?? 0);
     const count = instances.length;
-    if (volume === undefined || count - crowd.length >= healthyMinOf(spec, count)) return [];
-    const remedy = `tepui volume move ${volume} --to ${agentName(target.spec)}`;
-    const text = `${crowd.length} of ${count} members of service ${id.slice(1)} run on ${place?.host}, so its failure would leave too few. Move one with \`${remedy}\`.`;
+    if (spec?.kind !== "app" || !hasMembers(spec) || crowd.length < 2) return [];
+    if (count - crowd.length >= healthyMinOf(spec, count)) return [];
+    const [volume] = ownVolumesOf(spec.definition, member?.number ?? 0);
+    const pool = place?.attributes?.find(({ name }) => name === POOL_ATTRIBUTE)?.text;
+    const remedy =
+      target === undefined
+        ? pool &&
+          `Give pool ${pool} more machines with \`tepui pool update ${pool} --min ${count} --max ${Math.max(count, state.pools?.get(pool)?.settings.max ?? 0)}\`, and then move one.`
+        : volume && `Move one with \`tepui volume move ${volume} --to ${agentName(target.spec)}\`.`;
+    if (remedy === undefined) return [];
+    const text = `${crowd.length} of ${count} members of service ${id.slice(1)} run on ${place?.host}, so its failure would leave too few. ${remedy}`;
     return { id, text };
   });
 }

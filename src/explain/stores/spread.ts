@@ -1,20 +1,33 @@
-// Finds the services whose instances share a zone or a host, although a rebalance could move one to another that has room. A
-// limit is no obstacle, because a move is not growth.
+// Finds the services whose instances share a zone or a host, although another has room for one, or preemption would make room
+// there. A limit is no obstacle, because a move is not growth.
+import { ConstraintCache } from "../../allocator/index.ts";
+import type { Demand } from "../../frameworks/sdk/pure.ts";
 import { isOnEveryAgent, isPinned } from "../../frameworks/services/core/run-spec.ts";
 import type { Place } from "../../frameworks/shared/placement/place.ts";
 import { nameAmong } from "../../kernel/agents/name.ts";
+import { SERVICES_FRAMEWORK } from "../../kernel/built-in/frameworks.ts";
+import { type AgentId, asId } from "../../kernel/ids.ts";
+import type { Needs } from "../../placement/needs.ts";
 import { obstacleOn } from "../../placement/obstacle.ts";
 import { type Location, zoneOf } from "../../placement/rank.ts";
+import { isBuiltInFramework } from "../../state/built-in/principal.ts";
 import type { ClusterState } from "../../state/model.ts";
+import { PASS_WORK_MAX } from "../../state/scheduling/limits.ts";
 import { candidatesOf, contextOf } from "../../state/scheduling/reports/agent-reasons.ts";
+import { Ledger } from "../../state/scheduling/shares/ledger.ts";
+import { Shares } from "../../state/scheduling/shares/shares.ts";
+import { Search } from "../../state/scheduling/victims/search.ts";
 import { unfilteredState } from "../../state/visibility/unfiltered.ts";
 import { replacementTask } from "../workloads/service.ts";
+import { crowdedMembers } from "./crowded-members.ts";
 import { instancesByService } from "./diagnoses.ts";
 import { workOf } from "./environment.ts";
 import { type Inflate, readRecord, readRecords } from "./store-records.ts";
 
 /** Each service that may be too close together is matched against every agent. */
 const SPREAD_MATCHES_MAX = 200_000;
+/** The services for which one response searches for victims. */
+const VICTIM_SEARCHES_MAX = 16;
 
 /** Returns one sentence for each such service, by its id. It omits those with a deployment or a rebalance in progress. */
 export function unspreadServices(
@@ -22,13 +35,15 @@ export function unspreadServices(
   inflate: Inflate,
   isSelected = (_id: string) => true,
 ): ReadonlyMap<string, string> {
-  const [whole, found] = [unfilteredState(state), new Map<string, string>()];
+  const whole = unfilteredState(state);
+  const found = new Map(crowdedMembers(state, inflate).map(({ id, text }) => [id, text]));
   const deployments = [...readRecords(state, "marathon", "deployment/", inflate)];
   const deploying = new Set(deployments.flatMap(([, { steps }]) => steps.flat().map(({ specId }) => specId)));
   const zones = new Set(
     [...whole.agents.values()].map(({ id, spec }) => zoneOf({ ...spec.facts, agentId: id })),
   );
   let matches = 0;
+  let searches = 0;
   for (const { id, instances: all, specAt } of instancesByService(state, inflate)) {
     const instances = all.filter(({ goal }) => goal === "Running");
     const places = instances.flatMap(
@@ -41,20 +56,52 @@ export function unspreadServices(
     matches += whole.agents.size;
     if (spec === undefined || isPinned(spec) || isOnEveryAgent(spec) || matches > SPREAD_MATCHES_MAX)
       continue;
-    const { work } = workOf(state, { ...replacementTask({ spec, specAt, instances }, []), isOptional: true });
-    for (const candidate of work === undefined ? [] : candidatesOf(whole, work)) {
+    const task = replacementTask({ spec, specAt, instances }, []);
+    const { work } = workOf(state, { ...task, isOptional: true });
+    if (work === undefined) continue;
+    const full = new Map<string, readonly Place[]>();
+    for (const candidate of candidatesOf(whole, work)) {
       const shared = sharing.relievedBy(zoneOf(candidate.site), candidate.site.agentId);
-      if (
-        work === undefined ||
-        shared === undefined ||
-        obstacleOn(work.needs, candidate, contextOf(whole)) !== null
-      )
-        continue;
-      found.set(id, textOf(id, shared, places.length));
-      break;
+      if (shared === undefined) continue;
+      const obstacle = obstacleOn(work.needs, candidate, contextOf(whole));
+      if (obstacle === null) {
+        found.set(id, `${textOf(id, shared, places.length)} Spread them with \`tepui rebalance ${id}\`.`);
+        break;
+      }
+      if (!obstacle.isPermanent) full.set(candidate.site.agentId, shared);
     }
+    if (found.has(id) || full.size === 0 || searches++ >= VICTIM_SEARCHES_MAX) continue;
+    const agentIds = [...full.keys()].map((each) => asId<AgentId>(each));
+    const shared = full.get(agentWithVictims(whole, { ...work.needs, agentIds }, task.demand) ?? "");
+    if (shared !== undefined)
+      found.set(
+        id,
+        `${textOf(id, shared, places.length)} Only preemption would make room elsewhere. Add agents or stop other work, then run \`tepui rebalance ${id}\`.`,
+      );
   }
   return found;
+}
+
+/** Runs the scheduling pass' search for one more instance, whose quota is that of the instance that it would replace. */
+function agentWithVictims(
+  state: ClusterState,
+  needs: Needs,
+  { name = "", priority = 0 }: Demand,
+): AgentId | undefined {
+  const framework = state.frameworks
+    .values()
+    .find(({ spec }) => spec.name === SERVICES_FRAMEWORK && isBuiltInFramework(state, spec));
+  if (framework === undefined || !state.policy.preemption) return undefined;
+  const demand = { ...needs, name, priority, count: 1, preemptible: false };
+  const options = {
+    cache: new ConstraintCache(),
+    heldOn: [],
+    mayPreempt: true,
+    credit: needs.resources,
+    now: state.time,
+  };
+  const search = new Search(new Shares(new Ledger(state)), framework, demand, options);
+  return search.placeWithVictims(1, 0, PASS_WORK_MAX)[0]?.agentId;
 }
 
 class Sharing {
@@ -95,5 +142,5 @@ function textOf(id: string, shared: readonly Place[], total: number): string {
       ? `in zone ${zone}`
       : "in no zone";
   const count = shared.length === total ? `All ${total}` : `${shared.length} of the ${total}`;
-  return `${count} instances of service ${id.slice(1)} run ${where}. Spread them with \`tepui rebalance ${id}\`.`;
+  return `${count} instances of service ${id.slice(1)} run ${where}.`;
 }

@@ -3,7 +3,6 @@
 
 import { causeLine, type DiagnosisReport } from "../../explain/causes/format.ts";
 import { isPermanent } from "../../explain/causes/model.ts";
-import { crowdedMembers } from "../../explain/stores/crowded-members.ts";
 import { jobDiagnosis } from "../../explain/stores/diagnoses.ts";
 import { routeProblems } from "../../explain/stores/route-causes.ts";
 import { unspreadServices } from "../../explain/stores/spread.ts";
@@ -528,8 +527,7 @@ function oomProblem({ name, causes }: DiagnosisReport): ServiceProblem | null {
 }
 
 function spreadProblems(state: ClusterState, inflate: Inflate): readonly Problem[] {
-  const unspread = [...unspreadServices(state, inflate)].map(([id, text]) => ({ id, text }));
-  return [...unspread, ...crowdedMembers(state, inflate)].map(({ id, text }) => ({
+  return [...unspreadServices(state, inflate)].map(([id, text]) => ({
     kind: "not-spread",
     severity: "warning",
     text,

@@ -9,7 +9,7 @@ import {
   without,
 } from "../../../allocator/index.ts";
 import type { AgentId, FrameworkId, Millis, RoleName, TaskId } from "../../../kernel/ids.ts";
-import { pushAll } from "../../../kernel/lists.ts";
+import { maxOf, pushAll, takeInTurns } from "../../../kernel/lists.ts";
 import { allowsAgent } from "../../../placement/feasible.ts";
 import { bySpread, isSpread, placeOnBest, ranked, type Workload } from "../../../placement/rank.ts";
 import { agentOf, frameworkOf, taskOf } from "../../lookups.ts";
@@ -352,7 +352,13 @@ export class Search {
    * @param from `next` of the previous search
    */
   placeWithVictims(count: number, from: number, workMax: number): readonly Chosen[] {
-    const plans = this.#findPlans(from, workMax).slice(0, Math.max(count, PREEMPTIONS_PER_PASS_MAX));
+    const plans = [
+      ...takeInTurns(
+        this.#findPlans(from, workMax),
+        Math.max(count, PREEMPTIONS_PER_PASS_MAX),
+        ({ agentId }) => this.#zoneOf(agentId),
+      ),
+    ];
     const chosen: Chosen[] = [];
     let victims = 0;
     while (chosen.length < count && victims < VICTIMS_PER_PASS_MAX) {
@@ -370,7 +376,7 @@ export class Search {
   }
 
   #findPlans(from: number, workMax: number): Plan[] {
-    const agentIds = this.#agentsWithCandidates();
+    const agentIds = this.#acrossZones(this.#agentsWithCandidates());
     const plans: Plan[] = [];
     const workEnd = this.work + workMax;
     let index = from < agentIds.length ? from : 0;
@@ -384,11 +390,25 @@ export class Search {
     return plans.sort(this.#planOrder());
   }
 
+  /** A search that ends early has then seen agents of every zone. */
+  #acrossZones(agentIds: readonly AgentId[]): readonly AgentId[] {
+    if (this.#demand.replicas === undefined) return agentIds;
+    const zones = [...Map.groupBy(agentIds, (id) => this.#zoneOf(id)).values()];
+    const turns = maxOf([0, ...zones.map(({ length }) => length)]);
+    return Array.from({ length: turns }, (_, at) => zones.flatMap((zone) => zone[at] ?? [])).flat();
+  }
+
+  /** Zones matter only to replicas. */
+  #zoneOf(agentId: AgentId): string | null | undefined {
+    return this.#demand.replicas && agentOf(this.#shares.ledger.state, agentId).spec.facts?.zone;
+  }
+
+  /** The spread of replicas counts for more than the choice of victims. One large victim would otherwise make room for all. */
   #planOrder(): (a: Plan, b: Plan) => number {
     if (this.#demand.replicas === undefined) return (a, b) => comparePlans(this.claimant, a, b);
     const compare = bySpread(this.#workload());
     const where = ({ agentId }: Plan) => candidateOf(this.#shares.ledger.state, agentId);
-    return (a, b) => comparePlans(this.claimant, a, b, compare(where(a), where(b)));
+    return (a, b) => compare(where(a), where(b)) || comparePlans(this.claimant, a, b);
   }
 
   /** Earlier choices may have invalidated a plan, so it is made again before it is used. */

@@ -63,14 +63,12 @@ export function sortCandidates(claimant: Claimant, candidates: Candidate[]): rea
 
 /**
  * Sorts the plan with the preferred victims first: by tier, then the least lost work, then the fewest tasks, then the youngest.
- * @param spread negative if the agent of `a` keeps the replicas further apart, which counts for more than lost work
  */
-export function comparePlans(claimant: Claimant, a: Plan, b: Plan, spread = 0): number {
+export function comparePlans(claimant: Claimant, a: Plan, b: Plan): number {
   const [lastA, lastB] = [a.victims.at(-1), b.victims.at(-1)];
-  if (lastA === undefined || lastB === undefined) return a.victims.length - b.victims.length || spread;
+  if (lastA === undefined || lastB === undefined) return a.victims.length - b.victims.length;
   return (
     compareTiers(claimant, lastA, lastB) ||
-    spread ||
     lostWorkOf(a.victims) - lostWorkOf(b.victims) ||
     taskCount(a) - taskCount(b) ||
     lastB.launchedAt - lastA.launchedAt
