@@ -32,6 +32,7 @@ import type {
 } from "./model.ts";
 import type { CephConfig } from "./named-volumes/types.ts";
 import type { NetworkRanges } from "./network/model.ts";
+import type { Prospects } from "./scheduling/prospects.ts";
 import type { RecentChange } from "./stores.ts";
 
 export type Effect =
@@ -114,6 +115,8 @@ export interface OfferView {
   readonly networkAttributes?: readonly TextAttribute[];
   /** Only for a framework that states demand. */
   readonly load?: Load & { readonly clusterTasks: number };
+  /** Only the first offer of an event has the lists. */
+  readonly prospects?: Prospects;
 }
 
 export interface InverseOfferView {

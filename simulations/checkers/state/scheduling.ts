@@ -15,7 +15,11 @@ export function checkPreemption(state: ClusterState): void {
   assert(restartHolds.size <= RESTART_HOLDS_MAX, "more restart holds than allowed");
   assert(crashLoops.size <= CRASH_LOOPS_MAX, "more crash loops than allowed");
   for (const [key, hold] of restartHolds)
-    assert(key === hold.key && hold.taskIds.length > 0, "a restart hold is invalid", { key });
+    assert(
+      key === hold.key && (hold.taskIds.length > 0 || key.includes(hold.agentId)),
+      "a restart hold is invalid",
+      { key },
+    );
   const keys = new Set([...holds.values()].map(({ key }) => key));
   assert(holds.size <= HOLDS_MAX && keys.size === holds.size, "more holds than allowed", {
     size: holds.size,

@@ -1,5 +1,11 @@
 // Converts the cluster's events for a framework to the messages of the scheduler API.
-import type { AgentLoad, MasterInfo, OperationStatus, SchedulerEvent } from "../../contract/types.ts";
+import type {
+  AgentLoad,
+  MasterInfo,
+  OperationStatus,
+  Prospects,
+  SchedulerEvent,
+} from "../../contract/types.ts";
 import type { FrameworkId } from "../../kernel/ids.ts";
 import type { FrameworkEvent, OfferView } from "../../state/effects.ts";
 import { inverseOfferToWire, type OfferOptions, offerToWire } from "../convert/offers.ts";
@@ -80,7 +86,9 @@ function offerOf(
     networkAttributes,
   };
   const plain = offerToWire(view.offer, view.agent, view.executorIds, options);
-  const offer = view.load === undefined ? plain : { ...plain, load: loadToWire(view.load) };
+  const loaded = view.load === undefined ? plain : { ...plain, load: loadToWire(view.load) };
+  const offer =
+    view.prospects === undefined ? loaded : { ...loaded, prospects: prospectsToWire(view.prospects) };
   return usesRunOptions ? { ...offer, takes_run_options: true } : offer;
 }
 
@@ -88,6 +96,15 @@ function loadToWire(load: NonNullable<OfferView["load"]>): AgentLoad {
   const { cpus, mem, freeCpus, freeMem, freeGpus, tasks, clusterTasks } = load;
   const free = { free_cpus: freeCpus, free_mem: freeMem, free_gpus: freeGpus };
   return { cpus, mem, ...free, tasks, cluster_tasks: clusterTasks };
+}
+
+function prospectsToWire(prospects: NonNullable<OfferView["prospects"]>): Prospects {
+  const { grants = [], hasPools, withoutMachine = [] } = prospects;
+  return {
+    grants: grants.map(({ name, agentId }) => ({ name, agent_id: { value: agentId } })),
+    has_pools: hasPools,
+    without_machine: withoutMachine,
+  };
 }
 
 function executorOf({ agentId, executorId }: EventOf<"message">): {

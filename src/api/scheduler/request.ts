@@ -16,6 +16,7 @@ import {
   DEMAND_NAMES_MAX,
   DEMANDS_MAX,
   GANG_TASKS_MAX,
+  ON_EVERY_AGENT_MAX,
   STATEMENT_BYTES_MAX,
 } from "../../state/scheduling/limits.ts";
 import type { Budget, RequestedDemand } from "../../state/scheduling/model.ts";
@@ -49,6 +50,41 @@ export function requestCommand(
   if (new Set(ids).size < ids.length) return err("Two requests have the same id");
   const budgetError = validateBudgets(budgets) ?? validateBudgetCount(plannedBudgets ?? []);
   if (budgetError !== null) return err(budgetError);
+  const demands = demandsOf(requests, framework, state);
+  if (!demands.ok) return demands;
+  const onEveryAgent = demandsOf((call.on_every_agent ?? []).slice(0, ON_EVERY_AGENT_MAX), framework, state);
+  const restarts =
+    call.restarts &&
+    (call.restarts.groups ?? []).map(({ group, role, count, request_name: name = group, outgoing = [] }) => ({
+      group,
+      role: asId<RoleName>(role),
+      count,
+      name,
+      ...(outgoing.length > 0 && { outgoing: outgoing.map(({ value }) => asId<TaskId>(value)) }),
+    }));
+  if ((restarts?.length ?? 0) > DEMANDS_MAX) return err(`More than ${DEMANDS_MAX} restarts (DEMANDS_MAX)`);
+  const command = {
+    kind: "request",
+    frameworkId: framework.id,
+    demands: demands.value,
+    // The list only improves predictions, so a mistake in it must not cost the framework its demand.
+    ...(onEveryAgent.ok && onEveryAgent.value.length > 0 && { onEveryAgent: onEveryAgent.value }),
+    budgets,
+    ...(plannedBudgets && { plannedBudgets }),
+    protectsOtherTasks,
+    ...(restarts && { restarts }),
+    ...(call.restarts?.is_partial === true && { areRestartsPartial: true as const }),
+  } as const;
+  if (maxPackedBytes(command) <= STATEMENT_BYTES_MAX) return ok(command);
+  return err(`The requests and budgets must not exceed ${STATEMENT_BYTES_MAX} bytes (STATEMENT_BYTES_MAX)`);
+}
+
+function demandsOf(
+  requests: readonly Request[],
+  framework: Framework,
+  state: ClusterState,
+): Result<readonly RequestedDemand[], string> {
+  if (requests.length === 0) return ok([]);
   const constraints = constraintListFromWire(
     requests.map((request) => request.constraints),
     state.preemption.statements
@@ -69,28 +105,7 @@ export function requestCommand(
         constraints: constraints.value[index] ?? null,
       });
   }
-  const restarts =
-    call.restarts &&
-    (call.restarts.groups ?? []).map(({ group, role, count, request_name: name = group, outgoing = [] }) => ({
-      group,
-      role: asId<RoleName>(role),
-      count,
-      name,
-      ...(outgoing.length > 0 && { outgoing: outgoing.map(({ value }) => asId<TaskId>(value)) }),
-    }));
-  if ((restarts?.length ?? 0) > DEMANDS_MAX) return err(`More than ${DEMANDS_MAX} restarts (DEMANDS_MAX)`);
-  const command = {
-    kind: "request",
-    frameworkId: framework.id,
-    demands,
-    budgets,
-    ...(plannedBudgets && { plannedBudgets }),
-    protectsOtherTasks,
-    ...(restarts && { restarts }),
-    ...(call.restarts?.is_partial === true && { areRestartsPartial: true as const }),
-  } as const;
-  if (maxPackedBytes(command) <= STATEMENT_BYTES_MAX) return ok(command);
-  return err(`The requests and budgets must not exceed ${STATEMENT_BYTES_MAX} bytes (STATEMENT_BYTES_MAX)`);
+  return ok(demands);
 }
 
 function validateBudgetCount(budgets: readonly Budget[]): string | null {

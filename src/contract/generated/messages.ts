@@ -1770,6 +1770,7 @@ export interface Offer {
   readonly demand_id?: string;
   readonly held_for?: string;
   readonly load?: AgentLoad;
+  readonly prospects?: Prospects;
 }
 
 export interface OfferFilters {
@@ -1947,6 +1948,17 @@ export interface Port {
 
 export interface Ports {
   readonly ports?: readonly Port[];
+}
+
+export interface Prospects {
+  readonly grants?: readonly ProspectsGrant[];
+  readonly has_pools?: boolean;
+  readonly without_machine?: readonly string[];
+}
+
+export interface ProspectsGrant {
+  readonly name: string;
+  readonly agent_id: AgentID;
 }
 
 export interface QuotaConfig {
@@ -2387,6 +2399,7 @@ export interface SchedulerCallRequest {
   readonly protect_other_tasks?: boolean;
   readonly restarts?: SchedulerCallRequestRestarts;
   readonly planned?: SchedulerCallRequestPlannedBudgets;
+  readonly on_every_agent?: readonly Request[];
 }
 
 export interface SchedulerCallRequestDisruptionBudget {
@@ -3020,6 +3033,8 @@ export interface MessageShapes {
   readonly PerfStatistics: PerfStatistics;
   readonly Port: Port;
   readonly Ports: Ports;
+  readonly Prospects: Prospects;
+  readonly ProspectsGrant: ProspectsGrant;
   readonly QuotaConfig: QuotaConfig;
   readonly QuotaInfo: QuotaInfo;
   readonly QuotaRequest: QuotaRequest;

@@ -1575,6 +1575,7 @@ export const messageRows: Readonly<Record<string, MessageRow>> = {
     ["demand_id", 1002, "optional", "string"],
     ["held_for", 1003, "optional", "string"],
     ["load", 1004, "optional", "AgentLoad"],
+    ["prospects", 1005, "optional", "Prospects"],
   ]],
   OfferFilters: ["mesos.v1.OfferFilters", [
     ["min_allocatable_resources", 1, "optional", "OfferFiltersMinAllocatableResources"],
@@ -1729,6 +1730,15 @@ export const messageRows: Readonly<Record<string, MessageRow>> = {
   ]],
   Ports: ["mesos.v1.Ports", [
     ["ports", 1, "repeated", "Port"],
+  ]],
+  Prospects: ["mesos.v1.Prospects", [
+    ["grants", 1, "repeated", "ProspectsGrant"],
+    ["has_pools", 2, "optional", "bool"],
+    ["without_machine", 3, "repeated", "string"],
+  ]],
+  ProspectsGrant: ["mesos.v1.Prospects.Grant", [
+    ["name", 1, "required", "string"],
+    ["agent_id", 2, "required", "AgentID"],
   ]],
   QuotaConfig: ["mesos.v1.quota.QuotaConfig", [
     ["role", 1, "required", "string"],
@@ -2115,6 +2125,7 @@ export const messageRows: Readonly<Record<string, MessageRow>> = {
     ["protect_other_tasks", 1002, "optional", "bool"],
     ["restarts", 1003, "optional", "SchedulerCallRequestRestarts"],
     ["planned", 1004, "optional", "SchedulerCallRequestPlannedBudgets"],
+    ["on_every_agent", 1005, "repeated", "Request"],
   ]],
   SchedulerCallRequestDisruptionBudget: ["mesos.v1.scheduler.Call.Request.DisruptionBudget", [
     ["name", 1, "required", "string"],

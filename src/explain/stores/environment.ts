@@ -9,7 +9,6 @@ import { type WaitReason, type WaitReasons, withDetail } from "../../placement/r
 import type { Refusal } from "../../placement/refusal.ts";
 import { avoidsGpus } from "../../placement/room.ts";
 import { shareProblemOf } from "../../state/health/shares.ts";
-import { agentOf } from "../../state/lookups.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { scarceRoomOn } from "../../state/named-volumes/agent-share.ts";
 import { driverFields, volumeStatus } from "../../state/named-volumes/model.ts";
@@ -170,9 +169,11 @@ function checkOf(
     const { remote, gpu, total = [] } = agents.get(site.agentId) ?? {};
     if (remote && !namesRegion) return OTHER_REGION;
     if (gpu && skipsGpus) return { kind: "gpu-reserve" };
-    if (needsCeph && rbdRefusal(state, agentOf(state, site.agentId)) !== undefined)
+    // A machine that a pool could rent has no agent yet.
+    const agent = state.agents.get(site.agentId);
+    if (needsCeph && agent && rbdRefusal(state, agent) !== undefined)
       return { kind: "excluded", by: "no-ceph" };
-    const scarce = newVolumes === 0 ? [] : scarceRoomOn(state, agentOf(state, site.agentId), newVolumes);
+    const scarce = newVolumes === 0 || agent === undefined ? [] : scarceRoomOn(state, agent, newVolumes);
     const isCrowded = scarce.some(({ namespace = own }) => namespace === own);
     return task.check?.(site, total) ?? (isCrowded ? { kind: "excluded", by: "volume-limit" } : null);
   };

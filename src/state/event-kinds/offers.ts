@@ -20,6 +20,7 @@ import { GpuReserves } from "../placement/gpu-offers.ts";
 import { clusterTasksOf, loadOn } from "../placement/ranking.ts";
 import { addedAttributesOf } from "../placement/sites.ts";
 import { withGrantOnWallClock } from "../scheduling/log/queue-events.ts";
+import { prospectsOf } from "../scheduling/prospects.ts";
 import type { EventKinds } from "./event-kind.ts";
 import { noEffects, toFramework } from "./receivers.ts";
 import { refuseUntilOnWallClock, untilText } from "./texts.ts";
@@ -100,6 +101,9 @@ function offersMadeEffects(event: EventOf<"OffersMade">, state: ClusterState): r
       ...addedAttributesOf(state, agent, offer.role, gpus.of(offer)),
       ...imageAttributesOf(state, agent, offer.role, framework.id),
     ];
+    const [first] = views.get(framework.id) ?? [];
+    const prospects =
+      first === undefined ? prospectsOf(state, framework) : first.prospects?.hasPools && { hasPools: true };
     const view: OfferView = {
       offer,
       agent: agent.spec,
@@ -110,6 +114,7 @@ function offersMadeEffects(event: EventOf<"OffersMade">, state: ClusterState): r
       ...(state.preemption.statements.has(framework.id) && {
         load: { ...loadOn(state, agent.id), clusterTasks },
       }),
+      ...(prospects && { prospects }),
     };
     views.getOrInsert(framework.id, []).push(view);
   }

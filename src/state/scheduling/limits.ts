@@ -109,6 +109,8 @@ export const DISCONNECTED_HOLD_MS = 30_000;
 
 /** The tasks of one gang. They are launched from one batch of offers. */
 export const GANG_TASKS_MAX = 500;
+/** The kinds of tasks on every agent for which a new agent of a pool keeps room. */
+export const ON_EVERY_AGENT_MAX = 64;
 /** Holds for blocked demand, in the cluster. Further demand waits. */
 export const HOLDS_MAX = 256;
 /** Holds of one top-level role with its descendants. */

@@ -51,7 +51,11 @@ export interface Request {
   /** Without this list, the framework gets no restart holds. Since format 13. */
   readonly restarts?: readonly Restart[];
   readonly areRestartsPartial?: true;
+  /** The tasks that each agent runs. A request without this list retains that of the statement. Since format 17. */
+  readonly onEveryAgent?: readonly Demand[];
 }
+
+export const ON_EVERY_AGENT_SINCE = 17;
 
 /** A REQUEST call in the log. `wholeRequest` restores its lists. */
 export interface LoggedRequest extends Request {

@@ -89,6 +89,8 @@ export interface DisruptionBudgets {
   readonly restarts?: readonly Restart[];
   /** The framework is still recovering, so the master also keeps what `restarts` omits. Default: false. */
   readonly areRestartsPartial?: boolean;
+  /** The tasks that each agent runs, for which a new agent of a pool keeps room. Only the built-in frameworks may state them. */
+  readonly onEveryAgent?: readonly Demand[];
 }
 
 /** A group of tasks, and how many of them must stay healthy. */

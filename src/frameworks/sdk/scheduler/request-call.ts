@@ -36,11 +36,13 @@ const DURATION_MS_MAX = 9e12;
  */
 export function toRequestCall(
   demands: readonly Demand[],
-  { budgets, planned, protectOtherTasks = false, restarts, areRestartsPartial = false }: DisruptionBudgets,
+  limits: DisruptionBudgets,
   roles: readonly string[],
   volumes: VolumeListing | undefined,
 ): SchedulerCallRequest {
+  const { budgets, planned, protectOtherTasks = false, restarts, areRestartsPartial = false } = limits;
   const [firstRole = "*"] = roles;
+  const onEveryAgent = (limits.onEveryAgent ?? []).filter(({ role = firstRole }) => roles.includes(role));
   const byPriority = demands
     .filter(({ count = 1, role = firstRole }) => count > 0 && roles.includes(role))
     // On the wire, an empty list would allow everything.
@@ -69,6 +71,7 @@ export function toRequestCall(
         })),
       },
     }),
+    ...(onEveryAgent.length > 0 && { on_every_agent: toRequests(onEveryAgent, firstRole) }),
     protect_other_tasks: protectOtherTasks,
     ...restartFields(restarts, areRestartsPartial, firstRole),
   };

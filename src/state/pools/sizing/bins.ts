@@ -6,8 +6,9 @@ import { isConnected } from "../../lookups.ts";
 import type { Agent, ClusterState } from "../../model.ts";
 import type { Ledger } from "../../scheduling/shares/ledger.ts";
 import type { Pool } from "../types.ts";
+import type { Keeper } from "./keeper.ts";
 import { MACHINE_SETTLE_MS } from "./limits.ts";
-import { agentsByMachine, isBackingOff, sizingOf } from "./machines.ts";
+import { agentsByMachine, countedMachines, isBackingOff, sizedPools, sizingOf } from "./machines.ts";
 import { type Template, templateOf } from "./template.ts";
 import type { PoolMachine } from "./types.ts";
 
@@ -25,6 +26,8 @@ export interface Bin {
   room: Resources;
   /** The plan has put a task on it, or the pool's minimum needs it. */
   isNeeded: boolean;
+  /** Omitted if waiting work without a name needs it. */
+  neededFor?: Keeper;
   /** Only gangs that wait for other machines need it. If it were open, they would start in the gaps of busy machines. */
   isEarly?: boolean;
 }
@@ -34,17 +37,23 @@ export interface Supply {
   readonly pool: Pool;
   readonly template: Template | undefined;
   readonly bins: Bin[];
-  /** The machines in every phase, and the agents that joined by other means. */
+  /** The machines that count toward the maximum, and the agents that joined by other means. */
   readonly size: number;
   /** How many more machines the plan may add. */
   available: number;
   readonly unhelped: Set<number>;
 }
 
-export function supplyOf(ledger: Ledger, pool: Pool, now: Millis, ignoresBackoff: boolean): Supply {
+export function suppliesOf(ledger: Ledger, now: Millis, ignoresBackoff = false): readonly Supply[] {
+  return sizedPools(ledger.state).map((pool) => supplyOf(ledger, pool, now, ignoresBackoff));
+}
+
+function supplyOf(ledger: Ledger, pool: Pool, now: Millis, ignoresBackoff: boolean): Supply {
   const { state } = ledger;
-  const [{ machines }, others] = [sizingOf(pool), agentsByMachine(state, pool).get(undefined) ?? []];
-  const [template, size] = [templateOf(state, pool), machines.length + others.length];
+  const { machines } = sizingOf(pool);
+  const others = agentsByMachine(state, pool).get(undefined) ?? [];
+  const template = templateOf(state, pool);
+  const size = countedMachines(pool, now).length + others.length;
   const mayGrow = template !== undefined && (ignoresBackoff || !isBackingOff(pool, now));
   const available = mayGrow ? Math.max(0, pool.settings.max - size) : 0;
   const supply: Supply = { pool, template, bins: [], size, available, unhelped: new Set() };
@@ -84,6 +93,11 @@ function isOpen(agent: Agent): boolean {
 
 function openBin(ledger: Ledger, agent: Agent): Bin {
   return { stage: "open", agent, room: ledger.room(agent.id), isNeeded: false };
+}
+
+export function need(bin: Bin, reason: Keeper): void {
+  bin.isNeeded = true;
+  bin.neededFor ??= reason;
 }
 
 export function addMachine(supply: Supply, template: Template): Bin {

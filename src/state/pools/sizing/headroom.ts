@@ -4,6 +4,8 @@ import { add, multiply, type Resources } from "../../../allocator/index.ts";
 import { regularScalarOf } from "../../../placement/resources/revocable.ts";
 import { topLevelRole } from "../../namespaces/held.ts";
 import { countLimitOf, hasLaunchLimits } from "../../namespaces/launch-limits.ts";
+import { coversScalars } from "../../scheduling/demand/demands.ts";
+import type { Demand } from "../../scheduling/model.ts";
 import type { Ledger } from "../../scheduling/shares/ledger.ts";
 import type { Waiting } from "../../scheduling/shares/waiting.ts";
 
@@ -21,15 +23,20 @@ export class Headroom {
     this.#ledger = ledger;
   }
 
+  /** A task whose restart hold has room for it needs no machine. One whose agent is lost has the hold's quota. */
   countOf(waiting: Waiting): number {
-    const { demand, credit } = waiting;
-    let most = waiting.count;
-    for (const { limits, consumedQuota } of this.#ledger.pathOf(demand.role))
-      for (const [name, limit] of limits) {
-        const needed = regularScalarOf(demand.resources, name);
-        const left = limit - (consumedQuota.get(name) ?? 0) + regularScalarOf(credit, name);
-        if (needed > 0) most = Math.min(most, Math.max(0, Math.floor(left / needed)));
-      }
+    const { restarts } = this.#ledger;
+    const held = restarts
+      .of(waiting)
+      .filter(
+        ({ agentId, withheld }) => agentId !== null && coversScalars(withheld, waiting.demand.resources),
+      );
+    return Math.max(0, restarts.lend(waiting, () => this.#allowed(waiting)) - held.length);
+  }
+
+  #allowed(waiting: Waiting): number {
+    const { demand, credit, count } = waiting;
+    const most = Math.min(count, countWithinQuota(this.#ledger, demand, credit));
     return hasLaunchLimits({ state: this.#ledger.state, role: demand.role })
       ? this.#withinLimits(waiting, most)
       : most;
@@ -43,7 +50,8 @@ export class Headroom {
 
   /** A binary search, in which the planned tasks of the namespace count as one gang. */
   #withinLimits(waiting: Waiting, most: number): number {
-    let [low, high] = [0, most];
+    let low = 0;
+    let high = most;
     while (low < high) {
       const middle = Math.ceil((low + high) / 2);
       const { tasks: count, resources } = this.#plannedWith(waiting, middle);
@@ -59,4 +67,19 @@ export class Headroom {
     const scalars = demand.resources.filter(({ value }) => value.kind === "scalar");
     return { tasks: tasks + count, resources: add(resources, multiply(scalars, count)) };
   }
+}
+
+export function countWithinQuota(
+  ledger: Ledger,
+  { role, resources }: Demand,
+  credit: Resources = [],
+): number {
+  let most = Number.POSITIVE_INFINITY;
+  for (const { limits, consumedQuota } of ledger.pathOf(role))
+    for (const [name, limit] of limits) {
+      const needed = regularScalarOf(resources, name);
+      const left = limit - (consumedQuota.get(name) ?? 0) + regularScalarOf(credit, name);
+      if (needed > 0) most = Math.min(most, Math.max(0, Math.floor(left / needed)));
+    }
+  return most;
 }

@@ -16,7 +16,7 @@ import { plan } from "./decide.ts";
 import { ORDER_WAIT_MS } from "./limits.ts";
 import { isBackingOff, sizedPools, sizingOf } from "./machines.ts";
 import type { Outcome, Packing } from "./packing.ts";
-import { backoffText, noRunnerText } from "./problems.ts";
+import { backoffText, noRunnerText, runnerObstacle } from "./problems.ts";
 import { checkTemplate, templateOf } from "./template.ts";
 
 type Status = Extract<WaitReason, { kind: "pool" }>["status"];
@@ -63,23 +63,29 @@ export class PoolReasons {
     const { stage, supply } = bins.findLast((bin) => bin.stage !== "open") ?? {};
     if (supply === undefined) return undefined;
     const { pool } = supply;
-    const count = bins.filter((bin) => bin.stage === stage && bin.supply === supply).length;
-    const machines = `${formatCount(count, "machine")} of pool ${pool.settings.name} ${count === 1 ? "is" : "are"}`;
-    if (stage !== "new")
-      return reason(pool, "growing", `${machines} ${stage === "closed" ? "being reopened" : "booting"}`);
-    const { missingSince = this.#now, programError } = sizingOf(pool);
-    if (this.#now < missingSince + ORDER_WAIT_MS) return reason(pool, "growing", `${machines} being ordered`);
-    const cause = programError
-      ? `its program fails: ${programError.message}`
-      : noRunnerText(pool.settings.name);
-    return reason(pool, "stalled", `${machines} needed, but ${cause}`);
+    const alike = bins.filter((bin) => bin.stage === stage && bin.supply === supply);
+    const machines = `${formatCount(alike.length, "machine")} of pool ${pool.settings.name} ${alike.length === 1 ? "is" : "are"}`;
+    if (stage === "closed") return reason(pool, "growing", `${machines} being reopened`);
+    const isCreating = alike.some(({ machine }) => machine?.phase === "creating");
+    if (stage === "booting" && !isCreating) return reason(pool, "growing", `${machines} booting`);
+    const { missingSince = this.#now } = sizingOf(pool);
+    const isLate = stage === "new" && this.#now >= missingSince + ORDER_WAIT_MS;
+    const obstacle = runnerObstacle(pool);
+    if (isLate || (isCreating && obstacle !== undefined))
+      return reason(
+        pool,
+        "stalled",
+        `${machines} needed, but ${obstacle ?? noRunnerText(pool.settings.name)}`,
+      );
+    return reason(pool, "growing", `${machines} being ${isCreating ? "created" : "ordered"}`);
   }
 
   #obstacle({ unplaced, suitable }: Outcome, fitting: Pool): WaitReason | undefined {
     if (unplaced === 0) return undefined;
     const { pool } = suitable.find((each: Supply) => isBackingOff(each.pool, this.#now)) ??
       suitable[0] ?? { pool: fitting };
-    const [{ name, max }, { backoff }] = [pool.settings, sizingOf(pool)];
+    const { name, max } = pool.settings;
+    const { backoff } = sizingOf(pool);
     if (suitable.length === 0)
       return reason(
         pool,
@@ -88,7 +94,10 @@ export class PoolReasons {
       );
     if (backoff !== undefined && isBackingOff(pool, this.#now))
       return reason(pool, "stalled", `pool ${name} ${backoffText(this.#state, backoff)}`);
-    return reason(pool, "at-maximum", `pool ${name} may have at most ${formatCount(max, "machine")}`);
+    const { size = 0, bins = [] } = suitable.find((each) => each.pool === pool) ?? {};
+    const unusable = size - bins.filter(({ stage }) => stage !== "new").length;
+    const rest = unusable > 0 ? `, of which ${unusable} cannot take work; see tepui pool show ${name}` : "";
+    return reason(pool, "at-maximum", `pool ${name} may have at most ${formatCount(max, "machine")}${rest}`);
   }
 
   #roomOf(pool: Pool) {
@@ -96,7 +105,8 @@ export class PoolReasons {
   }
 
   #refusalOf(pool: Pool, { needs, stated, check }: Work): string | null {
-    const [state, template] = [this.#state, templateOf(this.#state, pool)];
+    const state = this.#state;
+    const template = templateOf(state, pool);
     if (template === undefined || pool.settings.max === 0) return "its maximum is 0";
     const context = { wallMs: toWallTime(state, this.#now), matches: matchRegex };
     const refusal =

@@ -1,4 +1,4 @@
-// Turns a packing into the events that reopen, close and drain a pool's machines, and into the pool's size.
+// Turns a packing into the events that reopen, close and drain a pool's machines, into the pool's size, and into what keeps each machine.
 
 import { backoffMs } from "../../../kernel/concurrency/backoff.ts";
 import { pushAll } from "../../../kernel/lists.ts";
@@ -8,7 +8,8 @@ import type { Decision } from "../../decide/decision.ts";
 import { decideDrainRun } from "../../drains/decide.ts";
 import type { Event } from "../../events.ts";
 import type { Agent, ClusterState } from "../../model.ts";
-import { addMachine, type Bin, loadOf, type Supply } from "./bins.ts";
+import { addMachine, type Bin, loadOf, need, type Supply } from "./bins.ts";
+import { type Keeper, keeper } from "./keeper.ts";
 import {
   MACHINE_CHANGES_MAX,
   MACHINE_DRAIN_MS_MAX,
@@ -18,25 +19,31 @@ import {
   MACHINE_WITH_SERVICES_OPEN_MS_MIN,
 } from "./limits.ts";
 import { changed, sizingOf } from "./machines.ts";
-import { isBusy, tenantsOf } from "./tenants.ts";
+import type { Packing } from "./packing.ts";
+import { isBusy, tenantsOf, workloadPathOf } from "./tenants.ts";
 import type { MachineCause, MachineStatus, PoolMachine } from "./types.ts";
-import type { Vacancy } from "./vacancy.ts";
+import { Vacancy } from "./vacancy.ts";
 
 /** The drain waits for each replacement, moves no data, and removes the agent at its end. */
 const DRAIN = { config: { maxGraceNanos: null, markGone: true, waits: true } } as const;
 
 type Joined = Bin & { readonly machine: PoolMachine; readonly agent: Agent };
 
+/** A report has only the time, and needs no events. */
+type ResizeContext = Context | Pick<Context, "now">;
+
 export class Resize {
   readonly events: Event[] = [];
+  /** By the machine's name. */
+  readonly keepers: Map<string, Keeper> = new Map();
   readonly #state: ClusterState;
-  readonly #context: Context;
+  readonly #context: ResizeContext;
   readonly #supply: Supply;
   readonly #vacancy: () => Vacancy;
   readonly #closed = new Set<Bin>();
   #changes = 0;
 
-  constructor(state: ClusterState, context: Context, supply: Supply, vacancy: () => Vacancy) {
+  constructor(state: ClusterState, context: ResizeContext, supply: Supply, vacancy: () => Vacancy) {
     this.#state = state;
     this.#context = context;
     this.#supply = supply;
@@ -62,46 +69,72 @@ export class Resize {
     const { pool, bins } = this.#supply;
     const joined = bins.filter((bin): bin is Joined => bin.machine !== undefined && bin.agent !== undefined);
     joined.sort((a, b) => loadOf(this.#state, a) - loadOf(this.#state, b));
-    for (const machine of sizingOf(pool).machines)
+    const withBins = new Set(joined.map(({ machine }) => machine));
+    for (const machine of sizingOf(pool).machines) {
       if (machine.phase === "draining") this.#watchDrain(machine, isGrowing);
+      if (!withBins.has(machine)) this.#keep(machine, this.#keeperWithoutBin(machine));
+    }
     let surplus = liveCount(this.#state, this.#supply) - pool.settings.max;
     for (const bin of joined.filter(({ stage }) => stage === "closed")) {
-      if (bin.isEarly === true) continue;
+      if (bin.isEarly === true) {
+        this.#keep(bin.machine, keeper("gang", bin.neededFor?.subject));
+        continue;
+      }
       if (bin.isNeeded && surplus-- > 0) this.#closed.add(bin);
       if (bin.isNeeded && !this.#closed.has(bin)) this.#reopen(bin.machine, bin.agent, "needed");
-      else if (mayShrink) this.#advance(bin);
+      else this.#keep(bin.machine, mayShrink ? this.#advance(bin) : keeper("paused"));
     }
-    if (mayShrink) for (const bin of joined.filter(({ stage }) => stage === "open")) this.#close(bin);
+    for (const bin of joined.filter(({ stage }) => stage === "open"))
+      this.#keep(bin.machine, mayShrink ? this.#close(bin) : keeper("paused"));
   }
 
-  #close(bin: Joined): void {
-    const { machine, agent, isNeeded } = bin;
+  #keep({ name }: PoolMachine, reason: Keeper | undefined): void {
+    if (reason !== undefined) this.keepers.set(name, reason);
+  }
+
+  #keeperWithoutBin({ phase, agentId }: PoolMachine): Keeper | undefined {
+    const agent = agentId && this.#state.agents.get(agentId);
+    if (agent?.connection.kind !== "connected" || phase === "deleting") return undefined;
+    return keeper(phase === "draining" ? "draining" : "operator");
+  }
+
+  #close(bin: Joined): Keeper | undefined {
+    const { machine, agent, isNeeded, neededFor } = bin;
     const { min, max } = this.#supply.pool.settings;
     const live = liveCount(this.#state, this.#supply) - this.#closed.size;
     const hasServices = tenantsOf(this.#state, agent, "movable").length > 0;
     const leastMs = hasServices ? MACHINE_WITH_SERVICES_OPEN_MS_MIN : MACHINE_SETTLE_MS;
     const openMs = backoffMs(machine.failedDrains ?? 0, leastMs, MACHINE_DRAIN_RETRY_MS_MAX);
     const isSurplus = live > max;
-    if (live <= min || (isNeeded && !isSurplus) || this.#context.now < machine.since + openMs) return;
-    if (!this.#vacancy().vacate(bin, agent, isSurplus)) return;
+    if (live <= min) return keeper("minimum");
+    if (isNeeded && !isSurplus) return neededFor ?? keeper("work");
+    if (this.#context.now < machine.since + openMs)
+      return keeper(machine.failedDrains ? "drain-failed" : "recent");
+    const reason = this.#vacancy().vacate(bin, agent, isSurplus);
+    if (reason !== undefined) return reason;
     if (this.#change(machine, "unneeded", { phase: "closed" }, decideDeactivate(this.#state, agent.id)))
       this.#closed.add(bin);
+    return undefined;
   }
 
   /** The drain starts only when no job is left, so it never has to stop one. */
-  #advance(bin: Joined): void {
+  #advance(bin: Joined): Keeper | undefined {
     const { machine, agent } = bin;
-    const [state, context] = [this.#state, this.#context];
-    if (tenantsOf(state, agent, "batch").length > 0) return;
-    if (machine.phase === "closed") return void this.#change(machine, "jobs-finished", { phase: "idle" });
-    if (context.now < machine.since + (this.#supply.pool.settings.idleMs ?? MACHINE_IDLE_MS_DEFAULT)) return;
+    const { idleMs = MACHINE_IDLE_MS_DEFAULT } = this.#supply.pool.settings;
+    const [job] = tenantsOf(this.#state, agent, "batch");
+    if (job !== undefined) return keeper("jobs", workloadPathOf(this.#state, job));
+    if (machine.phase === "closed") this.#change(machine, "jobs-finished", { phase: "idle" });
+    if (machine.phase === "closed" || this.#context.now < machine.since + idleMs) return keeper("idle-time");
     // An executor without tasks, such as a Kubernetes node, is still in use until its framework ends it.
-    if (agent.executors.size > 0 && agent.tasks.size === 0) return;
-    if (this.#vacancy().vacate(bin, agent, true)) this.#drain(bin);
+    if (agent.executors.size > 0 && agent.tasks.size === 0) return keeper("executor");
+    const reason = this.#vacancy().vacate(bin, agent, true);
+    if (reason === undefined) this.#drain(bin);
     else this.#reopen(machine, agent, "needed");
+    return reason;
   }
 
   #drain({ machine, agent }: Joined): void {
+    if (!("wall" in this.#context)) return;
     const command = {
       kind: "request-drain",
       agentId: agent.id,
@@ -152,6 +185,19 @@ export class Resize {
   }
 }
 
+/** Returns one result for each supply. The last pool is the least wanted, so it shrinks first and comes first. */
+export function resizeAll(packing: Packing, context: ResizeContext, mayShrink = true): readonly Resize[] {
+  const { state } = packing.ledger;
+  const isGrowing = packing.supplies.some(({ bins }) => bins.some(({ stage }) => stage === "new"));
+  let vacancy: Vacancy | undefined;
+  const vacancyOf = () => (vacancy ??= new Vacancy(state, context.now, packing.bins));
+  return packing.supplies.toReversed().map((supply) => {
+    const resize = new Resize(state, context, supply, vacancyOf);
+    resize.run(mayShrink && !packing.isIncomplete, isGrowing);
+    return resize;
+  });
+}
+
 /** The machines that take work or soon will. One whose agent is only disconnected is expected back. */
 function liveCount({ agents }: ClusterState, { pool, bins }: Supply): number {
   const absent = sizingOf(pool).machines.filter(
@@ -165,6 +211,7 @@ function liveCount({ agents }: ClusterState, { pool, bins }: Supply): number {
 export function fillToMinimum(state: ClusterState, supply: Supply): void {
   const { pool, bins, template } = supply;
   let lacking = pool.settings.min - liveCount(state, supply);
-  for (const bin of bins) if (bin.stage === "closed" && !bin.isNeeded && lacking-- > 0) bin.isNeeded = true;
+  for (const bin of bins)
+    if (bin.stage === "closed" && !bin.isNeeded && lacking-- > 0) need(bin, keeper("minimum"));
   while (template !== undefined && supply.available > 0 && lacking-- > 0) addMachine(supply, template);
 }

@@ -29,13 +29,26 @@ export function tenancyOf(state: ClusterState, task: Task): Tenancy {
     const ends = kind === "job" || concurrency !== undefined || task.terms?.timeLimitMs !== undefined;
     if (ends || batch === BATCH_LABEL.value) return "batch";
     if (kind !== "service") return "fixed";
-    if (everyAgent?.trim().toLowerCase() === "true") return "daemon";
+    if (isTrue(everyAgent)) return "daemon";
     return Number(handover) > 0 ? "movable" : "fixed";
   });
 }
 
 export function tenantsOf(state: ClusterState, agent: Agent, ...kinds: readonly Tenancy[]): readonly Task[] {
   return liveTasksOn(state, agent).filter((task) => kinds.includes(tenancyOf(state, task)));
+}
+
+/** The path of the task's workload, or else its id. */
+export function workloadPathOf(state: ClusterState, task: Task): string {
+  return workloadOf(state, frameworkOf(state, task.frameworkId), task)?.path ?? task.id;
+}
+
+export function isMember({ wire }: Task): boolean {
+  return isTrue(readTaskLabels(wire, ["TEPUI_MEMBERS"])[0]);
+}
+
+function isTrue(label: string | undefined): boolean {
+  return label?.trim().toLowerCase() === "true";
 }
 
 export function holdsData({ volumes = [], rbdVolumes = [] }: Agent): boolean {

@@ -8,22 +8,21 @@ import { Fit } from "../../admission/fit.ts";
 import { declaredBy } from "../../admission/label.ts";
 import { amountsOf } from "../../admission/tasks.ts";
 import { agentsWithContainerFiles } from "../../built-in/objects.ts";
-import { workloadOf } from "../../declarations/workloads.ts";
-import { frameworkOf } from "../../lookups.ts";
 import type { Agent, ClusterState, Task } from "../../model.ts";
 import { textPropertiesOf } from "../../placement/sites.ts";
 import { toWallTime } from "../../wall-time.ts";
 import { isEphemeral } from "../queries.ts";
-import type { Bin } from "./bins.ts";
+import { type Bin, need } from "./bins.ts";
+import { type Keeper, keeper } from "./keeper.ts";
 import { PACKING_WORK_MAX } from "./limits.ts";
-import { holdsData, tenancyOf, tenantsOf } from "./tenants.ts";
+import { holdsData, isMember, tenancyOf, tenantsOf, workloadPathOf } from "./tenants.ts";
 
 export class Vacancy {
   readonly #state: ClusterState;
   readonly #now: Millis;
   readonly #targets: Set<Bin>;
   /** The service paths on each bin, with those that the plan has moved there. */
-  readonly #services = new Map<Bin, Set<string | undefined>>();
+  readonly #services = new Map<Bin, readonly string[]>();
   #withFiles: ReadonlySet<string> | undefined;
   #work = 0;
 
@@ -33,27 +32,51 @@ export class Vacancy {
     this.#targets = new Set(bins.filter(({ stage }) => stage === "open"));
   }
 
+  /** Returns what the agent has that no drain would move, or that is promised to waiting work. */
+  #boundBy(agent: Agent): Keeper | undefined {
+    const { namedVolumes, preemption } = this.#state;
+    if (holdsData(agent))
+      return keeper("volume", namedVolumes.values().find(({ agentId }) => agentId === agent.id)?.name);
+    if (agent.conversions !== undefined) return keeper("reservation");
+    if (agent.inventory !== undefined) return keeper("restore");
+    const [fixed] = tenantsOf(this.#state, agent, "fixed");
+    if (fixed !== undefined) return keeper("fixed-task", workloadPathOf(this.#state, fixed));
+    if (this.#keepsFiles(agent)) return keeper("container-files");
+    return preemption.active.values().some(({ agentId }) => agentId === agent.id)
+      ? keeper("work")
+      : undefined;
+  }
+
   /**
-   * Takes room on the other agents for the machine's tasks, and returns whether all fit. Jobs do not move, and
+   * Takes room on the other agents for the machine's tasks, or else returns what keeps the machine. Jobs do not move, and
    * reopening is cheap, so room for one of them shows that the cluster has some to spare.
    */
-  vacate(bin: Bin, agent: Agent, ignoresJobs: boolean): boolean {
-    if (isBound(this.#state, agent) || this.#keepsFiles(agent)) return false;
+  vacate(bin: Bin, agent: Agent, ignoresJobs: boolean): Keeper | undefined {
+    const bound = this.#boundBy(agent);
+    if (bound !== undefined) return bound;
     const jobs = ignoresJobs ? [] : tenantsOf(this.#state, agent, "batch");
     const services = tenantsOf(this.#state, agent, "movable");
-    const tasks = [...services, ...(services.length === 0 ? jobs.slice(0, 1) : jobs)];
-    const before = new Map<Bin, Bin["room"]>();
-    const isVacant = tasks.every((task) => {
+    const before = new Map<Bin, { room: Bin["room"]; paths: readonly string[] }>();
+    for (const task of [...services, ...(services.length === 0 ? jobs.slice(0, 1) : jobs)]) {
       const target = this.#targetFor(task, bin, agent);
-      if (target?.agent === undefined) return false;
-      if (!before.has(target)) before.set(target, target.room);
-      target.room = without(target.room, select(this.#needsOf(task, target.agent), target.room).resources);
-      this.#servicesOn(target).add(this.#pathOf(task));
-      return true;
-    });
-    for (const [target, room] of before) Object.assign(target, isVacant ? { isNeeded: true } : { room });
-    if (isVacant) this.#targets.delete(bin);
-    return isVacant;
+      if ("kind" in target) {
+        for (const [each, { room, paths }] of before) this.#set(each, room, paths);
+        return target;
+      }
+      const { room } = target.bin;
+      const paths = this.#servicesOn(target.bin);
+      before.getOrInsert(target.bin, { room, paths });
+      const taken = select(this.#needsOf(task, target.agent), room).resources;
+      this.#set(target.bin, without(room, taken), [...paths, workloadPathOf(this.#state, task)]);
+    }
+    for (const target of before.keys()) need(target, keeper("moves"));
+    this.#targets.delete(bin);
+    return undefined;
+  }
+
+  #set(bin: Bin, room: Bin["room"], paths: readonly string[]): void {
+    bin.room = room;
+    this.#services.set(bin, paths);
   }
 
   /** A stopped container keeps its machine until `docker rm`, except in a pool whose machines may vanish anyway. */
@@ -63,39 +86,46 @@ export class Vacancy {
     return this.#withFiles.has(agent.id);
   }
 
-  #targetFor(task: Task, source: Bin, from: Agent): Bin | undefined {
+  #targetFor(task: Task, source: Bin, from: Agent): { readonly bin: Bin; readonly agent: Agent } | Keeper {
     const fit = new Fit(this.#state, toWallTime(this.#state, this.#now), { tasks: [task] });
     const isService = tenancyOf(this.#state, task) === "movable";
+    let kind: Keeper["kind"] = isService ? "no-room" : "jobs";
     for (const bin of this.#targets) {
-      if (this.#work++ >= PACKING_WORK_MAX) return undefined;
+      if (this.#work++ >= PACKING_WORK_MAX) break;
       const { agent, room } = bin;
       if (bin === source || agent === undefined || !fitsInto(this.#needsOf(task, agent), room)) continue;
-      if (!isService || (fit.checkAgent(agent) === null && this.#keepsApart(task, source, from, bin, agent)))
-        return bin;
+      if (isService && fit.checkAgent(agent) !== null) continue;
+      if (!isService || this.#keepsApart(task, source, from, bin, agent)) return { bin, agent };
+      kind = "spread";
     }
-    return undefined;
+    return keeper(kind, workloadPathOf(this.#state, task));
   }
 
-  /** Besides a service's own rules, its replicas never all end on one rented machine. */
+  /**
+   * Besides a service's own rules, no move brings members together, leaves the service with fewer zones, or puts all of its
+   * replicas on one rented machine.
+   */
   #keepsApart(task: Task, source: Bin, from: Agent, target: Bin, to: Agent): boolean {
     const { spreadBy, onePerAgent } = declaredBy(task) ?? {};
     const placeOf = (agent: Agent) => spreadBy && locationOf(textPropertiesOf(this.#state, agent), spreadBy);
     if (placeOf(from) !== placeOf(to)) return false;
-    const path = this.#pathOf(task);
-    if (!this.#servicesOn(target).has(path)) return true;
-    if (onePerAgent === true) return false;
-    const others = [...this.#targets].filter((bin) => bin !== source && bin !== target);
-    this.#work += others.length;
-    return target.machine === undefined || others.some((bin) => this.#servicesOn(bin).has(path));
+    const path = workloadPathOf(this.#state, task);
+    const isShared = this.#servicesOn(target).includes(path);
+    if (isShared && (onePerAgent === true || isMember(task))) return false;
+    const leavesZone = zoneOf(from) !== null && zoneOf(to) !== null && zoneOf(from) !== zoneOf(to);
+    if (!isShared && !leavesZone) return true;
+    this.#work += this.#targets.size;
+    const peers = [...this.#targets].filter((bin) => bin !== source && this.#servicesOn(bin).includes(path));
+    const zones = new Set(peers.map(({ agent }) => agent && zoneOf(agent)));
+    if (leavesZone && !zones.has(zoneOf(from)) && zones.has(zoneOf(to))) return false;
+    return !isShared || target.machine === undefined || peers.length > 1;
   }
 
-  #servicesOn(bin: Bin): Set<string | undefined> {
+  #servicesOn(bin: Bin): readonly string[] {
     const tasks = () => (bin.agent ? tenantsOf(this.#state, bin.agent, "movable") : []);
-    return this.#services.getOrInsertComputed(bin, () => new Set(tasks().map((task) => this.#pathOf(task))));
-  }
-
-  #pathOf(task: Task): string | undefined {
-    return workloadOf(this.#state, frameworkOf(this.#state, task.frameworkId), task)?.path;
+    return this.#services.getOrInsertComputed(bin, () =>
+      tasks().map((task) => workloadPathOf(this.#state, task)),
+    );
   }
 
   #needsOf(task: Task, target: Agent) {
@@ -103,9 +133,6 @@ export class Vacancy {
   }
 }
 
-/** Whether the agent has something that no drain would move, or resources that are promised to waiting work. */
-function isBound(state: ClusterState, agent: Agent): boolean {
-  if (holdsData(agent) || agent.conversions !== undefined || agent.inventory !== undefined) return true;
-  const isGranted = state.preemption.active.values().some(({ agentId }) => agentId === agent.id);
-  return isGranted || tenantsOf(state, agent, "fixed").length > 0;
+function zoneOf({ spec }: Agent): string | null {
+  return spec.facts?.zone ?? null;
 }

@@ -41,6 +41,7 @@ import { toWallTime } from "../../wall-time.ts";
 import { GPU_RESERVE_TASKS_READ_MAX, SPARE_PORTS_MIN } from "../limits.ts";
 
 export class DemandFit {
+  readonly context: CheckContext;
   readonly #state: ClusterState;
   readonly #demand: Needs & { readonly count: number };
   /** `allows` leaves the constraints to the cache, which bounds the work. */
@@ -51,7 +52,6 @@ export class DemandFit {
   readonly #frameworkId: FrameworkId;
   readonly #entry;
   readonly #cache: ConstraintCache;
-  readonly #context: CheckContext;
   #leavesGpuReserve: boolean | undefined;
 
   constructor(
@@ -72,7 +72,7 @@ export class DemandFit {
     this.#needsSites = readsAttributes(this.#unconstrained) || !areActiveAgentsOpen(state);
     this.#entry = assertDefined(state.allocator.frameworks.get(framework.id), "the framework is unknown");
     this.#cache = cache;
-    this.#context = { wallMs: toWallTime(state, now), matches: cache.matches };
+    this.context = { wallMs: toWallTime(state, now), matches: cache.matches };
     cache.startCycle(state.agents, (id) => agentPropertiesOf(state, id), ofRole === null ? [] : [ofRole]);
     cache.forText.startCycle(
       state.agents,
@@ -93,7 +93,7 @@ export class DemandFit {
       this.#frameworkId,
       this.#demand,
       agentOf(this.#state, agentId),
-      this.#context,
+      this.context,
     );
   }
 
@@ -101,7 +101,7 @@ export class DemandFit {
   closesSoon(agentId: AgentId): boolean {
     if (this.#state.maintenance.machines.size === 0) return false;
     return (
-      imminentMaintenance(this.#state, agentOf(this.#state, agentId), this.#context.wallMs, this.#demand) !==
+      imminentMaintenance(this.#state, agentOf(this.#state, agentId), this.context.wallMs, this.#demand) !==
       null
     );
   }
@@ -119,7 +119,7 @@ export class DemandFit {
     const needs = isInPool
       ? { ...this.#unconstrained, constraints: this.#poolConstraints }
       : this.#unconstrained;
-    return checkAgent(needs, this.#siteOf(agentId), this.#context) === null;
+    return checkAgent(needs, this.#siteOf(agentId), this.context) === null;
   }
 
   #siteOf(agentId: AgentId) {

@@ -8,7 +8,13 @@ import { accepted, type Decision, dropped } from "../../decide/decision.ts";
 import { connectedFramework } from "../../decide/frameworks.ts";
 import type { ClusterState, Framework } from "../../model.ts";
 import { opaqueEqual } from "../../opaque.ts";
-import type { PreemptionCommand, Request, RequestedDemand } from "../model.ts";
+import {
+  type Demand,
+  ON_EVERY_AGENT_SINCE,
+  type PreemptionCommand,
+  type Request,
+  type RequestedDemand,
+} from "../model.ts";
 import { withoutUnchanged } from "./unchanged.ts";
 import { recordedDemands } from "./waits.ts";
 
@@ -31,10 +37,12 @@ export function decideRequest(
   const { plannedBudgets } = command;
   const hasNewPlanned =
     plannedBudgets !== undefined && !opaqueEqual(plannedBudgets, known?.plannedBudgets ?? []);
+  const onEveryAgent = recordedOnEveryAgent(state, found.framework, command.onEveryAgent);
   const request = {
     demands: recordedDemands(known, requested, context),
     budgets,
     ...(hasNewPlanned && { plannedBudgets }),
+    ...(!opaqueEqual(onEveryAgent, known?.onEveryAgent ?? []) && { onEveryAgent }),
     protectsOtherTasks,
     ...(restarts && { restarts }),
     ...(areRestartsPartial && { areRestartsPartial }),
@@ -59,6 +67,17 @@ function withAllowedPriority({ namespaces }: ClusterState, demand: RequestedDema
   return namespace === undefined || checkPriority(namespace, demand.priority) === null
     ? demand
     : { ...demand, priority: 0 };
+}
+
+/** A team's own framework could otherwise keep every pool from growing. */
+function recordedOnEveryAgent(
+  state: ClusterState,
+  { spec }: Framework,
+  demands: readonly Demand[] = [],
+): readonly Demand[] {
+  const isRecorded =
+    demands.length > 0 && state.format >= ON_EVERY_AGENT_SINCE && isBuiltInFramework(state, spec);
+  return isRecorded ? demands.filter(({ role }) => spec.roles.includes(role)) : [];
 }
 
 function recordedRestarts(

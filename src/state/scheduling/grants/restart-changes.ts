@@ -1,4 +1,6 @@
-// Places and releases restart holds in the same decision that ends or launches their tasks, whatever its command is.
+// Places and releases restart holds in the same decision that ends or launches their tasks, whatever its command is. A new agent
+// of a pool gets a hold for each task that runs on every agent.
+
 import { sum } from "../../../allocator/index.ts";
 import { restartGroupOf } from "../../../kernel/declarations/restart-group.ts";
 import type { AgentId, ExecutorId, FrameworkId, Millis, TaskId } from "../../../kernel/ids.ts";
@@ -8,14 +10,18 @@ import type { Command, Context } from "../../commands.ts";
 import type { Decision } from "../../decide/decision.ts";
 import type { Event, TaskGroupLaunched, TaskLaunched } from "../../events.ts";
 import { after, findExecutor, findTask, frameworkOf } from "../../lookups.ts";
-import type { ClusterState, Task } from "../../model.ts";
+import type { AgentSpec, ClusterState, Task } from "../../model.ts";
 import { namedVolumeId } from "../../named-volumes/model.ts";
 import { addressesOf, topLevelRole } from "../../namespaces/held.ts";
+import { poolOf } from "../../pools/queries.ts";
+import { statedDaemonsOf } from "../../pools/sizing/template.ts";
 import { isTerminal } from "../../statuses.ts";
+import { holdNewMachine } from "../holds/new-machines.ts";
 import { holdIndexOf } from "../restarts/hold-index.ts";
 import {
   CRASH_LOOP_RESET_MS,
   CRASH_LOOP_RUN_MS_MAX,
+  NEW_AGENT_CLAIM_MS,
   RESTART_HOLD_MS,
   RESTART_HOLDS_MAX,
   RESTART_HOLDS_PER_TOP_ROLE_MAX,
@@ -41,7 +47,11 @@ export function withRestartHolds(
     return decision;
   const changes = new Changes(state, context);
   for (const event of decision.events) if (isRelevant(state, event)) changes.follow(event, command);
-  const added = changes.events();
+  const id = state.eventCount + decision.events.length;
+  const forGangs = decision.events.flatMap((event) =>
+    event.kind === "AgentRegistered" ? holdNewMachine(state, event, context.now, id) : [],
+  );
+  const added = [...forGangs, ...changes.events()];
   return added.length === 0 ? decision : { ...decision, events: [...decision.events, ...added] };
 }
 
@@ -60,6 +70,8 @@ function isRelevant(state: ClusterState, event: Event): boolean {
     case "TaskKillRequested":
     case "ExecutorExited":
       return statesRestarts(state, event);
+    case "AgentRegistered":
+      return poolOf(state, event.spec) !== undefined;
     case "AgentReregistered":
     case "AgentCorrected":
       return event.lostExecutors.length > 0;
@@ -111,12 +123,38 @@ class Changes {
     if (event.kind === "TaskLaunched" || event.kind === "TaskGroupLaunched") this.#onLaunch(event);
     else if ("name" in event && "owner" in event && startsTransit(event))
       this.#onTransit(namedVolumeId(event));
+    else if (event.kind === "AgentRegistered") this.#onNewAgent(event.agentId, event.spec);
     else if (event.kind === "ExecutorExited") this.#onExecutorEnd(event.agentId, event);
     else if ("lostExecutors" in event)
       for (const each of event.lostExecutors) this.#onExecutorEnd(event.agentId, each);
     else if (task === undefined) return;
     else if (event.kind === "TaskKillRequested") this.#onKill(task, command.kind === "kill" ? command : {});
     else this.#onEnd(task, event.kind === "TaskStatusUpdated" ? event.latestState : "TASK_UNREACHABLE");
+  }
+
+  /** Waiting work would otherwise fill the agent before the framework learns of it. */
+  #onNewAgent(agentId: AgentId, spec: AgentSpec): void {
+    const { now } = this.#context;
+    for (const { frameworkId, demand, resources } of statedDaemonsOf(this.#state, spec)) {
+      const { role, name: group, priority } = demand;
+      if (this.#hasRoomIn(role))
+        this.#place({
+          key: `${frameworkId} agent/${agentId}/${group}`,
+          frameworkId,
+          role,
+          group,
+          taskIds: [],
+          executorId: null,
+          agentId,
+          volumeId: null,
+          resources,
+          addresses: 0,
+          priority,
+          since: now,
+          until: after(now, RESTART_HOLD_MS),
+          claim: after(now, NEW_AGENT_CLAIM_MS),
+        });
+    }
   }
 
   /** A launch uses a hold whose task has ended, preferably on its own agent. */
@@ -222,11 +260,15 @@ class Changes {
     // Backfill has only borrowed its resources from a hold of the queue.
     const isOwner =
       task.preempted === undefined && task.deadline === undefined && task.terms?.backfillOf === undefined;
-    const hasRoom =
-      state.preemption.restartHolds.size + this.#placed.size < RESTART_HOLDS_MAX &&
-      this.#countIn(topLevelRole(task.role)) < RESTART_HOLDS_PER_TOP_ROLE_MAX;
-    const group = isOwner && hasRoom ? restartGroupOf(task.wire) : undefined;
+    const group = isOwner && this.#hasRoomIn(task.role) ? restartGroupOf(task.wire) : undefined;
     return group === undefined ? undefined : newHold(state, task, group, this.#context.now);
+  }
+
+  #hasRoomIn(role: string): boolean {
+    return (
+      this.#state.preemption.restartHolds.size + this.#placed.size < RESTART_HOLDS_MAX &&
+      this.#countIn(topLevelRole(role)) < RESTART_HOLDS_PER_TOP_ROLE_MAX
+    );
   }
 
   #place(hold: RestartHold): void {

@@ -3,6 +3,7 @@
 // A task without a limit may end at any time, or never. The plan counts on it only while it is younger than the
 // hold's timeout, which grows with the wait. A hold therefore outlasts any stream of tasks that end. While it waits for
 // such a task for more than a few minutes, it is idle, and other work may use it (exceptions.ts).
+// A gang that needs more than the agents have holds only what the pools cannot add, and they rent the rest once that is free.
 
 import {
   type AllocatorState,
@@ -20,6 +21,9 @@ import { bySpread } from "../../../placement/rank.ts";
 import { labelsOf } from "../../accounting/consumers.ts";
 import type { Framework } from "../../model.ts";
 import { candidateOf } from "../../placement/ranking.ts";
+import { suppliesOf } from "../../pools/sizing/bins.ts";
+import { Claim } from "../../pools/sizing/claim.ts";
+import { SIZING_IDLE_INTERVAL_MS } from "../../pools/sizing/limits.ts";
 import { coversScalars } from "../demand/demands.ts";
 import type { DemandFit } from "../demand/fit.ts";
 import { stalledAt } from "../demand/waits.ts";
@@ -97,6 +101,9 @@ export class Planner {
   readonly #presumedStarts = new Set<number>();
   #agesAt = Number.POSITIVE_INFINITY;
   readonly #held: ReadonlySet<AgentId>;
+  /** Set for a gang in a cluster with pools. */
+  readonly #claim: Claim | undefined;
+  readonly #opening: ReadonlySet<AgentId>;
   readonly #seniors: ReadonlyMap<
     AgentId,
     readonly { readonly hold: QueueHold; readonly resources: Resources }[]
@@ -114,6 +121,8 @@ export class Planner {
       hold.awaitsQuota ? [] : hold.parts.map((part) => ({ ...part, hold })),
     );
     this.#seniors = Map.groupBy(parts, ({ agentId }) => agentId);
+    this.#claim = demand.gang && occupancy.state.pools && claimOf(request);
+    this.#opening = new Set(this.#claim?.openingAgents());
   }
 
   /** Returns null if the demand is not expected to start. */
@@ -199,17 +208,25 @@ export class Planner {
   #choose(slots: Slot[]): readonly Slot[] | null {
     const isHeld = ({ agentId }: Slot) => Number(this.#held.has(agentId));
     const spread = this.#bySpread();
+    const count = slots.length < this.#count ? this.#countBesidePools() : this.#count;
     const earliest = slots
       .sort((a, b) => a.at - b.at || isHeld(b) - isHeld(a) || spread(a, b) || a.blockers - b.blockers)
-      .slice(0, this.#count);
+      .slice(0, count);
     this.#request.cursor.agentIds = [...new Set(earliest.map(({ agentId }) => agentId))];
-    const last = earliest[this.#count - 1];
+    const last = earliest[count - 1];
     if (last === undefined) return null;
     if (earliest.some(({ isOpenEnded }) => isOpenEnded)) return earliest;
     return slots
       .filter(({ at, isOpenEnded }) => at <= last.at && !isOpenEnded)
       .sort((a, b) => b.at - a.at)
-      .slice(0, this.#count);
+      .slice(0, count);
+  }
+
+  #countBesidePools(): number {
+    if (this.#claim === undefined || this.#claim.suitable.length === 0) return this.#count;
+    // A pool can stall, or end its backoff, without an event.
+    this.#agesAt = Math.min(this.#agesAt, this.#now + SIZING_IDLE_INTERVAL_MS);
+    return Math.max(0, this.#count - this.#claim.countOnAbsentMachines(this.#now));
   }
 
   #findSlots(): Slot[] {
@@ -253,7 +270,8 @@ export class Planner {
       !coversScalars(room, demand.resources)
     )
       return [];
-    if (!placement.fitsInto(agent.total) || !placement.allows(agentId, agent)) return [];
+    if (!placement.fitsInto(agent.total)) return [];
+    if (!placement.allows(agentId, agent) && !this.#opening.has(agentId)) return [];
     const occupants = occupancy.endingOn(agentId);
     this.work += occupants.length;
     if (latest !== undefined && !this.#mayFitBy(latest, room, occupants)) return [];
@@ -387,6 +405,11 @@ export class Planner {
     this.#presumedStarts.add(start);
     return { at: start + this.#timeoutMs, knownAt: NO_TIME, isOpenEnded: true, ageMs: ageMs ?? 0 };
   }
+}
+
+function claimOf({ shares: { ledger }, claimant, demand, placement, occupancy }: PlanRequest): Claim {
+  const request = { state: ledger.state, frameworkId: claimant.framework.id, demand, fit: placement };
+  return new Claim(request, suppliesOf(ledger, occupancy.now));
 }
 
 /** Sorts what ends by time. Each item's moment is when it and all before it have ended. */

@@ -20,11 +20,13 @@ export function demandStated({ preemption }: ClusterState, event: EventOf<"Deman
   const { demands, budgets, protectsOtherTasks, restarts } = wholeRequest(known, event);
   const { backoffs = [], droppedAt = null, isCurrent, dropped, unusedGrants } = known ?? {};
   const plannedBudgets = event.plannedBudgets ?? known?.plannedBudgets ?? [];
+  const onEveryAgent = event.onEveryAgent ?? known?.onEveryAgent ?? [];
   const statement = {
     frameworkId,
     demands,
     budgets,
     ...(plannedBudgets.length > 0 && { plannedBudgets }),
+    ...(onEveryAgent.length > 0 && { onEveryAgent }),
     protectsOtherTasks,
     ...(restarts !== undefined && { restarts }),
     ...(event.areRestartsPartial && { areRestartsPartial: event.areRestartsPartial }),

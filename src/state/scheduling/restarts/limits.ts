@@ -10,6 +10,8 @@ export const RESTART_HOLD_MS = 300_000;
 export const RESTART_HOLD_MS_MAX = 3_600_000;
 /** How long a framework has to state a restart, after it has learned of the task's end. */
 export const RESTART_CLAIM_MS = 5_000;
+/** How long a framework has to learn of a new agent on which a hold keeps room for its task. */
+export const NEW_AGENT_CLAIM_MS = 60_000;
 /** A framework may withdraw a restart just before its launch arrives, so the hold remains for this long. */
 export const RESTART_WITHDRAWAL_MS = 500;
 

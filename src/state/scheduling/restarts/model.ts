@@ -26,7 +26,7 @@ export interface Restart extends Omit<RestartGroup, "frameworkId"> {
 export interface RestartHold extends RestartGroup {
   /** See `restartKey`. */
   readonly key: string;
-  /** A task, or the tasks of a task group. They may still run. */
+  /** A task, or the tasks of a task group. They may still run. Empty for the first task on a new agent, since format 17. */
   readonly taskIds: readonly TaskId[];
   /** Set if `resources` include those of this executor. */
   readonly executorId: ExecutorId | null;

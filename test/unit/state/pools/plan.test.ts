@@ -11,7 +11,6 @@ import { putPool as replacePool } from "../../../../src/state/pools/events.ts";
 import type { Bin } from "../../../../src/state/pools/sizing/bins.ts";
 import { decideSizing, plan } from "../../../../src/state/pools/sizing/decide.ts";
 import {
-  BLOCKED_DEMAND_PATIENCE_MS,
   MACHINE_CHANGES_MAX,
   MACHINE_SETTLE_MS,
   ORDER_WAIT_MS,
@@ -170,13 +169,12 @@ describe("a gang", () => {
     expect(cluster.size()).toEqual({ phases: ["open"], missing: 1 });
   });
 
-  test("that the maximum blocks rents a machine only after a long wait", () => {
+  test("that the maximum blocks rents nothing", () => {
     const cluster = new PoolCluster({ max: 2 });
     cluster.run(cluster.web, cluster.rent(), { job: 4 }, JOB);
     cluster.want(8, GANG);
+    cluster.wait(60 * MINUTE);
     expect(cluster.size().missing).toBe(0);
-    cluster.wait(BLOCKED_DEMAND_PATIENCE_MS);
-    expect(cluster.size().missing).toBe(1);
   });
 
   test("leaves an idle machine closed until its other machines have joined", () => {
@@ -204,7 +202,9 @@ describe("shrinking", () => {
     const full = (): Bin => ({ stage: "open", room: [], isNeeded: false });
     const findsRoomAfter = (length: number) => {
       const bins = [...Array.from({ length }, full), { ...full(), agent: target, room: MACHINE.resources }];
-      return new Vacancy(cluster.state, asMillis(cluster.now), bins).vacate(full(), source, false);
+      return (
+        new Vacancy(cluster.state, asMillis(cluster.now), bins).vacate(full(), source, false) === undefined
+      );
     };
     expect([findsRoomAfter(1), findsRoomAfter(PACKING_WORK_MAX)]).toEqual([true, false]);
   });

@@ -51,6 +51,7 @@ import {
 import { launchSpecOf } from "../members/launch-spec.ts";
 import { restartPolicyOf } from "../restart-policy.ts";
 import { isPinned, roleOf } from "../run-spec.ts";
+import { agentsOfOtherMembers } from "../spread/members.ts";
 import { sourcesToAvoid } from "../spread/moves.ts";
 import { failedAgentOf, replicasOf } from "../spread/replicas.ts";
 import { SpreadOffers } from "../spread/spread-offers.ts";
@@ -89,6 +90,7 @@ interface Batch {
 export function handleOffers(core: Core, offers: readonly Offer[], listing?: VolumeListing): void {
   const volumes = new VolumeOffers(core, listing);
   core.offerControl.onOffers(offers, core.nowMs);
+  core.agents.onProspects(offers);
   for (const { agent_id, url } of offers) {
     if (url?.address.ip !== undefined) updateAgentAddress(core, agent_id.value, url.address.ip);
   }
@@ -108,10 +110,18 @@ export function handleOffers(core: Core, offers: readonly Offer[], listing?: Vol
   );
   const mayFit = mayFitAnyOf(core, [...core.launchQueue.keys()]);
   const whole = withoutCutOffers(core, plans, mayFit);
-  const spreader = new SpreadOffers(core, whole, loads);
+  const spreader = new SpreadOffers(
+    core,
+    whole,
+    loads,
+    offers.flatMap(({ prospects }) => prospects?.grants ?? []),
+  );
   const isComplete = placeAll(core, batchOf(core, plans, { mayFit, spreader, volumes, loads }));
   for (const { hasGpus, remaining } of whole)
-    core.agents.onOffer({ place: placeOf(remaining.offer, remaining.site), room: remaining.room, hasGpus });
+    core.agents.onOffer(
+      { place: placeOf(remaining.offer, remaining.site), room: remaining.room, hasGpus },
+      core.nowMs,
+    );
   for (const offer of plans) if (!offer.budget.isFull) releaseOrphans(core, offer);
   const awaiting = plans.filter(({ role }) => spreader.waitingRoles.has(role));
   const wanted = stillWanted(core, isComplete ? awaiting : plans);
@@ -177,7 +187,12 @@ function placeAll(core: Core, batch: Batch): boolean {
   const partFor = splitByRole(core, batch);
   const hasNoOffers = (id: string) => ![...(core.state.versions.get(id)?.values() ?? [])].some(partFor);
   const launchesMax = Math.max(LAUNCHES_PER_BATCH, LAUNCHES_PER_OFFER * batch.plans.length);
-  let [launches, rejections] = [0, 0];
+  // These have no other agent to go to.
+  for (const [specId, spec] of core.everyAgentSpecs) {
+    guardSpec(core, specId, () => placeOnEveryAgent(core, spec, batch.staying));
+  }
+  let launches = 0;
+  let rejections = 0;
   for (const [spec, instances] of inLaunchOrder(core, hasNoOffers)) {
     if (launches >= launchesMax || rejections >= REJECTIONS_PER_BATCH) return false;
     const part = partFor(spec);
@@ -187,9 +202,6 @@ function placeAll(core: Core, batch: Batch): boolean {
     const isUsedUp =
       placed === 0 && launches > 0 && !batch.plans.some(({ remaining }) => batch.mayFit(remaining.room));
     if (isUsedUp) rejections += part.plans.length;
-  }
-  for (const [specId, spec] of core.everyAgentSpecs) {
-    guardSpec(core, specId, () => placeOnEveryAgent(core, spec, batch.staying));
   }
   return true;
 }
@@ -267,7 +279,9 @@ function placeQueued(core: Core, spec: RunSpec, queued: readonly Instance[], bat
   const needs = needsOfSpec(spec, core.homeRegion);
   const hasRoom = ({ remaining }: OfferPlan) => fitsInto(needs, remaining.room);
   let placed = 0;
+  const taken = new Set(agentsOfOtherMembers(core, spec, unpinned[0]));
   const place = (plan: OfferPlan): Attempt => {
+    if (taken.has(plan.place.agentId)) return "never";
     const instance = unpinned[placed];
     const result = instance && tryPlace(core, instance, peers, plan);
     if (result === "placed") placed++;

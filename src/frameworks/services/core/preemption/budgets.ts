@@ -4,6 +4,7 @@
 import type { DisruptionBudget, DisruptionBudgets, PlannedBudget } from "../../../sdk/pure.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Instance, RunSpec } from "../../model.ts";
+import { describeInstance } from "../../placement/demand.ts";
 import { isRunByAgent } from "../../placement/task-info/checks.ts";
 import { type Core, instancesOf, specOf } from "../core.ts";
 import { targetOf } from "../deployments/deployments.ts";
@@ -19,7 +20,11 @@ import { restartsOf } from "./stated-restarts.ts";
 export function budgetsOf(core: Core): DisruptionBudgets {
   const budgets = [...core.state.specs.keys()].flatMap((id) => budgetOf(core, id) ?? []);
   const planned = [...core.state.specs.values()].flatMap((spec) => plannedBudgetOf(core, spec) ?? []);
-  return { budgets, planned, protectOtherTasks: true, restarts: restartsOf(core) };
+  const onEveryAgent = [...core.everyAgentSpecs.values()].map((spec) =>
+    describeInstance(spec, core.homeRegion),
+  );
+  const limits = { budgets, planned, protectOtherTasks: true, restarts: restartsOf(core) };
+  return onEveryAgent.length === 0 ? limits : { ...limits, onEveryAgent };
 }
 
 /**

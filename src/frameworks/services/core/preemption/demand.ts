@@ -19,6 +19,7 @@ import { inLaunchOrder } from "../offers/launch-order.ts";
 import { freeWritersOf } from "../offers/volume-offers.ts";
 import { configVersionOf, instanceCountOf, isOnEveryAgent } from "../run-spec.ts";
 import { settingsOf } from "../settings/settings.ts";
+import { agentsOfOtherMembers } from "../spread/members.ts";
 import { sourcesToAvoid } from "../spread/moves.ts";
 import { replicaAgentsOf } from "../spread/replicas.ts";
 import { protectedCountOf } from "./budgets.ts";
@@ -37,7 +38,8 @@ export function demandOf(core: Core): readonly Demand[] {
     // An instance that returns to its persistent volumes has its resources reserved there.
     const waiting = queued.filter((each) => !hasVolumes(each)).length;
     const own = demandOfSpec(core, spec, Math.min(waiting, freeWritersOf(core, spec)));
-    pushAll(demands, own);
+    const taken = agentsOfOtherMembers(core, spec, queued[0]);
+    pushAll(demands, taken === undefined ? own : own.map((each) => apartFrom(each, taken)));
     if (settingsOf(spec).namedVolumes.length === 0)
       counts.set(namespaceOf(id, core.namespaces), countOf(id) + own.length);
   }
@@ -47,6 +49,10 @@ export function demandOf(core: Core): readonly Demand[] {
       demands.push({ ...demand, agentIds, onePerAgent: true });
   }
   return demands;
+}
+
+function apartFrom({ excludedAgentIds = [], ...demand }: Demand, agentIds: readonly string[]): Demand {
+  return { ...demand, onePerAgent: true, excludedAgentIds: [...new Set([...excludedAgentIds, ...agentIds])] };
 }
 
 /** Instances up to the healthy minimum and those above it are separate demands, because only the latter can borrow. */

@@ -9,6 +9,7 @@ import { deploymentFor, targetOf } from "../deployments/deployments.ts";
 import { REPLACEMENTS_COUNTED_MAX, VACANCY_MS_MAX } from "../limits.ts";
 import { hasEnded } from "../restart-policy.ts";
 import { configVersionOf, instanceCountOf, isOnEveryAgent, isResident } from "../run-spec.ts";
+import { isSuitable } from "../spread/replicas.ts";
 
 export const PLACED: ReadonlySet<Instance["condition"]> = new Set([
   "Provisioned",
@@ -76,10 +77,14 @@ export function trackVacancy(core: Core, id: PathId, from: string | undefined, t
   }
 }
 
-export function vacantAgentsOf(core: Core, { definition: { id } }: RunSpec): readonly string[] {
-  const recent = [...(core.vacancies.get(id) ?? [])].flatMap(([agentId, at]) =>
+/** The agents whose instance has ended recently, and the new agents of pools, on which the master holds room. */
+export function vacantAgentsOf(core: Core, spec: RunSpec): readonly string[] {
+  const { id } = spec.definition;
+  const vacated = [...(core.vacancies.get(id) ?? [])].flatMap(([agentId, at]) =>
     core.nowMs - at < VACANCY_MS_MAX ? agentId : [],
   );
+  const joined = core.agents.newInPools(core.nowMs).filter((agent) => isSuitable(core, spec, agent));
+  const recent = [...new Set([...vacated, ...joined.map(({ place }) => place.agentId)])];
   if (recent.length === 0) return recent;
   const present = instancesOf(core, id).filter(
     (each) => each.outcome !== "restarting" && each.condition !== "UnreachableInactive",

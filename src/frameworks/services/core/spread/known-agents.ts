@@ -1,8 +1,11 @@
 // The agents that could be offered, from the masters' list and from earlier offers. It is only a hint for spreading.
 
+import type { Offer } from "../../../../contract/types.ts";
+import { POOL_ATTRIBUTE } from "../../../../kernel/agents/pools.ts";
 import { zoneOf } from "../../../../placement/rank.ts";
 import type { Resources } from "../../../../placement/resources/resources.ts";
 import type { Place } from "../../../shared/placement/place.ts";
+import { VACANCY_MS_MAX } from "../limits.ts";
 
 export interface KnownAgent {
   readonly place: Place;
@@ -17,6 +20,10 @@ export class KnownAgents {
   readonly #byZone = new Map<string, Map<string, KnownAgent>>();
   /** Until when an agent is not awaited, because its offer did not come. */
   readonly #silentUntil = new Map<string, number>();
+  /** When each agent of a pool was first seen. */
+  readonly #inPools = new Map<string, { readonly agent: KnownAgent; readonly sinceMs: number }>();
+  /** From the latest offers: the names for which no pool can get a machine, or null if there is no pool. */
+  #withoutMachine: ReadonlySet<string> | null | undefined;
   #allHaveGpus = true;
 
   get allHaveGpus(): boolean {
@@ -26,13 +33,41 @@ export class KnownAgents {
   replace(agents: readonly KnownAgent[], nowMs: number): void {
     this.#byZone.clear();
     this.#allHaveGpus = true;
-    for (const agent of agents) this.#set(agent);
+    for (const agent of agents) this.#set(agent, nowMs);
+    for (const [id, { agent }] of this.#inPools)
+      if (this.roomOf(agent.place) === undefined) this.#inPools.delete(id);
     for (const [id, untilMs] of this.#silentUntil) if (untilMs <= nowMs) this.#silentUntil.delete(id);
   }
 
-  onOffer(agent: KnownAgent): void {
-    this.#set({ ...this.#byZone.get(zoneOf(agent.place))?.get(agent.place.agentId), ...agent });
+  onOffer(agent: KnownAgent, nowMs: number): void {
+    this.#set({ ...this.#byZone.get(zoneOf(agent.place))?.get(agent.place.agentId), ...agent }, nowMs);
     this.#silentUntil.delete(agent.place.agentId);
+  }
+
+  onProspects(offers: readonly Offer[]): void {
+    const hasPools = offers.some(({ prospects }) => prospects?.has_pools);
+    this.#withoutMachine = hasPools
+      ? new Set(offers.flatMap(({ prospects }) => prospects?.without_machine ?? []))
+      : null;
+  }
+
+  /** Whether a pool may get a further machine for the demand of this name. A cluster without agents sends no offers. */
+  mayGetMachine(name: string): boolean {
+    if (this.#withoutMachine === undefined) return this.#byZone.size === 0;
+    return this.#withoutMachine?.has(name) === false;
+  }
+
+  newInPools(nowMs: number): readonly KnownAgent[] {
+    return [...this.#inPools.values()].flatMap(({ agent, sinceMs }) =>
+      nowMs - sinceMs < VACANCY_MS_MAX ? agent : [],
+    );
+  }
+
+  find(agentId: string): KnownAgent | undefined {
+    return this.#byZone
+      .values()
+      .find((agents) => agents.has(agentId))
+      ?.get(agentId);
   }
 
   roomOf(place: Place): Resources | undefined {
@@ -55,7 +90,9 @@ export class KnownAgents {
     for (const agents of this.#byZone.values()) yield agents.values();
   }
 
-  #set(agent: KnownAgent): void {
+  #set(agent: KnownAgent, nowMs: number): void {
+    if (agent.place.attributes?.some(({ name }) => name === POOL_ATTRIBUTE))
+      this.#inPools.getOrInsert(agent.place.agentId, { agent, sinceMs: nowMs });
     this.#allHaveGpus &&= agent.hasGpus;
     const zone = zoneOf(agent.place);
     const agents = this.#byZone.get(zone) ?? new Map<string, KnownAgent>();

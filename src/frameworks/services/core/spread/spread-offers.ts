@@ -1,6 +1,8 @@
 // Spreads queued instances over one batch of offers. Agents that are missing from the batch compete as well: an instance
-// that belongs on one of them stays queued for a moment, so that the first offer does not get all replicas.
+// that belongs on one of them stays queued for a moment, so that the first offer does not get all replicas. So do the
+// agents on which the master preempts for it, or the room that the first victim leaves would.
 
+import type { ProspectsGrant } from "../../../../contract/types.ts";
 import { type Loads, packingOf } from "../../../../placement/load.ts";
 import type { Needs } from "../../../../placement/needs.ts";
 import type { Peers } from "../../../../placement/peers.ts";
@@ -12,6 +14,7 @@ import {
 } from "../../../../placement/rank.ts";
 import { type Resources, without } from "../../../../placement/resources/resources.ts";
 import { fitsInto, select } from "../../../../placement/room.ts";
+import { DEMAND_NAME_CHARACTERS_MAX } from "../../../sdk/limits.ts";
 import type { Place } from "../../../shared/placement/place.ts";
 import { siteOfPlace } from "../../../shared/placement/place-of.ts";
 import type { RunSpec } from "../../model.ts";
@@ -33,6 +36,7 @@ interface Offered extends RankCandidate {
 type Candidate<Offer> = RankCandidate & { readonly place: Place } & (
     | { readonly offer: Offer }
     | { room: Resources }
+    | { grants: number }
   );
 
 export interface SpreadRequest<Offer> {
@@ -53,9 +57,12 @@ export class SpreadOffers {
   readonly #loads: Loads;
   /** By role. */
   readonly #offered = new Map<string, Set<string>>();
+  /** By the name of the demand. */
+  readonly #grants: ReadonlyMap<string, readonly ProspectsGrant[]>;
   #unread = ABSENT_AGENTS_READ_MAX;
 
-  constructor(core: Core, offers: readonly Offered[], loads: Loads) {
+  constructor(core: Core, offers: readonly Offered[], loads: Loads, grants: readonly ProspectsGrant[]) {
+    this.#grants = Map.groupBy(grants, ({ name }) => name);
     this.#core = core;
     this.#loads = loads;
     for (const { role, place } of offers)
@@ -77,11 +84,21 @@ export class SpreadOffers {
       offer,
     }));
     const mayWait = total > 1 || offers.every((offer) => this.#isFilled(offer, needs));
-    const candidates: Candidate<Offer>[] = [...offered, ...(mayWait ? this.#absent(spec, total, needs) : [])];
+    const candidates: Candidate<Offer>[] = [
+      ...offered,
+      ...(total > 1 ? this.#granted(spec) : []),
+      ...(mayWait ? this.#absent(spec, total, needs) : []),
+    ];
+    let awaitsGrant = false;
     const awaited = new Set<string>();
     placeOnBest(candidates, workload, count, (candidate) => {
       if (sources.has(candidate.place.agentId)) return "never";
       if ("offer" in candidate) return request.place(candidate.offer);
+      if ("grants" in candidate) {
+        if (candidate.grants-- === 0) return "never";
+        awaitsGrant = true;
+        return "placed";
+      }
       if (!fitsInto(needs, candidate.room)) return "never";
       if (peers.check(siteOfPlace(candidate.place)) !== null) return "never";
       candidate.room = without(candidate.room, select(needs, candidate.room).resources);
@@ -89,7 +106,17 @@ export class SpreadOffers {
       return "placed";
     });
     if (awaited.size > 0) this.#wait(spec, awaited);
-    return awaited.size > 0;
+    return awaitsGrant || awaited.size > 0;
+  }
+
+  #granted({ definition: { id } }: RunSpec): readonly Candidate<never>[] {
+    const grants = this.#grants.get(id.slice(0, DEMAND_NAME_CHARACTERS_MAX)) ?? [];
+    return [...Map.groupBy(grants, ({ agent_id }) => agent_id.value)].flatMap(([agentId, { length }]) => {
+      const agent = this.#core.agents.find(agentId);
+      return agent
+        ? { place: withWindow(this.#core, agent.place), hasGpus: agent.hasGpus, grants: length }
+        : [];
+    });
   }
 
   /**

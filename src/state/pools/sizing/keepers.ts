@@ -1,0 +1,16 @@
+// Tells what keeps each machine that its pool has not returned. It runs the plan and the steps with which the leader decides.
+
+import type { Millis } from "../../../kernel/ids.ts";
+import type { ClusterState } from "../../model.ts";
+import { isPaused, plan } from "./decide.ts";
+import type { Keeper } from "./keeper.ts";
+import { resizeAll } from "./resize.ts";
+
+/**
+ * By the machine's name. Has each machine with a connected agent, except those whose phase the leader is about to change.
+ * @param state unfiltered
+ */
+export function keepersOf(state: ClusterState, now: Millis): ReadonlyMap<string, Keeper> {
+  const resizes = resizeAll(plan(state, now), { now }, !isPaused(state, now));
+  return new Map(resizes.flatMap(({ keepers }) => [...keepers]));
+}
