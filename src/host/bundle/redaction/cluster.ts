@@ -53,7 +53,7 @@ const TASKS = `task tasks unreachableTasks completedTasks taskId taskIds executo
 const QUEUE = `preemption preempted statements active demand demands demandId demandKey dropped wait gang colocateBy
   excludedAgentIds acceptedRoles reservationOwner budgets plannedBudgets unchanged taskIdPrefixes victims notices backoff backoffs launchBackoffs
   stuckAgentIds grant unusedGrants hold holds held heldFor usedHold standing parts restarts outgoing restartHolds releases claim
-  volumeId target loop crashLoops containerImages blockingUsers replicas`;
+  volumeId target loop crashLoops containerImages blockingUsers replicas onEveryAgent`;
 const ACCESS = `token tokens tokenId onlyAt claims groups tokenNamespace parentTokenId certificateId createdBy certificate
   certificates revokedCertificates invitation masters authorities holder namespaces deletedNamespaces member members confined principals
   formerPrincipals root hostMounts registries sharedStorage unixUsers`;

@@ -32,8 +32,6 @@ export const MACHINE_UNCONFIRMED_MS = MINUTE_MS;
 export const POOL_BACKOFF_MS_MIN = MINUTE_MS;
 /** The longest wait after a failure to get a machine. */
 export const POOL_BACKOFF_MS_MAX: number = 15 * MINUTE_MS;
-/** After this wait, a gang that the maximum blocks keeps its machines, so that the queue can hold them for it. */
-export const BLOCKED_DEMAND_PATIENCE_MS: number = 10 * MINUTE_MS;
 /** An order or a failure that is older becomes a problem. */
 export const POOL_PROBLEM_MS: number = 2 * MINUTE_MS;
 /** Of one pool in one decision. */
