@@ -8,6 +8,7 @@ import { formatCount } from "../../kernel/text/format-count.ts";
 import { definitionChange } from "./definition-change.ts";
 import { failureMarks, unhealthyMark } from "./failure-marks.ts";
 import type { MarkContent, WorkloadChange } from "./model.ts";
+import { releaseMarks } from "./release-marks.ts";
 import { skipMarks } from "./skip-marks.ts";
 import type { KeyChange, StoreChange } from "./store-change.ts";
 import { atPath } from "./subjects.ts";
@@ -44,6 +45,7 @@ export function serviceMarks(change: StoreChange): readonly MarkContent[] {
     ),
     ...change.changes("deployment/").flatMap((each) => completionMarks(change, each)),
     ...change.changes("deployment/").flatMap(canaryMarks),
+    ...change.changes("release/").flatMap(releaseMarks),
   ];
 }
 

@@ -1,5 +1,6 @@
 // The marks of services, jobs, containers and Kubernetes clusters, which their schedulers record in their stores.
 
+import { isWithin } from "../../frameworks/shared/definitions/paths.ts";
 import { DOCKER_FRAMEWORK } from "../../kernel/built-in/frameworks.ts";
 import type { UserRequest } from "../../kernel/user-request.ts";
 import { identifyStore } from "../../state/built-in/principal.ts";
@@ -38,7 +39,10 @@ function withoutUnchanged(
   isService: (path: string) => boolean,
 ): UserRequest {
   const isMarked = (path: string): boolean => marks.some(({ subject }) => subject.id === path);
-  if (request.action !== "changed service" || !request.about.some(isMarked)) return request;
+  const isAbove = ({ subject }: MarkContent) => request.about.some((path) => isWithin(path, subject.id));
+  // A release that changes only jobs marks the application.
+  const hasMark = marks.some((mark) => mark.subject.type === "service" && isAbove(mark));
+  if (request.action !== "changed service" || !hasMark) return request;
   return { ...request, about: request.about.filter((path) => isMarked(path) || !isService(path)) };
 }
 
@@ -93,6 +97,7 @@ const ACTIONS = new Map([
   ["changed networks of container", "networks changed"],
   ["got a kubeconfig for Kubernetes", "kubeconfig requested"],
   ["rolled back", "rolled back"],
+  ["renewed the expiry of", "expiry renewed"],
   ["promoted the canaries of", "canaries promoted"],
 ]);
 

@@ -59,7 +59,7 @@ const instanceTask = allow(
 const services = allow(
   `id kind specId specVersion version deletedAt removedSince lastConfigChangeAt createdBy imagePolicy dependencies
   lastDeployment condition goal outcome volumeRole member notice restarts taskId state cause launchFailure steps action policy lower
-  nextVersion releaseTaskId dataHost
+  nextVersion releaseTaskId dataHost application jobs role removedJobs deployment deploymentId expiry names
   place agentId host address region zone attributes name text volumes persistenceId containerPath killCause streak hosts`,
   {
     definition,
@@ -67,6 +67,7 @@ const services = allow(
     digests: names,
     secretVersions: names,
     fallbacks: names,
+    services: names,
     before: names,
     after: names,
     held: dictionary(hiddenValues),
@@ -82,7 +83,8 @@ const services = allow(
 const jobs = allow(
   `id jobId dependencies ownDeadlines met metRuns createdBy definedBy replaces after hold by
   cause kind scheduleId stopping end outcome kill killCause
-  schedules timezone concurrencyPolicy missedRuns cron cronText interval phase state agentId host launchFailure imageDigest`,
+  schedules timezone concurrencyPolicy missedRuns cron cronText interval phase state agentId host launchFailure imageDigest
+  pinnedImage name digest`,
   { labels, skips, run: definition, work: definition, message: jobMessage },
 );
 

@@ -61,3 +61,9 @@ export async function jobVersion(user: User, name: string): Promise<string | und
   expect([200, 404]).toContain(status);
   return status === 200 ? JSON.parse(text).run.env.V : undefined;
 }
+
+/** The keys of the services' and the jobs' stores. */
+export async function storedKeys(admin: User): Promise<string> {
+  const keysOf = (store: string) => admin.run(`store ls ${store} --owner services`);
+  return `${await keysOf("marathon")}${await keysOf("jobs")}`;
+}

@@ -6,7 +6,7 @@ import { clusterTests } from "../../cluster/tests.ts";
 import { until } from "../../cluster/until.ts";
 import type { User } from "../../cluster/user.ts";
 import { appOf, runningVersions, taskIdsOf } from "../versions/observe.ts";
-import { jobOf, jobVersion, outcomeOf, releasesOf, requestOf, send } from "./client.ts";
+import { jobOf, jobVersion, outcomeOf, releasesOf, requestOf, send, storedKeys } from "./client.ts";
 
 let kim: User;
 
@@ -79,6 +79,9 @@ test("a failed migration, and a service that keeps exiting, return the parts tha
     reason: expect.stringContaining("/shop/a/web: the release step failed"),
   });
   expect(await versionsOf("a")).toBe("v2 v2 v2");
+  expect(await taskIdsOf(kim, "a/web")).toEqual(web);
+  expect(await kim.run("why shop.a.report")).toContain("release 3 of /shop/a failed");
+  expect(await kim.run("events")).toMatch(/shop.a release 3 started by shop:kim.*shop.a release 3 failed/s);
   expect(await release(fileOf("a", "v4", { cmd: "exit 1" }))).toMatchObject({ status: "rolled-back" });
   expect(await versionsOf("a")).toBe("v2 v2 v2");
   expect(await taskIdsOf(kim, "a/web")).toEqual(web);
@@ -144,7 +147,7 @@ test("an unchanged file releases a new secret, and a rollback restores the old o
   const file = requestOf([appOf("s/web", "v1", secretOf("v1"))], [jobOf("s/report", "v1", secretOf("v1"))]);
   const outputs = async () => [
     (await kim.run("service logs s/web")).trim(),
-    (await kim.run("job start shop.s.report --follow")).match(/v1 \w+/)?.[0],
+    (await kim.run("job start shop.s.report")).match(/v1 \w+/)?.[0],
   ];
   await release(file);
   await kim.run("secret set password", "second");
@@ -183,8 +186,7 @@ test("the first release records what ran before it", async () => {
 });
 
 test("a preview expires with its own volumes, and leaves nothing in any store", async (cluster) => {
-  const keys = async () =>
-    `${await cluster.admin.run("store ls marathon")}${await cluster.admin.run("store ls jobs")}`;
+  const keys = () => storedKeys(cluster.admin);
   await kim.run("volume create older");
   await release(requestOf([appOf("db", "v1", { container: { type: "MESOS", ...volume("live") } })]));
   const mounts = [...volume("own").volumes, { name: "older", containerPath: "old", mode: "RW" }];
@@ -193,14 +195,14 @@ test("a preview expires with its own volumes, and leaves nothing in any store", 
   const stealing = requestOf([appOf("db", "v2")], [], options);
   expect(await refusal("POST", "/v2/releases?dropVolumes=true", stealing)).toContain("belongs to");
   await release(preview);
-  await kim.run("job start shop.pr-7.report --follow");
+  await kim.run("job start shop.pr-7.report");
   await sleep(40_000);
   await release(preview);
   await cluster.restart(cluster.services);
   await sleep(30_000);
   expect(await keys()).toContain("pr-7");
   await until(async () => expect(await keys()).not.toContain("pr-7"), 60_000);
-  expect((await kim.run("volume ls")).match(/live|older|own/g)).toEqual(["live", "older"]);
+  expect((await kim.run("volume ls")).match(/live|older|own/g)).toEqual(["older", "live"]);
 });
 
 test("a removal deletes volumes only on request, and never one that another service mounts", async () => {

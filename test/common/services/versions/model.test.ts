@@ -15,11 +15,13 @@ import { Machines } from "./machines.ts";
 import { Model, NAMES } from "./model.ts";
 import { observe } from "./observe.ts";
 import { drawEpisode, type Episode, type Release, runEpisode } from "./pipeline.ts";
+import { runReleases } from "./releases.ts";
 
 const [FIRST_SEED = 1, LAST_SEED = FIRST_SEED] = (process.env.TEPUI_TEST_SEEDS ?? "1-3")
   .split("-")
   .map(Number);
 const STEPS = 25;
+const RELEASE_STEPS = 10;
 const EPISODE_STEPS = 12;
 const RESULT_LINE = /(?<=^.shop.)\w+ (is rolled back|is \w+|waits for \w+ \w+)/gm;
 
@@ -36,6 +38,15 @@ for (let seed = FIRST_SEED; seed <= LAST_SEED; seed++)
     test("the commands do what the manual says", async (cluster) => {
       const trace: string[] = [];
       await runSequence(cluster, seed, trace).catch((cause: unknown) => {
+        throw new Error(`after these commands:\n${trace.join("\n")}`, { cause });
+      });
+    });
+    test("the parts of a release never end up mixed", async (cluster) => {
+      const random = seededRandom(`releases ${seed}`);
+      const trace: string[] = [];
+      const daemons = () => cluster[pick(random, ["masters", "services"] as const)];
+      const world = { user: kim, random, trace, failOver: () => failOver(cluster, daemons()) };
+      await runReleases(world, RELEASE_STEPS).catch((cause: unknown) => {
         throw new Error(`after these commands:\n${trace.join("\n")}`, { cause });
       });
     });

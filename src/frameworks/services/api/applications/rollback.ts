@@ -43,6 +43,7 @@ export async function rollBackApplication(context: ApiContext, request: ApiReque
   const current = lastFinished(releases);
   if (
     latest.outcome === undefined &&
+    latest.kind !== "rollback" &&
     current !== undefined &&
     Number(to ?? current.number) === current.number
   )

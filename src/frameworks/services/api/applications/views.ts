@@ -1,4 +1,5 @@
 // `GET /v2/applications`, and the releases and changes in the other responses. A client sees only the parts that it may view.
+
 import { pathOfJob } from "../../../../contract/auth/service-rules.ts";
 import type { ApplicationView, PartChange, ReleaseView } from "../../../../contract/calls/releases.ts";
 import { json, notFound, type Reply } from "../../../shared/api/reply.ts";
@@ -8,6 +9,7 @@ import { diffFields } from "../../../shared/definitions/diff-fields.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Release } from "../../core/applications/model.ts";
 import { lastFinished, pathsOf, storedVersion } from "../../core/applications/parts.ts";
+import { rollbackAt } from "../../core/deployments/deployments.ts";
 import { failureOf } from "../../core/deployments/outcomes.ts";
 import { imagesOf } from "../../core/run-spec.ts";
 import { ServicePorts } from "../../core/state/service-ports.ts";
@@ -98,7 +100,7 @@ function statusOf(
     for (const { specId } of deployment.steps[deployment.step] ?? []) {
       if (before[specId] === undefined) continue;
       if (deployment.pausedAt !== undefined) return { status: "paused" };
-      const failure = before[specId] === null ? failureOf(state, deployment, specId) : undefined;
+      const failure = rollbackAt(deployment) === undefined ? failureOf(state, deployment, specId) : undefined;
       if (failure !== undefined) return { status: "failing", reason: `${specId}: ${failure.message}` };
     }
   }

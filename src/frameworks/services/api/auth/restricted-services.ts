@@ -174,8 +174,8 @@ export class RestrictedServices implements HandlerServices {
   }
 
   async amendRelease(release: Release, amendment: ReleaseAmendment): Promise<boolean> {
-    const about = pathsOf(release);
-    if (this.#checkChanges(about) !== undefined) return false;
+    if (this.#checkChanges(pathsOf(release)) !== undefined) return false;
+    const about = amendment.kind === "renew" ? [release.application] : Object.keys(release.before);
     const action = amendment.kind === "renew" ? "renewed the expiry of" : "rolled back";
     return (
       (await this.#audited({ action, about }, () => this.#services.amendRelease?.(release, amendment))) ===

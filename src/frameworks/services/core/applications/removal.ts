@@ -1,4 +1,5 @@
 // Removes an application, on request or when it expires. A removal is a release without parts, which deletes its own record.
+
 import { isWithin, ROOT } from "../../../shared/definitions/paths.ts";
 import type { ReleasedJobs } from "../../../shared/definitions/released-jobs.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
@@ -9,6 +10,7 @@ import { defaultSettings } from "../../definitions/settings.ts";
 import type { DesiredState, RunSpec, ServicesState } from "../../model.ts";
 import { type Core, persist } from "../core.ts";
 import { deleteVolumes } from "../deployments/change.ts";
+import { serviceOfRelease } from "../releases/release-spec.ts";
 import { hasMembers, instanceCountOf } from "../run-spec.ts";
 import { deleteHistory, isOnlyHistory } from "../state/versions.ts";
 import type { Release, ReleasePlan } from "./model.ts";
@@ -40,7 +42,8 @@ export function planRemoval(
   ];
   const own = [...volumesOf(state, named), ...ofJobs.flatMap(({ volumes }) => volumes)];
   const isNamed = new Set(named);
-  const otherServices = [...state.versions.keys()].filter((id) => !isNamed.has(id) && state.specs.has(id));
+  // A deleted service counts too: its user may have kept the volume on purpose.
+  const otherServices = [...state.versions.keys()].filter((id) => !isNamed.has(serviceOfRelease(id) ?? id));
   const others = () => [...volumesOf(state, otherServices), ...jobs.volumesExcept(new Set(removedJobs))];
   return {
     application,

@@ -287,7 +287,7 @@ function deploy(
   }
   for (const [id, spec] of specs) setDesiredSpec(core, id, spec);
   const changedGroups = updateGroups(core, groups, version, specs);
-  const steps = planSteps(before, specs, desiredStateOf(core), unfinished);
+  const steps = planSteps(before, specs, desiredStateOf(core), unfinished, rolledBack);
   const isEmpty = steps.length === 0;
   const id = randomUuid(core.random);
   if (!isEmpty) {

@@ -1,5 +1,6 @@
 // Plans the steps of a deployment as Marathon does: stop deleted run specs, create new ones with no instances, then
 // scale and restart in dependency order.
+import { partition } from "../../../../kernel/lists.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { DeploymentAction, DeploymentActionName, DesiredState, Group, RunSpec } from "../../model.ts";
 import { configVersionOf, instanceCountOf } from "../run-spec.ts";
@@ -20,6 +21,7 @@ export function planSteps(
   after: Specs,
   desired: DesiredState,
   unfinished: UnfinishedActions,
+  rolledBack: ReadonlySet<PathId> = new Set(),
 ): readonly (readonly DeploymentAction[])[] {
   const stops = [...before].flatMap(([id, old]) =>
     old !== undefined && after.get(id) === undefined ? [actionOf("Stop", old, id)] : [],
@@ -27,7 +29,13 @@ export function planSteps(
   const starts = [...after].flatMap(([id, spec]) =>
     spec !== undefined && before.get(id) === undefined ? [actionOf("Start", spec, id)] : [],
   );
-  const levels = dependencyLevels([...after.keys()], desired).map((ids) =>
+  // While it waited for its dependencies, an interrupted update would go on with the version that has failed.
+  const [urgent, others] = partition(
+    [...after.keys()],
+    (id) => rolledBack.has(id) && unfinished.get(id) === "Restart",
+  );
+  const [first = [], ...later] = dependencyLevels(others, desired);
+  const levels = [[...first, ...urgent], ...later].map((ids) =>
     ids.flatMap((id) => {
       const spec = after.get(id);
       return spec === undefined ? [] : actionsFor(id, before.get(id), spec, unfinished.get(id));
