@@ -18,6 +18,7 @@ import {
   UNSPECIFIED,
 } from "./operation.ts";
 
+const LIST_CHANGES = { dryRun: [BOOLEAN, "Lists the `changes` without making them."] } as const;
 const FORCE: Parameters = { force: [BOOLEAN, "Overrides a running deployment."] };
 const CONFLICT: Parameters = {
   ...FORCE,
@@ -204,6 +205,46 @@ export const SERVICES_DOCS: RouteDocs = {
         to: [STRING, "The version to restore. Default: the last healthy one that no rollback has left."],
         deployment: [BOOLEAN, "Rolls back all services of its running deployment."],
         ...FORCE,
+      },
+    },
+  ),
+  "POST /v2/releases": ok(
+    "Release the `services` (each a `kind` and a `body`) and `jobs` of an `application`, which may have `expiresAfterSeconds`",
+    json(UNSPECIFIED),
+    {
+      query: {
+        ...LIST_CHANGES,
+        ...FORCE,
+        prune: [BOOLEAN, "Deletes the apps and groups that a group omits."],
+        dropVolumes: [BOOLEAN, "Unmounts the volumes that a definition omits."],
+      },
+    },
+  ),
+  "GET /v2/applications": ok("List the applications, each with its latest release", json(UNSPECIFIED)),
+  "GET /v2/applications/{id}": ok("List the releases of an application, newest first", json(UNSPECIFIED), {
+    query: { release: [STRING, "Selects the release with this number."] },
+  }),
+  "POST /v2/applications/{id}/rollback": ok(
+    "Return the services, jobs and secrets of an application to the release that it `restores`",
+    json(UNSPECIFIED),
+    {
+      query: {
+        to: [
+          STRING,
+          "The number of a finished release. Default: the latest one that has worked and differs.",
+        ],
+        ...LIST_CHANGES,
+        ...FORCE,
+      },
+    },
+  ),
+  "DELETE /v2/applications/{id}": ok(
+    "Start to remove an application's services and jobs",
+    json(UNSPECIFIED),
+    {
+      query: {
+        volumes: [BOOLEAN, "Also deletes its volumes, unless another service or job mounts them."],
+        ...LIST_CHANGES,
       },
     },
   ),

@@ -71,6 +71,7 @@ export function reportLines({
   skips = [],
   notSpread,
   idleGpus,
+  release,
   olderSecrets = [],
 }: DiagnosisReport): readonly string[] {
   return [
@@ -84,6 +85,7 @@ export function reportLines({
     ...(notSpread === undefined ? [] : [`  not spread: ${notSpread}`]),
     ...(idleGpus === undefined ? [] : [`  idle GPUs: ${idleGpus}`]),
     ...olderSecrets.map((line) => `  older secret: ${line}`),
+    ...(release === undefined ? [] : [`  ${release}`]),
     ...skips.map(({ text }) => `  ${text}`),
     ...autoscaling.map((line) => `  autoscaling: ${line}`),
     ...(canaries === undefined ? [] : canaryLines(canaries)),

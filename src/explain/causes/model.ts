@@ -26,6 +26,8 @@ export interface Diagnosis {
   readonly causes: readonly Cause[];
   /** For a service whose update has not been promoted yet. */
   readonly canaries?: CanaryStatus;
+  /** The latest release that has the service or the job, unless that has finished. */
+  readonly release?: string;
   /** For an autoscaled service: its policy, why it holds the count, and its latest decisions. */
   readonly autoscaling?: readonly string[];
   /** For a service whose instances share a zone or a host, although another has room. It is no cause, because they all run. */

@@ -23,6 +23,7 @@ import { withLostDisks } from "./lost-disks.ts";
 import { olderSecrets } from "./older-secrets.ts";
 import { oomDiagnoser } from "./oom-causes.ts";
 import { preemptionDiagnoser } from "./preemption-causes.ts";
+import { releaseField } from "./releases.ts";
 import { routeCauses } from "./route-causes.ts";
 import { findRun, withTasks } from "./runs.ts";
 import { withSkips } from "./skips.ts";
@@ -78,6 +79,7 @@ export function serviceDiagnoser(state: ClusterState, inflate: Inflate, wallMs?:
     return describeDiagnosis({
       ...withOomKills(withConflicts(withVolumes, id)),
       ...autoscaling,
+      ...releaseField(state, id, inflate),
       ...olderSecrets(state, spec.secretVersions),
     });
   };
@@ -164,6 +166,7 @@ export function jobDiagnosis(
     ...(ended && { exit: exitOfRun(ended.run, ended.tasks) }),
     ...(only && { run: { id: only.id, outcome: only.end?.outcome ?? null } }),
     ...(stopMessage !== undefined && { stopMessage }),
+    ...(isJob && releaseField(state, id, inflate)),
     ...(isJob && runs.length === 0 && { causes: [...found.causes, ...dependencyCauses(state, id, inflate)] }),
   };
   const { work } = runs[0]?.run ?? last ?? {};

@@ -1,4 +1,5 @@
 // The services' port and Docker's Engine API. Both ask the master about their clients.
+
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 import { onTestFinished } from "vitest";
@@ -11,6 +12,7 @@ import { DockerApi } from "../../../src/frameworks/docker/hosting/docker-api.ts"
 import { EngineServer } from "../../../src/frameworks/docker/http/server.ts";
 import { engineRoutes } from "../../../src/frameworks/docker/routes.ts";
 import { systemRoutes } from "../../../src/frameworks/docker/system/routes.ts";
+import { releasedJobs } from "../../../src/frameworks/jobs/api/released-jobs.ts";
 import { mountJobRoutes } from "../../../src/frameworks/jobs/api/routes.ts";
 import { mountKubernetesRoutes } from "../../../src/frameworks/kubernetes/api/routes.ts";
 import type { KubernetesClusters } from "../../../src/frameworks/kubernetes/api/types.ts";
@@ -18,6 +20,7 @@ import { parseCreateRequest } from "../../../src/frameworks/kubernetes/api/valid
 import { resolvePlatform } from "../../../src/frameworks/sdk/default-platform.ts";
 import { mountAccessLogRoutes } from "../../../src/frameworks/services/api/access-log-route.ts";
 import { createServicesApi } from "../../../src/frameworks/services/api/server.ts";
+import type { Release } from "../../../src/frameworks/services/core/applications/model.ts";
 import { defaultSettings } from "../../../src/frameworks/services/definitions/index.ts";
 import type { Deployment, Instance } from "../../../src/frameworks/services/model.ts";
 import { Gate } from "../../../src/frameworks/shared/auth/gate.ts";
@@ -92,11 +95,22 @@ const DEPLOYMENT: Deployment = {
   before: new Map([["/shop/gone", undefined]]),
   after: new Map([["/shop/gone", undefined]]),
 };
+const RELEASE: Release = {
+  application: "/shop",
+  number: 1,
+  kind: "apply",
+  version: VERSION,
+  services: { "/shop/web": VERSION },
+  before: {},
+  jobs: [],
+  removedJobs: [],
+  outcome: "finished",
+};
 const ENV = { PASSWORD: VARIABLE_VALUE };
 const SERVICES = stateOf(
   [app("/shop/web", { role: "shop", env: ENV }), { ...pod("/shop/pod"), role: "shop", environment: ENV }],
   [WEB, POD, RETAINED],
-  { deployments: new Map([["deployment", DEPLOYMENT]]) },
+  { deployments: new Map([["deployment", DEPLOYMENT]]), applications: new Map([["/shop", [RELEASE]]]) },
 );
 const RUN = { cmd: "true", cpus: 0.1, mem: 32, disk: 0, env: ENV };
 const SCHEDULE = { id: "daily", cron: "0 0 1 1 *" };
@@ -172,6 +186,10 @@ export async function startServices(): Promise<Server> {
     const services = new FakeServices(SERVICES);
     services.cancelDeployment = async () =>
       ok({ deploymentId: "rollback", version: VERSION, desired: SERVICES.desired });
+    const jobs = () => releasedJobs(world.jobs);
+    Object.assign(services, {
+      releases: { jobs, isSupported: async () => true, secretVersion: () => undefined },
+    });
     leadership.leader = { services, address: `127.0.0.1:${port}` };
     world = new JobsWorld({ agents: 0 });
     await create("PUT", "/v2/secrets/shop/password", { value: "x" });
