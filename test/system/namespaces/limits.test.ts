@@ -293,7 +293,8 @@ test("tasks that write without end are stopped", async () => {
 
 test("on full disks, the masters use their reserves and accept only deletions", async () => {
   const onServers = (script: string) => Promise.all(cluster.servers.map((server) => server.run(script)));
-  const setSecret = "printf sesame | tepui secret set bank/password";
+  // The value that a secret has already needs no write.
+  const setSecret = "date +%N | tepui secret set bank/password";
   await onServers("cd /var/lib/tepui; for _ in 1 2; do cat /dev/zero >> filler; sync; done; true");
   await expect.poll(async () => (await bank.shell(setSecret)).stderr, POLL).toContain("only deletions");
   // More than the log has preallocated.

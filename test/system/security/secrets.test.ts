@@ -79,7 +79,9 @@ test("a user manages the secrets of their own paths, and a service gets them by 
   const denied = await as("kim", "secret", "set", "bank/password", "--from-file", value);
   expect(denied.stderr).toContain("change_services /bank/password");
   const listed = await as("root", "secret", "ls", "--json");
-  expect(JSON.parse(listed.stdout)).toEqual([{ name: "shop/password", version: expect.any(Number) }]);
+  expect(JSON.parse(listed.stdout)).toEqual([
+    { name: "shop/password", version: expect.any(Number), usedBy: [], oldVersions: [] },
+  ]);
 
   const seen = join(directory, "seen");
   const app = {
@@ -95,7 +97,7 @@ test("a user manages the secrets of their own paths, and a service gets them by 
   });
   await eventually("the secret in the task", async () => (await readFile(seen, "utf8")) === BY_REFERENCE);
   const log = await tepui(["log", "cat", "--json", join(cluster.dataDirectory, "m1")]);
-  expect(log.stdout).toContain("marathon/secret/shop/password");
+  expect(log.stdout).toContain("marathon/secret-version/shop/password@");
 }, 120_000);
 
 test("store put works with a password in TEPUI_SECRET, and creates no second store of the services", async () => {
@@ -181,7 +183,7 @@ test("a job gets its secret by reference", async () => {
   expect(await readFile(seen, "utf8")).toBe(BY_REFERENCE);
   const { stdout } = await tepui(["log", "cat", "--json", join(cluster.dataDirectory, "m1")]);
   expect(stdout.split("\n").find((line) => line.includes("TEPUI_JOB"))).toContain(
-    "marathon/secret/shop/password",
+    "marathon/secret-version/shop/password@",
   );
 }, 60_000);
 

@@ -186,7 +186,7 @@ test("a watch of the secrets that starts before the first lease gets their chang
   const store = new Store({ masters: `127.0.0.1:${port}`, name: "marathon", clientVersion: "0.16.0" });
   const watch = store.watch("secret/");
   await watch.next();
-  await store.change({ put: { lease: "{}" } });
+  await store.change({ put: { lease: "{}" }, useReserve: true });
   await store.change({ put: { "secret/a": { value: "sesame", secret: true } } });
   expect((await watch.next()).value).toMatchObject({ put: [{ key: "secret/a" }] });
   await watch.return();

@@ -46,11 +46,12 @@ export function secretsOf(
   versions?: SecretVersions,
 ): SecretOf {
   return (name) => {
-    const source = secretNameOf(definitions?.[name]?.source ?? name);
-    const version = pinnedVersion(versions, source);
-    if (version !== undefined) return referenceTo(versionKeyOf({ name: source, version }));
+    const source = definitions?.[name]?.source ?? name;
+    const secretName = secretNameOf(source);
+    const version = pinnedVersion(versions, secretName);
+    if (version !== undefined) return referenceTo(versionKeyOf({ name: secretName, version }));
     // If the secret is still missing at launch, the task fails with its name instead of running without it.
-    return find(source) ?? referenceTo(SECRET_PREFIX + source);
+    return find(source) ?? referenceTo(SECRET_PREFIX + secretName);
   };
 }
 

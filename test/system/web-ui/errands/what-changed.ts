@@ -49,7 +49,7 @@ async function wrongSecret(site: ErrandSite): Promise<void> {
     new RegExp(`last output of the check:\n +${OUTPUT}\n`),
   );
   await card.getByRole("link", { name: "Secret shop/cash-key" }).first().click();
-  await page.getByRole("row", { name: /cash-key.*shop:kim shop\/cash/ }).waitFor();
+  await page.getByRole("row", { name: /cash-key.*shop:kim \/shop\/cash/ }).waitFor();
 }
 
 async function replacedContainer(site: ErrandSite): Promise<void> {
