@@ -10,7 +10,7 @@ export const CRITICAL_CODE: Readonly<Record<string, readonly string[]>> = {
     "src/state/decide/{tasks,retention,framework-removal}.ts",
     "src/state/decide/agents/{reconcile,removal,removal-rate}.ts",
     "src/state/budgets/*.ts",
-    "src/state/pools/sizing/{cloud-report,lifecycle,machines,resize,tenants,vacancy}.ts",
+    "src/state/pools/sizing/{cloud-report,lifecycle,machines,resize,states,tenants,vacancy}.ts",
     "src/{state/drains/decide,api/drains/runner}.ts",
     "src/agents/supervisor/{termination,draining}.ts",
     "src/agents/sandboxes/{disk-rules,disk-eviction,inode-eviction}.ts",

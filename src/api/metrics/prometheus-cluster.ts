@@ -65,7 +65,7 @@ function agentMetrics({ counts, state }: MetricsSample): readonly MetricFamily[]
 }
 
 function poolMetrics({ state, nowMs }: MetricsSample): readonly MetricFamily[] {
-  const pools = poolInfos(state, nowMs);
+  const pools = poolInfos(state, nowMs, new Map());
   const perPool = (field: "size" | "wanted" | "max" | "machineHours") =>
     pools.flatMap(({ name: pool, [field]: value }) => (value === null ? [] : [[{ pool }, value] as const]));
   const phases = pools.flatMap(({ name: pool, machines }) =>

@@ -2,29 +2,60 @@
 
 import { formatResources } from "../../allocator/index.ts";
 import { POOL_MACHINE_ATTRIBUTE, type PoolInfo, type PoolMachineInfo } from "../../kernel/agents/pools.ts";
-import { asMillis } from "../../kernel/ids.ts";
+import { asMillis, type Millis } from "../../kernel/ids.ts";
 import { exclusionOf } from "../drains/queries.ts";
 import type { Agent, ClusterState } from "../model.ts";
 import { unfilteredState } from "../visibility/unfiltered.ts";
 import { toWallTime } from "../wall-time.ts";
 import { agentsOfPool, poolFigures } from "./queries.ts";
+import type { Keeper } from "./sizing/keeper.ts";
+import { keepersOf } from "./sizing/keepers.ts";
 import { MACHINE_BOOT_MS_DEFAULT, MACHINE_IDLE_MS_DEFAULT } from "./sizing/limits.ts";
+import { sizedPools, sizingOf } from "./sizing/machines.ts";
 import { sizingProblems } from "./sizing/problems.ts";
 import { type Life, livesOf, STATES } from "./sizing/states.ts";
 import { MACHINE_STATES_SINCE } from "./sizing/types.ts";
 import type { Pool } from "./types.ts";
 
+/** By the machine's name. */
+type KeeperTexts = ReadonlyMap<string, string>;
+
 /** @param wallMs the current time, which may be long after the latest entry of an idle cluster */
-export function poolInfos(state: ClusterState, wallMs: number): readonly PoolInfo[] {
-  return [...(state.pools?.values() ?? [])].map((pool) => poolInfo(state, pool, wallMs));
+export function poolInfos(
+  state: ClusterState,
+  wallMs: number,
+  keepers: KeeperTexts = keeperTexts(state, wallMs),
+): readonly PoolInfo[] {
+  return [...(state.pools?.values() ?? [])].map((pool) => poolInfo(state, pool, wallMs, keepers));
 }
 
-export function poolInfo(state: ClusterState, pool: Pool, wallMs: number): PoolInfo {
+/** Runs the plan. Only a user who sees the whole state learns the names of the work and the volumes. */
+function keeperTexts(state: ClusterState, wallMs: number): KeeperTexts {
+  if (sizedPools(state).every((pool) => sizingOf(pool).machines.length === 0)) return new Map();
+  const whole = unfilteredState(state);
+  const textOf = ({ text, subject }: Keeper) =>
+    subject !== undefined && whole === state ? `${text} (${subject})` : text;
+  return new Map(
+    [...keepersOf(whole, clusterTime(state, wallMs))].map(([name, each]) => [name, textOf(each)]),
+  );
+}
+
+function clusterTime({ time, wall }: ClusterState, wallMs: number): Millis {
+  return asMillis(time + Math.max(0, wallMs - wall));
+}
+
+export function poolInfo(
+  state: ClusterState,
+  pool: Pool,
+  wallMs: number,
+  keepers: KeeperTexts = keeperTexts(state, wallMs),
+): PoolInfo {
+  const ordered = livesOf(unfilteredState(state), pool).map((life) => orderedMachine(life, keepers));
   const { name, min, max, order, machine, isEphemeral, isReserved } = pool.settings;
   const others = agentsOfPool(state, name).filter(({ spec }) => !(POOL_MACHINE_ATTRIBUTE in spec.attributes));
   return {
     name,
-    ...poolFigures(state, pool, asMillis(state.time + Math.max(0, wallMs - state.wall))),
+    ...poolFigures(state, pool, clusterTime(state, wallMs)),
     min,
     max,
     order,
@@ -38,15 +69,16 @@ export function poolInfo(state: ClusterState, pool: Pool, wallMs: number): PoolI
       machine === undefined || state.format < MACHINE_STATES_SINCE
         ? null
         : pool.sizing?.runner?.isRunning === true,
-    machines: [...livesOf(unfilteredState(state), pool).map(orderedMachine), ...others.map(machineOfAgent)],
+    machines: [...ordered, ...others.map(machineOfAgent)],
     problems: sizingProblems(state, pool, wallMs).map(({ text }) => text),
   };
 }
 
-function orderedMachine(life: Life): PoolMachineInfo {
+function orderedMachine(life: Life, keepers: KeeperTexts): PoolMachineInfo {
   const { state, current, machine, since } = life;
   const { name, agentId = null } = machine;
-  const reason = STATES[current].reason?.(life) ?? "the leader is about to return it";
+  const reason =
+    STATES[current].reason?.(life) ?? keepers.get(name) ?? "the leader is about to change its phase";
   return {
     name,
     phase: current,

@@ -3,7 +3,6 @@
 
 import type { CloudOrders, CloudReport } from "../../../kernel/agents/pools.ts";
 import type { Millis } from "../../../kernel/ids.ts";
-import { pushAll } from "../../../kernel/lists.ts";
 import type { Context } from "../../commands.ts";
 import { accepted, type Decision, partiallyAccepted, rejected } from "../../decide/decision.ts";
 import type { Event } from "../../events.ts";
@@ -18,10 +17,9 @@ import { decideDeleteMachine, followAgents, followData } from "./lifecycle.ts";
 import { MACHINE_CHANGES_MAX, SIZING_ELECTION_PAUSE_MS, UNHELPED_DEMANDS_MAX } from "./limits.ts";
 import { changed, isBackingOff, machineName, shapeOf, sizedPools, sizingOf } from "./machines.ts";
 import { Packing } from "./packing.ts";
-import { fillToMinimum, Resize } from "./resize.ts";
+import { fillToMinimum, resizeAll } from "./resize.ts";
 import { tenantsOf } from "./tenants.ts";
 import { MACHINE_STATES_SINCE, type PoolSize, type SizingCommand } from "./types.ts";
-import { Vacancy } from "./vacancy.ts";
 import { keepWitness } from "./witness.ts";
 
 export function decideSizing(state: ClusterState, command: SizingCommand, context: Context): Decision {
@@ -75,30 +73,23 @@ export function plan(state: ClusterState, now: Millis, ignoresBackoff = false): 
 function resizeEvents(state: ClusterState, context: Context): readonly Event[] {
   const { now } = context;
   const packing = plan(state, now);
-  const { supplies } = packing;
-  const unhindered = supplies.some(({ pool }) => isBackingOff(pool, now)) ? plan(state, now, true) : packing;
-  const isGrowing = supplies.some((supply) => missingOf(supply) > 0);
-  let vacancy: Vacancy | undefined;
-  const vacancyOf = () => (vacancy ??= new Vacancy(state, now, packing.bins));
-  const events: Event[] = [];
-  // The last pool is the least wanted, so it shrinks first.
-  for (const [at, supply] of [...supplies.entries()].reverse()) {
-    const { pool, unhelped } = supply;
-    const resize = new Resize(state, context, supply, vacancyOf);
-    resize.run(!packing.isIncomplete, isGrowing);
-    pushAll(events, resize.events);
-    const isBlocked = isBackingOff(pool, now);
-    const agents = supply.bins.filter(({ agent }) => agent !== undefined).length;
+  const isBlocked = ({ pool }: Supply) => isBackingOff(pool, now);
+  // A backoff changes what a pool orders, and not what it wants.
+  const unhindered = packing.supplies.some(isBlocked)
+    ? resizeAll(plan(state, now, true), { now }, false)
+    : [];
+  const resizes = resizeAll(packing, context);
+  return packing.supplies.toReversed().flatMap((supply, at) => {
+    const { pool, bins, unhelped } = supply;
+    const agents = bins.filter(({ agent }) => agent !== undefined).length;
     const size = {
-      wanted: (isBlocked ? new Resize(state, context, unhindered.supplies[at] ?? supply, vacancyOf) : resize)
-        .wanted,
+      wanted: (isBlocked(supply) ? unhindered : resizes)[at]?.wanted ?? 0,
       missing: missingOf(supply),
-      spare: isBlocked ? 0 : Math.max(0, pool.settings.max - agents),
+      spare: isBlocked(supply) ? 0 : Math.max(0, pool.settings.max - agents),
       unhelped: [...unhelped].slice(0, UNHELPED_DEMANDS_MAX),
     };
-    pushAll(events, sized(pool, size));
-  }
-  return events;
+    return [...(resizes[at]?.events ?? []), ...sized(pool, size)];
+  });
 }
 
 function missingOf(supply: Supply | undefined): number {

@@ -7,7 +7,8 @@ import { forgetsAt } from "../departures.ts";
 import { VANISHED_MS } from "../limits.ts";
 import { poolOf } from "../queries.ts";
 import type { Pool } from "../types.ts";
-import { addMachine } from "./bins.ts";
+import { addMachine, need } from "./bins.ts";
+import { keeper } from "./keeper.ts";
 import { isBackingOff } from "./machines.ts";
 import type { Packing } from "./packing.ts";
 
@@ -16,7 +17,7 @@ export function keepWitness(state: ClusterState, packing: Packing, now: Millis):
   const waiting = poolsAwaitingWitness(state, now);
   if (waiting.size === 0) return;
   const [first] = packing.bins;
-  if (first?.supply !== undefined) first.isNeeded = true;
+  if (first?.supply !== undefined) need(first, keeper("witness"));
   if (state.absentAgents.size < state.agents.size || packing.supplies.some(({ bins }) => bins.length > 0))
     return;
   const supply = packing.supplies.find(
@@ -26,7 +27,7 @@ export function keepWitness(state: ClusterState, packing: Packing, now: Millis):
 }
 
 /** The sized pools with an agent that is overdue to be marked unreachable, or is soon to be forgotten. */
-export function poolsAwaitingWitness(state: ClusterState, now: Millis): ReadonlySet<Pool> {
+function poolsAwaitingWitness(state: ClusterState, now: Millis): ReadonlySet<Pool> {
   const pools = new Set<Pool>();
   for (const [id, deadline] of state.absentAgents) {
     const agent = state.agents.get(id);

@@ -6,6 +6,8 @@ import { assert } from "../../../../src/kernel/assert.ts";
 import { asId, type LogIndex } from "../../../../src/kernel/ids.ts";
 import { FORMAT_VERSION, ROLLBACK_FORMAT } from "../../../../src/state/format.ts";
 import { ordersOf } from "../../../../src/state/pools/sizing/decide.ts";
+import { poolInfo } from "../../../../src/state/pools/view.ts";
+import { visibleState } from "../../../../src/state/read-filter.ts";
 import { decodeSnapshot, encodeSnapshot } from "../../../../src/state/snapshot.ts";
 import { machineInfo } from "../../../../src/testkit/pools/machine-info.ts";
 import { agentSpecOf } from "../../../../src/testkit/quick/cloud.ts";
@@ -355,7 +357,7 @@ test.each<[string, (scene: Manual, name: string) => unknown]>([
   expect(scene.phases()).toEqual(["kept"]);
 });
 
-test.skip("a lost machine frees its place once the lists have omitted it for two minutes", async () => {
+test("a lost machine frees its place once the lists have omitted it for two minutes", async () => {
   const { scene, name } = await withOneMachine(true);
   scene.hang(name);
   await scene.run(3 * MINUTE);
@@ -435,4 +437,13 @@ test("a pool says whether pool run is running, and its end is a problem", async 
     hasRunner: false,
     problems: [expect.stringContaining("start tepui pool run")],
   });
+});
+
+test("a machine's reason names its volume, but only to those who see the whole state", async () => {
+  const { scene } = await withOneMachine(true);
+  scene.put({ min: 0 });
+  await scene.run(MINUTE);
+  expect(scene.info().machines[0]?.reason).toMatch(/^it has a volume \(.*rows.*\)$/);
+  const visible = visibleState(scene.cluster.state, null, { name: "kim", role: "member" });
+  expect(poolInfo(visible, scene.pool(), visible.wall).machines[0]?.reason).toBe("it has a volume");
 });
