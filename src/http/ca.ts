@@ -86,6 +86,25 @@ export async function requestCertificate(
   return { request: request.toString("pem"), key: await keyPem(keys.privateKey) };
 }
 
+/** Like `requestCertificate`, for a public CA. The request is DER, and has no subject, because a common name has at most 64 characters. */
+export async function requestServerCertificate(
+  host: string,
+): Promise<{ readonly request: Buffer; readonly key: string }> {
+  const keys = await crypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
+  const extensions = [new SubjectAlternativeNameExtension([generalName(host)])];
+  const request = await Pkcs10CertificateRequestGenerator.create({
+    keys,
+    signingAlgorithm: ALGORITHM,
+    extensions,
+  });
+  return { request: Buffer.from(request.rawData), key: await keyPem(keys.privateKey) };
+}
+
+/** The identifier of the issuer's key, in hexadecimal. */
+export function authorityKeyIdOf(der: Uint8Array): string | undefined {
+  return new X509Certificate(new Uint8Array(der)).getExtension(AuthorityKeyIdentifierExtension)?.keyId;
+}
+
 /**
  * Ignores the names in the request and uses `subject`.
  * @throws Error if the request's signature does not match its key

@@ -43,7 +43,8 @@ import { createServicesApi, type ServicesApi } from "../../frameworks/services/a
 import { createProber } from "../../frameworks/services/checks/prober.ts";
 import type { DefinitionSettings } from "../../frameworks/services/definitions/index.ts";
 import { servicesFramework } from "../../frameworks/services/framework.ts";
-import { createAcmeIssuer } from "../../frameworks/services/ingress/http/acme.ts";
+import { createHostProbe } from "../../frameworks/services/ingress/acme/host-probe.ts";
+import { createIssuer } from "../../frameworks/services/ingress/acme/issuer.ts";
 import { IngressController } from "../../frameworks/services/ingress/http/controller.ts";
 import { HTTP_INGRESS_STORE } from "../../frameworks/services/ingress/http/records.ts";
 import { agentAddressOf, responds } from "../../frameworks/services/ingress/traefik/machine-probes.ts";
@@ -63,6 +64,7 @@ import { SERVICES_STORE } from "../../frameworks/shared/tasks/secrets.ts";
 import { trustFromEnvironment, withoutCertificate } from "../../http/client.ts";
 import { createPeerGuard } from "../../http/local-users/guard.ts";
 import type { AllowedHost } from "../../http/origin-guard.ts";
+import { createFetch } from "../../http/outgoing/fetch.ts";
 import type { Verbosity } from "../../http/verbosity.ts";
 import { formatAddress } from "../../kernel/address.ts";
 import type { Logger } from "../../kernel/ports.ts";
@@ -182,7 +184,8 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     services: () => leadership.now().services,
     namespaces: () => namespaces.current,
     secretStore: store,
-    issuer: createAcmeIssuer(process.env),
+    issuer: createIssuer((tls) => createFetch(process.env, tls), nodeClock),
+    probe: createHostProbe(createFetch(process.env)),
     isReachable: (machine) => responds(agentAddressOf(machine)),
     clock: nodeClock,
     logger,

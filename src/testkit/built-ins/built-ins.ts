@@ -3,7 +3,6 @@
 import { LEASE_KEY } from "../../frameworks/runtime/lease.ts";
 import { Store } from "../../frameworks/sdk/index.ts";
 import type { ServicesApi } from "../../frameworks/services/api/server.ts";
-import { createKey } from "../../frameworks/services/ingress/http/acme.ts";
 import { IngressController } from "../../frameworks/services/ingress/http/controller.ts";
 import { HTTP_INGRESS_STORE } from "../../frameworks/services/ingress/http/records.ts";
 import { NO_NAMESPACES } from "../../frameworks/shared/definitions/namespaces.ts";
@@ -124,12 +123,14 @@ export class BuiltIns {
   /** A simulation must not reach an ACME server, so every order fails. */
   #startIngress(logger: Logger): IngressController {
     const { connection } = this.#options.operator;
+    const refuse = async () => err({ cause: "other", message: "the simulation has no ACME server" } as const);
     const ingress = new IngressController({
       store: new Store({ ...connection, name: HTTP_INGRESS_STORE }),
       services: () => this.active?.services,
       namespaces: () => this.active?.ports?.namespaces.current ?? NO_NAMESPACES,
       secretStore: new Store({ ...connection, name: SERVICES_STORE }),
-      issuer: { createKey, order: async () => err({ message: "the simulation has no ACME server" }) },
+      issuer: { register: refuse, changeKey: refuse, order: refuse, renewalInfo: refuse, revoke: refuse },
+      probe: async () => false,
       isReachable: async () => true,
       clock: connection.platform.clock,
       logger,

@@ -172,6 +172,18 @@ test("the backoff of a failed order survives a restart of all daemons", async (c
     const { sites }: SiteList = JSON.parse(await kim.get("/v2/ingress/sites?id=/shop/blog"));
     expect(sites[0]?.problems[0]?.message).toContain(retry);
   });
+});
+
+test("only a host's team can renew its certificate, and a failed order fails the command", async () => {
+  expect(await lee.fails("service renew /shop/blog")).toContain("Permission denied");
+  expect(await kim.fails("service renew blog bank.example.com")).toContain(
+    "no certificate from ACME for bank",
+  );
+  expect(await kim.fails("service renew web")).toContain("no certificate from ACME for any host");
+  expect((await kim.request("POST", "/v2/ingress/account/key", {})).status).toBe(403);
+  const output = await kim.fails("service renew blog Blog.Example.com.");
+  expect(output).toMatch(/blog.example.com has no certificate yet; the last order failed/);
+  expect(output).not.toContain("DNS");
   await kim.run("service rm blog");
 });
 

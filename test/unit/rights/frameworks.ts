@@ -159,7 +159,11 @@ export async function startServices(): Promise<Server> {
     authorizer,
     namespaces,
     secretStore,
-    ingress: { isProxyKey: () => false, recordPoll: () => undefined } as never,
+    ingress: {
+      isProxyKey: () => false,
+      recordPoll: () => undefined,
+      request: async () => ({ status: 202 }),
+    } as never,
     otherRoutes: [
       ...mountJobRoutes(() => world.jobs),
       ...mountKubernetesRoutes(() => KUBERNETES, clock),

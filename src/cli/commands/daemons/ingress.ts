@@ -57,6 +57,7 @@ const settings: readonly Setting[] = [
 interface IngressFlags extends ServiceFlags {
   readonly everywhere?: boolean;
   readonly http?: boolean;
+  readonly newAcmeKey?: boolean;
   readonly superviseTraefik?: boolean;
   readonly listen: string;
   readonly logLevel: LogLevel;
@@ -72,6 +73,10 @@ export function ingressCommand(): Command {
     "deploy Traefik on ports 80 and 443 of the agents as the service /http-ingress, or change the given settings; an empty value removes one",
   );
   for (const option of httpOptions()) command.addOption(option);
+  command.option(
+    "--new-acme-key",
+    "with --http: replace the key of the ACME account, or create another account if it is revoked or deactivated",
+  );
   command.addOption(new Option("--supervise-traefik").hideHelp());
   return withSettings(command, settings).action(run);
 }
@@ -89,6 +94,7 @@ async function run(flags: IngressFlags, command: Command): Promise<void> {
     );
   }
   if (given[0] !== undefined) return command.error(`error: ${given[0].long} needs --http`);
+  if (flags.newAcmeKey === true) return command.error("error: --new-acme-key needs --http");
   if (flags.everywhere === true) return await deployIngress(flags);
   const logger = await createLogger({
     level: flags.logLevel,

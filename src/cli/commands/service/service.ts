@@ -4,6 +4,7 @@ import { Command } from "commander";
 import { qualifyPath } from "../../../host/definitions/namespace-scope.ts";
 import { withNamespace } from "../../flags/namespace-scope.ts";
 import { addApply } from "./apply.ts";
+import { addRenew } from "./certificates.ts";
 import { addLifecycleCommands } from "./lifecycle.ts";
 import { addListAndShow } from "./list-show.ts";
 import { addLogs } from "./logs.ts";
@@ -23,6 +24,7 @@ export function serviceCommand(): Command {
   addListAndShow(command);
   addLifecycleCommands(command);
   addReplace(command);
+  addRenew(command);
   addVolumes(command);
   addLogs(command);
   // `run` names a new service, which must not replace the one that has that name as an alias.

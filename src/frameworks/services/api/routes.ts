@@ -8,6 +8,7 @@ import type { ApiContext, ProcessContext } from "./context.ts";
 import { deleteApp, postApp, restartApp, updateApp, updateApps } from "./handlers/app-changes.ts";
 import { getAppOrApps, listApps } from "./handlers/apps.ts";
 import { listCanaries, promoteCanaries } from "./handlers/canaries.ts";
+import { renewCertificates, replaceAccountKey } from "./handlers/certificates.ts";
 import { getServiceDefinition, postServiceDefinition } from "./handlers/definitions.ts";
 import { cancelDeployment, listDeployments } from "./handlers/deployments.ts";
 import {
@@ -202,6 +203,14 @@ export const SERVICE_ROUTES: readonly Route[] = [
   { method: "GET", path: "/v2/discovery/errors", permission: "view", handle: listLabelErrors },
   { method: "POST", path: "/v2/discovery/claims", permission: "change", handle: checkClaims, body: "json" },
   { method: "GET", path: "/v2/ingress/sites", permission: "view", handle: listSites },
+  { method: "POST", path: "/v2/ingress/sites/{id+}/renew", permission: "change", handle: renewCertificates },
+  {
+    method: "POST",
+    path: "/v2/ingress/account/key",
+    permission: "change",
+    isGlobal: true,
+    handle: replaceAccountKey,
+  },
   { method: "GET", path: "/v2/ingress/metrics", permission: "view", handle: getSiteMetrics, type: "text" },
   { method: "POST", path: "/v2/ingress/sync", permission: "view", handle: syncProxy, body: "json" },
 ];

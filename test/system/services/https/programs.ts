@@ -99,6 +99,12 @@ export class Pebble {
     await this.#machine.run(`curl -sf -d '${record}' 127.0.0.1:8055/add-a`);
   }
 
+  /** @param serial of a certificate from its latest start, in hexadecimal */
+  async statusOf(serial: string): Promise<unknown> {
+    const url = `https://${this.#machine.address}:15000/cert-status-by-serial/${serial}`;
+    return JSON.parse(await this.#machine.run(`curl -sf --cacert pebble-ca.pem ${url}`));
+  }
+
   /** How often its log, of all starts, has the text. */
   count(text: string): number {
     return (this.#daemon?.log() ?? "").split(text).length - 1;

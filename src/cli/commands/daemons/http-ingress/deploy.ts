@@ -1,5 +1,6 @@
 // `tepui ingress --http`: deploys the HTTP ingress, or changes the settings that the command names.
 import { randomBytes } from "node:crypto";
+import { LETS_ENCRYPT } from "../../../../frameworks/services/ingress/http/acme.ts";
 import {
   HTTP_INGRESS_ID,
   type IngressSettings,
@@ -16,14 +17,15 @@ import { clusterTarget, queryLeader } from "../../../client/masters.ts";
 import { createServicesClient, type ServicesClient } from "../../../client/services.ts";
 import { printNotice } from "../../../output/terminal.ts";
 import { applyItems } from "../../service/apply.ts";
+import { awaitAccount } from "../../service/certificates.ts";
 import { type DeployFlags, listSecrets, operatorOf, provideCredentials } from "../ingress-deploy.ts";
-import { type HttpFlags, LETS_ENCRYPT } from "./flags.ts";
+import type { HttpFlags } from "./flags.ts";
 
 const IDENTITY = { principal: "tepui-http-ingress", secret: "http-ingress/token" };
 
 /** @param named the settings on the command line */
 export async function deployHttpIngress(
-  flags: DeployFlags,
+  flags: DeployFlags & { readonly newAcmeKey?: boolean },
   named: HttpFlags & IngressSettings,
 ): Promise<void> {
   const client = await createServicesClient(flags);
@@ -32,6 +34,8 @@ export async function deployHttpIngress(
   if (stored === undefined && desired.specs.has(HTTP_INGRESS_ID))
     throw new RejectedError(`another service has the name ${HTTP_INGRESS_ID}; rename it first`);
   const settings = mergedSettings(stored, named);
+  if (flags.newAcmeKey === true && settings.acme === undefined)
+    throw new RejectedError("--new-acme-key needs --acme EMAIL");
   const secrets = await listSecrets(client);
   if (named.certificate && !secrets.includes(secretNameOf(named.certificate)))
     throw new RejectedError(`the secret ${named.certificate} does not exist`);
@@ -51,7 +55,9 @@ export async function deployHttpIngress(
   );
   await applyItems([{ kind: "pod", place: "ingress", body: { ...body } }], { ...flags, dropVolumes: true });
   await credentials.revokeOthers();
+  if (flags.newAcmeKey === true) await client.send("POST", "/v2/ingress/account/key");
   await reportAgents(client, settings);
+  if (settings.acme !== undefined) await awaitAccount(client, flags.newAcmeKey === true);
   if (settings.acme === undefined && settings.certificate === undefined)
     printNotice("without --acme EMAIL, each service needs a certificate of its own");
 }

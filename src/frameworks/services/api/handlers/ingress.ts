@@ -3,6 +3,7 @@ import { PROMETHEUS_TEXT } from "../../../../contract/metrics/table.ts";
 import { readStored, recordType } from "../../../runtime/records/codec.ts";
 import { json, message, type Reply } from "../../../shared/api/reply.ts";
 import type { ApiRequest } from "../../../shared/api/request.ts";
+import type { AccountStatus } from "../../ingress/acme/worker.ts";
 import { type IngressStatus, loadedAtOf } from "../../ingress/http/controller.ts";
 import { renderMetrics } from "../../ingress/http/metrics.ts";
 import { PROXY_REPORT } from "../../ingress/http/protocol.ts";
@@ -19,6 +20,8 @@ export interface SiteList {
   /** Whether any Traefik runs as a service or polls for routes. */
   readonly hasProxy: boolean;
   readonly proxyProblems: readonly string[];
+  /** Omitted without ACME. */
+  readonly acmeAccount?: AccountStatus | undefined;
   readonly sites: readonly (SiteStatus & { readonly id: string })[];
 }
 
@@ -45,6 +48,7 @@ export function listSites(context: ApiContext, { query }: ApiRequest): Reply {
     hasIngress: ingressSettingsOf((services.unrestrictedState?.() ?? services.state()).desired) !== undefined,
     hasProxy,
     proxyProblems,
+    acmeAccount: ingress?.status?.account,
     sites: visibleSites(context)
       .filter(([{ id }]) => ids.length === 0 || ids.includes(id))
       .map(([{ id }, status]) => ({ id, ...status })),

@@ -1,41 +1,53 @@
-// Orders certificates with the library acme-client, over Tepui's client for outside servers, which uses the system's CAs
-// and the proxy variables.
+// What the HTTP ingress needs from an ACME server, and the account's key. ../acme implements it.
 import { createHash, createPublicKey, generateKeyPairSync } from "node:crypto";
-import { createFetch } from "../../../../http/outgoing/fetch.ts";
-import { errorMessage } from "../../../../kernel/errors.ts";
-import { err, ok, type Result } from "../../../../kernel/result.ts";
-import { ORDER_MS_MAX, RETRY_AFTER_MS_MAX } from "./limits.ts";
+import type { Result } from "../../../../kernel/result.ts";
+import type { Certificate } from "./certificate.ts";
 
-export interface OrderRequest {
-  readonly host: string;
-  readonly email: string;
+export const LETS_ENCRYPT = "https://acme-v02.api.letsencrypt.org/directory";
+
+export interface AcmeServer {
   /** A URL. There is no default here, so that only the admin's command selects a public server. */
   readonly directory: string;
   /** PEM, trusted in addition to the system's CAs. */
   readonly ca: string | undefined;
-  readonly accountKey: string;
 }
 
-export interface OrderFailure {
-  readonly message: string;
-  readonly retryAt?: number | undefined;
+export interface Account extends AcmeServer {
+  readonly email: string;
+  /** PEM. */
+  readonly key: string;
 }
+
+/** `validation`: the server did not get the response to its challenge. `unavailable`: the error is temporary. */
+export type FailureCause = "validation" | "contact" | "account" | "unavailable" | "other";
+
+export interface AcmeFailure {
+  readonly cause: FailureCause;
+  /** It quotes the server's reason, if there is one. */
+  readonly message: string;
+  /** From the server's Retry-After. */
+  readonly retryAfterMs?: number;
+}
+
+export interface RenewalInfo {
+  /** The wall times between which the server wants the renewal. Undefined if the server does not offer them. */
+  readonly window: { readonly start: number; readonly end: number } | undefined;
+  /** When to ask again; 0 if the server does not say. */
+  readonly retryAfterMs: number;
+}
+
+type Response<Value> = Promise<Result<Value, AcmeFailure>>;
 
 export interface Issuer {
-  createKey(): string;
+  /** Creates the account unless it exists. */
+  register(account: Account): Response<unknown>;
+  /** Moves the account to another key. It also succeeds if there is no usable account to move. */
+  changeKey(account: Account, nextKey: string): Response<void>;
   /** Resolves to the chain and its new private key, as PEM. */
-  order(request: OrderRequest): Promise<Result<string, OrderFailure>>;
-}
-
-/** The part of the library's client that sends every request. Its own retries would sleep through a rate limit. */
-interface Transport {
-  request(url: string, method: string, options?: { readonly data?: unknown }): Promise<unknown>;
-}
-
-const STATUS_POLLS = { backoffAttempts: 20, backoffMin: 500, backoffMax: 5_000 };
-
-export function createAcmeIssuer(environment: NodeJS.ProcessEnv): Issuer {
-  return { createKey, order: (request) => order(request, environment) };
+  order(account: Account, host: string, replaces: Certificate | undefined): Response<string>;
+  renewalInfo(server: AcmeServer, certificate: Certificate): Response<RenewalInfo>;
+  /** Reports the certificate's key as compromised. */
+  revoke(server: AcmeServer, certificate: Certificate): Response<void>;
 }
 
 export function createKey(): string {
@@ -43,54 +55,18 @@ export function createKey(): string {
   return String(privateKey.export({ type: "pkcs8", format: "pem" }));
 }
 
+/** The members are in the order that a thumbprint needs. */
+export function publicJwkOf(key: string): object {
+  const { crv, kty, x, y } = createPublicKey(key).export({ format: "jwk" });
+  return { crv, kty, x, y };
+}
+
 /** RFC 7638. */
 export function thumbprintOf(accountKey: string): string {
-  const { crv, kty, x, y } = createPublicKey(accountKey).export({ format: "jwk" });
-  return createHash("sha256").update(JSON.stringify({ crv, kty, x, y })).digest("base64url");
+  return digestOf(publicJwkOf(accountKey));
 }
 
-async function order(
-  { host, email, directory, ca, accountKey }: OrderRequest,
-  environment: NodeJS.ProcessEnv,
-): Promise<Result<string, OrderFailure>> {
-  const fetch = createFetch(environment, ca === undefined ? {} : { ca: [ca] });
-  const signal = AbortSignal.timeout(ORDER_MS_MAX);
-  let retryAt: number | undefined;
-  const request: Transport["request"] = async (url, method, { data } = {}) => {
-    const headers = { "content-type": "application/jose+json" };
-    const body = data === undefined ? undefined : JSON.stringify(data);
-    const response = await fetch(url, { method: method.toUpperCase(), headers, body, signal });
-    if (response.status >= 400) retryAt = retryTimeOf(response.headers.get("retry-after"), Date.now());
-    const text = await response.text();
-    const isJson = text !== "" && /json/.test(response.headers.get("content-type") ?? "");
-    const { status } = response;
-    return { status, headers: Object.fromEntries(response.headers), data: isJson ? JSON.parse(text) : text };
-  };
-  try {
-    // The library shares Tepui's X.509 module (see `overrides` in package.json), which needs the polyfill that this loads.
-    await import("../../../../http/ca.ts");
-    const { default: acme } = await import("acme-client");
-    const client = new acme.Client({ directoryUrl: directory, accountKey, ...STATUS_POLLS });
-    (client as unknown as { readonly http: Transport }).http.request = request;
-    const [key, csr] = await acme.crypto.createCsr({ altNames: [host] }, createKey());
-    // The proxies compute the response to a challenge. This machine may not reach their public addresses.
-    const chain = await client.auto({
-      csr,
-      email,
-      termsOfServiceAgreed: true,
-      challengePriority: ["http-01"],
-      skipChallengeVerification: true,
-      challengeCreateFn: async () => undefined,
-      challengeRemoveFn: async () => undefined,
-    });
-    return ok(`${chain}\n${key}`);
-  } catch (error) {
-    return err({ message: errorMessage(error), retryAt });
-  }
-}
-
-/** Retry-After has seconds or a date (RFC 9110, 10.2.3). The time must outlast this process, so it is wall time. */
-function retryTimeOf(header: string | null, wallMs: number): number | undefined {
-  const at = /^\d+$/.test(header ?? "") ? wallMs + Number(header) * 1_000 : Date.parse(header ?? "");
-  return at > wallMs ? Math.min(at, wallMs + RETRY_AFTER_MS_MAX) : undefined;
+/** Identifies a value without revealing it. */
+export function digestOf(value: unknown): string {
+  return createHash("sha256").update(JSON.stringify(value)).digest("base64url");
 }

@@ -2,7 +2,7 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { subjectOf } from "../../../../contract/auth/certificate-info.ts";
 import { err, ok, type Result } from "../../../../kernel/result.ts";
-import { CERTIFICATE_CHARACTERS_MAX } from "./limits.ts";
+import { CERTIFICATE_CHARACTERS_MAX, SHORT_LIFETIME_MS } from "./limits.ts";
 
 const KEY_TYPES = ["rsa", "prime256v1", "secp384r1", "secp521r1", "ed25519"];
 
@@ -63,9 +63,10 @@ export function coversHost(names: readonly string[], host: string): boolean {
   return names.includes(host) || names.includes(wildcardOf(host));
 }
 
-/** Let's Encrypt recommends a renewal when a third of the lifetime is left. */
+/** The latest time of a renewal, whatever the server suggests. It is the one that Let's Encrypt recommends. */
 export function renewalTimeOf({ validFrom, expiresAt }: Certificate): number {
-  return expiresAt - (expiresAt - validFrom) / 3;
+  const lifetimeMs = expiresAt - validFrom;
+  return expiresAt - lifetimeMs / (lifetimeMs < SHORT_LIFETIME_MS ? 2 : 3);
 }
 
 /** Parses each text once, for as long as it is asked for between two sweeps. */

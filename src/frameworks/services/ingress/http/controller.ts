@@ -8,10 +8,12 @@ import { SecretCache } from "../../../shared/caches/secret-cache.ts";
 import type { Namespaces } from "../../../shared/definitions/namespaces.ts";
 import type { Services } from "../../interfaces.ts";
 import type { ServicesState } from "../../model.ts";
+import { certificateWrites } from "../acme/cleanup.ts";
+import type { AcmePorts } from "../acme/ports.ts";
+import { type AccountStatus, AcmeWorker, type Agenda } from "../acme/worker.ts";
+import { backendProblems } from "./backend-problems.ts";
 import { CertificateCache } from "./certificate.ts";
 import { PROBLEMS_PER_SERVICE_MAX, PROXY_STALE_MS, PROXY_SYNC_MS, RECONCILE_MS } from "./limits.ts";
-import { type DueOrder, dueOrders } from "./order-schedule.ts";
-import { certificateWrites, type OrderPorts, OrderRunner } from "./orders.ts";
 import type { ProxyReport, SyncResponse } from "./protocol.ts";
 import { HTTP_INGRESS_ID, PROXY_KEY_SECRET } from "./proxy-spec.ts";
 import { ProxyTracker, type RunningProxy } from "./proxy-tracker.ts";
@@ -21,7 +23,7 @@ import type { Site } from "./sites.ts";
 import { agentsWithWebPorts, type Snapshot, takeSnapshot } from "./snapshot.ts";
 import { NO_PROXY_TEXT, portConflictText, staleProxyText, statusOf } from "./status.ts";
 
-export interface ControllerPorts extends OrderPorts {
+export interface ControllerPorts extends AcmePorts {
   readonly store: KeyStore;
   readonly secretStore: KeyStore;
   /** Undefined unless the services are active in this process. */
@@ -41,13 +43,20 @@ export interface IngressStatus {
   readonly misrouting: readonly RunningProxy[];
   /** Whether any Traefik runs or polls. */
   readonly hasProxy: boolean;
+  /** Undefined without ACME. */
+  readonly account: AccountStatus | undefined;
+}
+
+export interface Decision<Value> {
+  readonly writes?: readonly Write[];
+  readonly value: Value;
 }
 
 /** What one term of the services knows. */
 interface Term {
   readonly services: Pick<Services, "state">;
   readonly tracker: ProxyTracker;
-  readonly orders: OrderRunner;
+  readonly acme: AcmeWorker;
   /** Monotonic: when a proxy was last known, or else the start of the term. */
   proxyAt: number;
   /** The process's own cache does not do: on a new cluster, it starts to watch before the masters know whose secrets they are. */
@@ -55,8 +64,6 @@ interface Term {
   records?: RecordCache;
   snapshot?: { readonly at: number; readonly value: Snapshot };
   status?: IngressStatus;
-  /** The wall time from which the routes have had the account's thumbprint. */
-  accountAt?: number;
 }
 
 export class IngressController {
@@ -65,6 +72,8 @@ export class IngressController {
   #term: Term | undefined;
   #timer: PlatformTimer | undefined;
   #lastError = "";
+  /** Settles when the records have no writer. */
+  #idle: Promise<unknown> = Promise.resolve();
 
   constructor(ports: ControllerPorts) {
     this.#ports = ports;
@@ -72,7 +81,10 @@ export class IngressController {
 
   start(): void {
     this.#timer = this.#ports.clock.after(RECONCILE_MS, async () => {
-      const error = await this.#reconcile().then(() => "", errorMessage);
+      const error = await this.#exclusively((term, records) => this.#reconcile(term, records)).then(
+        () => "",
+        errorMessage,
+      );
       if (error !== "" && error !== this.#lastError)
         this.#ports.logger.warn("cannot update the HTTP ingress's records", { error });
       this.#lastError = error;
@@ -115,6 +127,31 @@ export class IngressController {
     return { time: sources.wallMs, revision, ...(revision !== report.revision && { routes }) };
   }
 
+  /** Stores a user's request, which the next reconciliation acts on. Undefined unless the services are active. */
+  request<Value>(decide: (snapshot: Snapshot) => Decision<Value>): Promise<Value | undefined> {
+    return this.#exclusively(async (term, records) => {
+      const { writes = [], value } = decide(this.#snapshot(term, records, 0));
+      await records.writeAll(writes);
+      return value;
+    });
+  }
+
+  /** Runs the action on the current records, after all earlier actions. */
+  #exclusively<Value>(
+    action: (term: Term, records: RecordCache) => Promise<Value>,
+  ): Promise<Value | undefined> {
+    const result = this.#idle.then(async () => {
+      const term = this.#currentTerm();
+      if (term === undefined) return undefined;
+      await term.secrets.ready;
+      if (term.records?.isOutdated !== false) term.records = await RecordCache.load(this.#ports.store);
+      // Stop if the term has ended meanwhile, because its cache may be empty.
+      return term === this.#currentTerm() ? await action(term, term.records) : undefined;
+    });
+    this.#idle = result.catch(() => undefined);
+    return result;
+  }
+
   #currentTerm(): Term | undefined {
     const services = this.#ports.services();
     if (services === this.#term?.services) return this.#term;
@@ -124,7 +161,7 @@ export class IngressController {
       secrets: new SecretCache({ store, clock, logger }),
       services,
       tracker: new ProxyTracker(),
-      orders: new OrderRunner(this.#ports),
+      acme: new AcmeWorker(this.#ports),
       proxyAt: this.#ports.clock.monotonicMs(),
     };
     return this.#term;
@@ -147,36 +184,25 @@ export class IngressController {
     return term.snapshot.value;
   }
 
-  async #reconcile(): Promise<void> {
-    const { store } = this.#ports;
-    const term = this.#currentTerm();
-    if (term === undefined) return;
-    await term.secrets.ready;
-    if (term.records?.isOutdated !== false) term.records = await RecordCache.load(store);
-    // Stop if the term has ended meanwhile, because its cache may be empty.
-    if (term !== this.#currentTerm()) return;
-    const { records } = term;
-    await term.orders.storeOutcomes(records);
+  async #reconcile(term: Term, records: RecordCache): Promise<void> {
+    await term.acme.storeOutcomes(records);
     this.#certificates.sweep();
     const snapshot = this.#snapshot(term, records, 0);
     const { ingress, sources } = snapshot;
-    const { acme, acmeDirectory } = ingress?.settings ?? {};
-    const due =
-      ingress && acme && acmeDirectory
-        ? dueOrders(ingress.plan, records, acmeDirectory, sources.wallMs)
-        : undefined;
-    const status = await this.#assess(term, snapshot, due);
+    const agenda = ingress && term.acme.agendaOf(ingress.settings, ingress.plan, sources);
+    const status = await this.#assess(term, snapshot, agenda);
     term.status = status;
     await records.write([...statusWrites(status, records)]);
     await records.write([...certificateWrites(ingress?.plan ?? { hosts: new Map(), provided: [] }, sources)]);
-    if (due !== undefined) await this.#order(term, records, snapshot, due);
+    const addresses = status.proxies.map(({ address }) => address);
+    await term.acme.start(
+      agenda,
+      { ...sources, records },
+      { addresses, loadedAt: loadedAtOf(status.proxies) ?? 0 },
+    );
   }
 
-  async #assess(
-    term: Term,
-    snapshot: Snapshot,
-    due: readonly DueOrder[] | undefined,
-  ): Promise<IngressStatus> {
+  async #assess(term: Term, snapshot: Snapshot, agenda: Agenda | undefined): Promise<IngressStatus> {
     const { sites, proxyIds, ingress, sources } = snapshot;
     const state = term.services.state();
     const nowMs = this.#ports.clock.monotonicMs();
@@ -187,29 +213,21 @@ export class IngressController {
     const errors = proxies.flatMap(({ report, isStale }) => (isStale ? [] : (report?.errors ?? [])));
     const statusSources = {
       plan: ingress?.plan,
-      due: due && new Map(due.map((order) => [order.host, order])),
+      due: agenda && new Map(agenda.due.map((order) => [order.host, order])),
       orders: sources.records.all("orders"),
-      isOrdering: term.orders.isActive,
+      revocations: Map.groupBy(sources.records.all("revocation").values(), ({ host }) => host),
+      isOrdering: term.acme.isOrdering,
       routerErrors: new Map(errors.map(({ router, message }) => [router, message])),
       wallMs: sources.wallMs,
     };
-    const statuses = sites.map((site) => [site, statusOf(site, statusSources)] as const);
+    const withBackends = backendProblems(proxies);
+    const statuses = sites.map((site) => [site, withBackends(site, statusOf(site, statusSources))] as const);
     const proxyProblems = isAbsent ? [NO_PROXY_TEXT] : problemsOf(proxies, state);
     const stale = proxies.filter(({ isStale }) => isStale);
     const areUp = await Promise.all(stale.map(({ address }) => this.#ports.isReachable(address)));
     const misrouting = stale.filter((_, at) => areUp[at]);
-    return { time: sources.wallMs, sites: statuses, proxies, proxyProblems, misrouting, hasProxy };
-  }
-
-  /** A challenge can reach any proxy, so an order waits until all that respond know the account. */
-  async #order(term: Term, records: RecordCache, { ingress, sources }: Snapshot, due: readonly DueOrder[]) {
-    const { acme: email = "", acmeDirectory: directory = "", acmeCa: ca } = ingress?.settings ?? {};
-    const accountKey = records.all("account").get("");
-    if (accountKey === undefined)
-      return await records.write([["account", "", this.#ports.issuer.createKey()]]);
-    term.accountAt = Math.min(term.accountAt ?? Infinity, sources.wallMs);
-    if ((loadedAtOf(term.status?.proxies ?? []) ?? 0) < term.accountAt) return;
-    await term.orders.start(due, { email, directory, ca, accountKey }, records);
+    const account = agenda && term.acme.accountStatus(agenda, sources);
+    return { time: sources.wallMs, sites: statuses, proxies, proxyProblems, misrouting, hasProxy, account };
   }
 }
 

@@ -37,22 +37,8 @@ export const RECONCILE_WRITES_MAX = 100;
 export const PROBLEMS_PER_SERVICE_MAX = 20;
 export const PROBLEM_CHARACTERS_MAX = 600;
 
-// Let's Encrypt's limits are from https://letsencrypt.org/docs/rate-limits/.
-/** The longest backoff after a new version of the service. A host regains one attempt every 12 minutes. */
-export const ORDER_BACKOFF_AFTER_CHANGE_MS_MAX = 15 * MINUTE_MS;
-/** An account may place 300 orders in 3 hours. */
-export const ORDER_WINDOW_MS = 3 * HOUR_MS;
-export const ORDERS_PER_WINDOW_MAX = 280;
-/** The first certificates of one namespace leave room for the other namespaces and for renewals. */
-export const NAMESPACE_ORDERS_PER_WINDOW_MAX = 100;
-export const ORDERS_AT_ONCE_MAX = 4;
-export const ORDER_MS_MAX = 2 * MINUTE_MS;
-export const RETRY_AFTER_MS_MAX = 7 * DAY_MS;
-/** The certificate of a host without a route is retained until it expires, so that a new service needs no order. */
-export const UNUSED_CERTIFICATES_MAX = 1_000;
-/** So are its failures, for this long. */
-export const UNUSED_FAILURES_MS = DAY_MS;
-
+/** A certificate that is valid for less is renewed at half its lifetime. */
+export const SHORT_LIFETIME_MS = 10 * DAY_MS;
 /** A certificate with a short lifetime has a problem in its last third, and a critical one in its last tenth. */
 export const EXPIRY_WARNING_MS = 21 * DAY_MS;
 export const EXPIRY_CRITICAL_MS = 7 * DAY_MS;

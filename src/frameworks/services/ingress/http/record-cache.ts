@@ -71,6 +71,11 @@ export class RecordCache {
     for (const write of changed) this.#remember(write, result.value.revision);
   }
 
+  async writeAll(writes: readonly Write[]): Promise<void> {
+    for (let at = 0; at < writes.length; at += RECONCILE_WRITES_MAX)
+      await this.write(writes.slice(at, at + RECONCILE_WRITES_MAX));
+  }
+
   #remember(write: Write, version: number): void {
     const [kind, id, value] = write;
     if (value === undefined) {

@@ -1,15 +1,32 @@
 // The records of the HTTP ingress's store. Only the leading services process writes them. Those with a private key are
 // encrypted. The others are what `tepui why`, the problem list and the web UI read, at any point in the log.
 import { type RecordTypes, recordType } from "../../../runtime/records/codec.ts";
-import { constant, list, number, record, string, strings } from "../../../runtime/records/schemas.ts";
+import {
+  boolean,
+  code,
+  constant,
+  flag,
+  list,
+  number,
+  record,
+  string,
+  strings,
+} from "../../../runtime/records/schemas.ts";
+import type { FailureCause } from "./acme.ts";
 
 export const HTTP_INGRESS_STORE = "http-ingress";
+/** The ID of the `account` record with the key that is to replace the current one. */
+export const NEXT_KEY = "next";
 
 export interface RouteProblem {
   readonly subject: "route" | "certificate";
   /** `pending` ends by itself. */
   readonly severity: "pending" | "warning" | "critical";
   readonly message: string;
+  /** Set if the problem is with an order or a revocation. */
+  readonly host?: string;
+  /** A proxy can use none of the instances. */
+  readonly isUnreachable?: boolean;
 }
 
 export interface HostStatus {
@@ -32,16 +49,58 @@ export interface Orders {
   readonly startedAt: readonly number[];
   /** Since the last success. */
   readonly failures: number;
+  /** A digest of the account's key and settings at the last order. */
+  readonly accountId?: string;
   readonly error?: string;
+  readonly cause?: FailureCause;
+  readonly failedAt?: number;
   /** From the server's Retry-After. */
   readonly retryAt?: number;
+  /** Whether the latest probe has reached the proxies by this name. */
+  readonly isReached?: boolean;
+  /** A user has asked for a new certificate. It stays until an order succeeds. */
+  readonly isRequested?: true;
+  /** Set by a user's request or a probe, until the next order starts. */
+  readonly skipsBackoff?: true;
+}
+
+/** A chain and its private key from the ACME server. */
+export interface Issued {
+  readonly directory: string;
+  readonly pem: string;
+  /** The wall time of the renewal, in the window that the server suggests. */
+  readonly renewAt?: number;
+  /** That window had ended early, which is how a server reports a revocation. */
+  readonly isUrgent?: true;
+  /** A user has asked for its revocation. */
+  readonly isLeaked?: true;
+}
+
+/** A certificate that is no longer in use, and that the server has yet to revoke. */
+export interface Revocation {
+  readonly host: string;
+  readonly directory: string;
+  readonly pem: string;
+  readonly error?: string;
+}
+
+/** The new certificates of a registered domain. */
+export interface DomainUse {
+  /** The wall time at which its budget is full again. */
+  readonly fullAt: number;
+  /** Those of the last week. */
+  readonly certificates: readonly { readonly namespace: string; readonly at: number }[];
 }
 
 export interface IngressRecords {
   /** The private key of the ACME account. */
   account: string;
-  /** By host: the chain and the private key from the ACME server. */
-  issued: { readonly directory: string; readonly pem: string };
+  /** By host. */
+  issued: Issued;
+  /** By a digest of the certificate. */
+  revocation: Revocation;
+  /** By registered domain. */
+  domain: DomainUse;
   /** By service: the last usable value of its certificate's secret. */
   provided: string;
   /** By host. */
@@ -52,7 +111,12 @@ export interface IngressRecords {
   proxies: readonly string[];
 }
 
-export const ENCRYPTED_KINDS: ReadonlySet<keyof IngressRecords> = new Set(["account", "issued", "provided"]);
+export const ENCRYPTED_KINDS: ReadonlySet<keyof IngressRecords> = new Set([
+  "account",
+  "issued",
+  "provided",
+  "revocation",
+]);
 
 const problem = record<RouteProblem>(
   {
@@ -60,17 +124,37 @@ const problem = record<RouteProblem>(
     severity: constant("pending", "warning", "critical"),
     message: string,
   },
-  {},
+  { host: string, isUnreachable: boolean },
 );
 
 export const INGRESS_RECORDS: RecordTypes<IngressRecords> = {
   account: recordType(string),
-  issued: recordType(record({ directory: string, pem: string }, {})),
+  issued: recordType(
+    record<Issued>({ directory: string, pem: string }, { renewAt: number, isUrgent: flag, isLeaked: flag }),
+  ),
+  revocation: recordType(
+    record<Revocation>({ host: string, directory: string, pem: string }, { error: string }),
+  ),
+  domain: recordType(
+    record<DomainUse>(
+      { fullAt: number, certificates: list(record({ namespace: string, at: number }, {})) },
+      {},
+    ),
+  ),
   provided: recordType(string),
   orders: recordType(
     record<Orders>(
       { directory: string, namespace: string, startedAt: list(number), failures: number },
-      { error: string, retryAt: number },
+      {
+        accountId: string,
+        error: string,
+        cause: code(),
+        failedAt: number,
+        retryAt: number,
+        isReached: boolean,
+        isRequested: flag,
+        skipsBackoff: flag,
+      },
     ),
   ),
   site: recordType(

@@ -1,6 +1,7 @@
 // Explains what keeps each site from being served. No message names another team's service or host.
-import type { Certificate } from "./certificate.ts";
-import { coversHost } from "./certificate.ts";
+import { withRemedy } from "../acme/errors.ts";
+import type { DueOrder, Need } from "../acme/order-schedule.ts";
+import { type Certificate, coversHost } from "./certificate.ts";
 import { type CertificatePlan, formatTime, type HostPlan, isOrderable } from "./certificate-plan.ts";
 import {
   EXPIRY_CRITICAL_MS,
@@ -8,10 +9,9 @@ import {
   PROBLEM_CHARACTERS_MAX,
   PROBLEMS_PER_SERVICE_MAX,
 } from "./limits.ts";
-import type { DueOrder } from "./order-schedule.ts";
 import { HTTP_INGRESS_ID } from "./proxy-spec.ts";
 import type { RunningProxy } from "./proxy-tracker.ts";
-import type { Orders, RouteProblem, SiteStatus } from "./records.ts";
+import type { Orders, Revocation, RouteProblem, SiteStatus } from "./records.ts";
 import type { Site } from "./sites.ts";
 
 export interface StatusSources {
@@ -20,6 +20,8 @@ export interface StatusSources {
   /** By host. Undefined without ACME. */
   readonly due: ReadonlyMap<string, DueOrder> | undefined;
   readonly orders: ReadonlyMap<string, Orders>;
+  /** By host. */
+  readonly revocations: ReadonlyMap<string, readonly Revocation[]>;
   readonly isOrdering: (host: string) => boolean;
   /** By the router's name. */
   readonly routerErrors: ReadonlyMap<string, string>;
@@ -42,16 +44,20 @@ export function statusOf(site: Site, sources: StatusSources): SiteStatus {
       const own = plan?.hosts.get(host);
       return (own && hostProblem(site, host, own, sources)) ?? [];
     }),
+    ...site.hosts.flatMap((host) => sources.revocations.get(host) ?? []).map(revocationProblem),
   ];
   return {
     hosts: site.hosts.map((name) => {
       const expiresAt = plan?.hosts.get(name)?.certificate?.expiresAt;
       return expiresAt === undefined ? { name } : { name, expiresAt };
     }),
-    problems: problems
-      .slice(0, PROBLEMS_PER_SERVICE_MAX)
-      .map((each) => ({ ...each, message: each.message.slice(0, PROBLEM_CHARACTERS_MAX) })),
+    problems: problems.slice(0, PROBLEMS_PER_SERVICE_MAX).map(shortened),
   };
+}
+
+/** The reasons of the ACME server have their own limit, because they may end with a link. */
+function shortened(each: RouteProblem): RouteProblem {
+  return each.host === undefined ? { ...each, message: each.message.slice(0, PROBLEM_CHARACTERS_MAX) } : each;
 }
 
 function secretProblems({ id, hosts }: Site, plan: CertificatePlan | undefined): readonly RouteProblem[] {
@@ -88,23 +94,53 @@ function hostProblem(
 }
 
 function orderProblem(
-  { host, at, isThrottled }: DueOrder,
+  order: DueOrder,
   certificate: Certificate | undefined,
   { orders, isOrdering, wallMs }: StatusSources,
 ): RouteProblem | undefined {
-  const { failures = 0, error = "it was interrupted" } = orders.get(host) ?? {};
-  const state = certificate === undefined ? `${host} has no certificate` : expiryText(host, certificate);
-  const expiry = certificate === undefined ? "critical" : expirySeverity(certificate, wallMs);
+  const { host, need, at } = order;
+  const history = orders.get(host);
+  const state = need === "renewal" && certificate ? expiryText(host, certificate) : needText(host, need);
+  const expiry = certificate && expirySeverity(certificate, wallMs);
   if (isOrdering(host) || at <= wallMs) {
-    if (certificate === undefined) return problem("pending", `${state} yet; the order is in progress`);
-    return expiry === "critical" || failures > 1
-      ? problem(expiry ?? "warning", `${state}; it is being renewed`)
+    if (need !== "renewal") return problem("pending", `${state}; the order is in progress`, host);
+    return expiry === "critical" || (history?.failures ?? 0) > 1
+      ? problem(expiry ?? "warning", `${state}; it is being renewed`, host)
       : undefined;
   }
-  const cause = isThrottled
-    ? "the cluster or the namespace has reached its limit of ACME orders"
-    : `the last order failed: ${error.replace(/\.$/, "")}. Its DNS record must lead to port 80 of the proxies`;
-  return problem(expiry ?? "warning", `${state}; ${cause}. The next attempt is at ${formatTime(at)}`);
+  const severity = need === "renewal" || need === "requested" ? (expiry ?? "warning") : "critical";
+  const message = `${state}; ${delayText(order, history)}. The next attempt is at ${formatTime(at)}`;
+  return problem(severity, message, host);
+}
+
+function needText(host: string, need: Need): string {
+  if (need === "missing") return `${host} has no certificate yet`;
+  if (need === "leaked") return `the leaked certificate of ${host} is not replaced or revoked yet`;
+  if (need === "urgent") return `the ACME server has revoked the certificate of ${host}, or is about to`;
+  return `the certificate of ${host} is not replaced yet`;
+}
+
+function delayText({ limit }: DueOrder, orders: Orders | undefined): string {
+  if (limit === "orders") return "the cluster or the namespace has reached its limit of ACME orders";
+  if (limit !== undefined)
+    return `the namespace has used its share of the week's new certificates for ${limit.domain}. Hosts under a wildcard certificate need no orders`;
+  const { error = "it was interrupted", cause, isReached } = orders ?? {};
+  const text = `the last order failed: ${error}`;
+  if (cause !== "validation") return withRemedy(text, cause);
+  return isReached
+    ? `${text}. The name leads to the proxies from inside the cluster, so check that port 80 is open to the ACME server`
+    : `${text}. Its DNS record must lead to port 80 of the proxies`;
+}
+
+function revocationProblem({ host, error }: Revocation): RouteProblem {
+  const subject = `the leaked certificate of ${host}`;
+  return error === undefined
+    ? problem("pending", `${subject} is being revoked`, host)
+    : problem(
+        "warning",
+        `${subject} is out of use, but its revocation failed and will be repeated: ${error}`,
+        host,
+      );
 }
 
 function expirySeverity({ validFrom, expiresAt }: Certificate, wallMs: number) {
@@ -118,8 +154,8 @@ function expiryText(host: string, { expiresAt }: Certificate): string {
   return `the certificate of ${host} is valid until ${formatTime(expiresAt)}`;
 }
 
-function problem(severity: RouteProblem["severity"], message: string): RouteProblem {
-  return { subject: "certificate", severity, message };
+function problem(severity: RouteProblem["severity"], message: string, host?: string): RouteProblem {
+  return { subject: "certificate", severity, message, ...(host !== undefined && { host }) };
 }
 
 export function staleProxyText({ service, host }: RunningProxy): string {

@@ -1,143 +1,161 @@
-// When certificates are ordered, and how they are stored, with a fake ACME server and clock.
+// When certificates are ordered, and how they are stored, against the mock of Boulder.
 // Guards: access.
-
-import { setImmediate } from "node:timers/promises";
 import { expect, test } from "vitest";
-import type { PlatformClock } from "../../../../../src/frameworks/sdk/index.ts";
-import type { Issuer } from "../../../../../src/frameworks/services/ingress/http/acme.ts";
-import { CertificateCache } from "../../../../../src/frameworks/services/ingress/http/certificate.ts";
-import { planCertificates } from "../../../../../src/frameworks/services/ingress/http/certificate-plan.ts";
+import { certificateWrites } from "../../../../../src/frameworks/services/ingress/acme/cleanup.ts";
+import {
+  domainLimitOf,
+  registeredDomainOf,
+} from "../../../../../src/frameworks/services/ingress/acme/domain-budget.ts";
 import {
   NAMESPACE_ORDERS_PER_WINDOW_MAX,
   ORDERS_PER_WINDOW_MAX,
-} from "../../../../../src/frameworks/services/ingress/http/limits.ts";
-import { dueOrders } from "../../../../../src/frameworks/services/ingress/http/order-schedule.ts";
-import {
-  certificateWrites,
-  OrderRunner,
-} from "../../../../../src/frameworks/services/ingress/http/orders.ts";
+} from "../../../../../src/frameworks/services/ingress/acme/limits.ts";
+import { LETS_ENCRYPT } from "../../../../../src/frameworks/services/ingress/http/acme.ts";
+import { CertificateCache } from "../../../../../src/frameworks/services/ingress/http/certificate.ts";
+import { planCertificates } from "../../../../../src/frameworks/services/ingress/http/certificate-plan.ts";
 import { RecordCache } from "../../../../../src/frameworks/services/ingress/http/record-cache.ts";
 import type { Site } from "../../../../../src/frameworks/services/ingress/http/sites.ts";
 import { err, ok } from "../../../../../src/kernel/result.ts";
 import { MemoryStore } from "../../../../support/memory-store.ts";
+import { AcmeWorld, HOST, START, site } from "./acme-world.ts";
+import { DAY, HOUR, MINUTE } from "./boulder.ts";
 import { siteCertificate } from "./site-certificates.ts";
 
-const MINUTE = 60_000;
-const DAY = 1_440 * MINUTE;
-const START = Date.UTC(2030, 0, 1);
-const logger = { debug() {}, info() {}, warn() {}, error() {} };
-
-function site(host: string, fields: Partial<Site> = {}): Site {
-  const defaults = { namespace: "shop", changedAt: 0, routers: new Map(), errors: [], secret: undefined };
-  return { id: `/shop/${host}`, hosts: [host], ...defaults, ...fields };
+function sitesOf(namespace: string, count: number, domain = "example.com"): Site[] {
+  return Array.from({ length: count }, (_, at) => site(`h${at}.${namespace}.${domain}`, { namespace }));
 }
 
-/** Each step is taken by a new leader. */
-function createWorld(respond: Issuer["order"]) {
-  const { parse } = new CertificateCache();
-  const world = {
-    store: new MemoryStore(),
-    now: START,
-    directory: "https://acme.invalid",
-    sites: [site("a.example.com")],
-  };
-  const orders: { readonly host: string; readonly minute: number }[] = [];
-  async function step(now: number, survives = true): Promise<void> {
-    world.now = now;
-    const responses: Promise<unknown>[] = [];
-    const order: Issuer["order"] = (request) => {
-      orders.push({ host: request.host, minute: (now - START) / MINUTE });
-      const response = respond(request);
-      responses.push(response);
-      return response;
-    };
-    const clock = { wallMs: () => now } as PlatformClock;
-    const runner = new OrderRunner({ issuer: { createKey: () => "", order }, clock, logger });
-    const records = await RecordCache.load(world.store);
-    const sources = { records, parse, secret: () => undefined, wallMs: now };
-    const plan = planCertificates(world.sites, undefined, sources);
-    await records.write([...certificateWrites(plan, sources)]);
-    const account = { email: "", directory: world.directory, ca: undefined, accountKey: "" };
-    await runner.start(dueOrders(plan, records, world.directory, now), account, records);
-    await Promise.all([...responses, setImmediate()]);
-    if (survives) await runner.storeOutcomes(records);
-  }
-  return Object.assign(world, { orders, step, minutes: () => orders.map(({ minute }) => minute) });
-}
-
-function issuingWorld() {
-  const world = createWorld(async ({ host }) => ok(await siteCertificate([host], { nowMs: world.now })));
+function failingWorld(): AcmeWorld {
+  const world = new AcmeWorld();
+  world.boulder.validate = () => "dns";
   return world;
 }
 
-test("a certificate is ordered once, stored encrypted, and renewed with a third of its lifetime left", async () => {
-  const world = issuingWorld();
-  for (let day = 0; day < 100; day++) await world.step(START + day * DAY);
-  expect(world.minutes()).toEqual([0, (60 * DAY) / MINUTE]);
-  const { entries } = await world.store.list();
-  expect(entries.filter(({ value }) => value.includes("PRIVATE KEY"))).toMatchObject([{ secret: true }]);
-});
-
 test("a certificate outlives its service until it expires, and another server replaces it", async () => {
-  const world = issuingWorld();
+  const world = new AcmeWorld();
   const { sites } = world;
-  await world.step(START);
+  await world.settle();
   world.sites = [];
-  await world.step(START + 10 * DAY);
+  await world.run(10 * DAY, DAY);
   world.sites = sites;
-  await world.step(START + 11 * DAY);
-  expect(world.orders).toHaveLength(1);
-  world.directory = "https://other.invalid";
-  await world.step(START + 12 * DAY);
-  expect(world.orders).toHaveLength(2);
+  await world.settle();
+  expect(await world.served()).toBe(0);
+  world.settings = { ...world.settings, acmeDirectory: "https://other.invalid", acmeDomainLimit: "50" };
+  await world.settle();
+  expect(world.boulder.orders.map(({ replaces }) => replaces)).toEqual([undefined, undefined]);
   world.sites = [];
-  await world.step(START + 103 * DAY);
-  expect((await world.store.list()).entries).toEqual([]);
+  await world.run(92 * DAY, DAY);
+  expect((await world.store.list()).entries).toMatchObject([{ key: "account", secret: true }]);
 });
 
 test.each([true, false])(
   "failures back off, if the leader survives the order (%s) or not",
   async (survives) => {
-    const world = createWorld(async () => err({ message: "no DNS record" }));
-    for (let minute = 0; minute < 430; minute++) await world.step(START + minute * MINUTE, survives);
-    expect(world.minutes()).toEqual([0, 1, 6, 21, 66, 186, 426]);
-    world.sites = [site("a.example.com", { changedAt: START + 430 * MINUTE })];
-    for (let minute = 430; minute < 500; minute++) await world.step(START + minute * MINUTE, survives);
-    expect(world.minutes().slice(7)).toEqual([441]);
+    const world = failingWorld();
+    await world.step();
+    for (; world.now < START + 430 * MINUTE; world.now += MINUTE) await world.step(survives);
+    world.sites = [site(HOST, { changedAt: world.now })];
+    for (; world.now < START + 440 * MINUTE; world.now += MINUTE) await world.step(survives);
+    expect(world.minutes()).toEqual([0, 1, 6, 21, 66, 186, 426, 430]);
   },
 );
 
-test("the server's Retry-After holds even after a change of the service", async () => {
-  const world = createWorld(async () => err({ message: "too many certificates", retryAt: START + DAY }));
-  world.sites = [site("a.example.com", { changedAt: START + MINUTE })];
-  for (const now of [START, START + DAY - 1, START + DAY]) await world.step(now);
-  expect(world.minutes()).toEqual([0, DAY / MINUTE]);
+test("a host gets its certificate a minute after it begins to reach the proxies", async () => {
+  const world = failingWorld();
+  await world.run(10 * HOUR, 10 * MINUTE);
+  const failed = world.boulder.orders.length;
+  world.isReached = true;
+  world.boulder.validate = () => undefined;
+  await world.run(MINUTE);
+  expect([await world.served(), world.boulder.orders.length]).toEqual([0, failed + 1]);
+});
+
+test("a host that only the cluster reaches costs one more validation, and the firewall is named", async () => {
+  const world = failingWorld();
+  world.isReached = true;
+  await world.run(HOUR);
+  expect(world.minutes()).toEqual([0, 0, 5, 20]);
+  expect(await world.problems()).toContain("check that port 80 is open");
+});
+
+test("neither a flapping host nor repeated requests exceed the limit on failed validations", async () => {
+  const world = failingWorld();
+  for (let minute = 0; minute < 180; minute++) {
+    world.isReached = !world.isReached;
+    if (minute > 90) await world.renew();
+    await world.run(MINUTE);
+  }
+  expect([world.boulder.orders.length > 15, world.boulder.exceeded]).toEqual([true, []]);
 });
 
 test("a certificate that is due at once, or is for other names, counts as a failure", async () => {
-  for (const pem of [
-    await siteCertificate(["a.example.com"], { nowMs: START - 80 * DAY }),
-    await siteCertificate(["a.example.com", "b.example.com"], { nowMs: START }),
-  ]) {
-    const world = createWorld(async () => ok(pem));
-    for (const now of [START, START + 1_000]) await world.step(now);
-    expect([world.orders.length, await world.store.get("issued/a.example.com")]).toEqual([1, undefined]);
+  for (const [pem, reason] of [
+    [await siteCertificate([HOST], { nowMs: START - 80 * DAY }), "already due"],
+    [await siteCertificate([HOST, "b.example.com"], { nowMs: START }), "other names"],
+  ] as const) {
+    const world = new AcmeWorld({ order: async () => ok(pem) });
+    await world.settle();
+    expect(await world.problems()).toMatch(new RegExp(`has no certificate yet.*${reason}`));
   }
 });
 
 test("one namespace cannot use up the account's orders", async () => {
-  const world = createWorld(async () => err({ message: "no DNS record" }));
-  const many = (namespace: string) =>
-    Array.from({ length: 150 }, (_, i) => site(`h${i}.${namespace}.example.com`, { namespace }));
-  world.sites = ["a", "b", "c"].flatMap(many);
-  for (let second = 0; second < 90; second++) await world.step(START + second * 500);
-  const count = (namespace: string) =>
-    world.orders.filter(({ host }) => host.includes(`.${namespace}.`)).length;
-  expect(["a", "b", "c"].map(count)).toEqual([
+  const hosts: string[] = [];
+  const world = new AcmeWorld({
+    async order(_, host) {
+      hosts.push(host);
+      return err({ cause: "other", message: "refused" });
+    },
+  });
+  world.sites = ["a", "b", "c"].flatMap((namespace) => sitesOf(namespace, 110));
+  await world.settle();
+  expect(["a", "b", "c"].map((name) => hosts.filter((host) => host.includes(`.${name}.`)).length)).toEqual([
     NAMESPACE_ORDERS_PER_WINDOW_MAX,
     NAMESPACE_ORDERS_PER_WINDOW_MAX,
     ORDERS_PER_WINDOW_MAX - 2 * NAMESPACE_ORDERS_PER_WINDOW_MAX,
   ]);
+});
+
+test("a team's previews leave room in their domain for other teams and for renewals", async () => {
+  const world = new AcmeWorld();
+  world.settings = { ...world.settings, acmeDomainLimit: "50" };
+  const count = (part: string) =>
+    world.boulder.issued.filter(({ order }) => order.host.includes(part)).length;
+  world.sites = [site(HOST), ...sitesOf("previews", 40)];
+  await world.settle();
+  expect(count(".previews.")).toBe(34);
+  expect(await world.problems("h39.previews.example.com")).toContain("new certificates for example.com");
+  // Neither the removal of hosts nor a failover refills the budget. Time does, with one certificate in 202 minutes.
+  world.sites = [site(HOST), ...sitesOf("previews", 10, "second.example.com")];
+  world.failOver();
+  world.now += DAY;
+  await world.settle();
+  expect(count(".second.")).toBe(7);
+  world.sites = [
+    ...world.sites,
+    ...["b", "c", "d"].flatMap((name) => sitesOf(name, 6)),
+    ...sitesOf("previews", 2, "example.org"),
+  ];
+  await world.renew();
+  await world.settle();
+  expect([".b.", ".c.", ".d.", ".org", HOST].map(count)).toEqual([5, 5, 0, 2, 2]);
+  expect(world.boulder.exceeded).toEqual([]);
+});
+
+test("the budget follows the Public Suffix List, and applies to Let's Encrypt unless a limit is given", () => {
+  const hosts = ["a.b.example.com", "a.shop.co.uk", "a.kim.github.io", "a.corp.internal"];
+  expect(hosts.map(registeredDomainOf)).toEqual([
+    "example.com",
+    "shop.co.uk",
+    "kim.github.io",
+    "corp.internal",
+  ]);
+  const settings = [
+    { acmeDirectory: LETS_ENCRYPT },
+    { acmeDirectory: LETS_ENCRYPT, acmeDomainLimit: "500" },
+    { acmeDirectory: "https://ca.invalid" },
+  ];
+  expect(settings.map(domainLimitOf)).toEqual([50, 500, undefined]);
 });
 
 test("a former leader cannot start an order that its successor has started", async () => {
