@@ -27,6 +27,8 @@ api POST /v1/jobs '{"id":"ceph","run":{'$SIZE',"disk":0,"cmd":"true","volumes":[
 api POST /v1/jobs/first/schedules '{"id":"nightly","cron":"0 3 * * *"}'
 api POST /v1/jobs/first/runs
 api POST /v1/scheduler/iso8601 '{"name":"chronos","command":"true","schedule":"R1//PT1H",'$SIZE'}'
+api POST /v2/releases '{"application":"/site","expiresAfterSeconds":3600,"jobs":[{"id":"site.report","run":{'$SIZE',"cmd":"true"}}],
+  "services":[{"kind":"app","body":{"id":"/site/web","cmd":"true","instances":0}}]}'
 
 if [ -S "${DOCKER_HOST#unix://}" ]; then
   held=$(tepui job submit --cpus 64 --time-limit 5m -- true) && tepui job hold "$held" && tepui job submit --after "$held" -- true

@@ -27,7 +27,7 @@ export interface CorePorts extends RuntimePorts<StateEntry> {
   readonly checkReplacement?: CheckReplacement | undefined;
   /** Resolves when the masters keep the named volume under another name. */
   readonly setVolumeAside?: ((name: string) => Promise<void>) | undefined;
-  /** If absent, a release can have no jobs, and deletes no named volumes. */
+  /** If absent, as in a replay, no release finishes and no application expires. */
   readonly releases?: ReleasePorts | undefined;
   /** Says what a deployment that has timed out was waiting for. */
   readonly diagnoseDeployment?:

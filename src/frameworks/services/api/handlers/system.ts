@@ -79,7 +79,8 @@ export async function getInfo({ services, settings, serverInfo, rights }: Proces
     buildref: `tepui-${serverInfo.version}`,
     elected: true,
     supportsStrict: true,
-    ...((await services?.releases?.isSupported()) && { supportsReleases: true }),
+    // During a recovery, a client must wait for a release, and not apply its parts one by one.
+    ...((services === undefined || (await services.releases?.isSupported())) && { supportsReleases: true }),
     leader: serverInfo.address,
     frameworkId,
     marathon_config: {

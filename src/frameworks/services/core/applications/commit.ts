@@ -24,6 +24,7 @@ export type CommitResult =
 
 /** Call it when the timer of the applications fires. */
 export function wakeApplications(core: Core): void {
+  if (core.placement.releases === undefined) return;
   for (const application of [...core.state.applications.keys()]) {
     core.guard(
       () => `application ${application}`,

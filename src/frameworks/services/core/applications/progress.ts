@@ -153,9 +153,11 @@ export function returnTargets(
     const current = state.desired.specs.get(id);
     const isDeleted = services[id] === undefined && current === undefined && old !== undefined;
     const isAsSent = sent && current && configVersionOf(sent) === configVersionOf(current);
-    const hasReturned = current !== undefined && versionOf(current) === version;
-    if ((isDeleted || (isAsSent && !hasReturned)) && (old !== undefined || version === null))
-      from.set(id, old);
+    const now = current?.definition.version ?? "";
+    // After an interrupted write, it may still have the version of the release that this one has superseded.
+    const isBetween = now < (services[id] ?? "");
+    const isAhead = now > (version ?? "") && (isAsSent || isBetween);
+    if ((isDeleted || isAhead) && (old !== undefined || version === null)) from.set(id, old);
   }
   return targetsOf(state, { before: from, after: state.desired.specs }, [...from.keys()], false);
 }

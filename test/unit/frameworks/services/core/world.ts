@@ -4,6 +4,7 @@
 import type { TaskInfo, TaskState } from "../../../../../src/contract/types.ts";
 import { diagnoseDeployment } from "../../../../../src/explain/workloads/deployment.ts";
 import type { Restore } from "../../../../../src/frameworks/runtime/survivors.ts";
+import type { ReleasePorts } from "../../../../../src/frameworks/services/core/applications/model.ts";
 import type { RunningServices } from "../../../../../src/frameworks/services/core/ports.ts";
 import { startServices } from "../../../../../src/frameworks/services/core/start.ts";
 import type { StateEntry } from "../../../../../src/frameworks/services/core/state/entries.ts";
@@ -29,6 +30,7 @@ export interface WorldOptions {
   readonly agents?: number;
   readonly seed?: string | number;
   readonly checkReplacement?: CheckReplacement;
+  readonly releases?: ReleasePorts;
 }
 
 export class World {
@@ -46,11 +48,13 @@ export class World {
   isHealthy: ((taskId: string) => boolean) | undefined;
   private readonly seed: string | number;
   private readonly checkReplacement: CheckReplacement | undefined;
+  private readonly releases: ReleasePorts | undefined;
   private starts = 0;
   private running: RunningServices | undefined;
   private process: CoreProcess | undefined;
 
-  constructor({ agents = 3, seed = 1, checkReplacement }: WorldOptions = {}) {
+  constructor({ agents = 3, seed = 1, checkReplacement, releases }: WorldOptions = {}) {
+    this.releases = releases;
     this.checkReplacement = checkReplacement;
     this.cluster.onLaunch = ({ id, info }) => this.goThrough(id, this.behave(info));
     this.cluster.onKill = ({ id }) => this.goThrough(id, ["TASK_KILLED"]);
@@ -83,6 +87,7 @@ export class World {
         ...(restore && { restore }),
         place: placeInstance,
         checkReplacement: this.checkReplacement,
+        releases: this.releases,
         diagnoseDeployment,
         secret: () => undefined,
       },
