@@ -68,8 +68,8 @@ export function servicesFramework(options: ServicesFrameworkOptions): BuiltInFra
     ownership: () => SERVICES_OWNERSHIP,
     encode: encodeEntry,
     async recover(stored, ports) {
-      // A restore may have lowered it.
-      format = 0;
+      // A restore may have lowered it. Reading it now keeps a later outage of the masters from looking like an old format.
+      format = (await (releases && store.logFormat?.())) ?? 0;
       const [principal] = await Promise.all([options.fetchPrincipal(), secrets.ready, namespaces.ready]);
       const services = startServices(
         {
