@@ -285,6 +285,21 @@ export const SERVICES_DOCS: RouteDocs = {
     typed("TraefikConfiguration"),
   ),
   "GET /v2/ingress/sites": ok("List the hosts of the services and their problems", typed("SiteList")),
+  "POST /v2/ingress/sites/{id}/renew": returns(
+    202,
+    "Order new certificates for a service's hosts",
+    json(UNSPECIFIED),
+    {
+      query: {
+        host: [STRING, "Can be repeated. Default: all hosts that get their certificates with ACME."],
+        revoke: [
+          BOOLEAN,
+          "Revokes the old certificates once they are replaced, because their keys have leaked.",
+        ],
+      },
+    },
+  ),
+  "POST /v2/ingress/account/key": returns(202, "Replace the key of the ACME account", json(UNSPECIFIED)),
   "GET /v2/ingress/metrics": ok("Get the hosts' requests and certificates in Prometheus format", TEXT),
   "GET /v2/ingress/access-log/{id}": ok(
     "Read the requests that were routed to a service",

@@ -37,7 +37,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ["Read the settings from a file", "tepui agent --config agent.json"],
   ],
   ingress: [
-    ["Serve the services with --host over HTTPS", "tepui ingress --http --acme ops@example.com"],
+    ["Serve the services with --host over HTTPS", 'tepui ingress --http --acme "$EMAIL"'],
     ["Deploy the ingress on every agent", "tepui ingress --everywhere"],
     [
       "Publish a service on port 9080 of every ingress",
@@ -73,6 +73,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   "service scale": [["Scale a service to five instances", "tepui service scale web 5"]],
   "service restart": [["Replace all instances in a rolling restart", "tepui service restart web"]],
   "service replace": [["Start a member again after losing its disk", "tepui service replace db --member 2"]],
+  "service renew": [["Replace certificates whose keys have leaked", "tepui service renew web --revoke"]],
   "service promote": [["Continue an update after checking its canaries", "tepui service promote web"]],
   "service rollback": [["Roll back to the last healthy version", "tepui service rollback web"]],
   "service rm": [

@@ -8,8 +8,6 @@ import { DEFAULT_IMAGES } from "../../../../contract/images/defaults.ts";
 import type { IngressSettings } from "../../../../frameworks/services/ingress/http/proxy-spec.ts";
 import { errorMessage } from "../../../../kernel/errors.ts";
 
-export const LETS_ENCRYPT = "https://acme-v02.api.letsencrypt.org/directory";
-
 /** An empty value removes the setting. */
 export type HttpFlags = Omit<IngressSettings, "release" | "tokenId" | "listen">;
 
