@@ -56,10 +56,11 @@ async function awaitRenewals(
     const failed = problems.find(({ severity }) => severity !== "pending");
     if (failed !== undefined) throw new RejectedError(failed.message);
     waitsFor = list.proxyProblems[0] ?? problems[0]?.message;
-    if (problems.length === 0) readyAt ??= list.time;
+    const isRenewing = site?.hosts.some((each) => each.isRenewing && hosts.includes(each.name));
+    if (!isRenewing) readyAt ??= list.time;
     if (readyAt !== undefined && list.loadedAt >= readyAt && list.proxyProblems.length === 0) return list;
   }
-  throw new RejectedError(`timed out: ${waitsFor ?? "the proxies have not loaded the certificates"}`);
+  throw new RejectedError(`timed out: ${waitsFor ?? "the proxies do not serve the new certificates yet"}`);
 }
 
 /**

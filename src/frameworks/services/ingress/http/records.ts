@@ -33,6 +33,8 @@ export interface HostStatus {
   readonly name: string;
   /** When its certificate expires, in wall time. Omitted if the HTTP ingress has none for it. */
   readonly expiresAt?: number;
+  /** An order or a revocation that a user has requested is unfinished. The list of problems may be too short to say so. */
+  readonly isRenewing?: true;
 }
 
 export interface SiteStatus {
@@ -159,7 +161,10 @@ export const INGRESS_RECORDS: RecordTypes<IngressRecords> = {
   ),
   site: recordType(
     record<SiteStatus>(
-      { hosts: list(record<HostStatus>({ name: string }, { expiresAt: number })), problems: list(problem) },
+      {
+        hosts: list(record<HostStatus>({ name: string }, { expiresAt: number, isRenewing: flag })),
+        problems: list(problem),
+      },
       {},
     ),
   ),

@@ -11,7 +11,7 @@ import {
 } from "./limits.ts";
 import { HTTP_INGRESS_ID } from "./proxy-spec.ts";
 import type { RunningProxy } from "./proxy-tracker.ts";
-import type { Orders, Revocation, RouteProblem, SiteStatus } from "./records.ts";
+import type { HostStatus, Orders, Revocation, RouteProblem, SiteStatus } from "./records.ts";
 import type { Site } from "./sites.ts";
 
 export interface StatusSources {
@@ -47,12 +47,15 @@ export function statusOf(site: Site, sources: StatusSources): SiteStatus {
     ...site.hosts.flatMap((host) => sources.revocations.get(host) ?? []).map(revocationProblem),
   ];
   return {
-    hosts: site.hosts.map((name) => {
-      const expiresAt = plan?.hosts.get(name)?.certificate?.expiresAt;
-      return expiresAt === undefined ? { name } : { name, expiresAt };
-    }),
+    hosts: site.hosts.map((name) => hostStatusOf(name, sources)),
     problems: problems.slice(0, PROBLEMS_PER_SERVICE_MAX).map(shortened),
   };
+}
+
+function hostStatusOf(name: string, { plan, due, orders, revocations }: StatusSources): HostStatus {
+  const expiresAt = plan?.hosts.get(name)?.certificate?.expiresAt;
+  const isRenewing = (due?.has(name) && orders.get(name)?.isRequested) || revocations.has(name);
+  return { name, ...(expiresAt !== undefined && { expiresAt }), ...(isRenewing && { isRenewing }) };
 }
 
 /** The reasons of the ACME server have their own limit, because they may end with a link. */

@@ -135,10 +135,9 @@ export class AcmeWorld {
     return this.boulder.issued.findIndex(({ x509 }) => chain.startsWith(x509.toString()));
   }
 
-  /** What `tepui why` and a deployment print. */
-  async problems(host = HOST): Promise<string> {
+  async status(host = HOST) {
     const { records, plan, agenda } = await this.#view();
-    const { problems } = statusOf(site(host), {
+    return statusOf(site(host), {
       plan,
       due: new Map(agenda?.due.map((order) => [order.host, order])),
       orders: records.all("orders"),
@@ -147,6 +146,11 @@ export class AcmeWorld {
       routerErrors: new Map(),
       wallMs: this.now,
     });
+  }
+
+  /** What `tepui why` and a deployment print. */
+  async problems(host = HOST): Promise<string> {
+    const { problems } = await this.status(host);
     return problems.map(({ severity, message }) => `${severity}: ${message}`).join("\n");
   }
 

@@ -204,8 +204,11 @@ test("a server that wants every certificate renewed at once causes no loop", asy
 test("a request gets a new key, and revokes only a leaked one, after its replacement", async () => {
   const world = await servingWorld();
   const revocations = () => world.boulder.issued.map(({ revoked }) => revoked);
+  const isRenewing = async () => (await world.status()).hosts[0]?.isRenewing === true;
   await world.renew();
+  expect(await isRenewing()).toBe(true);
   await world.settle();
+  expect(await isRenewing()).toBe(false);
   world.boulder.validate = () => "connection";
   await world.renew(true);
   await world.settle();
@@ -218,6 +221,7 @@ test("a request gets a new key, and revokes only a leaked one, after its replace
     resource === "revokeCert" ? problem(503, "serverInternal", "maintenance", "600") : await respond();
   await world.run(2 * MINUTE);
   expect(await world.problems()).toMatch(/^warning: .* its revocation failed .*"maintenance"/);
+  expect(await isRenewing()).toBe(true);
   const { entries } = await world.store.list();
   expect(entries.filter(({ value, secret }) => value.includes("PRIVATE KEY") && !secret)).toEqual([]);
   world.boulder.intercept = (_, respond) => respond();
