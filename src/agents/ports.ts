@@ -3,6 +3,7 @@
 
 import type {
   AgentNetworkStatus,
+  NameScope,
   NetworkAppliedFrame,
   NetworkChangesFrame,
   NetworkConfigFrame,
@@ -140,7 +141,7 @@ export interface DnsServers {
    */
   serve(gateways: readonly string[], isOnClusterNetwork?: boolean): Promise<readonly string[]>;
   /** The search domains of a container on the cluster network. */
-  searchDomains?(scope: string | null): readonly string[];
+  searchDomains?(scope: NameScope): readonly string[];
   /** Resumes serving DNS on these gateways, which containers from an earlier agent process are configured to use. */
   resume(gateways: readonly string[]): Promise<void>;
   /** Whether the gateway is also served while the agent is down, so that a container needs no other server. */

@@ -21,6 +21,8 @@ export const INTERNAL_LABEL = "tepui.internal";
 export const ADDRESS_LABEL = "tepui.address";
 /** NetworkInfo label: the suffix, such as `shop`, under which the container looks up short service names. */
 export const SCOPE_LABEL = "tepui.scope";
+/** NetworkInfo label: a suffix of the scope, such as `pr-7.shop`. The container looks up no short name above it. */
+export const TOP_SCOPE_LABEL = "tepui.top-scope";
 /** Marathon's labels `VIP_0`, `VIP_1` and so on, on the ports of a DiscoveryInfo. */
 export const VIP_LABEL_PREFIX = "VIP_";
 
@@ -58,10 +60,20 @@ export function isDefaultNetwork(name: string): boolean {
   return name.split("/").at(-1) === CLUSTER_NETWORK;
 }
 
+/** Where a container's short names resolve. */
+export interface NameScope {
+  /** See SCOPE_LABEL. */
+  readonly scope: string | null;
+  /** See TOP_SCOPE_LABEL. */
+  readonly topScope?: string;
+}
+
 /** The search domains of a container, most specific first: `a.b` gives `a.b.svc.D`, `b.svc.D` and `svc.D`. */
-export function searchDomains(scope: string | null, domain: string): readonly string[] {
+export function searchDomains({ scope, topScope }: NameScope, domain: string): readonly string[] {
   const labels = [...(scope === null ? [] : scope.toLowerCase().split(".")), SERVICE_SUBDOMAIN];
-  return labels.map((_, at) => [...labels.slice(at), domain].join("."));
+  const domains = labels.map((_, at) => [...labels.slice(at), domain].join("."));
+  const top = domains.indexOf(`${topScope}.${SERVICE_SUBDOMAIN}.${domain}`);
+  return top < 0 ? domains : domains.slice(0, top + 1);
 }
 
 /** The DNS name of a virtual address, without a trailing dot; null if its name is the address itself. */

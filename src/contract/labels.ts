@@ -98,6 +98,10 @@ const LABELS = {
   }),
   TEPUI_REDIRECT_FROM: on(["service"], hostNames),
   TEPUI_MAINTENANCE: on(["service"], flagOrText),
+  TEPUI_TOP_GROUP: on<string>(["service"], {
+    expected: "the path of a group, such as /shop/pr-7",
+    parse: (word) => (/^(\/[a-z0-9.-]+)+$/.test(word) ? word : undefined),
+  }),
   TEPUI_PIN_IMAGE: on(["service", "job"], flag),
   TEPUI_FORWARD_LOGS: on(["service", "container", "job"], flag),
   TEPUI_SHARED_VOLUMES: on(["service", "job"], flag),

@@ -8,11 +8,13 @@ import {
   isStaticAddress,
   LINK_LABEL,
   type Member,
+  type NameScope,
   type NetworkChange,
   type NetworkConfig,
   type NetworkMembership,
   type NetworkRow as Row,
   SCOPE_LABEL,
+  TOP_SCOPE_LABEL,
   type VirtualAddress,
 } from "../../contract/cluster-network.ts";
 import { hasPorts } from "../../contract/container-options/network-spec.ts";
@@ -23,9 +25,7 @@ import { setOrDelete } from "../../kernel/lists.ts";
 import { prefixOf, qualifiedDnsName, type TaskScope } from "../../kernel/namespaced-names.ts";
 
 /** A container of this agent. It is known before it starts, and so before the leader reports it. */
-export interface LocalMember extends Pick<Member, "networks"> {
-  /** The group in which short names resolve. */
-  readonly scope: string | null;
+export interface LocalMember extends Pick<Member, "networks">, NameScope {
   readonly namespace?: string;
   /** It has port mappings, which are open to everyone. */
   readonly isPublished?: true;
@@ -238,7 +238,9 @@ export function localMember(infos: readonly NetworkInfo[], taskScope?: TaskScope
     isInternal: values(info, INTERNAL_LABEL).includes("true"),
   }));
   const scope = infos.flatMap((info) => values(info, SCOPE_LABEL))[0] ?? null;
-  if (taskScope === undefined) return { networks, scope };
+  const [topScope] = infos.flatMap((info) => values(info, TOP_SCOPE_LABEL));
+  const top = topScope === undefined ? {} : { topScope };
+  if (taskScope === undefined) return { networks, scope, ...top };
   const { namespace, sharedNetworks } = taskScope;
   // The master has not checked the networks of a nested container, so a name with another prefix is qualified too.
   const isFinal = (name: string) => sharedNetworks.includes(name) || prefixOf(name) === namespace;
@@ -247,6 +249,7 @@ export function localMember(infos: readonly NetworkInfo[], taskScope?: TaskScope
       isFinal(each.name) ? each : { ...each, name: `${namespace}/${each.name}` },
     ),
     scope: qualifiedDnsName(namespace, scope ?? namespace),
+    ...top,
     namespace,
   };
 }

@@ -503,9 +503,9 @@ class CniNetworks implements HostNetworks {
     const isMember = shared.length > 0;
     const servers = (needsServers ? await this.#nameServers?.serve(gateways, isMember) : undefined) ?? [];
     const {
-      scope,
       namespace,
       networks: memberships,
+      ...scope
     } = localMember(
       shared.map(({ request }) => request.info),
       record.scope,

@@ -10,7 +10,7 @@ import { isInSubnet } from "../../agents/networks/default-bridge.ts";
 import { ownAddresses } from "../../agents/networks/host-interfaces.ts";
 import type { DnsServers } from "../../agents/ports.ts";
 import type { DnsContact } from "../../contract/agent-protocol.ts";
-import { searchDomains } from "../../contract/cluster-network.ts";
+import { type NameScope, searchDomains } from "../../contract/cluster-network.ts";
 import { Bindings } from "../../dns/protocol/bindings.ts";
 import { openBoth, type SocketPair } from "../../dns/protocol/listener.ts";
 import { replaceFile } from "../../files/replace.ts";
@@ -105,7 +105,7 @@ class Relay implements ContainerDnsRelay {
     this.#saved = this.#saved.then(() => this.#save(contact));
   }
 
-  searchDomains(scope: string | null): readonly string[] {
+  searchDomains(scope: NameScope): readonly string[] {
     const { config } = this.#table;
     return config === null ? [] : searchDomains(scope, config.domain);
   }

@@ -4,6 +4,7 @@
 import type { NetworkTable } from "../../agents/cluster-network/table.ts";
 import {
   isDefaultNetwork,
+  type NameScope,
   type NetworkMembership,
   SERVICE_SUBDOMAIN,
   searchDomains,
@@ -53,8 +54,8 @@ export function lookUpNetworkName(table: NetworkTable, name: string, client: str
     const addresses = isAbsolute ? virtualAddressOf(table, name, client, domain) : [];
     return addresses.length === 0 ? null : { addresses };
   }
-  const search = searchDomains(member.scope, domain);
-  if (!isAbsolute) return lookUpShortName(table, name, client, search, domain);
+  const search = searchDomains(member, domain);
+  if (!isAbsolute) return lookUpShortName(table, name, client, member, domain);
   // The resolver tries search domains before the bare name, and an alias must not lose to an unrelated service.
   const suffix = `.${search[0]}`;
   const aliased = name.endsWith(suffix) ? aliasOf(table, name.slice(0, -suffix.length), client) : null;
@@ -66,13 +67,13 @@ function lookUpShortName(
   table: NetworkTable,
   name: string,
   client: string,
-  search: readonly string[],
+  member: NameScope,
   domain: string,
 ): NameLookup | null {
   const aliased = aliasOf(table, name, client);
   if (aliased !== null) return aliased;
-  const ownGroup = search.at(-2);
-  for (const suffix of search) {
+  const ownGroup = searchDomains({ scope: member.scope }, domain).at(-2);
+  for (const suffix of searchDomains(member, domain)) {
     const fullName = `${name}.${suffix}`;
     const addresses = virtualAddressOf(table, fullName, client, domain);
     if (addresses.length === 0) continue;

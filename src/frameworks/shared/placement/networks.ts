@@ -1,9 +1,16 @@
 // Apps, pods and jobs on the cluster network: the agents that can run them, and the labels that name them.
-import { ALIAS_LABEL, isDnsName, SCOPE_LABEL, SERVICE_LABEL } from "../../../contract/cluster-network.ts";
+import {
+  ALIAS_LABEL,
+  isDnsName,
+  SCOPE_LABEL,
+  SERVICE_LABEL,
+  TOP_SCOPE_LABEL,
+} from "../../../contract/cluster-network.ts";
+import { readLabel } from "../../../contract/labels.ts";
 import type { ContainerInfo, Label, NetworkInfo } from "../../../contract/types.ts";
 import { isOnClusterNetwork } from "../../../placement/networks.ts";
-import { hostNameOf } from "../definitions/paths.ts";
-import type { Network, PathId } from "../definitions/types.ts";
+import { hostNameOf, parentOf } from "../definitions/paths.ts";
+import type { KVLabels, Network, PathId } from "../definitions/types.ts";
 import type { Place } from "./place.ts";
 
 type Agent = Pick<Place, "attributes">;
@@ -13,6 +20,8 @@ export interface NetworkIdentity {
   readonly service?: string;
   /** Empty in the root group. */
   readonly scope: string;
+  /** Short names resolve no higher than in this scope. */
+  readonly topScope?: string;
 }
 
 export function networkNamesOf(networks: readonly Network[] = []): readonly string[] {
@@ -25,8 +34,13 @@ export function hasClusterAddress(networks: readonly Network[] | undefined, { at
 }
 
 /** `/shop/eu/db` is the service `db.eu.shop` in the scope `eu.shop`. */
-export function identityOfService(id: PathId): NetworkIdentity {
-  return { service: hostNameOf(id), scope: hostNameOf(id.slice(0, id.lastIndexOf("/"))) };
+export function identityOfService(id: PathId, labels?: KVLabels): NetworkIdentity {
+  const top = readLabel(labels, "TEPUI_TOP_GROUP");
+  return {
+    service: hostNameOf(id),
+    scope: hostNameOf(parentOf(id)),
+    ...(top !== undefined && { topScope: hostNameOf(top) }),
+  };
 }
 
 /** As in Metronome, dots separate the groups of a job id: `shop.eu.migrate` is in the group `/shop/eu`. */
@@ -48,7 +62,7 @@ export function withNetworkIdentity(
 }
 
 /** A scope in the definition replaces the group's. A service name in the definition is an additional name. */
-function withLabels(info: NetworkInfo, { service = "", scope }: NetworkIdentity): NetworkInfo {
+function withLabels(info: NetworkInfo, { service = "", scope, topScope }: NetworkIdentity): NetworkInfo {
   const own = (info.labels?.labels ?? []).flatMap(splitNames);
   const hasScope = own.some(({ key }) => key === SCOPE_LABEL);
   const hasService = own.some(({ key, value }) => key === SERVICE_LABEL && value === service);
@@ -56,6 +70,7 @@ function withLabels(info: NetworkInfo, { service = "", scope }: NetworkIdentity)
     ...own,
     ...(hasService || !isDnsName(service) ? [] : [{ key: SERVICE_LABEL, value: service }]),
     ...(hasScope || !isDnsName(scope) ? [] : [{ key: SCOPE_LABEL, value: scope }]),
+    ...(topScope === undefined ? [] : [{ key: TOP_SCOPE_LABEL, value: topScope }]),
   ];
   return labels.length === 0 ? info : { ...info, labels: { labels } };
 }

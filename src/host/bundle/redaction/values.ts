@@ -25,7 +25,7 @@ import { allow, byKey, kept, keptIf, pairs, type Rule, table, text } from "./rul
 const interpretedLabel = table(`
   ${ADDRESS_LABEL} ${ALIAS_LABEL} ${INTERNAL_LABEL} ${LINK_LABEL} ${SCOPE_LABEL} ${SERVICE_LABEL} network-scope network-name
   TEPUI_WORKLOAD TEPUI_CREATED_BY TEPUI_PLACEMENT TEPUI_RESTART_GROUP TEPUI_DEMAND TEPUI_GANG GPU_SCHEDULING_BEHAVIOR
-  TEPUI_PREEMPTIBLE TEPUI_LOST_SECONDS TEPUI_DOCKER_TEMPLATES tepui.member
+  TEPUI_PREEMPTIBLE TEPUI_LOST_SECONDS TEPUI_DOCKER_TEMPLATES tepui.member tepui.top-scope
   TEPUI_DELEGATE_CGROUP TEPUI_PIDS_LIMIT TEPUI_SHRINK_LIMITS TEPUI_TASK_CGROUP TEPUI_TASK_GPUS TEPUI_DOCKER_SERVICE
   tepui.launch.failure tepui.end.cause tepui.end.kill-cause tepui.end.exit-code tepui.image.digest tepui.image.healthcheck
   tepui.end.peak-memory-bytes tepui.oom-kills tepui.idle-gpus

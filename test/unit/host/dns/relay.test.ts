@@ -139,7 +139,7 @@ test("a service has no IPv6 address, but its name exists", async () => {
 test("a container's search domains precede the host's", () => {
   const file = withSearchDomains(
     "domain corp.example\nnameserver 10.0.0.1\n",
-    searchDomains("eu.shop", "mesos"),
+    searchDomains({ scope: "eu.shop" }, "mesos"),
   );
   expect(file).toBe("nameserver 10.0.0.1\nsearch eu.shop.svc.mesos shop.svc.mesos svc.mesos corp.example\n");
 });
@@ -170,4 +170,24 @@ test("a namespace's names resolve for its containers, on shared networks and on 
   expect(resolvers("vault")).toEqual(["10.240.0.2"]);
   expect(resolvers("safe", "10.240.1.9")).toEqual(["10.240.0.2"]);
   expect(resolvers("web.marathon.l4lb.thisdcos.directory")).toEqual(["10.240.0.2"]);
+});
+
+test("the short names of a copy do not fall back to the group above it", () => {
+  const table = filledTable();
+  const resolve = (name: string, labels: Readonly<Record<string, string>>) => {
+    const network = {
+      name: "cluster",
+      labels: { labels: Object.entries(labels).map(([key, value]) => ({ key, value })) },
+    };
+    table.setLocal(CLIENTS.shop, [network]);
+    return lookUpForClient(table, { name, client: CLIENTS.shop }).found?.addresses;
+  };
+  const copy = { "tepui.scope": "pr-7.shop", "tepui.top-scope": "pr-7.shop" };
+  expect(resolve("db", { "tepui.scope": "pr-7.shop" })).toEqual(["198.18.0.2"]);
+  expect(resolve("db", copy)).toBeUndefined();
+  expect(resolve("db.shop.svc.mesos", copy)).toEqual(["198.18.0.2"]);
+  expect(searchDomains({ scope: "eu.pr-7.shop", topScope: "pr-7.shop" }, "mesos")).toEqual([
+    "eu.pr-7.shop.svc.mesos",
+    "pr-7.shop.svc.mesos",
+  ]);
 });

@@ -6,6 +6,7 @@ import {
   ALIAS_LABEL,
   SCOPE_LABEL,
   SERVICE_LABEL,
+  TOP_SCOPE_LABEL,
 } from "../../../../contract/cluster-network.ts";
 import { IMAGE_HEALTHCHECK_LABEL } from "../../../../contract/image-labels.ts";
 import { readLabel } from "../../../../contract/labels.ts";
@@ -63,7 +64,7 @@ export function releaseSpecOf(spec: RunSpec): RunSpec | undefined {
     portDefinitions: [],
     healthChecks: [],
     readinessChecks: [],
-    networks: app.networks.map((each) => withoutNames(each, app.id)),
+    networks: app.networks.map((each) => withoutNames(each, app)),
     labels: {
       [RESTART_LABELS.condition]: "none",
       [IMAGE_HEALTHCHECK_LABEL]: "false",
@@ -99,7 +100,7 @@ function commandOf(text: string): Pick<AppDefinition, "cmd" | "args"> {
  * Removes what belongs to one instance: the ports, the address and the persistent volumes.
  * @param hasCommonVolumes false for members, who each have their own named volumes
  */
-function withoutInstanceParts(
+export function withoutInstanceParts(
   { docker, volumes = [], ...container }: Container,
   hasCommonVolumes: boolean,
 ): Container {
@@ -120,9 +121,10 @@ function withoutInstanceParts(
 }
 
 /** The step resolves names as the service does, but must get none of its traffic. */
-function withoutNames(network: Network, serviceId: PathId): Network {
+export function withoutNames(network: Network, app: Pick<AppDefinition, "id" | "labels">): Network {
   if (network.name === undefined) return network;
-  const { scope } = identityOfService(serviceId);
+  const { scope, topScope } = identityOfService(app.id, app.labels);
+  const scopes = { ...(scope && { [SCOPE_LABEL]: scope }), ...(topScope && { [TOP_SCOPE_LABEL]: topScope }) };
   const own = Object.entries(network.labels ?? {}).filter(([key]) => !NAME_LABELS.includes(key));
-  return { ...network, labels: { ...(scope && { [SCOPE_LABEL]: scope }), ...Object.fromEntries(own) } };
+  return { ...network, labels: { ...scopes, ...Object.fromEntries(own) } };
 }

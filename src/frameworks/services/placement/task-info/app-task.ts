@@ -31,7 +31,7 @@ export function launchApp(definition: AppDefinition, grant: Grant): Launch {
   const published = { ports, hostPorts };
   const info = containerInfoOf(app, id, published, secretOf);
   const container = withMemberName(
-    withNetworkIdentity(info, identityOfService(app.id), grant.place),
+    withNetworkIdentity(info, identityOfService(app.id, app.labels), grant.place),
     app.id,
     member,
   );

@@ -68,7 +68,7 @@ function executorOf(
   const linux = linuxInfoOf(pod.linuxInfo);
   const fields = { ...networks, ...linux };
   const info = Object.keys(fields).length === 0 ? undefined : ({ type: "MESOS", ...fields } as const);
-  const container = withNetworkIdentity(info, identityOfService(pod.id), place);
+  const container = withNetworkIdentity(info, identityOfService(pod.id, pod.labels), place);
   return {
     type: "DEFAULT",
     executor_id: { value: executorId },
