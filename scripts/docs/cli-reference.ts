@@ -11,7 +11,7 @@ const OPTION_COLUMNS = ["Option", "Description", "Default", "Environment variabl
 
 /** These pages divide the large groups of `tepui --help`. Every other command is on the page of its group. */
 const SUBJECTS: Readonly<Record<string, readonly string[]>> = {
-  Services: ["apply", "service", "rebalance"],
+  Services: ["apply", "app", "service", "rebalance"],
   Jobs: ["job"],
   Docker: ["docker"],
   Kubernetes: ["kubernetes"],

@@ -4,6 +4,7 @@ import type { MasterResponseGetState } from "../contract/types.ts";
 import { describeEvent } from "../debugger/index.ts";
 import type { PoolInfo } from "../kernel/agents/pools.ts";
 import { poolInfo } from "../state/pools/view.ts";
+import { releasesOf, removeApplication, rollBackApplication } from "./built-ins/applications.ts";
 import { applyFile, suggestCeph } from "./built-ins/apply.ts";
 import { endCanaries, startJob } from "./built-ins/requests.ts";
 import { setSecret } from "./built-ins/secrets.ts";
@@ -13,6 +14,7 @@ import type {
   JobParameters,
   JobView,
   QueueView,
+  Release,
   ServiceView,
   VolumeView,
 } from "./built-ins/types.ts";
@@ -105,6 +107,19 @@ export class SimulatedCluster implements Cluster {
   async apply(file: string | URL | object, options: ApplyOptions = {}): Promise<ApplyResult> {
     checkOptions("cluster.apply()", options);
     return await applyFile(this.#world, file, options).catch(suggestCeph);
+  }
+
+  releases(application: string): Promise<readonly Release[]> {
+    return releasesOf(this.#world, application);
+  }
+
+  rollbackApplication(application: string, to?: number): Promise<void> {
+    return rollBackApplication(this.#world, application, to);
+  }
+
+  async removeApplication(application: string, options: { readonly volumes?: boolean } = {}): Promise<void> {
+    checkOptions("cluster.removeApplication()", options);
+    await removeApplication(this.#world, application, options.volumes === true);
   }
 
   async promote(name: string): Promise<void> {

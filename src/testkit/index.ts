@@ -8,6 +8,7 @@ export type {
   JobView,
   NamespaceSpec,
   QueueView,
+  Release,
   ServiceView,
   VolumeView,
 } from "./built-ins/types.ts";

@@ -81,6 +81,9 @@ const KNOWN = {
   "cluster.until()": namesOf<UntilOptions>({ faults: true, within: true }),
   "cluster.apply()": namesOf<ApplyOptions>({
     namespace: true,
+    set: true,
+    name: true,
+    expireAfter: true,
     stack: true,
     force: true,
     prune: true,
@@ -89,6 +92,7 @@ const KNOWN = {
     within: true,
   }),
   "cluster.startJob()": namesOf<JobParameters>({ args: true, env: true }),
+  "cluster.removeApplication()": ["volumes"],
   "cluster.start()": ["name"],
 };
 

@@ -1,6 +1,7 @@
 // Determines how a task's command behaves. A simulation executes nothing.
 
 import type { ContainerSpec } from "../agents/runtime.ts";
+import { serviceOfRelease } from "../frameworks/services/core/releases/release-spec.ts";
 import { workloadInId } from "../kernel/built-in/task-ids.ts";
 import { asId } from "../kernel/ids.ts";
 import { parseDurationMs } from "../kernel/parse-duration.ts";
@@ -24,7 +25,7 @@ export type TaskBehaviorProvider = (
 ) => TaskBehavior | undefined;
 
 const UNTIL_KILLED: CommandBehavior = { runMs: Number.POSITIVE_INFINITY, exitCode: 0, termMs: 0 };
-/** The run time of a job's task whose command is not interpreted. */
+/** The run time of a job's task or a release step whose command is not interpreted. */
 const JOB_RUN_MS = 60_000;
 
 export function startingTask(
@@ -109,19 +110,22 @@ export function declaredBehavior(task: StartingTask): CommandBehavior | undefine
 
 function defaultBehavior(task: StartingTask): CommandBehavior {
   return (
-    declaredBehavior(task) ?? (task.job === undefined ? UNTIL_KILLED : { ...UNTIL_KILLED, runMs: JOB_RUN_MS })
+    declaredBehavior(task) ?? (endsByItself(task) ? { ...UNTIL_KILLED, runMs: JOB_RUN_MS } : UNTIL_KILLED)
   );
+}
+
+function endsByItself({ job, service = "" }: StartingTask): boolean {
+  return job !== undefined || serviceOfRelease(service) !== undefined;
 }
 
 /** Describes the defaults that apply to the task. */
 function assumptionsAbout(task: StartingTask, stated: TaskBehavior | undefined): readonly string[] {
   const { runsFor, exitCode, readyAfter, healthy, unhealthyAfter, usage, outOfMemory } = stated ?? {};
   const isUnknown = declaredBehavior(task) === undefined;
-  const isService = task.service !== undefined;
-  const end =
-    task.job === undefined
-      ? "run until they are killed"
-      : `${exitCode ? "fail" : "succeed"} after ${formatVirtualDuration(JOB_RUN_MS)}`;
+  const isService = task.service !== undefined && !endsByItself(task);
+  const end = !endsByItself(task)
+    ? "run until they are killed"
+    : `${exitCode ? "fail" : "succeed"} after ${formatVirtualDuration(JOB_RUN_MS)}`;
   return [
     isUnknown && runsFor === undefined && `${end} (no "runsFor")`,
     isService && readyAfter === undefined && 'are ready at once (no "readyAfter")',

@@ -10,6 +10,7 @@ import type {
   JobView,
   NamespaceSpec,
   QueueView,
+  Release,
   ServiceView,
   VolumeView,
 } from "./built-ins/types.ts";
@@ -273,14 +274,23 @@ export interface Cluster {
   readonly seed: string;
 
   /**
-   * Deploys a file of services and jobs, like `tepui apply`, and advances virtual time until the
-   * deployment has completed or paused with canaries. If the services processes are not running yet, it starts them, and restarts the masters and the
+   * Releases a file of services and jobs, like `tepui apply`, and advances virtual time until the
+   * release has finished or paused with canaries. If the services processes are not running yet, it starts them, and restarts the masters and the
    * agents with the settings of `tepui setup`.
    * A Compose or stack file is deployed like `docker stack deploy`. That needs the docker CLI, but no daemon.
    * @param file a path, a file URL, or the definition itself
    * @throws Error if the file is invalid or refused, or with the reason if the deployment fails, is rolled back or does not complete in time
    */
   apply(file: string | URL | object, options?: ApplyOptions): Promise<ApplyResult>;
+
+  /** Returns the releases of an application such as `/shop`, newest first, or none if it does not exist. */
+  releases(application: string): Promise<readonly Release[]>;
+
+  /** Like `tepui app rollback`. @param to the number of a release; by default the last good one */
+  rollbackApplication(application: string, to?: number): Promise<void>;
+
+  /** Like `tepui app rm`. With `volumes`, it also deletes the application's volumes. */
+  removeApplication(application: string, options?: { readonly volumes?: boolean }): Promise<void>;
 
   /** Promotes a service's canaries, and waits for the deployment. @throws Error if it has none, or they are not healthy */
   promote(name: string): Promise<void>;

@@ -63,7 +63,20 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   apply: [
     ["Deploy the services and jobs defined in two files", "tepui apply -f shop.yaml -f nightly.yaml"],
     ["Preview the changes", "tepui apply --dry-run shop.yaml"],
+    ["Release a new image", "tepui apply shop.yaml --set tag=1.8.0"],
+    [
+      "Deploy a copy that expires",
+      "tepui apply shop.yaml --name pr-7 --set host=pr-7.example.com --expire-after 3d",
+    ],
   ],
+  "app ls": [["List all applications", "tepui app ls"]],
+  "app show": [["Show the releases of an application", "tepui app show shop"]],
+  "app rollback": [
+    ["Return to the last good release", "tepui app rollback shop"],
+    ["Show what a return to release 12 would change", "tepui app rollback shop --to 12 --dry-run"],
+  ],
+  "app rm": [["Remove a copy with its data", "tepui app rm pr-7 --volumes"]],
+  "app run": [["Open a console", "tepui app run shop/web -- ./manage.py shell"]],
   "service apply": [
     ["Deploy the services defined in a file", "tepui service apply shop.yaml"],
     ["Preview the changes", "tepui service apply --dry-run web.json"],

@@ -42,8 +42,13 @@ export const COMMAND_GROUPS: readonly CommandGroup[] = [
     commands: [
       {
         name: "apply",
-        summary: "create or update the services and jobs defined in files",
-        load: async () => (await import("./apply.ts")).applyCommand(),
+        summary: "release the services and jobs defined in files",
+        load: async () => (await import("./app/apply.ts")).applyCommand(),
+      },
+      {
+        name: "app",
+        summary: "list, roll back and remove applications, and open a console",
+        load: async () => (await import("./app/app.ts")).appCommand(),
       },
       {
         name: "service",

@@ -8,6 +8,7 @@ const REMOVE = ["rm", "remove", "delete"];
 /** Top-level commands. `log` and `logs` are different commands. */
 const COMMAND_SYNONYMS: Readonly<Record<string, readonly string[]>> = {
   state: ["status"],
+  app: ["apps"],
   job: ["jobs"],
   kubernetes: ["k8s"],
   network: ["networks"],

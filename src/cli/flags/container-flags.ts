@@ -14,6 +14,12 @@ import { type GpuFlags, gpuSettings } from "./gpu-flags.ts";
 import { type PoolFlag, poolSetting } from "./pool-flags.ts";
 import type { Setting } from "./settings.ts";
 
+export const envSetting: Setting = {
+  flags: "-e, --env <variable>",
+  description: "set an environment variable as NAME=value, or NAME to copy its local value; repeatable",
+  parse: (text, previous) => [...previousValues(previous), variable(text)],
+};
+
 export const containerSettings: readonly Setting[] = [
   ...gpuSettings,
   poolSetting,
@@ -29,11 +35,7 @@ export const containerSettings: readonly Setting[] = [
     parse: parseVolumeDriver,
   },
   configFileSetting,
-  {
-    flags: "-e, --env <variable>",
-    description: "set an environment variable as NAME=value, or NAME to copy its local value; repeatable",
-    parse: (text, previous) => [...previousValues(previous), variable(text)],
-  },
+  envSetting,
   {
     ...parameterSetting("hostname", "--hostname <name>", "hostname of the container"),
     variable: "TEPUI_CONTAINER_HOSTNAME",

@@ -1,6 +1,6 @@
 // The files of the `apply` commands, which are arguments or follow `-f`, as with kubectl.
-import type { Command } from "commander";
-import { type DefinitionItem, readDefinitions } from "../../host/definitions/definition-files.ts";
+import { type Command, InvalidArgumentError, Option } from "commander";
+import type { VariableValues } from "../../host/definitions/variables.ts";
 import type { Setting } from "./settings.ts";
 
 export const dropVolumesSetting: Setting = {
@@ -14,6 +14,7 @@ export function withFiles(command: Command): Command {
   return command
     .argument("[file...]", "a JSON or YAML file, or - for standard input")
     .option("-f, --file <file>", "the same as the argument; can be repeated", append)
+    .addOption(setOption())
     .hook("preAction", () => {
       const files = [...(command.getOptionValue("file") ?? []), ...command.processedArgs[0]];
       if (files.length === 0) command.error("error: missing required argument 'file'");
@@ -21,6 +22,16 @@ export function withFiles(command: Command): Command {
     });
 }
 
-export async function readFiles(files: readonly string[]): Promise<readonly DefinitionItem[]> {
-  return (await Promise.all(files.map(readDefinitions))).flat();
+export interface FileFlags {
+  readonly set?: VariableValues;
+}
+
+export function setOption(): Option {
+  return new Option("--set <name=value>", "set a variable that a file declares; can be repeated").argParser(
+    (text, values: VariableValues = {}) => {
+      const [, name, value = ""] = /^\s*([^=\s]+)\s*=(.*)$/s.exec(text) ?? [];
+      if (name === undefined) throw new InvalidArgumentError("It must be NAME=VALUE, such as tag=1.8.0.");
+      return { ...values, [name]: value };
+    },
+  );
 }

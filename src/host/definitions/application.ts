@@ -1,74 +1,83 @@
-// Applies a file as `tepui apply` does, without a terminal. Simulations use it.
-import { fileURLToPath } from "node:url";
-import type { RunSpec } from "../../frameworks/services/model.ts";
-import { isObject } from "../../kernel/is-object.ts";
-import type { Removals, ServicesClient } from "./client.ts";
-import { type DefinitionItem, readDefinitions, toDefinitionItems } from "./definition-files.ts";
-import { type DesiredJob, planJobs, sendJob, toDesiredJob } from "./job-plan.ts";
-import type { NamespaceFlags } from "./namespace-scope.ts";
-import type { Preview } from "./preview.ts";
+// Reads the services and jobs of an application from files, for the CLI and for simulations.
+import { mountsOfJob } from "../../frameworks/jobs/definitions/volumes.ts";
+import { absolutePath, dnsLabel, ROOT } from "../../frameworks/shared/definitions/paths.ts";
+import { jobName } from "../../kernel/built-in/task-ids.ts";
+import { partition } from "../../kernel/lists.ts";
+import { copyItems } from "./copy.ts";
+import { isJob, volumeNamesIn } from "./defined-ids.ts";
+import { type DefinitionItem, type DefinitionSource, readDefinitions } from "./definition-files.ts";
+import { type DesiredJob, toDesiredJob } from "./job-plan.ts";
+import { type NamespaceFlags, qualifyGroup } from "./namespace-scope.ts";
 import { qualifyDefinition, qualifyJobDefinition } from "./relative-names.ts";
-import { planServices, sendServices } from "./service-plan.ts";
+import type { VariableValues } from "./variables.ts";
 
-export type Application =
-  | { readonly kind: "services"; readonly items: readonly DefinitionItem[] }
-  | { readonly kind: "jobs"; readonly jobs: readonly DesiredJob[] };
-
-/** @param source a file, or its parsed contents @throws Error with the file and the cause */
-export async function readApplications(
-  source: string | URL | object,
-  scope: NamespaceFlags = {},
-): Promise<readonly Application[]> {
-  const file = source instanceof URL ? fileURLToPath(source) : source;
-  const items =
-    typeof file === "string" ? await readDefinitions(file) : toDefinitionItems([file], "the definition", ".");
-  return toApplications(items, scope);
+export interface Application {
+  /** Absent if the files have no single group. The server then chooses it. */
+  readonly id?: string;
+  /** The apps, pods and groups. */
+  readonly items: readonly DefinitionItem[];
+  readonly jobs: readonly DesiredJob[];
 }
 
-/** The services come before the jobs, which may use them. @throws Error if a job is invalid */
-export function toApplications(
-  all: readonly DefinitionItem[],
-  scope: NamespaceFlags,
-): readonly Application[] {
-  const items = all.filter((item) => !isJob(item)).map((item) => qualifyDefinition(item, scope));
-  const jobs = all
-    .filter(isJob)
-    .map(({ body, place }) => toDesiredJob(qualifyJobDefinition(body, scope), place));
-  return [
-    ...(items.length === 0 ? [] : [{ kind: "services", items } as const]),
-    ...(jobs.length === 0 ? [] : [{ kind: "jobs", jobs } as const]),
-  ];
+export interface ReadOptions extends NamespaceFlags {
+  readonly set?: VariableValues;
+  /** The group of a copy. */
+  readonly name?: string;
 }
 
-/** A Metronome job has `run`, and a Chronos job has a name instead of an id. */
-function isJob({ body }: DefinitionItem): boolean {
-  return isObject(body.run) || (body.id === undefined && body.name !== undefined);
+/** @throws Error with the file and the cause */
+export async function readApplication(
+  sources: readonly DefinitionSource[],
+  options: ReadOptions = {},
+): Promise<Application> {
+  const qualified = (await readDefinitions(sources, options.set)).map((item) =>
+    isJob(item)
+      ? { ...item, body: qualifyJobDefinition(item.body, options) }
+      : qualifyDefinition(item, options),
+  );
+  const original = toApplication(qualified);
+  requireGroupVolumes(original);
+  if (options.name === undefined) return original;
+  const id = groupOfCopy(options.name, options);
+  return { ...toApplication(copyItems(qualified, id)), id };
 }
 
-interface ApplyOptions extends Removals {
-  readonly force?: boolean;
-  /** Called with each new or changed service before anything is sent. It throws to refuse the file. */
-  readonly check?: (spec: RunSpec) => void;
+function toApplication(all: readonly DefinitionItem[]): Application {
+  const [jobs, items] = partition(all, isJob);
+  const [first, second] = items;
+  const id =
+    first?.kind === "group" && second === undefined ? absolutePath(String(first.body.id ?? "")) : ROOT;
+  return {
+    ...(id !== ROOT && { id }),
+    items,
+    jobs: jobs.map(({ body, place }) => toDesiredJob(body, place)),
+  };
 }
 
-/** Does not wait for the deployments. @throws Error if a definition is invalid or refused */
-export async function applyApplication(
-  client: ServicesClient,
-  application: Application,
-  options: ApplyOptions = {},
-): Promise<Preview> {
-  if (application.kind === "jobs") {
-    const { changes, toSend } = await planJobs(
-      client,
-      application.jobs,
-      await client.get("/v1/jobs"),
-      options,
+/** A dot would be a separator in the ids of the copy's jobs. */
+function groupOfCopy(name: string, scope: NamespaceFlags): string {
+  const id = qualifyGroup(name, scope);
+  const segments = id.slice(1).split("/");
+  if (name.trim() !== "" && segments.every((segment) => dnsLabel.test(segment))) return id;
+  throw new Error(
+    `the name "${name}" must consist of lowercase letters, digits and inner hyphens, such as pr-7`,
+  );
+}
+
+/** A volume belongs to a top-level group, so a job outside it would get an empty volume of the same name. */
+function requireGroupVolumes({ items, jobs }: Application): void {
+  const ofServices = items.flatMap(volumeNamesIn);
+  for (const { id, run } of jobs.map(({ definition }) => definition)) {
+    const own = mountsOfJob(id, run).filter(
+      ({ name, driverOptions }) => !name.includes("/") && !driverOptions,
     );
-    for (const job of toSend) await sendJob(client, job, options);
-    return { changes, ignored: [] };
+    for (const { name } of own.filter((each) => !ofServices.includes(each.name))) {
+      const meant = ofServices.find((each) => each.endsWith(`/${name}`));
+      if (meant === undefined) continue;
+      throw new Error(
+        `the job ${jobName(id)} is outside the group of the volume ${meant}, and would get an empty volume ${name}; ` +
+          `give it the id ${meant.split("/", 1)}.${id}, or apply it from a file of its own`,
+      );
+    }
   }
-  const { resolved, preview, changed } = await planServices(client, application.items, options);
-  for (const spec of changed) options.check?.(spec);
-  if (preview.changes.length > 0) await sendServices(client, resolved, options);
-  return preview;
 }

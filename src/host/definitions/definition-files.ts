@@ -3,6 +3,7 @@
 import { readFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { buffer } from "node:stream/consumers";
+import { fileURLToPath } from "node:url";
 import { parseAllDocuments } from "yaml";
 import {
   withoutExtensions,
@@ -20,6 +21,7 @@ import { describeInvisible, lineAt } from "../../kernel/text/invisible.ts";
 import { assertVisibleKeys, parseLenientJson, quoteNumbers } from "../config/lenient-json.ts";
 import { decodeFile, toFilePath } from "../config/text-files.ts";
 import { withConfigContents } from "./config-files.ts";
+import { requireDeclared, Variables, type VariableValues } from "./variables.ts";
 
 export type Fields = Readonly<Record<string, unknown>>;
 
@@ -31,21 +33,42 @@ export interface DefinitionItem {
    * `--json` output.
    */
   readonly place: string;
+  /** See `Variables.templates`. */
+  readonly templates?: ReadonlyMap<string, string>;
 }
 
-/** @param path `-` for standard input. @throws Error with the file and the line */
-export async function readDefinitions(path: string): Promise<readonly DefinitionItem[]> {
+/** A file, `-` for standard input, or a file's parsed contents. */
+export type DefinitionSource = string | URL | object;
+
+interface DefinitionFile {
+  readonly name: string;
+  /** The paths of config files are relative to it. */
+  readonly directory: string;
+  readonly documents: readonly unknown[];
+}
+
+/** @param values of the variables that the files declare @throws Error with the file and the line */
+export async function readDefinitions(
+  sources: readonly DefinitionSource[],
+  values: VariableValues = {},
+): Promise<readonly DefinitionItem[]> {
+  const files = await Promise.all(sources.map(readSource));
+  requireDeclared(
+    values,
+    files.flatMap(({ documents }) => new Variables(documents, values)),
+  );
+  return files.flatMap((file) => toItems(file, new Variables(file.documents, values)));
+}
+
+async function readSource(source: DefinitionSource): Promise<DefinitionFile> {
+  const path = source instanceof URL ? fileURLToPath(source) : source;
+  if (typeof path !== "string") return { name: "the definition", directory: ".", documents: [path] };
   const name = nameOf(path);
-  const text = await readDefinitionText(path);
-  return toDefinitionItems(await parseDocuments(text, name), name, path === "-" ? "." : dirname(name));
+  const documents = await parseDocuments(await readDefinitionText(path), name);
+  return { name, directory: path === "-" ? "." : dirname(name), documents };
 }
 
-/** @param directory against which the paths of config files are resolved */
-export function toDefinitionItems(
-  documents: readonly unknown[],
-  name: string,
-  directory: string,
-): readonly DefinitionItem[] {
+function toItems({ name, directory, documents }: DefinitionFile, variables: Variables): DefinitionItem[] {
   const bodies = documents.flatMap(unwrapDefinitions);
   if (bodies.length === 0) throw new Error(`${name} is empty`);
   return bodies.map((body, index) => {
@@ -58,17 +81,17 @@ export function toDefinitionItems(
           "To convert it, see docs/guides/deploying-an-application.md",
       );
     }
-    return {
-      kind: kindOf(body),
-      body: resolveBody(body, directory, place),
-      place,
-    };
+    const resolved = withPlace(place, () =>
+      withConfigContents(variables.fill(withTextMaps(body)), directory),
+    );
+    return { kind: kindOf(body), body: resolved as Fields, place, templates: variables.templates };
   });
 }
 
-function resolveBody(body: Fields, directory: string, place: string): Fields {
+/** Puts the place before the message of an error. */
+export function withPlace<Value>(place: string, read: () => Value): Value {
   try {
-    return withConfigContents(withTextMaps(body), directory) as Fields;
+    return read();
   } catch (error) {
     throw new Error(`${place}: ${errorMessage(error)}`);
   }

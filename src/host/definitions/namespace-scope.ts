@@ -1,4 +1,5 @@
 // Resolves names that are relative to a namespace.
+import { absolutePath } from "../../frameworks/shared/definitions/paths.ts";
 import { jobIdIn } from "../../kernel/built-in/task-ids.ts";
 
 export interface NamespaceFlags {
@@ -13,6 +14,12 @@ export function qualifyPath(name: string, flags: NamespaceFlags): string {
   const text = name.trim();
   if (!isScoped(flags) || text.startsWith("/") || startsWithNamespace(text, "/", flags)) return name;
   return `${requireNamespace(flags)}/${text}`;
+}
+
+/** Returns an absolute path. The name of a namespace means its own group. */
+export function qualifyGroup(name: string, flags: NamespaceFlags): string {
+  const isNamespace = [flags.namespace, ...(flags.memberOf ?? [])].includes(name.trim());
+  return absolutePath((isNamespace ? name : qualifyPath(name, flags)).trim());
 }
 
 /** For volumes and networks, whose names have one scope at most, so that a name with a slash is complete. */

@@ -1,11 +1,13 @@
 // Compares definitions of apps, pods and groups with the deployed ones, and sends them.
-import type { DesiredState } from "../../frameworks/services/model.ts";
+import type { DesiredState, RunSpec } from "../../frameworks/services/model.ts";
 import { absolutePath } from "../../frameworks/shared/definitions/paths.ts";
 import { type Removals, type ServicesClient, strictQuery } from "./client.ts";
 import { definedIds } from "./defined-ids.ts";
 import type { DefinitionItem } from "./definition-files.ts";
 import { type CurrentDefinitions, fetchCurrentDefinitions, previewChanges, prunableIds } from "./preview.ts";
 import type { DeploymentResult, DeploymentView } from "./service-types.ts";
+
+export type ServicePlan = Awaited<ReturnType<typeof planServices>>;
 
 /** @throws MultiError with all validation errors */
 export async function planServices(
@@ -19,6 +21,19 @@ export async function planServices(
   const kept = keptIds(resolved, current, after, removals);
   const changed = preview.changes.flatMap(({ id }) => after.specs.get(id) ?? []);
   return { current, resolved, preview, changed, after, kept };
+}
+
+/** Returns the services that the items define and do not change. */
+export function unchangedSpecs({
+  resolved,
+  current,
+  preview,
+}: Pick<ServicePlan, "resolved" | "current" | "preview">): readonly RunSpec[] {
+  const defined = new Set(resolved.flatMap(definedIds));
+  const changed = new Set(preview.changes.map(({ id }) => id));
+  return [...current.desired.specs].flatMap(([id, spec]) =>
+    !changed.has(id) && defined.has(id) ? [spec] : [],
+  );
 }
 
 /**

@@ -1,8 +1,13 @@
 // Applies a file of services and jobs, or a Compose file, to a simulated cluster.
 import type { RunSpec } from "../../frameworks/services/model.ts";
 import { hasCustomExecutor } from "../../frameworks/services/placement/resources/requests.ts";
-import { type Application, applyApplication, readApplications } from "../../host/definitions/application.ts";
+import { type Application, type ReadOptions, readApplication } from "../../host/definitions/application.ts";
+import { applyParts } from "../../host/definitions/apply-parts.ts";
+import type { Removals, ServicesClient } from "../../host/definitions/client.ts";
+import { planJobs } from "../../host/definitions/job-plan.ts";
 import { formatIgnored } from "../../host/definitions/preview.ts";
+import { type ReleaseOptions, sendRelease, supportsReleases } from "../../host/definitions/releases.ts";
+import { planServices } from "../../host/definitions/service-plan.ts";
 import { jobName } from "../../kernel/built-in/task-ids.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import { durationToMs } from "../durations.ts";
@@ -11,6 +16,7 @@ import { outsideSimulation } from "../process/user-process.ts";
 import { applyStack } from "../stacks/apply.ts";
 import { readComposeFile } from "../stacks/compose-file.ts";
 import type { ClusterWorld } from "../world.ts";
+import { waitForRelease } from "./applications.ts";
 import { TIMEOUT_MS, waitForDeployments, withRetries } from "./requests.ts";
 import type { ApplyOptions, ApplyResult } from "./types.ts";
 
@@ -18,8 +24,9 @@ import type { ApplyOptions, ApplyResult } from "./types.ts";
 export async function applyFile(
   world: ClusterWorld,
   source: string | URL | object,
-  { namespace, stack, wait = true, within = TIMEOUT_MS, ...options }: ApplyOptions,
+  { stack, wait = true, within = TIMEOUT_MS, expireAfter, ...options }: ApplyOptions,
 ): Promise<ApplyResult> {
+  const { namespace } = options;
   const withinMs = durationToMs(within, '"within"');
   const known = [...world.state().namespaces.keys()];
   if (namespace !== undefined && !known.includes(namespace))
@@ -29,13 +36,20 @@ export async function applyFile(
   const reading = outsideSimulation(async () => {
     const file = await readComposeFile(source, stack);
     if (file !== undefined) return await world.stacks.load(file);
-    return await readApplications(source, namespace === undefined ? {} : { namespace });
+    return await readApplication([source], options);
   });
   const loaded = await world.realIo.track("files", reading);
   const waitMs = wait ? withinMs : undefined;
-  if ("services" in loaded) return await applyStack(world, loaded, namespace ?? "", waitMs);
+  if ("services" in loaded) {
+    if ((options.set ?? options.name ?? expireAfter) !== undefined)
+      throw new Error('"set", "name" and "expireAfter" do not apply to Compose files');
+    return await applyStack(world, loaded, namespace ?? "", waitMs);
+  }
   if (stack !== undefined) world.notes.warn([`the stack name ${stack} applies only to Compose files`]);
-  return await applyApplications(world, loaded, options, waitMs);
+  const expiry = expireAfter !== undefined && {
+    expireAfter: Math.ceil(durationToMs(expireAfter, '"expireAfter"') / 1_000),
+  };
+  return await applyApplication(world, loaded, { ...options, ...expiry }, waitMs);
 }
 
 /** Rethrows the error. A test cannot run the command that the masters suggest. */
@@ -45,30 +59,38 @@ export function suggestCeph(cause: unknown): never {
   throw new Error(`${message}\nIn a simulation, pass the option "ceph: true".`, { cause });
 }
 
-async function applyApplications(
+async function applyApplication(
   world: ClusterWorld,
-  applications: readonly Application[],
-  options: Pick<ApplyOptions, "force" | "prune" | "dropVolumes">,
+  application: Application,
+  options: ReadOptions & ReleaseOptions,
   waitMs: number | undefined,
 ): Promise<ApplyResult> {
-  // If a request is applied but its response is lost, the retry finds no changes.
-  const changed = new Set<string>();
-  const check = (spec: RunSpec): void => {
-    checkSimulated(spec);
-    changed.add(spec.definition.id);
+  // The plan comes first, because the retry of a request whose response is lost finds no changes.
+  const { services, jobs, warnings } = await withRetries(world, (client) =>
+    plan(client, application, options),
+  );
+  world.notes.warn(warnings);
+  const response = await withRetries(world, async (client) => {
+    if (await supportsReleases(client, options)) return await sendRelease(client, application, options);
+    // A fork of a cluster whose upgrade is not finalized.
+    await applyParts(client, application, options);
+    return undefined;
+  });
+  if (waitMs !== undefined) await waitForDeployments(world, services, waitMs);
+  if (waitMs !== undefined && response?.release) await waitForRelease(world, response.release, waitMs);
+  const others = response?.changes.map(({ part, id }) => (part === "job" ? jobName(id) : id)) ?? [];
+  return { changed: [...new Set([...services, ...jobs, ...others])], warnings };
+}
+
+async function plan(client: ServicesClient, { items, jobs }: Application, removals: Removals) {
+  const { preview, changed } = await planServices(client, items, removals);
+  for (const spec of changed) checkSimulated(spec);
+  const { changes } = await planJobs(client, jobs, await client.get("/v1/jobs"), removals);
+  return {
+    services: preview.changes.map(({ id }) => id),
+    jobs: changes.map(({ id }) => jobName(id)),
+    warnings: preview.ignored.map((each) => formatIgnored(each).slice(2)),
   };
-  const warnings: string[] = [];
-  for (const application of applications) {
-    const { changes, ignored } = await withRetries(world, (client) =>
-      applyApplication(client, application, { ...options, check }),
-    );
-    for (const { id } of changes) changed.add(application.kind === "jobs" ? jobName(id) : id);
-    for (const each of ignored) warnings.push(formatIgnored(each).slice(2));
-    world.notes.warn(warnings);
-    if (waitMs !== undefined && application.kind === "services")
-      await waitForDeployments(world, [...changed], waitMs);
-  }
-  return { changed: [...changed], warnings };
 }
 
 function checkSimulated(spec: RunSpec): void {

@@ -14,6 +14,12 @@ export interface NamespaceSpec {
 export interface ApplyOptions {
   /** The namespace to which the names in the file are relative, like `--namespace`. */
   readonly namespace?: string;
+  /** The values of the file's variables, like `--set`. */
+  readonly set?: Readonly<Record<string, string>>;
+  /** Deploys a copy with its own services, jobs and volumes, like `--name`. */
+  readonly name?: string;
+  /** Removes the application and its volumes after this `Duration`, like `--expire-after`. Default: never. */
+  readonly expireAfter?: string | number;
   /** The name of the stack that a Compose file creates or updates. Default: the file's `name`, or that of its directory. */
   readonly stack?: string;
   /** Cancels conflicting deployments, like `--force`. Default: false. */
@@ -34,6 +40,22 @@ export interface ApplyResult {
   readonly changed: readonly string[];
   /** One message for each field of the file that has no effect. */
   readonly warnings: readonly string[];
+}
+
+/** A release of an application, as returned by `cluster.releases`. */
+export interface Release {
+  /** Its number, from 1. */
+  readonly number: number;
+  /** `running`, `paused`, `failing`, or the outcome: `finished`, `failed`, `rolled-back`, `superseded` or `canceled`. */
+  readonly status: string;
+  /** For a rollback: the release that it returns to. */
+  readonly restores?: number;
+  /** Why it has not finished. */
+  readonly reason?: string;
+  /** The paths of its services. */
+  readonly services: readonly string[];
+  /** The paths of its jobs. */
+  readonly jobs: readonly string[];
 }
 
 /** The parameters of one run of a job. */

@@ -109,7 +109,7 @@ export class ServedCluster {
   }
 
   /** Does not wait for the deployment. @throws Error if the file is invalid or refused */
-  apply(file: string, options: Pick<ApplyOptions, "namespace" | "stack"> = {}): Promise<ApplyResult> {
+  apply(file: string, options: Pick<ApplyOptions, "namespace" | "stack" | "set"> = {}): Promise<ApplyResult> {
     return applyFile(this.#world, file, { ...options, wait: false });
   }
 

@@ -32,32 +32,54 @@ async function saveBlock(guide: string, language: string, name: string): Promise
   return join(dir, name);
 }
 
-test("the deployment guide's file runs with its secret and config file, and a drain moves its volume", async () => {
-  await saveBlock("deploying-an-application", "nginx", "nginx.conf");
+test("the deployment guide's file is released, copied and rolled back, and a drain moves its volume", async () => {
   const file = await saveBlock("deploying-an-application", "yaml", "shop.yaml");
   const started: StartingTask[] = [];
-  await run(
-    { secrets: { "shop/db-password": "sesame" }, tasks: (task) => void started.push(task) },
-    async (cluster) => {
-      expect((await cluster.apply(file)).changed).toEqual([
-        "/shop/cache",
-        "/shop/db",
-        "/shop/proxy",
-        "/shop/web",
-      ]);
-      expect(await cluster.apply(file)).toEqual({ changed: [], warnings: [] });
-      await cluster.until(() => cluster.service("shop/proxy").healthy === 3, { within: "20s" });
-      const [home = ""] = cluster.service("shop/db").agents;
-      expect(cluster.volumes()).toEqual([{ name: "shop/pgdata", agent: home }]);
-      cluster.always(() => cluster.service("shop/web").healthy >= 3);
-      await cluster.run("50s", { faults: [{ fault: "agent drained", on: home, at: 0, for: "55s" }] });
-      expect(cluster.containers({ agent: home })).toEqual([]);
-      expect(cluster.service("shop/db")).toMatchObject({ healthy: 1, agents: [cluster.volumes()[0]?.agent] });
-      await cluster.until(() => cluster.service("shop/proxy").agents.includes(home), { within: "1m" });
-    },
-  );
+  const secrets = { "shop/db-password": "sesame", "shop/secret-key": "key" };
+  const tasks = (task: StartingTask) => {
+    started.push(task);
+    if (task.service?.endsWith("/RELEASE"))
+      return { runsFor: "1s", exitCode: task.image?.includes(":bad") ? 1 : 0 };
+  };
+  await run({ namespaces: { shop: {} }, secrets, tasks }, async (cluster) => {
+    const apply = (tag: string) => cluster.apply(file, { namespace: "shop", set: { tag } });
+    const definitionOf = (path: string) => JSON.stringify(cluster.service(path).definition);
+    expect((await apply("1.7")).changed).toEqual(["/shop/db", "/shop/web", "/shop/cleanup"]);
+    expect(await apply("1.7")).toEqual({ changed: [], warnings: [] });
+    cluster.always(() => cluster.service("shop/web").healthy >= 2);
+    await apply("1.8");
+    await expect(apply("bad")).rejects.toThrow("the release step failed");
+    await cluster.rollbackApplication("shop");
+    expect(definitionOf("shop/web")).toContain("web:1.7");
+    expect(await cluster.releases("shop")).toMatchObject([
+      { number: 4, status: "finished", restores: 1, jobs: ["/shop/cleanup"] },
+      { number: 3, status: "failed" },
+      { number: 2 },
+      { number: 1 },
+    ]);
+
+    const preview = (name: string) =>
+      cluster.apply(file, {
+        namespace: "shop",
+        name,
+        set: { tag: "1.8", host: `${name}.test` },
+        expireAfter: "30s",
+      });
+    await preview("pr-7");
+    expect(cluster.volumes().map(({ name }) => name)).toEqual(["shop/pgdata", "shop/pr-7_pgdata"]);
+    await cluster.removeApplication("shop/pr-7", { volumes: true });
+    expect(await cluster.releases("shop/pr-7")).toEqual([]);
+    await preview("pr-8");
+    await cluster.until(() => cluster.volumes().length === 1, { within: "1m" });
+
+    const [home = ""] = cluster.service("shop/db").agents;
+    expect(cluster.volumes()).toEqual([{ name: "shop/pgdata", agent: home }]);
+    await cluster.run("50s", { faults: [{ fault: "agent drained", on: home, at: 0, for: "55s" }] });
+    expect(cluster.containers({ agent: home })).toEqual([]);
+    expect(cluster.service("shop/db")).toMatchObject({ healthy: 1, agents: [cluster.volumes()[0]?.agent] });
+  });
   expect(started.find(({ service }) => service === "/shop/db")).toMatchObject({
-    image: "postgres:17",
+    image: "postgres:19",
     environment: { POSTGRES_PASSWORD: "sesame" },
   });
 });

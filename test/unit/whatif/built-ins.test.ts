@@ -4,11 +4,11 @@
 import { describe, expect, test } from "vitest";
 import { QueueWorld, type RecordedLog } from "../../../simulations/worlds/queue/world.ts";
 import { formatWhatifReport } from "../../../src/cli/commands/explain/whatif-report.ts";
-import { readApplications } from "../../../src/host/definitions/application.ts";
+import { readApplication } from "../../../src/host/definitions/application.ts";
 import { assertDefined } from "../../../src/kernel/assert.ts";
 import { asId } from "../../../src/kernel/ids.ts";
 import { PARALLEL_TASKS_MIN } from "../../../src/whatif/limits.ts";
-import { appliedFile } from "../../../src/whatif/replay/files.ts";
+import { appliedFiles } from "../../../src/whatif/replay/files.ts";
 import type { WhatifReport } from "../../../src/whatif/report/report.ts";
 import { type Question, whatif } from "../../../src/whatif/whatif.ts";
 import { job } from "../frameworks/jobs/world.ts";
@@ -31,7 +31,7 @@ async function ask({ snapshot, entries }: RecordedLog, question: Question = {}):
 }
 
 async function file(definition: object): Promise<Question> {
-  return { files: (await readApplications(definition)).map((each) => appliedFile("my.yaml", each)) };
+  return { files: appliedFiles("my.yaml", await readApplication([definition])) };
 }
 
 const rowOf = ({ workloads }: WhatifReport["other"], name: string) =>

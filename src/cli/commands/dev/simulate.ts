@@ -11,6 +11,7 @@ import { type Fork, loadFork } from "../../../testkit/fork/fork.ts";
 import { findingLines } from "../../../testkit/report/format.ts";
 import { ServedCluster, servedAddress } from "../../../testkit/served/served-cluster.ts";
 import { DEFAULT_PORT, parsePort } from "../../flags/common-settings.ts";
+import { type FileFlags, setOption } from "../../flags/definition-files.ts";
 import { atSetting, logSetting, type SourceFlags } from "../../flags/log-source.ts";
 import { positiveNumber, type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
 import { megabytes } from "../../flags/sizes.ts";
@@ -85,7 +86,7 @@ const settings: readonly Setting[] = [
   { flags: "--json", description: "print the final report as JSON, and all other output to standard error" },
 ];
 
-interface SimulateFlags extends SourceFlags {
+interface SimulateFlags extends SourceFlags, FileFlags {
   readonly from?: string;
   readonly masters?: number;
   readonly agents: number;
@@ -118,7 +119,7 @@ export function simulateCommand(): Command {
       "run a simulated cluster on real ports, to test applications, and frameworks in any language, with injected faults",
     )
     .addHelpText("after", HELP);
-  return withSettings(command, settings).action(simulate);
+  return withSettings(command, settings).addOption(setOption()).action(simulate);
 }
 
 /** The log decides these. */
@@ -141,13 +142,13 @@ async function forkOf(command: Command): Promise<Fork | undefined> {
 }
 
 async function simulate(
-  { agents, cpus, mem, zones = [], apply = [], stack, namespace, at: _at, ...flags }: SimulateFlags,
+  { agents, cpus, mem, zones = [], apply = [], stack, namespace, set, at: _at, ...flags }: SimulateFlags,
   command: Command,
 ): Promise<void> {
   if (zones.length > agents)
     throw new Error(`${zones.length} zones need at least as many agents; set --agents`);
-  if (apply.length === 0 && (stack ?? namespace) !== undefined)
-    throw new Error("--stack and --namespace require --apply");
+  if (apply.length === 0 && (stack ?? namespace ?? set) !== undefined)
+    throw new Error(`${set === undefined ? "--stack and --namespace require" : "--set requires"} --apply`);
   const target = { ...(stack !== undefined && { stack }), ...(namespace !== undefined && { namespace }) };
   const fork = await forkOf(command);
   const progress = flags.json === true ? process.stderr : process.stdout;
@@ -169,7 +170,8 @@ async function simulate(
   try {
     await cluster.start();
     for (const file of apply)
-      for (const warning of (await cluster.apply(file, target)).warnings) printNotice(warning);
+      for (const warning of (await cluster.apply(file, { ...target, ...(set && { set }) })).warnings)
+        printNotice(warning);
   } catch (error) {
     await cluster.close();
     throw error;

@@ -4,7 +4,7 @@ import { writeFile } from "node:fs/promises";
 import { Command } from "commander";
 import { parseResources } from "../../../allocator/index.ts";
 import { parseInitialWeights } from "../../../host/config/initial-weights.ts";
-import { readApplications } from "../../../host/definitions/application.ts";
+import { type ReadOptions, readApplication } from "../../../host/definitions/application.ts";
 import { EXIT } from "../../../host/exit-codes.ts";
 import { locateRange } from "../../../host/log-source/locate.ts";
 import { withLogSource } from "../../../host/log-source/open.ts";
@@ -12,10 +12,11 @@ import { asId } from "../../../kernel/ids.ts";
 import type { QuotaAmounts, RoleQuota } from "../../../state/events.ts";
 import { POOL_MACHINES_MAX } from "../../../state/pools/limits.ts";
 import { readLogRange } from "../../../whatif/recording/log-range.ts";
-import { appliedFile } from "../../../whatif/replay/files.ts";
+import { appliedFiles } from "../../../whatif/replay/files.ts";
 import type { PoolChange, WhatifReport } from "../../../whatif/report/report.ts";
 import { renderSharesSvg } from "../../../whatif/report/svg.ts";
 import { type Question, whatif } from "../../../whatif/whatif.ts";
+import { setOption } from "../../flags/definition-files.ts";
 import { type LogPosition, POSITION_FORMATS, parseLogPosition } from "../../flags/log-position.ts";
 import { logSetting } from "../../flags/log-source.ts";
 import { parseRequirements } from "../../flags/resource-amounts.ts";
@@ -106,7 +107,7 @@ const settings: readonly Setting[] = [
   { flags: "--json", description: "print the full report as JSON" },
 ];
 
-interface WhatifFlags extends PolicyFlags {
+interface WhatifFlags extends PolicyFlags, ReadOptions {
   readonly log?: string;
   readonly from?: LogPosition;
   readonly to?: LogPosition;
@@ -128,7 +129,10 @@ export function whatifCommand(): Command {
   const command = new Command("whatif").description(
     "replay a recorded log with different agents, definitions, weights, quotas or settings, and show the differences",
   );
-  return withSettings(command, settings).action(run);
+  return withSettings(command, settings)
+    .addOption(setOption())
+    .option("--name <name>", "add the files of --apply as a copy with this full name, such as shop/pr-7")
+    .action(run);
 }
 
 async function run(flags: WhatifFlags): Promise<void> {
@@ -195,7 +199,7 @@ async function toQuestion(flags: WhatifFlags): Promise<Question> {
     addAgents: addAgents.map(parseAddedAgents),
     without,
     pool,
-    files: (await Promise.all(apply.map(readAppliedFile))).flat(),
+    files: await readAppliedFiles(flags),
   };
 }
 
@@ -211,8 +215,11 @@ function poolChangeOf({ pool: name, min, max, machine }: WhatifFlags): PoolChang
     : { name: name.trim(), ...bounds, ...(resources && { machine: resources.value }) };
 }
 
-async function readAppliedFile(file: string) {
-  return (await readApplications(file)).map((application) => appliedFile(file, application));
+async function readAppliedFiles(flags: WhatifFlags) {
+  const { apply, set, name } = flags;
+  if (apply.length > 0) return appliedFiles(apply.join(", "), await readApplication(apply, flags));
+  if ((set ?? name) !== undefined) throw new Error("--set and --name go together with --apply");
+  return [];
 }
 
 function parseAddedAgents(text: string): { like: string; count: number } {

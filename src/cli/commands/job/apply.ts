@@ -4,7 +4,7 @@
 import type { Command } from "commander";
 import { describeRun } from "../../../frameworks/jobs/definitions/demand.ts";
 import type { Removals } from "../../../host/definitions/client.ts";
-import type { Fields } from "../../../host/definitions/definition-files.ts";
+import { type Fields, readDefinitions } from "../../../host/definitions/definition-files.ts";
 import { type DesiredJob, planJobs, sendJob, toDesiredJob } from "../../../host/definitions/job-plan.ts";
 import { type Preview, previewLines, type SpecChange } from "../../../host/definitions/preview.ts";
 import { qualifyJobDefinition } from "../../../host/definitions/relative-names.ts";
@@ -12,7 +12,7 @@ import { jobName } from "../../../kernel/built-in/task-ids.ts";
 import { fetchJobs, type JobView } from "../../client/jobs.ts";
 import { createServicesClient, type ServicesClient } from "../../client/services.ts";
 import { jsonSetting, type ServiceFlags, serviceSettings } from "../../flags/client-settings.ts";
-import { dropVolumesSetting, readFiles, withFiles } from "../../flags/definition-files.ts";
+import { dropVolumesSetting, type FileFlags, withFiles } from "../../flags/definition-files.ts";
 import { warnOfUnknownLabels } from "../../flags/label-flags.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { type CommandResult, printResult } from "../../output/result.ts";
@@ -34,31 +34,47 @@ export function addApply(parent: Command): void {
     dropVolumesSetting,
     ...serviceSettings,
     jsonSetting,
-  ]).action(async (files: readonly string[], flags: ApplyFlags) => {
-    const items = await readFiles(files);
+  ]).action(async (files: readonly string[], flags: ApplyFlags & FileFlags) => {
+    const items = await readDefinitions(files, flags.set);
     const jobs = items.map(({ body, place }) => toDesiredJob(qualifyJobDefinition(body, flags), place));
-    printResult(await applyJobs(jobs, flags), flags);
+    const client = await createServicesClient(flags);
+    const plan = await prepareJobs(client, jobs, flags);
+    if (flags.dryRun !== true) await sendJobs(client, plan, flags);
+    printResult(await reportJobs(client, plan, flags), flags);
   });
 }
 
-/** Changes nothing. @throws Error if the jobs violate a rule of their namespace */
-export async function checkJobs(desired: readonly DesiredJob[], flags: ApplyFlags): Promise<void> {
-  const client = await createServicesClient(flags);
-  await planJobs(client, desired, await fetchJobs(client), flags);
-}
+export type JobPlan = Awaited<ReturnType<typeof prepareJobs>>;
 
-export async function applyJobs(desired: readonly DesiredJob[], flags: ApplyFlags): Promise<CommandResult> {
-  const client = await createServicesClient(flags);
+/** Changes nothing. @throws Error if the jobs violate a rule of their namespace */
+export async function prepareJobs(client: ServicesClient, desired: readonly DesiredJob[], flags: ApplyFlags) {
   const existing = await fetchJobs(client);
-  const { jobs, changes, toSend } = await planJobs(client, desired, existing, flags);
-  const preview: Preview = { changes, ignored: [] };
-  const changed = new Set(changes.map(({ id }) => id));
+  const plan = await planJobs(client, desired, existing, flags);
   const warnings = await warnOfNeverFitting(
     flags.master,
-    jobs.map(({ definition: { id, run } }) => [jobName(id), describeRun(id, run)]),
+    plan.jobs.map(({ definition: { id, run } }) => [jobName(id), describeRun(id, run)]),
     flags.dryRun,
   );
-  if (flags.dryRun !== true) for (const job of toSend) await sendJob(client, job, flags);
+  return { ...plan, existing, warnings };
+}
+
+export async function sendJobs(
+  client: ServicesClient,
+  { toSend }: JobPlan,
+  removals: Removals,
+): Promise<void> {
+  for (const job of toSend) await sendJob(client, job, removals);
+}
+
+/** @param isPending the jobs belong to a release that has not finished */
+export async function reportJobs(
+  client: ServicesClient,
+  { jobs, changes, toSend, existing, warnings }: JobPlan,
+  flags: ApplyFlags,
+  isPending = false,
+): Promise<CommandResult> {
+  const preview: Preview = { changes, ignored: [] };
+  const changed = new Set(changes.map(({ id }) => id));
   const replaced = existing.filter(({ id }) => changed.has(id));
   await reportDefiners(client, flags.dryRun === true ? "would replace" : "replaced", replaced);
   for (const { definition } of toSend) {
@@ -69,7 +85,7 @@ export async function applyJobs(desired: readonly DesiredJob[], flags: ApplyFlag
   const lines =
     flags.dryRun === true
       ? previewLines({ ...preview, changes: changes.map((each) => ({ ...each, id: jobName(each.id) })) })
-      : resultLines(changes);
+      : resultLines(changes, isPending);
   const nextRuns = jobs
     .filter(({ definition }) => changed.has(definition.id))
     .flatMap(({ definition: { id, schedules } }) =>
@@ -102,7 +118,11 @@ export async function defineJob(
   return await sendJob(client, { body, exists, chronos: undefined }, removals);
 }
 
-function resultLines(changes: readonly SpecChange[]): readonly string[] {
+function resultLines(changes: readonly SpecChange[], isPending: boolean): readonly string[] {
   if (changes.length === 0) return ["no changes"];
-  return changes.map(({ id, kind }) => `${jobName(id)} ${kind === "new" ? "created" : "updated"}`);
+  const labels = { new: "created", changed: "updated", deleted: "deleted" };
+  return changes.map(
+    ({ id, kind }) =>
+      `${jobName(id)} ${isPending ? `will be ${labels[kind]} after the services` : labels[kind]}`,
+  );
 }

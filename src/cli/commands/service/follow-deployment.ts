@@ -10,7 +10,7 @@ import type { Setting } from "../../flags/settings.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { fetchCanaries } from "./canaries.ts";
 import { DeploymentFollower } from "./following/follower.ts";
-import type { SentChange } from "./following/outcomes.ts";
+import { rollbackCommand, type SentChange } from "./following/outcomes.ts";
 import { awaitBackends } from "./hosts.ts";
 import { undefinedIfNotFound } from "./progress.ts";
 
@@ -65,7 +65,7 @@ export async function followDeployment(
     // A rollback would stop what the deployment has started.
     if (refusal !== undefined && follower.hasOtherWork && flags.rollbackAfter === undefined)
       throw new Error(
-        `${refusal}. The deployment goes on once that is fixed; tepui service rollback ends it`,
+        `${refusal}. The deployment goes on once that is fixed; ${rollbackCommand(deployed)} ends it`,
       );
     const names = follower.services.length > 1 ? ` ${follower.services.join(", ")}` : "";
     printNotice(`${refusal ?? "the deployment timed out"}; rolling back${names}`);

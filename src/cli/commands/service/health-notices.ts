@@ -2,7 +2,7 @@
 import type { DiagnosisReport } from "../../../explain/causes/format.ts";
 import type { RunSpec } from "../../../frameworks/services/model.ts";
 import type { ServicesClient } from "../../client/services.ts";
-import { fetchProgress } from "./progress.ts";
+import { fetchProgress, versionsOf } from "./progress.ts";
 
 interface HealthNotice {
   readonly text: string;
@@ -21,10 +21,11 @@ export async function healthNotices(
 ): Promise<readonly HealthNotice[]> {
   const byName = new Map(diagnoses.filter(({ kind }) => kind === "service").map((each) => [each.name, each]));
   const notices: HealthNotice[] = [];
+  // A failed read must not fail a command that has already succeeded.
+  const all = await fetchProgress(client, versionsOf(specs)).catch(() => undefined);
   for (const { kind, definition } of specs) {
-    const { id, version } = definition;
-    // A failed read must not fail a command that has already succeeded.
-    const progress = await fetchProgress(client, id, version).catch(() => undefined);
+    const { id } = definition;
+    const progress = all?.get(id);
     if (progress === undefined) continue;
     const { running = progress.done, causes = [], wanted = progress.total } = byName.get(id) ?? {};
     if (progress.done === progress.total && causes.length === 0) continue;

@@ -1,5 +1,6 @@
 // Counts the instances of an app or pod that are ready at a target version.
 import { hasEveryAgentLabel } from "../../../frameworks/services/core/settings/labels.ts";
+import type { RunSpec } from "../../../frameworks/services/model.ts";
 import type { AppView, PodStatusView, TaskView } from "../../../host/definitions/service-types.ts";
 import { NotFoundError, type ServicesClient } from "../../client/services.ts";
 
@@ -8,14 +9,44 @@ export interface Progress {
   readonly total: number;
 }
 
-/** A deleted service has no instances to wait for. */
-export async function fetchProgress(client: ServicesClient, id: string, version: string): Promise<Progress> {
+/** For more services, one request for all is cheaper than one for each. */
+const SINGLE_REQUESTS_MAX = 8;
+
+export function versionsOf(specs: readonly RunSpec[]): ReadonlyMap<string, string> {
+  return new Map(specs.map(({ definition }) => [definition.id, definition.version]));
+}
+
+/** @param versions the target of each service. A deleted service has no entry in the result. */
+export async function fetchProgress(
+  client: ServicesClient,
+  versions: ReadonlyMap<string, string>,
+): Promise<ReadonlyMap<string, Progress>> {
+  const ids = [...versions.keys()];
+  const views = await (ids.length > SINGLE_REQUESTS_MAX
+    ? fetchAllViews(client)
+    : Promise.all(ids.map((id) => fetchView(client, id))));
+  const progress = new Map<string, Progress>();
+  for (const view of views) {
+    const version = view && versions.get(view.id);
+    if (view === undefined || version === undefined) continue;
+    progress.set(view.id, "spec" in view ? podProgress(view) : appProgress(view, version));
+  }
+  return progress;
+}
+
+async function fetchView(client: ServicesClient, id: string): Promise<AppView | PodStatusView | undefined> {
   const response = await undefinedIfNotFound(client.get<{ readonly app: AppView }>(`/v2/apps${id}`));
-  if (response !== undefined) return appProgress(response.app, version);
-  const pod = await undefinedIfNotFound(client.get<PodStatusView>(`/v2/pods${id}::status`));
-  if (pod === undefined) return { done: 0, total: 0 };
-  const stable = (pod.instances ?? []).filter(({ status }) => status === "STABLE").length;
-  const total = pod.spec.scaling.instances;
+  return response?.app ?? (await undefinedIfNotFound(client.get<PodStatusView>(`/v2/pods${id}::status`)));
+}
+
+async function fetchAllViews(client: ServicesClient): Promise<readonly (AppView | PodStatusView)[]> {
+  const { apps } = await client.get<{ readonly apps: readonly AppView[] }>("/v2/apps?embed=apps.tasks");
+  return [...apps, ...(await client.get<readonly PodStatusView[]>("/v2/pods/::status"))];
+}
+
+function podProgress({ instances = [], spec }: PodStatusView): Progress {
+  const stable = instances.filter(({ status }) => status === "STABLE").length;
+  const total = spec.scaling.instances;
   return { done: Math.min(stable, total), total };
 }
 

@@ -5,12 +5,13 @@ import type { CommandInfo } from "../../../contract/types.ts";
 import { EXIT, toShellExitCode } from "../../../host/exit-codes.ts";
 import { clusterTarget } from "../../client/masters.ts";
 import { assertNotPod } from "../../client/pod-tasks.ts";
-import { fetchTasks, findReachableTask } from "../../client/tasks.ts";
+import { fetchTasks } from "../../client/tasks.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { withNamespace } from "../../flags/namespace-scope.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
 import { startSession } from "./container-session.ts";
 import { assertTerminal, windowSize, withLocalTerminal } from "./local-terminal.ts";
+import { findInstance } from "./ready-instance.ts";
 
 export interface SessionFlags {
   readonly interactive?: boolean;
@@ -29,7 +30,10 @@ export const sessionSettings: readonly Setting[] = [
 export function execCommand(): Command {
   const command = new Command("exec")
     .description("Run a command in the container of a running task.")
-    .argument("<task>", "task ID or name, or a unique part of either")
+    .argument(
+      "<task>",
+      "task ID or name, a unique part of either, or a service, of which a ready instance is chosen",
+    )
     .argument("<command...>", "program and its arguments")
     .passThroughOptions();
   return withNamespace(
@@ -53,7 +57,7 @@ function parseVariable(text: string, before: unknown): readonly string[] {
 }
 
 async function exec(taskName: string, args: readonly string[], flags: ExecFlags): Promise<void> {
-  const task = findReachableTask(taskName, await fetchTasks(clusterTarget(flags)));
+  const task = await findInstance(taskName, await fetchTasks(clusterTarget(flags)), flags);
   assertNotPod(task, "exec");
   if (task.isOver) throw new Error(`task ${task.id} is no longer running (${task.state})`);
   if (task.agent.address === null) throw new Error(`the agent of task ${task.id} is not registered`);

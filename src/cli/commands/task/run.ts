@@ -123,7 +123,7 @@ const settings: readonly Setting[] = [
   ...healthSettings,
 ];
 
-interface RunFlags extends NamespacedRunFlags, PortFlags, ContainerFlags, SessionFlags, HealthFlags {
+export interface RunFlags extends NamespacedRunFlags, PortFlags, ContainerFlags, SessionFlags {
   readonly detach?: boolean;
   readonly master: readonly string[];
   readonly name: string;
@@ -152,16 +152,23 @@ export function runCommand(): Command {
       command.error("error: only jobs can be revocable; use tepui job submit --revocable -f"),
     )
     .hook("preAction", validateHealthFlags)
-    .action(async (args: readonly string[], given: Omit<RunFlags, "cpus" | "mem">) => {
+    .action(async (args: readonly string[], given: Omit<RunFlags, "cpus" | "mem"> & HealthFlags) => {
       // This command is the task's framework, so it chooses the defaults.
       const flags = { ...(gpuDefaults(given.gpus, { mem: given.memoryLimit }) ?? SIZE_DEFAULT), ...given };
       reportGpuDefaults(flags.name, flags);
-      await run(args, await withNamespaceDefaults(flags), command);
+      const scoped = await withNamespaceDefaults(flags);
+      checkArguments(args, scoped, command);
+      await runTask(args, scoped, (task) => ({ ...task, ...toHealthCheck(scoped) }));
     });
 }
 
-async function run(args: readonly string[], flags: RunFlags, command: Command): Promise<void> {
-  checkArguments(args, flags, command);
+/** Sets the exit code to that of the task. @param adapt adds to the task what these flags do not express */
+export async function runTask(
+  args: readonly string[],
+  flags: RunFlags,
+  adapt: (task: TaskRequest) => TaskRequest,
+): Promise<void> {
+  if (flags.tty === true && flags.interactive === true) assertTerminal();
   const framework = createFramework(flags);
   let isStopping = false;
   framework.on("disconnected", ({ reason }) => {
@@ -188,7 +195,7 @@ async function run(args: readonly string[], flags: RunFlags, command: Command): 
     await requireOwnVolumes(framework, volumeNames, flags.master);
     const [outcome] = await runTasks(
       framework,
-      [{ ...task, ...toContainerFields(flags, terminalWindow(flags), session?.hasTaskInput) }],
+      [adapt({ ...task, ...toContainerFields(flags, terminalWindow(flags), session?.hasTaskInput) })],
       {
         attemptsMax: 1,
         relaunchPreempted: false,
@@ -249,7 +256,6 @@ function checkArguments(args: readonly string[], flags: RunFlags, command: Comma
       ? NO_COMMAND
       : validateContainerFlags(flags);
   if (flagError !== null) command.error(`error: ${flagError}`);
-  if (flags.tty === true && flags.interactive === true) assertTerminal();
 }
 
 function createFramework(flags: RunFlags): Framework {
@@ -303,7 +309,8 @@ function handleInterrupts(
   taskId: () => string,
   teardown: () => Promise<void>,
 ): { launched(): void; refused(): void } {
-  let [isLaunched, isInterrupted] = [false, false];
+  let isLaunched = false;
+  let isInterrupted = false;
   const kill = (): void => killForUser(framework, taskId(), "tepui run was interrupted");
   const end = (): void => void process.off("SIGINT", interrupt).off("SIGTERM", interrupt);
   const interrupt = (): void => {
@@ -383,7 +390,6 @@ function toTaskRequest(id: string, args: readonly string[], flags: RunFlags): Ta
     ...toSecretFields(flags),
     ...(flags.user === undefined ? {} : { user: flags.user }),
     ...(flags.uri === undefined ? {} : { uris: flags.uri }),
-    ...toHealthCheck(flags),
     namedVolumes: toNamedVolumes(flags),
   };
 }

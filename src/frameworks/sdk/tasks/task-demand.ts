@@ -70,6 +70,7 @@ function describeRequest(request: TaskRequest): Demand {
         ...clusterNetworkConstraints(networksOf(request)),
         ...gpuTypeConstraints(gpuType),
         ...poolConstraints(request.pool),
+        ...(request.constraints ?? []),
       ],
     ],
   };

@@ -24,7 +24,7 @@ import { BATCH_LABEL } from "../../../kernel/declarations/handover-label.ts";
 import { restartGroupLabel } from "../../../kernel/declarations/restart-group.ts";
 import { creatorLabels, type Workload, workloadLabel } from "../../../kernel/declarations/workload.ts";
 import { choosePorts } from "../../../placement/resources/ports.ts";
-import { gpuTypeConstraints, poolConstraints } from "../scheduler/offer-preferences.ts";
+import { gpuTypeConstraints, type OfferConstraint, poolConstraints } from "../scheduler/offer-preferences.ts";
 import { placementLabel } from "../scheduler/placement-label.ts";
 import { type TaskHealthCheck, toCommandInfo, toHealthCheck } from "./health-check.ts";
 import { networkInfos } from "./networks.ts";
@@ -46,6 +46,8 @@ export interface TaskRequest {
   readonly gpuType?: string;
   /** `runTasks` uses only the agents of this pool, even if it is reserved. Default: any agent outside reserved pools. */
   readonly pool?: string;
+  /** `runTasks` uses only the agents that satisfy all of these. */
+  readonly constraints?: readonly OfferConstraint[];
   /** A command line for /bin/sh, or an argument vector. An empty array runs the image's default command. */
   readonly command: string | readonly string[];
   /** The container image: a reference, or the path of an OCI archive on the agent. Requires the containerd runtime. */

@@ -116,13 +116,14 @@ export function scopedVolumes(
   container: Partial<Container> | undefined,
 ): readonly VolumeRequest[] {
   if (container === undefined) return [];
+  return requestsOf(container).map((request) => ({ ...request, name: scopedVolumeName(id, request.name) }));
+}
+
+export function scopedVolumeName(id: PathId, name: string): string {
   const [, group, child] = id.split("/");
   const scope = child === undefined || child === RELEASE_SEGMENT ? "" : group;
   // A stored definition may have a name with a slash. That name must stay invalid instead of selecting another scope.
-  return requestsOf(container).map(({ name, ...request }) => ({
-    ...request,
-    name: scope === "" && !name.includes("/") ? name : `${scope}/${name}`,
-  }));
+  return scope === "" && !name.includes("/") ? name : `${scope}/${name}`;
 }
 
 /** Validates the named volumes of one container. */

@@ -16,7 +16,7 @@ afterAll(() => rm(dir, { recursive: true }));
 async function itemsIn(name: string, text: string | Buffer) {
   const file = join(dir, name);
   await writeFile(file, text);
-  return (await readDefinitions(file)).map(({ body, kind }) => ({ kind, ...body }));
+  return (await readDefinitions([file])).map(({ body, kind }) => ({ kind, ...body }));
 }
 
 const app = { kind: "app", id: "a", cmd: "x" };

@@ -3,12 +3,13 @@ import { Command } from "commander";
 import { expect, onTestFinished, test, vi } from "vitest";
 import type { ServicesClient } from "../../../../src/cli/client/services.ts";
 import { addRun as addJobRun } from "../../../../src/cli/commands/job/run.ts";
-import { unchangedSpecs } from "../../../../src/cli/commands/service/apply.ts";
 import { healthNotices } from "../../../../src/cli/commands/service/health-notices.ts";
 import { addRun } from "../../../../src/cli/commands/service/run.ts";
 import { namedVolumeNotices } from "../../../../src/cli/commands/service/volumes.ts";
 import { runCommand } from "../../../../src/cli/commands/task/run.ts";
 import type { DiagnosisReport } from "../../../../src/explain/causes/format.ts";
+import { defaultSettings } from "../../../../src/frameworks/services/definitions/index.ts";
+import { unchangedSpecs } from "../../../../src/host/definitions/service-plan.ts";
 import { Requests } from "../../frameworks/services/definitions/samples.ts";
 
 const requests = new Requests();
@@ -32,16 +33,15 @@ test("names the volumes that no remaining service mounts", () => {
 });
 
 test("reports an unchanged service of the applied group only while it is down", async () => {
-  const specs = unchangedSpecs(
-    [{ kind: "group", body: { id: "acme", apps: [{ id: "db" }, { id: "backup" }] }, place: "f" }],
-    requests.desired,
-    {
-      changes: [{ id: "/acme/backup", kind: "changed", fields: [] }],
-      ignored: [],
-    },
-  );
+  const specs = unchangedSpecs({
+    resolved: [{ kind: "group", body: { id: "acme", apps: [{ id: "db" }, { id: "backup" }] }, place: "f" }],
+    current: { desired: requests.desired, settings: defaultSettings },
+    preview: { changes: [{ id: "/acme/backup", kind: "changed", fields: [] }], ignored: [] },
+  });
   const notices = (tasks: readonly object[], diagnoses: readonly object[] = []) => {
-    const client = { get: async () => ({ app: { instances: 1, tasks } }) } as unknown as ServicesClient;
+    const client = {
+      get: async () => ({ app: { id: "/acme/db", instances: 1, tasks } }),
+    } as unknown as ServicesClient;
     return healthNotices(client, specs, diagnoses as readonly DiagnosisReport[]);
   };
   const text =

@@ -7,11 +7,11 @@ import type { ServicesClient } from "../../../client/services.ts";
 import { createProgressBar, type ProgressBar } from "../../../output/progress-bar.ts";
 import { printNotice } from "../../../output/terminal.ts";
 import { causesLineOf, fetchDiagnoses } from "../../explain/diagnosis.ts";
-import { fetchProgress, type Progress } from "../progress.ts";
-import { failureLine, fetchOutcomes, type SentChange } from "./outcomes.ts";
+import { fetchProgress } from "../progress.ts";
+import { failureLine, fetchOutcomes, rollbackCommand, type SentChange } from "./outcomes.ts";
 import { ReleaseOutput } from "./release-output.ts";
 
-const POLL_MS = 300;
+export const POLL_MS = 300;
 /** Time without progress before the cause is printed, and the interval between later checks. */
 const REASON_POLL_MS = 2_000;
 /** How long a cause that waiting cannot end must last. The agents of a new cluster may still be registering. */
@@ -106,16 +106,13 @@ export class DeploymentFollower {
     const what = failing === undefined ? "cannot start" : "keeps failing";
     const fix = failing === undefined ? "a corrected version with --force" : "a corrected version";
     throw new Error(
-      `the new version ${what}: ${this.#reason || failing?.reason}\nThe scheduler keeps trying. Deploy ${fix}, or run tepui service rollback.`,
+      `the new version ${what}: ${this.#reason || failing?.reason}\nThe scheduler keeps trying. Deploy ${fix}, or run ${rollbackCommand(this.#sent)}.`,
     );
   }
 
-  #progress(): Promise<readonly Progress[]> {
-    return Promise.all(this.services.map((id) => fetchProgress(this.#client, id, this.#sent.version)));
-  }
-
   async #show({ currentActions, currentStep, steps }: DeploymentView): Promise<void> {
-    const all = await this.#progress();
+    const versions = new Map(this.services.map((id) => [id, this.#sent.version]));
+    const all = [...(await fetchProgress(this.#client, versions)).values()];
     this.#done = all.reduce((sum, each) => sum + each.done, 0);
     const total = all.reduce((sum, each) => sum + each.total, 0);
     const names = [...new Set(currentActions.map(({ app, pod }) => app ?? pod))].join(", ");

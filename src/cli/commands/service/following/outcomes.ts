@@ -9,6 +9,12 @@ export interface SentChange {
   readonly service?: string;
   /** A deletion sends no version, so only its deployment is followed. */
   readonly isDeletion?: true;
+  /** Set if the change is part of a release. */
+  readonly application?: string;
+}
+
+export function rollbackCommand({ application }: SentChange): string {
+  return application === undefined ? "tepui service rollback" : `tepui app rollback ${application}`;
 }
 
 export async function fetchOutcomes(

@@ -1,5 +1,6 @@
 // Rewrites the ids, dependencies and secret sources of a definition, to resolve them within a namespace.
 import { isObject } from "../../../../kernel/is-object.ts";
+import { mapValues } from "./text-fields.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -23,8 +24,4 @@ export function withSecrets(value: unknown, qualify: (source: string) => string)
         ? mapFields(field, ["TEPUI_CERTIFICATE"], qualify)
         : withSecrets(field, qualify),
   );
-}
-
-function mapValues(fields: Fields, map: (value: unknown, name: string) => unknown): Fields {
-  return Object.fromEntries(Object.entries(fields).map(([name, value]) => [name, map(value, name)]));
 }

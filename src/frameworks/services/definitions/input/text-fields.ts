@@ -4,6 +4,9 @@ import { isObject } from "../../../../kernel/is-object.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
+/** The top-level field in which a file declares its variables. */
+export const VARIABLES_FIELD = "x-variables";
+
 const TEXT_MAPS = new Set(["env", "environment", "labels"]);
 /** All scalars within these fields are text. */
 const TEXT_TREES = new Set([...TEXT_MAPS, "args", "argv", "arguments", "constraints", "configs", "options"]);
@@ -18,10 +21,24 @@ export function withSourceText(typed: unknown, texts: unknown): unknown {
     return typed.map((each, index) => withSourceText(each, texts[index]));
   if (!isObject(typed) || !isObject(texts)) return typed;
   return mapValues(typed, (value, name) => {
+    if (name === VARIABLES_FIELD) return withTextDefaults(value, texts[name]);
     const isText =
       typeof value === "object" ? value !== null && TEXT_TREES.has(name) : TEXT_SCALARS.has(name);
     return isText ? texts[name] : withSourceText(value, texts[name]);
   });
+}
+
+/** A variable without a default stays null. */
+function withTextDefaults(typed: unknown, texts: unknown): unknown {
+  if (!isObject(typed) || !isObject(texts)) return typed;
+  return mapValues(typed, (value, name) => (value === null ? null : texts[name]));
+}
+
+/** Changes every string in a value, but no key. */
+export function mapTexts(value: unknown, map: (text: string) => unknown): unknown {
+  if (typeof value === "string") return map(value);
+  if (Array.isArray(value)) return value.map((each) => mapTexts(each, map));
+  return isObject(value) ? mapValues(value, (each) => mapTexts(each, map)) : value;
 }
 
 /** As in Compose, top-level fields that start with `x-` only hold anchors. */
@@ -62,6 +79,6 @@ function splitEntry(entry: unknown, field: string): readonly string[] {
   );
 }
 
-function mapValues(fields: Fields, map: (value: unknown, name: string) => unknown): Fields {
+export function mapValues(fields: Fields, map: (value: unknown, name: string) => unknown): Fields {
   return Object.fromEntries(Object.entries(fields).map(([name, value]) => [name, map(value, name)]));
 }

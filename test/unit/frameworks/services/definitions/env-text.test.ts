@@ -6,7 +6,7 @@ import { afterAll, expect, test } from "vitest";
 import { stringify } from "yaml";
 import type { TaskInfo } from "../../../../../src/contract/types.ts";
 import { newTaskPlacement } from "../../../../../src/frameworks/jobs/place-task.ts";
-import { toApplications } from "../../../../../src/host/definitions/application.ts";
+import { readApplication } from "../../../../../src/host/definitions/application.ts";
 import { readDefinitions } from "../../../../../src/host/definitions/definition-files.ts";
 import { assertDefined } from "../../../../../src/kernel/assert.ts";
 import { parseText } from "../../../../../web/src/editor/definition-text.ts";
@@ -17,16 +17,20 @@ import { Requests } from "./samples.ts";
 const directory = mkdtempSync(join(tmpdir(), "tepui-env-text-"));
 afterAll(() => rmSync(directory, { recursive: true }));
 
-function read(text: string, name = "app.yaml") {
+function write(text: string, name: string): string {
   writeFileSync(join(directory, name), text);
-  return readDefinitions(join(directory, name));
+  return join(directory, name);
+}
+
+function read(text: string, name = "app.yaml") {
+  return readDefinitions([write(text, name)]);
 }
 
 /** The value of `V` in the first task of the file's app, pod or job. */
 async function valueInTask(text: string, name: string): Promise<unknown> {
-  const application = assertDefined(toApplications(await read(text, name), {})[0], "a definition");
+  const application = await readApplication([write(text, name)]);
   let task: TaskInfo | undefined;
-  if (application.kind === "jobs") {
+  if (application.jobs.length > 0) {
     const work = assertDefined(application.jobs[0], "a job").definition.run;
     const request = { taskId: "a_1.0.1", jobId: "a", runId: "1", index: 0, attempt: 1, work };
     const placement = newTaskPlacement(() => undefined)(offered(), request, 0);

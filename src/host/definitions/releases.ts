@@ -1,0 +1,74 @@
+// The requests that release, roll back and remove an application.
+import type { ApplicationView, ReleaseRequest, ReleaseResponse } from "../../contract/calls/releases.ts";
+import type { Application } from "./application.ts";
+import type { Removals, ServicesClient } from "./client.ts";
+
+export interface ReleaseOptions extends Removals {
+  readonly force?: boolean;
+  readonly dryRun?: boolean;
+  /** Seconds. */
+  readonly expireAfter?: number;
+}
+
+/** False until an upgrade is finalized. @throws Error if the options need a release, and there can be none */
+export async function supportsReleases(
+  client: ServicesClient,
+  { name, expireAfter }: ReleaseOptions & { readonly name?: string },
+): Promise<boolean> {
+  const info = await client.get<{ readonly supportsReleases?: boolean }>("/v2/info");
+  if (info.supportsReleases === true || (name ?? expireAfter) === undefined)
+    return info.supportsReleases === true;
+  throw new Error("copies and expiry are available once the upgrade is finalized; see tepui upgrade status");
+}
+
+export function sendRelease(
+  client: ServicesClient,
+  { id, items, jobs }: Application,
+  { dryRun, force, prune, dropVolumes, expireAfter }: ReleaseOptions,
+): Promise<ReleaseResponse> {
+  const request: ReleaseRequest = {
+    ...(id !== undefined && { application: id }),
+    services: items.map(({ kind, body }) => ({ kind, body })),
+    jobs: jobs.map(({ body }) => body),
+    ...(expireAfter !== undefined && { expiresAfterSeconds: expireAfter }),
+  };
+  return client.send("POST", `/v2/releases${queryOf({ dryRun, force, prune, dropVolumes })}`, request);
+}
+
+export function sendRollback(
+  client: ServicesClient,
+  id: string,
+  query: {
+    readonly dryRun?: boolean;
+    readonly force?: boolean | undefined;
+    readonly to?: number | undefined;
+  },
+): Promise<ReleaseResponse> {
+  return client.send("POST", `${pathOf(id)}/rollback${queryOf(query)}`);
+}
+
+export function sendRemoval(
+  client: ServicesClient,
+  id: string,
+  query: { readonly dryRun?: boolean; readonly volumes?: boolean | undefined },
+): Promise<ReleaseResponse> {
+  return client.send("DELETE", `${pathOf(id)}${queryOf(query)}`);
+}
+
+/** @param release the only one to list */
+export function fetchApplication(
+  client: ServicesClient,
+  id: string,
+  release?: number,
+): Promise<ApplicationView> {
+  return client.get(`${pathOf(id)}${queryOf({ release })}`);
+}
+
+function pathOf(id: string): string {
+  return `/v2/applications${id.split("/").map(encodeURIComponent).join("/")}`;
+}
+
+function queryOf(parameters: Readonly<Record<string, boolean | number | undefined>>): string {
+  const given = Object.entries(parameters).flatMap(([name, value]) => (value ? [[name, String(value)]] : []));
+  return `?${new URLSearchParams(given)}`;
+}
