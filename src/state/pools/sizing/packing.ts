@@ -5,7 +5,7 @@
 // about to start rents nothing. A gang takes its bins only if all of its tasks fit. Until then, the queue holds busy agents
 // for it (holds/plan.ts). The result says which machines are needed; the scheduler still chooses each task's agent.
 
-import { ConstraintCache, sum, without } from "../../../allocator/index.ts";
+import { ConstraintCache, scalarOf, sum, without } from "../../../allocator/index.ts";
 import { assertDefined } from "../../../kernel/assert.ts";
 import { asWallMillis, type Millis } from "../../../kernel/ids.ts";
 import { partition } from "../../../kernel/lists.ts";
@@ -24,6 +24,7 @@ import { type Waiting, waitingDemands } from "../../scheduling/shares/waiting.ts
 import { toWallTime } from "../../wall-time.ts";
 import { addMachine, allBins, type Bin, need, type Supply, suppliesOf } from "./bins.ts";
 import { Claim } from "./claim.ts";
+import { Guarantees, type Shortfall } from "./guarantees.ts";
 import { Headroom } from "./headroom.ts";
 import { keeper } from "./keeper.ts";
 import { PACKING_WORK_MAX } from "./limits.ts";
@@ -58,6 +59,7 @@ export class Packing {
   readonly #now: Millis;
   readonly #cache = new ConstraintCache({ workMax: WORK_PER_CYCLE_MAX });
   readonly #headroom: Headroom;
+  readonly #guarantees: Guarantees;
   /** Omitted if the queue holds nothing. */
   readonly #holds: Holds | undefined;
   /** The holds whose demand gets no bins, each with the pools on whose machines it counts. */
@@ -75,6 +77,7 @@ export class Packing {
     this.ledger = new Ledger(state);
     this.supplies = suppliesOf(this.ledger, now, ignoresBackoff);
     this.#headroom = new Headroom(this.ledger);
+    this.#guarantees = new Guarantees(this.ledger);
     const all = [...waitingDemands(state, now)].sort(compareInRole);
     const context = { now, wall: asWallMillis(toWallTime(state, now)) };
     if (state.preemption.holds.size > 0)
@@ -103,13 +106,43 @@ export class Packing {
     const count = claim === undefined ? 0 : this.#headroom.countOf(waiting);
     if (claim === undefined || count === 0 || (demand.gang && count < waiting.count)) return;
     const turn = this.#turnOf(waiting, claim);
-    const shares = this.#place(turn, count);
+    const allowed = this.#guarantees.countWithin(waiting, count, turn.supplies);
+    const shares = demand.gang && allowed < count ? [] : this.#place(turn, allowed);
     const placed = shares.reduce((total, [, tasks]) => total + tasks, 0);
+    const shortfall = this.#guarantees.shortfallOf(waiting, placed);
     this.#headroom.use(waiting, placed);
     const awaitsBoot = shares.some(([target]) => !("stage" in target) || target.agent === undefined);
     const bins = shares.map((share) => this.#take(demand, share, awaitsBoot));
     for (const bin of bins) this.#binsApart(waiting)?.add(bin);
-    this.outcomes.set(demand, { bins, suitable: claim.suitable, unplaced: count - placed });
+    const others = this.#cover(turn, shortfall);
+    this.outcomes.set(demand, {
+      bins: [...bins, ...others],
+      suitable: claim.suitable,
+      unplaced: count - placed,
+    });
+  }
+
+  /** Returns the further machines that the guarantees of other roles need. */
+  #cover({ waiting, supplies }: Turn, shortfall: Shortfall): readonly Bin[] {
+    const added: Bin[] = [];
+    for (const [name, millis] of shortfall) {
+      const gainFrom = (bin: Bin) => this.#guarantees.gainFrom(bin, name);
+      const bins = supplies.flatMap((supply) => supply.bins.filter((bin) => gainFrom(bin) > 0));
+      const [needed, spare] = partition(bins, ({ isNeeded }) => isNeeded);
+      let missing = needed.reduce((rest, bin) => rest - gainFrom(bin), millis);
+      this.#work += bins.length;
+      while (missing > 0) {
+        const supply = supplies.find(
+          ({ available, template }) => available > 0 && scalarOf(template?.room ?? [], name) > 0,
+        );
+        const bin = spare.shift() ?? (supply && this.#add(supply));
+        if (bin === undefined) break;
+        need(bin, keeper("work", waiting.demand.name));
+        added.push(bin);
+        missing -= gainFrom(bin);
+      }
+    }
+    return added;
   }
 
   #noteHold(waiting: Waiting): void {

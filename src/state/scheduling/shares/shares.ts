@@ -111,15 +111,25 @@ export class Shares {
    * the other roles could then no longer be reclaimed.
    */
   borrowed(role: RoleName, name: string, millis: number): number {
+    const { growth, excess } = this.commitment(role, name, millis);
+    return Math.min(growth, excess);
+  }
+
+  /** By how much such tasks would raise what cannot be reclaimed, and how far that would then exceed the cluster. */
+  commitment(
+    role: RoleName,
+    name: string,
+    millis: number,
+  ): { readonly growth: number; readonly excess: number } {
     const { quotas, totals } = this.ledger.state.allocator;
     const guaranteed = this.#topLevelNeeds(quotas.keys(), (node) => node.guarantees.get(name) ?? 0);
     const [top, pinned] = [topOf(role), this.#pinnedByRole()];
     const committed = (each: RoleName, more = 0) =>
       Math.max(guaranteed.get(each) ?? 0, (pinned.get(each)?.get(name) ?? 0) + more);
     const others = [...new Set([...guaranteed.keys(), ...pinned.keys()])].filter((each) => each !== top);
-    if (!others.some((each) => (guaranteed.get(each) ?? 0) > 0)) return 0;
+    if (!others.some((each) => (guaranteed.get(each) ?? 0) > 0)) return { growth: 0, excess: 0 };
     const all = others.reduce((total, each) => total + committed(each), committed(top, millis));
-    return Math.min(committed(top, millis) - committed(top), all - (totals.get(name) ?? 0));
+    return { growth: committed(top, millis) - committed(top), excess: all - (totals.get(name) ?? 0) };
   }
 
   /** Records held resources of a framework that protects its tasks. */

@@ -100,14 +100,25 @@ describe("the machines that a pool rents are all used", () => {
     expect(scene.running()).toBe(1);
   });
 
-  test("beside the guarantee of another role", async () => {
-    const scene = new Scene();
-    setQuota(scene, "b", { guarantees: [["cpus", 6_000]] });
-    scene.job("burst", { cpus: 4, instances: 2 });
-    scene.service("/a/web", { cpus: 4 });
-    await scene.run(10 * MINUTE);
-    expect(scene.running()).toBe(3);
-  });
+  test.each([
+    ["job", true, 10, [1, 1]],
+    ["job", false, 10, [1, 2]],
+    ["job", false, 1, [0, 0]],
+    ["service", true, 10, [1, 2]],
+    ["service", false, 10, [1, 2]],
+    ["service", true, 1, [0, 0]],
+  ])(
+    "for a %s beside another role's guarantee, with preemption %s and a maximum of %i",
+    async (kind, preemption, max, expected) => {
+      const scene = new Scene({ max });
+      scene.submit({ kind: "set-policy", policy: { ...scene.cluster.state.policy, preemption } });
+      setQuota(scene, "b", { guarantees: [["cpus", 6_000]] });
+      if (kind === "job") scene.job("work", { cpus: 4 });
+      else scene.service("/a/web", { cpus: 4 });
+      await scene.run(3 * MINUTE);
+      expect([scene.running(), scene.largest]).toEqual(expected);
+    },
+  );
 
   test("for a job behind a hold on a permanent agent", async () => {
     const scene = new Scene();

@@ -71,6 +71,24 @@ describe("members", () => {
     expect([perAgent(scene, "/a/db"), scene.largest]).toEqual([[3], 0]);
   });
 
+  test.each([
+    [["rack", "UNIQUE"], [1]],
+    [
+      ["rack", "MAX_PER", "2"],
+      [1, 1],
+    ],
+    [
+      ["rack", "CLUSTER"],
+      [1, 1, 1],
+    ],
+    [["hostname", "CLUSTER"], [3]],
+  ])("with %j in one rack rent only the machines for %j", async (constraint, expected) => {
+    const scene = staggered({ attributes: { rack: "r1" } });
+    scene.service("/a/db", { ...MEMBERS, ...VOLUME, constraints: [constraint] });
+    await scene.run(10 * MINUTE);
+    expect([perAgent(scene, "/a/db"), scene.largest]).toEqual([expected, expected.length]);
+  });
+
   test("are not gathered on a permanent agent", async () => {
     const scene = staggered();
     scene.service("/a/db", MEMBERS);

@@ -19,7 +19,7 @@ import { inLaunchOrder } from "../offers/launch-order.ts";
 import { freeWritersOf } from "../offers/volume-offers.ts";
 import { configVersionOf, instanceCountOf, isOnEveryAgent } from "../run-spec.ts";
 import { settingsOf } from "../settings/settings.ts";
-import { agentsOfOtherMembers } from "../spread/members.ts";
+import { agentsOfOtherMembers, narrowsOtherMembers } from "../spread/members.ts";
 import { sourcesToAvoid } from "../spread/moves.ts";
 import { replicaAgentsOf } from "../spread/replicas.ts";
 import { protectedCountOf } from "./budgets.ts";
@@ -32,9 +32,14 @@ import { vacantAgentsOf } from "./restarts.ts";
 export function demandOf(core: Core): readonly Demand[] {
   const demands: Demand[] = [];
   const counts = new Map<string | undefined, number>();
+  const narrowing = new Set<string>();
   const countOf = (id: string): number => counts.get(namespaceOf(id, core.namespaces)) ?? 0;
   for (const [spec, queued] of inLaunchOrder(core, (id) => countOf(id) >= DEMANDS_MAX)) {
     const { id } = spec.definition;
+    if (narrowsOtherMembers(spec, queued[0])) {
+      if (narrowing.has(id)) continue;
+      narrowing.add(id);
+    }
     // An instance that returns to its persistent volumes has its resources reserved there.
     const waiting = queued.filter((each) => !hasVolumes(each)).length;
     const own = demandOfSpec(core, spec, Math.min(waiting, freeWritersOf(core, spec)));

@@ -27,3 +27,14 @@ export function agentsOfOtherMembers(
     id === instance.id || place.agentId === home ? [] : place.agentId,
   );
 }
+
+/**
+ * Whether the placement of this new member rules out more than its agent for the others, as with UNIQUE on a zone. Only one
+ * such member is stated as demand, or a pool would rent machines that the others cannot use.
+ */
+export function narrowsOtherMembers(spec: RunSpec, instance: Instance | undefined): boolean {
+  if (instance?.member === undefined || instance.place !== undefined) return false;
+  return peerRulesOf(spec).some(
+    ({ operator, selector }) => operator === "CLUSTER" || selector.kind !== "hostname",
+  );
+}
