@@ -101,7 +101,11 @@ function loadToWire(load: NonNullable<OfferView["load"]>): AgentLoad {
 function prospectsToWire(prospects: NonNullable<OfferView["prospects"]>): Prospects {
   const { grants = [], hasPools, withoutMachine = [] } = prospects;
   return {
-    grants: grants.map(({ name, agentId }) => ({ name, agent_id: { value: agentId } })),
+    grants: grants.map(({ name, agentId, maySpare }) => ({
+      name,
+      agent_id: { value: agentId },
+      may_spare: maySpare,
+    })),
     has_pools: hasPools,
     without_machine: withoutMachine,
   };

@@ -1959,6 +1959,7 @@ export interface Prospects {
 export interface ProspectsGrant {
   readonly name: string;
   readonly agent_id: AgentID;
+  readonly may_spare?: boolean;
 }
 
 export interface QuotaConfig {

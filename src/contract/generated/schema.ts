@@ -1739,6 +1739,7 @@ export const messageRows: Readonly<Record<string, MessageRow>> = {
   ProspectsGrant: ["mesos.v1.Prospects.Grant", [
     ["name", 1, "required", "string"],
     ["agent_id", 2, "required", "AgentID"],
+    ["may_spare", 3, "optional", "bool"],
   ]],
   QuotaConfig: ["mesos.v1.quota.QuotaConfig", [
     ["role", 1, "required", "string"],

@@ -12,8 +12,12 @@ import type { Demand } from "./model.ts";
 import { Ledger } from "./shares/ledger.ts";
 
 export interface Prospects {
-  /** One for each task for which others are preempted, by the name of its demand. */
-  readonly grants?: readonly { readonly name: string; readonly agentId: AgentId }[];
+  /** One for each granted task that is no restart and has no demand id, by the name of its demand. */
+  readonly grants?: readonly {
+    readonly name: string;
+    readonly agentId: AgentId;
+    readonly maySpare: boolean;
+  }[];
   /** The cluster has pools that rent machines. */
   readonly hasPools: boolean;
   /** The names of the demands for one replica, for which no pool can get a machine of its own. */
@@ -25,9 +29,12 @@ export function prospectsOf(state: ClusterState, framework: Framework): Prospect
   const demands = state.preemption.statements.get(framework.id)?.demands;
   if (demands === undefined) return undefined;
   const grants = [...state.preemption.active.values()].flatMap(
-    ({ frameworkId, name, agentId, outcome, grant }) =>
-      frameworkId === framework.id && outcome === null && grant?.hasVictims && grant.demandId === null
-        ? { name, agentId }
+    ({ frameworkId, name, agentId, outcome, grant, phase, victims }) =>
+      frameworkId === framework.id &&
+      outcome === null &&
+      grant?.demandId === null &&
+      grant.heldFor === undefined
+        ? { name, agentId, maySpare: phase === "notice" && victims.length > 0 }
         : [],
   );
   const hasPools = sizedPools(state).length > 0;

@@ -271,7 +271,8 @@ export class Turn {
     const isTaken = (each: Chosen) => takesAll || isVacated(each);
     const isPartOfGang = isGang && !offered.every(isTaken);
     const taken = [
-      ...(this.#isEntitled ? ordinary.filter(isTaken) : []),
+      // Replicas would otherwise all take the room that the first victim leaves.
+      ...(this.#isEntitled || this.#waiting.demand.replicas ? ordinary.filter(isTaken) : []),
       ...(isPartOfGang ? [] : free),
       ...offered.filter(isTaken),
     ];

@@ -310,15 +310,15 @@ function placeQueued(core: Core, spec: RunSpec, queued: readonly Instance[], bat
   return placed;
 }
 
-/** Undefined if volumes or other instances restrict the run spec, so that it needs all offers. */
+/** Undefined if volumes, other instances or grants restrict the run spec, so that it needs all offers. */
 function bestOffersFor(
   core: Core,
   spec: RunSpec,
   workload: Workload,
   count: number,
-  { shortlist }: Batch,
+  { shortlist, spreader }: Batch,
 ): readonly OfferPlan[] | undefined {
-  if (isPinned(spec) || peerRulesOf(spec).length > 0) return undefined;
+  if (isPinned(spec) || peerRulesOf(spec).length > 0 || spreader.grantsOf(spec).length > 0) return undefined;
   const needs = needsOfSpec(spec, core.homeRegion);
   const context = { wallMs: core.wallMs, matches: matchRegex };
   const sources = sourcesToAvoid(core, spec);

@@ -59,10 +59,12 @@ export class SpreadOffers {
   readonly #offered = new Map<string, Set<string>>();
   /** By the name of the demand. */
   readonly #grants: ReadonlyMap<string, readonly ProspectsGrant[]>;
+  readonly #grantedAgents: ReadonlySet<string>;
   #unread = ABSENT_AGENTS_READ_MAX;
 
   constructor(core: Core, offers: readonly Offered[], loads: Loads, grants: readonly ProspectsGrant[]) {
     this.#grants = Map.groupBy(grants, ({ name }) => name);
+    this.#grantedAgents = new Set(grants.map(({ agent_id }) => agent_id.value));
     this.#core = core;
     this.#loads = loads;
     for (const { role, place } of offers)
@@ -77,16 +79,23 @@ export class SpreadOffers {
     const sources = sourcesToAvoid(this.#core, spec);
     const failed = failedAgentOf(this.#core, spec);
     const total = count + workload.replicas.length;
-    const offered = offers.map((offer) => ({
-      isPreferred: offer.place.agentId !== failed && !this.#isFilled(offer, needs),
-      place: offer.place,
-      hasGpus: offer.hasGpus,
-      offer,
-    }));
+    const grants = total > 1 ? this.grantsOf(spec) : [];
+    const own = new Set(grants.map(({ agent_id }) => agent_id.value));
+    // A launch elsewhere withdraws the youngest grant, which may be the only one in its zone. That is worth it only if it spares
+    // victims. Nor do services take each other's grants.
+    const keepsGrants = grants.length > 1 && !grants.some(({ may_spare }) => may_spare);
+    const offered = offers.flatMap((offer) => {
+      const { place, hasGpus } = offer;
+      if (own.has(place.agentId)) return { isPreferred: true, place, hasGpus, offer };
+      if (own.size > 0 && this.#grantedAgents.has(place.agentId)) return [];
+      const isPreferred = !keepsGrants && place.agentId !== failed && !this.#isFilled(offer, needs);
+      return { isPreferred, place, hasGpus, offer };
+    });
+    const granted = this.#granted(grants, offers, keepsGrants);
     const mayWait = total > 1 || offers.every((offer) => this.#isFilled(offer, needs));
     const candidates: Candidate<Offer>[] = [
       ...offered,
-      ...(total > 1 ? this.#granted(spec) : []),
+      ...granted,
       ...(mayWait ? this.#absent(spec, total, needs) : []),
     ];
     let awaitsGrant = false;
@@ -109,13 +118,25 @@ export class SpreadOffers {
     return awaitsGrant || awaited.size > 0;
   }
 
-  #granted({ definition: { id } }: RunSpec): readonly Candidate<never>[] {
-    const grants = this.#grants.get(id.slice(0, DEMAND_NAME_CHARACTERS_MAX)) ?? [];
+  grantsOf({ definition: { id } }: RunSpec): readonly ProspectsGrant[] {
+    return this.#grants.get(id.slice(0, DEMAND_NAME_CHARACTERS_MAX)) ?? [];
+  }
+
+  /** The granted agents whose room is not offered yet. */
+  #granted(
+    grants: readonly ProspectsGrant[],
+    offers: readonly Offered[],
+    isPreferred: boolean,
+  ): readonly Candidate<never>[] {
     return [...Map.groupBy(grants, ({ agent_id }) => agent_id.value)].flatMap(([agentId, { length }]) => {
       const agent = this.#core.agents.find(agentId);
-      return agent
-        ? { place: withWindow(this.#core, agent.place), hasGpus: agent.hasGpus, grants: length }
-        : [];
+      if (agent === undefined || offers.some(({ place }) => place.agentId === agentId)) return [];
+      return {
+        place: withWindow(this.#core, agent.place),
+        hasGpus: agent.hasGpus,
+        isPreferred,
+        grants: length,
+      };
     });
   }
 
