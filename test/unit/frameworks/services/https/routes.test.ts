@@ -174,6 +174,8 @@ test("a redirected name is a host of the service, and leads to its namesake", as
 
 test("maintenance replaces no instance, and routes are rebuilt only after a change", async () => {
   const world = await running({ labels: VALID, portDefinitions: [{ port: 0 }] });
+  // The version is recorded as healthy only after a while.
+  await world.clock.advance(60_000);
   const tasks = taskIdsOf(world);
   const state = world.services.state();
   let routing = routingOf(state, NO_NAMESPACES);
@@ -182,7 +184,7 @@ test("maintenance replaces no instance, and routes are rebuilt only after a chan
     routing = routingOf(world.services.state(), { ...NO_NAMESPACES, policies: new Map() }, last);
     return routing !== last;
   };
-  await world.services.resetDelay("/web");
+  world.services.resetDelay("/web");
   await world.clock.advance(60_000);
   expect([world.services.state() === state, isRebuilt()]).toEqual([false, false]);
   await world.change(webSpecs({ ...definitionOf(world), labels: { ...VALID, TEPUI_MAINTENANCE: "yes" } }));
@@ -192,7 +194,7 @@ test("maintenance replaces no instance, and routes are rebuilt only after a chan
   expect(http?.services?.[http.routers?.web__web?.service ?? ""]).toEqual({
     loadBalancer: { passHostHeader: true },
   });
-  await world.services.kill([...state.instances.keys()]);
+  await world.runUntilSettled(world.services.kill([...state.instances.keys()]));
   await world.settle();
   expect([isRebuilt(), isRebuilt()]).toEqual([true, false]);
 });
