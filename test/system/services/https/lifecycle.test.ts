@@ -1,19 +1,29 @@
-// The HTTP ingress with the real Traefik and Pebble, on three hosts under load. Each test continues from the previous one.
+// The HTTP ingress with the real Traefik, Pebble, Django and HAProxy, on three hosts under load. Each test continues from the previous one.
 // Guards: nothing beyond test/common/services/https.test.ts.
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { assertDefined } from "../../../../src/kernel/assert.ts";
+import { storeStandIns } from "../../../images/stand-in.ts";
+import { traefikStandIn } from "../../../images/tools.ts";
 import { rotateCa } from "../../../machines/keys.ts";
 import type { Daemon, Environment, Machine } from "../../../machines/machine.ts";
 import { type SetupCluster, startSetupCluster } from "../../../machines/setup-cluster.ts";
 import { eventually } from "../../../support/cluster.ts";
 import { ensurePrograms } from "../../../support/programs.ts";
-import { Pebble, storeTraefikImage } from "./programs.ts";
+import { HTTP_PORT, startBalancer, TCP_PORT } from "./balancer.ts";
+import { Pebble } from "./programs.ts";
 import type { Visit } from "./visitors.ts";
 
 const SHORT_LIFETIME_SECONDS = 90;
-const HOSTS = ["shop.example.com", "api.example.com", "grpc.example.com"];
+const HOSTS = [
+  "shop.example.com",
+  "api.example.com",
+  "grpc.example.com",
+  "blog.example.com",
+  "www.blog.example.com",
+];
+const OVER_TCP = `curl -sS --cacert roots.pem --connect-to ::127.0.0.1:${TCP_PORT}`;
 const ISSUED = "Issued certificate serial";
 
 let cluster: SetupCluster;
@@ -63,16 +73,16 @@ async function failuresDuring(action: () => Promise<unknown>): Promise<readonly 
   await action();
   const endedAt = Date.now();
   const kinds = () => new Set(visitsSince(endedAt + 1_000).map(({ kind }) => kind));
-  await eventually("visits of all kinds", () => kinds().size === 5, undefined, visitors.log);
+  await eventually("visits of all kinds", () => kinds().size === 6, undefined, visitors.log);
   return visitsSince(startedAt).filter(({ error }) => error !== undefined);
 }
 
 beforeAll(async () => {
-  await ensurePrograms(["pebble", "openssl", "curl", "prometheus"]);
+  await ensurePrograms(["pebble", "openssl", "curl", "prometheus", "haproxy", "gunicorn", "django-admin"]);
   cluster = await startSetupCluster({
     ports: "[80-80,443-443,31000-32000]",
     async prepare(site, production) {
-      await storeTraefikImage(site);
+      await storeStandIns(join(site.directory, "registry"), [await traefikStandIn()]);
       // The servers have an HTTPS_PROXY.
       await site.workstation.run(
         `sed -i '/^\\[Service\\]/a Environment=NO_PROXY=${site.workstation.address}' ${production}/*/tepui-services.service`,
@@ -94,7 +104,8 @@ beforeAll(async () => {
 afterAll(() => cluster?.destroy());
 
 test("two commands put a site on HTTPS, with one certificate for all proxies", async () => {
-  await run(`timeout 120 tepui ingress --http --acme ops@example.com ${pebble.flags}`);
+  const balancer = `--proxy-protocol ${cluster.workstation.address} --trusted-proxies ${cluster.workstation.address}/32`;
+  await run(`timeout 120 tepui ingress --http --acme ops@example.com ${pebble.flags} ${balancer}`);
   await run("tepui service run --name web --image nginx -p 80 -n 3 --host Shop.Example.com.", kim);
   const serials = await Promise.all(cluster.servers.map((each) => serialAt(each, "shop.example.com")));
   expect(new Set(serials).size).toBe(1);
@@ -103,6 +114,64 @@ test("two commands put a site on HTTPS, with one certificate for all proxies", a
   expect(await run(`${curl} http://shop.example.com`)).toMatch(/Location: https:.*Welcome to nginx/s);
   expect(await run("tepui upgrade check --json || true")).toContain('"ingress"');
   await pebble.start(90 * 86_400);
+});
+
+test("Django behind a balancer is served when it is scaled from 1 to 2, and sees its visitors", async () => {
+  const app = {
+    id: "/blog",
+    mem: 256,
+    cpus: 0.1,
+    cmd: `exec gunicorn --pythonpath ${import.meta.dirname} --threads 4 --bind $BIND:$PORT0 django_site`,
+    env: { BIND: "127.0.0.1", PYTHONDONTWRITEBYTECODE: "1" },
+    portDefinitions: [{ port: 0 }],
+    healthChecks: [{ protocol: "MESOS_HTTP", path: "/", intervalSeconds: 1, delaySeconds: 0 }],
+    labels: {
+      TEPUI_REDIRECT_FROM: "www.blog.example.com",
+      "traefik.http.routers.blog.rule": "Host(`blog.example.com`)",
+      "traefik.http.routers.blog.middlewares": "office",
+      "traefik.http.middlewares.office.ipallowlist.sourcerange": "127.0.0.1",
+    },
+  };
+  await cluster.workstation.write(join(cluster.workstation.home, "blog.json"), JSON.stringify(app));
+  await startBalancer(cluster.workstation, cluster.servers);
+  await expect(run("tepui service apply blog.json", operator)).rejects.toThrow(
+    /not served: .*no usable instance/,
+  );
+  expect(await run("tepui why blog || true", operator)).toContain("its connections are refused");
+  await run("tepui service update blog -e BIND=0.0.0.0 && tepui service scale blog 2", operator);
+  // Traefik's first health check comes after one interval.
+  await sleep(2_000);
+  expect(await run(`${OVER_TCP} -H 'X-Forwarded-For: 192.0.2.1' https://blog.example.com`)).toBe("127.0.0.1");
+  const overHttp = `curl -sS --connect-to ::127.0.0.1:${HTTP_PORT} http://blog.example.com`;
+  expect(await run(overHttp)).toBe(`127.0.0.1, ${cluster.workstation.address}`);
+  const direct = `curl -sSk --connect-to ::${survivor.address}: -H 'X-Forwarded-For: 127.0.0.1' https://blog.example.com`;
+  expect(await survivor.run(`env -u HTTPS_PROXY ${direct}`)).toBe("Forbidden");
+  expect(await run(`${OVER_TCP} -i 'https://www.blog.example.com/a?b'`)).toMatch(
+    /301.*location: https:\/\/blog.example.com\/a\?b/is,
+  );
+});
+
+test("a label shows the maintenance page, and each team gets its own access log", async () => {
+  const collector =
+    'require("net").createServer((socket) => socket.pipe(process.stdout, { end: false })).listen(5140)';
+  const syslog = cluster.workstation.start("syslog", [process.execPath, "-e", collector]);
+  await eventually("forwarding", () =>
+    run(`tepui log-forwarding syslog+tcp://${cluster.workstation.address}:5140`),
+  );
+  const visit = (host: string) =>
+    run(`${OVER_TCP} -i -u kim:hidden 'https://${host}.example.com/?token=hidden'`);
+  await run("tepui service update web --label 'TEPUI_MAINTENANCE=Back at <ten>'", kim);
+  expect(await visit("shop")).toMatch(/503.*retry-after.*Back at &#60;ten/is);
+  await run("tepui service update web --label-rm TEPUI_MAINTENANCE", kim);
+  expect([await visit("blog"), await visit("shop")].join()).toMatch(/ 200.* 200.*nginx/s);
+  const forwarded = /shop\.web .*"client":"127.0.0.1".*"status":200/;
+  await eventually("the forwarded line", () => forwarded.test(syslog.log()), undefined, syslog.log);
+  const own = await run("tepui logs web --access", kim);
+  expect(own).toMatch(/127.0.0.1 GET shop.example.com\/ 503 .*\n.* 127.0.0.1 GET shop.example.com\/ 200 /);
+  expect(own).not.toContain("blog");
+  expect(await run("tepui service logs blog --access", operator)).toContain("GET blog.example.com/ 403");
+  expect(syslog.log() + (await run("tepui service logs http-ingress 2>&1"))).not.toContain("hidden");
+  await run("tepui log-forwarding --remove");
 });
 
 test("a file adds WebSocket and gRPC routes", async () => {

@@ -12,6 +12,7 @@ import { connect as connectTls, type TLSSocket } from "node:tls";
 import { Client, credentials } from "@grpc/grpc-js";
 import { WebSocket } from "ws";
 import { asFreshSocket } from "../../../../src/http/connections/fresh-socket.ts";
+import { TCP_PORT } from "./balancer.ts";
 import { ECHO } from "./echo-service.ts";
 
 export interface Visit {
@@ -37,8 +38,12 @@ async function open(servername: string): Promise<TLSSocket> {
   }
 }
 
-async function fetchPage(host: string, body?: string): Promise<void> {
-  const socket = await open(host);
+function openAtBalancer(servername: string): TLSSocket {
+  return asFreshSocket(connectTls({ host: "127.0.0.1", port: TCP_PORT, servername, ca }));
+}
+
+async function fetchPage(host: string, body?: string, opened?: TLSSocket): Promise<void> {
+  const socket = opened ?? (await open(host));
   const sent = request({ host, method: body === undefined ? "GET" : "POST", createConnection: () => socket });
   const [response] = (await once(sent.end(body), "response")) as [IncomingMessage];
   await text(response);
@@ -76,6 +81,7 @@ const VISITORS = {
   page: () => fetchPage("shop.example.com"),
   get: () => fetchPage("api.example.com"),
   post: () => fetchPage("api.example.com", randomUUID()),
+  django: () => fetchPage("blog.example.com", undefined, openAtBalancer("blog.example.com")),
   websocket: chatOverWebSocket,
   grpc: chatOverGrpc,
 };

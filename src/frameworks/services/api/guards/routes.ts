@@ -6,7 +6,7 @@ import type { PathId } from "../../../shared/definitions/types.ts";
 import { isSameConfig } from "../../core/run-spec.ts";
 import { changedKeys } from "../../definitions/edits/overlay-map.ts";
 import { isForOtherProvider, routeErrors } from "../../discovery/route-errors.ts";
-import { isRouteLabel } from "../../discovery/site-labels.ts";
+import { isRouteLabel, MAINTENANCE_LABEL, REDIRECT_LABEL } from "../../discovery/site-labels.ts";
 import { routesOfApp } from "../../discovery/traefik-app.ts";
 import { ingressSettingsOf, isOwnTraefik } from "../../ingress/http/proxy-spec.ts";
 import type { RunningProxy } from "../../ingress/http/proxy-tracker.ts";
@@ -51,6 +51,20 @@ function checkHttpRoutes(
       .map(({ label, message }) => ({ path: "/labels", errors: [`${prefix}${label} ${message}`] }));
   });
   return details.length === 0 ? next : err(createRejection(422, "Object is not valid", details));
+}
+
+export const SITE_LABELS_REFUSAL = createRejection(
+  409,
+  `${REDIRECT_LABEL} and ${MAINTENANCE_LABEL} need the upgrade to be finalized; run tepui upgrade finalize`,
+);
+
+/** Until the finalization, a services process that ignores these labels can become the leader. */
+export function addsSiteLabels(desired: DesiredState, next: DesiredState): boolean {
+  const has = ({ specs }: DesiredState, id: PathId, label: string) =>
+    specs.get(id)?.definition.labels?.[label] !== undefined;
+  return [...changedKeys(desired.specs, next.specs)].some((id) =>
+    [REDIRECT_LABEL, MAINTENANCE_LABEL].some((label) => has(next, id, label) && !has(desired, id, label)),
+  );
 }
 
 function hasRouteLabels({ definition }: RunSpec): boolean {
