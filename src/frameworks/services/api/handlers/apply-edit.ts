@@ -23,7 +23,7 @@ import { withWarning } from "../guards/ignored-input.ts";
 import { checkMembers } from "../guards/members.ts";
 import { checkNamespaceRules, launchedBy } from "../guards/namespaces.ts";
 import { changeIfReplaceable } from "../guards/replacements.ts";
-import { checkRoutes } from "../guards/routes.ts";
+import { addsSiteLabels, checkRoutes, SITE_LABELS_REFUSAL } from "../guards/routes.ts";
 import { checkStorageNames } from "../guards/storage-names.ts";
 import { checkVolumesUnchanged } from "../guards/volumes.ts";
 import { checkWriters } from "../guards/writers.ts";
@@ -43,6 +43,7 @@ export async function applyEdit(
   edit: Result<Edit, Rejection>,
   options: ChangeOptions,
   respond: (applied: AppliedEdit) => Reply,
+  isFinalized = false,
 ): Promise<Reply> {
   const { services, settings, rights } = context;
   if (!edit.ok) return errorReply(edit.error);
@@ -60,6 +61,7 @@ export async function applyEdit(
       isNew = !desired.specs.has(id) && !desired.groups.has(id);
       const unchecked = edited(desired, version);
       const next = checkChange(desired, unchecked, state, settings, context.otherWorkloads);
+      if (next.ok && !isFinalized && addsSiteLabels(desired, next.value)) return err(SITE_LABELS_REFUSAL);
       if (next.ok) requested = next.value;
       // These checks precede the authorization, and their errors describe a namespace's policy and limits.
       else if (unchecked.ok) return err(firstDenial(context, ids) ?? next.error);
@@ -67,6 +69,13 @@ export async function applyEdit(
     },
     options,
   );
+  // The core cannot wait for the masters, so the change is repeated once they have confirmed the finalization.
+  if (
+    !changed.ok &&
+    changed.error === SITE_LABELS_REFUSAL &&
+    (await services.releases?.isSupported()) !== false
+  )
+    return await applyEdit(context, edit, options, respond, true);
   if (!changed.ok) return changeErrorReply(changed.error);
   return withWarning(
     respond({ ...changed.value, id, isNew, requested: requested ?? changed.value.desired }),
@@ -116,6 +125,8 @@ export async function checkEdit(
   const edited = edit.change(desired, currentTimestamp(context));
   const next = checkChange(desired, edited, state, settings, otherWorkloads);
   if (!next.ok) return next.error;
+  if (addsSiteLabels(desired, next.value) && (await services.releases?.isSupported()) === false)
+    return SITE_LABELS_REFUSAL;
   const needed = addedClaims(desired, next.value);
   return (
     (await checkLaunches(context, launchedBy(desired, next.value, restart))) ??

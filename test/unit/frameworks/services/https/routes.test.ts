@@ -4,7 +4,10 @@ import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { httpOptions } from "../../../../../src/cli/commands/daemons/http-ingress/flags.ts";
 import { hostOptions, withHostLabels } from "../../../../../src/cli/flags/host-flags.ts";
+import type { ApiContext } from "../../../../../src/frameworks/services/api/context.ts";
 import { checkRoutes } from "../../../../../src/frameworks/services/api/guards/routes.ts";
+import { applyEdit } from "../../../../../src/frameworks/services/api/handlers/apply-edit.ts";
+import { defaultSettings, type Edit } from "../../../../../src/frameworks/services/definitions/index.ts";
 import type { AppDefinition } from "../../../../../src/frameworks/services/definitions/types.ts";
 import { OWN_TRAEFIK_OPTIONS } from "../../../../../src/frameworks/services/discovery/route-errors.ts";
 import { traefikConfiguration } from "../../../../../src/frameworks/services/discovery/traefik.ts";
@@ -207,4 +210,18 @@ test("the addresses of a balancer are checked, because Traefik would not start",
   expect(parse(" 10.0.0.0/24, 2001:db8::/32 10.1.1.1\r\n")).toBe("10.0.0.0/24,2001:db8::/32,10.1.1.1");
   for (const text of ["lb.example.com", "10.0.0.0/33", "10.0.0.0/", "0.0.0.0/0"])
     expect(() => parse(text), text).toThrow(text);
+});
+
+test.each([
+  [false, 409],
+  [true, 200],
+])("maintenance needs a finalized upgrade: %s", async (isFinalized, status) => {
+  const world = await running({ labels: VALID, portDefinitions: [{ port: 0 }] });
+  const releases = { isSupported: async () => isFinalized };
+  const services = Object.create(world.services, { releases: { value: releases } });
+  const context = { services, settings: defaultSettings } as ApiContext;
+  const spec = app({ ...definitionOf(world), labels: { ...VALID, TEPUI_MAINTENANCE: "true" } });
+  const edit: Edit = { ids: ["/web"], change: () => ok(desired(spec)), ignoredFields: [] };
+  const reply = applyEdit(context, ok(edit), {}, () => ({ status: 200 }));
+  expect(await world.runUntilSettled(reply)).toMatchObject({ status });
 });
