@@ -1,40 +1,8 @@
-// The outside programs of the HTTPS test: an image with the real Traefik, and the ACME server Pebble with its DNS server.
-import { execFile } from "node:child_process";
-import { stat } from "node:fs/promises";
+// The ACME server of the HTTPS test, Pebble, with its DNS server.
 import { join } from "node:path";
-import { promisify } from "node:util";
-import { writeImageArchive } from "../../../../src/host/containers/busybox-image.ts";
 import { createCa, issueCertificate } from "../../../../src/http/ca.ts";
 import type { Daemon, Machine } from "../../../machines/machine.ts";
-import type { Site } from "../../../machines/site.ts";
 import { eventually } from "../../../support/cluster.ts";
-import { ensureTraefik } from "../../../support/programs.ts";
-import { storeImage } from "../../../support/registry.ts";
-
-const run = promisify(execFile);
-
-/** The test registry stores one layer for each image. conda-forge's Traefik needs the dynamic loader. */
-const BUILD_LAYER = `set -e; mkdir -p "$1"/bin "$1"/etc; cd "$1"
-  cp "$2" "$(command -v busybox)" bin
-  for name in sh wget sleep; do ln -s busybox bin/$name; done
-  echo root:x:0:0::/:/bin/sh > etc/passwd
-  cp --parents --dereference $(ldd /bin/sh bin/busybox | grep -o '/[^ ]* (0x' | cut -d' ' -f1 | sort -u) .
-  tar --create --mode=755 .; rm -r "$1"`;
-
-/** Like the official image, it has a shell, wget and Traefik on the PATH. */
-export async function storeTraefikImage({ directory }: Site): Promise<void> {
-  const program = await ensureTraefik();
-  await storeImage(join(directory, "registry"), {
-    name: "library/traefik",
-    tag: "v3.7",
-    inputs: [program, (await stat(program)).mtimeMs, BUILD_LAYER],
-    async build(archive) {
-      const args = ["-c", BUILD_LAYER, "sh", join(directory, "traefik-layer"), program];
-      const layer = await run("sh", args, { encoding: "buffer", maxBuffer: Infinity });
-      await writeImageArchive(archive, [layer.stdout], {});
-    },
-  });
-}
 
 /** It runs on a machine of the site, which has no route out. Each start creates a root, which is added to `roots.pem`. */
 export class Pebble {
