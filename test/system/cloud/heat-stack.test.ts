@@ -130,9 +130,10 @@ test("a new flavor restarts the master with its disk", async () => {
 });
 
 test("flavors without a disk boot from volumes that are deleted with the servers", async () => {
+  // Heat reads only the first page of the flavors, which are sorted by ID.
   await cloud.run(`if openstack stack show production; then openstack stack delete production --yes --wait; fi
     rm -rf production; tepui setup production --masters 10.0.0.1 --no-encrypt-network
-    openstack flavor create diskless --vcpus 1 --ram 512 --disk 0`);
+    openstack flavor create diskless --id 0 --vcpus 1 --ram 512 --disk 0`);
   await create("master_flavor=diskless agent_flavor=diskless root_volume_size=10 web_cidr=0.0.0.0/0");
   await expectAgents("agent-0");
   for (const name of ["m1", "agent-0"])

@@ -180,6 +180,8 @@ def nova():
             self.flags(api_paste_config=f"{sys.prefix}/etc/nova/api-paste.ini", group="wsgi")
             # Every list of more than two servers has several pages.
             self.flags(max_limit=2, group="api")
+            # The default outside Nova's tests. The list with a down cell does not match Nova's own schema.
+            self.flags(response_validation="warn", group="api")
             self.stub_out("nova.compute.api.API._check_requested_secgroups", lambda *_: [])
             # The policy exempts the admin, whom the tests use.
             self.policy.set_rules({"os_compute_api:servers:create:zero_disk_flavor": "!"}, overwrite=False)
