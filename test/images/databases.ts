@@ -88,12 +88,3 @@ export async function haproxyStandIn(): Promise<StandIn> {
     build: "mkdir -p usr/local/etc/haproxy; install -d -o 99 -g 99 var/lib/haproxy",
   };
 }
-
-export async function nginxStandIn(): Promise<StandIn> {
-  await ensurePrograms(["nginx", "curl"]);
-  return {
-    image: "nginx:1.30",
-    programs: { "docker-entrypoint.sh": '#!/bin/sh\nexec "$@"' },
-    build: "mkdir -p etc/nginx var/lib/nginx var/log/nginx run; echo invalid > etc/nginx/nginx.conf",
-  };
-}
