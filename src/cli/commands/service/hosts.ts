@@ -55,7 +55,7 @@ export async function awaitBackends(client: ServicesClient, ids: readonly string
     const list = await fetchSites(client, ids);
     const sites = list.sites.map((site) => ({
       ...site,
-      problems: site.problems.filter((each) => "isUnreachable" in each),
+      problems: site.problems.filter((each) => each.isUnreachable),
     }));
     return { ...list, sites };
   });

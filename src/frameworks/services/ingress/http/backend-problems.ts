@@ -14,7 +14,7 @@ export function backendProblems(
     )
     .sort((a, b) => a.host.localeCompare(b.host));
   const byService = Map.groupBy(reports, ({ service }) => service);
-  return ({ services = [], hosts, hasHealthCheck }, status) => {
+  return ({ services, hosts, hasHealthCheck }, status) => {
     const own = services.flatMap((name) => byService.get(name) ?? []);
     const lasting = own.find(
       ({ forMs }) => forMs >= (hasHealthCheck ? BACKEND_GRACE_MS : BACKEND_START_GRACE_MS),

@@ -22,8 +22,8 @@ export interface Site {
   /** The hosts of each router, by its name in Traefik. */
   readonly routers: ReadonlyMap<string, readonly string[]>;
   /** The names of its services in Traefik. */
-  readonly services?: readonly string[];
-  readonly hasHealthCheck?: boolean;
+  readonly services: readonly string[];
+  readonly hasHealthCheck: boolean;
   readonly errors: readonly string[];
   /** The secret with its own certificate. */
   readonly secret: string | undefined;
