@@ -11,7 +11,7 @@ import { printNotice } from "../../output/terminal.ts";
 import { fetchDiagnoses } from "../explain/diagnosis.ts";
 import type { FollowFlags } from "./follow-deployment.ts";
 import { healthNotices } from "./health-notices.ts";
-import { awaitSites, fetchSites, hasNewRoutes } from "./hosts.ts";
+import { awaitBackends, awaitSites, fetchSites, hasNewRoutes } from "./hosts.ts";
 
 export interface VerifyFlags extends FollowFlags, HostFlags {
   readonly dryRun?: boolean;
@@ -48,6 +48,7 @@ export async function verifyServices(
     ({ id, labels }) => flags.host || hasNewRoutes(current.desired.specs.get(id)?.definition.labels, labels),
   );
   if (isNew || (await hasUnservedSite(client, ids))) await awaitSites(client, ids, flags);
+  else if (changed.length > 0) await awaitBackends(client, ids);
 }
 
 async function requireHealthy(
