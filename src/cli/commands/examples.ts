@@ -243,6 +243,9 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   "pool token": [["Create a token for tepui pool run", "tepui pool token batch"]],
   "pool run": [["Rent the machines from OpenStack", "tepui pool run batch --program ./openstack"]],
   "pool delete": [["Delete an empty pool", "tepui pool delete batch"]],
+  "pool delete-machine": [
+    ["Delete a machine that has lost its agent", "tepui pool delete-machine batch batch-7"],
+  ],
   "weights list": [["List the role weights", "tepui weights list"]],
   "weights show": [["Show a role's weight", "tepui weights show eng"]],
   "weights set": [

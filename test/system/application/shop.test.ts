@@ -137,7 +137,7 @@ test("a release finishes although the CLI and the leaders are killed", async () 
   );
   await cluster.start(master, "master");
   await cluster.start(services, "services");
-  expect(await run(block("app show"))).toMatch(/no changes.*^2 \(current\) +finished +\S+ +kim/ms);
+  expect(await run(block("app show"))).toMatch(/no changes.*^2 \(current\) +finished +\S+ +shop:kim/ms);
   expect(await versions()).toEqual(["1.8.0", "1.8.0"]);
 });
 

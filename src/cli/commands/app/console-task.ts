@@ -67,7 +67,10 @@ function containerOf(app: PinnedApp, task: TaskRequest): Partial<ContainerInfo> 
   const digest = app.imageDigests?.[app.container?.docker?.image ?? ""];
   const { docker, volumes = [], ...pinned } = withImagePin({ container: info }, { digest }).container;
   const own = task.container ?? {};
-  const parameters = [...(docker?.parameters ?? []), ...(own.docker?.parameters ?? [])];
+  // As with `tepui run`, the command replaces the entrypoint.
+  const parameters = [docker, own.docker]
+    .flatMap((each) => each?.parameters ?? [])
+    .filter(({ key }) => key.trim() !== "entrypoint");
   const image = docker?.image ?? pinned.mesos?.image?.docker?.name;
   return {
     ...own,
