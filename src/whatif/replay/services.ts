@@ -1,5 +1,6 @@
 // Sends the recorded deployments to the real services core. The nth task of a version behaves like the nth recorded one.
 import type { RunningServices } from "../../frameworks/services/core/ports.ts";
+import { releaseSpecOf, serviceOfRelease } from "../../frameworks/services/core/releases/release-spec.ts";
 import { configVersionOf, isSameConfig, versionOf } from "../../frameworks/services/core/run-spec.ts";
 import type { StateEntry } from "../../frameworks/services/core/state/entries.ts";
 import type { DesiredState, RunSpec } from "../../frameworks/services/model.ts";
@@ -16,6 +17,8 @@ import { ReplayedBuiltIn } from "./built-in.ts";
 import type { Replay } from "./context.ts";
 
 const HEALTHY: QuickBehavior = { runMs: FOREVER, health: [{ afterMs: 0, isHealthy: true }] };
+/** A release step that the log does not have. */
+const SUCCEEDS: QuickBehavior = { runMs: 0 };
 
 export class ReplayedServices {
   readonly process: ReplayedBuiltIn<StateEntry, RunningServices>;
@@ -68,10 +71,12 @@ export class ReplayedServices {
     const { recording, unknowns } = this.#replay;
     if (isAdopted) return behaviorLike(lifeOf(recording, task.id), recording.from, task);
     const path = pathInId("services", task.id) ?? task.id;
-    const spec = this.#isApplied(path) ? undefined : this.#desired.get(path);
+    const service = serviceOfRelease(path) ?? path;
+    const desired = this.#isApplied(service) ? undefined : this.#desired.get(service);
+    const spec = service === path ? desired : desired && releaseSpecOf(desired);
     const known = spec && this.#versions.get(versionKey(spec, task.id.split(".").at(-2) ?? ""));
     if (known === undefined) unknowns.add("health", path);
-    return known?.next.pop() ?? known?.usual ?? HEALTHY;
+    return known?.next.pop() ?? known?.usual ?? (service === path ? HEALTHY : SUCCEEDS);
   }
 
   #setDesired(id: string, spec: RunSpec | undefined): void {

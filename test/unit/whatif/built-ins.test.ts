@@ -221,6 +221,24 @@ describe("without a change", () => {
     expectReproduced(report);
   });
 
+  test("a release step takes as long as it did, and that of a copy succeeds", async () => {
+    const lab = newLab([8]);
+    const log = lab.record();
+    lab.behaviors.set("/a/web/RELEASE", () => ({ runMs: 30_000 }));
+    const web = { role: "a", cpus: 1, labels: { TEPUI_RELEASE_COMMAND: "migrate" } };
+    for (const cmd of ["v1", "v2"]) {
+      lab.putService("/a/web", { ...web, cmd });
+      await lab.run(100);
+    }
+    await endAfter(lab, 100);
+    const definition = { "x-variables": { cmd: null }, id: "/a/web", ...web, cmd: `\${var.cmd}` };
+    const copy = await readApplication([definition], { name: "a/pr-7", set: { cmd: "v3" } });
+    const report = await ask(log, { files: appliedFiles("my.yaml", copy) });
+    expect(rowOf(report.baseline, "/a/web")?.started).toBe(2);
+    expectReproduced(report);
+    expect(rowOf(report.other, "/a/pr-7/web")?.started).toBe(1);
+  });
+
   test("a crashed instance keeps its restart hold", async () => {
     const lab = newLab([2]);
     const log = lab.record();
