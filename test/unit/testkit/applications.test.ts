@@ -38,8 +38,8 @@ test("the deployment guide's file is released, copied and rolled back, and a dra
   const secrets = { "shop/db-password": "sesame", "shop/secret-key": "key" };
   const tasks = (task: StartingTask) => {
     started.push(task);
-    if (task.service?.endsWith("/RELEASE"))
-      return { runsFor: "1s", exitCode: task.image?.includes(":bad") ? 1 : 0 };
+    const step = { runsFor: "1s", exitCode: task.image?.includes(":bad") ? 1 : 0 };
+    return task.service?.endsWith("/RELEASE") ? step : undefined;
   };
   await run({ namespaces: { shop: {} }, secrets, tasks }, async (cluster) => {
     const apply = (tag: string) => cluster.apply(file, { namespace: "shop", set: { tag } });

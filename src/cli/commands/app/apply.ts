@@ -96,7 +96,7 @@ async function release(
   return { ...planned, deployed: { deployments, canaries }, release };
 }
 
-/** Only the server knows that a part takes a newer value of a secret, or that `--prune` deletes a job. */
+/** Only the server knows that a part takes a newer value of a secret, and which parts `--prune` spares. */
 function withChangesOf({ changes }: ReleaseResponse, { services, jobs }: Plans): Plans {
   const merged = (part: string, local: readonly SpecChange[]) => {
     const byId = new Map(local.map((change) => [change.id, change]));
