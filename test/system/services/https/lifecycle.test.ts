@@ -327,17 +327,6 @@ test("an admin replaces the ACME account's key, and a team a leaked certificate"
   expect(await pebble.statusOf(leaked.trim().replace("serial=", ""))).toMatchObject({ Status: "Revoked" });
 });
 
-test("an admin replaces the ACME account's key, and a team a leaked certificate", async () => {
-  const serials = () => Promise.all(cluster.servers.map((each) => serialAt(each, "shop.example.com")));
-  const [leaked = ""] = await serials();
-  expect(await run("tepui ingress --http --new-acme-key")).toContain("the ACME account has a new key");
-  expect(await run("tepui service renew web shop.example.com --revoke", kim)).toContain(
-    "the old one is revoked",
-  );
-  expect(await serials()).not.toContain(leaked);
-  expect(await pebble.statusOf(leaked.trim().replace("serial=", ""))).toMatchObject({ Status: "Revoked" });
-});
-
 test("a drain loses no request, and a power loss costs requests for three seconds at most", async () => {
   const leader = await servicesLeader();
   const [drained, victim] = cluster.servers
