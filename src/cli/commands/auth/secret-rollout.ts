@@ -1,18 +1,14 @@
 // `tepui secret rollout` and `secret set --restart`: starts the rollout of a secret, and follows it.
 
-import { setTimeout as sleep } from "node:timers/promises";
-import type { ApplicationView, ReleaseView } from "../../../contract/calls/releases.ts";
 import { nameOf, namesOf } from "../../../contract/calls/secret-texts.ts";
 import type { SecretRollout } from "../../../contract/calls/secrets.ts";
 import { canaryLines } from "../../../frameworks/services/canary-status.ts";
 import { conflictQuery } from "../../../host/definitions/service-plan.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
-import type { ServicesClient } from "../../client/services.ts";
 import { createServicesClient } from "../../client/services.ts";
 import { print, printJson } from "../../output/terminal.ts";
+import { followRelease } from "../app/follow.ts";
 import { type FollowFlags, followDeployment } from "../service/follow-deployment.ts";
-
-const POLL_MS = 300;
 
 export async function rollOut(name: string, flags: FollowFlags): Promise<void> {
   const client = await createServicesClient(flags);
@@ -37,27 +33,6 @@ export async function rollOut(name: string, flags: FollowFlags): Promise<void> {
       ...canaries.flatMap(canaryLines),
     ]);
   if (errors.length > 0) throw new Error(errors.join("\n"));
-}
-
-async function followRelease(client: ServicesClient, sent: ReleaseView, flags: FollowFlags) {
-  const { application, number, deployment } = sent;
-  const failure = (reason: string) =>
-    new Error(`release ${number} of ${application} has not finished: ${reason}`);
-  const canaries =
-    deployment === undefined
-      ? []
-      : await followDeployment(client, deployment, flags).catch((error: unknown) =>
-          Promise.reject(failure(errorMessage(error))),
-        );
-  while (flags.detach !== true && canaries.length === 0) {
-    const [{ status, reason } = sent] = (
-      await client.get<ApplicationView>(`/v2/applications${application}?release=${number}`)
-    ).releases;
-    if (status === "finished") break;
-    if (status !== "running") throw failure(reason ?? status);
-    await sleep(POLL_MS);
-  }
-  return { canaries };
 }
 
 function resultLines(
