@@ -5,7 +5,7 @@ import { expect } from "vitest";
 import { clusterTests } from "../../cluster/tests.ts";
 import { until } from "../../cluster/until.ts";
 import type { User } from "../../cluster/user.ts";
-import { appOf, runningVersions, taskIdsOf } from "../versions/observe.ts";
+import { appOf, commandOf, runningVersions, taskIdsOf } from "../versions/observe.ts";
 import { jobOf, jobVersion, outcomeOf, releasesOf, requestOf, send, storedKeys } from "./client.ts";
 
 let kim: User;
@@ -111,7 +111,7 @@ test("a rollback says what it changes, keeps the counts, and does not return to 
 });
 
 test("a rollback ends a release that hangs", async () => {
-  const started = await start(fileOf("a", "v6", { cmd: "sleep 9000" }));
+  const started = await start(fileOf("a", "v6", { cmd: commandOf("broken") }));
   await until(async () => expect(await runningVersions(kim, "a/worker")).toEqual(["v6"]));
   expect((await rollBack("a")).release).toMatchObject({ number: started.release?.number });
   expect(await outcomeOf(kim, started)).toMatchObject({

@@ -7,7 +7,7 @@ import { chance, pick } from "../../../../src/kernel/random.ts";
 import { until } from "../../cluster/until.ts";
 import type { User } from "../../cluster/user.ts";
 import { jobOf, jobVersion, outcomeOf, releasesOf, requestOf, send } from "../applications/client.ts";
-import { appOf, runningVersions } from "./observe.ts";
+import { appOf, commandOf, runningVersions } from "./observe.ts";
 
 const APPLICATION = "/shop/site";
 const PATH = `/v2/applications${APPLICATION}`;
@@ -19,8 +19,8 @@ const BEHAVIORS = {
   migrates: { labels: { TEPUI_RELEASE_COMMAND: `sleep ${MIGRATION_SECONDS}` } },
   "fails to migrate": { labels: { TEPUI_RELEASE_COMMAND: "sleep 2; exit 1" } },
   crashes: { cmd: "exit 1" },
-  "times out": { cmd: "sleep 9000", labels: { TEPUI_ROLLBACK_AFTER_SECONDS: "30" } },
-  hangs: { cmd: "sleep 9000" },
+  "times out": { cmd: commandOf("broken"), labels: { TEPUI_ROLLBACK_AFTER_SECONDS: "30" } },
+  hangs: { cmd: commandOf("broken") },
 };
 const KINDS = [
   ...(Object.keys(BEHAVIORS) as (keyof typeof BEHAVIORS)[]),

@@ -23,7 +23,7 @@ const REDACTED: Readonly<Record<keyof StoredTypes, string>> = {
     encryptionProblem location sealed sealedBefore command data publicKey unadopted action detail cluster.digest digests.digest
     image.config image.labels images.config images.labels condition.reason conditions.reason deleted
     secret.key secret.value secret.before secret.after config.monitors config.user`,
-  marathon: `${DEFINITIONS} message lastFailureCause detail status held.*.reason lastDeployment.reason release.reason credential.principal credential.secret
+  marathon: `${DEFINITIONS} message lastFailureCause detail status held.*.reason lastDeployment.reason marathon.reason credential.principal credential.secret
     options.* mountFlags nodeStageSecret.* nodePublishSecret.* volumeContext.* ipAddress.groups`,
   jobs: `${DEFINITIONS} message description detail`,
   docker: `labels.* Labels.* Env Cmd Entrypoint Command Args Test Shell data digest key error output warnings rollback

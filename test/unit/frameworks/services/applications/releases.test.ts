@@ -139,6 +139,7 @@ test("a job with the image of a service runs that service's digest", async () =>
   };
   await release("v1", {}, { container: { type: "DOCKER", docker: { image: "shop" }, volumes: [] } });
   const other = new JobsWorld();
+  assert(other.jobs !== undefined, "the jobs have started");
   const port = releasedJobs(other.jobs);
   const parsed = port.parse({ id: "report", run: { docker: { image: "shop" } } }, NO_NAMESPACES);
   assert(parsed.ok, "the job is valid");
