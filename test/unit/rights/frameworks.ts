@@ -190,7 +190,7 @@ export async function startServices(): Promise<Server> {
     const services = new FakeServices(SERVICES);
     services.cancelDeployment = async () =>
       ok({ deploymentId: "rollback", version: VERSION, desired: SERVICES.desired });
-    const jobs = () => releasedJobs(world.jobs);
+    const jobs = () => world.jobs && releasedJobs(world.jobs);
     Object.assign(services, {
       releases: { jobs, isSupported: async () => true, secretVersion: () => undefined },
     });
