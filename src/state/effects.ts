@@ -32,7 +32,6 @@ import type {
 } from "./model.ts";
 import type { CephConfig } from "./named-volumes/types.ts";
 import type { NetworkRanges } from "./network/model.ts";
-import type { Prospects } from "./scheduling/prospects.ts";
 import type { RecentChange } from "./stores.ts";
 
 export type Effect =
@@ -117,6 +116,20 @@ export interface OfferView {
   readonly load?: Load & { readonly clusterTasks: number };
   /** Only the first offer of an event has the lists. */
   readonly prospects?: Prospects;
+}
+
+/** Where a framework's replicas will get room that is in no offer yet. */
+export interface Prospects {
+  /** One for each granted task that is no restart and has no demand id, by the name of its demand. */
+  readonly grants?: readonly {
+    readonly name: string;
+    readonly agentId: AgentId;
+    readonly maySpare: boolean;
+  }[];
+  /** The cluster has pools that rent machines. */
+  readonly hasPools: boolean;
+  /** The names of the demands for one replica, for which no pool can get a machine of its own. */
+  readonly withoutMachine?: readonly string[];
 }
 
 export interface InverseOfferView {

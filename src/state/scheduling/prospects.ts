@@ -1,8 +1,8 @@
 // Tells a framework where its replicas will get room that is in no offer yet, so that it does not put them all on the first agent.
 
 import { ConstraintCache } from "../../allocator/index.ts";
-import type { AgentId } from "../../kernel/ids.ts";
 import { WORK_PER_CYCLE_MAX } from "../../placement/constraints/limits.ts";
+import type { Prospects } from "../effects.ts";
 import type { ClusterState, Framework } from "../model.ts";
 import { suppliesOf } from "../pools/sizing/bins.ts";
 import { Claim } from "../pools/sizing/claim.ts";
@@ -10,19 +10,6 @@ import { sizedPools } from "../pools/sizing/machines.ts";
 import { DemandFit } from "./demand/fit.ts";
 import type { Demand } from "./model.ts";
 import { Ledger } from "./shares/ledger.ts";
-
-export interface Prospects {
-  /** One for each granted task that is no restart and has no demand id, by the name of its demand. */
-  readonly grants?: readonly {
-    readonly name: string;
-    readonly agentId: AgentId;
-    readonly maySpare: boolean;
-  }[];
-  /** The cluster has pools that rent machines. */
-  readonly hasPools: boolean;
-  /** The names of the demands for one replica, for which no pool can get a machine of its own. */
-  readonly withoutMachine?: readonly string[];
-}
 
 /** Undefined if there is nothing to tell. */
 export function prospectsOf(state: ClusterState, framework: Framework): Prospects | undefined {
