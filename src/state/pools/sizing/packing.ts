@@ -27,7 +27,7 @@ import { Claim } from "./claim.ts";
 import { Guarantees, type Shortfall } from "./guarantees.ts";
 import { Headroom } from "./headroom.ts";
 import { keeper } from "./keeper.ts";
-import { PACKING_WORK_MAX } from "./limits.ts";
+import { MACHINE_BOOT_MS_DEFAULT, PACKING_WORK_MAX } from "./limits.ts";
 import { isBusy } from "./tenants.ts";
 
 /** What the plan does for one demand. */
@@ -167,8 +167,12 @@ export class Packing {
   #turnOf(waiting: Waiting, claim: Claim): Turn {
     const { demand, heldOn } = waiting;
     const holds = this.#lasting.size === 0 || demand.backfill ? undefined : this.#holds;
-    const seniors = holds?.seniorsOf(waiting).filter((hold) => this.#lasting.has(hold)) ?? [];
-    const withheld = seniors.length === 0 ? undefined : holds?.accessOf(waiting).withheld;
+    const withheld = holds?.accessOf(waiting).withheld;
+    // Backfill on a new machine starts only after the boot.
+    const { timeLimitMs } = demand;
+    const later =
+      timeLimitMs === undefined ? demand : { ...demand, timeLimitMs: timeLimitMs + MACHINE_BOOT_MS_DEFAULT };
+    const seniors = holds?.accessOf({ ...waiting, demand: later }).withheld.holds ?? [];
     const promised = new Set<Supply | undefined>(seniors.flatMap((hold) => this.#lasting.get(hold) ?? []));
     const apart = this.#binsApart(waiting);
     const countOn = (bin: Bin) => {
