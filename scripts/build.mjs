@@ -24,7 +24,7 @@ const SEPARATE_COMMANDS = {
   agent: "daemons/agent",
   services: "daemons/services",
   run: "task/run",
-  apply: "apply",
+  apply: "app/apply",
   service: "service/service",
   job: "job/job",
   why: "explain/why",
