@@ -195,7 +195,7 @@ async function compare(
   const own = changes.filter(({ subject }) => isSameWorkload(subject, workload));
   // The agent is last, because it differs after most restarts.
   const differences = [
-    ...otherDifferences(before, after, changes),
+    ...otherDifferences(before, after, [...(await secretWrites(search, first, before, after)), ...changes]),
     ...visibleFields(fields, filter?.at(first.wall).isRedacted(`/${workload.name}`) === true).map((each) => ({
       ...each,
       mark: own.find(({ change }) =>
@@ -232,6 +232,23 @@ async function compare(
       after.hasHiddenSecrets && "Secrets that you may not view are not compared.",
     ].filter((each) => each !== false),
   };
+}
+
+/** A pinned version may have been set long before the last good launch. Its mark has the same text as its fact. */
+async function secretWrites(
+  search: Search,
+  first: Mark,
+  before: Facts,
+  after: Facts,
+): Promise<readonly Mark[]> {
+  const differing = [...after.others].filter(
+    ([name, { value, subject }]) =>
+      subject?.startsWith("secret ") && (before.others.get(name)?.value ?? value) !== value,
+  );
+  if (differing.length === 0) return [];
+  return await marksSince(search, 0, first, "summary", ({ subject: { type, id }, detail }) =>
+    differing.some(([, { value, subject }]) => subject === `${type} ${id}` && value === detail),
+  );
 }
 
 /** What only one side uses shows in the definition. */
