@@ -3,7 +3,7 @@ import { mountsOfJob } from "../../frameworks/jobs/definitions/volumes.ts";
 import { absolutePath, dnsLabel, ROOT } from "../../frameworks/shared/definitions/paths.ts";
 import { jobName } from "../../kernel/built-in/task-ids.ts";
 import { partition } from "../../kernel/lists.ts";
-import { copyItems } from "./copy.ts";
+import { copyItems, rootOf } from "./copy.ts";
 import { isJob, volumeNamesIn } from "./defined-ids.ts";
 import { type DefinitionItem, type DefinitionSource, readDefinitions } from "./definition-files.ts";
 import { type DesiredJob, toDesiredJob } from "./job-plan.ts";
@@ -14,6 +14,8 @@ import type { VariableValues } from "./variables.ts";
 export interface Application {
   /** Absent if the files have no single group. The server then chooses it. */
   readonly id?: string;
+  /** For a copy whose name is relative: the group of the original. */
+  readonly original?: string;
   /** The apps, pods and groups. */
   readonly items: readonly DefinitionItem[];
   readonly jobs: readonly DesiredJob[];
@@ -39,7 +41,12 @@ export async function readApplication(
   requireGroupVolumes(original);
   if (options.name === undefined) return original;
   const id = groupOfCopy(options.name, options);
-  return { ...toApplication(copyItems(qualified, id)), id };
+  const isRelative = !options.name.trim().startsWith("/");
+  return {
+    ...toApplication(copyItems(qualified, id)),
+    id,
+    ...(isRelative && { original: rootOf(qualified) }),
+  };
 }
 
 function toApplication(all: readonly DefinitionItem[]): Application {

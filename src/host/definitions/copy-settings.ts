@@ -47,6 +47,7 @@ function ownPort(port: unknown, isRequired: boolean, context: CopyContext): unkn
 function checkLabels(labels: Fields, context: CopyContext): Fields {
   for (const [name, value] of Object.entries(labels)) {
     if (RULE_LABEL.test(name)) checkRule(String(value), context);
+    if (name === "TEPUI_REDIRECT_FROM") checkRedirects(String(value), context);
     if (NAME_LABELS.includes(name) || NAME_LABEL.test(name)) requireSet(`${name} ${value}`, [value], context);
   }
   return labels;
@@ -55,9 +56,18 @@ function checkLabels(labels: Fields, context: CopyContext): Fields {
 function checkRule(rule: string, context: CopyContext): void {
   const matchers = (context.templates.get(rule) ?? "").match(/Host\w*\s*\([^)]*\)/gi);
   if (matchers === null) requireSet(`route ${rule}`, [rule], context);
-  const names = matchers?.flatMap((matcher) => matcher.match(/`[^`]*`|"[^"]*"/g) ?? []);
-  const fixed = names?.find((name) => !name.includes("{var."));
-  if (fixed !== undefined) throw sharedError(`host ${fixed.slice(1, -1)}`);
+  const quoted = matchers?.flatMap((matcher) => matcher.match(/`[^`]*`|"[^"]*"/g) ?? []) ?? [];
+  requireOwnHosts(quoted.map((name) => name.slice(1, -1)));
+}
+
+function checkRedirects(hosts: string, { templates }: CopyContext): void {
+  requireOwnHosts((templates.get(hosts) ?? hosts).match(/[^\s,]+/g) ?? []);
+}
+
+/** @param templates of host names */
+function requireOwnHosts(templates: readonly string[]): void {
+  const fixed = templates.find((name) => !name.includes("{var."));
+  if (fixed !== undefined) throw sharedError(`host ${fixed}`);
 }
 
 function ownVolume(volume: Fields, context: CopyContext): Fields {

@@ -18,7 +18,7 @@ import { type DefinitionItem, type Fields, withPlace } from "./definition-files.
 
 const JOB_ID_FIELDS = ["id", "dependencies", "name", "parents"];
 /** A name in these fields is not a DNS name of the cluster. */
-const OTHER_NAME_FIELDS = new Set([...JOB_ID_FIELDS, "secrets", "image"]);
+const OTHER_NAME_FIELDS = new Set([...JOB_ID_FIELDS, "secrets", "secret", "image"]);
 
 /** @param items with their names qualified @throws Error if the copy would share something with the original */
 export function copyItems(items: readonly DefinitionItem[], group: string): readonly DefinitionItem[] {
@@ -28,7 +28,7 @@ export function copyItems(items: readonly DefinitionItem[], group: string): read
 }
 
 /** The innermost group that has all the services and jobs. */
-function rootOf(items: readonly DefinitionItem[]): string {
+export function rootOf(items: readonly DefinitionItem[]): string {
   const [first = ROOT, ...others] = items.flatMap((item) =>
     item.kind === "group" ? absolutePath(String(item.body.id ?? "")) : definedIds(item).map(parentOf),
   );

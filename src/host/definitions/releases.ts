@@ -1,7 +1,9 @@
 // The requests that release, roll back and remove an application.
 import type { ApplicationView, ReleaseRequest, ReleaseResponse } from "../../contract/calls/releases.ts";
+import { namespaceOf } from "../../frameworks/shared/definitions/namespaces.ts";
 import type { Application } from "./application.ts";
 import type { Removals, ServicesClient } from "./client.ts";
+import { type NamespacesInfo, parseNamespaces } from "./namespace-info.ts";
 
 export interface ReleaseOptions extends Removals {
   readonly force?: boolean;
@@ -21,18 +23,29 @@ export async function supportsReleases(
   throw new Error("copies and expiry are available once the upgrade is finalized; see tepui upgrade status");
 }
 
-export function sendRelease(
+export async function sendRelease(
   client: ServicesClient,
-  { id, items, jobs }: Application,
+  { id, original, items, jobs }: Application,
   { dryRun, force, prune, dropVolumes, expireAfter }: ReleaseOptions,
 ): Promise<ReleaseResponse> {
+  if (id !== undefined && original !== undefined) await requireNamespace(client, id, original);
   const request: ReleaseRequest = {
     ...(id !== undefined && { application: id }),
     services: items.map(({ kind, body }) => ({ kind, body })),
     jobs: jobs.map(({ body }) => body),
     ...(expireAfter !== undefined && { expiresAfterSeconds: expireAfter }),
   };
-  return client.send("POST", `/v2/releases${queryOf({ dryRun, force, prune, dropVolumes })}`, request);
+  return await client.send("POST", `/v2/releases${queryOf({ dryRun, force, prune, dropVolumes })}`, request);
+}
+
+/** Outside its namespace, a copy would lose the namespace's network, policy and limits. */
+async function requireNamespace(client: ServicesClient, copy: string, original: string): Promise<void> {
+  const namespaces = parseNamespaces(await client.get<NamespacesInfo>("/v2/info"));
+  const namespace = namespaceOf(original, namespaces);
+  if (namespace === undefined || namespaceOf(copy, namespaces) !== undefined) return;
+  throw new Error(
+    `the copy ${copy} would be outside the namespace ${namespace}; pass --namespace ${namespace}, or --name ${copy} if you want that`,
+  );
 }
 
 export function sendRollback(

@@ -86,7 +86,12 @@ test("a rollback ends a release that has not finished", async () => {
   expect(await versions()).toBe("1 1");
 });
 
-test("a copy is released and removed without touching production", async () => {
+test("a copy is released and removed without touching production", async ({ admin }) => {
+  const outside = await admin.fails(
+    "apply - --name pr-7 --set v=5",
+    FILE.replace("id: report", "id: shop.report"),
+  );
+  expect(outside).toContain("the copy /pr-7 would be outside the namespace shop");
   expect(await apply("--name pr-7 --expire-after 1h --set v=5")).toMatch(
     /of \/shop\/pr-7 has finished; .* expires/,
   );

@@ -131,6 +131,7 @@ run: { cmd: upload, cpus: 1, mem: 32 }`;
   test.each([
     ["labels: { traefik.http.routers.a.rule: 'Host(`@`)' }", "shop.example.com"],
     ["labels: { traefik.http.routers.a.rule: 'PathPrefix(`/@`)' }", "shop"],
+    ["labels: { TEPUI_REDIRECT_FROM: '@' }", "www.example.com"],
     ["container: { volumes: [{ hostPath: '/srv/@', containerPath: /a, mode: RW }] }", "data"],
     ["container: { docker: { parameters: [{ key: volume, value: '/srv/@:/a' }] } }", "data"],
     [
