@@ -220,3 +220,19 @@ test("a removal deletes volumes only on request, and never one that another serv
   await remove("f", "volumes=true");
   expect((await kim.run("volume ls")).match(/live|kept/g)).toEqual(["live"]);
 });
+
+test("a prune and a removal leave a copy inside the group alone, and a rollback restores what was pruned", async () => {
+  const groupOf = (...names: string[]) => {
+    const body = { id: "/shop/g", apps: names.map((name) => appOf(`g/${name}`, "v1")), groups: [] };
+    return { services: [{ kind: "group", body }] };
+  };
+  await release(groupOf("web", "worker"));
+  await release(fileOf("g/copy", "copy"));
+  const pruning = await start(groupOf("web"), "prune=true");
+  expect(pruning.changes).toMatchObject([{ id: "/shop/g/worker", kind: "deleted" }]);
+  await outcomeOf(kim, pruning);
+  await outcomeOf(kim, await rollBack("g"));
+  expect(await runningVersions(kim, "g/worker")).toEqual(["v1"]);
+  await remove("g");
+  expect(await versionsOf("g/copy")).toBe("copy copy copy");
+});

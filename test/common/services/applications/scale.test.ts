@@ -20,7 +20,9 @@ const { inProcessOnly: test } = clusterTests({}, async (cluster) => {
 const idle = (name: string) => ({ id: `/shop/${name}`, cmd: "sleep 9000", cpus: 0.1, mem: 32, instances: 0 });
 const release = (body: object) => send(kim, "POST", "/v2/releases", body);
 
-test(`an unchanged release of ${SERVICES} services is one request, which writes nothing`, async ({ admin }) => {
+test(`an unchanged release of ${SERVICES} services is one request, which writes nothing`, async ({
+  admin,
+}) => {
   const file = requestOf(Array.from({ length: SERVICES }, (_, at) => idle(`many/s${at}`)));
   await outcomeOf(kim, await release(file));
   const before = await storedKeys(admin);
