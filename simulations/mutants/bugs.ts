@@ -74,7 +74,7 @@ export const BUGS = {
   73: "a client waits for a silent leader, or leaves a busy one",
   80: "replicas share a zone or an agent, although another has room",
   81: "two tasks have one member's number",
-  82: "a pool leaks a machine, or deletes a busy one",
+  82: "a pool leaks a machine, deletes one that is in use, or fails work that it could serve",
   83: "a volume has two writers that have not declared the sharing",
 } as const;
 

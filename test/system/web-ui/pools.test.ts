@@ -28,5 +28,12 @@ test("the page of agents shows each pool's figures and machines, and follows the
   expect(await send("PUT", "/spot", { max: 2 })).toBe(200);
   await expect.poll(pools, POLL).toContain("Size 2 · maximum 2");
   expect((await pools())?.match(/open/gi)).toHaveLength(2);
+
+  expect(await pools()).toContain("tepui pool run: not running");
+  expect(await send("PUT", "/gpu", { min: 1 })).toBe(200);
+  const report = { runner: "test", created: [], failed: [], list: { names: [], deleted: [] } };
+  const afterReport = () => send("POST", "/gpu/sync", report).then(pools);
+  await expect.poll(afterReport, POLL).toContain("It stays because the cloud has yet to create it.");
+  expect(await pools()).toContain("tepui pool run: running");
   expect(await accessibilityViolations(page)).toEqual([]);
 }, 180_000);
