@@ -62,8 +62,8 @@ export const POOL_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: "src/frameworks/services/core/spread/members.ts",
-        old: "instance?.member === undefined",
-        new: "instance?.member === undefined || core.isSubscribed",
+        old: "instance?.member === undefined)",
+        new: "instance?.member === undefined || core.isSubscribed)",
       },
     ],
     seed: 11,
