@@ -70,7 +70,12 @@ export function changedKeys<Key, Value>(
 ): Iterable<Key> {
   if (old === next) return [];
   if (next instanceof OverlayMap && next.base === old) return next.changes.keys();
-  return new Set([...next.keys(), ...old.keys()]);
+  // A series of edits, such as those of one file, shares a base.
+  const candidates =
+    next instanceof OverlayMap && old instanceof OverlayMap && next.base === old.base
+      ? new Set<Key>([...next.changes.keys(), ...old.changes.keys()])
+      : new Set([...next.keys(), ...old.keys()]);
+  return [...candidates].filter((key) => old.get(key) !== next.get(key));
 }
 
 export function changedIds<Value>(

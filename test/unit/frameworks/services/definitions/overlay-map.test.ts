@@ -56,6 +56,6 @@ test("lists only the changed keys relative to its base", () => {
         ]),
       ),
     ].sort(),
-  ).toEqual(["a", "b", "d"]);
+  ).toEqual(["a", "d"]);
   expect([...changedKeys(old, old)]).toEqual([]);
 });
