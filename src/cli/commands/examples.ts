@@ -41,23 +41,26 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ["Deploy the ingress on every agent", "tepui ingress --everywhere"],
     [
       "Publish a service on port 9080 of every ingress",
-      "tepui service run --name web --image nginx -p 9080:80 --ingress --instances 3",
+      "tepui service run --name web --image nginx:1.30 -p 9080:80 --ingress --instances 3",
     ],
   ],
   services: [["Serve Marathon's API on port 8080", "tepui services --master 10.0.0.1:5050 --port 8080"]],
   "service run": [
-    ["Run three instances of an image", "tepui service run --name web --image nginx -p 80 --instances 3"],
+    [
+      "Run three instances of an image",
+      "tepui service run --name web --image nginx:1.30 -p 80 --instances 3",
+    ],
     [
       "Run a command that listens on its allocated port",
       "tepui service run --name api -p 8000 -- 'python3 -m http.server --bind 127.0.0.1 $PORT0'",
     ],
   ],
   "service update": [
-    ["Try a new image on one extra instance", "tepui service update web --image nginx:1.27 --canary 1"],
+    ["Try a new image on one extra instance", "tepui service update web --image nginx:1.31 --canary 1"],
     ["Let preemption take up to half of the instances", "tepui service update web --min-healthy 50%"],
     [
       "Roll out a new image and environment variable",
-      "tepui service update shop/db --image postgres:17 -e TZ=UTC",
+      "tepui service update shop/db --image postgres:19 -e TZ=UTC",
     ],
   ],
   apply: [
@@ -143,7 +146,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   "job rm": [["Delete a job and its run history", "tepui job rm nightly"]],
   run: [
     ["Run a command and stream its output", "tepui run -- echo hello"],
-    ["Open a shell in a container", "tepui run -it --image alpine -- sh"],
+    ["Open a shell in a container", "tepui run -it --image busybox:1.38 -- sh"],
   ],
   ps: [
     ["List the running tasks", "tepui ps"],

@@ -23,7 +23,7 @@ npx() { shift; NO_COLOR=1 TMPDIR=$PWD ${process.execPath} node_modules/vitest/vi
 /** A second service, so that the log has a secret, a config file and a label too. */
 const OTHER_SERVICE = {
   id: "/shop/cart",
-  container: { docker: { image: "busybox" } },
+  container: { docker: { image: "busybox:1.38" } },
   networks: [{ name: "cluster" }],
   cpus: 0.1,
   cmd: `exec sleep 86400 # ${MARKER}`,

@@ -24,7 +24,7 @@ export interface Rule {
 }
 
 const AGENT = "$(tepui agents list --json | grep -o '[0-9a-f-]*-S[0-9]*' | head -1)";
-const WEB = "tepui service run --name web --image nginx -p 80";
+const WEB = "tepui service run --name web --image nginx:1.30 -p 80";
 const NO_AUTHENTICATION = "`tepui up` has no authentication";
 
 export const RULES: readonly Rule[] = [
@@ -88,7 +88,7 @@ export const RULES: readonly Rule[] = [
   {
     command: /--upload \. --image python:3/,
     setup: "mkdir -p training; cd training; echo 'mkdir results; echo 42 > results/loss' > train.py",
-    fill: [/python:3 -- python/, "busybox -- sh"],
+    fill: [/python:3\.15 -- python/, "busybox -- sh"],
   },
   { command: /^tepui cp \$id:results/, fill: [/$/, " && cat results/loss"], prints: "^42" },
   {

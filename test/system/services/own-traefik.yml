@@ -7,7 +7,7 @@ upgradeStrategy: { minimumHealthCapacity: 0.5, maximumOverCapacity: 0 }
 requirePorts: true
 portDefinitions: [{ name: http, port: 80 }, { name: https, port: 443 }]
 container:
-  docker: { image: "traefik:v3.7" }
+  docker: { image: "traefik:v3.8.3" }
   volumes:
     - { containerPath: /run/secrets/site.crt, secret: cert }
     - { containerPath: /run/secrets/site.key, secret: key }

@@ -43,10 +43,10 @@ export function templateOf(kind: Kind, [namespace]: readonly string[]): object {
     return {
       id: namespace === undefined ? "my-job" : `${namespace}.my-job`,
       schedules: [{ id: "nightly", cron: "0 3 * * *" }],
-      run: { cmd: "echo hello", ...resources, docker: { image: "busybox" }, ...network },
+      run: { cmd: "echo hello", ...resources, docker: { image: "busybox:1.38" }, ...network },
     };
   }
-  const container = { docker: { image: "nginx" }, portMappings: [{ containerPort: 80 }] };
+  const container = { docker: { image: "nginx:1.30" }, portMappings: [{ containerPort: 80 }] };
   const id = namespace === undefined ? "/my-service" : `/${namespace}/my-service`;
   return { id, instances: 1, ...resources, container, ...network };
 }

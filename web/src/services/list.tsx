@@ -75,7 +75,7 @@ export function ServicesPage() {
       states={["failing", "waiting", "deploying", "unhealthy"]}
       emptyMessage={
         <>
-          No services. Create one with <code>tepui service run --name site --image nginx -p 80</code>.
+          No services. Create one with <code>tepui service run --name site --image nginx:1.30 -p 80</code>.
         </>
       }
     />
