@@ -9,16 +9,15 @@ import { startCloud, type TestCloud, TIMEOUT_MS } from "./openstack/cloud.ts";
 
 vi.setConfig({ testTimeout: 3 * TIMEOUT_MS, hookTimeout: 3 * TIMEOUT_MS });
 
-const REQUIRED =
-  "image=debian-13 network=private client_cidr=192.0.2.0/24 master_flavor=m1.tiny agent_flavor=m1.tiny";
+const REQUIRED = "image=debian-13 network=private client_cidr=192.0.2.0/24";
 const TEMPLATE = "--template production/cloud-init/heat.yaml";
 
 let cloud: TestCloud;
 
 const flags = (parameters: string) => parameters.replaceAll(/\S+/g, "--parameter $&");
-const create = (more = "") =>
+const create = (servers = "master_flavor=m1.tiny agent_flavor=m1.tiny") =>
   cloud.run(
-    `openstack stack create production --wait ${TEMPLATE} ${flags(`${REQUIRED} agent_count=1 ${more}`)}`,
+    `openstack stack create production --wait ${TEMPLATE} ${flags(`${REQUIRED} agent_count=1 ${servers}`)}`,
   );
 const update = (args: string) => cloud.run(`openstack stack update production --existing --wait ${args}`);
 const expectAgents = (...names: readonly string[]) =>
