@@ -91,8 +91,16 @@ export const STATES: Readonly<Record<MachineState, Rule>> = {
   unreachable: {
     deadline: ({ state, agents: [agent] }) => (agent ? forgetsAt(state, agent) : NEVER),
     patienceMs: ({ state, agents: [agent] }) => (agent && mayVanish(state, agent) ? 2 * VANISHED_MS : 0),
-    problem: (names, life) => `cannot reach ${names}: ${unreachableReason(life)}.`,
-    reason: unreachableReason,
+    problem: (names, life) => {
+      const obstacle = obstacleOf(life);
+      return obstacle === undefined
+        ? `cannot reach ${names}: it is deleted unless its agent returns in time.`
+        : `cannot reach ${names}: it may hold ${obstacle}. Repair the machine, or run tepui agents mark-gone.`;
+    },
+    reason: (life) => {
+      const obstacle = obstacleOf(life);
+      return obstacle === undefined ? "its agent may still return" : `it may hold ${obstacle}`;
+    },
   },
   kept: {
     patienceMs: () => 0,
@@ -141,11 +149,8 @@ function checkRunner({ pool }: Life): string {
   return `check that tepui pool run ${pool.settings.name} is running, and read its log.`;
 }
 
-function unreachableReason({ state, agents: [agent] }: Life): string {
-  const obstacle = agent && obstacleToForgetting(state, agent);
-  return obstacle === undefined
-    ? "it is deleted unless its agent returns in time"
-    : `it may hold ${obstacle}, so it stays until its agent returns or you run tepui agents mark-gone`;
+function obstacleOf({ state, agents: [agent] }: Life): string | undefined {
+  return agent && obstacleToForgetting(state, agent);
 }
 
 function keptReason({ machine }: Life): string {
