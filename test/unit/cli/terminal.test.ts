@@ -80,6 +80,8 @@ it("no other file writes to the terminal directly", () => {
   const others = readdirSync(dir, { recursive: true, encoding: "utf8" }).filter(
     (file) => file.endsWith(".ts") && !allowed.includes(join(dir, file)),
   );
-  const writing = others.filter((file) => /\.write\(|console\./.test(readFileSync(join(dir, file), "utf8")));
+  const writing = others.filter((file) =>
+    /\.write\(|console\.\w+\(/.test(readFileSync(join(dir, file), "utf8")),
+  );
   expect(writing).toEqual([]);
 });

@@ -2,6 +2,7 @@
 // Guards: data and access.
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect } from "vitest";
+import { EXPIRY_SECONDS_MAX, RELEASES_MAX } from "../../../../src/frameworks/services/core/limits.ts";
 import { clusterTests } from "../../cluster/tests.ts";
 import { until } from "../../cluster/until.ts";
 import type { User } from "../../cluster/user.ts";
@@ -180,8 +181,9 @@ test("the first release records what ran before it", async () => {
   await release(fileOf("e", "new"));
   await outcomeOf(kim, await rollBack("e"));
   expect(await versionsOf("e")).toBe("old old old");
-  for (let count = 0; count < 10; count++) await release(requestOf([], [jobOf("e/report", `v${count}`)]));
-  expect(await releasesOf(kim, "/shop/e")).toHaveLength(10);
+  for (let count = 0; count < RELEASES_MAX; count++)
+    await release(requestOf([], [jobOf("e/report", `v${count}`)]));
+  expect(await releasesOf(kim, "/shop/e")).toHaveLength(RELEASES_MAX);
   await remove("e");
 });
 
@@ -194,6 +196,8 @@ test("a preview expires with its own volumes, and leaves nothing in any store", 
   const preview = fileOf("pr-7", "v1", { container: { type: "MESOS", volumes: mounts } }, options);
   const stealing = requestOf([appOf("db", "v2")], [], options);
   expect(await refusal("POST", "/v2/releases?dropVolumes=true", stealing)).toContain("belongs to");
+  const endless = { ...preview, expiresAfterSeconds: EXPIRY_SECONDS_MAX + 1 };
+  expect(await refusal("POST", "/v2/releases", endless)).toMatch(/^422 .*EXPIRY_SECONDS_MAX/);
   await release(preview);
   await kim.run("job start shop.pr-7.report");
   await sleep(40_000);

@@ -3,6 +3,7 @@ const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 const DAY_MS = 24 * HOUR_MS;
 
+/** How long the ACME server may take to respond to one request. */
 export const ACME_REQUEST_MS_MAX = 20_000;
 /** How often a request is sent if its errors are temporary. Without Retry-After, the first delay doubles each time. */
 export const ACME_ATTEMPTS_MAX = 6;

@@ -7,6 +7,7 @@ import {
   registeredDomainOf,
 } from "../../../../../src/frameworks/services/ingress/acme/domain-budget.ts";
 import {
+  DOMAIN_CERTIFICATES_DEFAULT,
   NAMESPACE_ORDERS_PER_WINDOW_MAX,
   ORDERS_PER_WINDOW_MAX,
 } from "../../../../../src/frameworks/services/ingress/acme/limits.ts";
@@ -155,7 +156,7 @@ test("the budget follows the Public Suffix List, and applies to Let's Encrypt un
     { acmeDirectory: LETS_ENCRYPT, acmeDomainLimit: "500" },
     { acmeDirectory: "https://ca.invalid" },
   ];
-  expect(settings.map(domainLimitOf)).toEqual([50, 500, undefined]);
+  expect(settings.map(domainLimitOf)).toEqual([DOMAIN_CERTIFICATES_DEFAULT, 500, undefined]);
 });
 
 test("a former leader cannot start an order that its successor has started", async () => {

@@ -3,7 +3,6 @@
 import { expect, test } from "vitest";
 import type { Resource } from "../../../../../src/contract/types.ts";
 import { release } from "../../../../../src/frameworks/services/placement/resources/release.ts";
-import { declarationOf } from "../../../../../src/frameworks/services/store/declarations.ts";
 import type { AppVolume } from "../../../../../src/frameworks/shared/definitions/types.ts";
 import { declaredBy } from "../../../../../src/state/admission/label.ts";
 import {
@@ -166,11 +165,4 @@ test("a task with a named volume declares its constraints", () => {
   expect(declaredBy({ wire: { labels: { labels: [label] } } })?.needs.constraints).toEqual([
     [{ selector: { kind: "hostname" }, predicate: { kind: "text-matches", regex: "host." } }],
   ]);
-});
-
-test("only a service with a subpath declares a need", () => {
-  const declared = [{}, { subpath: "a" }]
-    .map(withNamedVolume)
-    .map((value) => "needs" in declarationOf({ kind: "spec", id: "/shop/web", version: "", value }));
-  expect(declared).toEqual([false, true]);
 });
