@@ -134,7 +134,7 @@ type Severity = "success" | "warning" | "critical" | "neutral";
 const SEVERITIES: readonly (readonly [RegExp, Severity])[] = [
   [/^(task_)?running$|^connected|^succeeded|^healthy|^available|^open$/, "success"],
   [
-    /finished|killed$|completed|stopped|\bending|never run|drained|deactivated|^created$|^paused$|^closed$|^idle$|^deleting$|^exited \(0\)/,
+    /finished|killed$|completed|stopped|\bending|never run|drained|deactivated|^created$|^paused$|^superseded$|^closed$|^idle$|^deleting$|^exited \(0\)/,
     "neutral",
   ],
   [

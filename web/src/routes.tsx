@@ -5,6 +5,7 @@ import { Route, Switch } from "wouter";
 import { jobIdIn } from "../../src/kernel/built-in/task-ids.ts";
 import { SecretsPage } from "./access/secrets-page.tsx";
 import { TokensPage } from "./access/tokens-page.tsx";
+import { ApplicationPage, ApplicationsPage } from "./applications/pages.tsx";
 import { Loading, NotFound, NotRecorded } from "./components/status.tsx";
 import { MastersPage } from "./health/masters-page.tsx";
 import { AgentPage } from "./pages/agent.tsx";
@@ -28,7 +29,8 @@ const HistoryRoutes = lazy(async () => ({ default: (await import("./timeline/rou
 const PoolRoutes = lazy(async () => ({ default: (await import("./pool/routes.tsx")).PoolRoutes }));
 const POOL_PATH =
   /^\/ui\/(?:docker|containers|kubernetes|pods|spark|volumes|networks|images|preemptions)(?:\/|$)/;
-const LIVE_ONLY_PATH = /^\/ui\/(?:secrets|tokens|new\/\w+|(?:services|jobs)\/[^/]+\/edit)\/?$/;
+const LIVE_ONLY_PATH =
+  /^\/ui\/(?:secrets|tokens|applications(?:\/[^/]+)?|new\/\w+|(?:services|jobs)\/[^/]+\/edit)\/?$/;
 
 const decode = decodeURIComponent;
 
@@ -39,6 +41,8 @@ export function Routes() {
       <Route path="/ui" component={OverviewPage} />
       <Route path="/ui/services" component={ServicesPage} />
       <Route path="/ui/services/:id">{({ id }) => <ServicePage id={decode(id)} />}</Route>
+      <Route path="/ui/applications" component={ApplicationsPage} />
+      <Route path="/ui/applications/:id">{({ id }) => <ApplicationPage id={decode(id)} />}</Route>
       <Route path="/ui/jobs" component={JobsPage} />
       <Route path="/ui/jobs/:id">{({ id }) => <JobPage id={jobIdIn(decode(id))} />}</Route>
       {(["services", "jobs"] as const).flatMap((kind) =>

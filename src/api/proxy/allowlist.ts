@@ -44,7 +44,7 @@ const PATHS: Readonly<Record<UpstreamKind, readonly string[]>> = {
   ],
   agents: ["GET /files/download", `GET ${LOGS_PATH}`],
   masters: ["GET /tepui/v1/status"],
-  services: ["GET /v2/volumes"],
+  services: ["GET /v2/volumes", "GET /v2/info"],
 };
 
 /** All methods and subpaths are allowed. */
@@ -54,7 +54,7 @@ const NAMESPACES_PATH = "/tepui/v1/namespaces";
 const SERVICES_PATHS = [
   ...["/v2/apps", "/v2/pods", "/v2/groups", "/v2/definitions", "/v2/deployments", "/v2/queue", "/v2/tasks"],
   ...["/v2/canaries", "/v2/outcomes", "/v2/rollbacks", "/v1/jobs", "/v1/queue"],
-  ...["/v2/secrets", "/v2/secret-versions", "/v2/secret-rollouts"],
+  ...["/v2/secrets", "/v2/secret-versions", "/v2/secret-rollouts", "/v2/applications"],
 ];
 
 export interface ProxyRequest {

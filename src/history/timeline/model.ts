@@ -17,6 +17,7 @@ export type MarkKind =
 
 export interface Subject {
   readonly type:
+    | "application"
     | "service"
     | "job"
     | "container"

@@ -1,11 +1,12 @@
-// The definition of a job, or of one version of a service.
+// The definition of a job, or of one version of a service, and the application that has it.
 
-import { type Inflate, readRecord } from "../../explain/stores/store-records.ts";
+import { type Inflate, readRecord, readRecords } from "../../explain/stores/store-records.ts";
 import { renderDefinition } from "../../frameworks/jobs/api/render.ts";
 import { JOBS_RECORDS } from "../../frameworks/jobs/core/records.ts";
 import type { JobDefinition } from "../../frameworks/jobs/definitions/types.ts";
 import { createCalendar } from "../../frameworks/jobs/schedule/calendar.ts";
 import { tryDecode } from "../../frameworks/runtime/records/codec.ts";
+import { ownersOf } from "../../frameworks/services/core/applications/parts.ts";
 import { SERVICES_RECORDS } from "../../frameworks/services/store/records.ts";
 import { redacted } from "../../frameworks/shared/auth/redaction.ts";
 import { pathOfJob } from "../../kernel/built-in/task-ids.ts";
@@ -29,11 +30,34 @@ export function definitionView(state: ClusterState, query: DefinitionQuery, infl
     const job = readRecord(state, "jobs", `job/${id}`, inflate);
     if (job === undefined) return null;
     const definition = toVisible(renderDefinition(fromStoredJob(job)), isRedacted(pathOfJob(id)));
-    return { definition, nextRunAt: nextRunOf(job, state.wall) };
+    return {
+      definition,
+      nextRunAt: nextRunOf(job, state.wall),
+      application: applicationOf(state, id, inflate),
+    };
   }
   const version = query.version ?? readRecord(state, "marathon", `wanted/${id}`, inflate);
   const spec = readRecord(state, "marathon", `spec/${id}@${version}`, inflate);
-  return spec === undefined ? null : { definition: toVisible(spec.definition, isRedacted(id)) };
+  if (spec === undefined) return null;
+  return {
+    definition: toVisible(spec.definition, isRedacted(id)),
+    application: applicationOf(state, id, inflate),
+  };
+}
+
+function applicationOf(state: ClusterState, id: string, inflate: Inflate): string | undefined {
+  const releases = [...readRecords(state, "marathon", "release/", inflate)].map(([, release]) => release);
+  const versions = new Map(readRecords(state, "marathon", `spec/${id}@`, inflate));
+  const spec = versions.get(readRecord(state, "marathon", `wanted/${id}`, inflate) ?? "");
+  const { services, jobs } = ownersOf({
+    applications: Map.groupBy(
+      releases.sort((a, b) => a.number - b.number),
+      ({ application }) => application,
+    ),
+    specs: new Map(spec === undefined ? [] : [[id, spec]]),
+    versions: new Map([[id, versions]]),
+  });
+  return (services.get(id) ?? jobs.get(id))?.application;
 }
 
 /** The current, uncompressed definitions that refer to secrets, with their paths. No other one is parsed. */

@@ -4,6 +4,7 @@ import { readFile } from "node:fs/promises";
 import { type Browser, chromium, type Page } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { signIn } from "../../support/browser.ts";
+import { eventually } from "../../support/cluster.ts";
 import {
   credentialsOf,
   LOG_LINE,
@@ -54,7 +55,7 @@ async function visit(page: Page, path: string): Promise<void> {
 test("every page works for a member, and shows nothing of another namespace", async () => {
   const page = await openAs("outsider", "");
   const lists =
-    "why services jobs tasks frameworks agents maintenance namespaces roles offers events secrets tokens";
+    "why services applications jobs tasks frameworks agents maintenance namespaces roles offers events secrets tokens";
   for (const path of [...lists.split(" "), "why/marathon", "services/%2Fshop%2Fweb"]) {
     await visit(page, path);
     expect(await page.locator("body").textContent(), path).not.toContain(MARKER);
@@ -85,6 +86,51 @@ test("a developer gets logs and a shell, and a viewer is not offered them", asyn
     "Overview",
   ]);
   expect(await viewer.getByRole("button", { name: "Stop" }).count()).toBe(0);
+  expect(failures).toEqual([]);
+});
+
+test("a developer rolls an application back and removes it, and a viewer only sees its releases", async () => {
+  for (const V of ["one", "two"]) {
+    const run = { cmd: "sleep 600", cpus: 0.1, mem: 32, disk: 0, env: { V } };
+    const services = [{ kind: "app", body: { id: "/hush/blog/web", role: "hush", instances: 0, ...run } }];
+    const body = { services, jobs: [{ id: "hush.blog.digest", run }] };
+    expect(await request("owner", `${teams.services}/v2/releases`, "POST", body)).toMatchObject({
+      status: 200,
+    });
+    await eventually("the release", async () => {
+      const { text } = await request("owner", `${teams.services}/v2/applications/hush/blog`);
+      return JSON.parse(text).releases[0].status === "finished";
+    });
+  }
+  const viewer = await openAs("viewer", "timeline?search=blog");
+  await viewer
+    .getByRole("listitem")
+    .filter({ hasText: "release 2 finished" })
+    .getByRole("link", { name: "hush/blog", exact: true })
+    .first()
+    .click();
+  await viewer.getByText("Applications are shown as they are now").waitFor();
+  await visit(viewer, "jobs/hush.blog.digest");
+  await viewer.getByRole("link", { name: "hush/blog", exact: true }).click();
+  await viewer.getByRole("row", { name: /2 \(current\).*finished.*hushowner/ }).waitFor();
+  expect(await viewer.getByRole("button", { name: /^(Roll back|Remove)$/ }).count()).toBe(0);
+
+  const page = await openAs("owner", "services/%2Fhush%2Fblog%2Fweb");
+  const dialog = page.getByRole("dialog");
+  await page.getByRole("button", { name: "Roll back" }).click();
+  await dialog.getByRole("link", { name: "hush/blog" }).click();
+  await page.getByRole("heading", { name: "Releases" }).waitFor();
+  await page.getByRole("button", { name: "Roll back" }).click();
+  await dialog.getByText("Returns to release 1").waitFor();
+  expect(await dialog.getByText("env.V: two → one").count()).toBe(2);
+  await dialog.getByRole("button", { name: "Roll back" }).click();
+  await dialog.getByRole("button", { name: "Close" }).click();
+  await page.getByRole("row", { name: /3 \(current\).*rollback to 1/ }).waitFor();
+
+  await page.getByRole("button", { name: "Remove" }).click();
+  await dialog.getByText("hush/blog/digest (job) will be deleted").waitFor();
+  await dialog.getByRole("button", { name: "Remove" }).click();
+  await page.getByText("No applications.").waitFor();
   expect(failures).toEqual([]);
 });
 

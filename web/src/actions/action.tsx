@@ -18,6 +18,8 @@ interface ActionProps {
   readonly children: ReactNode;
   /** Follows the description, and is mounted again whenever the dialog opens, so that it can load what the action affects. */
   readonly preview?: ReactNode;
+  /** Runs whenever the dialog opens. The action can be confirmed, and `preview` appears, only after it has succeeded. */
+  readonly prepare?: () => Promise<unknown>;
   readonly permissions: Permissions;
   readonly isDangerous?: boolean;
   /** False hides the button. An open dialog stays, so that its result can still be read. */
@@ -33,6 +35,7 @@ export function Action(props: ActionProps) {
     heading,
     children,
     preview,
+    prepare,
     permissions,
     isDangerous = false,
     isAvailable = true,
@@ -41,7 +44,7 @@ export function Action(props: ActionProps) {
   const dialog = useRef<HTMLDialogElement>(null);
   const isOffered = useIsOffered(permissions);
   const headingId = useId();
-  const authorization = useMutation({ mutationFn: () => authorize(permissions) });
+  const authorization = useMutation({ mutationFn: () => authorize(permissions).then(() => prepare?.()) });
   const action = useMutation({ mutationFn: run });
   const open = (): void => {
     action.reset();

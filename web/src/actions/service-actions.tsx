@@ -4,6 +4,7 @@ import { useState } from "react";
 import { jobName, pathOfJob } from "../../../src/kernel/built-in/task-ids.ts";
 import { type Permissions, useIsMember } from "../api/identity.ts";
 import { HttpError, proxyRequest } from "../api/proxy.ts";
+import { RollbackNotice } from "../applications/links.tsx";
 import { EditLink } from "../editor/links.tsx";
 import { formatCount, formatDateTime, formatNumber } from "../format.ts";
 import { Action } from "./action.tsx";
@@ -19,7 +20,7 @@ interface Service {
   readonly deployments: readonly { readonly id: string }[];
 }
 
-function usePermissions(path: string): Permissions {
+export function usePermissions(path: string): Permissions {
   return useIsMember() ? [["change_services", path]] : [["run_tasks"]];
 }
 
@@ -59,6 +60,7 @@ export function ServiceActions({ service }: { readonly service: Service }) {
         heading={`Roll back ${name}?`}
         permissions={permissions}
         isAvailable={deployment === undefined && versions.some((each) => each.version < version)}
+        preview={<RollbackNotice id={id} />}
         run={() => rollBack(id)}
       >
         <p>A rolling update replaces the running instances with the last healthy version.</p>
@@ -104,6 +106,7 @@ export function DeploymentActions({
         title="Roll back"
         heading={`Roll back ${id.slice(1)}?`}
         permissions={permissions}
+        preview={!isScaling && <RollbackNotice id={id} />}
         run={() => rollBack(id, `deployment=${isScaling}`)}
       >
         <p>
@@ -168,6 +171,7 @@ export function RollBackToVersion({ id, version }: { readonly id: string; readon
       title="Revert"
       heading={`Roll back to the version of ${formatDateTime(Date.parse(version))}?`}
       permissions={usePermissions(id)}
+      preview={<RollbackNotice id={id} />}
       run={() => rollBack(id, `to=${encodeURIComponent(version)}`)}
     >
       <p>A rolling update replaces the running instances with this version. Their number stays the same.</p>

@@ -26,7 +26,7 @@ export const NAV_GROUPS: readonly (readonly [string, readonly NavItem[]])[] = [
   [
     "Workloads",
     [
-      { page: "services", title: "Services", icon: "services" },
+      withTabs("Services", "services", { services: "All services", applications: "Applications" }),
       { page: "jobs", title: "Jobs", icon: "jobs" },
       withTabs("Docker", "docker", { containers: "Containers", docker: "Projects" }),
       withTabs("Kubernetes", "kubernetes", { kubernetes: "Clusters", pods: "Pods" }),

@@ -2,6 +2,7 @@
 
 import { JobActions } from "../actions/service-actions.tsx";
 import { useView } from "../api/history.ts";
+import { PartOf } from "../applications/links.tsx";
 import { Link } from "../components/link.tsx";
 import { PropertyList } from "../components/property-list.tsx";
 import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";
@@ -116,6 +117,7 @@ export function JobPage({ id }: { readonly id: string }) {
       <header className="page-header">
         <h1>{name}</h1>
         <StateLabel name={state} />
+        <PartOf id={id} />
         {at === "" && <JobActions id={id} activeRuns={activeRuns} isOneOff={data.isOneOff === true} />}
       </header>
       <ErrorMessage error={error} />

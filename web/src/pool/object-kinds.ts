@@ -11,6 +11,7 @@ interface ObjectKind {
 
 const KINDS = {
   service: { label: "service", icon: "services", list: "services" },
+  application: { label: "application", icon: "services", list: "applications" },
   job: { label: "job", icon: "jobs", list: "jobs" },
   project: { label: "Docker project", icon: "docker", list: "docker" },
   container: { label: "Docker container", icon: "docker", list: "containers", isRow: true },

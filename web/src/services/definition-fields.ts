@@ -67,10 +67,11 @@ export type Row = readonly [name: string, value: string];
 
 /** @param version empty for the current one */
 export function useDefinition(id: string, version = "") {
-  return useView<{ readonly definition: Fields; readonly nextRunAt?: number | null }>(
-    `definitions/${encodeURIComponent(id)}`,
-    { version },
-  );
+  return useView<{
+    readonly definition: Fields;
+    readonly nextRunAt?: number | null;
+    readonly application?: string;
+  }>(`definitions/${encodeURIComponent(id)}`, { version });
 }
 
 function partsOf(definition: Fields): readonly Fields[] {

@@ -2,6 +2,7 @@
 
 import { ServiceActions } from "../actions/service-actions.tsx";
 import { useView } from "../api/history.ts";
+import { PartOf } from "../applications/links.tsx";
 import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";
 import { WorkloadTabs } from "../logs/workload-tabs.tsx";
 import { useUiLocation } from "../navigation.ts";
@@ -27,6 +28,7 @@ export function ServicePage({ id }: { readonly id: string }) {
       <header className="page-header">
         <h1>{id.slice(1)}</h1>
         <StateLabel name={statusName(data)} />
+        <PartOf id={id} />
         {at === "" && <ServiceActions service={data} />}
       </header>
       <ErrorMessage error={error} />
