@@ -12,7 +12,7 @@ export function releaseMarks({ before, after }: KeyChange): readonly MarkContent
   const release = next ?? old;
   if (release === undefined || release.kind === "snapshot") return [];
   const mark = {
-    ...atPath("service", release.application),
+    ...atPath("application", release.application),
     kind: "deployment",
     severity: "neutral",
   } as const;

@@ -41,7 +41,9 @@ function withoutUnchanged(
   const isMarked = (path: string): boolean => marks.some(({ subject }) => subject.id === path);
   const isAbove = ({ subject }: MarkContent) => request.about.some((path) => isWithin(path, subject.id));
   // A release that changes only jobs marks the application.
-  const hasMark = marks.some((mark) => mark.subject.type === "service" && isAbove(mark));
+  const hasMark = marks.some(
+    (mark) => ["service", "application"].includes(mark.subject.type) && isAbove(mark),
+  );
   if (request.action !== "changed service" || !hasMark) return request;
   return { ...request, about: request.about.filter((path) => isMarked(path) || !isService(path)) };
 }
@@ -104,7 +106,8 @@ const ACTIONS = new Map([
 /** Turns "kim stopped container /shop/db" into "shop/db stopped by kim". */
 function requestMark(path: string, { principal, action }: UserRequest): MarkContent | null {
   const [verb = "", ...nouns] = action.toLowerCase().split(" ");
-  const type = SUBJECT_TYPES.find((each) => each === nouns.at(-1)) ?? "service";
+  const fallback = action === "renewed the expiry of" ? "application" : "service";
+  const type = SUBJECT_TYPES.find((each) => each === nouns.at(-1)) ?? fallback;
   // The master's own events mark these.
   if (type === "volume" && verb === "removed") return null;
   const owned = type === "job" ? ownedJob(path.slice(1).replaceAll("/", ".")) : atPath(type, path);

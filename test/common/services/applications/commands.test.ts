@@ -49,6 +49,18 @@ test("apply prints the release, and a dry run or a repetition records none", asy
   expect(await versions()).toBe("2 2");
 });
 
+test("the history's views lead from a part and from a release to the application", async () => {
+  const view = async (path: string) => JSON.parse(await kim.get(`/tepui/v1/history/${path}`));
+  for (const id of ["%2Fshop%2Fweb", "shop.report"])
+    expect((await view(`definitions/${id}`)).application).toBe("/shop");
+  expect((await view("timeline")).lines).toContainEqual(
+    expect.objectContaining({
+      action: "release 2 finished",
+      subject: { type: "application", id: "/shop", name: "shop" },
+    }),
+  );
+});
+
 test("a release that fails exits with 1, and its parts return", async () => {
   for (const flags of [
     "--set migration=false",
