@@ -13,8 +13,7 @@ import type { AdmissionVerdict } from "../sdk/pure.ts";
 import type { PathId } from "../shared/definitions/types.ts";
 import type { Place } from "../shared/placement/place.ts";
 import type { FindSecret, FindSecretVersion } from "../shared/tasks/secrets.ts";
-import type { ReleaseAmendment } from "./core/applications/commit.ts";
-import type { Release, ReleasePlan, ReleasePorts } from "./core/applications/model.ts";
+import type { Release, ReleaseAmendment, ReleasePlan, ReleasePorts } from "./core/applications/model.ts";
 import type { DesiredState, Instance, InstanceTask, RejectReason, RunSpec, ServicesState } from "./model.ts";
 
 /** The core's interface for the REST API and the CLI. */

@@ -3,7 +3,7 @@
 
 import type { SchedulerAction } from "../../runtime/core.ts";
 import type { MarathonEvent, ReplacementCheck } from "../interfaces.ts";
-import type { Commit } from "./applications/commit.ts";
+import type { Commit } from "./applications/model.ts";
 
 export type Action =
   | SchedulerAction

@@ -327,3 +327,7 @@ export function removeFrom<Key, Value>(sets: Map<Key, Set<Value>>, key: Key, val
   const existing = sets.get(key);
   if (existing?.delete(value) === true && existing.size === 0) sets.delete(key);
 }
+
+export function isAgentLeaving({ maintenance, draining }: Core, agentId: string): boolean {
+  return maintenance.has(agentId) || draining.has(agentId);
+}

@@ -29,14 +29,8 @@ import type { DesiredState, ServicesState } from "../model.ts";
 import type { Action } from "./actions.ts";
 import { adopt, classify } from "./adoption/adopt.ts";
 import { adjustToRestore } from "./adoption/restored-entries.ts";
-import {
-  amendRelease,
-  type Commit,
-  commit,
-  handleCommit,
-  type ReleaseAmendment,
-} from "./applications/commit.ts";
-import type { Release } from "./applications/model.ts";
+import { amendRelease, commit, handleCommit } from "./applications/commit.ts";
+import type { Commit, Release, ReleaseAmendment } from "./applications/model.ts";
 import { removableReleases } from "./applications/records.ts";
 import { startRelease } from "./applications/start-release.ts";
 import { autoscale } from "./autoscaling/autoscale.ts";

@@ -5,19 +5,12 @@ import { toSteady } from "../../../runtime/steady-time.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
 import type { Core } from "../core.ts";
 import { COMMIT_RETRY_MS, OUTCOME_REASON_CHARACTERS_MAX } from "../limits.ts";
-import type { Release, ReleasePorts } from "./model.ts";
+import type { Commit, Release, ReleaseAmendment, ReleasePorts } from "./model.ts";
 import { storedVersion } from "./parts.ts";
 import { APPLICATIONS_TIMER, endRelease, returnParts } from "./progress.ts";
 import { latestRelease, putRelease } from "./records.ts";
 import { expire, finishRemoval } from "./removal.ts";
 import { expiryOf } from "./start-release.ts";
-
-export interface Commit {
-  readonly kind: "commit-release";
-  readonly release: Release;
-  /** Of the images of its services, by name. */
-  readonly digests: Readonly<Record<string, string>>;
-}
 
 export type CommitResult =
   { readonly kind: "done" } | { readonly kind: "refused" | "failed"; readonly reason: string };
@@ -90,11 +83,6 @@ export function handleCommit(core: Core, { application, version }: Release, resu
     core.timers.add(core.nowMs + COMMIT_RETRY_MS, APPLICATIONS_TIMER);
   }
 }
-
-/** What a request may do to the latest release without creating another. */
-export type ReleaseAmendment =
-  | { readonly kind: "roll-back" }
-  | { readonly kind: "renew"; readonly expiresAfterSeconds: number | undefined };
 
 /** @returns false if the release is no longer the latest, or cannot be rolled back any more */
 export function amendRelease(core: Core, { application, version }: Release, how: ReleaseAmendment): boolean {

@@ -78,3 +78,15 @@ export interface ReleaseProgress {
   /** By application: when to hand over its jobs and volumes again. Infinite while that is in flight. */
   readonly commitAt: Map<PathId, number>;
 }
+
+export interface Commit {
+  readonly kind: "commit-release";
+  readonly release: Release;
+  /** Of the images of its services, by name. */
+  readonly digests: Readonly<Record<string, string>>;
+}
+
+/** What a request may do to the latest release without creating another. */
+export type ReleaseAmendment =
+  | { readonly kind: "roll-back" }
+  | { readonly kind: "renew"; readonly expiresAfterSeconds: number | undefined };

@@ -7,14 +7,10 @@ import { isMaintenanceNear, MAINTENANCE_NEAR_MS } from "../../../../placement/fe
 import { windowOf } from "../../../sdk/placement/site.ts";
 import type { Place } from "../../../shared/placement/place.ts";
 import type { Instance, RunSpec } from "../../model.ts";
-import { type Core, instancesOf, sendCall } from "../core.ts";
+import { type Core, instancesOf, isAgentLeaving, sendCall } from "../core.ts";
 import { runsAtMostOnce } from "../restart-policy.ts";
 import { isPinned } from "../run-spec.ts";
 import { isIdle, putInstance } from "./instances.ts";
-
-export function isAgentLeaving({ maintenance, draining }: Core, agentId: string): boolean {
-  return maintenance.has(agentId) || draining.has(agentId);
-}
 
 /** True if the instance has active tasks that a rebalance moves, or that are on a leaving agent. */
 export function isLeaving(core: Core, instance: Instance): boolean {

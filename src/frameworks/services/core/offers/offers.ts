@@ -30,6 +30,7 @@ import {
   endPart,
   guardSpec,
   instancesOf,
+  isAgentLeaving,
   type StepOutput,
   sendCall,
 } from "../core.ts";
@@ -37,7 +38,7 @@ import { isDelayed } from "../instances/delays.ts";
 import { vacanciesOf } from "../instances/every-agent.ts";
 import { excludeAgent, placeRepairs } from "../instances/every-agent-repairs.ts";
 import { hasVolumes, isIdle, newInstance, putInstance, updateAgentAddress } from "../instances/instances.ts";
-import { isAgentLeaving, withWindow } from "../instances/leaving-agents.ts";
+import { withWindow } from "../instances/leaving-agents.ts";
 import { withoutOutcome } from "../instances/outcomes.ts";
 import { peerInstancesOf, peersOf } from "../instances/peers.ts";
 import {

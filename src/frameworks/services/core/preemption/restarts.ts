@@ -9,7 +9,7 @@ import { deploymentFor, targetOf } from "../deployments/deployments.ts";
 import { REPLACEMENTS_COUNTED_MAX, VACANCY_MS_MAX } from "../limits.ts";
 import { hasEnded } from "../restart-policy.ts";
 import { configVersionOf, instanceCountOf, isOnEveryAgent, isResident } from "../run-spec.ts";
-import { isSuitable } from "../spread/replicas.ts";
+import { isSuitable } from "../spread/suitable-agents.ts";
 
 export const PLACED: ReadonlySet<Instance["condition"]> = new Set([
   "Provisioned",

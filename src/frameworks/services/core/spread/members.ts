@@ -1,6 +1,6 @@
 // Gives each member of a service an agent of its own, for as long as a pool can get a machine for it.
 
-import { DEMAND_NAME_CHARACTERS_MAX } from "../../../sdk/limits.ts";
+import { DEMAND_NAME_CHARACTERS_MAX } from "../../../sdk/pure.ts";
 import type { Instance, RunSpec } from "../../model.ts";
 import { peerRulesOf } from "../../placement/spec-constraints.ts";
 import type { Core } from "../core.ts";

@@ -18,7 +18,8 @@ import { isReady } from "../instances/instances.ts";
 import { inKillOrder } from "../instances/kill-order.ts";
 import { instanceCountOf, isOnEveryAgent, isPinned } from "../run-spec.ts";
 import type { KnownAgent } from "./known-agents.ts";
-import { isSuitable, type Replica, replicasOf } from "./replicas.ts";
+import { type Replica, replicasOf } from "./replicas.ts";
+import { isSuitable } from "./suitable-agents.ts";
 
 /** The free resources of the known agents, less what the moves planned so far take. */
 type Rooms = Map<string, Resources>;

@@ -1,18 +1,11 @@
-import { NETWORK_ATTRIBUTE } from "../../../../kernel/network-names.ts";
-import { satisfies } from "../../../../placement/constraints/evaluate.ts";
-import { matchRegex } from "../../../../placement/constraints/regex.ts";
 import { zoneOf } from "../../../../placement/rank.ts";
-import { avoidsGpus } from "../../../../placement/room.ts";
 import type { Place } from "../../../shared/placement/place.ts";
-import { siteOfPlace } from "../../../shared/placement/place-of.ts";
 import type { Instance, RunSpec } from "../../model.ts";
-import { needsOfSpec } from "../../placement/demand.ts";
 import { type Core, instancesOf, specOf } from "../core.ts";
 import type { RecordedFailure } from "../instances/failures.ts";
 import { hasVolumes, isIdle } from "../instances/instances.ts";
-import { isAgentLeaving, isLeaving } from "../instances/leaving-agents.ts";
+import { isLeaving } from "../instances/leaving-agents.ts";
 import { configVersionOf, isPinned } from "../run-spec.ts";
-import type { KnownAgent } from "./known-agents.ts";
 
 export type Replica = Instance & { readonly place: Place };
 
@@ -44,15 +37,4 @@ export function replicaAgentsOf(core: Core, spec: RunSpec, max: number): readonl
 export function failedAgentOf({ state }: Core, spec: RunSpec): string | undefined {
   const failure: RecordedFailure | undefined = state.lastFailures.get(spec.definition.id);
   return failure?.streak && failure.agentId;
-}
-
-/** A guess without an offer, which alone shows the networks and volume options that an agent supports. */
-export function isSuitable(core: Core, spec: RunSpec, { place, hasGpus }: KnownAgent): boolean {
-  const needs = needsOfSpec(spec, core.homeRegion);
-  if (isAgentLeaving(core, place.agentId) || (hasGpus && !core.agents.allHaveGpus && avoidsGpus(needs)))
-    return false;
-  const groups = needs.constraints?.map((group) =>
-    group.filter(({ selector }) => selector.kind !== "attribute" || selector.name !== NETWORK_ATTRIBUTE),
-  );
-  return groups === undefined || satisfies(groups, siteOfPlace(place), matchRegex);
 }

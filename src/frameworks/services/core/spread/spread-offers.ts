@@ -14,7 +14,7 @@ import {
 } from "../../../../placement/rank.ts";
 import { type Resources, without } from "../../../../placement/resources/resources.ts";
 import { fitsInto, select } from "../../../../placement/room.ts";
-import { DEMAND_NAME_CHARACTERS_MAX } from "../../../sdk/limits.ts";
+import { DEMAND_NAME_CHARACTERS_MAX } from "../../../sdk/pure.ts";
 import type { Place } from "../../../shared/placement/place.ts";
 import { siteOfPlace } from "../../../shared/placement/place-of.ts";
 import type { RunSpec } from "../../model.ts";
@@ -25,7 +25,8 @@ import { ABSENT_AGENTS_READ_MAX, SILENT_AGENT_MS, SPREAD_WAIT_MS } from "../limi
 import { roleOf } from "../run-spec.ts";
 import { settingsOf } from "../settings/settings.ts";
 import { sourcesToAvoid } from "./moves.ts";
-import { failedAgentOf, isSuitable } from "./replicas.ts";
+import { failedAgentOf } from "./replicas.ts";
+import { isSuitable } from "./suitable-agents.ts";
 
 interface Offered extends RankCandidate {
   readonly place: Place;
