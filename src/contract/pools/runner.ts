@@ -42,6 +42,8 @@ class Runner {
   readonly #deleted = new Set<string>();
   /** When each machine's deletion was last tried, with its error. */
   readonly #deletions = new Map<string, { readonly at: number; readonly error?: string }>();
+  /** Since when each order has had no invitation, with the latest error. */
+  readonly #uninvited = new Map<string, { readonly since: number; readonly error: string }>();
   #list: CloudReport["list"];
   #listedAt = Number.NEGATIVE_INFINITY;
   #listError: string | undefined;
@@ -77,7 +79,11 @@ class Runner {
   /** A list is sent only once, because it ages. */
   #takeReport(): CloudReport {
     const list = this.#list;
-    const error = this.#listError ?? this.#deletions.values().find((each) => each.error)?.error;
+    const now = this.#ports.clock.monotonicMs();
+    const error =
+      this.#listError ??
+      this.#uninvited.values().find(({ since }) => now >= since + RETRY_MS)?.error ??
+      this.#deletions.values().find((each) => each.error)?.error;
     this.#list = undefined;
     return {
       created: [...this.#created],
@@ -89,7 +95,7 @@ class Runner {
 
   #carryOut({ create, delete: doomed, needsList }: CloudOrders): void {
     const now = this.#ports.clock.monotonicMs();
-    for (const results of [this.#created, this.#failed]) retain(results, create);
+    for (const results of [this.#created, this.#failed, this.#uninvited]) retain(results, create);
     for (const results of [this.#deleted, this.#deletions]) retain(results, doomed);
     const triedAt = (name: string) => this.#deletions.get(name)?.at ?? Number.MIN_SAFE_INTEGER;
     for (const name of doomed.toSorted((a, b) => triedAt(a) - triedAt(b)))
@@ -111,12 +117,24 @@ class Runner {
     void (verb === "create" ? this.#create(name) : this.#delete(name)).finally(() => busy.delete(name));
   }
 
-  /** A failure to get the invitation is not the cloud's, so the order is tried again. */
+  /** A failure is not the cloud's, so the order is tried again. It is reported only if it outlasts an election. */
+  async #invite(name: string): Promise<string | undefined> {
+    try {
+      const invitation = await this.#ports.invite(name);
+      this.#uninvited.delete(name);
+      return invitation;
+    } catch (cause) {
+      const earlier = this.#uninvited.get(name);
+      const error = `it cannot get an invitation: ${errorMessage(cause).slice(0, CLOUD_ERROR_CHARACTERS_MAX)}`;
+      if (error !== earlier?.error) this.#warn("get an invitation", cause, name);
+      this.#uninvited.set(name, { since: earlier?.since ?? this.#ports.clock.monotonicMs(), error });
+      return undefined;
+    }
+  }
+
   async #create(name: string): Promise<void> {
-    const { cloud, invite, logger } = this.#ports;
-    const invitation = await invite(name).catch(
-      (error: unknown) => void this.#warn("get an invitation", error, name),
-    );
+    const { cloud, logger } = this.#ports;
+    const invitation = await this.#invite(name);
     if (invitation === undefined || this.#isStopped) return;
     try {
       await cloud.create(name, invitation);

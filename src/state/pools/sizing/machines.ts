@@ -98,3 +98,14 @@ export function backOff(pool: Pool, message: string, now: Millis): readonly Sizi
   const until = after(now, backoffMs(failures - 1, POOL_BACKOFF_MS_MIN, POOL_BACKOFF_MS_MAX));
   return [{ kind: "PoolBackedOff", pool: pool.settings.name, backoff: { failures, until, message } }];
 }
+
+/** Why the pool's orders are known not to be carried out. */
+export function runnerObstacle(pool: Pool): string | undefined {
+  const { runner, programError } = sizingOf(pool);
+  if (runner?.isRunning === false) return noRunnerText(pool.settings.name);
+  return programError && `tepui pool run ${pool.settings.name} fails: ${programError.message}`;
+}
+
+export function noRunnerText(name: string): string {
+  return `no process takes its orders; start tepui pool run ${name}`;
+}

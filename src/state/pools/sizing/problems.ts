@@ -8,7 +8,7 @@ import { unfilteredState } from "../../visibility/unfiltered.ts";
 import { toWallTime } from "../../wall-time.ts";
 import type { Pool } from "../types.ts";
 import { POOL_PROBLEM_MS } from "./limits.ts";
-import { sizingOf } from "./machines.ts";
+import { noRunnerText, sizingOf } from "./machines.ts";
 import { type Life, livesOf, STATES } from "./states.ts";
 import type { PoolBackoff } from "./types.ts";
 
@@ -33,7 +33,7 @@ export function sizingProblems(
     backoff && isShort && `Pool ${name} ${backoffText(state, backoff)}.`,
     programError &&
       hasLasted(programError.since) &&
-      `The program of pool ${name} fails: ${programError.message}.`,
+      `The command tepui pool run ${name} fails: ${programError.message}.`,
     lacksRunner && `Pool ${name} cannot grow or shrink, because ${noRunnerText(name)}.`,
     ...machineProblems(overdue).map((text) => `Pool ${name} ${text}`),
     unhelped.length > 0 &&
@@ -52,15 +52,4 @@ function machineProblems(lives: readonly Life[]): readonly string[] {
 
 export function backoffText(state: ClusterState, { until, message }: PoolBackoff): string {
   return `orders no machine before ${timeText(toWallTime(state, until))}, because ${message}`;
-}
-
-/** Why the pool's orders are known not to be carried out. */
-export function runnerObstacle(pool: Pool): string | undefined {
-  const { runner, programError } = sizingOf(pool);
-  if (runner?.isRunning === false) return noRunnerText(pool.settings.name);
-  return programError && `its program fails: ${programError.message}`;
-}
-
-export function noRunnerText(name: string): string {
-  return `no process takes its orders; start tepui pool run ${name}`;
 }

@@ -14,9 +14,9 @@ import type { Pool } from "../types.ts";
 import type { Supply } from "./bins.ts";
 import { plan } from "./decide.ts";
 import { ORDER_WAIT_MS } from "./limits.ts";
-import { isBackingOff, sizedPools, sizingOf } from "./machines.ts";
+import { isBackingOff, noRunnerText, runnerObstacle, sizedPools, sizingOf } from "./machines.ts";
 import type { Outcome, Packing } from "./packing.ts";
-import { backoffText, noRunnerText, runnerObstacle } from "./problems.ts";
+import { backoffText } from "./problems.ts";
 import { checkTemplate, templateOf } from "./template.ts";
 
 type Status = Extract<WaitReason, { kind: "pool" }>["status"];

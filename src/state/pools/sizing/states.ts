@@ -22,7 +22,7 @@ import {
   MACHINE_IDLE_MS_DEFAULT,
   POOL_PROBLEM_MS,
 } from "./limits.ts";
-import { agentsByMachine, sizingOf } from "./machines.ts";
+import { agentsByMachine, runnerObstacle, sizingOf } from "./machines.ts";
 import { tenantsOf } from "./tenants.ts";
 import type { MachinePhase, PoolMachine } from "./types.ts";
 
@@ -58,7 +58,7 @@ export const STATES: Readonly<Record<MachineState, Rule>> = {
     deadline: ({ since }) => since + MACHINE_CREATE_MS_MAX,
     patienceMs: () => MACHINE_CREATE_MS_MAX / 3,
     problem: (names, life) => `has not created ${names}; ${checkRunner(life)}`,
-    reason: () => "the cloud has yet to create it",
+    reason: ({ pool }) => runnerObstacle(pool) ?? "the cloud has yet to create it",
   },
   booting: {
     deadline: (life) => life.since + bootMsOf(life),

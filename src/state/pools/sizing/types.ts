@@ -67,7 +67,7 @@ export interface Sizing extends PoolSize {
   readonly missingSince?: Millis;
   /** Remains after `until`, so that the next failure doubles the delay. A machine that joins ends it. */
   readonly backoff?: PoolBackoff;
-  /** Why the cloud's program cannot list or delete machines. */
+  /** Why `pool run` cannot list or delete machines, or get their invitations. */
   readonly programError?: { readonly message: string; readonly since: Millis };
   /** Omitted until `pool run` first reports. */
   readonly runner?: { readonly isRunning: boolean; readonly since: Millis };

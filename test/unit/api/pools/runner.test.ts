@@ -4,7 +4,7 @@
 import { setImmediate as settle } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { POOL_SYNC_MS, type RunnerPorts, runPool } from "../../../../src/contract/pools/runner.ts";
-import type { CloudOrders } from "../../../../src/kernel/agents/pools.ts";
+import type { CloudOrders, CloudReport } from "../../../../src/kernel/agents/pools.ts";
 import { deferred } from "../../../../src/kernel/deferred.ts";
 import { silentLogger } from "../../../../src/kernel/ports.ts";
 import { ManualClock } from "../support/manual-clock.ts";
@@ -13,6 +13,7 @@ import { ManualClock } from "../support/manual-clock.ts";
 async function start(create: readonly string[], invite: RunnerPorts["invite"] = async () => "invitation") {
   const clock = new ManualClock();
   const calls: string[] = [];
+  const reports: CloudReport[] = [];
   const running = new Map<string, () => void>();
   const operation = (verb: string) => (name: string) => {
     calls.push(`${verb} ${name}`);
@@ -23,13 +24,17 @@ async function start(create: readonly string[], invite: RunnerPorts["invite"] = 
     cloud: { create: operation("create"), delete: operation("delete"), list: async () => [] },
     clock,
     logger: silentLogger,
-    sync: async () => orders,
+    sync: async (report) => {
+      reports.push(report);
+      return orders;
+    },
     invite,
   });
   await settle();
   return {
     runner,
     calls,
+    lastError: () => reports.at(-1)?.error,
     finish: async (name: string) => {
       running.get(name)?.();
       await settle();
@@ -83,6 +88,25 @@ test("a machine is created only once it has an invitation", async () => {
   await sync();
   expect(calls).toEqual(["create m1"]);
 });
+
+test.each(["an invitation arrives", "the order is canceled"])(
+  "a lasting failure to get an invitation is reported until %s",
+  async (end) => {
+    let canSign = false;
+    const { lastError, sync } = await start(["m1"], async () => {
+      if (!canSign) throw new Error("this master cannot sign certificates");
+      return "invitation";
+    });
+    await sync();
+    expect(lastError()).toBeUndefined();
+    for (let step = 0; step < 10; step++) await sync();
+    expect(lastError()).toBe("it cannot get an invitation: this master cannot sign certificates");
+    canSign = end === "an invitation arrives";
+    await sync(canSign ? {} : { create: [] });
+    await sync();
+    expect(lastError()).toBeUndefined();
+  },
+);
 
 test("a runner that is stopped while it waits for an invitation creates no machine", async () => {
   const invitation = deferred<string>();

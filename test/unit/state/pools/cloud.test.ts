@@ -439,6 +439,20 @@ test("a pool says whether pool run is running, and its end is a problem", async 
   });
 });
 
+test("an error of pool run is the reason of an ordered machine and of waiting work, and a problem", async () => {
+  const scene = new Manual();
+  scene.job("train", {});
+  await scene.order();
+  scene.report({ error: "it cannot get an invitation" });
+  await scene.run(3 * MINUTE);
+  const cause = "tepui pool run batch fails: it cannot get an invitation";
+  expect(scene.why("train")).toContain(`1 machine of pool batch is needed, but ${cause}`);
+  expect(scene.info()).toMatchObject({
+    machines: [{ phase: "creating", reason: cause }],
+    problems: [expect.stringContaining(cause)],
+  });
+});
+
 test("a machine's reason names its volume, but only to those who see the whole state", async () => {
   const { scene } = await withOneMachine(true);
   scene.put({ min: 0 });
