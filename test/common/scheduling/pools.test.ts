@@ -75,3 +75,15 @@ test("a machine that vanishes pages nobody, and is forgotten", async ({ admin, a
   expect(await admin.run("pool show spot")).toMatch(/machine hours: +0\.2\n$/);
   await admin.run("pool delete spot");
 });
+
+test("the leader notices that pool run has fallen silent", async ({ admin }) => {
+  await admin.run("pool create batch --machine cpus:4;mem:8G --max 1");
+  const sync = () => admin.post("/tepui/v1/pools/batch/sync", { runner: "test", created: [], failed: [] });
+  for (let step = 0; step < 20; step++) {
+    await sync();
+    await sleep(10_000);
+    expect(await admin.run("pool show batch")).not.toContain("not running");
+  }
+  await sleep(100_000);
+  expect(await admin.run("pool show batch")).toContain("not running");
+});
