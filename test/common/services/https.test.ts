@@ -187,6 +187,16 @@ test("only a host's team can renew its certificate, and a failed order fails the
   await kim.run("service rm blog");
 });
 
+test("a wildcard certificate serves the previews of the team that has the wildcard as a host", async () => {
+  await kim.run("secret set wide", await siteCertificate(["*.preview.example.com"]));
+  await kim.run(`${RUN} --name previews --host *.preview.example.com --certificate wide -- sleep 9000`);
+  await kim.run(`${RUN} --name pr-7 --host pr-7.preview.example.com -- sleep 9000`);
+  expect(await lee.fails(`${RUN} --name pr-8 --host pr-8.preview.example.com -- sleep 9000`)).toContain(
+    "already in use",
+  );
+  for (const name of ["pr-7", "previews"]) await kim.run(`service rm ${name}`);
+});
+
 test("a change with invalid routes is refused, and the live routes stay", async () => {
   const before = (await sync()).routes?.configuration;
   const mistakes = {
