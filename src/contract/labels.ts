@@ -98,7 +98,7 @@ const LABELS = {
   }),
   TEPUI_REDIRECT_FROM: on(["service"], hostNames),
   TEPUI_MAINTENANCE: on(["service"], flagOrText),
-  TEPUI_TOP_GROUP: on<string>(["service"], {
+  TEPUI_TOP_GROUP: on<string>(["service", "job"], {
     expected: "the path of a group, such as /shop/pr-7",
     parse: (word) => (/^(\/[a-z0-9.-]+)+$/.test(word) ? word : undefined),
   }),

@@ -101,6 +101,10 @@ function taskOf(
   );
   const info = containerInfoOf(definition, taskId, NO_PORTS, secretOf, JOBS_STORE);
   const container = withGangName(withUlimits(info, runSpec), runSpec, gangAddress);
+  const identity = identityOfJob(
+    jobId,
+    request.topGroup === undefined ? {} : { TEPUI_TOP_GROUP: request.topGroup },
+  );
   const placement =
     volumeRequestsOfJob(jobId, runSpec).length === 0
       ? undefined
@@ -109,7 +113,7 @@ function taskOf(
     name: jobId,
     task_id: { value: taskId },
     command: commandInfoOf(definition, { variables }),
-    ...omitUndefined({ container: withNetworkIdentity(container, identityOfJob(jobId), place) }),
+    ...omitUndefined({ container: withNetworkIdentity(container, identity, place) }),
     ...labelsOf({
       ...(priority === 0 ? undefined : { [PRIORITY_LABEL]: String(priority) }),
       [runSpec.gang === true ? GANG_LABEL : DEMAND_LABEL]: request.runId,

@@ -60,7 +60,13 @@ class Copy {
   #job(item: DefinitionItem): Fields {
     const rename = (id: string) =>
       this.#jobs.includes(pathOfJob(id)) ? jobIdIn(this.#moved(pathOfJob(id))) : id;
-    return mapFields(this.#contents(item.body, definedIds(item).join(), item), JOB_ID_FIELDS, rename);
+    const copied = mapFields(this.#contents(item.body, definedIds(item).join(), item), JOB_ID_FIELDS, rename);
+    if (isObject(item.body.run)) return this.#withTopGroup(copied);
+    // Chronos' format has no labels. Without a container, a job resolves no short names.
+    if (!isObject(item.body.container) || !isWithin(this.#group, this.root)) return copied;
+    throw new Error(
+      "the copy of a Chronos job could reach the original's services by their short names; define the job with id and run",
+    );
   }
 
   #subgroup(body: Fields, base: string, item: DefinitionItem): Fields {
@@ -82,10 +88,14 @@ class Copy {
   #service(body: Fields, base: string, item: DefinitionItem): Fields {
     if (typeof body.id !== "string") return body;
     const id = absolutePath(body.id, base);
-    const copied = { ...this.#withDependencies(this.#contents(body, id, item), base), id: this.#moved(id) };
-    if (!isWithin(this.#group, this.root)) return copied;
-    // Until the copy's `db` has an address, that name would resolve in the parent group, to the original.
-    return { ...copied, labels: { ...((copied as Fields).labels as Fields), TEPUI_TOP_GROUP: this.#group } };
+    const copied = this.#withDependencies(this.#contents(body, id, item), base);
+    return this.#withTopGroup({ ...copied, id: this.#moved(id) });
+  }
+
+  /** Until the copy's `db` has an address, that name would resolve in the parent group, to the original. */
+  #withTopGroup(body: Fields): Fields {
+    if (!isWithin(this.#group, this.root)) return body;
+    return { ...body, labels: { ...(body.labels as Fields), TEPUI_TOP_GROUP: this.#group } };
   }
 
   #withDependencies(body: Fields, base: string): Fields {

@@ -309,7 +309,11 @@ function requestOf(step: Step, run: Run, id: AttemptId): TaskToPlace {
   const { state } = step;
   const { id: runId, jobId, work, cause, createdAt, createdBy } = run;
   const { index, attempt } = id;
-  const { owner, TEPUI_FORWARD_LOGS: forwardLogs } = jobOf(state, run)?.definition.labels ?? {};
+  const {
+    owner,
+    TEPUI_FORWARD_LOGS: forwardLogs,
+    TEPUI_TOP_GROUP: topGroup,
+  } = jobOf(state, run)?.definition.labels ?? {};
   const scheduled = cause.kind === "schedule" ? { scheduledAt: cause.at } : {};
   return {
     taskId: taskIdOf(run, id),
@@ -321,6 +325,7 @@ function requestOf(step: Step, run: Run, id: AttemptId): TaskToPlace {
     createdAt,
     createdBy,
     owner,
+    topGroup,
     forwardLogs,
     lostSeconds: state.runs.get(runId)?.tasks.get(index)?.lostSeconds,
     ...(pinsImage(step, run) && { imagePin: { digest: run.imageDigest } }),

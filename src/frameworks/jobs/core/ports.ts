@@ -62,6 +62,8 @@ export interface TaskToPlace {
   readonly createdBy?: string | undefined;
   /** The job's `owner` label. */
   readonly owner?: string | undefined;
+  /** The job's label TEPUI_TOP_GROUP. */
+  readonly topGroup?: string | undefined;
   /** The job's label TEPUI_FORWARD_LOGS. */
   readonly forwardLogs?: string | undefined;
   /** For how long the preempted attempts ran. */

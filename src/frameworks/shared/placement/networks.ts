@@ -44,8 +44,9 @@ export function identityOfService(id: PathId, labels?: KVLabels): NetworkIdentit
 }
 
 /** As in Metronome, dots separate the groups of a job id: `shop.eu.migrate` is in the group `/shop/eu`. */
-export function identityOfJob(id: string): NetworkIdentity {
-  return { scope: identityOfService(`/${id.toLowerCase().replaceAll(".", "/")}`).scope };
+export function identityOfJob(id: string, labels?: KVLabels): NetworkIdentity {
+  const { service: _, ...scopes } = identityOfService(`/${id.toLowerCase().replaceAll(".", "/")}`, labels);
+  return scopes;
 }
 
 /** Adds the identity's labels to the cluster network and to named networks. CNI networks are left unchanged. */

@@ -106,8 +106,14 @@ run: { cmd: upload, cpus: 1, mem: 32 }`;
       id: `${jobs}.backup`,
       run: { cmd: `dump db.${domain}`, volumes: [{ name: volume }] },
     });
+    expect(backup.labels).toEqual(labels);
     expect(upload.dependencies[0]).toEqual({ id: `${jobs}.backup` });
     expect(upload.dependencies[1].id).not.toContain("pr-7");
+  });
+
+  test("inside the original's group refuses a Chronos job with a container, which can have no label", async () => {
+    const job = "{ name: shop.report, command: report, container: { type: DOCKER, image: a } }";
+    await expect(read(job, { name: "/shop/pr-7" })).rejects.toThrow("define the job with id and run");
   });
 
   test("under the file's own name is the original", async () => {

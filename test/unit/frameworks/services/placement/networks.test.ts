@@ -5,6 +5,7 @@ import type { Attribute, ContainerInfo } from "../../../../../src/contract/types
 import { newTaskPlacement } from "../../../../../src/frameworks/jobs/place-task.ts";
 import { assign, explainNoFit } from "../../../../../src/frameworks/sdk/tasks/assign.ts";
 import { healthProbes, readinessProbes } from "../../../../../src/frameworks/services/checks/probes.ts";
+import { releaseSpecOf } from "../../../../../src/frameworks/services/core/releases/release-spec.ts";
 import type { AppDefinition } from "../../../../../src/frameworks/services/definitions/types.ts";
 import {
   agentResources,
@@ -14,7 +15,7 @@ import {
 import { type AgentId, asId, type WallMillis } from "../../../../../src/kernel/ids.ts";
 import { createNetworkState, type NetworkAgent } from "../../../../../src/state/network/model.ts";
 import { networkAttributesOf } from "../../../../../src/state/network/offer-attributes.ts";
-import { job } from "../../jobs/world.ts";
+import { JobsWorld, job } from "../../jobs/world.ts";
 import { app, offered, PLAIN, place, placed, pod, scalar, taskOf, text } from "./samples.ts";
 
 const JOINED = text("tepui.network", "cluster");
@@ -99,6 +100,37 @@ test("a job has the scope of its group and no service name", () => {
   const placement = newTaskPlacement(() => undefined)(offerWith(JOINED), run, 0);
   const [operation] = placement.kind === "placed" ? placement.operations : [];
   expect(labelsOf(operation?.launch?.task_infos?.[0]?.container)).toEqual(["tepui.scope=eu.shop"]);
+});
+
+const COPY = { TEPUI_TOP_GROUP: "/shop/pr-7" };
+const COPY_SCOPES = ["tepui.scope=pr-7.shop", "tepui.top-scope=pr-7.shop"];
+
+test("the job of a copy resolves no short name above the copy's group", async () => {
+  const world = new JobsWorld();
+  const placeTask = newTaskPlacement(() => undefined);
+  let labels: readonly string[] = [];
+  world.extraPorts = {
+    place(open, request, wallMs) {
+      const work = { ...request.work, ...on("cluster") };
+      const placement = placeTask(offerWith(JOINED), { ...request, work }, wallMs);
+      const [operation] = placement.kind === "placed" ? placement.operations : [];
+      labels = labelsOf(operation?.launch?.task_infos?.[0]?.container);
+      return placeTask(open, request, wallMs);
+    },
+  };
+  world.start();
+  void world.jobs?.define(job("shop.pr-7.report", { labels: COPY }), "upsert");
+  await world.advance(1);
+  void world.jobs?.start("shop.pr-7.report");
+  await world.advance(2);
+  expect(labels).toEqual(COPY_SCOPES);
+});
+
+test("the release step of a copy resolves no short name above the copy's group", () => {
+  const labels = { ...COPY, TEPUI_RELEASE_COMMAND: "migrate" };
+  const step = releaseSpecOf(app({ id: "/shop/pr-7/web", ...on("cluster"), labels }));
+  const names = labelsOf(step && taskOf(step, offerWith(JOINED)).container);
+  expect(names.filter((each) => each.includes("scope="))).toEqual(COPY_SCOPES);
 });
 
 function webApp(mapping: object, overrides: Partial<AppDefinition> = {}) {
