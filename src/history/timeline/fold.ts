@@ -12,9 +12,10 @@ export const REPEAT_GAP_MS = 15 * 60_000;
 const BURST_GAP_MS = 60_000;
 const BURST_SIZE_MIN = 3;
 
-/** A change that lists its fields repeats no other. */
+/** A change that lists its fields repeats no other. Nor does a release or a removal, whose name may be used again. */
 export function repeatKey({ subject, action, by, change, index }: Mark): string {
-  return `${subject.type} ${subject.id} ${action} ${by} ${change?.fields === undefined ? "" : index}`;
+  const isUnique = change?.fields !== undefined || subject.type === "application";
+  return `${subject.type} ${subject.id} ${action} ${by} ${isUnique ? index : ""}`;
 }
 
 /** Returns a `repeatKey` that changes at a service's deployments, so that crashes before and after one stay apart. */
