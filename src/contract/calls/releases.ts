@@ -7,6 +7,8 @@ type Definition = Readonly<Record<string, unknown>>;
 export interface ReleaseRequest {
   /** Defaults to the application that has the parts already, or else to their common group or the first part's path. */
   readonly application?: string;
+  /** Makes `application` a copy of this group. Only a request with the same value may change that application again. */
+  readonly copyOf?: string;
   /** An app without `instances` and a pod without `scaling` keep their count. */
   readonly services?: readonly { readonly kind: "app" | "pod" | "group"; readonly body: Definition }[];
   /** In Metronome's or Chronos' format. */
@@ -25,6 +27,8 @@ export interface ReleaseResponse {
   readonly changes: readonly PartChange[];
   /** The named volumes that a removal deletes. */
   readonly volumes?: readonly string[];
+  /** The named volumes of a new copy that exist already. */
+  readonly reusedVolumes?: readonly string[];
 }
 
 export interface PartChange {

@@ -253,6 +253,18 @@ async function query(
   return await client.requestText(request).finally(() => client.close());
 }
 
+/** @throws FrameworkError */
+export async function findVolume(
+  masters: readonly string[],
+  platform: Platform,
+  name: string,
+): Promise<VolumeListing["volumes"][number] | undefined> {
+  const path = `/tepui/v1/volumes?${new URLSearchParams({ name })}`;
+  const listed = await query(masters, platform, {}, { method: "GET", path });
+  if (listed.status !== 200) throw new FrameworkError("refused", listed.text, listed.status);
+  return (JSON.parse(listed.text) as VolumeListing).volumes[0];
+}
+
 /** Succeeds if the volume does not exist, and leaves one that was created before `sinceMs`. @throws FrameworkError */
 export async function removeVolume(
   masters: readonly string[],
@@ -260,14 +272,11 @@ export async function removeVolume(
   name: string,
   sinceMs = 0,
 ): Promise<void> {
-  const path = `/tepui/v1/volumes?${new URLSearchParams({ name })}`;
-  const listed = await query(masters, platform, {}, { method: "GET", path });
-  if (listed.status !== 200) throw new FrameworkError("refused", listed.text, listed.status);
-  const [volume] = (JSON.parse(listed.text) as VolumeListing).volumes;
+  const volume = await findVolume(masters, platform, name);
   if (volume === undefined || volume.createdAt < sinceMs) return;
   const request = {
     method: "DELETE",
-    path: `${path}&createdAt=${volume.createdAt}`,
+    path: `/tepui/v1/volumes?${new URLSearchParams({ name })}&createdAt=${volume.createdAt}`,
     mayBeMissing: true,
   } as const;
   const { status, text } = await query(masters, platform, {}, request);

@@ -54,6 +54,7 @@ export function servicesFramework(options: ServicesFrameworkOptions): BuiltInFra
   let format = 0;
   const releases: Services["releases"] = options.releases && {
     jobs: options.releases.jobs,
+    hasVolume: options.releases.hasVolume,
     secretVersion: secrets.versionOf,
     async isSupported() {
       if (format < RELEASES_SINCE) format = (await store.logFormat?.().catch(() => 0)) ?? 0;

@@ -72,7 +72,7 @@ export interface Services {
   listen(listener: (event: MarathonEvent) => void): () => void;
 }
 
-export interface ReleaseSupport extends Pick<ReleasePorts, "jobs"> {
+export interface ReleaseSupport extends Pick<ReleasePorts, "jobs" | "hasVolume"> {
   /** False until the upgrade is finalized, because the previous version would leave a release half done. */
   isSupported(): Promise<boolean>;
   readonly secretVersion: FindSecretVersion;

@@ -27,6 +27,7 @@ import {
   fetchPrincipal,
   fetchTaskUsage,
   fetchWhy,
+  findVolume,
   namespacesFetcher,
   removeVolume,
   setVolumeAside,
@@ -249,6 +250,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
     setVolumeAside: (name) => setVolumeAside(masters, platform, name),
     releases: {
       jobs: () => jobs?.core && releasedJobs(jobs.core, secrets.versionOf),
+      hasVolume: async (name) => (await findVolume(masters, platform, name)) !== undefined,
       removeVolume: (name, sinceMs) => removeVolume(masters, platform, name, sinceMs),
     },
     fetchUsage: (service, agentIds) => fetchTaskUsage(masters, platform, service, agentIds),

@@ -14,8 +14,8 @@ import type { VariableValues } from "./variables.ts";
 export interface Application {
   /** Absent if the files have no single group. The server then chooses it. */
   readonly id?: string;
-  /** For a copy whose name is relative: the group of the original. */
-  readonly original?: string;
+  /** For a copy: the group of the original. */
+  readonly copyOf?: string;
   /** The apps, pods and groups. */
   readonly items: readonly DefinitionItem[];
   readonly jobs: readonly DesiredJob[];
@@ -41,12 +41,7 @@ export async function readApplication(
   requireGroupVolumes(original);
   if (options.name === undefined) return original;
   const id = groupOfCopy(options.name, options);
-  const isRelative = !options.name.trim().startsWith("/");
-  return {
-    ...toApplication(copyItems(qualified, id)),
-    id,
-    ...(isRelative && { original: rootOf(qualified) }),
-  };
+  return { ...toApplication(copyItems(qualified, id)), id, copyOf: rootOf(qualified) };
 }
 
 function toApplication(all: readonly DefinitionItem[]): Application {

@@ -10,12 +10,14 @@ export interface ReleaseOptions extends Removals {
   readonly dryRun?: boolean;
   /** Seconds. */
   readonly expireAfter?: number;
+  /** The name of a copy, as the user has given it. */
+  readonly name?: string;
 }
 
 /** False until an upgrade is finalized. @throws Error if the options need a release, and there can be none */
 export async function supportsReleases(
   client: ServicesClient,
-  { name, expireAfter }: ReleaseOptions & { readonly name?: string },
+  { name, expireAfter }: ReleaseOptions,
 ): Promise<boolean> {
   const info = await client.get<{ readonly supportsReleases?: boolean }>("/v2/info");
   if (info.supportsReleases === true || (name ?? expireAfter) === undefined)
@@ -25,12 +27,14 @@ export async function supportsReleases(
 
 export async function sendRelease(
   client: ServicesClient,
-  { id, original, items, jobs }: Application,
-  { dryRun, force, prune, dropVolumes, expireAfter }: ReleaseOptions,
+  { id, copyOf, items, jobs }: Application,
+  { dryRun, force, prune, dropVolumes, expireAfter, name }: ReleaseOptions,
 ): Promise<ReleaseResponse> {
-  if (id !== undefined && original !== undefined) await requireNamespace(client, id, original);
+  const isRelative = name?.trim().startsWith("/") === false;
+  if (isRelative && id !== undefined && copyOf !== undefined) await requireNamespace(client, id, copyOf);
   const request: ReleaseRequest = {
     ...(id !== undefined && { application: id }),
+    ...(copyOf !== undefined && { copyOf }),
     services: items.map(({ kind, body }) => ({ kind, body })),
     jobs: jobs.map(({ body }) => body),
     ...(expireAfter !== undefined && { expiresAfterSeconds: expireAfter }),

@@ -8,6 +8,7 @@ import { JOBS_STORE } from "../../frameworks/jobs/place-task.ts";
 import type { ProbeResult } from "../../frameworks/runtime/lease.ts";
 import {
   fetchAgents,
+  findVolume,
   namespacesFetcher,
   removeVolume,
   setVolumeAside,
@@ -135,6 +136,7 @@ export class ServicesMachine extends Machine {
       setVolumeAside: (name) => setVolumeAside(masters, platform, name),
       releases: {
         jobs: () => this.#jobs?.core && releasedJobs(this.#jobs.core, secrets.versionOf),
+        hasVolume: async (name) => (await findVolume(masters, platform, name)) !== undefined,
         removeVolume: (name, sinceMs) => removeVolume(masters, platform, name, sinceMs),
       },
       fetchUsage,

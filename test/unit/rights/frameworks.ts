@@ -192,7 +192,12 @@ export async function startServices(): Promise<Server> {
       ok({ deploymentId: "rollback", version: VERSION, desired: SERVICES.desired });
     const jobs = () => world.jobs && releasedJobs(world.jobs);
     Object.assign(services, {
-      releases: { jobs, isSupported: async () => true, secretVersion: () => undefined },
+      releases: {
+        jobs,
+        hasVolume: async () => false,
+        isSupported: async () => true,
+        secretVersion: () => undefined,
+      },
     });
     leadership.leader = { services, address: `127.0.0.1:${port}` };
     world = new JobsWorld({ agents: 0 });

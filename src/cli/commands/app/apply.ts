@@ -17,7 +17,7 @@ import { withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { parseTimeLimit } from "../../flags/time-limit-flags.ts";
 import type { CommandResult } from "../../output/result.ts";
-import { print, printJson } from "../../output/terminal.ts";
+import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { type JobPlan, prepareJobs, reportJobs, sendJobs } from "../job/apply.ts";
 import {
   type ApplyFlags,
@@ -42,6 +42,8 @@ interface Plans {
 interface Applied extends Plans {
   readonly deployed: Deployed;
   readonly release?: ReleaseView;
+  /** An earlier command has started the release, and this one has only followed it. */
+  readonly isJoined?: boolean;
 }
 
 export function applyCommand(): Command {
@@ -88,12 +90,15 @@ async function release(
     if (flags.dryRun === true && error instanceof AccessDeniedError) return undefined;
     throw error;
   });
+  for (const name of response?.reusedVolumes ?? [])
+    printNotice(`the named volume ${name} exists already, so the copy starts with its data`);
   const planned = response === undefined ? plans : withChangesOf(response, plans);
   if (response?.release === undefined) return { ...planned, deployed: NOT_DEPLOYED };
   const { deployment } = response.release;
   const { canaries, release } = await followRelease(client, response.release, flags);
   const deployments = response.changes.length > 0 && deployment !== undefined ? [deployment] : [];
-  return { ...planned, deployed: { deployments, canaries }, release };
+  const isJoined = response.changes.length === 0 && response.release.status !== "finished";
+  return { ...planned, deployed: { deployments, canaries }, release, isJoined };
 }
 
 /** Only the server knows that a part takes a newer value of a secret, and which parts `--prune` spares. */
@@ -124,7 +129,7 @@ async function applyOneByOne(client: ServicesClient, plans: Plans, flags: Flags)
 
 /** Prints the result before the sites are checked, because it holds even if one is not served. @returns that of `--json` */
 async function report(client: ServicesClient, applied: Applied, flags: Flags): Promise<object> {
-  const { services, jobs, deployed, release } = applied;
+  const { services, jobs, deployed, release, isJoined = false } = applied;
   const isPending = release !== undefined && release.status !== "finished";
   const results = new Map<string, CommandResult>();
   if (services !== undefined)
@@ -133,11 +138,11 @@ async function report(client: ServicesClient, applied: Applied, flags: Flags): P
   const json: Record<string, object | undefined> = { release };
   for (const [kind, result] of results) {
     json[kind] = result.json;
-    if (flags.json === true || result.lines.length === 0) continue;
+    if (flags.json === true || result.lines.length === 0 || (isJoined && !isPending)) continue;
     print(results.size === 1 ? result.lines : [`${kind}:`, ...result.lines.map((line) => `  ${line}`)]);
   }
   const isChanged = (services?.preview.changes.length ?? 0) + (jobs?.changes.length ?? 0) > 0;
-  if (release !== undefined && isChanged && flags.json !== true && flags.detach !== true)
+  if (release !== undefined && (isChanged || isJoined) && flags.json !== true && flags.detach !== true)
     print(releaseLine(release));
   return json;
 }

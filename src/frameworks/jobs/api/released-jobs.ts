@@ -36,6 +36,7 @@ import { volumeErrorOf } from "./writers.ts";
 
 export function releasedJobs(jobs: RunningJobs, secretVersion?: FindSecretVersion): ReleasedJobs {
   return {
+    ids: () => [...jobs.state().jobs.keys()],
     find(id) {
       const stored = storedOf(jobs, id);
       return stored && toReleased(stored);

@@ -247,6 +247,7 @@ const release = record<Release>(
   },
   {
     restores: number,
+    copyOf: string,
     createdBy: string,
     deployment: record({ deploymentId: string, version: string }, {}),
     isServed: flag,

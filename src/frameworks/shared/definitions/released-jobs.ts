@@ -31,6 +31,7 @@ export interface JobsCheck {
 }
 
 export interface ReleasedJobs {
+  ids(): readonly string[];
   find(id: string): ReleasedJob | undefined;
   /** The named volumes of all other jobs. */
   volumesExcept(ids: ReadonlySet<string>): readonly string[];

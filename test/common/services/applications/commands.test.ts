@@ -98,6 +98,12 @@ test("a rollback ends a release that has not finished", async () => {
   expect(await versions()).toBe("1 1");
 });
 
+test("a repeated apply follows the release that is running, and prints its outcome", async () => {
+  const flags = "--set v=1 --set 'migration=sleep 20'";
+  await apply(`-d ${flags}`);
+  expect(await apply(flags)).toBe("release 9 of /shop has finished\n");
+});
+
 test("a copy is released and removed without touching production", async ({ admin }) => {
   const outside = await admin.fails(
     "apply - --name pr-7 --set v=5",
@@ -116,6 +122,69 @@ test("a copy is released and removed without touching production", async ({ admi
   );
   expect(await kim.run("volume ls")).not.toContain("pr-7");
   expect(await versions()).toBe("1 1");
+});
+
+test("a copy takes no name that is in use, and no other apply takes a copy", async () => {
+  const groupOf = (id: string) => ({ id, apps: [{ id: "web", cmd: "sleep 9000", cpus: 0.1, instances: 0 }] });
+  await kim.run("apply -", groupOf("blog"));
+  await kim.run("service apply -", { id: "wiki/other", cmd: "sleep 9000", instances: 0 });
+  await kim.run("job apply -", { id: "shop.mail.other", run: { cmd: "true" } });
+  expect(await kim.fails("app rollback blog --dry-run")).toContain("tepui app show /shop/blog");
+  for (const [name, refusal] of [
+    ["shop", "/shop is the original"],
+    ["blog", "/shop/blog exists, and is not a copy of /shop"],
+    ["wiki", "/shop/wiki has services or jobs already"],
+    ["mail", "/shop/mail has services or jobs already"],
+  ]) {
+    expect(await failure(`--name ${name} --set v=6`)).toContain(refusal);
+    expect(await failure(`--name ${name} --set v=6 --dry-run`)).toContain(refusal);
+  }
+  await apply("--name stage --set v=6");
+  await apply("--name stage --set v=7");
+  // A rollback and the rollout of a secret are releases too, and must leave it a copy.
+  await kim.run("app rollback stage");
+  await kim.run("secret set key --restart", "three");
+  expect(await kim.fails("apply - --name stage", groupOf("blog"))).toContain("is a copy of /shop;");
+  expect(await kim.fails("apply -", groupOf("stage"))).toContain("is a copy of /shop;");
+  const nested = { id: "shop", groups: [groupOf("stage")] };
+  expect(await kim.fails("apply -", nested)).toContain("belongs to the application /shop/stage");
+  await apply("--name stage --set v=8");
+  expect([await versions(), await versions("stage/")]).toEqual(["1 1", "8 8"]);
+  await kim.run("app rm blog");
+});
+
+test("a new copy names a retained volume, and is refused on it if it expires", async () => {
+  await kim.run("app rm stage");
+  expect(await failure("--name stage --expire-after 1h --set v=9")).toContain(
+    "tepui volume rm shop/stage_data",
+  );
+  const { stderr } = await kim.succeeds("apply - --name stage --set v=9", FILE);
+  expect(stderr).toContain("shop/stage_data exists already");
+  await kim.run("app rm stage --volumes");
+  await apply("--name stage --expire-after 1h --set v=9");
+  await apply("--name stage --expire-after 1h --set v=10");
+  await kim.run("app rm stage --volumes");
+});
+
+test("a new copy that expires is refused on a retained persistent volume", async () => {
+  const volumes = [{ containerPath: "data", mode: "RW", persistent: { size: 10 } }];
+  const file = {
+    id: "shop",
+    apps: [{ id: "queue", cmd: "sleep 9000", cpus: 0.1, container: { type: "MESOS", volumes } }],
+  };
+  await kim.run("apply - --name kept", file);
+  await kim.run("app rm kept");
+  expect(await kim.fails("apply - --name kept --expire-after 1h", file)).toContain(
+    "tepui service volumes --rm /shop/kept",
+  );
+  await kim.run("service volumes --rm /shop/kept --yes");
+  await kim.run("apply - --name kept --expire-after 1h", file);
+  await kim.run("app rm kept --volumes");
+});
+
+test("the timeline keeps the removals of applications with one name apart", async () => {
+  const { lines } = JSON.parse(await kim.get("/tepui/v1/history/timeline?search=/shop/stage"));
+  expect(lines.filter(({ action }: { action: string }) => action === "removal started")).toHaveLength(3);
 });
 
 test("a console names the volumes that it lacks, and a mistyped service", async () => {

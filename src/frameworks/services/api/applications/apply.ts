@@ -20,6 +20,7 @@ import {
   releaseStateOf,
   storedVersion,
 } from "../../core/applications/parts.ts";
+import { volumesOfVersion } from "../../core/applications/removal.ts";
 import { diffSpecs } from "../../core/deployments/change.ts";
 import { runsSame } from "../../core/deployments/rollback-targets.ts";
 import { configVersionOf } from "../../core/run-spec.ts";
@@ -29,6 +30,7 @@ import type { DesiredState } from "../../model.ts";
 import { type ApiContext, currentTimestamp } from "../context.ts";
 import { firstDenial } from "../handlers/apply-edit.ts";
 import { activeJobs, checkJobs, jobChanges, submit } from "./checks.ts";
+import { checkCopyName, checkRetainedVolumes, reusedVolumesOf } from "./copies.ts";
 import {
   checkApplicationId,
   checkOwnership,
@@ -41,7 +43,10 @@ import { renderRelease, serviceChange, wholeState } from "./views.ts";
 
 /** A valid and authorized request. */
 interface Checked {
-  readonly body: ReleaseRequest;
+  /** Absent if the parts are released again as they are defined. */
+  readonly body?: ReleaseRequest;
+  /** The named volumes that the parts in the body mount. */
+  readonly volumes?: readonly string[];
   readonly edit: Edit;
   readonly named: Parts;
   readonly jobs: readonly ReleasedJob[];
@@ -69,7 +74,7 @@ export async function releaseAgain(context: ApiContext, request: ApiRequest, nam
   if (rejection !== undefined) return errorReply(rejection);
   const edit: Edit = { ids: named.services, ignoredFields: [], change: ok };
   const changes = changesOf(context, desired, desired, named.services);
-  return await release(context, request, active.value, { body: {}, edit, named, jobs, ...changes });
+  return await release(context, request, active.value, { edit, named, jobs, ...changes });
 }
 
 async function release(
@@ -99,7 +104,11 @@ async function release(
   }
   const snapshot = changes.length === 0 ? undefined : snapshotOf(context, state, jobs, plan);
   const options = { force: queryFlag(request, "force"), restart };
-  const response = { application, changes };
+  const retained = checkRetainedVolumes(context, plan);
+  if (retained !== undefined) return errorReply(retained);
+  const reused = await reusedVolumesOf(context, plan, checked.volumes ?? []);
+  if (!reused.ok) return errorReply(reused.error);
+  const response = { application, changes, ...(reused.value.length > 0 && { reusedVolumes: reused.value }) };
   return await submit(context, { plan: { ...plan, snapshot }, edit, options, response }, isDryRun);
 }
 
@@ -133,7 +142,9 @@ async function check(
   if (rejection !== undefined) return err(rejection);
   const named = { services: ids, jobs: jobs.value.map(({ id }) => id) };
   const changes = changesOf(context, desired, next.value, ids);
-  return ok({ body: body.value, edit, named, jobs: jobs.value, ...changes });
+  const specs = ids.flatMap((id) => next.value.specs.get(id) ?? []);
+  const volumes = [...specs.flatMap(volumesOfVersion), ...jobs.value.flatMap((job) => job.volumes)];
+  return ok({ body: body.value, volumes, edit, named, jobs: jobs.value, ...changes });
 }
 
 function parseJobs(
@@ -181,18 +192,23 @@ function planRelease(
   const owners = ownersOf(state);
   const parts = describeParts(state, owners, jobs, named);
   if (parts.length === 0) return err(createRejection(422, "a release needs a service or a job"));
-  const isNamed = body.application !== undefined;
-  const application = isNamed ? absolutePath(body.application) : defaultApplication(context, state, parts);
+  const isNamed = body?.application !== undefined;
+  const application =
+    body?.application === undefined
+      ? defaultApplication(context, state, parts)
+      : absolutePath(body.application);
   const latest = state.applications.get(application)?.at(-1);
   const own = partsOf(owners, application, jobs);
-  const { expiresAfterSeconds } = body;
+  const expiresAfterSeconds = body?.expiresAfterSeconds;
+  const copyOf = body?.copyOf === undefined ? undefined : absolutePath(body.copyOf);
   const expires = expiresAfterSeconds !== undefined || latest?.expiry !== undefined;
   const ownPaths = [...own.services, ...own.jobs.map(pathOfJob)];
   const isMember = parts.some(({ owner }) => owner?.application === application);
   const rejection =
     (isMember ? undefined : checkApplicationId(context, application)) ??
     (expires ? firstDenial(context, ownPaths) : undefined) ??
-    checkOwnership(application, parts, { isNamed, expires });
+    (body && checkCopyName(context, jobs, application, copyOf)) ??
+    checkOwnership(application, parts, { isNamed, expires, isCopy: copyOf !== undefined });
   if (rejection !== undefined) return err(rejection);
   if (expires && latest?.expiry === undefined && ownPaths.length > 0)
     return err(
@@ -202,6 +218,7 @@ function planRelease(
   return ok({
     application,
     kind: "apply",
+    ...(copyOf !== undefined && { copyOf }),
     follows: latest?.number ?? 0,
     followsOutcome: latest?.outcome,
     named: named.services,

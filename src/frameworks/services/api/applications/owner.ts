@@ -68,20 +68,24 @@ export function checkApplicationId({ rights }: ApiContext, id: PathId): Rejectio
 
 /**
  * An application takes a part from another one if the file merges them, or if the part is inside its path. One that expires
- * neither takes nor gives up a part, because its removal would delete what nobody has declared temporary.
+ * neither takes nor gives up a part, because its removal would delete what nobody has declared temporary. The same holds for
+ * a copy, whose file does not name the parts that it would replace.
  */
 export function checkOwnership(
   application: PathId,
   parts: readonly NamedPart[],
-  { isNamed, expires }: { readonly isNamed: boolean; readonly expires: boolean },
+  { isNamed, expires, isCopy }: Readonly<Record<"isNamed" | "expires" | "isCopy", boolean>>,
 ): Rejection | undefined {
   for (const { name, path, exists, owner } of parts) {
     if (owner?.application === application) continue;
-    const isFixed = expires || owner?.expiry !== undefined || (isNamed && !isWithin(path, application));
+    const isClosed = expires || isCopy || owner?.expiry !== undefined || owner?.copyOf !== undefined;
+    const isFixed = isClosed || (isNamed && !isWithin(path, application));
     if (owner !== undefined && isFixed)
       return createRejection(409, `${name} belongs to the application ${owner.application}`);
     if (exists && expires)
       return createRejection(409, `${name} exists already, so it cannot join ${application}, which expires`);
+    if (exists && isCopy)
+      return createRejection(409, `${name} exists already, so it cannot join the copy ${application}`);
   }
   return undefined;
 }

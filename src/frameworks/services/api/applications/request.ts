@@ -25,7 +25,7 @@ export function parseRelease(request: ApiRequest): Result<ReleaseRequest, Reject
 }
 
 function errorIn(body: Readonly<Record<string, unknown>>): string | undefined {
-  const { application, services = [], jobs = [], expiresAfterSeconds: seconds = 1, ...others } = body;
+  const { application, copyOf, services = [], jobs = [], expiresAfterSeconds: seconds = 1, ...others } = body;
   const [unknown] = Object.keys(others);
   if (unknown !== undefined) return `a release has no field ${unknown}`;
   if (!Array.isArray(services) || !services.every(isItem))
@@ -34,6 +34,8 @@ function errorIn(body: Readonly<Record<string, unknown>>): string | undefined {
   if (services.length + jobs.length === 0) return "a release needs a service or a job";
   if (typeof seconds !== "number" || seconds < 1 || seconds > EXPIRY_SECONDS_MAX)
     return `expiresAfterSeconds must be a number from 1 to ${EXPIRY_SECONDS_MAX} (EXPIRY_SECONDS_MAX)`;
+  if (copyOf !== undefined && (application === undefined || (copyOf !== ROOT && !isApplicationId(copyOf))))
+    return "copyOf must be the path of a group, and needs an application";
   return application === undefined || isApplicationId(application)
     ? undefined
     : "application must be a path of lowercase letters, digits and dashes, such as /shop";

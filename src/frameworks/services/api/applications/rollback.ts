@@ -64,7 +64,7 @@ function choose(
 ): Result<Rollback, Rejection> {
   if (to === undefined) {
     const previous = previousRelease(scope, releases);
-    const hint = "--to selects any finished one that tepui app releases lists";
+    const hint = `--to selects any finished one that tepui app show ${application} lists`;
     const refusal = `${application} has no earlier release that has worked; ${hint}`;
     return previous === undefined ? err(createRejection(409, refusal)) : ok(previous);
   }

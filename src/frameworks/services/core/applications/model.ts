@@ -9,6 +9,8 @@ export interface Release {
   readonly number: number;
   readonly kind: ReleaseView["kind"];
   readonly restores?: number;
+  /** The group that the application is a copy of. Later releases inherit it. */
+  readonly copyOf?: PathId;
   /** Its time, which orders the releases of all applications. */
   readonly version: string;
   readonly createdBy?: string;
@@ -47,7 +49,7 @@ export interface Expiry extends Skewed {
 
 /** A checked request for a release. The core adds the versions. */
 export interface ReleasePlan
-  extends Pick<Release, "application" | "kind" | "restores" | "jobs" | "removedJobs" | "volumes"> {
+  extends Pick<Release, "application" | "kind" | "restores" | "copyOf" | "jobs" | "removedJobs" | "volumes"> {
   /** The latest release when the plan was made, or 0. The plan is refused if that has changed, or has ended since. */
   readonly follows: number;
   readonly followsOutcome: ReleaseOutcome | undefined;
@@ -65,6 +67,7 @@ export type Applications = ReadonlyMap<PathId, readonly Release[]>;
 export interface ReleasePorts {
   /** Undefined while the jobs are not active in this process. */
   jobs(): ReleasedJobs | undefined;
+  hasVolume(name: string): Promise<boolean>;
   /** Succeeds if the volume does not exist, or was created before `sinceMs`. */
   removeVolume(name: string, sinceMs: number | undefined): Promise<void>;
 }

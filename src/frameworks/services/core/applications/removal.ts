@@ -63,7 +63,7 @@ function volumesOf({ versions }: State, ids: readonly PathId[]): readonly string
   return ids.flatMap((id) => [...(versions.get(id)?.values() ?? [])].flatMap(volumesOfVersion));
 }
 
-function volumesOfVersion(spec: RunSpec): readonly string[] {
+export function volumesOfVersion(spec: RunSpec): readonly string[] {
   if (spec.kind !== "app" || !hasMembers(spec))
     return namedVolumesOf(spec.definition).map(({ name }) => name);
   return Array.from({ length: instanceCountOf(spec) }, (_, at) =>

@@ -68,6 +68,7 @@ function snapshotOf(core: Core, plan: ReleasePlan, { specs }: DesiredState): Rel
     jobs: plan.snapshot ?? [],
     removedJobs: [],
     outcome: "finished",
+    ...(latest?.copyOf !== undefined && { copyOf: latest.copyOf }),
     ...(latest?.expiry && { expiry: latest.expiry }),
   };
 }
@@ -101,12 +102,14 @@ function releaseOf(
   before: Release["before"],
 ): Release {
   const { application, kind, restores, jobs, removedJobs, volumes } = plan;
+  const copyOf = plan.copyOf ?? latestRelease(core, application)?.copyOf;
   const expiry = kind === "removal" ? undefined : expiryOf(core, application, plan.expiresAfterSeconds);
   return {
     application,
     number: plan.follows + (plan.snapshot ? 2 : 1),
     kind,
     ...(restores !== undefined && { restores }),
+    ...(copyOf !== undefined && { copyOf }),
     version,
     ...(core.user !== undefined && { createdBy: core.user }),
     services: versionsOf([...plan.named, ...plan.kept], desired.specs),

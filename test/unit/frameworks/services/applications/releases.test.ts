@@ -25,7 +25,13 @@ function releaseWorld() {
   };
   const find = (id: string) => (jobs.version === "" ? undefined : { id, definition: {}, volumes: [] });
   const port = { apply, find, volumesExcept: () => [] } as Partial<ReleasedJobs>;
-  const world = new World({ releases: { jobs: () => port as ReleasedJobs, removeVolume: async () => {} } });
+  const world = new World({
+    releases: {
+      jobs: () => port as ReleasedJobs,
+      hasVolume: async () => false,
+      removeVolume: async () => {},
+    },
+  });
   const latest = () => world.services.state().applications?.get("/site")?.at(-1);
   const start = (version: string, plan: Partial<ReleasePlan> = {}, fields: Partial<AppDefinition> = {}) => {
     const specs = IDS.map((id) => [id, app({ id, instances: 1, env: { V: version }, ...fields })]);
