@@ -21,6 +21,8 @@ export interface SecretLocation {
   readonly entry: StoredEntry | undefined;
   /** The principal that manages the entry. Undefined if there is no such store. */
   readonly owner: string | undefined;
+  /** For one of the cluster's secrets, its name in `tepui secret`. */
+  readonly secretName?: string;
 }
 
 /** `{name: STORE, key: KEY}`, or `{name: "STORE/KEY"}` for frameworks such as Spark that set only a name. */
@@ -57,6 +59,7 @@ function locate(state: ClusterState, name: StoreName, key: string): SecretLocati
     storeName: name.name,
     entry: entry ?? current,
     owner: builtInPrincipalOf(state),
+    secretName,
   };
 }
 

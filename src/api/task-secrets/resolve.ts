@@ -92,9 +92,11 @@ class Resolver {
 
 function readReference(reference: SecretReference, source: SecretSource): Result<Uint8Array, string> {
   const { framework, state, box } = source;
-  const { storeName, entry } = locateSecret(reference, framework, state);
-  const name = formatReference(reference).slice(0, NAME_CHARACTERS_MAX);
+  const { storeName, entry, secretName } = locateSecret(reference, framework, state);
+  const name = (secretName ?? formatReference(reference)).slice(0, NAME_CHARACTERS_MAX);
   if (entry === undefined) {
+    if (secretName !== undefined)
+      return err(`Secret '${name}' does not exist; create it with tepui secret set ${name}`);
     const where =
       framework.principal === null || namespaceSecretOf(reference) !== undefined
         ? ""

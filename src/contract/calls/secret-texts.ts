@@ -32,6 +32,13 @@ export function setText({ name, isUnchanged, usedBy }: SecretView): string {
   ].join(" ");
 }
 
+export function failedValueText({ name, version }: Pick<SecretView, "name" | "version">): string {
+  return (
+    `version ${version} of ${name} has failed in a deployment, but is still the current value, so the next apply or restart would take it; ` +
+    `if it is wrong, set the right value with tepui secret set ${name}`
+  );
+}
+
 export const DESTROYED_VALUES_REMAIN =
   "The masters' log, its archive and earlier backups still hold the ciphertext, so also revoke a leaked value where it is accepted.";
 

@@ -79,8 +79,8 @@ export function serviceDiagnoser(state: ClusterState, inflate: Inflate, wallMs?:
     return describeDiagnosis({
       ...withOomKills(withConflicts(withVolumes, id)),
       ...autoscaling,
-      ...releaseField(state, id, inflate),
-      ...olderSecrets(state, spec.secretVersions),
+      ...releaseField(state, id, inflate, records.failure),
+      ...olderSecrets(state, inflate, spec.secretVersions),
     });
   };
   const awaitedBy = new Map<object, readonly string[]>();
@@ -162,7 +162,7 @@ export function jobDiagnosis(
   const stopMessage = only?.end?.outcome === "stopped" ? runEndText(only) : undefined;
   const diagnosis = {
     ...found,
-    ...(isJob && olderSecrets(state, job?.run.secretVersions)),
+    ...(isJob && olderSecrets(state, inflate, job?.run.secretVersions)),
     ...(ended && { exit: exitOfRun(ended.run, ended.tasks) }),
     ...(only && { run: { id: only.id, outcome: only.end?.outcome ?? null } }),
     ...(stopMessage !== undefined && { stopMessage }),

@@ -1,5 +1,6 @@
 // Says what the latest release of its application means for a service or a job, unless it has simply finished.
 import type { Release } from "../../frameworks/services/core/applications/model.ts";
+import { crashedTaskOf, type RecordedFailure } from "../../frameworks/services/core/instances/failures.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { perRevision } from "../../state/per-revision.ts";
 import type { Diagnosis } from "../causes/model.ts";
@@ -14,7 +15,13 @@ const ENDINGS = {
 /** By service or job. The id of a job has no slash. */
 const latestReleases = perRevision(() => new Map<string, Release>());
 
-export function releaseField(state: ClusterState, id: string, inflate: Inflate): Pick<Diagnosis, "release"> {
+/** @param failure the service's latest */
+export function releaseField(
+  state: ClusterState,
+  id: string,
+  inflate: Inflate,
+  failure?: RecordedFailure,
+): Pick<Diagnosis, "release"> {
   const latest = latestReleases(state);
   if (latest.size === 0) {
     const all = [...readRecords(state, "marathon", "release/", inflate)].map(([, release]) => release);
@@ -26,7 +33,10 @@ export function releaseField(state: ClusterState, id: string, inflate: Inflate):
   }
   const release = latest.get(id);
   const text = release && describe(release);
-  return text === undefined ? {} : { release: text };
+  if (text === undefined) return {};
+  const taskId =
+    release?.outcome === "rolled-back" ? crashedTaskOf(failure, release.services[id]) : undefined;
+  return { release: taskId === undefined ? text : `${text}; tepui logs ${taskId} prints its output` };
 }
 
 function describe({ application, number, kind, outcome, reason, isServed }: Release): string | undefined {

@@ -47,11 +47,14 @@ test("a failed restart returns to the old value, and a replaced instance gets it
   await kim.run("service apply -", { ...serviceWith("web", "db"), cmd });
   const { version } = await show("db");
   expect(await kim.run("secret set db", "wrong")).toContain(`/shop/web (version ${version})`);
-  expect(await kim.fails("secret rollout db --rollback-after 4s")).toContain("rolled back");
+  expect(await kim.fails("secret rollout db --rollback-after 4s")).toMatch(
+    /rolled back.*has failed.*still the current value/s,
+  );
   expect(await replaced("web")).toBe("good");
   const why = await kim.run("why web");
   expect(why).toContain(`older secret: shop/db is pinned to version ${version}`);
-  expect(why).not.toContain("no problem found");
+  expect(why).toMatch(/has failed.*next apply or restart.*tepui secret set shop.db/);
+  expect(why).not.toMatch(/no problem found|secret rollout/);
   await kim.run("service scale web 0");
   await kim.run("service scale web 1");
   expect(await printed("web")).toBe("good");
@@ -74,7 +77,7 @@ test("a rollout reaches apps, pods and jobs, and a rollback restores the value",
   expect(await kim.run("secret set key", "one")).toContain("has this value already");
   await kim.run("secret set key", "two");
   expect(await kim.run("job start report")).toContain("one");
-  expect(await kim.run("why report")).toContain("older secret");
+  expect(await kim.run("why report")).toMatch(/older secret.*tepui secret rollout shop.key/);
   expect(await kim.get("/v1/jobs/shop.report")).not.toContain("secretVersions");
 
   expect(await kim.run("secret set key --restart", "three")).toMatch(
@@ -119,6 +122,11 @@ test("only those who may change a secret destroy its values, and what pinned one
 
 test("--env-secret adds, replaces and releases a secret, which is pinned once it exists", async () => {
   await kim.run("service run cli -d --cpus 0.1 --mem 32 --env-secret P=late -e V=1 -- 'echo $P; sleep 9000'");
+  await until(async () =>
+    expect(await kim.run("why cli")).toContain(
+      "Secret 'shop/late' does not exist; create it with tepui secret set shop/late",
+    ),
+  );
   await kim.run("secret set late", "first");
   expect(await printed("cli")).toBe("first");
   await kim.run("secret set late", "second");
@@ -131,7 +139,8 @@ test("--env-secret adds, replaces and releases a secret, which is pinned once it
 });
 
 test("the parts of an application get a secret in a release, whose job waits for its service", async () => {
-  const cmd = "test $PASSWORD = good || exit 1; touch ready; echo $PASSWORD; sleep 9000";
+  const cmd =
+    "echo checking $PASSWORD; test $PASSWORD = good || exit 1; touch ready; echo $PASSWORD; sleep 9000";
   const run = {
     cmd: "echo $KEY",
     cpus: 0.1,
@@ -147,7 +156,53 @@ test("the parts of an application get a secret in a release, whose job waits for
     jobs: [{ id: "shop.site.mail", run }],
   });
   await until(async () => expect(JSON.parse(await kim.get("/v2/applications/shop/site")).current).toBe(1));
-  expect(await kim.fails("secret set app --restart", "wrong")).toContain("release 2 of /shop/site");
+  const failure = await kim.fails("secret set app --restart", "wrong");
+  expect(failure).toMatch(/checking wrong.*release 2 of .shop.site.*has failed.*still the current value/s);
+  const why = await kim.run("why site/web");
+  expect((await kim.succeeds(/tepui (logs \S+)/.exec(why)?.[1] ?? "")).output).toContain("checking wrong");
+  for (const each of [why, await kim.run("why /shop/site/mail")])
+    expect(each).toContain("still the current value");
   expect(await kim.run("job start site/mail")).toContain("good");
-  expect(await replaced("site/web")).toBe("good");
+  expect(await replaced("site/web")).toBe("checking good\ngood");
+});
+
+test("a rollout of a secret that nothing uses fails, and suggests a name", async () => {
+  expect(await kim.fails("secret set apq --restart", "good")).toContain(
+    "uses secret 'shop/apq'; did you mean shop/app?",
+  );
+  expect(await kim.fails("secret rollout apq")).toContain("uses secret 'shop/apq'");
+});
+
+test("a release that names a missing secret is refused before anything changes", async (cluster) => {
+  const jobWith = (source: string) => ({
+    id: "shop.blog.clean",
+    run: { cmd: "true", cpus: 0.1, mem: 32, env: { K: { secret: "k" } }, secrets: { k: { source } } },
+  });
+  const fileOf = (ofService: string, ofJob: string) =>
+    [serviceWith("blog/web", ofService), jobWith(ofJob)]
+      .map((each) => `---\n${JSON.stringify(each)}\n`)
+      .join("");
+  await kim.run("secret set blog-key", "one");
+  for (const flag of ["", " --dry-run"]) {
+    expect(await kim.fails(`apply -${flag}`, fileOf("blog-key", "blog-kye"))).toMatch(
+      /'shop.blog-kye' of job shop.blog.clean does not exist.*did you mean shop.blog-key.*tepui secret set shop.blog-kye/,
+    );
+    expect(await kim.fails(`apply -${flag}`, fileOf("absent", "blog-key"))).toContain(
+      "'shop/absent' of /shop/blog/web",
+    );
+  }
+  await cluster.admin.run("secret set bank/gold", "one");
+  for (const source of ["/bank/gold", "/bank/golf"])
+    for (const file of [fileOf(source, "blog-key"), fileOf("blog-key", source)])
+      expect(await kim.fails("apply -", file)).toContain("Permission denied");
+  expect((await kim.request("GET", "/v2/apps/shop/blog/web")).status).toBe(404);
+  await kim.run("secret set blog-kye", "two");
+  expect(await kim.run("apply -", fileOf("blog-key", "blog-kye"))).toContain("release 1 of");
+});
+
+test("a release step without its secret names the secret, and recommends no logs", async () => {
+  const labels = { TEPUI_RELEASE_COMMAND: "true" };
+  const failure = await kim.fails("service apply -", { ...serviceWith("step", "absent"), labels });
+  expect(failure).toContain("tepui secret set shop/absent");
+  expect(failure).not.toContain("tepui logs");
 });

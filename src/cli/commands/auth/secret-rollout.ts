@@ -1,14 +1,15 @@
 // `tepui secret rollout` and `secret set --restart`: starts the rollout of a secret, and follows it.
 
-import { nameOf, namesOf } from "../../../contract/calls/secret-texts.ts";
+import { failedValueText, nameOf, namesOf } from "../../../contract/calls/secret-texts.ts";
 import type { SecretRollout } from "../../../contract/calls/secrets.ts";
 import { canaryLines } from "../../../frameworks/services/canary-status.ts";
 import { conflictQuery } from "../../../host/definitions/service-plan.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
-import { createServicesClient } from "../../client/services.ts";
+import { createServicesClient, type ServicesClient } from "../../client/services.ts";
 import { print, printJson } from "../../output/terminal.ts";
 import { followRelease } from "../app/follow.ts";
 import { type FollowFlags, followDeployment } from "../service/follow-deployment.ts";
+import { fetchOutcomes } from "../service/following/outcomes.ts";
 
 export async function rollOut(name: string, flags: FollowFlags): Promise<void> {
   const client = await createServicesClient(flags);
@@ -24,7 +25,10 @@ export async function rollOut(name: string, flags: FollowFlags): Promise<void> {
     deployment && followDeployment(client, deployment, flags).catch(failed),
     ...releases.map((each) => followRelease(client, each, flags).then(({ canaries }) => canaries, failed)),
   ]);
-  if (errors.length > refused.length) throw new Error(errors.join("\n"));
+  if (errors.length > refused.length) {
+    if (await hasFailed(client, rollout)) errors.push(failedValueText(rollout));
+    throw new Error(errors.join("\n"));
+  }
   const canaries = paused.flatMap((each) => each ?? []);
   if (flags.json === true) printJson(rollout);
   else
@@ -33,6 +37,13 @@ export async function rollOut(name: string, flags: FollowFlags): Promise<void> {
       ...canaries.flatMap(canaryLines),
     ]);
   if (errors.length > 0) throw new Error(errors.join("\n"));
+}
+
+/** The command can also fail for reasons that say nothing about the value, such as a lost connection. */
+async function hasFailed(client: ServicesClient, { deployment, releases }: SecretRollout): Promise<boolean> {
+  const sent = [deployment, ...releases.map((each) => each.deployment)].flatMap((each) => each ?? []);
+  const outcomes = await Promise.all(sent.map((each) => fetchOutcomes(client, each).catch(() => [])));
+  return outcomes.flat().some(({ status }) => ["failing", "failed", "rolled-back"].includes(status));
 }
 
 function resultLines(

@@ -192,6 +192,8 @@ export class InstanceLog {
   readonly #reader: TaskLogReader;
   #finalReads = 0;
   isFailing = false;
+  /** The task has ended, and has no sandbox. */
+  isUnavailable = false;
 
   constructor(flags: LogFlags & PrintOptions, beforeWrite: () => void) {
     this.#reader = new TaskLogReader(flags, new LogPrinter({ ...flags, beforeWrite }));
@@ -213,6 +215,7 @@ export class InstanceLog {
       // A task in another state may never have had a sandbox.
       if (!exists && this.#finalReads === 0 && (state === "TASK_FINISHED" || state === "TASK_FAILED")) {
         const cause = agent.address === null ? "has left the cluster" : "has removed the sandbox";
+        this.isUnavailable = true;
         printNotice(`the output of ${id} is unavailable because its agent ${cause}`);
       }
       this.isFailing = false;

@@ -1,7 +1,7 @@
 // Polls a change until its outcome is recorded, with a progress bar and the reasons for any delay.
 import { setTimeout as sleep } from "node:timers/promises";
 import { isPermanent } from "../../../../explain/causes/model.ts";
-import type { Outcome } from "../../../../frameworks/services/core/deployments/outcomes.ts";
+import { failureText, type Outcome } from "../../../../frameworks/services/core/deployments/outcomes.ts";
 import type { DeploymentView } from "../../../../host/definitions/service-types.ts";
 import type { ServicesClient } from "../../../client/services.ts";
 import { createProgressBar, type ProgressBar } from "../../../output/progress-bar.ts";
@@ -70,7 +70,7 @@ export class DeploymentFollower {
           await this.#show(current);
           if (current.isStopping !== true && performance.now() > deadlineMs) return false;
           await this.#explain(current);
-          if (timeoutMs === Number.POSITIVE_INFINITY) this.#requireHope(outcomes);
+          if (timeoutMs === Number.POSITIVE_INFINITY) await this.#requireHope(outcomes);
         }
         await sleep(POLL_MS);
         if (current?.isStopping === true) deadlineMs += performance.now() - startMs;
@@ -92,17 +92,19 @@ export class DeploymentFollower {
     if (this.#sent.service !== undefined && outcomes[0] !== undefined)
       this.#sent = { ...this.#sent, version: outcomes[0].version };
     await this.#releases.copy(outcomes);
-    const failures = outcomes.flatMap((each) => failureLine(each) ?? []);
-    if (failures.length === 0) return outcomes;
+    if (outcomes.every((each) => failureText(each) === undefined)) return outcomes;
     await this.#releases.copy(outcomes);
+    await this.#releases.copyCrash(outcomes);
+    const failures = outcomes.flatMap((each) => failureLine(each, this.#releases.isUnavailable(each)) ?? []);
     throw new Error(failures.join("\n"));
   }
 
-  #requireHope(outcomes: readonly Outcome[]): void {
+  async #requireHope(outcomes: readonly Outcome[]): Promise<void> {
     if (outcomes.some(({ hasTimeout }) => hasTimeout)) return;
     const failing = outcomes.find(({ status }) => status === "failing");
     const isHopeless = performance.now() >= (this.#hopelessSinceMs ?? Number.POSITIVE_INFINITY) + HOPELESS_MS;
     if (failing === undefined && !isHopeless) return;
+    await this.#releases.copyCrash(outcomes);
     const what = failing === undefined ? "cannot start" : "keeps failing";
     const fix = failing === undefined ? "a corrected version with --force" : "a corrected version";
     throw new Error(

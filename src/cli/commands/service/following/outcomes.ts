@@ -26,11 +26,11 @@ export async function fetchOutcomes(
 }
 
 /** `failureText`, with the command that helps. */
-export function failureLine(outcome: Outcome): string | undefined {
+export function failureLine(outcome: Outcome, isOutputUnavailable = false): string | undefined {
   const { service, status, releaseTaskId } = outcome;
   const text = failureText(outcome);
   if (status === "canceled") return `${text}; tepui service restart ${service} replaces them`;
-  return status === "failed" && releaseTaskId
+  return status === "failed" && releaseTaskId && !isOutputUnavailable
     ? `${text}; tepui logs ${releaseTaskId} prints its output`
     : text;
 }

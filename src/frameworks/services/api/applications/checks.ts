@@ -17,6 +17,7 @@ import { releasesOwnerOf } from "../../store/ownership.ts";
 import type { ApiContext } from "../context.ts";
 import { mountsAmong } from "../guards/storage-names.ts";
 import { applyEdit, checkEdit, firstDenial } from "../handlers/apply-edit.ts";
+import { refuseMissingSecrets } from "./missing-secrets.ts";
 import { renderRelease, wholeState } from "./views.ts";
 
 export async function activeJobs({ services }: ApiContext): Promise<Result<ReleasedJobs, Rejection>> {
@@ -74,6 +75,8 @@ export async function submit(context: ApiContext, submission: Submission, isDryR
   if (quarantined !== undefined) throw quarantined;
   const rejection = checkSize(plan) ?? (isDryRun ? await checkEdit(context, edit, options) : undefined);
   if (rejection !== undefined) return errorReply(rejection);
+  const refusal = await refuseMissingSecrets(context, edit, plan.jobs, response.changes);
+  if (refusal !== undefined) return refusal;
   if (isDryRun) return json(response);
   return await applyEdit(context, ok(edit), { ...options, isScoped: true, release: plan }, ({ version }) => {
     const releases = wholeState(context).applications?.get(plan.application);

@@ -5,6 +5,7 @@ import type { ApiRequest } from "../../../shared/api/request.ts";
 import { absolutePath } from "../../../shared/definitions/paths.ts";
 import { rollbackAt } from "../../core/deployments/deployments.ts";
 import { failuresOf, type Outcome, outcomeOf } from "../../core/deployments/outcomes.ts";
+import { crashedTaskOf } from "../../core/instances/failures.ts";
 import { serviceOfRelease } from "../../core/releases/release-spec.ts";
 import { versionOf } from "../../core/run-spec.ts";
 import { instanceIdOf } from "../../core/tasks/find-task.ts";
@@ -38,7 +39,15 @@ export function listOutcomes({ services }: ApiContext, { query }: ApiRequest): R
       (fallback && history?.get(versionOf(fallback)));
     return spec === undefined || serviceOfRelease(id) !== undefined ? [] : spec;
   });
-  return json({ outcomes: sent.map(outcomeReader(state, deploymentId)) });
+  const outcomes = sent.map(outcomeReader(state, deploymentId));
+  return json({ outcomes: outcomes.map((each) => withCrashedTask(state, each)) });
+}
+
+function withCrashedTask({ lastFailures }: ServicesState, outcome: Outcome): Outcome {
+  const { service, version, status } = outcome;
+  if (status !== "failing" && status !== "rolled-back") return outcome;
+  const crashedTaskId = crashedTaskOf(lastFailures.get(service), version);
+  return crashedTaskId === undefined ? outcome : { ...outcome, crashedTaskId };
 }
 
 function outcomeReader(state: ServicesState, ownId: string | undefined): (sent: RunSpec) => Outcome {

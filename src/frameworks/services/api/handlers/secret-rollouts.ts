@@ -3,12 +3,14 @@ import type { ReleaseResponse } from "../../../../contract/calls/releases.ts";
 import type { SecretRollout, SecretUser } from "../../../../contract/calls/secrets.ts";
 import { ok } from "../../../../kernel/result.ts";
 import { secretVersionOf } from "../../../../kernel/secret-versions.ts";
+import { closestMatch } from "../../../../kernel/suggest.ts";
 import { json, message, type Reply } from "../../../shared/api/reply.ts";
 import type { ApiRequest } from "../../../shared/api/request.ts";
 import { secretNameOf } from "../../../shared/tasks/secrets.ts";
 import { ownersOf, releaseStateOf } from "../../core/applications/parts.ts";
 import { releaseAgain } from "../applications/apply.ts";
 import { wholeState } from "../applications/views.ts";
+import { combinedRequirements } from "../auth/restricted-services.ts";
 import type { ApiContext } from "../context.ts";
 import { changeErrorReply, deploymentIdOf } from "../deployment-replies.ts";
 import { checkNamespaceRules } from "../guards/namespaces.ts";
@@ -32,6 +34,8 @@ export function rollOutSecret(context: ApiContext, request: ApiRequest): Promise
       ? secretUsers(context)?.(name, version).filter(({ isOutdated }) => isOutdated)
       : undefined;
     if (users === undefined) return message(503, "The jobs or the secrets are not available yet");
+    const used = usedSecrets(context);
+    if (!used.includes(name)) return unusedReply(name, used);
     const owners = ownersOf(releaseStateOf(wholeState(context)));
     const byApplication = Map.groupBy(
       users,
@@ -51,6 +55,19 @@ export function rollOutSecret(context: ApiContext, request: ApiRequest): Promise
       refused,
     } satisfies SecretRollout);
   });
+}
+
+/** The secrets of the services and jobs that the client may view, including certificates. */
+function usedSecrets({ services, jobSecrets, rights }: ApiContext): readonly string[] {
+  const { secrets } = combinedRequirements([...services.state().desired.specs.values()]);
+  const jobs = (jobSecrets?.list() ?? []).filter(({ path }) => rights?.mayView(path) ?? true);
+  return [...new Set([...secrets.map(secretNameOf), ...jobs.flatMap(({ names }) => names)])];
+}
+
+function unusedReply(name: string, used: readonly string[]): Reply {
+  const nearest = closestMatch(name, used);
+  const hint = nearest === null ? "see tepui secret ls" : `did you mean ${nearest}?`;
+  return message(422, `No service or job that you may view uses secret '${name}'; ${hint}`);
 }
 
 async function release(

@@ -78,9 +78,10 @@ export function deleteSecret(context: ProcessContext, request: ApiRequest): Prom
     if ((await findSecret(store, name)) === undefined) return secretNotFound(name);
     const keys = [SECRET_PREFIX + name, keyWithSlash(name)];
     const changed = await store.change({ delete: keys, ...audited(context, "removed secret", name) });
-    return changed.ok
-      ? json(viewOf(name, changed.value.revision, secretUsers(context)))
-      : refusalReply(changed.error);
+    if (!changed.ok) return refusalReply(changed.error);
+    // A release that follows the response must not find the secret in the cache.
+    if (context.services !== undefined) await context.awaitSecrets?.(changed.value.revision);
+    return json(viewOf(name, changed.value.revision, secretUsers(context)));
   });
 }
 
@@ -159,10 +160,10 @@ function refusalReply(error: StoreRejection): Reply {
 }
 
 /** Forwards errors from the masters, such as a missing store encryption key, to the client. */
-async function withStore(
+export async function withStore<Value>(
   { secretStore }: ProcessContext,
-  action: (store: KeyStore) => Promise<Reply>,
-): Promise<Reply> {
+  action: (store: KeyStore) => Promise<Value>,
+): Promise<Value | Reply> {
   if (secretStore === undefined) return message(501, "This process has no store for secrets");
   try {
     return await action(secretStore);
@@ -172,7 +173,7 @@ async function withStore(
   }
 }
 
-function nameOf({ key }: StoreEntry): string {
+export function nameOf({ key }: StoreEntry): string {
   return secretNameOf(key.slice(SECRET_PREFIX.length));
 }
 

@@ -17,6 +17,8 @@ export interface Outcome {
   /** The scheduler will roll the deployment back if it does not finish in time. */
   readonly hasTimeout?: true;
   readonly releaseTaskId?: string | undefined;
+  /** The latest task of this version that has crashed, if the version is failing or was rolled back. */
+  readonly crashedTaskId?: string;
 }
 
 /**

@@ -88,6 +88,16 @@ function isCrash({ state, neverStarted }: RecordedFailure): boolean {
   return (state === "TASK_FAILED" || state === "TASK_KILLED") && neverStarted !== true;
 }
 
+/** The task of the failure, if it has run this version and then crashed. */
+export function crashedTaskOf(
+  failure: RecordedFailure | undefined,
+  version: string | undefined,
+): string | undefined {
+  return failure !== undefined && failure.specVersion === version && isCrash(failure)
+    ? failure.taskId
+    : undefined;
+}
+
 /** The latest failure, if it is one of this configuration's tasks, and no instance has recovered from it. */
 export function streakFailureOf(state: FailureState, spec: RunSpec): RecordedFailure | undefined {
   const { id } = spec.definition;
