@@ -64,7 +64,7 @@ const APPLICATION_COLUMNS: readonly Column<TableRow>[] = [
 ];
 
 const PARTS_COLUMN: Column<TableRow> = {
-  field: "",
+  field: "services",
   title: "Parts",
   width: 2,
   render: ({ services, jobs }) =>
