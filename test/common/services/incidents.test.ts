@@ -75,29 +75,23 @@ async function team(cluster: Cluster, name: string) {
       others: section(OTHERS),
     };
   };
-  const drain = async () => {
-    const [host] = /\ba\d\b/.exec(await kim.run("service show web")) ?? [];
-    await cluster.admin.attempt(`agents drain ${host} --wait 10`);
-    return host;
-  };
-  return { kim, lee, stage, drain };
+  return { kim, lee, stage };
 }
 
-test("a wrong secret, which takes effect at a restart after a drain", async (cluster) => {
-  const { kim, lee, stage, drain } = await team(cluster, "shop");
+test("a wrong secret, which takes effect at a restart", async (cluster) => {
+  const { kim, lee, stage } = await team(cluster, "shop");
   await kim.run("secret set db-key", "hunter1");
   await kim.run("service apply -", WITH_SECRET);
   await lee.run("service update web -e LOG_LEVEL=debug");
-  let host: string | undefined;
   const { differences, others } = await stage(async () => {
     await kim.run("secret set db-key", "hunter2");
-    host = await drain();
+    await cluster.admin.run("agents deactivate a2");
     await kim.run("service restart web -d");
   });
   expect(differences).toEqual([
     expect.stringMatching(/^secret shop\/db-key: version \d+ → version \d+ \(changed by shop:kim\)$/),
   ]);
-  expect(others).toContain(`${host}:1 drain started by admin`);
+  expect(others).toContain("a2:1 deactivated by admin");
   for (const filter of ["shop/web", "--changes"])
     expect(await lee.run(`events ${filter}`)).toMatch(
       /Secret shop\/db-key changed by shop:kim \(version \d+, used by shop\/web\)/,
@@ -106,7 +100,7 @@ test("a wrong secret, which takes effect at a restart after a drain", async (clu
   expect(JSON.parse(await lee.get("/tepui/v1/history/secrets")).secrets).toEqual([
     { name: "shop/db-key", setAt: expect.any(Number), setBy: "shop:kim", usedBy: ["shop/web"] },
   ]);
-  await cluster.admin.run(`agents reactivate ${host}`);
+  await cluster.admin.run("agents reactivate a2");
 });
 
 test("a secret behind a colleague's update, as each user and a bundle show it", async (cluster) => {

@@ -78,7 +78,7 @@ describe("examples", () => {
     const dir = await tempDir();
     await writeFile(join(dir, "settings.json"), "{}");
     vi.stubEnv("XDG_CONFIG_HOME", dir);
-    const args = argumentsIn(line).map((arg, i, all) =>
+    const args = argumentsIn(line.replace("$EMAIL", "ops@example.com")).map((arg, i, all) =>
       all[i - 1] === "--config" ? join(dir, "settings.json") : arg,
     );
     expect(await parse(args)).toBeDefined();
