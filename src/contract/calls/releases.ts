@@ -20,7 +20,7 @@ export interface ReleaseRequest {
 /** The response to a release, a rollback and a removal, and to their dry runs. */
 export interface ReleaseResponse {
   readonly application: string;
-  /** The release to follow. A request that changes nothing gets the current one. Absent in a dry run. */
+  /** The release to follow. A request that changes nothing gets the current one. Absent in a dry run, and for empty groups. */
   readonly release?: ReleaseView;
   /** The number of the release that a rollback returns to. */
   readonly restores?: number;

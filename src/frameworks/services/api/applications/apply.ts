@@ -5,7 +5,7 @@ import { isDeepEqual } from "../../../../kernel/deep-equal.ts";
 import { err, ok, type Result } from "../../../../kernel/result.ts";
 import { errorReply, json, message, type Reply } from "../../../shared/api/reply.ts";
 import { type ApiRequest, queryFlag } from "../../../shared/api/request.ts";
-import { absolutePath } from "../../../shared/definitions/paths.ts";
+import { absolutePath, ROOT } from "../../../shared/definitions/paths.ts";
 import { createRejection, type Rejection } from "../../../shared/definitions/rejection.ts";
 import type { ReleasedJob, ReleasedJobs } from "../../../shared/definitions/released-jobs.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
@@ -28,7 +28,7 @@ import { changedIds } from "../../definitions/edits/overlay-map.ts";
 import type { Edit } from "../../definitions/index.ts";
 import type { DesiredState } from "../../model.ts";
 import { type ApiContext, currentTimestamp } from "../context.ts";
-import { firstDenial } from "../handlers/apply-edit.ts";
+import { applyEdit, firstDenial } from "../handlers/apply-edit.ts";
 import { activeJobs, checkJobs, jobChanges, submit } from "./checks.ts";
 import { checkCopyName, checkRetainedVolumes, reusedVolumesOf } from "./copies.ts";
 import {
@@ -59,7 +59,15 @@ export async function postRelease(context: ApiContext, request: ApiRequest): Pro
   const jobs = await activeJobs(context);
   if (!jobs.ok) return errorReply(jobs.error);
   const checked = await check(context, request, jobs.value);
-  return checked.ok ? await release(context, request, jobs.value, checked.value) : errorReply(checked.error);
+  if (!checked.ok) return errorReply(checked.error);
+  const { named, edit } = checked.value;
+  if (named.services.length + named.jobs.length > 0)
+    return await release(context, request, jobs.value, checked.value);
+  // Empty groups have nothing to release.
+  const respond = () => json({ application: ROOT, changes: [] });
+  return queryFlag(request, "dryRun")
+    ? respond()
+    : await applyEdit(context, ok(edit), { isScoped: true }, respond);
 }
 
 /** Releases these parts of an application as they are defined, with the current values of their secrets. */
