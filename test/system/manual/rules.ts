@@ -41,6 +41,10 @@ export const RULES: readonly Rule[] = [
     command: /^tepui (ingress --http|service run .* --host) /,
     skip: "needs an ACME server; services/https/lifecycle.test.ts runs it with Pebble",
   },
+  {
+    command: /^tepui (apply shop\.yaml|app) /,
+    skip: "needs the guide's file; application/shop.test.ts runs it",
+  },
   { command: /^tepui leave /, skip: "stops the machine's agent; docker/leave.test.ts runs it" },
   { command: /^spark-submit /, skip: "downloads Spark; `npm run test:spark` runs it" },
   {
