@@ -11,7 +11,18 @@ container:
   docker: { image: "redis:8.12" }
   volumes: [{ name: queue, containerPath: /data }]
 # A full queue refuses new jobs and drops none. Half of the memory stays free for rewriting the file.
-args: [redis-server, --appendonly, "yes", --appendfsync, always, --maxmemory, 256mb, --maxmemory-policy, noeviction]
+args:
+  [
+    redis-server,
+    --appendonly,
+    "yes",
+    --appendfsync,
+    always,
+    --maxmemory,
+    256mb,
+    --maxmemory-policy,
+    noeviction,
+  ]
 taskKillGracePeriodSeconds: 30
 # The check fails while Redis loads its file.
 healthChecks:
