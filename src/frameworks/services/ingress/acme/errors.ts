@@ -1,6 +1,7 @@
 // The errors of an ACME server (RFC 8555, section 6.7), their causes, and what a user can do about them.
 import { errorMessage } from "../../../../kernel/errors.ts";
-import type { AcmeFailure, FailureCause } from "../http/acme.ts";
+import type { AcmeFailure } from "../http/acme.ts";
+import type { FailureCause } from "./failure-cause.ts";
 import { ACME_REASON_CHARACTERS_MAX, RETRY_AFTER_MS_MAX } from "./limits.ts";
 
 export interface Problem {

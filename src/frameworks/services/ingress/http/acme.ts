@@ -1,6 +1,8 @@
 // What the HTTP ingress needs from an ACME server, and the account's key. ../acme implements it.
+
 import { createHash, createPublicKey, generateKeyPairSync } from "node:crypto";
 import type { Result } from "../../../../kernel/result.ts";
+import type { FailureCause } from "../acme/failure-cause.ts";
 import type { Certificate } from "./certificate.ts";
 
 export const LETS_ENCRYPT = "https://acme-v02.api.letsencrypt.org/directory";
@@ -17,9 +19,6 @@ export interface Account extends AcmeServer {
   /** PEM. */
   readonly key: string;
 }
-
-/** `validation`: the server did not get the response to its challenge. `unavailable`: the error is temporary. */
-export type FailureCause = "validation" | "contact" | "account" | "unavailable" | "other";
 
 export interface AcmeFailure {
   readonly cause: FailureCause;

@@ -12,7 +12,7 @@ import {
   string,
   strings,
 } from "../../../runtime/records/schemas.ts";
-import type { FailureCause } from "./acme.ts";
+import type { FailureCause } from "../acme/failure-cause.ts";
 
 export const HTTP_INGRESS_STORE = "http-ingress";
 /** The ID of the `account` record with the key that is to replace the current one. */
