@@ -8,6 +8,7 @@ export const ACME_REQUEST_MS_MAX = 20_000;
 /** How often a request is sent if its errors are temporary. Without Retry-After, the first delay doubles each time. */
 export const ACME_ATTEMPTS_MAX = 6;
 export const ACME_RETRY_MS_MIN = 1_000;
+export const ACME_RETRY_MS_MAX = 16_000;
 export const ACME_POLL_MS_MIN = 250;
 export const ACME_POLL_MS_MAX = 5_000;
 /** An order or another operation starts no request after this time. Let's Encrypt asks for 60 s after an internal error. */

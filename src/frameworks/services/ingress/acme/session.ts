@@ -1,8 +1,10 @@
 // The requests of one operation on an ACME server (RFC 8555, section 6): signatures, nonces, and retries of temporary errors.
+
 import { createPrivateKey } from "node:crypto";
 import { OutgoingError } from "../../../../http/outgoing/errors.ts";
 import type { Fetch } from "../../../../http/outgoing/fetch.ts";
 import { retryAfterMsOf } from "../../../../http/outgoing/retry-after.ts";
+import { backoffMs } from "../../../../kernel/concurrency/backoff.ts";
 import type { PlatformClock } from "../../../sdk/index.ts";
 import { publicJwkOf } from "../http/acme.ts";
 import { AcmeError, errorOfResponse } from "./errors.ts";
@@ -12,6 +14,7 @@ import {
   ACME_POLL_MS_MAX,
   ACME_POLL_MS_MIN,
   ACME_REQUEST_MS_MAX,
+  ACME_RETRY_MS_MAX,
   ACME_RETRY_MS_MIN,
 } from "./limits.ts";
 
@@ -94,8 +97,9 @@ export class Session {
       } catch (error) {
         const isTemporary = error instanceof AcmeError && error.cause === "unavailable";
         if (!isTemporary || attempt === ACME_ATTEMPTS_MAX) throw error;
-        const backoffMs = error.type === "badNonce" ? 0 : ACME_RETRY_MS_MIN * 2 ** (attempt - 1);
-        if (!(await this.#wait(Math.max(error.retryAfterMs, backoffMs)))) throw error;
+        const delayMs =
+          error.type === "badNonce" ? 0 : backoffMs(attempt - 1, ACME_RETRY_MS_MIN, ACME_RETRY_MS_MAX);
+        if (!(await this.#wait(Math.max(error.retryAfterMs, delayMs)))) throw error;
       }
     }
   }
