@@ -115,7 +115,7 @@ test("a developer rolls an application back and removes it, and a viewer only se
   await viewer.getByRole("row", { name: /2 \(current\).*finished.*hushowner/ }).waitFor();
   expect(await viewer.getByRole("button", { name: /^(Roll back|Remove)$/ }).count()).toBe(0);
 
-  const page = await openAs("owner", "services/%2Fhush%2Fblog%2Fweb");
+  const page = await openAs("teammate", "services/%2Fhush%2Fblog%2Fweb");
   const dialog = page.getByRole("dialog");
   await page.getByRole("button", { name: "Roll back" }).click();
   await dialog.getByRole("link", { name: "hush/blog" }).click();
