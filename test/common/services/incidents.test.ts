@@ -83,15 +83,16 @@ test("a wrong secret, which takes effect at a restart", async (cluster) => {
   await kim.run("secret set db-key", "hunter1");
   await kim.run("service apply -", WITH_SECRET);
   await lee.run("service update web -e LOG_LEVEL=debug");
+  const [host] = /\ba\d\b/.exec(await kim.run("service show web")) ?? [];
   const { differences, others } = await stage(async () => {
     await kim.run("secret set db-key", "hunter2");
-    await cluster.admin.run("agents deactivate a2");
+    await cluster.admin.run(`agents deactivate ${host}`);
     await kim.run("service restart web -d");
   });
   expect(differences).toEqual([
     expect.stringMatching(/^secret shop\/db-key: version \d+ → version \d+ \(changed by shop:kim\)$/),
   ]);
-  expect(others).toContain("a2:1 deactivated by admin");
+  expect(others).toContain(`${host}:1 deactivated by admin`);
   for (const filter of ["shop/web", "--changes"])
     expect(await lee.run(`events ${filter}`)).toMatch(
       /Secret shop\/db-key changed by shop:kim \(version \d+, used by shop\/web\)/,
@@ -100,7 +101,7 @@ test("a wrong secret, which takes effect at a restart", async (cluster) => {
   expect(JSON.parse(await lee.get("/tepui/v1/history/secrets")).secrets).toEqual([
     { name: "shop/db-key", setAt: expect.any(Number), setBy: "shop:kim", usedBy: ["shop/web"] },
   ]);
-  await cluster.admin.run("agents reactivate a2");
+  await cluster.admin.run(`agents reactivate ${host}`);
 });
 
 test("a secret behind a colleague's update, as each user and a bundle show it", async (cluster) => {
