@@ -59,7 +59,7 @@ const instanceTask = allow(
 const services = allow(
   `id kind specId specVersion version deletedAt removedSince lastConfigChangeAt createdBy imagePolicy dependencies
   lastDeployment condition goal outcome volumeRole member notice restarts taskId state cause launchFailure steps action policy lower
-  nextVersion releaseTaskId dataHost application jobs role removedJobs deployment deploymentId expiry names
+  nextVersion releaseTaskId dataHost application copyOf jobs role removedJobs deployment deploymentId expiry names
   place agentId host address region zone attributes name text volumes persistenceId containerPath killCause streak hosts`,
   {
     definition,
