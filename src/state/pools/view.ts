@@ -8,8 +8,8 @@ import type { Agent, ClusterState } from "../model.ts";
 import { unfilteredState } from "../visibility/unfiltered.ts";
 import { toWallTime } from "../wall-time.ts";
 import { agentsOfPool, poolFigures } from "./queries.ts";
-import type { Keeper } from "./sizing/keeper.ts";
-import { keepersOf } from "./sizing/keepers.ts";
+import type { KeepReason } from "./sizing/keep-reason.ts";
+import { keepReasonsOf } from "./sizing/kept-machines.ts";
 import { MACHINE_BOOT_MS_DEFAULT, MACHINE_IDLE_MS_DEFAULT } from "./sizing/limits.ts";
 import { sizedPools, sizingOf } from "./sizing/machines.ts";
 import { sizingProblems } from "./sizing/problems.ts";
@@ -18,25 +18,25 @@ import { MACHINE_STATES_SINCE } from "./sizing/types.ts";
 import type { Pool } from "./types.ts";
 
 /** By the machine's name. */
-type KeeperTexts = ReadonlyMap<string, string>;
+type KeepReasonTexts = ReadonlyMap<string, string>;
 
 /** @param wallMs the current time, which may be long after the latest entry of an idle cluster */
 export function poolInfos(
   state: ClusterState,
   wallMs: number,
-  keepers: KeeperTexts = keeperTexts(state, wallMs),
+  keepReasons: KeepReasonTexts = keepReasonTexts(state, wallMs),
 ): readonly PoolInfo[] {
-  return [...(state.pools?.values() ?? [])].map((pool) => poolInfo(state, pool, wallMs, keepers));
+  return [...(state.pools?.values() ?? [])].map((pool) => poolInfo(state, pool, wallMs, keepReasons));
 }
 
 /** Runs the plan. Only a user who sees the whole state learns the names of the work and the volumes. */
-function keeperTexts(state: ClusterState, wallMs: number): KeeperTexts {
+function keepReasonTexts(state: ClusterState, wallMs: number): KeepReasonTexts {
   if (sizedPools(state).every((pool) => sizingOf(pool).machines.length === 0)) return new Map();
   const whole = unfilteredState(state);
-  const textOf = ({ text, subject }: Keeper) =>
+  const textOf = ({ text, subject }: KeepReason) =>
     subject !== undefined && whole === state ? `${text} (${subject})` : text;
   return new Map(
-    [...keepersOf(whole, clusterTime(state, wallMs))].map(([name, each]) => [name, textOf(each)]),
+    [...keepReasonsOf(whole, clusterTime(state, wallMs))].map(([name, each]) => [name, textOf(each)]),
   );
 }
 
@@ -48,9 +48,9 @@ export function poolInfo(
   state: ClusterState,
   pool: Pool,
   wallMs: number,
-  keepers: KeeperTexts = keeperTexts(state, wallMs),
+  keepReasons: KeepReasonTexts = keepReasonTexts(state, wallMs),
 ): PoolInfo {
-  const ordered = livesOf(unfilteredState(state), pool).map((life) => orderedMachine(life, keepers));
+  const ordered = livesOf(unfilteredState(state), pool).map((life) => orderedMachine(life, keepReasons));
   const { name, min, max, order, machine, isEphemeral, isReserved } = pool.settings;
   const others = agentsOfPool(state, name).filter(({ spec }) => !(POOL_MACHINE_ATTRIBUTE in spec.attributes));
   return {
@@ -74,11 +74,11 @@ export function poolInfo(
   };
 }
 
-function orderedMachine(life: Life, keepers: KeeperTexts): PoolMachineInfo {
+function orderedMachine(life: Life, keepReasons: KeepReasonTexts): PoolMachineInfo {
   const { state, current, machine, since } = life;
   const { name, agentId = null } = machine;
   const reason =
-    STATES[current].reason?.(life) ?? keepers.get(name) ?? "the leader is about to change its phase";
+    STATES[current].reason?.(life) ?? keepReasons.get(name) ?? "the leader is about to change its phase";
   return {
     name,
     phase: current,

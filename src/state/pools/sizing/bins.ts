@@ -6,7 +6,7 @@ import { isConnected } from "../../lookups.ts";
 import type { Agent, ClusterState } from "../../model.ts";
 import type { Ledger } from "../../scheduling/shares/ledger.ts";
 import type { Pool } from "../types.ts";
-import type { Keeper } from "./keeper.ts";
+import type { KeepReason } from "./keep-reason.ts";
 import { MACHINE_SETTLE_MS } from "./limits.ts";
 import { agentsByMachine, countedMachines, isBackingOff, sizedPools, sizingOf } from "./machines.ts";
 import { type Template, templateOf } from "./template.ts";
@@ -27,7 +27,7 @@ export interface Bin {
   /** The plan has put a task on it, or the pool's minimum needs it. */
   isNeeded: boolean;
   /** Omitted if waiting work without a name needs it. */
-  neededFor?: Keeper;
+  neededFor?: KeepReason;
   /** Only gangs that wait for other machines need it. If it were open, they would start in the gaps of busy machines. */
   isEarly?: boolean;
 }
@@ -95,7 +95,7 @@ function openBin(ledger: Ledger, agent: Agent): Bin {
   return { stage: "open", agent, room: ledger.room(agent.id), isNeeded: false };
 }
 
-export function need(bin: Bin, reason: Keeper): void {
+export function need(bin: Bin, reason: KeepReason): void {
   bin.isNeeded = true;
   bin.neededFor ??= reason;
 }

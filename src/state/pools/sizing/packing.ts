@@ -26,7 +26,7 @@ import { addMachine, allBins, type Bin, need, type Supply, suppliesOf } from "./
 import { Claim } from "./claim.ts";
 import { Guarantees, type Shortfall } from "./guarantees.ts";
 import { Headroom } from "./headroom.ts";
-import { keeper } from "./keeper.ts";
+import { keepReason } from "./keep-reason.ts";
 import { MACHINE_BOOT_MS_DEFAULT, PACKING_WORK_MAX } from "./limits.ts";
 import { isBusy } from "./tenants.ts";
 
@@ -137,7 +137,7 @@ export class Packing {
         );
         const bin = spare.shift() ?? (supply && this.#add(supply));
         if (bin === undefined) break;
-        need(bin, keeper("work", waiting.demand.name));
+        need(bin, keepReason("work", waiting.demand.name));
         added.push(bin);
         missing -= gainFrom(bin);
       }
@@ -228,7 +228,7 @@ export class Packing {
     for (let task = 0; task < count; task++) bin.room = without(bin.room, select(demand, bin.room).resources);
     this.#work += count;
     bin.isEarly = awaitsBoot && demand.gang !== undefined && bin.isEarly !== false;
-    need(bin, keeper("work", demand.name));
+    need(bin, keepReason("work", demand.name));
     return bin;
   }
 

@@ -9,7 +9,7 @@ import { decideDrainRun } from "../../drains/decide.ts";
 import type { Event } from "../../events.ts";
 import type { Agent, ClusterState } from "../../model.ts";
 import { addMachine, type Bin, loadOf, need, type Supply } from "./bins.ts";
-import { type Keeper, keeper } from "./keeper.ts";
+import { type KeepReason, keepReason } from "./keep-reason.ts";
 import {
   MACHINE_CHANGES_MAX,
   MACHINE_DRAIN_MS_MAX,
@@ -35,7 +35,7 @@ type ResizeContext = Context | Pick<Context, "now">;
 export class Resize {
   readonly events: Event[] = [];
   /** By the machine's name. */
-  readonly keepers: Map<string, Keeper> = new Map();
+  readonly keepReasons: Map<string, KeepReason> = new Map();
   readonly #state: ClusterState;
   readonly #context: ResizeContext;
   readonly #supply: Supply;
@@ -72,33 +72,33 @@ export class Resize {
     const withBins = new Set(joined.map(({ machine }) => machine));
     for (const machine of sizingOf(pool).machines) {
       if (machine.phase === "draining") this.#watchDrain(machine, isGrowing);
-      if (!withBins.has(machine)) this.#keep(machine, this.#keeperWithoutBin(machine));
+      if (!withBins.has(machine)) this.#keep(machine, this.#keepReasonWithoutBin(machine));
     }
     let surplus = liveCount(this.#state, this.#supply) - pool.settings.max;
     for (const bin of joined.filter(({ stage }) => stage === "closed")) {
       if (bin.isEarly === true) {
-        this.#keep(bin.machine, keeper("gang", bin.neededFor?.subject));
+        this.#keep(bin.machine, keepReason("gang", bin.neededFor?.subject));
         continue;
       }
       if (bin.isNeeded && surplus-- > 0) this.#closed.add(bin);
       if (bin.isNeeded && !this.#closed.has(bin)) this.#reopen(bin.machine, bin.agent, "needed");
-      else this.#keep(bin.machine, mayShrink ? this.#advance(bin) : keeper("paused"));
+      else this.#keep(bin.machine, mayShrink ? this.#advance(bin) : keepReason("paused"));
     }
     for (const bin of joined.filter(({ stage }) => stage === "open"))
-      this.#keep(bin.machine, mayShrink ? this.#close(bin) : keeper("paused"));
+      this.#keep(bin.machine, mayShrink ? this.#close(bin) : keepReason("paused"));
   }
 
-  #keep({ name }: PoolMachine, reason: Keeper | undefined): void {
-    if (reason !== undefined) this.keepers.set(name, reason);
+  #keep({ name }: PoolMachine, reason: KeepReason | undefined): void {
+    if (reason !== undefined) this.keepReasons.set(name, reason);
   }
 
-  #keeperWithoutBin({ phase, agentId }: PoolMachine): Keeper | undefined {
+  #keepReasonWithoutBin({ phase, agentId }: PoolMachine): KeepReason | undefined {
     const agent = agentId && this.#state.agents.get(agentId);
     if (agent?.connection.kind !== "connected" || phase === "deleting") return undefined;
-    return keeper(phase === "draining" ? "draining" : "operator");
+    return keepReason(phase === "draining" ? "draining" : "operator");
   }
 
-  #close(bin: Joined): Keeper | undefined {
+  #close(bin: Joined): KeepReason | undefined {
     const { machine, agent, isNeeded, neededFor } = bin;
     const { min, max } = this.#supply.pool.settings;
     const live = liveCount(this.#state, this.#supply) - this.#closed.size;
@@ -106,10 +106,10 @@ export class Resize {
     const leastMs = hasServices ? MACHINE_WITH_SERVICES_OPEN_MS_MIN : MACHINE_SETTLE_MS;
     const openMs = backoffMs(machine.failedDrains ?? 0, leastMs, MACHINE_DRAIN_RETRY_MS_MAX);
     const isSurplus = live > max;
-    if (live <= min) return keeper("minimum");
-    if (isNeeded && !isSurplus) return neededFor ?? keeper("work");
+    if (live <= min) return keepReason("minimum");
+    if (isNeeded && !isSurplus) return neededFor ?? keepReason("work");
     if (this.#context.now < machine.since + openMs)
-      return keeper(machine.failedDrains ? "drain-failed" : "recent");
+      return keepReason(machine.failedDrains ? "drain-failed" : "recent");
     const reason = this.#vacancy().vacate(bin, agent, isSurplus);
     if (reason !== undefined) return reason;
     if (this.#change(machine, "unneeded", { phase: "closed" }, decideDeactivate(this.#state, agent.id)))
@@ -118,15 +118,16 @@ export class Resize {
   }
 
   /** The drain starts only when no job is left, so it never has to stop one. */
-  #advance(bin: Joined): Keeper | undefined {
+  #advance(bin: Joined): KeepReason | undefined {
     const { machine, agent } = bin;
     const { idleMs = MACHINE_IDLE_MS_DEFAULT } = this.#supply.pool.settings;
     const [job] = tenantsOf(this.#state, agent, "batch");
-    if (job !== undefined) return keeper("jobs", workloadPathOf(this.#state, job));
+    if (job !== undefined) return keepReason("jobs", workloadPathOf(this.#state, job));
     if (machine.phase === "closed") this.#change(machine, "jobs-finished", { phase: "idle" });
-    if (machine.phase === "closed" || this.#context.now < machine.since + idleMs) return keeper("idle-time");
+    if (machine.phase === "closed" || this.#context.now < machine.since + idleMs)
+      return keepReason("idle-time");
     // An executor without tasks, such as a Kubernetes node, is still in use until its framework ends it.
-    if (agent.executors.size > 0 && agent.tasks.size === 0) return keeper("executor");
+    if (agent.executors.size > 0 && agent.tasks.size === 0) return keepReason("executor");
     const reason = this.#vacancy().vacate(bin, agent, true);
     if (reason === undefined) this.#drain(bin);
     else this.#reopen(machine, agent, "needed");
@@ -212,6 +213,6 @@ export function fillToMinimum(state: ClusterState, supply: Supply): void {
   const { pool, bins, template } = supply;
   let lacking = pool.settings.min - liveCount(state, supply);
   for (const bin of bins)
-    if (bin.stage === "closed" && !bin.isNeeded && lacking-- > 0) need(bin, keeper("minimum"));
+    if (bin.stage === "closed" && !bin.isNeeded && lacking-- > 0) need(bin, keepReason("minimum"));
   while (template !== undefined && supply.available > 0 && lacking-- > 0) addMachine(supply, template);
 }

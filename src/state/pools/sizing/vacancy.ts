@@ -13,7 +13,7 @@ import { textPropertiesOf } from "../../placement/sites.ts";
 import { toWallTime } from "../../wall-time.ts";
 import { isEphemeral } from "../queries.ts";
 import { type Bin, need } from "./bins.ts";
-import { type Keeper, keeper } from "./keeper.ts";
+import { type KeepReason, keepReason } from "./keep-reason.ts";
 import { PACKING_WORK_MAX } from "./limits.ts";
 import { holdsData, isMember, tenancyOf, tenantsOf, workloadPathOf } from "./tenants.ts";
 
@@ -33,17 +33,17 @@ export class Vacancy {
   }
 
   /** Returns what the agent has that no drain would move, or that is promised to waiting work. */
-  #boundBy(agent: Agent): Keeper | undefined {
+  #boundBy(agent: Agent): KeepReason | undefined {
     const { namedVolumes, preemption } = this.#state;
     if (holdsData(agent))
-      return keeper("volume", namedVolumes.values().find(({ agentId }) => agentId === agent.id)?.name);
-    if (agent.conversions !== undefined) return keeper("reservation");
-    if (agent.inventory !== undefined) return keeper("restore");
+      return keepReason("volume", namedVolumes.values().find(({ agentId }) => agentId === agent.id)?.name);
+    if (agent.conversions !== undefined) return keepReason("reservation");
+    if (agent.inventory !== undefined) return keepReason("restore");
     const [fixed] = tenantsOf(this.#state, agent, "fixed");
-    if (fixed !== undefined) return keeper("fixed-task", workloadPathOf(this.#state, fixed));
-    if (this.#keepsFiles(agent)) return keeper("container-files");
+    if (fixed !== undefined) return keepReason("fixed-task", workloadPathOf(this.#state, fixed));
+    if (this.#keepsFiles(agent)) return keepReason("container-files");
     return preemption.active.values().some(({ agentId }) => agentId === agent.id)
-      ? keeper("work")
+      ? keepReason("work")
       : undefined;
   }
 
@@ -51,7 +51,7 @@ export class Vacancy {
    * Takes room on the other agents for the machine's tasks, or else returns what keeps the machine. Jobs do not move, and
    * reopening is cheap, so room for one of them shows that the cluster has some to spare.
    */
-  vacate(bin: Bin, agent: Agent, ignoresJobs: boolean): Keeper | undefined {
+  vacate(bin: Bin, agent: Agent, ignoresJobs: boolean): KeepReason | undefined {
     const bound = this.#boundBy(agent);
     if (bound !== undefined) return bound;
     const jobs = ignoresJobs ? [] : tenantsOf(this.#state, agent, "batch");
@@ -69,7 +69,7 @@ export class Vacancy {
       const taken = select(this.#needsOf(task, target.agent), room).resources;
       this.#set(target.bin, without(room, taken), [...paths, workloadPathOf(this.#state, task)]);
     }
-    for (const target of before.keys()) need(target, keeper("moves"));
+    for (const target of before.keys()) need(target, keepReason("moves"));
     this.#targets.delete(bin);
     return undefined;
   }
@@ -86,10 +86,14 @@ export class Vacancy {
     return this.#withFiles.has(agent.id);
   }
 
-  #targetFor(task: Task, source: Bin, from: Agent): { readonly bin: Bin; readonly agent: Agent } | Keeper {
+  #targetFor(
+    task: Task,
+    source: Bin,
+    from: Agent,
+  ): { readonly bin: Bin; readonly agent: Agent } | KeepReason {
     const fit = new Fit(this.#state, toWallTime(this.#state, this.#now), { tasks: [task] });
     const isService = tenancyOf(this.#state, task) === "movable";
-    let kind: Keeper["kind"] = isService ? "no-room" : "jobs";
+    let kind: KeepReason["kind"] = isService ? "no-room" : "jobs";
     for (const bin of this.#targets) {
       if (this.#work++ >= PACKING_WORK_MAX) break;
       const { agent, room } = bin;
@@ -98,7 +102,7 @@ export class Vacancy {
       if (!isService || this.#keepsApart(task, source, from, bin, agent)) return { bin, agent };
       kind = "spread";
     }
-    return keeper(kind, workloadPathOf(this.#state, task));
+    return keepReason(kind, workloadPathOf(this.#state, task));
   }
 
   /**

@@ -8,7 +8,7 @@ import { VANISHED_MS } from "../limits.ts";
 import { poolOf } from "../queries.ts";
 import type { Pool } from "../types.ts";
 import { addMachine, need } from "./bins.ts";
-import { keeper } from "./keeper.ts";
+import { keepReason } from "./keep-reason.ts";
 import { isBackingOff } from "./machines.ts";
 import type { Packing } from "./packing.ts";
 
@@ -17,7 +17,7 @@ export function keepWitness(state: ClusterState, packing: Packing, now: Millis):
   const waiting = poolsAwaitingWitness(state, now);
   if (waiting.size === 0) return;
   const [first] = packing.bins;
-  if (first?.supply !== undefined) need(first, keeper("witness"));
+  if (first?.supply !== undefined) need(first, keepReason("witness"));
   if (state.absentAgents.size < state.agents.size || packing.supplies.some(({ bins }) => bins.length > 0))
     return;
   const supply = packing.supplies.find(

@@ -2,13 +2,13 @@
 
 import { describe, expect, test } from "vitest";
 import { asId } from "../../../../src/kernel/ids.ts";
-import { keepersOf } from "../../../../src/state/pools/sizing/keepers.ts";
+import { keepReasonsOf } from "../../../../src/state/pools/sizing/kept-machines.ts";
 import { MINUTE, Scene } from "./scene.ts";
 
 const FOREVER = Number.POSITIVE_INFINITY;
 
-function keepers({ cluster: { state, now } }: Scene): readonly string[] {
-  return [...keepersOf(state, now).values()].map(({ kind, subject }) =>
+function keepReasons({ cluster: { state, now } }: Scene): readonly string[] {
+  return [...keepReasonsOf(state, now).values()].map(({ kind, subject }) =>
     [kind, subject ?? []].flat().join(" "),
   );
 }
@@ -149,20 +149,20 @@ describe("what keeps a machine", () => {
     await scene.run(5 * MINUTE);
     if (hasOwnAgent) scene.world.addAgent("own", 16);
     await scene.run(30 * MINUTE);
-    expect(keepers(scene)).toEqual([expected]);
+    expect(keepReasons(scene)).toEqual([expected]);
   });
 
   test("its job, the minimum, its idle time, and an operator", async () => {
     const scene = new Scene({ idleMs: 10 * MINUTE });
     scene.job("once", {}, 5 * MINUTE);
     await scene.run(3 * MINUTE);
-    expect(keepers(scene)).toEqual([expect.stringMatching(/^jobs .*once/)]);
+    expect(keepReasons(scene)).toEqual([expect.stringMatching(/^jobs .*once/)]);
     await scene.run(5 * MINUTE);
-    expect(keepers(scene)).toEqual(["idle-time"]);
+    expect(keepReasons(scene)).toEqual(["idle-time"]);
     scene.put({ min: 1 });
     await scene.run(MINUTE);
-    expect(keepers(scene)).toEqual(["minimum"]);
+    expect(keepReasons(scene)).toEqual(["minimum"]);
     scene.submit({ kind: "deactivate-agent", agentId: scene.agentId() });
-    expect(keepers(scene)).toEqual(["operator"]);
+    expect(keepReasons(scene)).toEqual(["operator"]);
   });
 });

@@ -5,7 +5,7 @@ import { describe, expect, test } from "vitest";
 import { workloadOfTask } from "../../../../simulations/worlds/queue/world.ts";
 import { diagnoseByName } from "../../../../src/history/views/diagnoses.ts";
 import { liveTasksOn } from "../../../../src/state/drains/queries.ts";
-import { keepersOf } from "../../../../src/state/pools/sizing/keepers.ts";
+import { keepReasonsOf } from "../../../../src/state/pools/sizing/kept-machines.ts";
 import { QuickCloud } from "../../../../src/testkit/quick/cloud.ts";
 import { MINUTE, Scene } from "./scene.ts";
 
@@ -95,7 +95,7 @@ describe("members", () => {
     await scene.run(5 * MINUTE);
     scene.world.addAgent("own", 16);
     await scene.run(60 * MINUTE);
-    const kinds = [...keepersOf(scene.cluster.state, scene.cluster.now).values()].map(({ kind }) => kind);
+    const kinds = [...keepReasonsOf(scene.cluster.state, scene.cluster.now).values()].map(({ kind }) => kind);
     expect([perAgent(scene, "/a/db"), kinds]).toEqual([
       [1, 1, 1],
       ["spread", "spread"],

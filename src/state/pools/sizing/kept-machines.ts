@@ -3,14 +3,14 @@
 import type { Millis } from "../../../kernel/ids.ts";
 import type { ClusterState } from "../../model.ts";
 import { isPaused, plan } from "./decide.ts";
-import type { Keeper } from "./keeper.ts";
+import type { KeepReason } from "./keep-reason.ts";
 import { resizeAll } from "./resize.ts";
 
 /**
  * By the machine's name. Has each machine with a connected agent, except those whose phase the leader is about to change.
  * @param state unfiltered
  */
-export function keepersOf(state: ClusterState, now: Millis): ReadonlyMap<string, Keeper> {
+export function keepReasonsOf(state: ClusterState, now: Millis): ReadonlyMap<string, KeepReason> {
   const resizes = resizeAll(plan(state, now), { now }, !isPaused(state, now));
-  return new Map(resizes.flatMap(({ keepers }) => [...keepers]));
+  return new Map(resizes.flatMap(({ keepReasons }) => [...keepReasons]));
 }

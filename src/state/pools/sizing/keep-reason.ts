@@ -23,7 +23,7 @@ const TEXTS = {
   paused: "the leader does not know all waiting work yet",
 } as const;
 
-export interface Keeper {
+export interface KeepReason {
   readonly kind: keyof typeof TEXTS;
   /** Names nothing of a namespace. */
   readonly text: string;
@@ -31,6 +31,6 @@ export interface Keeper {
   readonly subject?: string;
 }
 
-export function keeper(kind: Keeper["kind"], subject?: string): Keeper {
+export function keepReason(kind: KeepReason["kind"], subject?: string): KeepReason {
   return { kind, text: TEXTS[kind], ...(subject && { subject }) };
 }
