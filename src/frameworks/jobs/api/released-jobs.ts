@@ -186,7 +186,7 @@ async function apply(
   jobs: RunningJobs,
   ...[change, digests, audit]: Parameters<ReleasedJobs["apply"]>
 ): Promise<string | undefined> {
-  // Whoever may view the release reads the refusal, so it names no other job.
+  // Every viewer of the release reads the refusal, so it names no other job.
   const isOwn = (path: string) =>
     change.jobs.some((job) => definitionOf(job).dependencies.some(({ id }) => pathOfJob(id) === path));
   const refusal = refusalOf(jobs, change, jobsAfter(jobs, change), isOwn);
