@@ -17,9 +17,9 @@ import type {
   ReleasedJobs,
 } from "../../shared/definitions/released-jobs.ts";
 import { type FindSecretVersion, pinSecrets } from "../../shared/tasks/secrets.ts";
-import { imageOf } from "../core/image-digest.ts";
 import type { Job } from "../core/model.ts";
 import { validateDefinition } from "../core/operations.ts";
+import { imageOf } from "../core/pins/image-digest.ts";
 import type { JobRejection, RunningJobs } from "../core/ports.ts";
 import { NO_PROGRESS } from "../core/step.ts";
 import { parseChronosJob } from "../definitions/chronos.ts";

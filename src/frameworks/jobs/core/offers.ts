@@ -24,10 +24,10 @@ import {
 } from "../../sdk/placement/offer.ts";
 import { needsOfTask } from "../definitions/demand.ts";
 import { volumeRequestsOfJob } from "../definitions/volumes.ts";
-import { pinsImage } from "./image-digest.ts";
 import { DECLINE_SECONDS, DECLINE_VOLUME_SECONDS, LAUNCHES_PER_STEP_MAX } from "./limits.ts";
 import type { JobsState, Run, RunState, Task } from "./model.ts";
 import { hasAbandonedWriter } from "./one-writer.ts";
+import { pinsImage } from "./pins/image-digest.ts";
 import type { TaskPlacement, TaskToPlace } from "./ports.ts";
 import { compareByTurn, inTurn } from "./queue/run-group.ts";
 import { failedAgentsOf } from "./queue/sample.ts";

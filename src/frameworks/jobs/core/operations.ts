@@ -9,10 +9,10 @@ import { definitionOfRun, type Submission } from "../definitions/run-requests.ts
 import type { JobDefinition, RunParameters, Schedule } from "../definitions/types.ts";
 import { JOB_CHARACTERS_MAX, JOB_SCHEDULES_MAX, RUN_PARAMETERS_CHARACTERS_MAX } from "./limits.ts";
 import type { Job, JobsState, JobsView, Run } from "./model.ts";
+import { withSecretVersions } from "./pins/secret-versions.ts";
 import type { JobRejection } from "./ports.ts";
 import { activeRuns, createRun, deleteRun, recordResult, startDependents, stopRun } from "./runs.ts";
 import { setScheduleAlarm } from "./schedules.ts";
-import { withSecretVersions } from "./secret-versions.ts";
 import { NO_PROGRESS, type Step, saveProgress } from "./step.ts";
 import { purgeSubmissions, submissionsNamed, submit } from "./submissions/submit.ts";
 

@@ -1,12 +1,12 @@
 // Repeats tasks within their run, so that the run's counts stay complete and its dependents get the same run id.
 
 import { err, ok, type Result } from "../../../kernel/result.ts";
-import { digestAfterRetry } from "./image-digest.ts";
 import { NO_DEADLINE } from "./launch-deadline.ts";
 import type { Run, Task } from "./model.ts";
+import { digestAfterRetry } from "./pins/image-digest.ts";
+import { withSecretVersions } from "./pins/secret-versions.ts";
 import type { JobRejection, Retry } from "./ports.ts";
 import { finishRunIfDone, refreshWaiting } from "./runs.ts";
-import { withSecretVersions } from "./secret-versions.ts";
 import { type Step, saveRun, saveTask } from "./step.ts";
 import { checkPredecessors, watchPredecessors } from "./submissions/predecessors.ts";
 import { removeFromHistory } from "./submissions/retention.ts";

@@ -10,12 +10,12 @@ import { hasDisabledDependency } from "../definitions/dependencies.ts";
 import { withDefaultTimeLimit } from "../definitions/namespaces.ts";
 import type { RunParameters } from "../definitions/types.ts";
 import { surplusRuns } from "./history.ts";
-import { initialDigest } from "./image-digest.ts";
 import { launchDeadlineOf, NO_DEADLINE, setLaunchAlarm } from "./launch-deadline.ts";
 import { CLOCK_AHEAD_MS_MAX } from "./limits.ts";
 import type { Job, JobsState, JobsView, Run, RunCause, RunResult, RunState, Task } from "./model.ts";
 import { writersAmong } from "./one-writer.ts";
 import { parentParameters, withParameters } from "./parameters.ts";
+import { initialDigest } from "./pins/image-digest.ts";
 import { recordSkip } from "./skips.ts";
 import {
   jobOf,

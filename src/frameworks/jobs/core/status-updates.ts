@@ -17,10 +17,10 @@ import { toSteady, withSkew } from "../../runtime/steady-time.ts";
 import { neverLaunched } from "../../shared/tasks/lost-launch.ts";
 import type { RestartSpec, RunSpec } from "../definitions/types.ts";
 import { mayWriteSharedFiles, volumeRequestsOfJob } from "../definitions/volumes.ts";
-import { acceptDigest, asMismatch } from "./image-digest.ts";
 import { GPU_RETRY_MS, LOST_LAUNCHES_MAX, NAMESPACE_LIMIT_RETRY_MS, UNREACHABLE_MS_MAX } from "./limits.ts";
 import type { JobsState, RunState, Task } from "./model.ts";
 import { hasExclusiveStorage } from "./one-writer.ts";
+import { acceptDigest, asMismatch } from "./pins/image-digest.ts";
 import {
   endingReason,
   failedBy,

@@ -2,15 +2,19 @@
 // another one: if the tag moves at that moment, or if the registry is down and the agents have different copies. Such a task
 // may have done some of its work, so it fails, and only the restart policy repeats it.
 
-import { DIGEST_STATUS_LABEL, labelValue, UNRESOLVED_STATUS_LABEL } from "../../../contract/image-labels.ts";
-import { readLabel } from "../../../contract/labels.ts";
-import type { TaskStatus } from "../../../contract/types.ts";
-import { skipAt } from "../../../kernel/declarations/skips.ts";
-import { isTag } from "../../shared/tasks/image-pin.ts";
-import type { JobDefinition, RunSpec } from "../definitions/types.ts";
-import type { Run, RunState } from "./model.ts";
-import { recordRunSkip } from "./skips.ts";
-import { jobOf, type Step, saveRun } from "./step.ts";
+import {
+  DIGEST_STATUS_LABEL,
+  labelValue,
+  UNRESOLVED_STATUS_LABEL,
+} from "../../../../contract/image-labels.ts";
+import { readLabel } from "../../../../contract/labels.ts";
+import type { TaskStatus } from "../../../../contract/types.ts";
+import { skipAt } from "../../../../kernel/declarations/skips.ts";
+import { isTag } from "../../../shared/tasks/image-pin.ts";
+import type { JobDefinition, RunSpec } from "../../definitions/types.ts";
+import type { Run, RunState } from "../model.ts";
+import { recordRunSkip } from "../skips.ts";
+import { jobOf, type Step, saveRun } from "../step.ts";
 
 export function imageOf({ docker, ucr }: RunSpec): string | undefined {
   return docker?.image ?? ucr?.image.id;
