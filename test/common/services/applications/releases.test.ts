@@ -187,6 +187,17 @@ test("the first release records what ran before it", async () => {
   await remove("e");
 });
 
+test("neither an existing service nor an existing application can get an expiry", async () => {
+  const options = { application: "/shop/lasting", expiresAfterSeconds: 60 };
+  const expiring = (name: string) =>
+    refusal("POST", "/v2/releases", requestOf([appOf(`lasting/${name}`, "v1")], [], options));
+  await kim.run("service apply -", [appOf("lasting/db", "v1")]);
+  expect(await expiring("db")).toMatch(/^409 .*exists already, so it cannot join/);
+  await release(requestOf([appOf("lasting/db", "v2")], [], { application: options.application }));
+  expect(await expiring("web")).toMatch(/^409 .*exists without an expiry/);
+  await remove("lasting");
+});
+
 test("a preview expires with its own volumes, and leaves nothing in any store", async (cluster) => {
   const keys = () => storedKeys(cluster.admin);
   await kim.run("volume create older");
