@@ -42,12 +42,9 @@ const WRITES = new WeakMap<Definition, readonly Write[]>();
 
 /** Cached, because a definition is immutable, and each step asks for those of many services. */
 export function writesOfService(definition: Definition): readonly Write[] {
-  const known = WRITES.get(definition);
-  if (known !== undefined) return known;
-  const writes =
-    "containers" in definition ? writesOfPod(definition) : writesOf(definition.id, definition.container);
-  WRITES.set(definition, writes);
-  return writes;
+  return WRITES.getOrInsertComputed(definition, () =>
+    "containers" in definition ? writesOfPod(definition) : writesOf(definition.id, definition.container),
+  );
 }
 
 function writesOfPod({

@@ -152,7 +152,7 @@ export interface AppHealthCheck {
   readonly port?: AnyPort;
   readonly portIndex?: AnyPort;
   readonly protocol?: AppHealthCheckProtocol;
-  readonly ipProtocol?: IpProtocol;
+  readonly ipProtocol?: "IPv4" | "IPv6";
   readonly timeoutSeconds?: number;
   readonly delaySeconds?: number;
 }
@@ -189,7 +189,7 @@ export interface ReadinessCheck {
 
 export interface AppResidency {
   readonly relaunchEscalationTimeoutSeconds: number;
-  readonly taskLostBehavior: TaskLostBehavior;
+  readonly taskLostBehavior: "WAIT_FOREVER" | "RELAUNCH_AFTER_TIMEOUT";
 }
 
 export interface ResourceLimits {
@@ -209,7 +209,7 @@ export interface VersionInfo {
 
 export type KillSelection = "YOUNGEST_FIRST" | "OLDEST_FIRST";
 
-export type UnreachableStrategy = UnreachableDisabled | UnreachableEnabled;
+export type UnreachableStrategy = "disabled" | UnreachableEnabled;
 
 export interface EnvVars {
   readonly [key: string]: EnvVarValueOrSecret;
@@ -239,7 +239,7 @@ export interface PodContainer {
 export type PodVolume = PodPersistentVolume | PodSecretVolume | PodHostVolume | PodEphemeralVolume;
 
 export interface PodScalingPolicy {
-  readonly kind: PodScalingPolicyType;
+  readonly kind: "fixed";
   readonly instances: number;
 }
 
@@ -257,8 +257,6 @@ export interface AppCommandCheck {
 
 export type AppHealthCheckProtocol =
   "HTTP" | "HTTPS" | "TCP" | "COMMAND" | "MESOS_TCP" | "MESOS_HTTP" | "MESOS_HTTPS";
-
-export type IpProtocol = "IPv4" | "IPv6";
 
 export interface AppHttpCheck {
   readonly portIndex?: AnyPort;
@@ -282,11 +280,7 @@ export interface IpDiscovery {
 
 export type HttpScheme = "HTTP" | "HTTPS";
 
-export type TaskLostBehavior = "WAIT_FOREVER" | "RELAUNCH_AFTER_TIMEOUT";
-
-export type ResourceLimit = ResourceLimitUnlimited | ResourceLimitNumber;
-
-export type UnreachableDisabled = "disabled";
+export type ResourceLimit = "unlimited" | number;
 
 export interface UnreachableEnabled {
   readonly inactiveAfterSeconds?: number;
@@ -307,7 +301,7 @@ export interface Resources {
 
 export interface Endpoint {
   readonly name: Name;
-  readonly containerPort?: Port;
+  readonly containerPort?: number;
   readonly hostPort?: AnyPort;
   readonly protocol?: readonly Name[];
   readonly labels?: KVLabels;
@@ -315,7 +309,7 @@ export interface Endpoint {
 }
 
 export interface Image {
-  readonly kind: ImageType;
+  readonly kind: "DOCKER";
   readonly id: Path;
   readonly pullConfig?: DockerPullConfig;
   readonly forcePull?: boolean;
@@ -365,8 +359,6 @@ export interface PodEphemeralVolume {
   readonly name: Name;
 }
 
-export type PodScalingPolicyType = "fixed";
-
 export interface PodSchedulingBackoffStrategy {
   readonly backoff?: number;
   readonly backoffFactor?: number;
@@ -391,14 +383,6 @@ export interface IpDiscoveryPort {
   readonly protocol?: NetworkProtocol;
   readonly labels?: KVLabels;
 }
-
-export type ResourceLimitUnlimited = "unlimited";
-
-export type ResourceLimitNumber = number;
-
-export type Port = number;
-
-export type ImageType = "DOCKER";
 
 export interface HttpCheck {
   readonly endpoint: Name;

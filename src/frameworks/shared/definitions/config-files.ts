@@ -58,7 +58,7 @@ export function* validateConfigs(
 ): Violations {
   const used = new Set(volumePaths.map(normalizePath));
   yield* validateConfigTotals(configs ?? []);
-  yield* each(configs, function* ({ containerPath, content, encoding }) {
+  yield* each("", configs, function* ({ containerPath, content, encoding }) {
     const path = normalizePath(containerPath);
     const isFilePath = !/(^|\/)\.\.(\/|$)|(^|\/)\.?$|\0/.test(containerPath);
     yield* when(!isFilePath, "/containerPath", 'must be the path of a file, without ".."');

@@ -20,12 +20,13 @@ export function* within(path: string, violations: Violations): Violations {
   for (const violation of violations) yield { path: `${path}${violation.path}`, error: violation.error };
 }
 
-/** Validates each item of a list, under the paths `(0)`, `(1)`, … */
+/** Validates each item of a list, under the paths `PATH(0)`, `PATH(1)`, … */
 export function* each<Item>(
+  path: string,
   items: readonly Item[] | undefined,
   rules: (item: Item, index: number) => Violations,
 ): Violations {
-  for (const [index, item] of (items ?? []).entries()) yield* within(`(${index})`, rules(item, index));
+  for (const [index, item] of (items ?? []).entries()) yield* within(`${path}(${index})`, rules(item, index));
 }
 
 /** Formats a number like a Scala Double. */

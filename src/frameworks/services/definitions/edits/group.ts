@@ -137,26 +137,16 @@ function* validateGroup(
     "/enforceRole",
     "enforceRole cannot be modified in a request that adds, removes or modifies services; please make these changes in separate requests.",
   );
-  yield* within(
-    "/apps",
-    each(request.apps, (app) =>
-      when(parentOf(absolutePath(app.id, id)) !== id, "/id", `Identifier is not child of '${id}'`),
-    ),
+  yield* each("/apps", request.apps, (app) =>
+    when(parentOf(absolutePath(app.id, id)) !== id, "/id", `Identifier is not child of '${id}'`),
   );
-  yield* within(
-    "/pods",
-    each(request.pods, ({ spec }) =>
-      when(parentOf(absolutePath(spec.id, id)) !== id, "/id", `Identifier is not child of '${id}'`),
-    ),
+  yield* each("/pods", request.pods, ({ spec }) =>
+    when(parentOf(absolutePath(spec.id, id)) !== id, "/id", `Identifier is not child of '${id}'`),
   );
-  yield* within(
-    "/groups",
-    each(request.groups, function* (group) {
-      yield* when(group.id === undefined, "/id", "not defined");
-      if (group.id !== undefined)
-        yield* validateGroup(absolutePath(group.id, id), group, desired, changesApps);
-    }),
-  );
+  yield* each("/groups", request.groups, function* (group) {
+    yield* when(group.id === undefined, "/id", "not defined");
+    if (group.id !== undefined) yield* validateGroup(absolutePath(group.id, id), group, desired, changesApps);
+  });
 }
 
 function changesServices({ apps, groups = [] }: GroupRequest): boolean {
@@ -195,13 +185,8 @@ function replaceTree(
 }
 
 function appsByGroup({ specs }: DesiredState): ReadonlyMap<PathId, readonly PathId[]> {
-  const apps = new Map<PathId, PathId[]>();
-  for (const [id, { kind }] of specs) {
-    if (kind !== "app") continue;
-    const group = parentOf(id);
-    apps.getOrInsert(group, []).push(id);
-  }
-  return apps;
+  const apps = specs.keys().filter((id) => specs.get(id)?.kind === "app");
+  return Map.groupBy(apps, parentOf);
 }
 
 /** @returns the first validation failure, if any */

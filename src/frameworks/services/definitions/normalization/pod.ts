@@ -6,7 +6,7 @@ import { validateLabels } from "../../../shared/definitions/labels.ts";
 import { withBoundUser } from "../../../shared/definitions/namespaces.ts";
 import { absolutePath } from "../../../shared/definitions/paths.ts";
 import type { Rejection } from "../../../shared/definitions/rejection.ts";
-import { each, toRejection, type Violations, within } from "../../../shared/definitions/violations.ts";
+import { each, toRejection, type Violations } from "../../../shared/definitions/violations.ts";
 import type { RunSpec } from "../../model.ts";
 import { withNamespacePodNetwork } from "../namespaces.ts";
 import { parseWithSchema } from "../schema/parse.ts";
@@ -48,11 +48,8 @@ function withPlain<Holder extends Pick<Pod, "labels">>(holder: Holder): Holder {
 function* validatePodLabels({ labels, containers }: Pod, stored: RunSpec | undefined): Violations {
   const old = stored?.kind === "pod" ? stored.definition : undefined;
   yield* validateLabels(labels, "service", old?.labels);
-  yield* within(
-    "/containers",
-    each(containers, ({ name, labels }) =>
-      validateLabels(labels, "container", old?.containers.find((other) => other.name === name)?.labels),
-    ),
+  yield* each("/containers", containers, ({ name, labels }) =>
+    validateLabels(labels, "container", old?.containers.find((other) => other.name === name)?.labels),
   );
 }
 

@@ -27,6 +27,7 @@ import {
   validateId,
   validateLinuxInfo,
   validateNetworks,
+  validatePullSecret,
   validateResidentRole,
   validateResourceLimits,
   validateRole,
@@ -51,10 +52,7 @@ export function* validateLegacyFields(app: App): Violations {
     "/ipAddress",
     "ipAddress/discovery is not allowed for Docker containers",
   );
-  yield* within(
-    "/uris",
-    each(uris, (uri) => when(!isUri(uri), "", "URI has invalid syntax.")),
-  );
+  yield* each("/uris", uris, (uri) => when(!isUri(uri), "", "URI has invalid syntax."));
   yield* when(isNonEmpty(uris) && isNonEmpty(app.fetch), "/uris", "may not be set in conjunction with fetch");
   yield* when(
     docker?.network !== undefined && isNonEmpty(networks),
@@ -91,7 +89,7 @@ export function* validateApp(app: App, roles: Roles, settings: DefinitionSetting
   yield* within("/id", validateId(app.id));
   yield* when(app.id === ROOT, "/id", "Path must contain at least one path element");
   yield* when(app.id === ROOT, "", "must not be root");
-  yield* within("/dependencies", each(app.dependencies, validateId));
+  yield* each("/dependencies", app.dependencies, validateId);
   yield* validateCommand(app);
   const volumePaths = (app.container?.volumes ?? []).map(({ containerPath }) => containerPath);
   yield* within(
@@ -107,14 +105,11 @@ export function* validateApp(app: App, roles: Roles, settings: DefinitionSetting
   );
   yield* within("/portDefinitions", validatePorts(app.portDefinitions ?? []));
   yield* validateHealthChecks(app);
-  yield* within(
-    "/fetch",
-    each(fetch, ({ uri }) => when(!isUri(uri), "/uri", "URI has invalid syntax.")),
-  );
+  yield* each("/fetch", fetch, ({ uri }) => when(!isUri(uri), "/uri", "URI has invalid syntax."));
   yield* within("/resourceLimits", validateResourceLimits(app.resourceLimits, cpus, mem));
   if (hasSecrets) yield* requireFeature("secrets", "/secrets", settings);
   yield* within("/env", validateEnvironment(app.env, secrets, settings));
-  yield* validateGpus(app, settings);
+  if ((app.gpus ?? 0) > 0) yield* requireFeature("gpu_resources", "", settings);
   yield* validateReadinessChecks(app);
   yield* validateStrategies(app);
   yield* validateAutoscaling(app, mem);
@@ -169,7 +164,7 @@ function* validateContainer(app: App, settings: DefinitionSettings): Violations 
   const { docker, portMappings, type, volumes } = container;
   const pull = docker?.pullConfig;
   yield* within("/portMappings", validatePorts(portMappings ?? []));
-  yield* within("/portMappings", each(portMappings, portMappingValidator(app)));
+  yield* each("/portMappings", portMappings, portMappingValidator(app));
   yield* within("/volumes", validateVolumes(volumes ?? [], secrets, settings));
   const isOnEveryAgent = hasEveryAgentLabel(app.labels ?? {});
   yield* within(
@@ -184,12 +179,7 @@ function* validateContainer(app: App, settings: DefinitionSettings): Violations 
       "pullConfig is not supported with Docker containerizer",
     );
   } else if (pull !== undefined) {
-    yield* requireFeature("secrets", "/docker/pullConfig", settings);
-    yield* when(
-      !Object.hasOwn(secrets, pull.secret),
-      "/docker/pullConfig",
-      "pullConfig.secret must refer to an existing secret",
-    );
+    yield* validatePullSecret("/docker/pullConfig", pull.secret, secrets, settings);
   }
 }
 
@@ -202,9 +192,8 @@ function portMappingValidator(app: App): (mapping: ContainerPortMapping) => Viol
       "",
       "networkNames must be a single item list when hostPort is specified and more than 1 container network is defined",
     );
-    yield* within(
-      "/networkNames",
-      each(networkNames, (name) => when(!names.includes(name), "", `is not one of (${names.join(",")})`)),
+    yield* each("/networkNames", networkNames, (name) =>
+      when(!names.includes(name), "", `is not one of (${names.join(",")})`),
     );
   };
 }
@@ -252,33 +241,27 @@ function* validateHealthChecks(app: App): Violations {
   const mesosChecks = healthChecks.filter(({ command, protocol = "HTTP" }) => {
     return command === undefined && (protocol.startsWith("MESOS_") || protocol === "COMMAND");
   });
-  yield* within(
-    "/healthChecks",
-    each(healthChecks, function* (check) {
-      const isDocker = container?.type === "DOCKER" && check.protocol?.startsWith("MESOS_") === true;
-      const isCommand = check.command !== undefined || check.protocol === "COMMAND";
-      yield* when(!isCommand && !hasPort(check, countPorts(app)), "", WRONG_PORT_INDEX);
-      yield* when(
-        check.ipProtocol === "IPv6" && !isDocker,
-        "",
-        "IPv6 can only be used for container type DOCKER and Mesos http/https/tcp health checks",
-      );
-    }),
-  );
+  yield* each("/healthChecks", healthChecks, function* (check) {
+    const isDocker = container?.type === "DOCKER" && check.protocol?.startsWith("MESOS_") === true;
+    const isCommand = check.command !== undefined || check.protocol === "COMMAND";
+    yield* when(!isCommand && !hasPort(check, countPorts(app)), "", WRONG_PORT_INDEX);
+    yield* when(
+      check.ipProtocol === "IPv6" && !isDocker,
+      "",
+      "IPv6 can only be used for container type DOCKER and Mesos http/https/tcp health checks",
+    );
+  });
   yield* when(mesosChecks.length > 1, "", "AppDefinition can contain at most one Mesos health check");
-}
-
-function* validateGpus({ gpus = 0 }: App, settings: DefinitionSettings): Violations {
-  if (gpus > 0) yield* requireFeature("gpu_resources", "", settings);
 }
 
 function* validateReadinessChecks({ container, portDefinitions, readinessChecks = [] }: App): Violations {
   const names = (container?.portMappings ?? portDefinitions ?? []).flatMap(({ name }) => name ?? []);
   const count = readinessChecks.length;
   yield* when(count > 1, "/readinessChecks/size", `got ${count}, expected 1 or less`);
-  yield* within(
+  yield* each(
     "/readinessChecks",
-    each(readinessChecks, function* ({ intervalSeconds = 30, portName = "http-api", timeoutSeconds = 10 }) {
+    readinessChecks,
+    function* ({ intervalSeconds = 30, portName = "http-api", timeoutSeconds = 10 }) {
       yield* when(
         !names.includes(portName),
         "/portName",
@@ -289,7 +272,7 @@ function* validateReadinessChecks({ container, portDefinitions, readinessChecks 
         "/timeoutSeconds",
         `got ${timeoutSeconds}, expected less than ${intervalSeconds}`,
       );
-    }),
+    },
   );
 }
 

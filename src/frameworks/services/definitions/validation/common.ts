@@ -25,6 +25,17 @@ export function* requireFeature(feature: Feature, path: string, settings: Defini
   yield* when(!settings.features.has(feature), path, missing);
 }
 
+/** @param secret the name of one of the definition's `secrets` */
+export function* validatePullSecret(
+  path: string,
+  secret: string,
+  secrets: Secrets,
+  settings: DefinitionSettings,
+): Violations {
+  yield* requireFeature("secrets", path, settings);
+  yield* when(!Object.hasOwn(secrets, secret), path, "pullConfig.secret must refer to an existing secret");
+}
+
 const segmentPattern =
   "^(([a-z0-9]|[a-z0-9][a-z0-9\\-]*[a-z0-9])\\.)*([a-z0-9]|[a-z0-9][a-z0-9\\-]*[a-z0-9])|(\\.|\\.\\.)$";
 /** These would be ambiguous in the REST API's paths. */
@@ -47,7 +58,9 @@ export function* validateNetworks(
   settings: DefinitionSettings,
 ): Violations {
   const withMode = (mode: Network["mode"]) => networks.filter((network) => network.mode === mode);
-  const [host, bridge, container] = [withMode("host"), withMode("container/bridge"), withMode("container")];
+  const host = withMode("host");
+  const bridge = withMode("container/bridge");
+  const container = withMode("container");
   const names = networks.flatMap(({ name }) => name ?? []);
   const hasNamedHost = host.some(
     ({ name, labels }) => name !== undefined || Object.keys(labels ?? {}).length > 0,

@@ -7,7 +7,7 @@ import { each, formatDouble, type Violations, when, within } from "../../../shar
 import { hasEveryAgentLabel } from "../../core/settings/labels.ts";
 import { configsOfContainer } from "../pod-configs.ts";
 import type { DefinitionSettings } from "../settings.ts";
-import type { Endpoint, HealthCheck, Image, Pod, PodContainer, PodVolume, VolumeMount } from "../types.ts";
+import type { Endpoint, HealthCheck, Pod, PodContainer, PodVolume, VolumeMount } from "../types.ts";
 import { validateAutoscaling } from "./autoscaling.ts";
 import {
   constraintError,
@@ -18,6 +18,7 @@ import {
   validateId,
   validateLinuxInfo,
   validateNetworks,
+  validatePullSecret,
   validateResidentRole,
   validateResourceLimits,
   validateRole,
@@ -44,10 +45,7 @@ export function* validatePod(pod: Pod, settings: DefinitionSettings): Violations
     "/configs",
     validateConfigTotals([pod, ...containers].flatMap(({ configs }) => configs ?? [])),
   );
-  yield* within(
-    "/containers",
-    each(containers, (container) => validateContainer(container, pod, settings)),
-  );
+  yield* each("/containers", containers, (container) => validateContainer(container, pod, settings));
   yield* when(
     hasDuplicates(containers.map(({ name }) => name)),
     "/containers",
@@ -62,12 +60,13 @@ export function* validatePod(pod: Pod, settings: DefinitionSettings): Violations
   );
   const instances = scaling?.instances ?? 1;
   yield* when(instances < 0, "/scaling/instances", `got ${instances}, expected 0 or more`);
-  yield* within(
+  yield* each(
     "/scheduling/placement/constraints",
-    each(scheduling?.placement?.constraints, function* (constraint) {
+    scheduling?.placement?.constraints,
+    function* (constraint) {
       const error = constraintError(constraint);
       if (error !== undefined) yield { path: "", error };
-    }),
+    },
   );
   yield* validateUniqueEndpoints(containers.flatMap(({ endpoints }) => endpoints ?? []));
   yield* validateResidency(pod);
@@ -90,7 +89,7 @@ function* validateVolumes(
   settings: DefinitionSettings,
 ): Violations {
   const used = new Set(containers.flatMap(({ volumeMounts = [] }) => volumeMounts.map(({ name }) => name)));
-  yield* each(volumes, function* (volume: PodVolume) {
+  yield* each("", volumes, function* (volume: PodVolume) {
     yield* when(!used.has(volume.name), "", "volume must be referenced by at least one container");
     if ("persistent" in volume) yield* within("/persistent", validateDisk(volume.persistent));
     if (!("secret" in volume)) return;
@@ -125,19 +124,14 @@ function* validateContainer(container: PodContainer, pod: Pod, settings: Definit
     "/resourceLimits",
     "resourceLimits cannot be defined if legacySharedCgroups is enabled",
   );
-  yield* within(
-    "/endpoints",
-    each(endpoints, (endpoint) => validateEndpoint(endpoint, pod)),
-  );
-  if (container.image !== undefined) yield* within("/image", validateImage(container.image, pod, settings));
+  yield* each("/endpoints", endpoints, (endpoint) => validateEndpoint(endpoint, pod));
+  if (image?.pullConfig !== undefined)
+    yield* validatePullSecret("/image/pullConfig", image.pullConfig.secret, pod.secrets ?? {}, settings);
   yield* within("/environment", validateEnvironment(container.environment, pod.secrets, settings));
   if (container.healthCheck !== undefined) {
     yield* within("/healthCheck", validateHealthCheck(container.healthCheck, endpoints));
   }
-  yield* within(
-    "/volumeMounts",
-    each(container.volumeMounts, (mount) => validateMount(mount, pod)),
-  );
+  yield* each("/volumeMounts", container.volumeMounts, (mount) => validateMount(mount, pod));
   yield* within("/linuxInfo", validateLinuxInfo(container.linuxInfo));
 }
 
@@ -146,28 +140,13 @@ function* validateMount({ name }: VolumeMount, { volumes = [] }: Pod): Violation
   yield* when(!isKnown, "/name", "Referenced Volume in VolumeMount should exist");
 }
 
-function* validateImage(
-  { pullConfig }: Image,
-  { secrets = {} }: Pod,
-  settings: DefinitionSettings,
-): Violations {
-  if (pullConfig === undefined) return;
-  yield* requireFeature("secrets", "/pullConfig", settings);
-  yield* when(
-    !Object.hasOwn(secrets, pullConfig.secret),
-    "/pullConfig",
-    "pullConfig.secret must refer to an existing secret",
-  );
-}
-
 function* validateEndpoint(endpoint: Endpoint, { networks = [] }: Pod): Violations {
   const { containerPort, hostPort, networkNames = [], protocol = [] } = endpoint;
   const names = networks.flatMap(({ name }) => name ?? []);
   const containerNetworks = networks.filter(({ mode }) => mode === "container").length;
   const isOnHost = networks.some(({ mode }) => mode === "host");
-  yield* within(
-    "/networkNames",
-    each(networkNames, (name) => when(!names.includes(name), "", `is not one of (${names.join(",")})`)),
+  yield* each("/networkNames", networkNames, (name) =>
+    when(!names.includes(name), "", `is not one of (${names.join(",")})`),
   );
   yield* when(
     isOnHost && containerPort !== undefined,

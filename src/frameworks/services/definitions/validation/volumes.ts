@@ -23,7 +23,7 @@ export function* validateVolumes(
 ): Violations {
   const names = volumes.flatMap((volume) => ("external" in volume ? (volume.external.name ?? []) : []));
   yield* when(hasDuplicates(names), "", "Volume names must be unique");
-  yield* each(volumes, function* (volume) {
+  yield* each("", volumes, function* (volume) {
     if ("persistent" in volume) {
       yield* validatePersistentVolume(volume);
     } else if ("external" in volume) {
