@@ -1,6 +1,8 @@
 // The client with which a simulation acts as the cluster's operator. No fault affects its machine.
+
 import type { Platform } from "../frameworks/sdk/platform.ts";
 import { connectToLeader } from "../frameworks/sdk/transport/leader-client.ts";
+import { delay } from "../kernel/concurrency/timers.ts";
 
 const POLL_INTERVAL_MS = 100;
 
@@ -30,6 +32,6 @@ export class Operator {
   }
 
   pause(): Promise<void> {
-    return new Promise((resolve) => void this.connection.platform.clock.after(POLL_INTERVAL_MS, resolve));
+    return delay(this.connection.platform.clock, POLL_INTERVAL_MS);
   }
 }

@@ -1,10 +1,12 @@
 // Responds to health checks, readiness checks and usage queries according to the behavior of the simulated containers.
+
 import type { CheckOutcome } from "../agents/checks/outcome.ts";
 import type { ServerProbe } from "../agents/checks/probe.ts";
 import type { TaskUsage } from "../contract/usage/frames.ts";
 import { USAGE_FINE_STEP_MS } from "../contract/usage/limits.ts";
 import type { Prober } from "../frameworks/services/checks/prober.ts";
 import { pathInId } from "../kernel/built-in/task-ids.ts";
+import { delay } from "../kernel/concurrency/timers.ts";
 import type { Clock } from "../kernel/ports.ts";
 import type { EventLoop } from "./virtual/event-loop.ts";
 import type { SimNetwork } from "./virtual/sim-network.ts";
@@ -65,7 +67,7 @@ export class TaskProbes {
     return async ({ protocol, timeoutMs }, taskId = "") => {
       const container = this.#containers.get(taskId);
       if (container !== undefined && !this.#network.connects(host, container.machine)) {
-        await new Promise<void>((resolve) => void clock.after(timeoutMs, resolve));
+        await delay(clock, timeoutMs);
         return { kind: "failed", error: `no response within ${timeoutMs / 1_000} s`, isHostSilent: true };
       }
       const condition = this.conditionOf(container);

@@ -55,10 +55,7 @@ export function dockerFramework(options: DockerFrameworkOptions): BuiltInFramewo
   const { masters, platform, agentClient = connectToAgents({ masters, platform }) } = options;
   return {
     store: options.store,
-    scheduler: {
-      ...options.scheduler,
-      name: DOCKER_FRAMEWORK,
-    },
+    scheduler: { ...options.scheduler, name: DOCKER_FRAMEWORK },
     records: DOCKER_RECORDS,
     ownership: dockerOwnership,
     encode: encodeEntry,

@@ -13,7 +13,7 @@ import { swarmRoutes } from "./swarm/routes.ts";
 import { uploadRoutes } from "./uploads/routes.ts";
 import { volumeRoutes } from "./volumes/routes.ts";
 
-const groups: readonly (readonly Route[])[] = [
+export const engineRoutes: readonly Route[] = [
   // One line per directory.
   eventRoutes,
   lifecycleRoutes,
@@ -26,6 +26,4 @@ const groups: readonly (readonly Route[])[] = [
   uploadRoutes,
   networkRoutes,
   swarmRoutes,
-];
-
-export const engineRoutes: readonly Route[] = groups.flat();
+].flat();

@@ -1,6 +1,8 @@
 // Decides when a master backs up its log, and which backups it retains.
+
 import { join } from "node:path";
 import type { BackupStatus } from "../../contract/metrics/backup-status.ts";
+import { repeat } from "../../kernel/concurrency/timers.ts";
 import { errorMessage } from "../../kernel/errors.ts";
 import type { Clock, Disk, Logger, Timer } from "../../kernel/ports.ts";
 import { type BackupFile, backupName, filesOfSeries, isPartialOf, type Series } from "./file-names.ts";
@@ -38,12 +40,14 @@ export class BackupSchedule {
   /** The next backup was already due at startup, perhaps because of a clock step, so it displaces no other. */
   #isOverdue = false;
   #failure: { readonly error: string; readonly delayMs: number; readonly retryAt: number } | null = null;
-  #timer: Timer | null = null;
+  #timer: Timer | null;
 
   constructor(options: BackupScheduleOptions) {
     this.#options = options;
     this.#startedAt = options.clock.monotonicMs();
-    this.#checkLater();
+    this.#timer = repeat(options.clock, BACKUP_CHECK_MS, () =>
+      this.#check().catch((error) => this.#fail(error)),
+    );
   }
 
   stop(): void {
@@ -61,13 +65,6 @@ export class BackupSchedule {
       error: this.#failure?.error ?? null,
       isStale: ageMs > 2 * intervalMs + BACKUP_STALE_GRACE_MS,
     };
-  }
-
-  #checkLater(): void {
-    this.#timer = this.#options.clock.after(BACKUP_CHECK_MS, async () => {
-      await this.#check().catch((error: unknown) => this.#fail(error));
-      if (this.#timer !== null) this.#checkLater();
-    });
   }
 
   async #check(): Promise<void> {
@@ -100,7 +97,9 @@ export class BackupSchedule {
     await write(join(directory, name));
     logger.info("backup written", { file: join(directory, name) });
     const retained = this.#isOverdue ? count : count - 1;
-    [this.#newest, this.#dueAt, this.#isOverdue] = [{ name, at: now }, now + intervalMs, false];
+    this.#newest = { name, at: now };
+    this.#dueAt = now + intervalMs;
+    this.#isOverdue = false;
     for (const old of older.slice(0, Math.max(0, older.length - retained)))
       await disk.remove(old.name).catch((error: unknown) => {
         logger.warn("cannot remove an old backup", { error: errorMessage(error) });

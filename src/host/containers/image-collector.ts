@@ -1,8 +1,10 @@
 // Removes unused images, least recently used first, when containerd's disk is short of space or inodes.
+
 import type { Agent } from "../../agents/agent-types.ts";
 import { DISK_RECOVERY_FACTOR } from "../../contract/limits.ts";
 import { freeFractionOf, measureDisk } from "../../contract/metrics/disk-space.ts";
-import type { Clock, Logger, Timer } from "../../kernel/ports.ts";
+import { repeat } from "../../kernel/concurrency/timers.ts";
+import type { Clock, Logger } from "../../kernel/ports.ts";
 
 export interface ImageGcOptions {
   /** The fraction of the disk to keep free, 0 to 1. */
@@ -21,7 +23,6 @@ export function startImageCollector(
   clock: Clock,
   logger: Logger,
 ): () => void {
-  let timer: Timer | null = null;
   const free = async () => freeFractionOf(await measureDisk(dir));
   // The collection of sandboxes may keep the same disk just above the headroom, so images must not wait for that.
   const needsRoom = async () => (await free()) < headroom * DISK_RECOVERY_FACTOR;
@@ -37,18 +38,6 @@ export function startImageCollector(
     if (String(error) !== lastReason) logger.warn("images not pruned", { dir, reason: String(error) });
     lastReason = String(error);
   };
-  const schedule = (): void => {
-    timer = clock.after(intervalMs, () => {
-      check()
-        .catch(warnOnce)
-        .finally(() => {
-          if (timer !== null) schedule();
-        });
-    });
-  };
-  schedule();
-  return () => {
-    timer?.cancel();
-    timer = null;
-  };
+  const timer = repeat(clock, intervalMs, () => check().catch(warnOnce));
+  return () => timer.cancel();
 }

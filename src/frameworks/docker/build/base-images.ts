@@ -1,7 +1,7 @@
 // Finds the images that a Dockerfile uses, and replaces their names with ids. buildah gets exactly these images
 // from the cluster, and never contacts a registry.
 
-import { EngineError } from "../http/errors.ts";
+import { invalid } from "../http/errors.ts";
 import { ARCHITECTURE } from "../system/architecture.ts";
 import { type Dockerfile, type Instruction, parseError } from "./dockerfile.ts";
 import { expandWords, splitAssignment, type Variables } from "./words.ts";
@@ -22,10 +22,10 @@ const PLATFORM_ARGUMENTS = ["BUILD", "TARGET"].flatMap((side) =>
 export function upToTarget(dockerfile: Dockerfile, target: string | undefined): Dockerfile {
   const { instructions } = dockerfile;
   if (!instructions.some(({ name }) => name === "FROM"))
-    throw new EngineError(400, "the Dockerfile has no FROM instruction");
+    throw invalid("the Dockerfile has no FROM instruction");
   if (target === undefined) return dockerfile;
   const start = instructions.findIndex((each) => stageNameOf(each) === target.toLowerCase());
-  if (start < 0) throw new EngineError(400, `target stage "${target}" could not be found`);
+  if (start < 0) throw invalid(`target stage "${target}" could not be found`);
   const end = instructions.findIndex(({ name }, at) => at > start && name === "FROM");
   return end < 0 ? dockerfile : { ...dockerfile, instructions: instructions.slice(0, end) };
 }

@@ -16,6 +16,7 @@ import type { Call } from "../http/route.ts";
 import type { Container } from "../model.ts";
 import { readLines } from "../streams/log-lines.ts";
 import { sourceOf } from "../streams/output.ts";
+import { untilChange } from "../streams/runs.ts";
 import { randomId } from "../volumes/request.ts";
 import { BUILD_DIRECTORY, SCRIPT_PATH } from "./script.ts";
 import { archiveOf } from "./tar.ts";
@@ -129,16 +130,12 @@ async function run({ engine, caller, signal }: Call, id: string, onLine: (line: 
   return await exitOf(engine, id, signal);
 }
 
-function exitOf({ containers }: Engine, id: string, signal: AbortSignal): Promise<Container> {
-  let unwatch: (() => void) | undefined;
-  return new Promise<Container>((resolve, reject) => {
-    function check(): void {
-      const container = containers.get(id);
-      if (signal.aborted || container === undefined) reject(new Error("the build was canceled"));
-      else if (container.status !== "running") resolve(container);
-    }
-    unwatch = containers.watch(check);
-    signal.addEventListener("abort", check, { once: true });
-    check();
-  }).finally(() => unwatch?.());
+async function exitOf({ containers }: Engine, id: string, signal: AbortSignal): Promise<Container> {
+  let container = containers.get(id);
+  if (container?.status === "running")
+    container = await untilChange<Container>(containers, id, signal, (_, after, finish) => {
+      if (after?.status !== "running") finish(after);
+    });
+  if (signal.aborted || container === undefined) throw new Error("the build was canceled");
+  return container;
 }

@@ -1,7 +1,8 @@
 // Reads a build's context after the builder's agent has validated and extracted it.
+
 import { createHash } from "node:crypto";
 import { buffer } from "node:stream/consumers";
-import { EngineError } from "../http/errors.ts";
+import { EngineError, invalid } from "../http/errors.ts";
 import { hasStatus } from "../images/catalog.ts";
 import type { Builder } from "./builder.ts";
 import { DOCKERFILE_BYTES_MAX } from "./limits.ts";
@@ -30,11 +31,11 @@ export async function readDockerfile(builder: Builder, name: string | undefined)
           `the Dockerfile is larger than ${DOCKERFILE_BYTES_MAX} bytes (DOCKERFILE_BYTES_MAX)`,
         );
       const text = (await buffer(entry.content)).toString();
-      if (text.trim() === "") throw new EngineError(400, `the Dockerfile (${candidate}) cannot be empty`);
+      if (text.trim() === "") throw invalid(`the Dockerfile (${candidate}) cannot be empty`);
       return text;
     }
   }
-  throw new EngineError(400, `Cannot locate specified Dockerfile: ${name ?? "Dockerfile"}`);
+  throw invalid(`Cannot locate specified Dockerfile: ${name ?? "Dockerfile"}`);
 }
 
 /** Follows symlinks. @returns undefined unless the file exists within the context */

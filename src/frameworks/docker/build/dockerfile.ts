@@ -1,5 +1,5 @@
 // Splits a Dockerfile into instructions. buildah interprets them; the engine only needs the images that they name.
-import { EngineError } from "../http/errors.ts";
+import { type EngineError, invalid } from "../http/errors.ts";
 
 export interface Instruction {
   /** In upper case. */
@@ -27,7 +27,7 @@ const DIRECTIVE = /^#\s*(syntax|escape|check)\s*=\s*(\S+)/i;
 const HERE_DOCUMENT = /(?<!\S)\d*<<-?(["']?)([A-Za-z_][\w.-]*)\1|"[^"]*"|'[^']*'/g;
 
 export function parseError(line: number, message: string): EngineError {
-  return new EngineError(400, `dockerfile parse error on line ${line}: ${message}`);
+  return invalid(`dockerfile parse error on line ${line}: ${message}`);
 }
 
 /** Throws 400 for an unknown instruction. */

@@ -1,7 +1,9 @@
 // Parses the query of a build request. Every parameter takes effect, is refused, or causes a warning.
+
 import { posix } from "node:path";
 import { isObject } from "../../../kernel/is-object.ts";
-import { EngineError } from "../http/errors.ts";
+import { parseJson } from "../../../kernel/text/json.ts";
+import { invalid } from "../http/errors.ts";
 import { booleanParam, integerParam, textParam } from "../http/query.ts";
 import { qualifiedTag } from "../images/names.ts";
 import type { Variables } from "./words.ts";
@@ -74,10 +76,9 @@ function isSet(query: URLSearchParams, name: string): boolean {
 
 function refuseUnsupported(query: URLSearchParams): void {
   if ((textParam(query, "version") ?? "1") !== "1")
-    throw new EngineError(400, "version=2 is not supported: use buildx, or set DOCKER_BUILDKIT=0");
+    throw invalid("version=2 is not supported: use buildx, or set DOCKER_BUILDKIT=0");
   for (const [name, advice] of Object.entries(REFUSED))
-    if (isSet(query, name))
-      throw new EngineError(400, `the build option ${name} is not supported: ${advice}`);
+    if (isSet(query, name)) throw invalid(`the build option ${name} is not supported: ${advice}`);
 }
 
 function warningsOf(query: URLSearchParams): readonly string[] {
@@ -95,7 +96,7 @@ function dockerfilePath(path: string | undefined): string | undefined {
   if (path === undefined) return undefined;
   const relative = posix.join(".", path);
   if (/^\.\.(?:\/|$)/.test(relative))
-    throw new EngineError(400, `the Dockerfile (${path}) must be within the build context`);
+    throw invalid(`the Dockerfile (${path}) must be within the build context`);
   return relative;
 }
 
@@ -110,28 +111,23 @@ function hostConfigOf(query: URLSearchParams): Readonly<Record<string, unknown>>
 }
 
 function jsonParam(query: URLSearchParams, name: string): unknown {
-  try {
-    return JSON.parse(query.get(name) || "null");
-  } catch {
-    throw new EngineError(400, `invalid value for ${name}: it is not JSON`);
-  }
+  const json = parseJson(query.get(name) || "null");
+  if (json === undefined) throw invalid(`invalid value for ${name}: it is not JSON`);
+  return json;
 }
 
 /** Sorted by name. A null value, which `--build-arg NAME` sends for an unset variable, leaves the default. */
 function mapParam(query: URLSearchParams, name: string): Variables {
   const json = jsonParam(query, name) ?? {};
-  const invalid = new EngineError(
-    400,
-    `invalid value for ${name}: expected an object that maps names to strings`,
-  );
-  if (!isObject(json)) throw invalid;
+  const notAMap = invalid(`invalid value for ${name}: expected an object that maps names to strings`);
+  if (!isObject(json)) throw notAMap;
   const entries = Object.entries(json).filter(([, value]) => value !== null);
   if (
     entries.some(
       ([key, value]) => typeof value === "object" || !/^[^=\0]+$/.test(key) || `${value}`.includes("\0"),
     )
   )
-    throw invalid;
+    throw notAMap;
   return new Map(
     entries.map(([key, value]) => [key, `${value}`] as const).sort(([a], [b]) => (a < b ? -1 : 1)),
   );

@@ -25,11 +25,8 @@ export interface BuilderImages {
 
 export function buildRoutes(images: BuilderImages): readonly Route[] {
   const byTerm = new WeakMap<Engine, Builders>();
-  function buildersOf({ engine }: Call): Builders {
-    const builders = byTerm.get(engine) ?? new Builders(engine, images.buildKit);
-    byTerm.set(engine, builders);
-    return builders;
-  }
+  const buildersOf = ({ engine }: Call): Builders =>
+    byTerm.getOrInsertComputed(engine, () => new Builders(engine, images.buildKit));
   const post = (
     path: string,
     handle: (call: Call, builders: Builders) => ReturnType<Route["handle"]>,

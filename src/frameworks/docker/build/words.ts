@@ -1,5 +1,5 @@
 // Splits an instruction's arguments into words, with Dockerfile's rules for quotes and variables.
-import { EngineError } from "../http/errors.ts";
+import { invalid } from "../http/errors.ts";
 import { EXPANDED_CHARACTERS_MAX } from "./limits.ts";
 
 export type Variables = ReadonlyMap<string, string>;
@@ -18,10 +18,7 @@ export function expandWords(text: string, variables: Variables, escapeCharacter 
       const value = replacementOf(match.at(-1));
       length += value.length;
       if (length <= EXPANDED_CHARACTERS_MAX) return value;
-      throw new EngineError(
-        400,
-        `a value has more than ${EXPANDED_CHARACTERS_MAX} characters (EXPANDED_CHARACTERS_MAX)`,
-      );
+      throw invalid(`a value has more than ${EXPANDED_CHARACTERS_MAX} characters (EXPANDED_CHARACTERS_MAX)`);
     });
   }
   function replacementOf(groups: Readonly<Record<string, string | undefined>>): string {
@@ -30,8 +27,7 @@ export function expandWords(text: string, variables: Variables, escapeCharacter 
     const current = variables.get(name);
     const isSet = modifier.startsWith(":") ? Boolean(current) : current !== undefined;
     if (modifier.endsWith("+")) return isSet ? expand(value, outside) : "";
-    if (modifier.endsWith("?") && !isSet)
-      throw new EngineError(400, `${name}: ${value || "is not allowed to be unset"}`);
+    if (modifier.endsWith("?") && !isSet) throw invalid(`${name}: ${value || "is not allowed to be unset"}`);
     return isSet ? (current ?? "") : expand(value, outside);
   }
   const words = text.match(new RegExp(`(?:${escaped}.|${quoted}|${VARIABLE}|\\S)+`, "g")) ?? [];

@@ -64,8 +64,7 @@ export class BaseImages {
     const source = request.child(2).child(1).text(1);
     if (!source.startsWith(IMAGE_SCHEME)) return await send(rpc, encode([[1, encode([])]]));
     const name = source.slice(IMAGE_SCHEME.length);
-    const found = this.#images.get(name) ?? this.#resolve(name, credentials);
-    this.#images.set(name, found);
+    const found = this.#images.getOrInsertComputed(name, () => this.#resolve(name, credentials));
     const image = await found;
     const platform = request.child(1);
     if (platform.text(1) !== "") requirePlatform(image, `${platform.text(2)}/${platform.text(1)}`);
@@ -73,38 +72,24 @@ export class BaseImages {
     const pinned = `${name.replace(/@.*/, "")}@${image.digest}`;
     this.#images.set(pinned, found);
     const update = encode([[1, `oci-layout://${pinned}`], ...mapFields(2, [["oci.store", STORE]])]);
-    await send(
-      rpc,
-      encode([
-        [
-          1,
-          encode([
-            [1, CONVERT],
-            [3, update],
-          ]),
-        ],
-      ]),
-    );
+    const decision = encode([
+      [1, CONVERT],
+      [3, update],
+    ]);
+    await send(rpc, encode([[1, decision]]));
   }
 
   /** Handles Content.Info. */
   async describe(rpc: Rpc): Promise<void> {
     const digest = (await receive(rpc)).text(1);
     const epoch = encode([]);
-    await send(
-      rpc,
-      encode([
-        [
-          1,
-          encode([
-            [1, digest],
-            [2, this.#blob(digest).size],
-            [3, epoch],
-            [4, epoch],
-          ]),
-        ],
-      ]),
-    );
+    const info = encode([
+      [1, digest],
+      [2, this.#blob(digest).size],
+      [3, epoch],
+      [4, epoch],
+    ]);
+    await send(rpc, encode([[1, info]]));
   }
 
   /** Handles Content.Read. */
@@ -114,14 +99,7 @@ export class BaseImages {
     const start = request.integer(2);
     const { size, bytes } = this.#blob(digest);
     const end = Math.min(size, start + (request.integer(3) || size));
-    if (bytes !== undefined)
-      return await send(
-        rpc,
-        encode([
-          [1, start],
-          [2, bytes.subarray(start, end)],
-        ]),
-      );
+    if (bytes !== undefined) return await sendPart(rpc, start, bytes.subarray(start, end));
     const cursor = await this.#takeCursor(digest, start);
     while (cursor.offset < end) {
       const offset = cursor.offset;
@@ -129,14 +107,7 @@ export class BaseImages {
       // BuildKit sends its next call as soon as it has the last bytes.
       if (cursor.offset === end && end < size) this.#cursors.set(digest, cursor);
       const isLast = cursor.offset === end;
-      if (offset >= start)
-        await send(
-          rpc,
-          encode([
-            [1, offset],
-            [2, data],
-          ]),
-        );
+      if (offset >= start) await sendPart(rpc, offset, data);
       if (isLast) return;
     }
   }
@@ -163,15 +134,9 @@ export class BaseImages {
   async #resolve(name: string, credentials: Credentials): Promise<ImageDetails> {
     const { engine, caller } = this.#call;
     const inspect = (reference: string) => engine.images.inspect(caller.namespace, reference);
+    const registry = name.slice(0, name.indexOf("/"));
     const pull = async () =>
-      await inspect(
-        await pullImage(
-          this.#call,
-          name,
-          await credentials(name.slice(0, name.indexOf("/"))),
-          () => undefined,
-        ),
-      );
+      await inspect(await pullImage(this.#call, name, await credentials(registry), () => undefined));
     const image =
       this.#alwaysPulls && !name.includes("@")
         ? await pull()
@@ -200,6 +165,14 @@ export class BaseImages {
     if (blob === undefined) throw new GrpcError(STATUS.notFound, `no base image has the blob ${digest}`);
     return blob;
   }
+}
+
+function sendPart(rpc: Rpc, offset: number, data: Buffer): Promise<void> {
+  const response = encode([
+    [1, offset],
+    [2, data],
+  ]);
+  return send(rpc, response);
 }
 
 /** Returns the next bytes, up to the position `limit`. */

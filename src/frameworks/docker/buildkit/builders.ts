@@ -1,11 +1,11 @@
 // The BuildKit daemons of one leadership term. A namespace's daemon runs while it has clients, and a little longer.
+import { delay } from "../../../kernel/concurrency/timers.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { removeBuilder } from "../build/builder.ts";
 import { authorizeLaunch } from "../containers/authorization.ts";
 import type { Engine } from "../engine.ts";
 import type { Caller } from "../http/caller.ts";
 import type { Call } from "../http/route.ts";
-import { delay } from "../streams/runs.ts";
 import type { BaseImages } from "./base-images.ts";
 import { cacheBytesMax } from "./cache-volume.ts";
 import { type Daemon, startDaemon } from "./daemon.ts";

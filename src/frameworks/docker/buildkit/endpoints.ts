@@ -1,5 +1,5 @@
 // POST /grpc and POST /session, through which buildx uses the namespace's BuildKit as if it were dockerd's.
-import { EngineError } from "../http/errors.ts";
+import { invalid } from "../http/errors.ts";
 import type { Call } from "../http/route.ts";
 import { dockerConfigOf } from "../images/registry-auth.ts";
 import type { Builders } from "./builders.ts";
@@ -80,8 +80,7 @@ async function credentialsOf(client: Channel, registry: string, signal: AbortSig
 }
 
 function requireUpgrade({ request }: Call): void {
-  if (request.headers.upgrade !== "h2c")
-    throw new EngineError(400, "the request needs the header Upgrade: h2c");
+  if (request.headers.upgrade !== "h2c") throw invalid("the request needs the header Upgrade: h2c");
 }
 
 function upgrade(call: Call) {

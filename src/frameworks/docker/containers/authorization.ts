@@ -1,4 +1,5 @@
 // Checks that the user may launch a container, and that the namespace's workload policy allows it.
+
 import { taskUser } from "../../../contract/auth/service-rules.ts";
 import { TIME_LIMIT_LABEL } from "../../../contract/batch-tasks.ts";
 import { labelError } from "../../../contract/labels.ts";
@@ -8,7 +9,7 @@ import { requestingMemory } from "../../../contract/workload-policy/maxima.ts";
 import type { Denial, PolicyViolation } from "../../../contract/workload-policy/violation.ts";
 import type { EngineBase } from "../engine.ts";
 import type { Caller } from "../http/caller.ts";
-import { EngineError } from "../http/errors.ts";
+import { EngineError, invalid } from "../http/errors.ts";
 import type { Container } from "../model.ts";
 import { authorizeSocket } from "../socket/mounts.ts";
 import { explainDenials, isClientPath } from "./bind-advice.ts";
@@ -46,7 +47,7 @@ export async function authorizeCreate(
   for (const name of [TIME_LIMIT_LABEL, FORWARD_LOGS_LABEL]) {
     const text = container.definition.config.Labels[name];
     const error = text === undefined ? undefined : labelError(name, text, "container");
-    if (error !== undefined) throw new EngineError(400, `the label ${name} ${error}`);
+    if (error !== undefined) throw invalid(`the label ${name} ${error}`);
   }
   await authorizeUser(caller, container);
   const violation = await currentViolation(engine, container);

@@ -6,7 +6,7 @@ import { namespaceOfSurvivor, runsDefinition } from "../core/adoption.ts";
 import { containerIdOf, launchNumberOf } from "../core/step.ts";
 import type { Engine, ResolvedImage } from "../engine.ts";
 import type { Caller } from "../http/caller.ts";
-import { EngineError } from "../http/errors.ts";
+import { EngineError, invalid } from "../http/errors.ts";
 import type { Container, ContainerDefinition, ContainerMount } from "../model.ts";
 import { isBuiltIn } from "../networks/model.ts";
 import { findReferenced, withSharedNetwork } from "../networks/shared.ts";
@@ -21,7 +21,7 @@ import { authorizeCreate } from "./authorization.ts";
 import { missingBindMessage } from "./bind-advice.ts";
 import { agentsOfClient, hostGatewayOf, isMissing, ownHosts } from "./client-machine.ts";
 import { mergeConfig, validateConfig } from "./request/config.ts";
-import { invalid, type Warn } from "./request/decode.ts";
+import type { Warn } from "./request/decode.ts";
 import { CREATE_REQUEST } from "./request/fields.ts";
 import {
   completeHostConfig,

@@ -2,6 +2,7 @@
 
 import { listLayers } from "../../sdk/agent/index.ts";
 import type { Engine } from "../engine.ts";
+import { invalid } from "../http/errors.ts";
 import { booleanParam, type Filters, filtersParam, integerParam } from "../http/query.ts";
 import type { Call, Reply } from "../http/route.ts";
 import { hasStatus } from "../images/catalog.ts";
@@ -10,7 +11,6 @@ import { parsePortRange } from "../ports/ranges.ts";
 import { exposedPortsOf } from "../ports/requests.ts";
 import { isTask, visibleTasks } from "../swarm/containers/lookup.ts";
 import { namePatterns } from "./name-patterns.ts";
-import { invalid } from "./request/decode.ts";
 import { isRunning } from "./status.ts";
 import { summaryView } from "./views.ts";
 

@@ -3,12 +3,13 @@
 import { resizeContainer } from "../../sdk/agent/index.ts";
 import { containerEvent } from "../core/events.ts";
 import type { Engine } from "../engine.ts";
-import { EngineError } from "../http/errors.ts";
+import { EngineError, invalid } from "../http/errors.ts";
 import type { Call, Reply } from "../http/route.ts";
 import type { Container } from "../model.ts";
+import { isAttached } from "../networks/model.ts";
 import { userRequestOf } from "../state/audit.ts";
 import type { HostConfig } from "./api-types.ts";
-import { invalid, type Warn } from "./request/decode.ts";
+import type { Warn } from "./request/decode.ts";
 import { UPDATE_REQUEST } from "./request/fields.ts";
 import {
   parseRestartPolicy,
@@ -65,8 +66,7 @@ async function resize(
   change: RequestedHostConfig,
   warn: Warn,
 ) {
-  const run =
-    container.status === "running" || container.status === "paused" ? container.runs.at(-1) : undefined;
+  const run = isAttached(container) ? container.runs.at(-1) : undefined;
   if (run?.containerId === undefined) return;
   for (const field of ["CpuShares", "MemoryReservation"] as const)
     if (change[field] !== undefined) warn(`${field} takes effect when the container starts again`);

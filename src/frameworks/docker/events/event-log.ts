@@ -10,8 +10,7 @@ export function createEventLog(clock: Pick<Clock, "wallMs">): Events {
   return {
     emit(event) {
       const recorded = { ...event, time: clock.wallMs() };
-      const events = retained.get(event.namespace) ?? [];
-      retained.set(event.namespace, events);
+      const events = retained.getOrInsert(event.namespace, []);
       if (events.push(recorded) > EVENTS_RETAINED_MAX) events.shift();
       for (const listener of listeners) listener(recorded);
     },

@@ -1,5 +1,5 @@
 // GET /events: the retained events since a time, then new ones as they happen.
-import { EngineError } from "../http/errors.ts";
+import { invalid } from "../http/errors.ts";
 import { type Filters, filtersParam, timeParam } from "../http/query.ts";
 import type { Call, Route } from "../http/route.ts";
 import type { RecordedEvent } from "../model.ts";
@@ -32,10 +32,11 @@ function streamEvents({
   signal,
 }: Call): undefined {
   const now = clock.wallMs();
-  const [since, until] = [timeParam(query, "since", now), timeParam(query, "until", now)];
+  const since = timeParam(query, "since", now);
+  const until = timeParam(query, "until", now);
   if (since !== undefined && until !== undefined && since > until) {
     const message = `\`since\` time (${query.get("since")}) cannot be after \`until\` time (${query.get("until")})`;
-    throw new EngineError(400, message);
+    throw invalid(message);
   }
   const filters = filtersParam(query, FILTERS);
   const write = (event: RecordedEvent): void => {

@@ -13,7 +13,7 @@ import {
   writeArchive,
 } from "../../sdk/agent/index.ts";
 import { containerEvent } from "../core/events.ts";
-import { EngineError } from "../http/errors.ts";
+import { EngineError, invalid } from "../http/errors.ts";
 import { booleanParam } from "../http/query.ts";
 import type { Call, Reply, Route } from "../http/route.ts";
 import type { Container } from "../model.ts";
@@ -45,7 +45,8 @@ function statArchive(call: Call): Promise<Reply> {
 }
 
 function getArchive(call: Call): Promise<undefined> {
-  const [path, { agentClient }] = [pathOf(call), call.engine];
+  const path = pathOf(call);
+  const { agentClient } = call.engine;
   return onLayer(call, async (agent, files, container) => {
     const headers = pathStatHeader(await statPath(agentClient, agent, { ...files, path }));
     const archive = await readArchive(agentClient, agent, { ...files, path }, call.signal);
@@ -87,7 +88,7 @@ function exportContainer(call: Call): Promise<undefined> {
 /** Docker resolves a relative path against the root, not the working directory. */
 function pathOf({ query }: Call): string {
   const path = query.get("path") ?? "";
-  if (path === "") throw new EngineError(400, "bad parameter: path cannot be empty");
+  if (path === "") throw invalid("bad parameter: path cannot be empty");
   return `/${path}`;
 }
 

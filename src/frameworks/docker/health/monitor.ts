@@ -1,9 +1,10 @@
 // Runs the health checks of all running containers. A new leader continues from the persisted status.
+import { delay } from "../../../kernel/concurrency/timers.ts";
 import { toSteady } from "../../runtime/steady-time.ts";
 import { containerEvent } from "../core/events.ts";
 import type { Engine } from "../engine.ts";
 import type { Container } from "../model.ts";
-import { delay, liveRun } from "../streams/runs.ts";
+import { liveRun } from "../streams/runs.ts";
 import { probe } from "./probe.ts";
 import { type Check, checkOf, delayBeforeCheck, withResult } from "./rules.ts";
 

@@ -6,6 +6,7 @@ import { ownerOfClient, sharedOwner } from "../../../http/connections/owners.ts"
 import { connections } from "../../../http/connections/process-pool.ts";
 import type { TlsPort } from "../../../http/server.ts";
 import { peekServerName } from "../../../http/server-name.ts";
+import { delay } from "../../../kernel/concurrency/timers.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Logger } from "../../../kernel/ports.ts";
 import type { KeyStore } from "../../sdk/index.ts";
@@ -191,7 +192,7 @@ export class DockerApi implements CertificateIssuer {
         reason = `the leader at ${leader} does not serve it (${errorMessage(error)}). Every services process needs --docker-port`;
       }
       if (clock.monotonicMs() >= deadline) return this.#serveUnavailable(socket, reason);
-      await new Promise<void>((resolve) => clock.after(DOCKER_LEADER_POLL_MS, resolve));
+      await delay(clock, DOCKER_LEADER_POLL_MS);
     }
   }
 
@@ -234,15 +235,14 @@ export class DockerApi implements CertificateIssuer {
 
   /** A term's connections close with it, so that their clients connect to the next leader. */
   #socketsOf(engine: Engine): Set<Socket> {
-    const known = this.#socketsByTerm.get(engine);
-    if (known !== undefined) return known;
-    const sockets = new Set<Socket>();
-    this.#socketsByTerm.set(engine, sockets);
-    engine.signal.addEventListener("abort", () => {
-      // The requests that the term has rejected respond first.
-      for (const socket of sockets) setImmediate(() => socket.destroy());
+    return this.#socketsByTerm.getOrInsertComputed(engine, () => {
+      const sockets = new Set<Socket>();
+      engine.signal.addEventListener("abort", () => {
+        // The requests that the term has rejected respond first.
+        for (const socket of sockets) setImmediate(() => socket.destroy());
+      });
+      return sockets;
     });
-    return sockets;
   }
 
   #serveUnavailable(socket: Socket, reason: string): void {

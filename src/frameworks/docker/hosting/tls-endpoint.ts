@@ -35,11 +35,7 @@ export class TlsEndpoint {
     const files = { ...options.certificate, ca: options.authority.ca.cert, minVersion: "TLSv1.2" } as const;
     this.#context = createSecureContext(files);
     this.#server = createServer(
-      {
-        ...files,
-        requestCert: true,
-        rejectUnauthorized: true,
-      },
+      { ...files, requestCert: true, rejectUnauthorized: true },
       (socket) => void this.#identify(socket).catch(() => socket.destroy()),
     );
     this.#server.on("tlsClientError", (error: Error, socket: TLSSocket) => {

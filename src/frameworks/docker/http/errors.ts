@@ -9,3 +9,8 @@ export class EngineError extends Error {
     this.status = status;
   }
 }
+
+/** The request is malformed, or asks for something that is not supported. */
+export function invalid(message: string): EngineError {
+  return new EngineError(400, message);
+}

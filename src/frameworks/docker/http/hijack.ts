@@ -1,8 +1,9 @@
 // Attach, exec start and BuildKit's endpoints take over their connection, even without an Upgrade header. Node's HTTP parser
 // releases a connection only for an upgrade, so this module reports exactly those requests as upgrades and reads their bodies.
+
 import type { Socket } from "node:net";
 import { IncomingMessage, ServerResponse } from "../../../http/node-http.ts";
-import { EngineError } from "./errors.ts";
+import { invalid } from "./errors.ts";
 import { bodyIncomplete, bodyTooLarge } from "./json-body.ts";
 import { DOCKER_JSON_BYTES_MAX } from "./limits.ts";
 import { readBytes, readLine } from "./stream-reader.ts";
@@ -45,7 +46,7 @@ async function readChunks(socket: Socket): Promise<Uint8Array> {
   let total = 0;
   for (;;) {
     const header = (await readLine(socket, CHUNK_HEADER_BYTES_MAX)) ?? "";
-    if (!/^[\da-f]+(;|$)/i.test(header)) throw new EngineError(400, "the body has an invalid chunk header");
+    if (!/^[\da-f]+(;|$)/i.test(header)) throw invalid("the body has an invalid chunk header");
     const chunk = await readExactly(socket, Number.parseInt(header, 16), total);
     await readLine(socket, CHUNK_HEADER_BYTES_MAX);
     if (chunk.length === 0) return Buffer.concat(chunks);

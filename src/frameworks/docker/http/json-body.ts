@@ -1,10 +1,11 @@
 // Reads and parses the JSON body of a request.
+
 import type { IncomingMessage } from "node:http";
 import { decodeText } from "../../../contract/decode-text.ts";
 import { readBody } from "../../../http/request-body.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { isObject } from "../../../kernel/is-object.ts";
-import { EngineError } from "./errors.ts";
+import { EngineError, invalid } from "./errors.ts";
 import { DOCKER_JSON_BYTES_MAX } from "./limits.ts";
 
 export function bodyTooLarge(): EngineError {
@@ -15,7 +16,7 @@ export function bodyTooLarge(): EngineError {
 }
 
 export function bodyIncomplete(): EngineError {
-  return new EngineError(400, "invalid JSON: got EOF while reading request body");
+  return invalid("invalid JSON: got EOF while reading request body");
 }
 
 export async function readRequestBody(request: IncomingMessage): Promise<Uint8Array> {
@@ -31,13 +32,13 @@ export function parseJsonBody(
   if (bytes.length === 0) return {};
   const type = (headers["content-type"] ?? "").split(";")[0]?.trim().toLowerCase();
   if (type !== "application/json")
-    throw new EngineError(400, `unsupported Content-Type header (${type}): must be 'application/json'`);
+    throw invalid(`unsupported Content-Type header (${type}): must be 'application/json'`);
   let value: unknown;
   try {
     value = JSON.parse(decodeText(bytes)) ?? {};
   } catch (error) {
-    throw new EngineError(400, `invalid JSON: ${errorMessage(error)}`);
+    throw invalid(`invalid JSON: ${errorMessage(error)}`);
   }
-  if (!isObject(value)) throw new EngineError(400, "invalid JSON: the body must be an object");
+  if (!isObject(value)) throw invalid("invalid JSON: the body must be an object");
   return value;
 }

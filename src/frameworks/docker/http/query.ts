@@ -1,6 +1,8 @@
 // Parses query parameters in all the forms that Docker's clients send.
+
 import { isObject } from "../../../kernel/is-object.ts";
-import { EngineError } from "./errors.ts";
+import { parseJson } from "../../../kernel/text/json.ts";
+import { type EngineError, invalid } from "./errors.ts";
 
 const FALSE_VALUES = new Set(["", "0", "no", "false", "none"]);
 
@@ -20,7 +22,7 @@ export function integerParam(query: URLSearchParams, name: string): number | und
   const value = query.get(name)?.trim();
   if (!value) return undefined;
   if (!/^[+-]?\d{1,15}$/.test(value))
-    throw new EngineError(400, `invalid value for ${name}: ${JSON.stringify(value)} is not an integer`);
+    throw invalid(`invalid value for ${name}: ${JSON.stringify(value)} is not an integer`);
   return Number(value);
 }
 
@@ -55,10 +57,7 @@ export function parseTime(name: string, text: string, now: number): number {
   if (ago !== undefined) return now - ago;
   const time = /^\d{4}-\d\d-\d\d/.test(value) ? Date.parse(value) : Number.NaN;
   if (Number.isNaN(time))
-    throw new EngineError(
-      400,
-      `invalid value for ${name}: ${JSON.stringify(text)} is not a time or duration`,
-    );
+    throw invalid(`invalid value for ${name}: ${JSON.stringify(text)} is not a time or duration`);
   return time;
 }
 
@@ -82,7 +81,7 @@ export interface Filters {
 }
 
 function invalidFilter(detail?: string): EngineError {
-  return new EngineError(400, detail === undefined ? "invalid filter" : `invalid filter '${detail}'`);
+  return invalid(detail === undefined ? "invalid filter" : `invalid filter '${detail}'`);
 }
 
 /** Values are a list, or the keys of an object. */
@@ -95,12 +94,8 @@ function filterValues(value: unknown): readonly string[] {
 }
 
 function parseFilters(text: string): ReadonlyMap<string, readonly string[]> {
-  let parsed: unknown;
-  try {
-    parsed = JSON.parse(text) ?? {};
-  } catch {
-    throw invalidFilter();
-  }
+  const parsed = parseJson(text);
+  if (parsed === null) return new Map();
   if (!isObject(parsed)) throw invalidFilter();
   return new Map(Object.entries(parsed).map(([name, value]) => [name, filterValues(value)]));
 }
@@ -133,7 +128,7 @@ export function filtersParam(query: URLSearchParams, accepted: readonly string[]
     boolean: (name) => booleanFilter(name, values(name)),
     time(name, now) {
       const [value, ...others] = values(name);
-      if (others.length > 0) throw new EngineError(400, `more than one ${name} filter specified`);
+      if (others.length > 0) throw invalid(`more than one ${name} filter specified`);
       return value === undefined ? undefined : parseTime(name, value, now);
     },
   };

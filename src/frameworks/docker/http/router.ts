@@ -1,6 +1,7 @@
 // The Engine API's rules for matching a request to a route.
+
 import { createRouter as createSharedRouter } from "../../shared/api/routing.ts";
-import { EngineError } from "./errors.ts";
+import { EngineError, invalid } from "./errors.ts";
 import type { Route } from "./route.ts";
 
 interface RouteMatch {
@@ -41,6 +42,6 @@ function decodeParams(groups: Readonly<Record<string, string>>): Readonly<Record
   try {
     return Object.fromEntries(Object.entries(groups).map(([name, text]) => [name, decodeURIComponent(text)]));
   } catch {
-    throw new EngineError(400, "the path has invalid percent-encoding");
+    throw invalid("the path has invalid percent-encoding");
   }
 }

@@ -1,5 +1,5 @@
 // The versions of the Engine API, which a client selects with a path prefix such as `/v1.45`.
-import { EngineError } from "./errors.ts";
+import { invalid } from "./errors.ts";
 
 const MINOR_MIN = 40;
 const MINOR_MAX = 45;
@@ -15,13 +15,9 @@ export function splitVersion(fullPath: string): { readonly version: number; read
   if (requested === undefined || path === undefined) return { version: MINOR_MAX, path: fullPath };
   const [major = 0, minor = 0] = requested.split(".").map(Number);
   if (major > 1 || (major === 1 && minor > MINOR_MAX))
-    throw new EngineError(
-      400,
-      `client version ${requested} is too new. Maximum supported API version is ${API_VERSION}`,
-    );
+    throw invalid(`client version ${requested} is too new. Maximum supported API version is ${API_VERSION}`);
   if (major < 1 || minor < MINOR_MIN)
-    throw new EngineError(
-      400,
+    throw invalid(
       `client version ${requested} is too old. Minimum supported API version is ${API_VERSION_MIN}, please upgrade your client to a newer version`,
     );
   return { version: minor, path };

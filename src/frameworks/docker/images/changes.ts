@@ -1,11 +1,13 @@
 // Applies the Dockerfile instructions of `docker commit --change` and `docker import --change` to an image's
 // configuration.
+
 import { posix } from "node:path";
 import { isObject } from "../../../kernel/is-object.ts";
+import { parseJson } from "../../../kernel/text/json.ts";
 import { parseDockerfile } from "../build/dockerfile.ts";
 import { expandWords, splitAssignment } from "../build/words.ts";
 import type { ResolvedImage } from "../engine.ts";
-import { EngineError } from "../http/errors.ts";
+import { invalid } from "../http/errors.ts";
 
 export type RunConfig = ResolvedImage["config"] & { readonly OnBuild?: readonly string[] | null };
 type Change = (config: RunConfig, args: string, words: readonly string[]) => RunConfig;
@@ -53,8 +55,8 @@ export function applyChanges(base: RunConfig, changes: readonly string[]): RunCo
   let config = base;
   for (const { name, args } of parseDockerfile(changes.join("\n")).instructions) {
     const change = CHANGES[name];
-    if (change === undefined) throw new EngineError(400, `${name} is not a valid change command`);
-    if (args === "") throw new EngineError(400, `${name} requires at least one argument`);
+    if (change === undefined) throw invalid(`${name} is not a valid change command`);
+    if (args === "") throw invalid(`${name} requires at least one argument`);
     const variables = new Map(
       (config.Env ?? []).map(splitAssignment).map(([key, value = ""]) => [key, value]),
     );
@@ -69,7 +71,7 @@ export function overrideConfig(container: RunConfig, body: Readonly<Record<strin
   for (const [field, isValid] of Object.entries(IMAGE_FIELDS)) {
     const own = container[field as keyof RunConfig];
     const given = body[field];
-    if (given && !isValid(given)) throw new EngineError(400, `invalid value for ${field}`);
+    if (given && !isValid(given)) throw invalid(`invalid value for ${field}`);
     config[field] =
       isObject(own) && isObject(given) && field !== "Healthcheck" ? { ...own, ...given } : given || own;
   }
@@ -83,12 +85,8 @@ function mergeVariables(...lists: readonly (readonly string[] | null | undefined
 }
 
 function jsonForm(args: string): readonly string[] | undefined {
-  try {
-    const value: unknown = JSON.parse(args);
-    return Array.isArray(value) && value.every((each) => typeof each === "string") ? value : undefined;
-  } catch {
-    return undefined;
-  }
+  const value = parseJson(args);
+  return isList(value) ? value : undefined;
 }
 
 function commandOf({ Shell = ["/bin/sh", "-c"] }: RunConfig, args: string): readonly string[] {
@@ -100,15 +98,14 @@ function pairsOf(words: readonly string[]): readonly (readonly [string, string])
   const [first = "", ...rest] = words;
   if (!first.includes("=") && rest.length > 0) return [[first, rest.join(" ")]];
   return words.map(splitAssignment).map(([name, value]) => {
-    if (name === "" || value === undefined)
-      throw new EngineError(400, `"${name}" must have the form name=value`);
+    if (name === "" || value === undefined) throw invalid(`"${name}" must have the form name=value`);
     return [name, value];
   });
 }
 
 function portOf(word: string): string {
   const [, port, protocol = "tcp"] = /^(\d{1,5})(?:\/(tcp|udp|sctp))?$/.exec(word.toLowerCase()) ?? [];
-  if (!(Number(port) <= 65_535)) throw new EngineError(400, `invalid containerPort: ${word}`);
+  if (!(Number(port) <= 65_535)) throw invalid(`invalid containerPort: ${word}`);
   return `${Number(port)}/${protocol}`;
 }
 

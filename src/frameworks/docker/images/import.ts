@@ -1,9 +1,10 @@
 // Makes an image of one layer from a client's archive (docker import) or from a container's files (docker commit).
+
 import type { Readable } from "node:stream";
 import type { ImageInfo } from "../../../contract/images/api.ts";
 import { exportFiles } from "../../sdk/agent/index.ts";
 import { containerEvent } from "../core/events.ts";
-import { EngineError } from "../http/errors.ts";
+import { EngineError, invalid } from "../http/errors.ts";
 import { booleanParam, textParam } from "../http/query.ts";
 import type { Call, Reply } from "../http/route.ts";
 import { emitImageEvent, scopeOf } from "./catalog.ts";
@@ -23,13 +24,12 @@ interface NewImage {
 export function importImage(call: Call): Promise<undefined> {
   const { query } = call;
   if (query.get("fromSrc") !== "-")
-    throw new EngineError(
-      400,
+    throw invalid(
       "importing from a URL (fromSrc) is not supported: download the archive and import the file",
     );
   const [os, architecture] = textParam(query, "platform")?.split("/") ?? [];
   if (os !== undefined && os !== "linux")
-    throw new EngineError(400, `the platform ${query.get("platform")} is not supported`);
+    throw invalid(`the platform ${query.get("platform")} is not supported`);
   const image = {
     tags: tagsOf(query),
     config: applyChanges({}, query.getAll("changes")),

@@ -1,7 +1,8 @@
 // Lists images, with Docker's filters.
+
 import { RE2JS } from "re2js";
 import type { ImageInfo } from "../../../contract/images/api.ts";
-import { EngineError } from "../http/errors.ts";
+import { invalid } from "../http/errors.ts";
 import { type Filters, filtersParam, textParam } from "../http/query.ts";
 import type { Call, Reply } from "../http/route.ts";
 import { scopeOf } from "./catalog.ts";
@@ -68,6 +69,6 @@ function matchesPattern(name: string, pattern: string): boolean {
   try {
     return RE2JS.matches(source, name);
   } catch {
-    throw new EngineError(400, `syntax error in pattern ${pattern}`);
+    throw invalid(`syntax error in pattern ${pattern}`);
   }
 }

@@ -1,11 +1,12 @@
 // Converts between the short image names of Docker's clients and the fully qualified ones of the catalog.
+
 import {
   normalizeReference,
   parseReference,
   UppercaseRepositoryError,
 } from "../../../contract/container-options/image-reference.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
-import { EngineError } from "../http/errors.ts";
+import { invalid } from "../http/errors.ts";
 
 export { familiarName, shortId } from "../../../kernel/images/short-names.ts";
 
@@ -20,15 +21,15 @@ export function qualifiedName(name: string): string {
       error instanceof UppercaseRepositoryError
         ? `repository name (${error.repository}) must be lowercase`
         : errorMessage(error);
-    throw new EngineError(400, `invalid reference format: ${cause}`);
+    throw invalid(`invalid reference format: ${cause}`);
   }
 }
 
 /** Like `qualifiedName`, for a name that is given to an image. */
 export function qualifiedTag(name: string): string {
-  if (name.includes("@")) throw new EngineError(400, "refusing to create a tag with a digest reference");
+  if (name.includes("@")) throw invalid("refusing to create a tag with a digest reference");
   if (/^(?:sha256(?::|$)|[0-9a-f]{64}(?::|$))/.test(name.trim()))
-    throw new EngineError(400, `invalid reference format: the name ${name} looks like an image id`);
+    throw invalid(`invalid reference format: the name ${name} looks like an image id`);
   return qualifiedName(name);
 }
 

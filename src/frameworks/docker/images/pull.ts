@@ -2,7 +2,7 @@
 
 import type { ImageDetails, ImageProgress } from "../../../contract/images/api.ts";
 import { ociArchitecture } from "../../../kernel/agents/architecture.ts";
-import { EngineError } from "../http/errors.ts";
+import { invalid } from "../http/errors.ts";
 import type { Call } from "../http/route.ts";
 import { ARCHITECTURE } from "../system/architecture.ts";
 import { scopeOf } from "./catalog.ts";
@@ -51,10 +51,7 @@ export async function pullImage(
 export function requirePlatform({ config }: ImageDetails, requested: string): void {
   if (partsOf(requested).every((part) => part === config.os || part === config.architecture)) return;
   const own = `${config.os}/${config.architecture}`;
-  throw new EngineError(
-    400,
-    `the platform ${requested} is not supported: the agents use the image for ${own}`,
-  );
+  throw invalid(`the platform ${requested} is not supported: the agents use the image for ${own}`);
 }
 
 function partsOf(platform: string): readonly string[] {

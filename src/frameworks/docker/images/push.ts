@@ -1,6 +1,7 @@
 // POST /images/NAME/push, with Docker's progress messages.
+
 import type { ImageProgress } from "../../../contract/images/api.ts";
-import { EngineError } from "../http/errors.ts";
+import { invalid } from "../http/errors.ts";
 import { textParam } from "../http/query.ts";
 import type { Call } from "../http/route.ts";
 import { scopeOf } from "./catalog.ts";
@@ -13,7 +14,7 @@ const STATUSES = { exists: "Layer already exists", uploading: "Pushing", complet
 /** A repository without a tag stands for all its tags. */
 export function pushImages(call: Call): Promise<undefined> {
   const given = joinName(call.params.name ?? "", textParam(call.query, "tag"));
-  if (given.includes("@")) throw new EngineError(400, "cannot push a digest reference");
+  if (given.includes("@")) throw invalid("cannot push a digest reference");
   const name = qualifiedName(given);
   const repository = repositoryOf(name);
   return streamProgress(call.response, async (report) => {

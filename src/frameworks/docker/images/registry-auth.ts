@@ -1,6 +1,8 @@
 // Converts the registry credentials in a request's headers to a Docker config.json, which agents understand.
+
 import type { IncomingMessage } from "node:http";
 import { isObject } from "../../../kernel/is-object.ts";
+import { parseJson } from "../../../kernel/text/json.ts";
 
 /** From `X-Registry-Auth`, which holds the credentials for the image's registry. */
 export function pullCredentials(request: IncomingMessage, name: string): { readonly dockerConfig?: string } {
@@ -14,12 +16,8 @@ export function buildCredentials(request: IncomingMessage): { readonly dockerCon
 
 /** Like Docker, treats a malformed header as no credentials. */
 function decode(header: string | readonly string[] | undefined): Readonly<Record<string, unknown>> {
-  try {
-    const value: unknown = JSON.parse(Buffer.from(String(header ?? ""), "base64url").toString());
-    return isObject(value) ? value : {};
-  } catch {
-    return {};
-  }
+  const value = parseJson(Buffer.from(String(header ?? ""), "base64url").toString());
+  return isObject(value) ? value : {};
 }
 
 export function dockerConfigOf(registries: Readonly<Record<string, unknown>>): {

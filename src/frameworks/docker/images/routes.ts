@@ -1,6 +1,7 @@
 // The Engine API's routes for images.
+
 import { pipeline } from "node:stream/promises";
-import { EngineError } from "../http/errors.ts";
+import { invalid } from "../http/errors.ts";
 import { textParam } from "../http/query.ts";
 import type { Call, Reply, Route } from "../http/route.ts";
 import { emitImageEvent, engineErrorOf, scopeOf } from "./catalog.ts";
@@ -18,27 +19,12 @@ const routes: readonly Route[] = [
   { method: "GET", path: "/images/json", access: "view", handle: listImages },
   { method: "POST", path: "/images/create", access: "change", handle: create },
   { method: "POST", path: "/images/load", access: "change", handle: load },
-  {
-    method: "GET",
-    path: "/images/get",
-    access: "change",
-    handle: (call) => save(call, call.query.getAll("names")),
-  },
+  { method: "GET", path: "/images/get", access: "change", handle: save },
   { method: "POST", path: "/images/prune", access: "change", handle: pruneImages },
-  {
-    method: "GET",
-    path: "/images/search",
-    access: "view",
-    handle: () => refuse("search", "use the registry's website"),
-  },
+  { method: "GET", path: "/images/search", access: "view", handle: refuseSearch },
   { method: "GET", path: "/images/:name+/json", access: "view", handle: inspect },
   { method: "GET", path: "/images/:name+/history", access: "view", handle: history },
-  {
-    method: "GET",
-    path: "/images/:name+/get",
-    access: "change",
-    handle: (call) => save(call, [nameOf(call)]),
-  },
+  { method: "GET", path: "/images/:name+/get", access: "change", handle: save },
   { method: "POST", path: "/images/:name+/tag", access: "change", handle: tag },
   { method: "POST", path: "/images/:name+/push", access: "change", handle: pushImages },
   { method: "POST", path: "/commit", access: "change", handle: commitContainer },
@@ -61,8 +47,8 @@ export function withImageErrors(route: Route): Route {
   };
 }
 
-function refuse(operation: string, advice: string): never {
-  throw new EngineError(400, `image ${operation} is not supported by Tepui: ${advice}`);
+function refuseSearch(): never {
+  throw invalid("image search is not supported by Tepui: use the registry's website");
 }
 
 function nameOf({ params }: Call): string {
@@ -85,11 +71,10 @@ function create(call: Call): Promise<undefined> {
   const { engine, caller, query, request, response } = call;
   const repository = textParam(query, "fromImage");
   if (repository === undefined && textParam(query, "fromSrc") !== undefined) return importImage(call);
-  if (repository === undefined) throw new EngineError(400, "fromImage or fromSrc is required");
+  if (repository === undefined) throw invalid("fromImage or fromSrc is required");
   const given = joinName(repository, textParam(query, "tag"));
   const name = qualifiedName(given);
-  if (repositoryOf(given) === given)
-    throw new EngineError(400, "pulling all tags is not supported: name a tag");
+  if (repositoryOf(given) === given) throw invalid("pulling all tags is not supported: name a tag");
   const platform = textParam(query, "platform");
   return streamProgress(response, async (report) => {
     const id = await pullImage(call, name, pullCredentials(request, name), report, platform);
@@ -122,9 +107,10 @@ function load(call: Call): Promise<undefined> {
 }
 
 /** A repository without a tag stands for all its tags. */
-async function save(call: Call, names: readonly string[]): Promise<undefined> {
-  const { engine, caller, response } = call;
-  if (names.length === 0) throw new EngineError(400, "names is required");
+async function save(call: Call): Promise<undefined> {
+  const { engine, caller, params, query, response } = call;
+  const names = params.name === undefined ? query.getAll("names") : [params.name];
+  if (names.length === 0) throw invalid("names is required");
   const tags = (await engine.images.client.list(scopeOf(call))).flatMap((image) => image.tags);
   const references = names.flatMap((name) => {
     const repository = repositoryOf(name) === name ? familiarName(name) : undefined;

@@ -1,8 +1,9 @@
 // The containers as the store has them. Clients never see a change that a failover could undo.
+
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Logger } from "../../../kernel/ports.ts";
 import { ContainerIndex } from "../core/container-index.ts";
-import { EngineError } from "../http/errors.ts";
+import { EngineError, invalid } from "../http/errors.ts";
 import type { Container } from "../model.ts";
 
 export type Watcher = (before: Container | undefined, after: Container | undefined) => void;
@@ -36,8 +37,7 @@ export class ContainerView {
     if (exact !== undefined && isVisible(exact)) return exact;
     const isPrefix = /^[0-9a-f]{1,63}$/.test(reference);
     const [match, other] = isPrefix ? this.list(namespace).filter(({ id }) => id.startsWith(reference)) : [];
-    if (other !== undefined)
-      throw new EngineError(400, `multiple IDs found with provided prefix: ${reference}`);
+    if (other !== undefined) throw invalid(`multiple IDs found with provided prefix: ${reference}`);
     if (match === undefined) throw new EngineError(404, `No such container: ${reference}`);
     return match;
   }

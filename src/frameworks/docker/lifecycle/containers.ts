@@ -1,5 +1,6 @@
 // Carries out users' requests on containers: authorizes them, passes them to the core, and keeps published ports,
 // anonymous volumes and the agents in step with it.
+
 import { parseSignal } from "../../../contract/container-options/signals.ts";
 import { enqueue } from "../../../kernel/concurrency/enqueue.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
@@ -14,7 +15,7 @@ import type { Step } from "../core/step.ts";
 import { SIGKILL } from "../core/transitions.ts";
 import type { Containers, Engine, NewContainer, StopOptions } from "../engine.ts";
 import type { Caller } from "../http/caller.ts";
-import { EngineError } from "../http/errors.ts";
+import { EngineError, invalid } from "../http/errors.ts";
 import type { Container, Health } from "../model.ts";
 import { portsOf } from "../ports/requests.ts";
 import { userRequestOf } from "../state/audit.ts";
@@ -172,7 +173,7 @@ export class DockerContainers implements Containers {
     const ownSignal = stopSignalOf(this.#current(id)) ?? SIGTERM;
     const signal = options.signal === undefined ? ownSignal : parseSignal(options.signal);
     if (signal === undefined)
-      throw new EngineError(400, `cannot ${cause} container: ${name}: invalid signal: ${options.signal}`);
+      throw invalid(`cannot ${cause} container: ${name}: invalid signal: ${options.signal}`);
     // A kill through the master always sends the container's own stop signal.
     const timing =
       signal === ownSignal ? { graceSeconds } : { graceSeconds: 0, killDelayMs: graceSeconds * 1_000 || 1 };

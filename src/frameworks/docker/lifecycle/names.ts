@@ -1,7 +1,8 @@
 // Validates and generates container names.
+
 import type { Random } from "../../../kernel/ports.ts";
 import { below, pick } from "../../../kernel/random.ts";
-import { EngineError } from "../http/errors.ts";
+import { invalid } from "../http/errors.ts";
 import { CONTAINER_NAME_CHARACTERS_MAX } from "./limits.ts";
 
 const ADJECTIVES = (
@@ -17,12 +18,9 @@ const NOUNS = (
 export function parseContainerName(text: string, errorPrefix = ""): string {
   const name = text.replace(/^\//, "");
   if (name.length > CONTAINER_NAME_CHARACTERS_MAX)
-    throw new EngineError(400, `a container name has at most ${CONTAINER_NAME_CHARACTERS_MAX} characters`);
+    throw invalid(`a container name has at most ${CONTAINER_NAME_CHARACTERS_MAX} characters`);
   if (/^[a-zA-Z0-9][a-zA-Z0-9_.-]+$/.test(name)) return name;
-  throw new EngineError(
-    400,
-    `${errorPrefix}Invalid container name (${text}), only [a-zA-Z0-9][a-zA-Z0-9_.-] are allowed`,
-  );
+  throw invalid(`${errorPrefix}Invalid container name (${text}), only [a-zA-Z0-9][a-zA-Z0-9_.-] are allowed`);
 }
 
 /** Each collision widens the range of the numeric suffix. */

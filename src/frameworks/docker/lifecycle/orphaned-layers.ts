@@ -1,4 +1,5 @@
 // Removes the writable layers of removed containers, retrying for as long as their agent is in the cluster.
+import { delay } from "../../../kernel/concurrency/timers.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { removeLayer } from "../../sdk/agent/index.ts";
 import type { DockerCore } from "../core/core.ts";
@@ -21,13 +22,12 @@ export class OrphanedLayers {
 
   add({ id, agentId }: Leftover): void {
     const isIdle = !this.#queues.has(agentId);
-    const queue = this.#queues.get(agentId) ?? new Set();
-    this.#queues.set(agentId, queue.add(id));
+    const queue = this.#queues.getOrInsert(agentId, new Set()).add(id);
     if (isIdle) void this.#drain(agentId, queue);
   }
 
   async #drain(agentId: string, queue: Set<string>): Promise<void> {
-    const { signal, logger } = this.#engine;
+    const { clock, signal, logger } = this.#engine;
     // A layer that cannot be removed goes to the end of the queue.
     for (const id of queue) {
       queue.delete(id);
@@ -37,7 +37,7 @@ export class OrphanedLayers {
       } catch (error) {
         logger.debug("cannot remove a writable layer yet", { agentId, id, error: errorMessage(error) });
         queue.add(id);
-        await this.#pause();
+        await delay(clock, LAYER_REMOVAL_RETRY_MS, signal);
       }
     }
     this.#queues.delete(agentId);
@@ -52,18 +52,5 @@ export class OrphanedLayers {
     }
     await removeLayer(agentClient, agent.address, this.#core.state.leftovers.get(id)?.layer ?? id);
     this.#core.run((step) => forgetLeftover(step, id)).catch(() => undefined);
-  }
-
-  #pause(): Promise<void> {
-    const { clock, signal } = this.#engine;
-    return new Promise((resolve) => {
-      const end = (): void => {
-        timer.cancel();
-        signal.removeEventListener("abort", end);
-        resolve();
-      };
-      const timer = clock.after(signal.aborted ? 0 : LAYER_REMOVAL_RETRY_MS, end);
-      signal.addEventListener("abort", end);
-    });
   }
 }

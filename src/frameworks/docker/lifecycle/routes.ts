@@ -4,7 +4,7 @@ import { parseSignal } from "../../../contract/container-options/signals.ts";
 import { waitReasonOf } from "../containers/status.ts";
 import { SIGKILL } from "../core/transitions.ts";
 import type { StopOptions } from "../engine.ts";
-import { EngineError } from "../http/errors.ts";
+import { EngineError, invalid } from "../http/errors.ts";
 import { booleanParam, integerParam, textParam } from "../http/query.ts";
 import type { Call, Reply, Route } from "../http/route.ts";
 import type { Container } from "../model.ts";
@@ -45,10 +45,9 @@ export const lifecycleRoutes: readonly Route[] = [
 
 async function start(call: Call, { id }: Container): Promise<Reply> {
   const { engine, caller, query } = call;
-  if (textParam(query, "checkpoint") !== undefined)
-    throw new EngineError(400, "checkpoints are not supported");
+  if (textParam(query, "checkpoint") !== undefined) throw invalid("checkpoints are not supported");
   if (Object.keys(await call.json()).length > 0)
-    throw new EngineError(400, "a start request takes no body; pass HostConfig when creating the container");
+    throw invalid("a start request takes no body; pass HostConfig when creating the container");
   // Otherwise the container would start hours after its client has given up.
   const cancel = (): void => {
     if (call.signal.aborted && waitReasonOf(engine.containers.get(id)) !== undefined)
@@ -88,7 +87,7 @@ async function kill(call: Call, container: Container): Promise<Reply> {
   const text = textParam(query, "signal");
   const signal = text === undefined ? SIGKILL : parseSignal(text);
   try {
-    if (signal === undefined) throw new EngineError(400, `invalid signal: ${text}`);
+    if (signal === undefined) throw invalid(`invalid signal: ${text}`);
     await (isTask(container)
       ? killTask(call, container, signal)
       : engine.containers.kill(caller, container.id, signal));
@@ -106,10 +105,9 @@ async function setPaused({ engine, caller }: Call, { id }: Container, isPaused: 
 
 async function rename({ engine, query }: Call, container: Container): Promise<Reply> {
   const text = textParam(query, "name");
-  if (text === undefined) throw new EngineError(400, "Neither old nor new names may be empty");
+  if (text === undefined) throw invalid("Neither old nor new names may be empty");
   const name = parseContainerName(text.replace(/^\/?/, "/"), "Error when allocating new name: ");
-  if (name === container.name)
-    throw new EngineError(400, "Renaming a container with the same name as its current name");
+  if (name === container.name) throw invalid("Renaming a container with the same name as its current name");
   await engine.containers.update(container.id, { name });
   await engine.networks.apply(container.id);
   return DONE;
@@ -121,7 +119,7 @@ async function remove(call: Call, container: Container): Promise<Reply> {
     if (container.status !== "running" || !booleanParam(query, "force")) throw notForTasks(container);
     return await kill(call, container);
   }
-  if (booleanParam(query, "link")) throw new EngineError(400, "removing a link is not supported");
+  if (booleanParam(query, "link")) throw invalid("removing a link is not supported");
   await engine.containers.remove(caller, container.id, {
     force: booleanParam(query, "force"),
     volumes: booleanParam(query, "v"),

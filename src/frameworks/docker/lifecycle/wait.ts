@@ -3,10 +3,11 @@
 import { onAccessUnconfirmed } from "../../../http/open-responses.ts";
 import { isRunning } from "../containers/status.ts";
 import { KILLED_EXIT_CODE } from "../core/transitions.ts";
-import { EngineError } from "../http/errors.ts";
+import { invalid } from "../http/errors.ts";
 import { textParam } from "../http/query.ts";
 import type { Call } from "../http/route.ts";
 import type { Container } from "../model.ts";
+import { untilChange } from "../streams/runs.ts";
 
 const CONDITIONS = ["not-running", "next-exit", "removed"];
 /** As in Docker, for a wait that fails. */
@@ -15,8 +16,7 @@ const UNKNOWN_EXIT_CODE = -1;
 export async function waitForContainer(call: Call, container: Container): Promise<undefined> {
   const { engine, query, response } = call;
   const condition = textParam(query, "condition") ?? "not-running";
-  if (!CONDITIONS.includes(condition))
-    throw new EngineError(400, `invalid condition: ${JSON.stringify(condition)}`);
+  if (!CONDITIONS.includes(condition)) throw invalid(`invalid condition: ${JSON.stringify(condition)}`);
   response.writeHead(200, { "Content-Type": "application/json" }).flushHeaders();
   onAccessUnconfirmed(response, (reason) =>
     response.write(`${JSON.stringify({ Error: { Message: reason }, StatusCode: UNKNOWN_EXIT_CODE })}\n`),
@@ -38,17 +38,10 @@ function nextEnd(
   id: string,
   untilRemoved: boolean,
 ): Promise<Container | undefined> {
-  return new Promise((resolve) => {
-    const end = (container?: Container): void => {
-      unwatch();
-      resolve(container);
-    };
-    const unwatch = engine.containers.watch((before, after) => {
-      if (before?.id !== id) return;
-      if (after === undefined) end(isRunning(before) ? { ...before, exitCode: KILLED_EXIT_CODE } : before);
-      else if (untilRemoved) return;
-      else if (after.finishedAt !== before.finishedAt || (isRunning(before) && !isRunning(after))) end(after);
-    });
-    signal.addEventListener("abort", () => end());
+  return untilChange<Container>(engine.containers, id, signal, (before, after, end) => {
+    if (before === undefined) return;
+    if (after === undefined) end(isRunning(before) ? { ...before, exitCode: KILLED_EXIT_CODE } : before);
+    else if (untilRemoved) return;
+    else if (after.finishedAt !== before.finishedAt || (isRunning(before) && !isRunning(after))) end(after);
   });
 }

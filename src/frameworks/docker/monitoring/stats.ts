@@ -1,8 +1,9 @@
 // GET /containers/:id/stats: one sample of a container's resource usage, or one per second.
 
 import type { ContainerStatistics, InterfaceCounters } from "../../../contract/container-control.ts";
+import { delay } from "../../../kernel/concurrency/timers.ts";
 import { readStatistics } from "../../sdk/agent/index.ts";
-import { EngineError } from "../http/errors.ts";
+import { invalid } from "../http/errors.ts";
 import { booleanParam } from "../http/query.ts";
 import type { Call, Reply } from "../http/route.ts";
 import type { Container } from "../model.ts";
@@ -19,13 +20,13 @@ export async function stats(call: Call): Promise<Reply | undefined> {
   const { engine, query } = call;
   const isStream = booleanParam(query, "stream", true);
   const isOneShot = booleanParam(query, "one-shot");
-  if (isStream && isOneShot) throw new EngineError(400, "cannot have stream=true and one-shot=true");
+  if (isStream && isOneShot) throw invalid("cannot have stream=true and one-shot=true");
   const container = await findContainerOrTask(call, "view");
   const first = await askAgent(engine, container, readStatistics);
   if (isStream) return await stream(call, container, first);
   if (isOneShot || first === undefined) return { status: 200, body: statsView(container, first, undefined) };
   // Clients compute the CPU percentage from two samples.
-  await nextSampleTime(call);
+  await delay(engine.clock, SAMPLE_INTERVAL_MS);
   return {
     status: 200,
     body: statsView(container, await askAgent(engine, container, readStatistics), first),
@@ -44,7 +45,7 @@ async function stream(call: Call, initial: Container, first: Sample): Promise<un
   response.writeHead(200, { "Content-Type": "application/json" });
   send(initial, first);
   for (;;) {
-    await nextSampleTime(call);
+    await delay(engine.clock, SAMPLE_INTERVAL_MS);
     const container = getContainerOrTask(engine, initial.id);
     if (container === undefined || signal.aborted) return void response.end();
     await askAgent(engine, container, readStatistics).then(
@@ -52,10 +53,6 @@ async function stream(call: Call, initial: Container, first: Sample): Promise<un
       () => undefined,
     );
   }
-}
-
-function nextSampleTime({ engine }: Call): Promise<void> {
-  return new Promise((resolve) => engine.clock.after(SAMPLE_INTERVAL_MS, resolve));
 }
 
 /** dockerd has these only with cgroup v1. */
@@ -104,7 +101,8 @@ function nanoseconds(seconds = 0): number {
 
 function cpuView(sample: Sample): object {
   const { usage, host } = sample ?? {};
-  const [user, system] = [nanoseconds(usage?.cpus_user_time_secs), nanoseconds(usage?.cpus_system_time_secs)];
+  const user = nanoseconds(usage?.cpus_user_time_secs);
+  const system = nanoseconds(usage?.cpus_system_time_secs);
   return {
     cpu_usage: { total_usage: user + system, usage_in_kernelmode: system, usage_in_usermode: user },
     ...(host && { system_cpu_usage: nanoseconds(host.cpuSeconds), online_cpus: host.cpus }),

@@ -2,7 +2,7 @@
 
 import type { ContainerProcess } from "../../../contract/container-control.ts";
 import { listProcesses } from "../../sdk/agent/index.ts";
-import { EngineError } from "../http/errors.ts";
+import { EngineError, invalid } from "../http/errors.ts";
 import type { Call, Reply } from "../http/route.ts";
 import { findContainerOrTask } from "../swarm/containers/lookup.ts";
 import { askAgent } from "./ask-agent.ts";
@@ -72,10 +72,7 @@ function columnsOf(args: string): readonly Column[] {
 }
 
 function unsupported(what: string): EngineError {
-  return new EngineError(
-    400,
-    `${what} is not supported: use -ef, aux, or -o with ${[...COLUMNS.keys()].join(",")}`,
-  );
+  return invalid(`${what} is not supported: use -ef, aux, or -o with ${[...COLUMNS.keys()].join(",")}`);
 }
 
 function cpuPercent({ cpuSeconds, ageSeconds }: ContainerProcess): number {

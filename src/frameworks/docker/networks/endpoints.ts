@@ -1,4 +1,5 @@
 // Validates a container's membership of networks, for create and connect.
+
 import { isDnsName } from "../../../contract/cluster-network.ts";
 import type { EndpointSettings } from "../containers/api-types.ts";
 import {
@@ -12,7 +13,7 @@ import {
   type Warn,
 } from "../containers/request/decode.ts";
 import type { Containers } from "../engine.ts";
-import { EngineError } from "../http/errors.ts";
+import { EngineError, invalid } from "../http/errors.ts";
 import type { Endpoint } from "../model.ts";
 import { givesAddress, isBuiltIn, type Network, splitLink } from "./model.ts";
 import { SHARED_NETWORK_CONFLICT } from "./shared.ts";
@@ -52,8 +53,7 @@ export function parseEndpoint(network: Network, settings: unknown, context: Endp
   const aliases = decoded.Aliases ?? [];
   const requested = decoded.Links ?? [];
   if (aliases.length > 0 && isBuiltIn(network))
-    throw new EngineError(
-      400,
+    throw invalid(
       "invalid endpoint settings:\nnetwork-scoped alias is supported only for containers in user defined networks",
     );
   for (const alias of aliases)
@@ -79,14 +79,11 @@ export function parseEndpoint(network: Network, settings: unknown, context: Endp
 
 function parseLink(network: Network, link: string, { containers, warn }: EndpointContext): readonly string[] {
   const { target, alias, excess } = splitLink(link);
-  if (excess !== undefined || target === "") throw new EngineError(400, `bad format for links: ${link}`);
+  if (excess !== undefined || target === "") throw invalid(`bad format for links: ${link}`);
   if (!givesAddress(network))
-    throw new EngineError(
-      400,
-      `conflicting options: ${network.name} type networking can't be used with links`,
-    );
+    throw invalid(`conflicting options: ${network.name} type networking can't be used with links`);
   if (!isDnsName(alias) || !(isBuiltIn(network) || isDnsName(target)))
-    throw new EngineError(400, `The link ${link} is not supported: its name and alias must be DNS names`);
+    throw invalid(`The link ${link} is not supported: its name and alias must be DNS names`);
   if (!isBuiltIn(network)) return [`${alias}=${target}`.toLowerCase()];
   warn(`The link ${link} resolves by DNS, but sets no environment variables`);
   try {
@@ -95,17 +92,16 @@ function parseLink(network: Network, link: string, { containers, warn }: Endpoin
     return names.map((each) => `${each.toLowerCase()}=${linkTargetOf(id)}`);
   } catch (error) {
     if (!(error instanceof EngineError)) throw error;
-    throw new EngineError(400, `could not get container for ${target}: ${error.message}`);
+    throw invalid(`could not get container for ${target}: ${error.message}`);
   }
 }
 
 /** `host` and `none` exclude all other networks. */
 export function checkCombination(endpoints: readonly Pick<Endpoint, "name">[]): void {
   if (endpoints.length < 2) return;
-  if (endpoints.some(({ name }) => name === "host")) throw new EngineError(400, SHARED_NETWORK_CONFLICT);
+  if (endpoints.some(({ name }) => name === "host")) throw invalid(SHARED_NETWORK_CONFLICT);
   if (!endpoints.every(givesAddress))
-    throw new EngineError(
-      400,
+    throw invalid(
       "container cannot be connected to multiple networks with one of the networks in private (none) mode",
     );
 }

@@ -11,7 +11,8 @@ import { FrameworkError, Networks as NamedNetworks } from "../../sdk/index.ts";
 import { mapOf, opaque } from "../containers/request/decode.ts";
 import type { Engine, Networks } from "../engine.ts";
 import type { Caller } from "../http/caller.ts";
-import { EngineError } from "../http/errors.ts";
+import { EngineError, invalid } from "../http/errors.ts";
+import { hasStatus } from "../images/catalog.ts";
 import type { Container, Endpoint } from "../model.ts";
 import { userRequestOf } from "../state/audit.ts";
 import { checkStoredSize } from "../state/tables.ts";
@@ -186,7 +187,7 @@ export class DockerNetworks implements Networks {
     if (signal.aborted || this.#removed.get(namespace, taskNetwork)?.id !== id) return;
     const isGone = await this.#named.remove(fullNameOf(network)).then(
       () => true,
-      (error: unknown) => statusOf(error) === 404,
+      (error: unknown) => hasStatus(error, 404),
     );
     if (isGone) await this.#removed.delete(namespace, taskNetwork);
     else clock.after(NETWORK_REMOVAL_RETRY_MS, () => this.#retryRemoval(network));
@@ -212,8 +213,7 @@ export class DockerNetworks implements Networks {
     );
     if (mode.startsWith(SHARED_PREFIX)) {
       // The CLI repeats the mode as an endpoint.
-      if (entries.some(([name]) => !name.startsWith(SHARED_PREFIX)))
-        throw new EngineError(400, SHARED_NETWORK_CONFLICT);
+      if (entries.some(([name]) => !name.startsWith(SHARED_PREFIX))) throw invalid(SHARED_NETWORK_CONFLICT);
       return [];
     }
     const isDefault = (name: string) => name === "" || name === "default";
@@ -229,7 +229,7 @@ export class DockerNetworks implements Networks {
     const all = [...endpoints.values()];
     checkCombination(all);
     if (all.some(({ links, taskNetwork }) => links !== undefined && taskNetwork === "bridge"))
-      throw new EngineError(400, `Links need the cluster network, but ${noAgentCanJoin("bridge")}`);
+      throw invalid(`Links need the cluster network, but ${noAgentCanJoin("bridge")}`);
     return all;
   }
 
@@ -250,7 +250,7 @@ export class DockerNetworks implements Networks {
         await this.#named.setTaskNetworks(this.#engine.frameworkId() ?? "", taskId, membershipsOf(container));
       } catch (error) {
         // The task has ended in the meantime, and the next one has the new networks.
-        if (statusOf(error) !== 404) throw error;
+        if (!hasStatus(error, 404)) throw error;
       }
     });
   }
@@ -281,10 +281,6 @@ function lacksClusterNetwork({ range, agents }: NetworkListing): boolean {
 
 function fullNameOf({ namespace, taskNetwork }: Pick<Network, "namespace" | "taskNetwork">): string {
   return namespace === "" ? taskNetwork : `${namespace}/${taskNetwork}`;
-}
-
-function statusOf(error: unknown): number | undefined {
-  return error instanceof FrameworkError ? error.status : undefined;
 }
 
 /** Passes the masters' refusal on to the client. */

@@ -1,4 +1,5 @@
 // Validates the body of `POST /networks/create`.
+
 import type { NetworkListing } from "../../../contract/network-listing.ts";
 import {
   flag,
@@ -11,7 +12,7 @@ import {
   textMap,
   type Warn,
 } from "../containers/request/decode.ts";
-import { EngineError } from "../http/errors.ts";
+import { EngineError, invalid } from "../http/errors.ts";
 import { isBuiltIn, type NetworkRequest } from "./model.ts";
 import { type IpamConfig, parseSubnet } from "./subnets.ts";
 
@@ -77,12 +78,12 @@ const RESTRICTIONS: ReadonlyMap<string, RegExp> = new Map([
 export function parseNetworkRequest(json: unknown, warn: Warn): NetworkRequest {
   const body = NETWORK.decode(json, "", warn) as Body;
   const { Name: name = "", Options: options = {}, Labels: labels = {} } = body;
-  if (name.trim() === "") throw new EngineError(400, `invalid name: ${name}`);
+  if (name.trim() === "") throw invalid(`invalid name: ${name}`);
   if (isBuiltIn({ name }) || name === "default")
     throw new EngineError(403, `operation is not permitted on predefined ${name} network `);
   const driver = driverOf(body.Driver ?? "bridge");
   const scope = body.Scope ?? (driver === "overlay" ? "swarm" : "local");
-  if (scope !== "local" && scope !== "swarm") throw new EngineError(400, "Scope must be local or swarm");
+  if (scope !== "local" && scope !== "swarm") throw invalid("Scope must be local or swarm");
   for (const [key, value] of Object.entries(options)) checkOption(key, value, warn);
   const isInternal = body.Internal === true;
   const isAttachable = body.Attachable === true;
@@ -111,8 +112,7 @@ export function checkEncryption(
   { isEncrypted }: Pick<NetworkListing, "isEncrypted">,
 ): void {
   if (ENCRYPTED in options && isEncrypted !== true)
-    throw new EngineError(
-      400,
+    throw invalid(
       `The option ${ENCRYPTED} needs an encrypted cluster network: ask an operator to run tepui network encryption on`,
     );
 }
@@ -122,7 +122,7 @@ function driverOf(driver: string): "bridge" | "overlay" {
   if (driver === "host" || driver === "null")
     throw new EngineError(403, `only one instance of "${driver}" network is allowed`);
   if (driver === "macvlan" || driver === "ipvlan")
-    throw new EngineError(400, `Driver ${driver} is not supported: use bridge or overlay`);
+    throw invalid(`Driver ${driver} is not supported: use bridge or overlay`);
   throw new EngineError(404, `plugin "${driver}" not found`);
 }
 
@@ -131,5 +131,5 @@ function checkOption(key: string, value: string, warn: Warn): void {
   const allowed = RESTRICTIONS.get(key);
   if (allowed === undefined) warn(`The option ${key} is ignored: ${ONE_CONFIGURATION}`);
   else if (!allowed.test(value.trim()))
-    throw new EngineError(400, `The option ${key}${value === "" ? "" : `=${value}`} is not supported`);
+    throw invalid(`The option ${key}${value === "" ? "" : `=${value}`} is not supported`);
 }

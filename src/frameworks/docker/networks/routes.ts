@@ -3,7 +3,7 @@
 import { compareText } from "../../../kernel/ids.ts";
 import { namePatterns } from "../containers/name-patterns.ts";
 import { flag, honored, objectOf, opaque, text } from "../containers/request/decode.ts";
-import { EngineError } from "../http/errors.ts";
+import { EngineError, invalid } from "../http/errors.ts";
 import { filtersParam, textParam } from "../http/query.ts";
 import type { Call, Reply, Route } from "../http/route.ts";
 import type { Container, Endpoint } from "../model.ts";
@@ -51,7 +51,7 @@ async function list(call: Call): Promise<Reply> {
   const { engine, caller, query } = call;
   const filters = filtersParam(query, ["dangling", "driver", "id", "label", "name", "scope", "type"]);
   const type = filters.values("type").find((value) => value !== "builtin" && value !== "custom");
-  if (type !== undefined) throw new EngineError(400, `invalid filter: 'type'='${type}'`);
+  if (type !== undefined) throw invalid(`invalid filter: 'type'='${type}'`);
   const matchesName = namePatterns(filters.values("name"));
   const matchesId = namePatterns(filters.values("id"));
   const dangling = filters.boolean("dangling");
@@ -117,8 +117,7 @@ async function connect(call: Call): Promise<Reply> {
   const body = ATTACHMENT.decode(await call.json(), "", refuse) as Attachment;
   const network = await findNetwork(call);
   const container = engine.containers.find(caller.namespace, body.Container ?? "");
-  if (container.definition.networkContainerId !== undefined)
-    throw new EngineError(400, SHARED_NETWORK_CONFLICT);
+  if (container.definition.networkContainerId !== undefined) throw invalid(SHARED_NETWORK_CONFLICT);
   const endpoint = parseEndpoint(network, body.EndpointConfig, {
     containers: engine.containers,
     warn: refuse,
@@ -140,7 +139,7 @@ const HOST_NETWORK = "container cannot be disconnected from host network or conn
 
 /** The responses of connect and disconnect have no warnings. */
 function refuse(warning: string): never {
-  throw new EngineError(400, warning);
+  throw invalid(warning);
 }
 
 /** A stopped container can be disconnected from a network that has been removed. */

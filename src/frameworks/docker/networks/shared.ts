@@ -1,9 +1,9 @@
 // The network mode `container:NAME`, which Compose's `network_mode: service:NAME` becomes.
+
 import { SHARED_PREFIX } from "../../../contract/container-options/network-spec.ts";
 import type { ContainerConfig, HostConfig } from "../containers/api-types.ts";
-import { invalid } from "../containers/request/decode.ts";
 import type { Containers } from "../engine.ts";
-import { EngineError } from "../http/errors.ts";
+import { EngineError, invalid } from "../http/errors.ts";
 import type { Container, ContainerDefinition } from "../model.ts";
 
 export const SHARED_NETWORK_CONFLICT =

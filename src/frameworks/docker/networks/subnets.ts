@@ -1,8 +1,10 @@
 // Validates a network's `IPAM.Config`, and the static address of an endpoint.
+
 import { isStaticAddress } from "../../../contract/cluster-network.ts";
 import { ipVersionOf } from "../../../kernel/address.ts";
 import { cidrOf, ipv4ToNumber, numberToIpv4, overlaps, subnetOf } from "../../../kernel/cidr.ts";
-import { invalid, type Warn } from "../containers/request/decode.ts";
+import type { Warn } from "../containers/request/decode.ts";
+import { invalid } from "../http/errors.ts";
 import type { Subnet } from "../model.ts";
 
 export interface IpamConfig {

@@ -1,8 +1,10 @@
 // Chooses the container for each connection to a published port, in turn. Unlike the ingress, it never probes a
 // container, because a program that serves a single connection would exit.
+
 import { EventEmitter, once } from "node:events";
 import type { Duplex } from "node:stream";
 import { connectToFirst, inTurn } from "../../../http/tcp-proxy.ts";
+import { delay } from "../../../kernel/concurrency/timers.ts";
 import type { PlatformClock } from "../../sdk/index.ts";
 import type { PortBackend } from "../engine.ts";
 import type { PublishedPort } from "../model.ts";
@@ -57,7 +59,7 @@ export class Backends {
       const connection = await this.#tryEach(client, errors);
       const mayRecover = errors.some((error) => error instanceof AgentUnavailable);
       if (connection !== undefined || !mayRecover || this.#clock.monotonicMs() >= deadline) return connection;
-      await new Promise<void>((resolve) => this.#clock.after(AGENT_RESTART_RETRY_MS, resolve));
+      await delay(this.#clock, AGENT_RESTART_RETRY_MS);
     }
   }
 

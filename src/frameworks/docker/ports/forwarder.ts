@@ -2,6 +2,7 @@
 // ahead of the store. The listeners outlive a leadership term.
 
 import type { Binder } from "../../../http/binder.ts";
+import { delay } from "../../../kernel/concurrency/timers.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Logger } from "../../../kernel/ports.ts";
 import { tryDecode } from "../../runtime/records/codec.ts";
@@ -64,7 +65,7 @@ export class PortForwarder {
       } catch (error) {
         logger.warn("docker.ports-not-read", { error: errorMessage(error) });
       }
-      if (!signal.aborted) await new Promise<void>((resolve) => clock.after(LISTEN_RETRY_MS, resolve));
+      if (!signal.aborted) await delay(clock, LISTEN_RETRY_MS);
     }
   }
 

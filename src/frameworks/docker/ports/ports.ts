@@ -1,6 +1,7 @@
 // Allocates host ports. All namespaces share them, since they are ports of the API's hosts.
 
 import { isDeepStrictEqual } from "node:util";
+import { Semaphore } from "../../../kernel/concurrency/semaphore.ts";
 import type { ClaimRefusal } from "../../../kernel/declarations/claims.ts";
 import { errorMessage, hasCode } from "../../../kernel/errors.ts";
 import { containsPort, type PortRange } from "../../../placement/resources/ports.ts";
@@ -8,7 +9,7 @@ import type { WorkloadClaims } from "../../runtime/claim-registry.ts";
 import type { Claims } from "../../runtime/claims.ts";
 import { publishablePorts, refusalOf } from "../../shared/definitions/published-ports.ts";
 import type { EngineBase, PortBackend, Ports, Table } from "../engine.ts";
-import { EngineError } from "../http/errors.ts";
+import { EngineError, invalid } from "../http/errors.ts";
 import type { PublishedPort } from "../model.ts";
 import type { PortForwarder } from "./forwarder.ts";
 import { DYNAMIC_PORT_ATTEMPTS_MAX, NAMESPACE_PUBLISHED_PORTS_MAX } from "./limits.ts";
@@ -40,7 +41,7 @@ export class PublishedPorts implements Ports {
   readonly #engine: Pick<EngineBase, "random" | "signal">;
   readonly #claims: ReturnType<OpenClaims> | undefined;
   /** Reservations run one at a time, because each waits for its listeners. */
-  #reservations: Promise<unknown> = Promise.resolve();
+  readonly #reservations = new Semaphore(1);
 
   constructor(
     engine: Pick<EngineBase, "table" | "random" | "signal">,
@@ -53,12 +54,7 @@ export class PublishedPorts implements Ports {
     const records = this.#table.all().map((each) => [recordKeyOf(each.namespace, each.owner), each] as const);
     publishing.forwarder.lead(new Map(records), engine.signal);
     this.#claims = openClaims?.(() =>
-      this.#table.all().map((each) =>
-        claimsOf(
-          each,
-          each.ports.map(({ hostPort }) => hostPort),
-        ),
-      ),
+      this.#table.all().map((each) => claimsOf(each, hostPortsOf(each.ports))),
     );
     void this.#claims?.sync();
   }
@@ -77,12 +73,11 @@ export class PublishedPorts implements Ports {
       taken.push(claims);
       return this.#claims?.take(claims) ?? Promise.resolve(undefined);
     };
-    const reservation = this.#reservations.then(async () => {
+    const reservation = this.#reservations.run(async () => {
       const ports = await this.#allocate(namespace, owner, requests, { own, claim });
       const { backends = [] } = this.#table.get(namespace, owner) ?? {};
       return { ports, persisted: this.#put({ namespace, owner, ports, backends }) };
     });
-    this.#reservations = reservation.catch(() => undefined);
     try {
       const { ports, persisted } = await reservation;
       await persisted;
@@ -131,8 +126,7 @@ export class PublishedPorts implements Ports {
     const others = this.#table.all().filter((each) => each !== record);
     const used = others.filter((each) => each.namespace === namespace).flatMap(({ ports }) => ports);
     if (used.length + requests.length > NAMESPACE_PUBLISHED_PORTS_MAX)
-      throw new EngineError(
-        400,
+      throw invalid(
         `A namespace can publish at most ${NAMESPACE_PUBLISHED_PORTS_MAX} ports (NAMESPACE_PUBLISHED_PORTS_MAX)`,
       );
     const taken = new Map<number, readonly HostPort[]>();
@@ -164,7 +158,7 @@ export class PublishedPorts implements Ports {
       const refusal = this.#check(port, allocation);
       if (refusal !== null) throw refusal;
     }
-    const refused = await allocation.claim(ports.map(({ hostPort }) => hostPort));
+    const refused = await allocation.claim(hostPortsOf(ports));
     if (refused !== undefined) throw new EngineError(500, refused.message);
   }
 
@@ -255,6 +249,10 @@ function claimsOf(
 ): WorkloadClaims {
   const path = namespace === "" ? `/${owner}` : `/${namespace}/${owner}`;
   return { path, ports: ports.map(String), hostNames: [] };
+}
+
+function hostPortsOf(ports: readonly HostPort[]): readonly number[] {
+  return ports.map(({ hostPort }) => hostPort);
 }
 
 function isFixed({ hostPort, lastHostPort }: PublishedPort): boolean {

@@ -1,6 +1,7 @@
 // Reads the ports that a container exposes and publishes.
+
 import { isIP } from "node:net";
-import { EngineError } from "../http/errors.ts";
+import { invalid } from "../http/errors.ts";
 import type { ContainerDefinition, PublishedPort } from "../model.ts";
 import { parsePortRange } from "./ranges.ts";
 
@@ -35,7 +36,7 @@ export function portsOf(definition: Definition): readonly PublishedPort[] {
   const { PortBindings, PublishAllPorts } = definition.hostConfig;
   const bound = Object.entries(PortBindings ?? {}).flatMap(([key, bindings]) => {
     const port = parseKey(key);
-    if (port === undefined) throw new EngineError(400, `invalid port specification: "${key}"`);
+    if (port === undefined) throw invalid(`invalid port specification: "${key}"`);
     // An empty list asks for any port, and null for none.
     const all = bindings?.length === 0 ? [{ HostIp: "", HostPort: "" }] : (bindings ?? []);
     return all.map(({ HostIp, HostPort }) => requestOf(port, HostIp ?? "", HostPort ?? ""));
@@ -47,12 +48,11 @@ export function portsOf(definition: Definition): readonly PublishedPort[] {
 
 function requestOf({ containerPort, protocol }: ExposedPort, address: string, ports: string): PublishedPort {
   if (protocol !== "tcp" && protocol !== "udp")
-    throw new EngineError(400, `Publishing ${containerPort}/${protocol} is not supported: use tcp or udp`);
+    throw invalid(`Publishing ${containerPort}/${protocol} is not supported: use tcp or udp`);
   const range = parsePortRange(ports.trim() || "0");
-  if (range === undefined) throw new EngineError(400, `invalid port specification: "${ports}"`);
+  if (range === undefined) throw invalid(`invalid port specification: "${ports}"`);
   const hostIp = address.trim().toLowerCase();
-  if (hostIp !== "" && isIP(hostIp) === 0)
-    throw new EngineError(400, `invalid HostIp: "${address}" is not an IP address`);
+  if (hostIp !== "" && isIP(hostIp) === 0) throw invalid(`invalid HostIp: "${address}" is not an IP address`);
   const last = range.begin > 0 && range.end > range.begin ? { lastHostPort: range.end } : {};
   return { containerPort, protocol, hostIp, hostPort: range.begin, ...last };
 }

@@ -4,13 +4,14 @@
 import type { Socket } from "node:net";
 import { UNAUTHENTICATED } from "../../../http/connections/owners.ts";
 import { connections } from "../../../http/connections/process-pool.ts";
+import { delay } from "../../../kernel/concurrency/timers.ts";
 import { acceptSocketClient } from "../../sdk/agent/index.ts";
 import { Rights } from "../../shared/auth/rights.ts";
 import type { Engine } from "../engine.ts";
 import type { Caller } from "../http/caller.ts";
 import { EngineError } from "../http/errors.ts";
 import { type Container, pathOfContainer } from "../model.ts";
-import { delay, type LiveRun, liveRun } from "../streams/runs.ts";
+import { type LiveRun, liveRun } from "../streams/runs.ts";
 import { SOCKET_RETRY_MS } from "./limits.ts";
 
 /** `authorize` is called for each request, and throws an EngineError to refuse it. */

@@ -14,7 +14,7 @@ import {
 import type { StoreEntry } from "../../sdk/index.ts";
 import type { Entry } from "../core/store-entries.ts";
 import type { Table } from "../engine.ts";
-import { EngineError } from "../http/errors.ts";
+import { EngineError, invalid } from "../http/errors.ts";
 import { DOCKER_OBJECT_CHARACTERS_MAX, KEY_CHARACTERS_MAX } from "./limits.ts";
 
 /** Resolves when the write is persisted. */
@@ -28,10 +28,8 @@ export function openTables(
 ): <Value>(kind: string) => Table<Value> {
   const tables = new Map<string, Table<unknown>>();
   return <Value>(kind: string) => {
-    const table =
-      tables.get(kind) ?? openTable(kind, assertDefined(types[kind], "a table has a schema"), stored, write);
-    tables.set(kind, table);
-    return table as Table<Value>;
+    const open = () => openTable(kind, assertDefined(types[kind], "a table has a schema"), stored, write);
+    return tables.getOrInsertComputed(kind, open) as Table<Value>;
   };
 }
 
@@ -81,15 +79,12 @@ function openTable(
     all: () => [...namespaces.keys()].flatMap(list),
     async put(namespace, key, value, { secret = false, request } = {}) {
       const storeKey = `${kind}/${namespace}/${key}`;
-      if (storeKey.length > KEY_CHARACTERS_MAX) throw new EngineError(400, "the name is too long");
+      if (storeKey.length > KEY_CHARACTERS_MAX) throw invalid("the name is too long");
       checkStoredSize(value);
       // An invalid record fails only this request. In a write, it would end the term.
       encodeRecord(type, storeKey, value);
       set(namespace, key, value);
-      const declares = {
-        ...chargeTo(namespace).declares,
-        ...objectOf(kind, key, value),
-      };
+      const declares = { ...chargeTo(namespace).declares, ...objectOf(kind, key, value) };
       await write(
         [storeKey, value, secret, Object.keys(declares).length === 0 ? undefined : declares],
         request,

@@ -1,11 +1,12 @@
 // POST /containers/{id}/attach and /resize.
 
 import type { LogStream } from "../../../contract/task-logs.ts";
+import { delay } from "../../../kernel/concurrency/timers.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { EOF, type InputResult, sendInput, type TerminalWindow } from "../../sdk/agent/index.ts";
 import { containerEvent } from "../core/events.ts";
 import type { Engine } from "../engine.ts";
-import { EngineError } from "../http/errors.ts";
+import { EngineError, invalid } from "../http/errors.ts";
 import { booleanParam, integerParam, textParam } from "../http/query.ts";
 import type { Call, Reply } from "../http/route.ts";
 import type { Container, Run } from "../model.ts";
@@ -14,7 +15,7 @@ import { detachKeysOf, HijackedClient } from "./hijacked.ts";
 import { DOCKER_STREAM_RETRY_MS, TERMINAL_SIZE_MAX } from "./limits.ts";
 import { streamParam } from "./logs.ts";
 import { type OutputQuery, readOutput, sourceOf } from "./output.ts";
-import { delay, isRunning, liveRun, nextRun, requireLiveRun } from "./runs.ts";
+import { isRunning, liveRun, nextRun, requireLiveRun } from "./runs.ts";
 import { attendWait } from "./waiting-start.ts";
 
 const BEGINNING = { stdout: 0, stderr: 0 } as const;
@@ -149,10 +150,7 @@ export function windowParam(query: URLSearchParams): TerminalWindow {
   const [rows = 0, columns = 0] = ["h", "w"].map((name) => {
     const size = integerParam(query, name) ?? -1;
     if (size >= 0 && size <= TERMINAL_SIZE_MAX) return size;
-    throw new EngineError(
-      400,
-      `invalid value for ${name}: expected an integer from 0 to ${TERMINAL_SIZE_MAX}`,
-    );
+    throw invalid(`invalid value for ${name}: expected an integer from 0 to ${TERMINAL_SIZE_MAX}`);
   });
   return { rows, columns };
 }

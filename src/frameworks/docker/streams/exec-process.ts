@@ -14,7 +14,7 @@ import {
 } from "../../sdk/agent/index.ts";
 import { dockerExecMessage } from "../core/launch-failures.ts";
 import type { EngineBase } from "../engine.ts";
-import { EngineError } from "../http/errors.ts";
+import { EngineError, invalid } from "../http/errors.ts";
 import type { ExecProcess, ProcessConfig } from "./model.ts";
 import type { LiveRun } from "./runs.ts";
 
@@ -85,7 +85,7 @@ function launchOf(config: ProcessConfig): {
 } {
   const { argv, env = [], user, workingDir, isPrivileged, hasTerminal, window } = config;
   if (workingDir && !workingDir.startsWith("/"))
-    throw new EngineError(400, `${RUNC_PREFIX}Cwd must be an absolute path: unknown`);
+    throw invalid(`${RUNC_PREFIX}Cwd must be an absolute path: unknown`);
   const variables = env.map((entry) => {
     const at = entry.indexOf("=");
     return { name: entry.slice(0, at), value: entry.slice(at + 1) };

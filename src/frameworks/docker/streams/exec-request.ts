@@ -1,7 +1,8 @@
 // Parses the bodies of the requests that create and start an exec.
+
 import type { TerminalWindow } from "../../sdk/agent/index.ts";
 import { flag, honored, objectOf, opaque, text, texts, words } from "../containers/request/decode.ts";
-import { EngineError } from "../http/errors.ts";
+import { invalid } from "../http/errors.ts";
 import type { Container } from "../model.ts";
 import { detachKeysOf } from "./hijacked.ts";
 import { TERMINAL_SIZE_MAX } from "./limits.ts";
@@ -34,7 +35,7 @@ function decode(body: unknown): Fields {
 export function parseExecConfig(body: unknown, { definition: { config } }: Container): ExecConfig {
   const fields = decode(body);
   const { Cmd: argv = [], User: user = "", WorkingDir: workingDir = "", Env: env = [] } = fields;
-  if (argv.length === 0) throw new EngineError(400, "No exec command specified");
+  if (argv.length === 0) throw invalid("No exec command specified");
   return {
     argv,
     user,
@@ -53,11 +54,9 @@ export function parseExecConfig(body: unknown, { definition: { config } }: Conta
 /** A name without a value asks for the variable to be unset, which it is unless the container sets it. */
 function isAssignment(entry: string, inherited: readonly string[]): boolean {
   if (entry.indexOf("=") > 0) return true;
-  if (entry === "" || entry.startsWith("="))
-    throw new EngineError(400, `invalid environment variable: ${entry}`);
+  if (entry === "" || entry.startsWith("=")) throw invalid(`invalid environment variable: ${entry}`);
   if (!inherited.some((each) => each.startsWith(`${entry}=`))) return false;
-  throw new EngineError(
-    400,
+  throw invalid(
     `Env: an exec cannot unset the container's variable ${entry}; use ${entry}= or env -u ${entry}`,
   );
 }
@@ -83,7 +82,7 @@ function windowOf(fields: Fields, hasTerminal: boolean): TerminalWindow | undefi
   const isSize = (value: unknown) =>
     Number.isInteger(value) && Number(value) >= 0 && Number(value) <= TERMINAL_SIZE_MAX;
   if (!Array.isArray(size) || size.length !== 2 || !size.every(isSize))
-    throw new EngineError(400, `ConsoleSize must be a height and a width from 0 to ${TERMINAL_SIZE_MAX}`);
+    throw invalid(`ConsoleSize must be a height and a width from 0 to ${TERMINAL_SIZE_MAX}`);
   const [rows, columns] = size as [number, number];
   return hasTerminal && rows > 0 && columns > 0 ? { rows, columns } : undefined;
 }

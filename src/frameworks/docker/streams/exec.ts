@@ -1,5 +1,6 @@
 // The handlers that create, start, resize and inspect execs.
 
+import { delay } from "../../../kernel/concurrency/timers.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { type ContainerInput, EOF } from "../../sdk/agent/index.ts";
 import { authorizeLaunch } from "../containers/authorization.ts";
@@ -14,7 +15,6 @@ import { requireUnpausedRun } from "./execs.ts";
 import { HijackedClient } from "./hijacked.ts";
 import { DOCKER_EXEC_RESIZE_WAIT_MS } from "./limits.ts";
 import type { Exec, ExecConfig, ExecProcess } from "./model.ts";
-import { delay } from "./runs.ts";
 
 export async function createExec(call: Call): Promise<Reply> {
   const { engine, caller, json } = call;

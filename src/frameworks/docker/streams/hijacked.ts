@@ -1,8 +1,9 @@
 // A client's hijacked connection: its stdin in one direction, and a process's output in the other.
+
 import { type Duplex, PassThrough } from "node:stream";
 import type { LogStream } from "../../../contract/task-logs.ts";
 import { DetachKeyDetector, parseDetachKeys } from "../../sdk/agent/index.ts";
-import { EngineError } from "../http/errors.ts";
+import { invalid } from "../http/errors.ts";
 import type { Call } from "../http/route.ts";
 import { encodeOutput, RAW_STREAM, reportUnconfirmedAccess, send, streamContentType } from "./frames.ts";
 import { DOCKER_HIJACK_LINGER_MS, DOCKER_INPUT_BUFFER_BYTES } from "./limits.ts";
@@ -14,7 +15,7 @@ export function detachKeysOf(text: string | undefined): Uint8Array | undefined {
   try {
     return text ? parseDetachKeys(text) : undefined;
   } catch {
-    throw new EngineError(400, `Invalid detach keys (${text}) provided`);
+    throw invalid(`Invalid detach keys (${text}) provided`);
   }
 }
 

@@ -1,15 +1,16 @@
 // GET /containers/{id}/logs.
 
 import type { LogStream } from "../../../contract/task-logs.ts";
+import { delay } from "../../../kernel/concurrency/timers.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
-import { EngineError } from "../http/errors.ts";
+import { EngineError, invalid } from "../http/errors.ts";
 import { booleanParam, timeParam } from "../http/query.ts";
 import type { Call } from "../http/route.ts";
 import { findContainerOrTask } from "../swarm/containers/lookup.ts";
 import { encodeOutput, reportUnconfirmedAccess, send, streamContentType } from "./frames.ts";
 import { type LineQuery, type LogLine, readLines } from "./log-lines.ts";
 import { sourceOf } from "./output.ts";
-import { delay, liveRun } from "./runs.ts";
+import { liveRun } from "./runs.ts";
 
 export interface LogsRequest extends LineQuery {
   readonly until: number | undefined;
@@ -19,14 +20,15 @@ export interface LogsRequest extends LineQuery {
 
 /** @returns undefined for both streams, and null for none */
 export function streamParam(query: URLSearchParams): LogStream | undefined | null {
-  const [stdout, stderr] = [booleanParam(query, "stdout"), booleanParam(query, "stderr")];
+  const stdout = booleanParam(query, "stdout");
+  const stderr = booleanParam(query, "stderr");
   if (stdout === stderr) return stdout ? undefined : null;
   return stdout ? "stdout" : "stderr";
 }
 
 export function parseLogsRequest(query: URLSearchParams, now: number): LogsRequest {
   const stream = streamParam(query);
-  if (stream === null) throw new EngineError(400, "Bad parameters: you must choose at least one stream");
+  if (stream === null) throw invalid("Bad parameters: you must choose at least one stream");
   const until = timeParam(query, "until", now);
   // As in Docker, any other value means all lines.
   const tail = /^\s*\d{1,15}\s*$/.exec(query.get("tail") ?? "")?.[0];

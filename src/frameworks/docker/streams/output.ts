@@ -1,12 +1,14 @@
 // Reads a task's output from its agent, and continues at the same byte after the agent has restarted.
+
 import { LOGS_PATH, type LogOffsets, type LogStream } from "../../../contract/task-logs.ts";
+import { delay } from "../../../kernel/concurrency/timers.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { AgentError, readLogMessages } from "../../sdk/agent/index.ts";
 import type { Engine, EngineBase } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Run } from "../model.ts";
 import { DOCKER_STREAM_GRACE_MS, DOCKER_STREAM_RETRY_MS } from "./limits.ts";
-import { delay, isRunning } from "./runs.ts";
+import { isRunning } from "./runs.ts";
 
 /** A reader may stop just as the response ends, and its connection must not serve the next request. */
 const NO_REUSE = { Connection: "close" };

@@ -1,7 +1,6 @@
 // Finds the run of a container that streams connect to.
 
-import type { Clock } from "../../../kernel/ports.ts";
-import type { Engine } from "../engine.ts";
+import type { Containers, Engine } from "../engine.ts";
 import { EngineError } from "../http/errors.ts";
 import type { Container, Run } from "../model.ts";
 import { getContainerOrTask } from "../swarm/containers/lookup.ts";
@@ -36,17 +35,32 @@ export function nextRun(
   container: Container,
   signal: AbortSignal,
 ): Promise<Run | undefined> {
+  return untilChange<Run>(containers, container.id, signal, (before, after, finish) => {
+    if (after !== undefined && after.startedAt !== container.startedAt) finish(after.runs.at(-1));
+    else if (after === undefined || hasFailedToStart(before, after)) finish();
+  });
+}
+
+/** Calls `onChange` for each change of the container, until it calls `finish`. Resolves to undefined if the signal is aborted. */
+export function untilChange<Value>(
+  containers: Containers,
+  id: string,
+  signal: AbortSignal,
+  onChange: (
+    before: Container | undefined,
+    after: Container | undefined,
+    finish: (value?: Value) => void,
+  ) => void,
+): Promise<Value | undefined> {
   return new Promise((resolve) => {
-    const finish = (run?: Run): void => {
+    const finish = (value?: Value): void => {
       unwatch();
       signal.removeEventListener("abort", cancel);
-      resolve(run);
+      resolve(value);
     };
     const cancel = (): void => finish();
     const unwatch = containers.watch((before, after) => {
-      if ((after ?? before)?.id !== container.id) return;
-      if (after !== undefined && after.startedAt !== container.startedAt) finish(after.runs.at(-1));
-      else if (after === undefined || hasFailedToStart(before, after)) finish();
+      if ((after ?? before)?.id === id) onChange(before, after, finish);
     });
     if (signal.aborted) cancel();
     else signal.addEventListener("abort", cancel);
@@ -56,17 +70,4 @@ export function nextRun(
 /** While a start waits, the error is only the reason. */
 function hasFailedToStart(before: Container | undefined, after: Container): boolean {
   return after.goal !== "start" && (before?.goal === "start" || (after.error !== "" && before?.error === ""));
-}
-
-/** Resolves early if the signal is aborted. */
-export function delay(clock: Clock, delayMs: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const finish = (): void => {
-      timer.cancel();
-      signal.removeEventListener("abort", finish);
-      resolve();
-    };
-    const timer = clock.after(signal.aborted ? 0 : delayMs, finish);
-    signal.addEventListener("abort", finish);
-  });
 }

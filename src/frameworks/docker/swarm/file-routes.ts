@@ -1,7 +1,7 @@
 // The routes under /secrets and /configs, which differ only in their store.
+
 import { isDeepStrictEqual } from "node:util";
-import { invalid } from "../containers/request/decode.ts";
-import { EngineError } from "../http/errors.ts";
+import { EngineError, invalid } from "../http/errors.ts";
 import { filtersParam, integerParam } from "../http/query.ts";
 import type { Call, Reply, Route } from "../http/route.ts";
 import { contentDigestOf, type FileStore, type StoredFile } from "./file-stores.ts";

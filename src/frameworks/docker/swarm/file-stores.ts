@@ -1,8 +1,8 @@
 // Where secrets and configs are kept. A secret's value is a secret of Tepui's services. A config is copied into the
 // definition of each app that uses it.
+
 import { isUtf8 } from "node:buffer";
-import { invalid } from "../containers/request/decode.ts";
-import { EngineError } from "../http/errors.ts";
+import { EngineError, invalid } from "../http/errors.ts";
 import type { Call } from "../http/route.ts";
 import { digestOf } from "../networks/model.ts";
 import { userRequestOf } from "../state/audit.ts";

@@ -1,5 +1,5 @@
 // Finds and filters Swarm's objects, which all have an id and a name.
-import { EngineError } from "../http/errors.ts";
+import { EngineError, invalid } from "../http/errors.ts";
 import type { Filters } from "../http/query.ts";
 import { digestOf } from "../networks/model.ts";
 
@@ -22,7 +22,7 @@ export function findByReference<Item extends Named>(
   const exact = all.find(({ id }) => id === reference) ?? all.find(({ name }) => name === reference);
   const [found, other] = exact === undefined ? all.filter(({ id }) => id.startsWith(reference)) : [exact];
   if (found === undefined || reference === "") throw new EngineError(404, `${kind} ${reference} not found`);
-  if (other !== undefined) throw new EngineError(400, `${kind} ${reference} is ambiguous`);
+  if (other !== undefined) throw invalid(`${kind} ${reference} is ambiguous`);
   return found;
 }
 
@@ -35,7 +35,7 @@ export function matchesPrefixes(filters: Filters, { id, name }: Named): boolean 
 }
 
 export function checkVersion(current: number, requested: number | undefined): void {
-  if (requested === undefined) throw new EngineError(400, "the parameter version is required");
+  if (requested === undefined) throw invalid("the parameter version is required");
   if (requested !== current) throw new EngineError(409, "update out of sequence");
 }
 

@@ -1,4 +1,5 @@
 // Synchronizes the services after the scheduler's events, so that published ports follow the instances at once.
+import { delay } from "../../../kernel/concurrency/timers.ts";
 import type { Engine } from "../engine.ts";
 import { SERVICE_SYNC_INTERVAL_MS } from "./limits.ts";
 
@@ -14,7 +15,7 @@ export function followApps({ servicesApi, services, clock, signal, fail }: Engin
     isRunning = true;
     while (stale.size > 0 && !signal.aborted) {
       // Lets the scheduler finish its batch of events.
-      await new Promise<void>((resolve) => clock.after(0, resolve));
+      await delay(clock, 0);
       const changed = stale;
       stale = new Set();
       await services.synchronize((id) => changed.has(undefined) || changed.has(id));

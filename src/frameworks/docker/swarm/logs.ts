@@ -1,10 +1,10 @@
 // The logs of a service or a task.
+import { delay } from "../../../kernel/concurrency/timers.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Call } from "../http/route.ts";
 import { encodeOutput, reportUnconfirmedAccess, send, streamContentType } from "../streams/frames.ts";
 import { readLines } from "../streams/log-lines.ts";
 import { encodeLine, type LogsRequest, parseLogsRequest } from "../streams/logs.ts";
-import { delay } from "../streams/runs.ts";
 import { SERVICE_LOGS_POLL_MS } from "./limits.ts";
 import type { Service, SwarmTask } from "./model.ts";
 import { tasksOf } from "./tasks.ts";

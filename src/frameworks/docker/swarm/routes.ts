@@ -1,8 +1,7 @@
 // The routes of Swarm: services, tasks, nodes, secrets and configs.
 
 import { errorMessage } from "../../../kernel/errors.ts";
-import { invalid } from "../containers/request/decode.ts";
-import { EngineError } from "../http/errors.ts";
+import { EngineError, invalid } from "../http/errors.ts";
 import { booleanParam, filtersParam, integerParam, textParam } from "../http/query.ts";
 import type { Call, Reply, Route } from "../http/route.ts";
 import { scopeOf } from "../images/catalog.ts";

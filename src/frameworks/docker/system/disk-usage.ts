@@ -1,7 +1,8 @@
 // GET /system/df: the disk space of the namespace's images, containers and volumes.
+
 import { sizesOf } from "../containers/list.ts";
 import { summaryView } from "../containers/views.ts";
-import { EngineError } from "../http/errors.ts";
+import { invalid } from "../http/errors.ts";
 import type { Call, Reply } from "../http/route.ts";
 import { imageSummary } from "../images/views.ts";
 import { volumeView } from "../volumes/routes.ts";
@@ -17,7 +18,7 @@ export async function diskUsage(call: Call): Promise<Reply> {
   const types = call.query.has("type") ? new Set(call.query.getAll("type")) : Object.keys(SECTIONS);
   const readers = [...types].map((type) => {
     const read = Object.hasOwn(SECTIONS, type) ? SECTIONS[type] : undefined;
-    if (read === undefined) throw new EngineError(400, `unknown object type: ${type}`);
+    if (read === undefined) throw invalid(`unknown object type: ${type}`);
     return read;
   });
   let body = { LayersSize: 0, Images: null, Containers: null, Volumes: null, BuildCache: null };

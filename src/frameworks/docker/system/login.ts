@@ -2,7 +2,7 @@
 
 import { errorMessage } from "../../../kernel/errors.ts";
 import { FrameworkError } from "../../sdk/index.ts";
-import { EngineError } from "../http/errors.ts";
+import { EngineError, invalid } from "../http/errors.ts";
 import type { Call, Reply } from "../http/route.ts";
 import { hasStatus, scopeOf } from "../images/catalog.ts";
 import { qualifiedName } from "../images/names.ts";
@@ -19,8 +19,7 @@ export async function login(call: Call): Promise<Reply> {
   const registry = registryOf(body);
   const reference = qualifiedName(registry === "docker.io" ? "busybox" : `${registry}/tepui/login`);
   const options = { ...scopeOf(call), ...dockerConfigOf({ [registry]: body }) };
-  if (options.dockerConfig === undefined)
-    throw new EngineError(400, "a username or an identity token is required");
+  if (options.dockerConfig === undefined) throw invalid("a username or an identity token is required");
   try {
     await call.engine.images.client.lookUp(reference, options);
   } catch (error) {
@@ -36,6 +35,6 @@ function registryOf(body: Readonly<Record<string, unknown>>): string {
   const address = Object.entries(body).find(([key]) => key.toLowerCase() === "serveraddress")?.[1] ?? "";
   const [, host] = /^(?:https?:\/\/)?([\w.:[\]-]*)(?:\/|$)/.exec(String(address).trim().toLowerCase()) ?? [];
   if (typeof address !== "string" || host === undefined || !/[.:]|^(localhost)?$/.test(host))
-    throw new EngineError(400, "serveraddress must be the address of a registry");
+    throw invalid("serveraddress must be the address of a registry");
   return DOCKER_HUB.test(host) ? "docker.io" : host;
 }

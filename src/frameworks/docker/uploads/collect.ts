@@ -1,6 +1,7 @@
 // Removes the source mirrors that nothing uses. A mirror to which a container has written stays, since that exists only there.
 
 import { UPLOAD_ROOT } from "../../../contract/uploads/api.ts";
+import { repeat } from "../../../kernel/concurrency/timers.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { isOlder } from "../../../migrations/frameworks/docker/upload-volumes.ts";
 import type { Engine } from "../engine.ts";
@@ -16,15 +17,11 @@ import { isIdle } from "./users.ts";
 
 export function collectMirrors(engine: Engine): void {
   const { clock, signal, logger } = engine;
-  const cancel = () => timer.cancel();
-  const timer = clock.after(MIRROR_COLLECTION_MS, async () => {
-    signal.removeEventListener("abort", cancel);
-    await collectUnusedMirrors(engine).catch((error: unknown) => {
-      if (!signal.aborted) logger.warn("cannot remove unused mirrors", { error: errorMessage(error) });
-    });
-    if (!signal.aborted) collectMirrors(engine);
-  });
-  signal.addEventListener("abort", cancel);
+  const warn = (error: unknown): void => {
+    if (!signal.aborted) logger.warn("cannot remove unused mirrors", { error: errorMessage(error) });
+  };
+  const timer = repeat(clock, MIRROR_COLLECTION_MS, () => collectUnusedMirrors(engine).catch(warn));
+  signal.addEventListener("abort", () => timer.cancel());
 }
 
 export async function collectUnusedMirrors(engine: Engine): Promise<void> {

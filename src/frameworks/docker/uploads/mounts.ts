@@ -1,12 +1,14 @@
 // The mounts of a container whose files come from its client. To the client they remain bind mounts.
+
 import { posix } from "node:path";
 import { configFileVolume } from "../../../contract/config-file.ts";
 import type { Volume } from "../../../contract/types.ts";
 import { isUploadPath } from "../../../contract/uploads/api.ts";
 import { SECRET_FILE_BYTES_MAX } from "../../../contract/uploads/limits.ts";
 import type { HostConfig, MountPoint } from "../containers/api-types.ts";
-import { flag, honored, integer, invalid, listOf, objectOf, text } from "../containers/request/decode.ts";
+import { flag, honored, integer, listOf, objectOf, text } from "../containers/request/decode.ts";
 import type { Caller } from "../http/caller.ts";
+import { invalid } from "../http/errors.ts";
 import type { ContainerDefinition, ContainerMount } from "../model.ts";
 import { checkVolumeName } from "../volumes/request.ts";
 import { type SecretFile, UPLOAD_DRIVER, type UploadedMount } from "./api.ts";

@@ -1,9 +1,11 @@
 // Tells a client where each of its paths is in the cluster.
+
 import { posix } from "node:path";
 import { isWithinAny } from "../../../contract/workload-policy/host-paths.ts";
 import { shellWord } from "../../../kernel/text/shell-word.ts";
 import { agentsOfClient, ownHosts } from "../containers/client-machine.ts";
-import { flag, honored, integer, invalid, listOf, objectOf, text } from "../containers/request/decode.ts";
+import { flag, honored, integer, listOf, objectOf, text } from "../containers/request/decode.ts";
+import { invalid } from "../http/errors.ts";
 import type { Call, Reply } from "../http/route.ts";
 import { mayHaveChanges } from "./agent-requests.ts";
 import { type ClientPath, isChosen, KINDS, type Resolution, type ResolveRequest } from "./api.ts";

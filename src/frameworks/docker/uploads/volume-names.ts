@@ -1,7 +1,8 @@
 // The name and the labels of a volume stand for a user, a project and a path, so that a restored master still leads to it.
+
 import { createHash } from "node:crypto";
 import { posix } from "node:path";
-import { invalid } from "../containers/request/decode.ts";
+import { invalid } from "../http/errors.ts";
 import type { Volume } from "../volumes/model.ts";
 import { UPLOAD_LABELS } from "./api.ts";
 import type { Origin } from "./model.ts";

@@ -1,4 +1,5 @@
 // Validates the name and the options of a new volume.
+
 import { parseBytes } from "../../../contract/container-options/docker-values.ts";
 import {
   parseVolumeSize,
@@ -7,7 +8,8 @@ import {
   validateVolumeOptions,
 } from "../../../contract/named-volumes.ts";
 import type { Random } from "../../../kernel/ports.ts";
-import { honored, invalid, objectOf, opaque, refused, text, textMap } from "../containers/request/decode.ts";
+import { honored, objectOf, opaque, refused, text, textMap } from "../containers/request/decode.ts";
+import { invalid } from "../http/errors.ts";
 import { driverField, isShared, type VolumeSpec } from "./model.ts";
 
 /** Docker's mark of a volume that has a generated name. */

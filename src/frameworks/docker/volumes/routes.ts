@@ -1,7 +1,8 @@
 // The Engine API's routes for volumes.
+
 import { namePatterns } from "../containers/name-patterns.ts";
 import { type Caller, visibleTo } from "../http/caller.ts";
-import { EngineError } from "../http/errors.ts";
+import { EngineError, invalid } from "../http/errors.ts";
 import { booleanParam, filtersParam } from "../http/query.ts";
 import type { Call, Reply, Route } from "../http/route.ts";
 import { UPLOAD_LABELS } from "../uploads/api.ts";
@@ -79,7 +80,7 @@ async function inspect(call: Call): Promise<Reply> {
 }
 
 function update(): never {
-  throw new EngineError(400, "volume update is not supported: it applies only to CSI volumes");
+  throw invalid("volume update is not supported: it applies only to CSI volumes");
 }
 
 async function remove(call: Call): Promise<Reply> {

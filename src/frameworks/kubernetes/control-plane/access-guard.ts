@@ -1,8 +1,10 @@
 // An authorization webhook beside each API server. An API server that is cut off goes on deciding by the bindings that it
 // has cached, so a revoked kubeconfig could read its caches. The webhook denies kubeconfigs while that may be the case.
+
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import { createHttpServer } from "../../../http/server.ts";
+import { delay } from "../../../kernel/concurrency/timers.ts";
 import type { PlatformClock } from "../../sdk/index.ts";
 import { GUARD_CONFIRMED_MS, GUARD_WAIT_MS, READINESS_POLL_MS } from "./limits.ts";
 
@@ -50,7 +52,7 @@ function sharedConfirmation(clock: PlatformClock, probe: () => Promise<boolean>)
     for (let now = clock.monotonicMs(); now >= confirmedUntil; now = clock.monotonicMs()) {
       if (now >= deadline) return false;
       if (await probe()) confirmedUntil = now + GUARD_CONFIRMED_MS;
-      else await new Promise<void>((resolve) => void clock.after(READINESS_POLL_MS, resolve));
+      else await delay(clock, READINESS_POLL_MS);
     }
     return true;
   }

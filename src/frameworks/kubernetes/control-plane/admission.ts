@@ -35,37 +35,30 @@ const NODE_NAME_PATCHES = [
   '[JSONPatch{op: "remove", path: "/spec/nodeName"}]',
 ];
 
-const schedulingPolicy = policyWithBinding(
-  POLICY_API,
-  "ValidatingAdmissionPolicy",
-  "tepui-scheduling",
-  {
-    matchConstraints: {
-      resourceRules: [rule("CREATE", "pods", "pods/binding", "bindings"), rule("UPDATE", "pods/resize")],
-    },
-    variables: [
-      { name: "isBinding", expression: 'request.kind.kind == "Binding"' },
-      { name: "isResize", expression: 'request.operation == "UPDATE"' },
-    ],
-    validations: [
-      {
-        expression: `!variables.isBinding || (request.userInfo.username == "${FRAMEWORK_USER}" && "system:masters" in request.userInfo.groups)`,
-        message:
-          "only Tepui binds pods, because each pod needs a task; use a node affinity to choose the node",
-      },
-      {
-        expression: "!variables.isResize",
-        message:
-          "a pod cannot be resized in place on Tepui, because its task has a fixed size; replace the pod",
-      },
-      {
-        expression: 'variables.isBinding || dyn(object).spec.schedulerName == "default-scheduler"',
-        message: OTHER_SCHEDULER_MESSAGE,
-      },
-    ],
+const schedulingPolicy = validatingPolicy("tepui-scheduling", "Deny", {
+  matchConstraints: {
+    resourceRules: [rule("CREATE", "pods", "pods/binding", "bindings"), rule("UPDATE", "pods/resize")],
   },
-  { validationActions: ["Deny"] },
-);
+  variables: [
+    { name: "isBinding", expression: 'request.kind.kind == "Binding"' },
+    { name: "isResize", expression: 'request.operation == "UPDATE"' },
+  ],
+  validations: [
+    {
+      expression: `!variables.isBinding || (request.userInfo.username == "${FRAMEWORK_USER}" && "system:masters" in request.userInfo.groups)`,
+      message: "only Tepui binds pods, because each pod needs a task; use a node affinity to choose the node",
+    },
+    {
+      expression: "!variables.isResize",
+      message:
+        "a pod cannot be resized in place on Tepui, because its task has a fixed size; replace the pod",
+    },
+    {
+      expression: 'variables.isBinding || dyn(object).spec.schedulerName == "default-scheduler"',
+      message: OTHER_SCHEDULER_MESSAGE,
+    },
+  ],
+});
 
 /** The framework deletes a Node that has no executor. Only executors get certificates of the group `system:nodes`. */
 const nodesPolicy = validatingPolicy("tepui-nodes", "Deny", {
@@ -105,9 +98,9 @@ export function admissionPolicies(version: string): readonly Manifest[] {
     ...podMutation(api, "node-name", 'object.spec.?nodeName.orValue("") != ""', NODE_NAME_PATCHES),
     ...podMutation(api, "no-memory-limit", MEMORY_LIMITS.condition, [MEMORY_LIMITS.patch]),
     ...Object.entries(CREATOR_POLICIES).flatMap(([name, policy]) =>
-      policyWithBinding(api, "MutatingAdmissionPolicy", `tepui-${name}`, policy),
+      mutatingPolicy(api, `tepui-${name}`, policy),
     ),
-    ...policyWithBinding(api, "MutatingAdmissionPolicy", "tepui-one-writer", ONE_WRITER_POLICY),
+    ...mutatingPolicy(api, "tepui-one-writer", ONE_WRITER_POLICY),
     ...schedulingPolicy,
     ...nodesPolicy,
     ...forwardLogsPolicy,
@@ -115,7 +108,7 @@ export function admissionPolicies(version: string): readonly Manifest[] {
 }
 
 function podMutation(api: string, name: string, condition: string, patches: readonly string[]): Manifest[] {
-  return policyWithBinding(api, "MutatingAdmissionPolicy", `tepui-${name}`, {
+  return mutatingPolicy(api, `tepui-${name}`, {
     matchConstraints: { resourceRules: [rule("CREATE", "pods")] },
     matchConditions: [{ name: `has-${name}`, expression: condition }],
     // A webhook may set a field or add a container after this policy has run.
@@ -132,15 +125,10 @@ function rule(operation: string, ...resources: readonly string[]): object {
   return { apiGroups: [""], apiVersions: ["v1"], operations: [operation], resources };
 }
 
-export function policyWithBinding(
-  apiVersion: string,
-  kind: string,
-  name: string,
-  policy: object,
-  binding: object = {},
-): Manifest[] {
+function mutatingPolicy(apiVersion: string, name: string, policy: object): Manifest[] {
+  const kind = "MutatingAdmissionPolicy";
   return [
     { apiVersion, kind, metadata: { name }, spec: { failurePolicy: "Fail", ...policy } },
-    { apiVersion, kind: `${kind}Binding`, metadata: { name }, spec: { policyName: name, ...binding } },
+    { apiVersion, kind: `${kind}Binding`, metadata: { name }, spec: { policyName: name } },
   ];
 }

@@ -1,11 +1,13 @@
 // Ends the streams of a revoked kubeconfig that were opened directly on an API server's port. Kubernetes authorizes a stream
 // only once and cannot close one, so the API server must restart. The services processes close the connections that pass through
 // them, and an audit webhook shows whether a stream is left, so an ordinary revocation restarts nothing.
+
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
 import { createHttpServer } from "../../../http/server.ts";
-import type { PlatformClock, PlatformTimer } from "../../sdk/index.ts";
+import { repeat } from "../../../kernel/concurrency/timers.ts";
+import type { PlatformClock } from "../../sdk/index.ts";
 import { COREDNS_USER, GRANT_GROUP_PREFIX } from "../pki/identities.ts";
 import { STREAM_CHECK_MS } from "./limits.ts";
 
@@ -73,16 +75,11 @@ export async function startStreamGuard(
       .catch(() => response.writeHead(400).end());
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
-  let timer: PlatformTimer | undefined;
-  const scheduleCheck = (): void => {
-    if (server.listening)
-      timer = clock.after(STREAM_CHECK_MS, () => void check(streams, apiServer).then(scheduleCheck));
-  };
-  scheduleCheck();
+  const timer = repeat(clock, STREAM_CHECK_MS, () => check(streams, apiServer));
   return {
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/${secret}`,
     async close() {
-      timer?.cancel();
+      timer.cancel();
       server.close().closeAllConnections();
     },
   };

@@ -1,7 +1,7 @@
 // What the core reports about a cluster.
 import { executorsOf, isUnbound, podNameOf, waitingPods } from "./lookups.ts";
 import type { Executor, Failure, State } from "./model.ts";
-import { isControlPlaneUpToDate, missingReplicas } from "./replicas.ts";
+import { isControlPlaneUpToDate } from "./replicas.ts";
 
 export interface ExecutorStatus {
   readonly executorId: string;
@@ -19,8 +19,6 @@ export interface ExecutorStatus {
 
 export interface CoreStatus {
   readonly replicas: readonly ExecutorStatus[];
-  /** The number of replicas that wait for an offer or for the end of a backoff. */
-  readonly waitingReplicas: number;
   readonly nodes: readonly ExecutorStatus[];
   readonly pods: { readonly running: number; readonly waiting: number };
   /** The last failure on each agent since an executor of that kind last became ready. */
@@ -37,7 +35,6 @@ export function statusOf(state: State): CoreStatus {
   );
   return {
     replicas: executorsOf(state, "control-plane").map((replica) => executorStatusOf(replica)),
-    waitingReplicas: missingReplicas(state),
     nodes,
     pods: {
       running: [...state.latestTasks.values()].filter(({ isRunning }) => isRunning).length,

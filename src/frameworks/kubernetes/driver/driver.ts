@@ -19,7 +19,6 @@ import type { CorePorts, Entry, Input, KubernetesAction } from "../core/model.ts
 import { type CoreStatus, statusOf, waitingPodsOf } from "../core/status.ts";
 import type { PendingPods } from "../core/summary.ts";
 import type { ClusterSpec } from "../model.ts";
-import type { ExecutorKind } from "../protocol.ts";
 import {
   bindPod,
   createNode,
@@ -184,12 +183,6 @@ export class Driver implements RunningCore {
 
   status(): CoreStatus {
     return statusOf(this.#core.state);
-  }
-
-  /** Undefined unless the framework runs this executor on this agent. */
-  kindOf(executorId: string, agentId: string): ExecutorKind | undefined {
-    const record = this.#core.state.executors.get(executorId)?.record;
-    return record?.agentId === agentId ? record.kind : undefined;
   }
 
   /** @param socket a connection from kube-scheduler, after TLS and authentication */

@@ -1,6 +1,6 @@
 // The methods of etcd's API that kube-apiserver uses, on a store of the masters. The transport is in adapter.ts.
 
-import type { Timer } from "../../../kernel/ports.ts";
+import { repeat } from "../../../kernel/concurrency/timers.ts";
 import type { SteadyClock } from "../../runtime/steady-time.ts";
 import type { KeyStore } from "../../sdk/index.ts";
 import type { StoreUsage } from "../core/summary.ts";
@@ -47,7 +47,7 @@ export async function startEtcdService(
 ): Promise<EtcdService> {
   const { clock } = options;
   const streams = new Set<WatchStream>();
-  const stopping = new AbortController();
+  let isStopped = false;
   const database = await Database.open({
     ...options,
     onCommit() {
@@ -76,42 +76,33 @@ export async function startEtcdService(
   }
 
   function stop(): void {
-    stopping.abort();
+    isStopped = true;
+    for (const timer of timers) timer.cancel();
     database.close();
     closeConnections();
   }
 
-  repeat(clock, TICK_INTERVAL_MS, stopping.signal, async () => {
+  async function tick(): Promise<void> {
     await checkTerm();
     database.recheckSpace();
     await database.deleteExpired();
-  });
-  repeat(clock, WATCH_PROGRESS_INTERVAL_MS, stopping.signal, async () => {
-    for (const stream of streams) stream.notifyProgress();
-  });
+  }
+
+  const timers = [
+    // A tick rejects only after the database has reported its failure or was closed.
+    repeat(clock, TICK_INTERVAL_MS, () => tick().catch(() => undefined)),
+    repeat(clock, WATCH_PROGRESS_INTERVAL_MS, async () => {
+      for (const stream of streams) stream.notifyProgress();
+    }),
+  ];
   return {
     unary: unaryMethods(database, clock),
     streaming: new Map([["/etcdserverpb.Watch/Watch", watch]]),
-    isStopped: () => stopping.signal.aborted,
+    isStopped: () => isStopped,
     usage: () => ({
       usedMb: Math.ceil(database.keyspace.bytes / 2 ** 20),
       quotaMb: ETCD_QUOTA_BYTES_MAX / 2 ** 20,
     }),
     stop,
   };
-}
-
-/** Ends when the action rejects, which it does only after the database has reported its failure or was closed. */
-function repeat(
-  clock: SteadyClock,
-  intervalMs: number,
-  signal: AbortSignal,
-  action: () => Promise<void>,
-): void {
-  let timer: Timer | undefined;
-  const schedule = (): void => {
-    if (!signal.aborted) timer = clock.after(intervalMs, () => void action().then(schedule, () => undefined));
-  };
-  signal.addEventListener("abort", () => timer?.cancel());
-  schedule();
 }

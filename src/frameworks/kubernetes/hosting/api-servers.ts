@@ -1,5 +1,6 @@
 // Follows a cluster's API servers: bootstraps the cluster once one is ready, and publishes their addresses to the
 // executors, the gateways and the `kubernetes` Service. A step that fails is repeated.
+import { repeat } from "../../../kernel/concurrency/timers.ts";
 import { deferred } from "../../../kernel/deferred.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Clock, Timer } from "../../../kernel/ports.ts";
@@ -27,12 +28,11 @@ export class ApiServers {
   /** Null once the cluster is usable. */
   waitsFor: string | null = WAITING;
   readonly #options: ApiServersOptions;
-  readonly #timers = new Map<() => Promise<void>, Timer>();
+  #timers: readonly Timer[] = [];
   #announced: string | undefined;
   #published: string | undefined;
   #repairAt = 0;
   #failingSince: number | undefined;
-  #isStopped = false;
   readonly #bootstrapped = deferred();
 
   constructor(options: ApiServersOptions) {
@@ -45,22 +45,14 @@ export class ApiServers {
 
   /** Two loops, so that an API server that hangs does not delay the announcement of its replacement. */
   start(): void {
-    void this.#repeat(() => this.#announce());
-    void this.#repeat(() => this.#publish());
+    this.#timers = [() => this.#announce(), () => this.#publish()].map((step) => {
+      const attempt = () => step().catch((error: unknown) => this.#onFailure(error));
+      return repeat(this.#options.clock, BOOTSTRAP_RETRY_MS, attempt, { now: true });
+    });
   }
 
   stop(): void {
-    this.#isStopped = true;
-    for (const timer of this.#timers.values()) timer.cancel();
-  }
-
-  async #repeat(step: () => Promise<void>): Promise<void> {
-    await step().catch((error: unknown) => this.#onFailure(error));
-    if (!this.#isStopped)
-      this.#timers.set(
-        step,
-        this.#options.clock.after(BOOTSTRAP_RETRY_MS, () => void this.#repeat(step)),
-      );
+    for (const timer of this.#timers) timer.cancel();
   }
 
   /** Errors are normal while the control plane starts, so only a lasting one is shown. */

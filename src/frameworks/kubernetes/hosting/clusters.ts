@@ -3,6 +3,7 @@
 import type { Socket } from "node:net";
 import { isDeepStrictEqual } from "node:util";
 import { OpenResponses } from "../../../http/open-responses.ts";
+import { Semaphore } from "../../../kernel/concurrency/semaphore.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { err, ok } from "../../../kernel/result.ts";
 import type { UserRequest } from "../../../kernel/user-request.ts";
@@ -37,7 +38,7 @@ export class Clusters implements KubernetesClusters, GatewayRoutes, LeaderTask {
   readonly #open: OpenResponses;
   #leaseVersion: number | undefined;
   /** Serializes the API's changes, whose checks span all clusters. */
-  #changes: Promise<unknown> = Promise.resolve();
+  readonly #changes = new Semaphore(1);
 
   constructor(options: HostingOptions) {
     const { masters, clock, logger } = options;
@@ -196,9 +197,7 @@ export class Clusters implements KubernetesClusters, GatewayRoutes, LeaderTask {
 
   /** @param change resolves to a conflict, if there is one */
   async #change(change: () => Promise<string | undefined>): Promise<ApiFailure | undefined> {
-    const result = this.#changes.then(change);
-    this.#changes = result.catch(() => undefined);
-    const message = await result;
+    const message = await this.#changes.run(change);
     return message === undefined ? undefined : { status: 409, message };
   }
 

@@ -1,4 +1,5 @@
 // Keeps this process in each cluster's list of gateways, which the forwarders on users' workstations get.
+import { repeat } from "../../../kernel/concurrency/timers.ts";
 import type { Timer } from "../../../kernel/ports.ts";
 import { GATEWAY_CHECK_MS, GATEWAY_RELIST_MS, GATEWAYS_MAX } from "./limits.ts";
 import type { HostingOptions } from "./options.ts";
@@ -10,7 +11,6 @@ export class GatewayList {
   /** When this process last added itself, by the cluster's creation time and name. */
   readonly #listedAt = new Map<string, number>();
   #timer: Timer | undefined;
-  #isStopped = false;
 
   constructor(registry: Registry, options: Pick<HostingOptions, "clock" | "gateway">) {
     this.#registry = registry;
@@ -19,15 +19,10 @@ export class GatewayList {
 
   /** A write that fails or conflicts with another process's is repeated by the next check. */
   start(): void {
-    if (this.#isStopped) return;
-    this.#timer = this.#options.clock.after(GATEWAY_CHECK_MS, async () => {
-      await this.#check().catch(() => undefined);
-      this.start();
-    });
+    this.#timer = repeat(this.#options.clock, GATEWAY_CHECK_MS, () => this.#check().catch(() => undefined));
   }
 
   stop(): void {
-    this.#isStopped = true;
     this.#timer?.cancel();
   }
 

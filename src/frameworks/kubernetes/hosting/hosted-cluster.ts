@@ -1,5 +1,7 @@
 // One Kubernetes cluster while this process is the leader: runs its framework, or deletes it.
+
 import { isDeepStrictEqual } from "node:util";
+import { delay, repeat } from "../../../kernel/concurrency/timers.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Timer } from "../../../kernel/ports.ts";
 import { removeStore } from "../../runtime/master-queries.ts";
@@ -21,7 +23,7 @@ export class HostedCluster {
   readonly #framework: ReturnType<typeof kubernetesFramework>;
   readonly #runner: FrameworkRunner<KeyWrite, ActiveCluster>;
   #record: ClusterRecord;
-  #summaryTimer: Timer | undefined;
+  readonly #summaryTimer: Timer;
   #isStopped = false;
 
   constructor(record: ClusterRecord, options: ClusterOptions) {
@@ -31,7 +33,9 @@ export class HostedCluster {
     this.#runner = new FrameworkRunner(this.#framework, options);
     if (record.deletion === undefined) void this.#runner.start(options.leaseVersion);
     else void this.#delete();
-    void this.#keepSummary();
+    // A write that fails is repeated by the next check.
+    const publish = () => this.#publishSummary().catch(() => undefined);
+    this.#summaryTimer = repeat(options.clock, SUMMARY_CHECK_MS, publish, { now: true });
   }
 
   get active(): ActiveCluster | undefined {
@@ -56,15 +60,8 @@ export class HostedCluster {
   /** The cluster's tasks keep running. */
   stop(): Promise<void> {
     this.#isStopped = true;
-    this.#summaryTimer?.cancel();
+    this.#summaryTimer.cancel();
     return this.#runner.stop();
-  }
-
-  /** A write that fails is repeated by the next check. */
-  async #keepSummary(): Promise<void> {
-    await this.#publishSummary().catch(() => undefined);
-    if (!this.#isStopped)
-      this.#summaryTimer = this.#options.clock.after(SUMMARY_CHECK_MS, () => void this.#keepSummary());
   }
 
   async #publishSummary(): Promise<void> {
@@ -106,7 +103,7 @@ export class HostedCluster {
         return await work();
       } catch (error) {
         this.deletionStep = `${description} (${errorMessage(error)})`;
-        await new Promise<void>((resolve) => this.#options.clock.after(CLUSTER_RETRY_MS, resolve));
+        await delay(this.#options.clock, CLUSTER_RETRY_MS);
       }
     }
   }

@@ -1,5 +1,7 @@
 import { hash } from "node:crypto";
 import { REVOCATION_CHECK_MS } from "../../../contract/auth/limits.ts";
+import { Semaphore } from "../../../kernel/concurrency/semaphore.ts";
+import { repeat } from "../../../kernel/concurrency/timers.ts";
 import type { Clock, Timer } from "../../../kernel/ports.ts";
 import { RequestError } from "../../runtime/errors.ts";
 import type { KubernetesClient } from "../client/client.ts";
@@ -23,7 +25,7 @@ export interface KubeconfigGrantsOptions {
 export class KubeconfigGrants {
   readonly #options: KubeconfigGrantsOptions;
   /** Serializes the changes, each of which reads and writes all grants. */
-  #changes: Promise<unknown> = Promise.resolve();
+  readonly #changes = new Semaphore(1);
   #bound: string | undefined;
   #timer: Timer | undefined;
   #isStopped = false;
@@ -33,9 +35,7 @@ export class KubeconfigGrants {
   }
 
   start(): void {
-    void this.sync().then(() => {
-      if (!this.#isStopped) this.#timer = this.#options.clock.after(REVOCATION_CHECK_MS, () => this.start());
-    });
+    this.#timer = repeat(this.#options.clock, REVOCATION_CHECK_MS, () => this.sync(), { now: true });
   }
 
   stop(): void {
@@ -85,9 +85,7 @@ export class KubeconfigGrants {
   }
 
   #inTurn(change: () => Promise<void>): Promise<void> {
-    const result = this.#changes.then(() => (this.#isStopped ? Promise.reject(TERM_ENDED) : change()));
-    this.#changes = result.catch(() => undefined);
-    return result;
+    return this.#changes.run(() => (this.#isStopped ? Promise.reject(TERM_ENDED) : change()));
   }
 
   async #write(grants: Grants): Promise<void> {

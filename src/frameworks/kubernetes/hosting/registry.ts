@@ -1,5 +1,6 @@
 // The list of Kubernetes clusters and the addresses of their API servers. Every services process watches it.
 
+import { delay } from "../../../kernel/concurrency/timers.ts";
 import { chargeTo } from "../../../kernel/declarations/entry.ts";
 import { declareGauges, declareObject } from "../../../kernel/declarations/objects.ts";
 import { isSkipDue, type Skip, withSkip } from "../../../kernel/declarations/skips.ts";
@@ -120,7 +121,7 @@ export class Registry {
         for await (const event of store.watch("", undefined, signal)) this.#apply(event);
       } catch (error) {
         onError(error);
-        await new Promise<void>((resolve) => clock.after(STORE_RETRY_MS, resolve));
+        await delay(clock, STORE_RETRY_MS);
       }
     }
   }

@@ -1,5 +1,6 @@
 // Implements Services of the type LoadBalancer. The controller claims a Service's ports and writes the nodes' addresses into
 // its status. kube-proxy then forwards those ports, so the traffic needs no process of Tepui.
+import { repeat } from "../../../kernel/concurrency/timers.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Clock, Logger, Timer } from "../../../kernel/ports.ts";
 import type { PortRange } from "../../../placement/resources/ports.ts";
@@ -53,7 +54,7 @@ export class LoadBalancers {
   readonly #postedAt = new Map<string, number>();
   #appliedPolicy = "";
   #problem: string | null = null;
-  #timer: Timer | undefined;
+  readonly #timer: Timer;
 
   constructor(options: LoadBalancersOptions) {
     const { client, logger } = options;
@@ -81,7 +82,7 @@ export class LoadBalancers {
       "/apis/discovery.k8s.io/v1/endpointslices",
       handlers("slices", isLocal),
     );
-    this.#resync();
+    this.#timer = repeat(options.clock, LOAD_BALANCERS_RESYNC_MS, async () => this.#schedule());
   }
 
   /** The warning of a Service, if one has any. */
@@ -91,12 +92,7 @@ export class LoadBalancers {
 
   stop(): void {
     for (const part of [this.#services, this.#nodes, this.#slices, this.#reconciler]) part.stop();
-    this.#timer?.cancel();
-  }
-
-  #resync(): void {
-    this.#schedule();
-    this.#timer = this.#options.clock.after(LOAD_BALANCERS_RESYNC_MS, () => this.#resync());
+    this.#timer.cancel();
   }
 
   #schedule(): void {

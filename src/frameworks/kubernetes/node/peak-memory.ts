@@ -1,7 +1,9 @@
 // Keeps the peak memory of each pod. The kernel measures it, but the kubelet may remove the pod's cgroup before the API
 // server shows that the pod has ended, so the executor reads the counter periodically.
+
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { repeat } from "../../../kernel/concurrency/timers.ts";
 import type { PlatformClock, PlatformTimer } from "../../sdk/index.ts";
 import { type NodeCgroup, podCgroups } from "./cgroups.ts";
 import { PEAK_MEMORY_POLL_MS } from "./limits.ts";
@@ -30,7 +32,8 @@ export class PeakMemory {
 
   add(taskId: string, podUid: string): void {
     const { version, memoryDirectory } = this.#cgroup;
-    if (this.#counters.size === 0) this.#schedule();
+    if (this.#counters.size === 0)
+      this.#timer = repeat(this.#clock, PEAK_MEMORY_POLL_MS, async () => this.#counters.forEach(update));
     const candidates = podCgroups(memoryDirectory, podUid).map((each) => join(each, FILES[version]));
     this.#counters.set(taskId, { candidates, bytes: 0 });
   }
@@ -43,13 +46,6 @@ export class PeakMemory {
     if (this.#counters.size === 0) this.#timer?.cancel();
     update(counter);
     return counter.bytes > 0 ? { peakMemoryBytes: counter.bytes } : {};
-  }
-
-  #schedule(): void {
-    this.#timer = this.#clock.after(PEAK_MEMORY_POLL_MS, () => {
-      for (const counter of this.#counters.values()) update(counter);
-      this.#schedule();
-    });
   }
 }
 

@@ -1,5 +1,6 @@
 // Keeps a restore from stopping pods. A kubelet stops the pods that the API server lacks, so the etcd adapter starts only
 // after the restored store has received the current objects: from an API server that has survived, or else from the nodes.
+import { delay } from "../../../kernel/concurrency/timers.ts";
 import { deferred } from "../../../kernel/deferred.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Logger } from "../../../kernel/ports.ts";
@@ -117,7 +118,7 @@ export class ObjectAdoption {
       this.#askNodes();
       const cache = await this.#newestCache(signal);
       if (cache !== undefined) return cache;
-      await new Promise<void>((resolve) => clock.after(SOURCE_RETRY_MS, resolve));
+      await delay(clock, SOURCE_RETRY_MS);
     }
     return undefined;
   }
@@ -151,7 +152,8 @@ export class ObjectAdoption {
   }
 
   #nodeReports(): NodeReports {
-    const [pods, silent] = [new Map<string, readonly Pod[]>(), new Set<string>()];
+    const pods = new Map<string, readonly Pod[]>();
+    const silent = new Set<string>();
     for (const node of this.#options.members().nodes) {
       const name = nodeNameOf(node.hostname);
       const reported = this.#podsOf(node)?.filter(({ spec }) => spec.nodeName === name);

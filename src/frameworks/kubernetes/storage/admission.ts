@@ -1,6 +1,7 @@
 // Refuses the claims and classes that named volumes cannot satisfy, when they are created.
+
+import { validatingPolicy } from "../client/policies.ts";
 import type { Manifest } from "../client/types.ts";
-import { policyWithBinding } from "../control-plane/admission.ts";
 import { STORAGE_CLASS } from "./claims.ts";
 import { PROVISIONER, UNSUPPORTED_CLAIMS } from "./objects.ts";
 
@@ -36,7 +37,5 @@ function denyOnCreation(name: string, rule: object, condition: string, validatio
     matchConditions: [{ name: "is-provisioned-by-tepui", expression: condition }],
     validations,
   };
-  return policyWithBinding("admissionregistration.k8s.io/v1", "ValidatingAdmissionPolicy", name, policy, {
-    validationActions: ["Deny"],
-  });
+  return validatingPolicy(name, "Deny", policy);
 }

@@ -1,10 +1,11 @@
 // Validates the Config of a create request, and completes it with the image's.
+
 import { posix } from "node:path";
 import { HOSTNAME } from "../../../../contract/container-options/hostname.ts";
 import { parseSignal } from "../../../../contract/container-options/signals.ts";
 import type { ResolvedImage } from "../../engine.ts";
+import { invalid } from "../../http/errors.ts";
 import type { ContainerConfig, HealthConfig } from "../api-types.ts";
-import { invalid } from "./decode.ts";
 
 type Requested = Partial<ContainerConfig>;
 

@@ -1,7 +1,7 @@
 // Decodes a request body by a table of its fields. As in Go, keys are case-insensitive, and null or a zero value means
 // that a field is unset. The result has the table's spelling of the keys and omits unset fields.
 import { isObject } from "../../../../kernel/is-object.ts";
-import { EngineError } from "../../http/errors.ts";
+import { invalid } from "../../http/errors.ts";
 
 export type Warn = (warning: string) => void;
 
@@ -37,10 +37,6 @@ export function warning(type: JsonType, reason: string, ...except: readonly unkn
 /** The request fails, because the container would behave differently or be less confined without the field. */
 export function refused(type: JsonType, reason: string, ...except: readonly unknown[]): Field {
   return { use: "refused", type, reason, except };
-}
-
-export function invalid(message: string): EngineError {
-  return new EngineError(400, message);
 }
 
 function mismatch(path: string, expected: string): never {

@@ -1,4 +1,5 @@
 // Validates the HostConfig of a create or update request, with Docker's messages where Docker has the same rule.
+
 import { parseCapability } from "../../../../contract/container-options/capabilities.ts";
 import { parseDockerParameters } from "../../../../contract/container-options/docker-parameters.ts";
 import { newDraft } from "../../../../contract/container-options/draft.ts";
@@ -7,11 +8,12 @@ import type { Parameter } from "../../../../contract/types.ts";
 import { ipVersionOf } from "../../../../kernel/address.ts";
 import { isGpuDevice, parseGpuType } from "../../../../kernel/agents/gpu-type.ts";
 import { partition } from "../../../../kernel/lists.ts";
+import { invalid } from "../../http/errors.ts";
 import type { ContainerDefinition } from "../../model.ts";
 import type { DeviceRequest, HostConfig, RestartPolicy } from "../api-types.ts";
 import { isAnyGpu } from "../resources.ts";
 import { findInvalidField, HOST_GATEWAY } from "../run-options.ts";
-import { invalid, type Warn } from "./decode.ts";
+import type { Warn } from "./decode.ts";
 import { LOG_OPTIONS } from "./log-config.ts";
 
 /** A decoded HostConfig, before the defaults. */

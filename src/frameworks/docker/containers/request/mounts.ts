@@ -1,11 +1,13 @@
 // Combines Binds, Mounts, VolumesFrom, Tmpfs and the configuration's Volumes into the mounts of a container.
+
 import { posix } from "node:path";
+import { invalid } from "../../http/errors.ts";
 import type { Container, ContainerMount } from "../../model.ts";
 import { driverField, driverOf, type VolumeSpec } from "../../volumes/model.ts";
 import { checkVolumeName, checkVolumeOptions, type VolumeOptions } from "../../volumes/request.ts";
 import type { ContainerConfig, HostConfig, MountRequest } from "../api-types.ts";
 import { isDockerSocket } from "../bind-advice.ts";
-import { invalid, isDeepZero } from "./decode.ts";
+import { isDeepZero } from "./decode.ts";
 
 export interface MountContext {
   /** Whether the client's machine is an agent. Only then is the missing source of a bind mount created. */

@@ -1,7 +1,8 @@
 // Lets the routes of containers find the containers of tasks too.
+
 import { checkSpecPolicy } from "../../../services/public.ts";
 import type { Engine } from "../../engine.ts";
-import { EngineError } from "../../http/errors.ts";
+import { EngineError, invalid } from "../../http/errors.ts";
 import type { Call } from "../../http/route.ts";
 import type { Container } from "../../model.ts";
 import type { TaskContainer } from "../model.ts";
@@ -61,7 +62,6 @@ function matchTask(tasks: readonly TaskContainer[], reference: string): TaskCont
   const [match, other] = tasks.filter(
     (each) => each.name === name || (name !== "" && each.id.startsWith(name)),
   );
-  if (other !== undefined)
-    throw new EngineError(400, `multiple IDs found with provided prefix: ${reference}`);
+  if (other !== undefined) throw invalid(`multiple IDs found with provided prefix: ${reference}`);
   return match;
 }

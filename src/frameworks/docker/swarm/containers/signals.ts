@@ -1,13 +1,14 @@
 // Stops and signals the containers of tasks. As in Swarm, the service's restart policy then applies to the exit.
+
 import { parseSignal } from "../../../../contract/container-options/signals.ts";
+import { delay } from "../../../../kernel/concurrency/timers.ts";
 import { signalContainer } from "../../../sdk/agent/index.ts";
 import { STOP_SECONDS_DEFAULT } from "../../containers/limits.ts";
 import { SIGKILL } from "../../core/transitions.ts";
 import type { StopOptions } from "../../engine.ts";
-import { EngineError } from "../../http/errors.ts";
+import { EngineError, invalid } from "../../http/errors.ts";
 import type { Call } from "../../http/route.ts";
 import { askAgent } from "../../monitoring/ask-agent.ts";
-import { delay } from "../../streams/runs.ts";
 import { TASK_EXIT_POLL_MS, TASK_KILL_WAIT_MS_MAX } from "../limits.ts";
 import type { TaskContainer } from "../model.ts";
 
@@ -24,7 +25,7 @@ export async function stopTask(call: Call, task: TaskContainer, options: StopOpt
   const { StopSignal = "TERM", StopTimeout = STOP_SECONDS_DEFAULT } = task.definition.config;
   const { signal: name = StopSignal, seconds = StopTimeout } = options;
   const signal = parseSignal(name);
-  if (signal === undefined) throw new EngineError(400, `invalid signal: ${name}`);
+  if (signal === undefined) throw invalid(`invalid signal: ${name}`);
   await send(call, task, signal);
   const hasExited = await waitForExit(call, task, seconds < 0 ? Infinity : seconds * 1_000);
   if (!hasExited && !call.signal.aborted) await killTask(call, task, SIGKILL);

@@ -12,10 +12,11 @@ import {
   TEMPLATES_LABEL,
 } from "../../../services/public.ts";
 import type { AppVolume } from "../../../shared/definitions/types.ts";
-import { invalid, type Warn } from "../../containers/request/decode.ts";
+import type { Warn } from "../../containers/request/decode.ts";
 import { validateFieldParameters } from "../../containers/request/host-config.ts";
 import type { Engine } from "../../engine.ts";
 import type { Caller } from "../../http/caller.ts";
+import { invalid } from "../../http/errors.ts";
 import { authorizeSocket, socketTestOf } from "../../socket/mounts.ts";
 import { driverField, driverOf } from "../../volumes/model.ts";
 import { configStore, secretPathOf, secretStore } from "../file-stores.ts";

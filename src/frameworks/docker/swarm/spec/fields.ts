@@ -1,10 +1,10 @@
 // Every field of the Engine API 1.45's ServiceSpec, SecretSpec and ConfigSpec, and what happens to it.
+
 import {
   type Fields,
   flag,
   honored,
   integer,
-  invalid,
   type JsonType,
   keepingZero,
   listOf,
@@ -19,6 +19,7 @@ import {
   warning,
 } from "../../containers/request/decode.ts";
 import { logOptions, NO_LOG_DRIVERS } from "../../containers/request/log-config.ts";
+import { invalid } from "../../http/errors.ts";
 import { VOLUME_DRIVER } from "../../volumes/request.ts";
 
 const WINDOWS = "it applies only to Windows";

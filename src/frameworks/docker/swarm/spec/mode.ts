@@ -1,5 +1,5 @@
 // The four modes of a service.
-import { invalid } from "../../containers/request/decode.ts";
+import { invalid } from "../../http/errors.ts";
 import { JOB_COMPLETIONS_MAX } from "../limits.ts";
 import type { Mode, ServiceSpec } from "./types.ts";
 

@@ -8,7 +8,7 @@ import {
   SERVICE_LABEL,
 } from "../../../../contract/cluster-network.ts";
 import type { Network as AppNetwork } from "../../../shared/definitions/types.ts";
-import { invalid } from "../../containers/request/decode.ts";
+import { invalid } from "../../http/errors.ts";
 import { isBuiltIn, type Network } from "../../networks/model.ts";
 import { SLOT } from "./templates.ts";
 import type { NetworkAttachment, ServiceSpec } from "./types.ts";

@@ -1,6 +1,8 @@
 // Decodes a ServiceSpec, fills in its defaults, and replaces the names of networks with their ids.
-import { invalid, type Warn } from "../../containers/request/decode.ts";
+
+import type { Warn } from "../../containers/request/decode.ts";
 import type { Engine } from "../../engine.ts";
+import { invalid } from "../../http/errors.ts";
 import { qualifiedName } from "../../images/names.ts";
 import { SERVICE_NAME_LENGTH } from "../limits.ts";
 import { SERVICE_SPEC } from "./fields.ts";

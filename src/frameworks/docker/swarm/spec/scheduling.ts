@@ -1,8 +1,10 @@
 // Converts a service's resources, placement and update settings to the fields of its app.
+
 import type { UpgradeStrategy } from "../../../services/public.ts";
 import { CONTAINER_CPUS_DEFAULT, CONTAINER_MEMORY_MB_DEFAULT } from "../../containers/limits.ts";
-import { invalid, type Warn } from "../../containers/request/decode.ts";
+import type { Warn } from "../../containers/request/decode.ts";
 import type { AgentSummary } from "../../engine.ts";
+import { invalid } from "../../http/errors.ts";
 import type { TaskTemplate, UpdateConfig } from "./types.ts";
 
 const BYTES_PER_MB = 2 ** 20;
@@ -11,7 +13,8 @@ const BYTES_PER_MB = 2 ** 20;
 export function resourcesOf({ Resources: { Limits = {}, Reservations = {} } = {} }: TaskTemplate) {
   const toCpus = (nano?: number) => nano && Math.max(1, Math.round(nano / 1e6)) / 1_000;
   const toMb = (bytes?: number) => bytes && Math.ceil(bytes / BYTES_PER_MB);
-  const [cpus, mem] = [toCpus(Limits.NanoCPUs), toMb(Limits.MemoryBytes)];
+  const cpus = toCpus(Limits.NanoCPUs);
+  const mem = toMb(Limits.MemoryBytes);
   return {
     cpus: toCpus(Reservations.NanoCPUs) ?? Math.min(CONTAINER_CPUS_DEFAULT, cpus ?? Infinity),
     mem: toMb(Reservations.MemoryBytes) ?? Math.min(CONTAINER_MEMORY_MB_DEFAULT, mem ?? Infinity),

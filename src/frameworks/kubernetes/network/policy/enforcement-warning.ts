@@ -1,4 +1,5 @@
 // Warns users while a node does not enforce NetworkPolicies: in the cluster's status, and when they write a policy.
+import { repeat } from "../../../../kernel/concurrency/timers.ts";
 import { errorMessage } from "../../../../kernel/errors.ts";
 import type { Clock, Logger, Timer } from "../../../../kernel/ports.ts";
 import type { KubernetesClient } from "../../client/client.ts";
@@ -24,26 +25,17 @@ export class EnforcementWarning {
   /** The Nodes that failed the previous check. A new Node gets its annotation just after it has registered. */
   #suspects: ReadonlySet<string> | undefined;
   #published: string | null | undefined;
-  #timer: Timer | undefined;
+  readonly #timer: Timer;
 
   constructor(options: EnforcementWarningOptions) {
     this.#options = options;
-    this.#schedule();
+    const warn = (error: unknown) =>
+      options.logger.warn("kubernetes.policy-warning-not-published", { error: errorMessage(error) });
+    this.#timer = repeat(options.clock, ENFORCEMENT_CHECK_INTERVAL_MS, () => this.#check().catch(warn));
   }
 
   stop(): void {
-    this.#timer?.cancel();
-    this.#timer = undefined;
-  }
-
-  #schedule(): void {
-    const { clock, logger } = this.#options;
-    this.#timer = clock.after(ENFORCEMENT_CHECK_INTERVAL_MS, async () => {
-      await this.#check().catch((error: unknown) =>
-        logger.warn("kubernetes.policy-warning-not-published", { error: errorMessage(error) }),
-      );
-      if (this.#timer !== undefined) this.#schedule();
-    });
+    this.#timer.cancel();
   }
 
   async #check(): Promise<void> {

@@ -2,6 +2,7 @@
 // certificates current, and records the status of each site.
 
 import { createHash, timingSafeEqual } from "node:crypto";
+import { repeat } from "../../../../kernel/concurrency/timers.ts";
 import { errorMessage } from "../../../../kernel/errors.ts";
 import type { KeyStore, PlatformTimer } from "../../../sdk/index.ts";
 import { SecretCache } from "../../../shared/caches/secret-cache.ts";
@@ -80,7 +81,7 @@ export class IngressController {
   }
 
   start(): void {
-    this.#timer = this.#ports.clock.after(RECONCILE_MS, async () => {
+    this.#timer = repeat(this.#ports.clock, RECONCILE_MS, async () => {
       const error = await this.#exclusively((term, records) => this.#reconcile(term, records)).then(
         () => "",
         errorMessage,
@@ -88,13 +89,11 @@ export class IngressController {
       if (error !== "" && error !== this.#lastError)
         this.#ports.logger.warn("cannot update the HTTP ingress's records", { error });
       this.#lastError = error;
-      if (this.#timer !== undefined) this.start();
     });
   }
 
   stop(): void {
     this.#timer?.cancel();
-    this.#timer = undefined;
     this.#term?.secrets.stop();
   }
 
