@@ -16,6 +16,9 @@ const DESCRIPTION =
   "Settings can also come from environment variables (TEPUI_DATA_DIR for --data-dir) or from a JSON file " +
   "(--config FILE or TEPUI_CONFIG).";
 
+/** What a developer needs first. `tepui --help` lists only these. */
+const COMMON_COMMANDS = "up login apply app service job run secret ps logs exec why".split(" ");
+
 /** Commander would print only the first synonym, as in `show|inspect`. */
 const HELP_WITHOUT_SYNONYMS: Partial<Help> = {
   commandUsage: (command) => new Help().commandUsage(command).replace(`|${command.alias()}`, ""),
@@ -63,11 +66,21 @@ export async function loadProgram(args: readonly string[]) {
   const at = commandIndex(args);
   const resolved = at < 0 ? args : [...args.slice(0, at), ...resolveCommand(args.slice(at))];
   const program = await createProgram(COMMANDS.filter(({ name }) => name === resolved[at]));
+  if (at < 0 && !args.includes("--all")) listCommonCommands(program);
   const command = program.commands.find((each) => each.name() === resolved[at]);
   const hint =
     command === undefined ? groupHint(resolved[at]) : removalHint(command.name(), resolved[at + 1]);
   if (hint !== undefined) (command ?? program).error(`error: ${hint}`);
   return { program, resolved };
+}
+
+/** Only for a command line without a command: "Did you mean" suggests just the commands that the help lists. */
+function listCommonCommands(program: Command): void {
+  const common = COMMON_COMMANDS.flatMap((name) => program.commands.filter((each) => each.name() === name));
+  for (const command of common) command.helpGroup("Common commands:");
+  program
+    .configureHelp({ ...program.configureHelp(), visibleCommands: () => common })
+    .addHelpText("after", 'Run "tepui help --all" for all commands, including those for operators.');
 }
 
 /** The position of the command name: the first argument that is not a flag, or the one after `help`. */

@@ -1,5 +1,5 @@
-// The top-level commands, grouped as in `tepui --help`. Each is loaded on demand, because together they import nearly
-// all of Tepui.
+// The top-level commands, grouped as in `tepui help --all`. Each is loaded on demand, because together they import
+// nearly all of Tepui.
 import type { Command } from "commander";
 
 export interface CommandEntry {

@@ -35,12 +35,12 @@ beforeAll(async () => {
 afterAll(() => rm(dir, { recursive: true, force: true }));
 
 describe("help and usage", () => {
-  test("--help lists every command, and each command documents its flags with defaults and environment variables", async () => {
-    const help = await tepui(["--help"]);
+  test("help --all lists every command, and each command documents its flags with defaults and environment variables", async () => {
+    const help = await tepui(["help", "--all"]);
     expect(help).toMatchObject({ code: 0, stderr: "" });
     for (const command of COMMANDS) expect(help.stdout).toMatch(new RegExp(`^  ${command}\\b`, "m"));
     const master = (await tepui(["master", "--help"])).stdout.replaceAll(/\s+/g, " ");
-    expect(master).toContain("marked unreachable (default: 75, env: TEPUI_AGENT_RECONNECT_TIMEOUT)");
+    expect(master).toContain("marked unreachable (default: 30, env: TEPUI_AGENT_RECONNECT_TIMEOUT)");
     expect(master).toContain("TEPUI_DATA_DIR");
     const up = (await tepui(["up", "--help"])).stdout.replaceAll(/\s+/g, " ");
     expect(up).toContain("(default: 5050, env: TEPUI_PORT)");

@@ -56,8 +56,29 @@ test.each(COMMANDS)("$name is listed under its own name and has a description", 
   expect(command.description()).not.toBe("");
 });
 
-test("the help lists every command in its group, on one line, without loading it", async () => {
-  const help = helpOf(await createProgram([])).replace(/ +/g, " ");
+/** What a command line prints before commander would exit. */
+async function printedBy(line: string): Promise<string> {
+  const { program: fresh, resolved } = await loadProgram(line.split(" ").filter(Boolean));
+  const parts: string[] = [];
+  const write = (text: string) => void parts.push(text);
+  fresh.configureOutput({ writeOut: write, writeErr: write });
+  await fresh.parseAsync(resolved, { from: "user" }).catch(() => undefined);
+  return parts.join("").replace(/ +/g, " ");
+}
+
+test.each(["", "--help", "-h", "help"])("tepui %s lists a developer's dozen commands", async (line) => {
+  const help = await printedBy(line);
+  const listed = [...help.matchAll(/^ ([a-z][\w-]*) /gm)].map(([, name]) => name);
+  expect(listed.join(" ")).toBe("up login apply app service job run secret ps logs exec why");
+  expect(help).toContain('"tepui help --all"');
+});
+
+test("a typo gets a suggestion among all commands", async () => {
+  expect(await printedBy("mantenance")).toContain("Did you mean maintenance?");
+});
+
+test.each(["help --all", "--help --all"])("tepui %s lists every command in its group", async (line) => {
+  const help = await printedBy(line);
   for (const group of COMMAND_GROUPS)
     expect(help).toContain(
       `${group.title}:\n${group.commands.map(({ name, summary }) => ` ${name} ${summary}\n`).join("")}`,
