@@ -3,13 +3,23 @@ import type { Argument, Command, Option } from "commander";
 import { commandPath, examplesFor, formatExamples } from "../../src/cli/commands/examples.ts";
 import { COMMANDS } from "../../src/cli/commands/registry.ts";
 import { createProgram } from "../../src/cli/program.ts";
-import { code, fenced, fileName, type Pages, page, row, table } from "./markdown.ts";
+import { code, fenced, fileName, item, list, type Pages, page, row, table } from "./markdown.ts";
 
-/** An option that is identical in at least this many commands is described only once. */
+/** An option that is identical in at least this many commands is described on the overview page. */
 const SHARED_MIN = 5;
-const OPTION_COLUMNS = ["Option", "Description", "Default", "Environment variable"];
+const SHARED_LINK = "[Shared options](../cli.md#shared-options)";
 
-/** These pages divide the large groups of `tepui --help`. Every other command is on the page of its group. */
+const CONVENTIONS = `An option's environment variable is \`TEPUI_\` and its name in capitals, with \`_\` for \`-\`, unless its description
+names another or says "No variable". A group's name can be singular or plural, and the subcommands \`ls\`, \`show\` and \`rm\` have
+[synonyms](../guides/using-the-cli.md#list-show-and-remove).`;
+
+/** The synonyms that `CONVENTIONS` covers. */
+const USUAL_SYNONYMS = "ls list show inspect describe get info status rm remove delete".split(" ");
+
+/** Maps the description of each option to the only place that has it: a command, or else the overview. */
+type Places = ReadonlyMap<string, Command | undefined>;
+
+/** These pages divide the large groups of `tepui help --all`. Every other command is on the page of its group. */
 const SUBJECTS: Readonly<Record<string, readonly string[]>> = {
   Services: ["apply", "app", "service", "rebalance"],
   Jobs: ["job"],
@@ -25,116 +35,181 @@ const SUBJECTS: Readonly<Record<string, readonly string[]>> = {
 
 export async function cliReference(): Promise<Pages> {
   const program = await createProgram(COMMANDS);
-  const shared = sharedOptionRows(program);
-  const subjects = [...new Set(program.commands.map(subjectOf))].map((title) => ({
+  const shared = sharedOptions(program);
+  const places = new Map<string, Command | undefined>(shared.map((text) => [text, undefined]));
+  for (const command of leaves(program))
+    for (const option of visibleOptions(command)) places.getOrInsert(optionItem(option), command);
+  const subjects = [...Map.groupBy(program.commands, subjectOf)].map(([title, commands]) => ({
     title,
-    commands: program.commands.filter((command) => subjectOf(command) === title),
+    commands,
     path: `cli/${fileName(title)}`,
   }));
   const overview = page([
     "# CLI reference",
     escapeText(program.description()),
+    CONVENTIONS,
     table(
       ["Subject", "Commands"],
       subjects.map(({ title, commands, path }) => row([`[${title}](${path})`, links(commands, path)])),
     ),
     "## Shared options",
-    "Each command lists which of these options it accepts.",
-    table(OPTION_COLUMNS, [...shared]),
+    "Each command, or its group, lists which of these options it accepts.",
+    list(shared),
   ]);
-  const pages = subjects.map(({ title, commands, path }) => [path, subjectPage(title, commands, shared)]);
+  const pages = subjects.map(({ title, commands, path }) => [path, subjectPage(title, commands, places)]);
   return { "cli.md": overview, ...Object.fromEntries(pages) };
 }
 
 function subjectOf(command: Command): string {
+  if (command.parent?.parent) return subjectOf(command.parent);
   const subject = Object.keys(SUBJECTS).find((title) => SUBJECTS[title]?.includes(command.name()));
   return subject ?? command.helpGroup().replace(/:$/, "");
 }
 
-function subjectPage(title: string, commands: readonly Command[], shared: ReadonlySet<string>): string {
+function subjectPage(title: string, commands: readonly Command[], places: Places): string {
   return page([
     `# CLI: ${title}`,
-    "This page is part of the [CLI reference](../cli.md).",
-    commands
-      .map((command) => `- ${[links([command]), links(command.commands)].filter(Boolean).join(": ")}`)
-      .join("\n"),
-    ...commands.flatMap((command) => commandSection(command, shared, "##")),
+    "The [CLI reference](../cli.md) explains the environment variables and the shared options.",
+    list(commands.map((command) => [links([command]), links(command.commands)].filter(Boolean).join(": "))),
+    ...commands.flatMap((command) => commandSection(command, places, "##")),
   ]);
 }
 
-/** Only the most common variant of a flag is shared, so that a reference to the flag is unambiguous. */
-function sharedOptionRows(program: Command): ReadonlySet<string> {
-  const options = (command: Command): Option[] => [
-    ...visibleOptions(command),
-    ...command.commands.flatMap(options),
-  ];
-  const all = options(program);
-  const shared = new Set<string>();
-  for (const flag of new Set(all.map(({ long }) => long))) {
-    const rows = all.filter(({ long }) => long === flag).map(optionRow);
-    const count = (text: string) => rows.filter((other) => other === text).length;
-    const [commonest = ""] = rows.toSorted((a, b) => count(b) - count(a));
-    if (count(commonest) >= SHARED_MIN) shared.add(commonest);
-  }
-  return shared;
+function leaves(command: Command): readonly Command[] {
+  return command.commands.length === 0 ? [command] : command.commands.flatMap(leaves);
 }
 
-function commandSection(command: Command, shared: ReadonlySet<string>, heading: string): string[] {
+/** Only the most common variant of a flag is shared, so that a reference to the flag is unambiguous. */
+function sharedOptions(program: Command): readonly string[] {
+  const byFlag = Map.groupBy(leaves(program).flatMap(visibleOptions), ({ long }) => long);
+  return [...byFlag.values()].flatMap((options) => {
+    const [commonest = []] = [...Map.groupBy(options, optionItem).values()].sort(
+      (a, b) => b.length - a.length,
+    );
+    return commonest.length >= SHARED_MIN ? commonest.slice(0, 1).map(optionItem) : [];
+  });
+}
+
+/** @param stated the arguments and options that the command's group has already described */
+function commandSection(
+  command: Command,
+  places: Places,
+  heading: string,
+  stated: readonly string[] = [],
+): string[] {
   const path = commandPath(command);
-  const aliases = command.aliases();
+  const synonyms = command.aliases().filter((alias) => !isUsualSynonym(command, alias));
   const intro = [
     `${heading} tepui ${path}`,
     sentence(command.description()),
-    aliases.length === 0 ? "" : `Synonyms: ${aliases.map(code).join(", ")}.`,
+    synonyms.length === 0 ? "" : `Synonyms: ${synonyms.map(code).join(", ")}.`,
   ];
   if (command.commands.length > 0)
-    return [...intro, ...command.commands.flatMap((child) => commandSection(child, shared, `${heading}#`))];
-  const options = visibleOptions(command);
-  const sharedFlags = options
-    .filter((option) => shared.has(optionRow(option)))
-    .map(({ long = "" }) => code(long));
+    return [...intro, ...subcommandSections(command, places, `${heading}#`, stated)];
+  const options = visibleOptions(command).filter((option) => !stated.includes(optionItem(option)));
+  const byPlace = Map.groupBy(options, (option) => places.get(optionItem(option)));
+  const own = [
+    ...command.registeredArguments.map(argumentItem),
+    ...(byPlace.get(command) ?? []).map(optionItem),
+  ];
   return [
     ...intro,
-    fenced("text", `tepui ${path} ${command.usage()}`),
-    table(["Argument", "Description"], command.registeredArguments.map(argumentRow)),
-    table(
-      OPTION_COLUMNS,
-      options.map(optionRow).filter((text) => !shared.has(text)),
-    ),
-    sharedFlags.length === 0 ? "" : `[Shared options](../cli.md#shared-options): ${sharedFlags.join(", ")}.`,
+    command.usage() === "[options]" ? "" : fenced("text", `tepui ${path} ${command.usage()}`),
+    list(own.filter((text) => !stated.includes(text))),
+    ...[...byPlace].map(([place, each]) => (place === command ? "" : optionsElsewhere(place, each))),
     fenced("text", helpNotes(command)),
-    fenced("sh", formatExamples(examplesFor(command))),
+    fenced("sh", examplesOf(command)),
   ];
 }
 
-/** The text that `--help` prints between the options and the examples. */
+/** Starts with the arguments that mean the same in several subcommands, and the shared options that all of them have. */
+function subcommandSections(
+  group: Command,
+  places: Places,
+  heading: string,
+  stated: readonly string[],
+): string[] {
+  const all = leaves(group);
+  const byName = Map.groupBy(
+    all.flatMap((each) => each.registeredArguments),
+    (argument) => argument.name(),
+  );
+  const repeated = [...byName.values()]
+    .map((same) => same.map(argumentItem))
+    .flatMap((texts) => (texts.length > 1 && new Set(texts).size === 1 ? texts.slice(0, 1) : []))
+    .filter((text) => !stated.includes(text));
+  const common = visibleOptions(all[0] ?? group).filter((option) => {
+    const text = optionItem(option);
+    const isEverywhere = all.every((each) => visibleOptions(each).map(optionItem).includes(text));
+    return isEverywhere && places.get(text) === undefined && !stated.includes(text);
+  });
+  const nowStated = [...stated, ...repeated, ...common.map(optionItem)];
+  return [
+    common.length === 0 ? "" : `${SHARED_LINK} of all its subcommands: ${flagsOf(common)}.`,
+    list(repeated),
+    ...group.commands.flatMap((child) => commandSection(child, places, heading, nowStated)),
+  ];
+}
+
+/** The comment of a command's only example repeats its description. Without an option, the example repeats its usage too. */
+function examplesOf(command: Command): string {
+  const examples = examplesFor(command);
+  if (examples.length > 1) return formatExamples(examples);
+  return examples.map(([, line]) => line).find((line) => /[|<>]| -/.test(line)) ?? "";
+}
+
+function isUsualSynonym(command: Command, alias: string): boolean {
+  const name = command.name();
+  return (
+    (USUAL_SYNONYMS.includes(name) && USUAL_SYNONYMS.includes(alias)) ||
+    [`${name}s`, name.slice(0, -1)].includes(alias)
+  );
+}
+
+function optionsElsewhere(place: Command | undefined, options: readonly Option[]): string {
+  const link =
+    place && `As for [\`tepui ${commandPath(place)}\`](${fileName(subjectOf(place))}#${anchor(place)})`;
+  return `${link ?? SHARED_LINK}: ${flagsOf(options)}.`;
+}
+
+function flagsOf(options: readonly Option[]): string {
+  return options.map(({ long = "" }) => code(long)).join(", ");
+}
+
+/** The text that `--help` prints between the options and the synonyms or examples. */
 function helpNotes(command: Command): string {
   const parts: string[] = [];
   command.configureOutput({ writeOut: (text) => void parts.push(text) }).outputHelp();
-  const help = parts.join("");
-  return help.slice(command.helpInformation().length, help.lastIndexOf("\nExamples:")).trim();
+  const notes = parts.join("").slice(command.helpInformation().length);
+  return notes
+    .slice(0, notes.lastIndexOf("\nExamples:"))
+    .replace(/^Synonyms: .*/m, "")
+    .trim();
 }
 
 function visibleOptions(command: Command): readonly Option[] {
   return command.options.filter(({ hidden }) => !hidden);
 }
 
-function argumentRow(argument: Argument): string {
-  return row([code(argument.name()), sentence(argument.description) + choices(argument)]);
+function argumentItem(argument: Argument): string {
+  return item(code(argument.name()), sentence(argument.description) + choices(argument));
 }
 
-function optionRow(option: Option): string {
+function optionItem(option: Option): string {
   // A default that is not a value is part of the description.
   const [, description = option.description, inlineDefault] =
     /^(.*) \(default: (.*)\)$/s.exec(option.description) ?? [];
   const defaultText = option.defaultValueDescription ?? inlineDefault;
   const defaultValue = option.defaultValue === undefined ? "" : code(String(option.defaultValue));
-  return row([
-    code(option.flags),
-    sentence(description) + choices(option),
-    defaultText === undefined ? defaultValue : escapeText(defaultText),
-    code(option.envVar ?? ""),
-  ]);
+  const shown = defaultText === undefined ? defaultValue : escapeText(defaultText);
+  const details = `${choices(option)}${shown === "" ? "" : ` Default: ${shown}.`}${variable(option)}`;
+  return item(code(option.flags), sentence(description) + details);
+}
+
+function variable({ long = "", envVar }: Option): string {
+  if (envVar === undefined) return " No variable.";
+  const usual = `TEPUI_${long.slice(2).toUpperCase().replaceAll("-", "_")}`;
+  return envVar === usual ? "" : ` Variable: ${code(envVar)}.`;
 }
 
 function choices({ argChoices }: Argument | Option): string {
@@ -152,7 +227,9 @@ function escapeText(text: string): string {
 }
 
 function links(commands: readonly Command[], path = ""): string {
-  return commands
-    .map((command) => `[${code(command.name())}](${path}#tepui-${commandPath(command).replaceAll(" ", "-")})`)
-    .join(", ");
+  return commands.map((command) => `[${code(command.name())}](${path}#${anchor(command)})`).join(", ");
+}
+
+function anchor(command: Command): string {
+  return `tepui-${commandPath(command).replaceAll(" ", "-")}`;
 }

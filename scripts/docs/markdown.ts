@@ -28,3 +28,12 @@ export function row(cells: readonly string[]): string {
 export function table(columns: readonly string[], rows: readonly string[]): string {
   return rows.length === 0 ? "" : [row(columns), row(columns.map(() => "---")), ...rows].join("\n");
 }
+
+/** A term and its description, for `list`. */
+export function item(term: string, description: string): string {
+  return description.trim() === "" ? term : `${term}: ${description.replaceAll("\n", " ").trim()}`;
+}
+
+export function list(items: readonly string[]): string {
+  return items.map((text) => `- ${text}`).join("\n");
+}

@@ -1,7 +1,7 @@
 // Renders the SDK reference as Markdown from the exported declarations and their doc comments.
 import { join, relative } from "node:path";
 import ts from "typescript";
-import { code, fenced, fileName, type Pages, page, row, table } from "./markdown.ts";
+import { code, fenced, fileName, item, list, type Pages, page, row, table } from "./markdown.ts";
 import { docComment, exportsOf, isMesosMessage, ROOT } from "./program.ts";
 
 const PACKAGE_EXPORTS: Readonly<Record<string, { readonly default: string }>> = ts.readConfigFile(
@@ -49,9 +49,11 @@ const KINDS = [
 const INTRO = `The \`tepui\` package has these entry points: \`tepui/sdk\` for [writing a framework](../guides/writing-a-framework.md),
 \`tepui/sdk/agent\` for the files, streams and processes of its running containers,
 \`tepui/framework\` for [supplying only its decisions](../guides/writing-a-framework.md#use-the-framework-runtime), and
-\`tepui/simulation\` for [testing it against a simulated cluster](../guides/testing-a-framework.md).`;
+\`tepui/simulation\` for [testing it against a simulated cluster](../guides/testing-a-framework.md).
+The declarations on these pages omit the \`readonly\` modifier.`;
 
-const NOTATION = "A `?` marks an optional property. The `readonly` modifier is omitted.";
+/** A shorter description is quicker to read again than to look up. */
+const REPEATED_CHARACTERS_MIN = 90;
 
 interface Subject {
   readonly title: string;
@@ -62,95 +64,109 @@ interface Subject {
 interface Export {
   readonly name: string;
   readonly symbol: ts.Symbol;
-  /** The text of the `@deprecated` tag. */
-  readonly deprecation: string | undefined;
+  readonly module: string;
+  readonly subject: Subject | undefined;
+}
+
+interface Context {
+  readonly checker: ts.TypeChecker;
+  /** Maps each member, by its `identityOf`, to the only export that describes it. The others link there. */
+  readonly places: ReadonlyMap<ts.Declaration | string, Export>;
 }
 
 export function sdkReference(program: ts.Program): Pages {
   const checker = program.getTypeChecker();
-  const modules = Object.entries(ENTRY_POINTS).map(([name, file]) => ({
-    name,
-    exports: exportsOf(program, file)
-      .map((symbol) => resolveExport(checker, symbol))
+  const all = Object.entries(ENTRY_POINTS).flatMap(([module, file]) =>
+    exportsOf(program, file)
+      .map((symbol) => resolveExport(checker, module, symbol))
       .toSorted((a, b) => a.name.localeCompare(b.name, "en")),
-  }));
-  const deprecated = modules.flatMap(({ exports }) =>
-    exports.flatMap((each) => deprecatedRows(checker, each)),
   );
-  const sections = modules.map(({ name, exports }) => moduleSection(checker, name, exports));
+  const own = all.filter(({ symbol }) => !isMesosMessage(symbol));
+  const context = { checker, places: placesOfMembers(checker, own) };
   const overview = page([
     "# SDK reference",
     INTRO,
-    ...sections.flatMap(({ blocks }) => blocks),
-    "## Deprecated names",
-    "These names still work.",
-    table(["Name", "Replacement"], deprecated),
+    ...Object.keys(ENTRY_POINTS).flatMap((module) => moduleSection(module, all)),
   ]);
-  return { "sdk.md": overview, ...Object.fromEntries(sections.flatMap(({ pages }) => pages)) };
+  const pages = SUBJECTS.map((subject) => [
+    pathOf(subject),
+    subjectPage(context, subject, exportsIn(subject, all)),
+  ]);
+  return { "sdk.md": overview, ...Object.fromEntries(pages) };
 }
 
 function sourceOf(entryPoint: string): string {
   return join(ROOT, PACKAGE_EXPORTS[entryPoint]?.default.replace(/dist(.*)\.js$/, "src$1.ts") ?? "");
 }
 
-function resolveExport(checker: ts.TypeChecker, exported: ts.Symbol): Export {
+function resolveExport(checker: ts.TypeChecker, module: string, exported: ts.Symbol): Export {
   const symbol = exported.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(exported) : exported;
-  return { name: exported.name, symbol, deprecation: deprecationOf(exported) ?? deprecationOf(symbol) };
+  const subject = isMesosMessage(symbol) ? undefined : subjectOf(symbol, module);
+  return { name: exported.name, symbol, module, subject };
 }
 
-function deprecationOf(symbol: ts.Symbol): string | undefined {
-  const tag = symbol.declarations?.map(ts.getJSDocDeprecatedTag).find((each) => each !== undefined);
-  return tag && (ts.getTextOfJSDocComment(tag.comment) ?? "");
-}
-
-function deprecatedRows(checker: ts.TypeChecker, { name, symbol, deprecation }: Export): string[] {
-  if (deprecation !== undefined) return [row([code(name), deprecation])];
-  return publicMembers(checker, symbol).flatMap((member) => {
-    const text = deprecationOf(member);
-    return text === undefined ? [] : [row([code(`${name}.${member.name}`), text])];
-  });
-}
-
-/** Returns an entry point's part of the overview, and its pages. */
-function moduleSection(checker: ts.TypeChecker, module: string, exports: readonly Export[]) {
-  const current = exports.filter(({ deprecation }) => deprecation === undefined);
-  const messages = current.filter(({ symbol }) => isMesosMessage(symbol)).map(({ name }) => code(name));
-  const own = current.filter(({ symbol }) => !isMesosMessage(symbol));
-  const subjects = SUBJECTS.filter((subject) => subject.module === module).map((subject, _, all) => ({
-    subject,
-    path: `sdk/${fileName(subject.title)}`,
-    items: own.filter((item) => subjectOf(item, all) === subject),
-  }));
-  const rows = subjects.map(({ subject, path, items }) =>
-    row([`[${subject.title}](${path})`, links(items, path)]),
+/** A member is described by the first export that declares it, or else by the first one that inherits it. */
+function placesOfMembers(checker: ts.TypeChecker, exports: readonly Export[]): Context["places"] {
+  const members = exports.flatMap((owner) =>
+    publicMembers(checker, owner.symbol).map((member) => ({ owner, member })),
   );
-  return {
-    blocks: [
-      `## ${module}`,
-      table(["Subject", "Exports"], rows),
-      messages.length === 0
-        ? ""
-        : `The Mesos v1 message types ${messages.join(", ")} are also exported. [openapi.json](openapi.json) lists their fields.`,
-    ],
-    pages: subjects.map(({ subject, path, items }) => [path, subjectPage(checker, subject, items)] as const),
-  };
+  const declared = members.filter(({ owner, member }) =>
+    owner.symbol.declarations?.some((each) => each === declarationOf(member).parent),
+  );
+  const places = new Map<ts.Declaration | string, Export>();
+  for (const { owner, member } of [...declared, ...members])
+    places.getOrInsert(identityOf(checker, member), owner);
+  return places;
 }
 
-function subjectOf({ symbol }: Export, subjects: readonly Subject[]): Subject | undefined {
+/** Members are the same if one inherits the other, or if they have the same long description. */
+function identityOf(checker: ts.TypeChecker, member: ts.Symbol): ts.Declaration | string {
+  const text = memberItem(checker, member);
+  return text.length >= REPEATED_CHARACTERS_MIN ? text : declarationOf(member);
+}
+
+function memberItem(checker: ts.TypeChecker, member: ts.Symbol): string {
+  return item(memberTerm(member), describe(checker, member));
+}
+
+function moduleSection(module: string, all: readonly Export[]): readonly string[] {
+  const messages = all.filter((each) => each.module === module && isMesosMessage(each.symbol));
+  const rows = SUBJECTS.filter((subject) => subject.module === module).map((subject) =>
+    row([`[${subject.title}](${pathOf(subject)})`, links(exportsIn(subject, all), pathOf(subject))]),
+  );
+  return [
+    `## ${module}`,
+    table(["Subject", "Exports"], rows),
+    messages.length === 0
+      ? ""
+      : `The Mesos v1 message types ${messages.map(({ name }) => code(name)).join(", ")} are also exported. [openapi.json](openapi.json) lists their fields.`,
+  ];
+}
+
+function pathOf({ title }: Subject): string {
+  return `sdk/${fileName(title)}`;
+}
+
+function exportsIn(subject: Subject, all: readonly Export[]): readonly Export[] {
+  return all.filter((each) => each.subject === subject);
+}
+
+function subjectOf(symbol: ts.Symbol, module: string): Subject | undefined {
+  const subjects = SUBJECTS.filter((subject) => subject.module === module);
   const file = relative(ROOT, symbol.declarations?.[0]?.getSourceFile().fileName ?? ROOT);
   return subjects.find(({ files }) => files?.test(file)) ?? subjects.find(({ files }) => files === undefined);
 }
 
-function subjectPage(checker: ts.TypeChecker, subject: Subject, exports: readonly Export[]): string {
+function subjectPage(context: Context, subject: Subject, exports: readonly Export[]): string {
   const groups = KINDS.map((kind) => ({
     title: kind[0],
     items: exports.filter(({ symbol }) => KINDS.find(([, flags]) => symbol.flags & flags) === kind),
   })).filter(({ items }) => items.length > 0);
   return page([
     `# SDK: ${subject.title}`,
-    `Import these names from ${code(subject.module)}. The [SDK reference](../sdk.md) lists all others.\n${NOTATION}`,
-    groups.map(({ title, items }) => `- ${title}: ${links(items)}`).join("\n"),
-    ...groups.flatMap(({ items }) => items.flatMap((item) => exportSection(checker, item))),
+    `Import these names from ${code(subject.module)}. The [SDK reference](../sdk.md) lists all others.`,
+    list(groups.map(({ title, items }) => `${title}: ${links(items)}`)),
+    ...groups.flatMap(({ items }) => items.flatMap((each) => exportSection(context, each))),
   ]);
 }
 
@@ -158,16 +174,17 @@ function links(exports: readonly Export[], path = ""): string {
   return exports.map(({ name }) => `[${code(name)}](${path}#${name.toLowerCase()})`).join(", ");
 }
 
-function exportSection(checker: ts.TypeChecker, { name, symbol }: Export): string[] {
+function exportSection({ checker, places }: Context, current: Export): string[] {
+  const { name, symbol } = current;
   const all = symbol.declarations ?? [];
   // The last declaration of an overloaded function is its implementation.
   const declarations = all.length > 1 && symbol.flags & ts.SymbolFlags.Function ? all.slice(0, -1) : all;
   const heading = [`## ${name}`, docComment(checker, symbol), tagList(declarations)];
   if (!(symbol.flags & (ts.SymbolFlags.Class | ts.SymbolFlags.Interface)))
     return [...heading, fenced("ts", declarations.map(signature).join("\n"))];
-  const members = publicMembers(checker, symbol).filter((member) => deprecationOf(member) === undefined);
-  const rows = (kind: ts.SymbolFlags, cells: (member: ts.Symbol) => readonly string[]): string[] =>
-    members.filter(({ flags }) => flags & kind).map((each) => row([...cells(each), describe(checker, each)]));
+  const byPlace = Map.groupBy(publicMembers(checker, symbol), (member) =>
+    places.get(identityOf(checker, member)),
+  );
   const constructors = (symbol.members?.get(ts.InternalSymbolName.Constructor)?.declarations ?? []).filter(
     (each) => !(ts.getCombinedModifierFlags(each) & ts.ModifierFlags.Private),
   );
@@ -177,12 +194,14 @@ function exportSection(checker: ts.TypeChecker, { name, symbol }: Export): strin
       fenced("ts", signature(each).replace("constructor", `new ${name}`)),
       tagList([each]),
     ]),
-    table(["Property", "Type", "Description"], rows(ts.SymbolFlags.PropertyOrAccessor, propertyCells)),
-    table(
-      ["Method", "Description"],
-      rows(ts.SymbolFlags.Method, ({ declarations: all = [] }) => [all.map(signature).map(inline).join(" ")]),
-    ),
+    list((byPlace.get(current) ?? []).map((member) => memberItem(checker, member))),
+    ...[...byPlace].map(([place, members]) => (place === current ? "" : membersElsewhere(place, members))),
   ];
+}
+
+function membersElsewhere(place: Export | undefined, members: readonly ts.Symbol[]): string {
+  const link = place?.subject && links([place], fileName(place.subject.title));
+  return `As in ${link}: ${members.map((member) => code(optionalName(member))).join(", ")}.`;
 }
 
 /** Includes inherited members, except those of built-in classes such as `Error`. */
@@ -201,9 +220,19 @@ function publicMembers(checker: ts.TypeChecker, symbol: ts.Symbol): readonly ts.
 }
 
 /** A property that is inherited through `Pick` has no `valueDeclaration`. */
-function propertyCells({ name, flags, valueDeclaration, declarations = [] }: ts.Symbol): readonly string[] {
-  const { type } = (valueDeclaration ?? declarations[0]) as ts.PropertySignature;
-  return [code(flags & ts.SymbolFlags.Optional ? `${name}?` : name), inline(type?.getText() ?? "")];
+function declarationOf({ valueDeclaration, declarations = [] }: ts.Symbol): ts.Declaration {
+  return (valueDeclaration ?? declarations[0]) as ts.Declaration;
+}
+
+function memberTerm(member: ts.Symbol): string {
+  if (member.flags & ts.SymbolFlags.Method)
+    return (member.declarations ?? []).map(signature).map(inline).join(" ");
+  const { type } = declarationOf(member) as ts.PropertySignature;
+  return inline(type === undefined ? optionalName(member) : `${optionalName(member)}: ${type.getText()}`);
+}
+
+function optionalName({ name, flags }: ts.Symbol): string {
+  return flags & ts.SymbolFlags.Optional ? `${name}?` : name;
 }
 
 /** The source text of a declaration without its body. */
@@ -219,7 +248,7 @@ function signature(declaration: ts.Declaration): string {
 
 function inline(source: string): string {
   const text = source.replaceAll(/\/\*\*.*?\*\/|readonly /gs, "").replaceAll(/\s+/g, " ");
-  const line = text.replaceAll("( ", "(").replaceAll(", )", ")").replace(/^\| /, "");
+  const line = text.replaceAll("( ", "(").replaceAll(", )", ")").replace(": | ", ": ");
   return line.includes("`") ? `\`\` ${line} \`\`` : code(line);
 }
 
@@ -228,9 +257,7 @@ function describe(checker: ts.TypeChecker, symbol: ts.Symbol): string {
 }
 
 function tagList(declarations: readonly ts.Declaration[]): string {
-  return tagSentences(declarations)
-    .map((sentence) => `- ${sentence}`)
-    .join("\n");
+  return list(tagSentences(declarations));
 }
 
 function tagSentences(declarations: readonly ts.Declaration[]): readonly string[] {

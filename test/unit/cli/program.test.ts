@@ -203,8 +203,11 @@ test("a settings file may have the keys of earlier releases", async () => {
 test("the reference has every command, and describes shared options once", async () => {
   const reference = Object.values(await cliReference()).join("");
   for (const command of commands) expect(reference).toContain(`# tepui ${commandPath(command)}\n`);
-  expect(reference.split("| `--config <file>` |")).toHaveLength(2);
-  expect(reference).toMatch(/\| `--dns-ttl <seconds>` \| .+ \| `5` \| `TEPUI_DNS_TTL` \|/);
+  for (const text of ["JSON settings file", "Words of the GPUs' model"])
+    expect(reference.split(`>\`: ${text}`), text).toHaveLength(2);
+  expect(reference).toMatch(/^As for \[`tepui run`\]\(\S+#tepui-run\): .*`--gpu-type`/m);
+  expect(reference).toMatch(/^- `--dns-ttl <seconds>`: .+ Default: `5`\.$/m);
+  expect(reference).toMatch(/^- `--masters <n>`: .+ Variable: `TEPUI_MASTER_COUNT`\.$/m);
 });
 
 async function tempDir(): Promise<string> {
