@@ -22,6 +22,7 @@ const HELP = `Usage: npm run sim -- [options]
                 writers: databases in services, Swarm and jobs, which must never have a second writer;
                 ceph: a service with Ceph volumes, and faults at each step of their takeover;
                 budgets: overlapping planned stops of replicated databases, with faults at each stop;
+                pools: a pool on a misbehaving cloud, whose runner and leader die;
                 placement: one change at a time, each compared with a plain ranking of all agents;
                 years: three years of everyday use, without the idle time (default: cluster)
   --verbose     print every line of the trace

@@ -20,7 +20,8 @@ const TASK_PAGES = [
     "gpus",
   ],
   ...["cluster-history", "monitoring", "using-the-cli", "troubleshooting", "authentication"],
-  ...["../reference/acls", "audit-log", "operations", "upgrading", "backup-and-recovery"],
+  ...["../reference/credentials", "../reference/acls", "audit-log", "operations"],
+  ...["../reference/maintenance", "upgrading", "backup-and-recovery"],
 ];
 const FENCED = /^( *)```(\w*)\n(.*?)^\1```$/gms;
 
