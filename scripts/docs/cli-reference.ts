@@ -10,7 +10,7 @@ const SHARED_MIN = 5;
 const SHARED_LINK = "[Shared options](../cli.md#shared-options)";
 
 const CONVENTIONS = `An option's environment variable is \`TEPUI_\` and its name in capitals, with \`_\` for \`-\`, unless its description
-names another or says "No variable". A group's name can be singular or plural, and the subcommands \`ls\`, \`show\` and \`rm\` have
+names another, or its command lists it under "No variables". A group's name can be singular or plural, and the subcommands \`ls\`, \`show\` and \`rm\` have
 [synonyms](../guides/using-the-cli.md#list-show-and-remove).`;
 
 /** The synonyms that `CONVENTIONS` covers. */
@@ -107,6 +107,7 @@ function commandSection(
   if (command.commands.length > 0)
     return [...intro, ...subcommandSections(command, places, `${heading}#`, stated)];
   const options = visibleOptions(command).filter((option) => !stated.includes(optionItem(option)));
+  const flagsOnly = visibleOptions(command).filter(({ envVar }) => envVar === undefined);
   const byPlace = Map.groupBy(options, (option) => places.get(optionItem(option)));
   const own = [
     ...command.registeredArguments.map(argumentItem),
@@ -117,6 +118,7 @@ function commandSection(
     command.usage() === "[options]" ? "" : fenced("text", `tepui ${path} ${command.usage()}`),
     list(own.filter((text) => !stated.includes(text))),
     ...[...byPlace].map(([place, each]) => (place === command ? "" : optionsElsewhere(place, each))),
+    flagsOnly.length === 0 ? "" : `No variables: ${flagsOf(flagsOnly)}.`,
     fenced("text", helpNotes(command)),
     fenced("sh", examplesOf(command)),
   ];
@@ -207,9 +209,8 @@ function optionItem(option: Option): string {
 }
 
 function variable({ long = "", envVar }: Option): string {
-  if (envVar === undefined) return " No variable.";
   const usual = `TEPUI_${long.slice(2).toUpperCase().replaceAll("-", "_")}`;
-  return envVar === usual ? "" : ` Variable: ${code(envVar)}.`;
+  return envVar === undefined || envVar === usual ? "" : ` Variable: ${code(envVar)}.`;
 }
 
 function choices({ argChoices }: Argument | Option): string {

@@ -205,7 +205,7 @@ test("the reference has every command, and describes shared options once", async
   for (const command of commands) expect(reference).toContain(`# tepui ${commandPath(command)}\n`);
   for (const text of ["JSON settings file", "Words of the GPUs' model"])
     expect(reference.split(`>\`: ${text}`), text).toHaveLength(2);
-  expect(reference).toMatch(/^As for \[`tepui run`\]\(\S+#tepui-run\): .*`--gpu-type`/m);
+  expect(reference).toMatch(/^As for \[`tepui run`\]\(\S+#tepui-run\): `--/m);
   expect(reference).toMatch(/^- `--dns-ttl <seconds>`: .+ Default: `5`\.$/m);
   expect(reference).toMatch(/^- `--masters <n>`: .+ Variable: `TEPUI_MASTER_COUNT`\.$/m);
 });
