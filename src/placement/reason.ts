@@ -1,5 +1,6 @@
 // Why work waits. `tepui why`, `tepui queue`, dry runs, the problems and the web UI all print this type, which
 // src/state/scheduling/reports/explainer.ts finds. Amounts are in CPUs and MB, because users read it as JSON.
+import { shownName } from "../kernel/agents/name.ts";
 import type { Refusal } from "./refusal.ts";
 import { type Explanation, sentenceOf, timeText } from "./refusal-text.ts";
 
@@ -86,6 +87,7 @@ type QuotaBound =
 export interface AbsentAgent {
   readonly id: string;
   readonly host: string;
+  readonly agentName?: string;
   readonly state: "disconnected" | "unreachable" | "removed";
   readonly since: number | null;
 }
@@ -115,7 +117,8 @@ export function withRemedy([first, ...others]: WaitReasons, action: WaitReason):
   return [{ ...first, remedy: action.text, text }, ...others, { ...action, isSecondary: true }];
 }
 
-export function absenceText({ id, host, state, since }: AbsentAgent): string {
+export function absenceText(agent: AbsentAgent): string {
+  const { id, state, since } = agent;
   const status = since === null ? `is ${state}` : `has been ${state} since ${timeText(since)}`;
-  return `agent ${host} (${id.split("-").at(-1)}) ${status}`;
+  return `agent ${shownName(agent)} (${id.split("-").at(-1)}) ${status}`;
 }

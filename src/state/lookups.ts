@@ -1,6 +1,9 @@
 // Lookup helpers for the cluster state.
+import type { AgentRef } from "../kernel/agents/name.ts";
+import { agentNames, shownName } from "../kernel/agents/name.ts";
 import { assert, assertDefined } from "../kernel/assert.ts";
 import type { AgentId, ExecutorId, FrameworkId, Millis, TaskId } from "../kernel/ids.ts";
+import { asId } from "../kernel/ids.ts";
 import type { Agent, ClusterState, Executor, Framework, Task } from "./model.ts";
 
 /** For ids taken from an event. Throws if the framework does not exist. */
@@ -12,10 +15,31 @@ export function agentOf(state: ClusterState, agentId: AgentId): Agent {
   return assertDefined(state.agents.get(agentId), "event for an unknown agent", { agentId });
 }
 
+/** @param hostname the recorded one, for an agent that is gone */
+export function agentRefOf(
+  { agents }: Pick<ClusterState, "agents">,
+  agentId: string,
+  hostname = agentId,
+): AgentRef {
+  return { agentId, ...agentNames(agents.get(asId(agentId))?.spec, hostname) };
+}
+
+/** The name for a sentence. An agent that is gone has its recorded hostname, or else its id. */
+export function nameOfAgent(state: Pick<ClusterState, "agents">, agent: AgentRef | string): string {
+  return shownName(
+    typeof agent === "string" ? agentRefOf(state, agent) : agentRefOf(state, agent.agentId, agent.hostname),
+  );
+}
+
 /** Finds a live or unreachable task. */
 export function findTask(state: ClusterState, frameworkId: FrameworkId, taskId: TaskId): Task | undefined {
   const framework = state.frameworks.get(frameworkId);
   return framework?.tasks.get(taskId) ?? framework?.unreachableTasks.get(taskId);
+}
+
+/** The live, the unreachable and the completed ones. */
+export function retainedTasks({ tasks, unreachableTasks, completedTasks }: Framework): readonly Task[] {
+  return [...tasks.values(), ...unreachableTasks.values(), ...completedTasks];
 }
 
 export function taskOf(state: ClusterState, frameworkId: FrameworkId, taskId: TaskId): Task {

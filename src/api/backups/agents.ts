@@ -1,6 +1,8 @@
 // The leader's connections to the agents that run backup jobs, and the jobs that await a result.
+
 import type { BackupJobFrame, BackupJobResult, BackupResultFrame } from "../../contract/backups/frames.ts";
 import type { AgentId } from "../../kernel/ids.ts";
+import { nameOfAgent } from "../../state/lookups.ts";
 import type { BaseContext } from "../base-context.ts";
 import { BACKUP_AGENTS_TRIED_MAX, BACKUP_AGENTS_TRIED_MS_MAX } from "./limits.ts";
 
@@ -54,14 +56,14 @@ export class BackupAgents {
   async run(agentId: AgentId, job: Job): Promise<BackupJobResult | null> {
     const link = this.#links.get(agentId);
     if (link === undefined) return null;
-    const { hostname } = this.#context.master.state().agents.get(agentId)?.spec ?? {};
+    const name = nameOfAgent(this.#context.master.state(), agentId);
     const result = await new Promise<BackupJobResult | null>((resolve) => {
       if (!link.takesBackups) return resolve({ error: "it does not run backups" });
       link.pending ??= new Map();
       link.pending.set(job.id, resolve);
       link.send({ kind: "backup-job", ...job });
     });
-    return result?.error === undefined ? result : { ...result, error: `agent ${hostname}: ${result.error}` };
+    return result?.error === undefined ? result : { ...result, error: `agent ${name}: ${result.error}` };
   }
 
   /** Tries a few agents, because one may lack restic or the way to the repository. Null if none has responded. */

@@ -8,6 +8,7 @@ import { needsAnotherAgent } from "../../state/backups/rbd.ts";
 import { pauseObstacle } from "../../state/budgets/volumes.ts";
 import { wouldRecordSkip } from "../../state/health/skips.ts";
 import type { RecordSkip } from "../../state/health/types.ts";
+import { nameOfAgent } from "../../state/lookups.ts";
 import type { ClusterState } from "../../state/model.ts";
 import type { NamedVolume, VolumePlace } from "../../state/named-volumes/types.ts";
 import {
@@ -82,12 +83,14 @@ export class VolumeSchedule {
   /** A command that fails is submitted again at the next scan. */
   #recordSkip(state: ClusterState, volume: NamedVolume, wallMs: number): void {
     if (isUnused(state, volume)) return;
-    const { owner, name, hostname } = volume;
-    const isAvailable = (backupObstacle(state, volume) ?? this.#absence(volume)) === null;
+    const { owner, name } = volume;
+    const isAvailable = (backupObstacle(state, volume) ?? this.#absence(state, volume)) === null;
     const command: RecordSkip = {
       kind: "record-skip",
       volume: { owner, name },
-      ...(isAvailable ? { reason: "backup-busy" } : { reason: "backup-unavailable", about: hostname }),
+      ...(isAvailable
+        ? { reason: "backup-busy" }
+        : { reason: "backup-unavailable", about: nameOfAgent(state, volume) }),
     };
     if (wouldRecordSkip(state, command, wallMs)) void this.#options.master.submit(command);
   }
@@ -98,7 +101,7 @@ export class VolumeSchedule {
     if (restore === undefined) return null;
     const refusal = lossOf(state, restore.place);
     const wait =
-      refusal === null ? (this.#absence(restore.place) ?? this.#maintenance.exclusion(state)) : null;
+      refusal === null ? (this.#absence(state, restore.place) ?? this.#maintenance.exclusion(state)) : null;
     if (wait === null) this.#runner.start(keyOf("restore", volume), restoreWork(volume, restore), refusal);
     return wait;
   }
@@ -110,7 +113,7 @@ export class VolumeSchedule {
     const obstacle = backupObstacle(state, volume);
     if (obstacle !== null && backups.request === undefined) return obstacle;
     if (obstacle === null && needsAnotherAgent(state, volume)) return this.#assignElsewhere(volume);
-    const absence = lossOf(state, volume) === null ? this.#absence(volume) : null;
+    const absence = lossOf(state, volume) === null ? this.#absence(state, volume) : null;
     const refusal = obstacle ?? checkBackupLimit(state, volume);
     const wait =
       absence ??
@@ -129,7 +132,7 @@ export class VolumeSchedule {
     if (verification === undefined) return null;
     if (needsAnotherAgent(state, volume)) return this.#assignElsewhere(volume);
     const loss = lossOf(state, volume);
-    const wait = loss === null ? (this.#absence(volume) ?? this.#whyNoRoom(state, volume)) : null;
+    const wait = loss === null ? (this.#absence(state, volume) ?? this.#whyNoRoom(state, volume)) : null;
     if (wait !== null) return wait;
     this.#runner.start(keyOf("verification", volume), verificationWork(state, volume, verification), loss);
     return null;
@@ -147,8 +150,10 @@ export class VolumeSchedule {
     return "it needs an active agent that can attach Ceph volumes";
   }
 
-  #absence({ agentId, hostname }: VolumePlace): string | null {
-    return this.#options.agents.isConnected(agentId) ? null : `agent ${hostname} is not connected`;
+  #absence(state: ClusterState, place: VolumePlace): string | null {
+    return this.#options.agents.isConnected(place.agentId)
+      ? null
+      : `agent ${nameOfAgent(state, place)} is not connected`;
   }
 
   /** An owner has one job per agent at a time, so that its slow ones delay no other owner's. No reason names another's. */
@@ -161,12 +166,12 @@ export class VolumeSchedule {
     const own = running.filter((work) => work.volume?.owner === owner);
     const isOnAgent = ({ agentId }: Running) => agentId === volume.agentId;
     if (own.some(isOnAgent))
-      return `agent ${volume.hostname} runs another backup or verification of its owner`;
+      return `agent ${nameOfAgent(state, volume)} runs another backup or verification of its owner`;
     if (own.length >= OWNER_BACKUPS_RUNNING_MAX) return `its owner already runs ${own.length} backups`;
     const count = running.filter(isOnAgent).length;
     return count < AGENT_BACKUPS_RUNNING_MAX
       ? null
-      : `agent ${volume.hostname} already runs ${count} backups`;
+      : `agent ${nameOfAgent(state, volume)} already runs ${count} backups`;
   }
 }
 
@@ -182,5 +187,5 @@ function isOverdue({ backups }: NamedVolume, lateMs: number): boolean {
 function lossOf(state: ClusterState, place: VolumePlace): string | null {
   const isUnreachable = state.agents.get(place.agentId)?.connection.kind === "unreachable";
   const isLost = isUnreachable || !isOnItsAgent(state, place);
-  return isLost ? `agent ${place.hostname} is unreachable or gone` : null;
+  return isLost ? `agent ${nameOfAgent(state, place)} is unreachable or gone` : null;
 }

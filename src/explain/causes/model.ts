@@ -2,6 +2,7 @@
 // Times are wall-clock milliseconds.
 
 import type { CanaryStatus } from "../../frameworks/services/canary-status.ts";
+import type { HostRef } from "../../kernel/agents/name.ts";
 import type { EndCode } from "../../kernel/declarations/end-code.ts";
 import type { KillCause } from "../../kernel/declarations/kill-cause.ts";
 import type { EndCause, TaskExit } from "../../kernel/declarations/launch-failure.ts";
@@ -55,7 +56,7 @@ export interface FailureCause {
   /** Null while an attempt is in progress. */
   readonly nextAttemptAt: number | null;
   /** The last task that failed. Its stderr is on its agent. */
-  readonly task: { readonly id: string; readonly agentId: string; readonly host: string };
+  readonly task: HostRef & { readonly id: string };
   /** The latest agents of the earlier failures, unless all were on the agent of `task`. */
   readonly earlierHosts?: readonly string[];
 }

@@ -1,5 +1,6 @@
 // The table from causes to text, for `tepui why`, `tepui events` and the web UI.
 
+import { shownName } from "../../kernel/agents/name.ts";
 import type { EndCode } from "../../kernel/declarations/end-code.ts";
 import { isKillCause, type KillCause, killSummary } from "../../kernel/declarations/kill-cause.ts";
 import { formatCount } from "../../kernel/text/format-count.ts";
@@ -138,6 +139,11 @@ export function recordedText(message: string, code?: EndCode): string {
   return message.replace(PLACEHOLDER, () => (code === undefined ? "(message redacted)" : endText(code)));
 }
 
+/** Follows the name of a task or of its workload. */
+export function idleGpusText(agent: string, count: number): string {
+  return `has left ${formatCount(count, "GPU")} on ${agent} idle for over an hour`;
+}
+
 function ownMessage({ message }: { readonly message: string }): string {
   return message;
 }
@@ -147,7 +153,7 @@ function failureText(cause: FailureCause): string {
   if (isAtLimit(cause)) return message;
   const next = nextAttemptAt === null ? "" : `; next attempt at ${timeText(nextAttemptAt)}`;
   const earlier = earlierHosts === undefined ? "" : `; earlier failures on ${earlierHosts.join(", ")}`;
-  return `${message} (on ${task.host}${earlier}); ${formatCount(restarts, "restart")}${next}`;
+  return `${message} (on ${shownName(task)}${earlier}); ${formatCount(restarts, "restart")}${next}`;
 }
 
 function healthText({ check, message, restarts }: Extract<Cause, { kind: "health-check" }>): string {

@@ -11,6 +11,7 @@ import {
   type Resources,
   sum,
 } from "../../allocator/index.ts";
+import type { AgentRef } from "../../kernel/agents/name.ts";
 import { type AgentNames, agentNames } from "../../kernel/agents/name.ts";
 import { isBuiltIn } from "../../kernel/built-in/frameworks.ts";
 import { type KillReason, killText } from "../../kernel/declarations/kill-cause.ts";
@@ -24,7 +25,7 @@ import { declaredReadiness } from "../../state/declarations/readiness.ts";
 import { workloadOf } from "../../state/declarations/workloads.ts";
 import { executorsOn } from "../../state/evolve/executors.ts";
 import { launchProblemOf } from "../../state/health/launches.ts";
-import { after, findExecutor } from "../../state/lookups.ts";
+import { after, agentRefOf, findExecutor, retainedTasks } from "../../state/lookups.ts";
 import { findMaintenance, machineText } from "../../state/machines.ts";
 import type {
   Agent,
@@ -98,9 +99,8 @@ const MACHINES_LISTED_MAX = 10;
 export type ConnectionView =
   { readonly kind: "connected" } | Exclude<Framework["connection"], { readonly kind: "connected" }>;
 
-export interface OfferView extends AgentNames {
+export interface OfferView extends AgentRef {
   readonly id: OfferId;
-  readonly agentId: AgentId;
   readonly role: RoleName;
   readonly resources: Resources;
   readonly madeAt: Millis;
@@ -200,7 +200,7 @@ export function findSubjects(
   for (const framework of [...state.frameworks.values(), ...state.completedFrameworks.values()]) {
     const { id, spec } = framework;
     if (id === text || spec.name === text) exact.push({ frameworkId: id });
-    const tasks = tasksOf(framework);
+    const tasks = retainedTasks(framework);
     const task = tasks.find((each) => each.id === text);
     if (task !== undefined) exact.push({ frameworkId: id, taskId: task.id });
     const isInWorkload = (each: Task) => workloadOf(state, framework, each)?.path === path;
@@ -260,7 +260,7 @@ export function why(
   const framework = active ?? state.completedFrameworks.get(subject.frameworkId);
   if (framework === undefined) return null;
   const task =
-    "taskId" in subject ? tasksOf(framework).find((each) => each.id === subject.taskId) : undefined;
+    "taskId" in subject ? retainedTasks(framework).find((each) => each.id === subject.taskId) : undefined;
   const group = task?.group === undefined ? undefined : groupView(framework, task, task.group.size);
   const preemption = "taskId" in subject ? {} : preemptionReports(state, now, framework, subject);
   const needs =
@@ -336,7 +336,7 @@ function preemptionReports(
     .filter((demand) => isInRole(demand) && (demandName === undefined || demand.name === demandName))
     .slice(0, DEMANDS_EXPLAINED_MAX)
     .map((demand) => reportDemand(state, now, framework.id, demand));
-  const victims = reportVictimsAmong(state, tasksOf(framework).filter(isInRole)).slice(
+  const victims = reportVictimsAmong(state, retainedTasks(framework).filter(isInRole)).slice(
     0,
     PREEMPTIONS_LISTED_MAX,
   );
@@ -362,10 +362,6 @@ function connectionOf(state: ClusterState, { connection }: Framework): Connectio
     : { ...connection, deadline: toWallTime(state, connection.deadline) };
 }
 
-function tasksOf(framework: Framework): readonly Task[] {
-  return [...framework.tasks.values(), ...framework.unreachableTasks.values(), ...framework.completedTasks];
-}
-
 function volumeProblemsOf(state: ClusterState, framework: Framework, task: Task, now: Millis) {
   const agent = state.agents.get(task.agentId);
   const isConnected = agent?.connection.kind === "connected";
@@ -383,10 +379,8 @@ function volumeProblemsOf(state: ClusterState, framework: Framework, task: Task,
 }
 
 function taskView(state: ClusterState, framework: Framework, task: Task): TaskView {
-  const [workload, readiness] = [
-    workloadOf(state, framework, task),
-    declaredReadiness(state, framework, task),
-  ];
+  const workload = workloadOf(state, framework, task);
+  const readiness = declaredReadiness(state, framework, task);
   const agent = state.agents.get(task.agentId);
   const preempted = reportVictim(state, task);
   return {
@@ -442,7 +436,7 @@ function offersOf(state: ClusterState, framework: Framework): readonly OfferView
     if (offer === undefined) continue;
     const { id, agentId, role, resources, optimistic } = offer;
     const madeAt = toWallTime(state, offer.madeAt);
-    const view = { id, agentId, ...agentNames(state.agents.get(agentId)?.spec), role, resources, madeAt };
+    const view = { id, ...agentRefOf(state, agentId), role, resources, madeAt };
     views.push(optimistic === true ? { ...view, optimistic } : view);
   }
   return views;

@@ -3,7 +3,8 @@
 
 import { hasMembers, healthyMinOf } from "../../frameworks/services/core/run-spec.ts";
 import { ownVolumesOf } from "../../frameworks/services/definitions/members.ts";
-import { agentName } from "../../kernel/agents/name.ts";
+import { agentOfPlace } from "../../frameworks/shared/placement/place.ts";
+import { agentName, shownName } from "../../kernel/agents/name.ts";
 import { POOL_ATTRIBUTE } from "../../kernel/agents/pools.ts";
 import { isConnected } from "../../state/lookups.ts";
 import type { ClusterState } from "../../state/model.ts";
@@ -37,7 +38,7 @@ export function crowdedMembers(
           `Give pool ${pool} more machines with \`tepui pool update ${pool} --min ${count} --max ${Math.max(count, state.pools?.get(pool)?.settings.max ?? 0)}\`, and then move one.`
         : volume && `Move one with \`tepui volume move ${volume} --to ${agentName(target.spec)}\`.`;
     if (remedy === undefined) return [];
-    const text = `${crowd.length} of ${count} members of service ${id.slice(1)} run on ${place?.host}, so its failure would leave too few. ${remedy}`;
+    const text = `${crowd.length} of ${count} members of service ${id.slice(1)} run on ${shownName(agentOfPlace(place))}, so its failure would leave too few. ${remedy}`;
     return { id, text };
   });
 }

@@ -7,6 +7,7 @@ import { volumeRequestsOfJob } from "../../frameworks/jobs/definitions/volumes.t
 import { allVolumesOf } from "../../frameworks/services/core/members/member-spec.ts";
 import { releaseIdOf } from "../../frameworks/services/core/releases/release-spec.ts";
 import type { StoredDeployment } from "../../frameworks/services/store/records.ts";
+import { pathOfJob } from "../../kernel/built-in/task-ids.ts";
 import { findBuiltInStore } from "../../state/built-in/principal.ts";
 import { claimConflicts } from "../../state/claims/conflicts.ts";
 import type { ClusterState } from "../../state/model.ts";
@@ -21,13 +22,12 @@ import { mountedVolumes } from "./container-records.ts";
 import { createDiagnosisEnvironment } from "./environment.ts";
 import { withLostDisks } from "./lost-disks.ts";
 import { olderSecrets } from "./older-secrets.ts";
-import { oomDiagnoser } from "./oom-causes.ts";
-import { preemptionDiagnoser } from "./preemption-causes.ts";
 import { releaseField } from "./releases.ts";
 import { routeCauses } from "./route-causes.ts";
 import { findRun, withTasks } from "./runs.ts";
 import { withSkips } from "./skips.ts";
 import { type Inflate, instancesBySpec, readRecord, readRecords } from "./store-records.ts";
+import { taskDiagnoser } from "./task-causes.ts";
 import { unreadableDiagnoser } from "./unreadable-records.ts";
 import { withVolumeCauses } from "./volume-causes.ts";
 
@@ -49,8 +49,7 @@ export function serviceDiagnoser(state: ClusterState, inflate: Inflate, wallMs?:
   for (const deployment of read("deployment/").values())
     for (const { specId } of deployment.steps.flat()) deployments.set(specId, deployment);
   const cluster = createDiagnosisEnvironment(state, "marathon");
-  const withPreemption = preemptionDiagnoser(state, "services");
-  const withOomKills = oomDiagnoser(state, "services");
+  const withTaskCauses = taskDiagnoser(state, "services");
   const withConflicts = conflictDiagnoser(state);
   const diagnose = (id: string, environment: Environment): DiagnosisReport | undefined => {
     const specAt = (version: string | undefined) => specs.get(`${id}@${version}`);
@@ -70,14 +69,14 @@ export function serviceDiagnoser(state: ClusterState, inflate: Inflate, wallMs?:
     const autoscaler = autoscalers.get(id);
     const autoscaling = autoscaler && { autoscaling: autoscalingLines(autoscaler) };
     const volumes = allVolumesOf(spec);
-    const own = withSkips(state, withPreemption(diagnosis), skips.get(id)?.skips, volumes);
+    const own = withSkips(state, withTaskCauses(diagnosis, id), skips.get(id)?.skips, volumes);
     const withVolumes = withLostDisks(state, withVolumeCauses(state, own, volumes, wallMs), {
       spec,
       instances: instances.get(id) ?? [],
       failure: records.failure,
     });
     return describeDiagnosis({
-      ...withOomKills(withConflicts(withVolumes, id)),
+      ...withConflicts(withVolumes, id),
       ...autoscaling,
       ...releaseField(state, id, inflate, records.failure),
       ...olderSecrets(state, inflate, spec.secretVersions),
@@ -172,10 +171,8 @@ export function jobDiagnosis(
   const { work } = runs[0]?.run ?? last ?? {};
   const volumes = work === undefined ? [] : volumeRequestsOfJob(id, work);
   const skips = isJob ? readRecord(state, "jobs", `progress/${id}`, inflate)?.skips : undefined;
-  const own = withSkips(state, preemptionDiagnoser(state, "jobs")(diagnosis), skips, volumes);
-  const report = describeDiagnosis(
-    oomDiagnoser(state, "jobs")(withVolumeCauses(state, own, volumes, wallMs)),
-  );
+  const own = withSkips(state, taskDiagnoser(state, "jobs")(diagnosis, pathOfJob(id)), skips, volumes);
+  const report = describeDiagnosis(withVolumeCauses(state, own, volumes, wallMs));
   return unreadableDiagnoser(state, "jobs")(id, report, report);
 }
 
@@ -195,7 +192,7 @@ export function containerDiagnoses(
   wallMs: number | undefined,
 ): readonly DiagnosisReport[] {
   const withConflicts = conflictDiagnoser(state);
-  const withOomKills = oomDiagnoser(state, "docker");
+  const withTaskCauses = taskDiagnoser(state, "docker");
   const orUnreadable = unreadableDiagnoser(state, "docker");
   const { stated, absence, launchDelays } = createDiagnosisEnvironment(state, "docker");
   const pathOf = ({ namespace }: ContainerState, name: string) =>
@@ -215,7 +212,7 @@ export function containerDiagnoses(
       });
       const diagnosis = withVolumeCauses(state, withConflicts(own, pathOf(each, id)), volumes, wallMs);
       const report = describeDiagnosis(
-        withSkips(state, withOomKills(diagnosis, each.task?.id), each.skips, volumes),
+        withSkips(state, withTaskCauses(diagnosis, each.task?.id), each.skips, volumes),
       );
       return orUnreadable(each.namespace, diagnosis, report) ?? [];
     });

@@ -9,6 +9,7 @@ import { type WaitReason, type WaitReasons, withDetail } from "../../placement/r
 import type { Refusal } from "../../placement/refusal.ts";
 import { avoidsGpus } from "../../placement/room.ts";
 import { shareProblemOf } from "../../state/health/shares.ts";
+import { agentRefOf } from "../../state/lookups.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { scarceRoomOn } from "../../state/named-volumes/agent-share.ts";
 import { driverFields, volumeStatus } from "../../state/named-volumes/model.ts";
@@ -60,7 +61,7 @@ export function createDiagnosisEnvironment(state: ClusterState, frameworkName: s
         : undefined,
     );
   return {
-    absence: ({ agentId, host }) => absenceOf(state, agentId, host),
+    absence: (agent) => absenceOf(state, agent),
     launchDelays(agentId = "") {
       const problem = shareProblemOf(whole, agentId);
       return problem === undefined ? [] : [{ kind: "share-unresponsive", message: `agent ${problem}` }];
@@ -117,7 +118,12 @@ export function workOf(state: ClusterState, task: WaitingTask) {
   const whole = unfilteredState(state);
   const existing = names
     .flatMap((name) => findMountedVolume(state, name) ?? [])
-    .map((volume) => ({ ...volume, ...volumeStatus(state, volume), ...driverFields(state, volume) }));
+    .map((volume) => ({
+      ...volume,
+      ...volumeStatus(state, volume),
+      ...driverFields(state, volume),
+      ...agentRefOf(state, volume.agentId, volume.hostname),
+    }));
   const rbd = whole.ceph?.config ? { unsupportedAgents: [] } : undefined;
   const listing = { volumes: existing, unsupportedAgents: [], ...(rbd && { rbd }) };
   const one = withVolumes({ ...demand, count: 1 }, demand.role ?? "*", listing);

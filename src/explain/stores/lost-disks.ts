@@ -1,5 +1,6 @@
 // Names the command that helps a service whose instance waits for a disk that may never return.
 
+import { instanceIdOf } from "../../frameworks/services/core/tasks/find-task.ts";
 import { memberNameOf, ownVolumesOf } from "../../frameworks/services/definitions/members.ts";
 import type { Instance, RunSpec, TaskFailure } from "../../frameworks/services/model.ts";
 import { asId } from "../../kernel/ids.ts";
@@ -21,8 +22,10 @@ export function withLostDisks(state: ClusterState, diagnosis: Diagnosis, service
   const wanted = service.instances.filter(({ goal }) => goal === "Running");
   const causes = diagnosis.causes.map((cause) => {
     if (cause.kind !== "volume-agent-absent") return cause;
-    const resident = wanted.find(({ place }) => place?.host === cause.agent.host && place.volumes.length > 0);
-    const doubt = diskInDoubt(state, asId(resident?.place?.agentId ?? ""));
+    const resident = wanted.find(
+      ({ place }) => place?.agentId === cause.agent.id && place.volumes.length > 0,
+    );
+    const doubt = diskInDoubt(state, asId(cause.agent.id));
     return resident === undefined ? cause : { ...cause, advice: doubt?.reason ?? residentRemedy(resident) };
   });
   const ofMembers = wanted
@@ -48,7 +51,7 @@ function memberRemedy(
       (each) => !isConnected(state.agents.get(each.agentId)) || persistentVolumeOf(state, each) === undefined,
     );
   const isDamaged =
-    failure?.cause === "volume-unavailable" && failure.taskId.startsWith(`${id}.`) && condition !== "Running";
+    failure?.cause === "volume-unavailable" && instanceIdOf(failure.taskId) === id && condition !== "Running";
   if (!isLost && !isDamaged) return undefined;
   return `${name} waits for its disk. If the disk is gone, run \`tepui service replace ${specId} --member ${member.number}\`: the member starts empty, and its old volume is kept`;
 }

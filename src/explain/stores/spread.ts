@@ -1,10 +1,12 @@
 // Finds the services whose instances share a zone or a host, although another has room for one, or preemption would make room
 // there. A limit is no obstacle, because a move is not growth.
+
 import { ConstraintCache } from "../../allocator/index.ts";
 import type { Demand } from "../../frameworks/sdk/pure.ts";
 import { isOnEveryAgent, isPinned } from "../../frameworks/services/core/run-spec.ts";
 import type { Place } from "../../frameworks/shared/placement/place.ts";
-import { nameAmong } from "../../kernel/agents/name.ts";
+import { agentOfPlace } from "../../frameworks/shared/placement/place.ts";
+import { shownName } from "../../kernel/agents/name.ts";
 import { SERVICES_FRAMEWORK } from "../../kernel/built-in/frameworks.ts";
 import { type AgentId, asId } from "../../kernel/ids.ts";
 import type { Needs } from "../../placement/needs.ts";
@@ -135,12 +137,10 @@ class Sharing {
 }
 
 function textOf(id: string, shared: readonly Place[], total: number): string {
-  const [{ agentId, host, zone, attributes } = {} as Partial<Place>] = shared;
-  const where = shared.every((each) => each.agentId === agentId)
-    ? `on ${nameAmong(attributes) ?? host}`
-    : zone
-      ? `in zone ${zone}`
-      : "in no zone";
+  const [first] = shared;
+  const zone = first?.zone ? `zone ${first.zone}` : "no zone";
+  const isOneAgent = shared.every((each) => each.agentId === first?.agentId);
+  const where = isOneAgent ? `on ${shownName(agentOfPlace(first))}` : `in ${zone}`;
   const count = shared.length === total ? `All ${total}` : `${shared.length} of the ${total}`;
   return `${count} instances of service ${id.slice(1)} run ${where}.`;
 }

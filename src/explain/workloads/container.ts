@@ -1,6 +1,7 @@
 // Diagnoses a Docker container from the state that the Docker framework stores.
 
 import type { Tracked } from "../../frameworks/docker/core/model.ts";
+import { homeName } from "../../frameworks/docker/core/model.ts";
 import { sentenceOf } from "../../placement/refusal-text.ts";
 import { type Cause, type Diagnosis, isTransient } from "../causes/model.ts";
 import { endText, recordedText } from "../causes/texts.ts";
@@ -39,7 +40,7 @@ function absenceCauses(
   { hasVolumes, isHomeAbsent }: Surroundings,
 ): readonly Cause[] | undefined {
   if (!task?.isUnreachable && !(isHomeAbsent && goal === "start")) return undefined;
-  const cause = `the container's agent ${home?.hostname} is unreachable`;
+  const cause = `the container's agent ${homeName(home)} is unreachable`;
   const remedy =
     `bring the agent back, or if it will not return, run tepui agents mark-gone ${home?.agentId}, ` +
     "after which a container with a restart policy and no bind mount starts elsewhere without its files, and any other must be created again";

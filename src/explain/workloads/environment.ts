@@ -2,7 +2,7 @@
 
 import type { Demand } from "../../frameworks/sdk/pure.ts";
 import type { Deployment } from "../../frameworks/services/model.ts";
-import type { Place } from "../../frameworks/shared/placement/place.ts";
+import type { HostRef } from "../../kernel/agents/name.ts";
 import type { Site } from "../../placement/feasible.ts";
 import type { AbsentAgent } from "../../placement/reason.ts";
 import type { Refusal } from "../../placement/refusal.ts";
@@ -11,7 +11,7 @@ import type { Cause } from "../causes/model.ts";
 
 export interface Environment {
   /** Null if the agent is connected. */
-  readonly absence: (place: Pick<Place, "agentId" | "host">) => AbsentAgent | null;
+  readonly absence: (agent: HostRef) => AbsentAgent | null;
   /** Whether the agent's maintenance window is near or has begun, if the caller knows that. */
   readonly hasMaintenance?: (agentId: string) => boolean;
   /** What may delay a task that the agent has not started yet, if the caller knows that. */

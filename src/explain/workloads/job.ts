@@ -2,11 +2,13 @@
 
 import type { Run, Task } from "../../frameworks/jobs/core/model.ts";
 import { awaitedStorageOf } from "../../frameworks/jobs/core/one-writer.ts";
+import { taskIdOf } from "../../frameworks/jobs/core/step.ts";
 import { describeRun } from "../../frameworks/jobs/definitions/demand.ts";
 import { writesOfJob } from "../../frameworks/jobs/definitions/volumes.ts";
 import { SHARING_HINT } from "../../frameworks/shared/definitions/one-writer.ts";
 import type { KVLabels } from "../../frameworks/shared/definitions/types.ts";
 import { describeWrite } from "../../frameworks/shared/definitions/writes.ts";
+import { hostRefOf, shownName } from "../../kernel/agents/name.ts";
 import { jobName } from "../../kernel/built-in/task-ids.ts";
 import { failureCause } from "../causes/failure.ts";
 import { type Cause, type Diagnosis, relevantCauses } from "../causes/model.ts";
@@ -105,17 +107,23 @@ function absentWriters(
 }
 
 function taskCauses(run: Run, task: Task, { absence, launchDelays }: Environment): readonly Cause[] {
-  const { phase, state, message = "", agentId, host, index, attempt, idBase = 0 } = task;
-  const id = `${run.jobId}_${run.id}.${index}.${idBase + attempt}`;
+  const { phase, state, message = "", agentId, attempt } = task;
+  const id = taskIdOf(run, task);
   const agent = phase === "live" ? absence(task) : null;
   if (agent !== null) return [{ kind: "agent-unreachable", agent, taskIds: [id] }];
   // The run's placement names the limit, for as long as it applies.
   if (run.work.revocable === true && task.cause === "namespace-limit") return [];
   if (phase === "waiting" && task.cause === "revoked")
-    return [{ kind: "preempted", taskId: id, preemptedFor: null, message: `on ${host}: ${message}` }];
+    return [
+      { kind: "preempted", taskId: id, preemptedFor: null, message: `on ${shownName(task)}: ${message}` },
+    ];
   if (phase === "live" && state === "TASK_STAGING") return launchDelays?.(agentId) ?? [];
   if (phase !== "waiting" || (state !== "TASK_FAILED" && state !== "TASK_ERROR")) return [];
-  const details = { restarts: attempt - 1, nextAttemptAt: task.retryAt ?? null, task: { id, agentId, host } };
+  const details = {
+    restarts: attempt - 1,
+    nextAttemptAt: task.retryAt ?? null,
+    task: { id, ...hostRefOf(task) },
+  };
   return [failureCause({ ...task, message, neverStarted: task.startedAt === undefined }, details)];
 }
 

@@ -1,8 +1,10 @@
 // Explains how named volumes restrict where a task can run.
+
 import type { VolumeInfo } from "../../contract/named-volumes.ts";
 import { dataHostOf, hostDataOf } from "../../frameworks/services/core/run-spec.ts";
 import type { RunSpec } from "../../frameworks/services/model.ts";
-import type { Place } from "../../frameworks/shared/placement/place.ts";
+import type { HostRef } from "../../kernel/agents/name.ts";
+import { shownName } from "../../kernel/agents/name.ts";
 import { type WaitReason, waitReason } from "../../placement/reason.ts";
 import type { Cause } from "../causes/model.ts";
 
@@ -11,12 +13,12 @@ import type { Cause } from "../causes/model.ts";
  * @param problem why a requested driver cannot be used
  */
 export function volumeReason(
-  volumes: readonly Pick<VolumeInfo, "name" | "agentId" | "hostname" | "reason" | "driver">[],
+  volumes: readonly Pick<VolumeInfo, "name" | "agentId" | "hostname" | "agentName" | "reason" | "driver">[],
   problem?: string,
 ): WaitReason {
   if (problem !== undefined)
     return waitReason({ kind: "named-volume", reason: problem }, { cause: problem, remedy: null }, true);
-  const locations = volumes.map(({ name, hostname }) => `${name} is on ${hostname}`).join(", ");
+  const locations = volumes.map((each) => `${each.name} is on ${shownName(each)}`).join(", ");
   const isSplit = new Set(volumes.map(({ agentId }) => agentId)).size > 1;
   const reason = isSplit
     ? `${locations}, but a task can mount only the volumes of one agent`
@@ -41,9 +43,9 @@ export function dataHostCauses(spec: RunSpec): readonly Cause[] {
 }
 
 /** Why a task that writes to shared storage is not replaced while its agent is absent. */
-export function absentWriterCause(volume: string, { agentId, host }: Pick<Place, "agentId" | "host">): Cause {
+export function absentWriterCause(volume: string, agent: HostRef): Cause {
   const reason =
-    `${volume} allows one writer, and the task on ${host} may still write to it, so no other task starts. ` +
-    `Bring the agent back, or power its machine off and then have an operator run tepui agents mark-gone ${agentId}`;
+    `${volume} allows one writer, and the task on ${shownName(agent)} may still write to it, so no other task starts. ` +
+    `Bring the agent back, or power its machine off and then have an operator run tepui agents mark-gone ${agent.agentId}`;
   return { kind: "named-volume", reason };
 }

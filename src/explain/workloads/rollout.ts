@@ -1,9 +1,12 @@
 // The causes that keep a new version from starting at all: a release step, and a port or GPUs that only an old instance could give up.
+
 import { releaseSpecOf } from "../../frameworks/services/core/releases/release-spec.ts";
 import { canStopFirst, instanceCountOf, isOnEveryAgent } from "../../frameworks/services/core/run-spec.ts";
 import { settingsOf } from "../../frameworks/services/core/settings/settings.ts";
 import type { Instance, RunSpec } from "../../frameworks/services/model.ts";
 import { describeInstance } from "../../frameworks/services/placement/demand.ts";
+import { agentOfPlace } from "../../frameworks/shared/placement/place.ts";
+import { shownName } from "../../kernel/agents/name.ts";
 import { isDeepEqual } from "../../kernel/deep-equal.ts";
 import { minOf } from "../../kernel/lists.ts";
 import { type Cause, isPermanent, isTransient } from "../causes/model.ts";
@@ -25,14 +28,15 @@ export function releaseCauses(service: ServiceRecords, environment: Environment)
   if (!services.includes(spec.definition.id))
     return services.length === 0 ? [] : [{ kind: "dependency", services }];
   const cause = (message: string, isStuck = false): Cause => ({ kind: "release", message, isStuck });
-  const host = release?.place?.host;
+  const agent = agentOfPlace(release?.place);
+  const host = shownName(agent);
   if (release === undefined || release.condition === "Scheduled") {
     const demand = describeInstance(releaseSpecOf(spec) ?? spec, undefined);
     const reasons = environment.placement({ demand }).filter((each) => !isTransient(each));
     return [cause("it has not started yet", reasons.length > 0), ...reasons];
   }
   if (release.condition === "Unreachable") {
-    const remedy = `if that machine is off for good, run tepui agents mark-gone ${host}`;
+    const remedy = `if that machine is off for good, run tepui agents mark-gone ${agent.agentName ?? agent.agentId}`;
     return [cause(`a step may still run on ${host}, which is unreachable; ${remedy}`, true)];
   }
   const isOwn = release.specVersion === deployment?.releases?.[spec.definition.id];

@@ -18,10 +18,13 @@ import {
   unreachableTimeoutsOf,
 } from "../../frameworks/services/core/run-spec.ts";
 import { settingsOf } from "../../frameworks/services/core/settings/settings.ts";
+import { instanceIdOf } from "../../frameworks/services/core/tasks/find-task.ts";
 import { exclusiveStorageOf } from "../../frameworks/services/definitions/mounted-volumes.ts";
 import type { Instance, RunSpec } from "../../frameworks/services/model.ts";
 import { describeInstance } from "../../frameworks/services/placement/demand.ts";
 import { countsLeavingPeers, peersAmong } from "../../frameworks/services/placement/spec-constraints.ts";
+import { agentOfPlace } from "../../frameworks/shared/placement/place.ts";
+import { hostRefOf, shownName } from "../../kernel/agents/name.ts";
 import { partition } from "../../kernel/lists.ts";
 import { formatCount } from "../../kernel/text/format-count.ts";
 import { matchRegex } from "../../placement/constraints/regex.ts";
@@ -105,7 +108,7 @@ function dependencyCauses(service: ServiceRecords, { awaited }: Environment): re
 }
 
 function absenceOf({ place }: Instance, { absence }: Environment) {
-  return place === undefined ? null : absence(place);
+  return place === undefined ? null : absence(agentOfPlace(place));
 }
 
 function absenceCauses(spec: RunSpec, lost: readonly Instance[], environment: Environment): readonly Cause[] {
@@ -130,7 +133,9 @@ function writerCauses(
   if (!isAbsent || spec === undefined || isPinned(spec) || unreachableTimeoutsOf(spec) !== undefined)
     return [];
   const [volume] = exclusiveStorageOf(spec.definition);
-  return volume === undefined || writer.place === undefined ? [] : [absentWriterCause(volume, writer.place)];
+  return volume === undefined || writer.place === undefined
+    ? []
+    : [absentWriterCause(volume, agentOfPlace(writer.place))];
 }
 
 function isResident({ place }: Instance): boolean {
@@ -146,12 +151,12 @@ function isCurrent({ spec, specAt }: PlacedService, version: string): boolean {
 function failureCauses(service: ServiceRecords, live: readonly Instance[]): readonly Cause[] {
   const { failure, delay, spec } = service;
   if (failure === undefined || !isCurrent(service, failure.specVersion)) return [];
-  const { taskId: id, agentId, host, state, message, streak } = failure;
-  const instance = live.find((each) => id.startsWith(`${each.id}.`));
+  const { taskId: id, state, message, streak } = failure;
+  const instance = live.find((each) => each.id === instanceIdOf(id));
   const isWaiting = instance?.condition === "Scheduled";
   // Older releases recorded no streak.
   const count = streak?.count ?? Number(isWaiting && (state === "TASK_FAILED" || state === "TASK_ERROR"));
-  const { outcome } = service.instances.find((each) => id.startsWith(`${each.id}.`)) ?? {};
+  const { outcome } = service.instances.find((each) => each.id === instanceIdOf(id)) ?? {};
   const hasRecovered = instance === undefined ? outcome === undefined : isServing(spec, instance);
   if (count === 0 || outcome === "complete" || (count === 1 && hasRecovered)) return [];
   if (state === "TASK_KILLED")
@@ -159,7 +164,12 @@ function failureCauses(service: ServiceRecords, live: readonly Instance[]): read
   const nextAttemptAt = isWaiting ? (delay?.until ?? null) : null;
   const restarts = count - Number(isWaiting || outcome !== undefined);
   const earlier = streak?.hosts && { earlierHosts: streak.hosts };
-  const cause = failureCause(failure, { restarts, nextAttemptAt, task: { id, agentId, host }, ...earlier });
+  const cause = failureCause(failure, {
+    restarts,
+    nextAttemptAt,
+    task: { id, ...hostRefOf(failure) },
+    ...earlier,
+  });
   // A running instance may crash again, but it proves that the launch works now.
   return cause.kind !== "crash-loop" && hasLaunched(service, live) ? [] : [cause];
 }
@@ -304,7 +314,7 @@ function drainCauses(
   );
   const [first] = leaving;
   if (first === undefined) return [];
-  const hosts = [...new Set(leaving.map(({ place }) => place?.host))].join(", ");
+  const hosts = [...new Set(leaving.map(({ place }) => shownName(agentOfPlace(place))))].join(", ");
   const subject = `${formatCount(leaving.length, "instance")} must leave ${hosts}${first.place?.isDraining ? "" : " for its maintenance"}`;
   if (runsAtMostOnce(service.spec))
     return [{ kind: "draining", message: `${subject}, and the restart policy allows no replacement` }];

@@ -2,6 +2,7 @@
 // the CLI read it.
 
 import type { Offer } from "../../contract/types.ts";
+import type { HostRef } from "../../kernel/agents/name.ts";
 import type { KillReason } from "../../kernel/declarations/kill-cause.ts";
 import type { LaunchFailureCode, TaskEnd } from "../../kernel/declarations/launch-failure.ts";
 import type { Skip } from "../../kernel/declarations/skips.ts";
@@ -286,10 +287,8 @@ export interface Delay extends Skewed {
   readonly until: number;
 }
 
-export interface TaskFailure extends Skewed, TaskEnd {
+export interface TaskFailure extends Skewed, TaskEnd, HostRef {
   readonly taskId: string;
-  readonly agentId: string;
-  readonly host: string;
   readonly state: string;
   readonly message: string;
   readonly launchFailure?: LaunchFailureCode;

@@ -5,6 +5,7 @@ import { type Inflate, readRecord } from "../../explain/stores/store-records.ts"
 import { instanceIdOf } from "../../frameworks/services/core/tasks/find-task.ts";
 import { pinnedVersion, type SecretVersions } from "../../kernel/secret-versions.ts";
 import { formatTimestamp } from "../../kernel/timestamps.ts";
+import { nameOfAgent } from "../../state/lookups.ts";
 import type { ClusterState, Task } from "../../state/model.ts";
 import type { ReadFilter } from "../../state/read-filter.ts";
 import { unfilteredState } from "../../state/visibility/unfiltered.ts";
@@ -54,10 +55,15 @@ export function readFacts(state: ClusterState, query: FactsQuery): Facts {
       : "missing";
     others.set(`secret ${path.slice(1)}`, { value, subject: `secret ${path}` });
   }
-  for (const { id, name, hostname, sizeMb, createdAt, restore } of state.namedVolumes.values()) {
+  for (const { id, name, agentId, hostname, sizeMb, createdAt, restore } of state.namedVolumes.values()) {
     if (!whole.namedVolumes.get(id)?.users.some((user) => user.taskId === taskId)) continue;
     const restoredFrom = restore?.phase === "done" ? restore.backupId : undefined;
-    const value = { agent: hostname, sizeMb, created: formatTimestamp(createdAt), restoredFrom };
+    const value = {
+      agent: nameOfAgent(state, { agentId, hostname }),
+      sizeMb,
+      created: formatTimestamp(createdAt),
+      restoredFrom,
+    };
     others.set(`volume ${name}`, { value, subject: `volume ${name}` });
   }
   const namespace = state.namespaces.get(teamOf(workload.name));

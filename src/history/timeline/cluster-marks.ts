@@ -14,11 +14,12 @@ import type { Event, EventOf, RoleQuota } from "../../state/events.ts";
 import { auditSubjects } from "../../state/evolve/audit-log.ts";
 import { CONDITION_PREDICATES } from "../../state/health/conditions.ts";
 import { imagesOf } from "../../state/images/catalog.ts";
+import { nameOfAgent } from "../../state/lookups.ts";
 import type { AgentSpec, ClusterState, MachineId } from "../../state/model.ts";
 import { MACHINE_CAUSES } from "../../state/pools/sizing/events.ts";
 import type { MarkContent, Subject } from "./model.ts";
 import { skipContent } from "./skip-marks.ts";
-import { atPath, hostOf, ownedFramework } from "./subjects.ts";
+import { atPath, ownedFramework } from "./subjects.ts";
 
 /** The defaults are those of an operator's action. */
 type Content = Pick<MarkContent, "subject" | "action"> & Partial<MarkContent>;
@@ -99,7 +100,7 @@ function conditionContent(
     subject:
       subject === "pool"
         ? named("cluster", "", `Pool ${id}`)
-        : named(subject, id, subject === "master" ? `Master ${id}` : hostOf(state, id)),
+        : named(subject, id, subject === "master" ? `Master ${id}` : nameOfAgent(state, id)),
     action: CONDITION_PREDICATES[type][event.kind],
   };
 }
@@ -150,8 +151,11 @@ function agentContent(event: EventFor<"timeline", "agent">, state: ClusterState)
       return mark(`drain requested${event.window === undefined ? "" : " by its maintenance window"}`);
     case "DrainAdvanced": {
       const { step, move, unfinished } = event.change;
-      if (step === "failed") return mark(`drain ${changeText(event.change)}`, "warning");
-      return unfinished || move?.phase === "done" ? mark(`drain ${changeText(event.change)}`) : null;
+      if (step === "failed")
+        return mark(`drain ${changeText(event.change, move && nameOfAgent(state, move))}`, "warning");
+      return unfinished || move?.phase === "done"
+        ? mark(`drain ${changeText(event.change, move && nameOfAgent(state, move))}`)
+        : null;
     }
     case "AgentDrainStarted":
       return mark(event.config.isForced ? "drain forced" : "drain started");
@@ -281,12 +285,12 @@ function storageContent(event: EventFor<"timeline", "storage">, state: ClusterSt
     case "VolumeCreated":
       return {
         ...volumeContent(event.name, "created"),
-        detail: `${event.sizeMb} MB on ${event.rbd ? "Ceph" : (agentName(state.agents.get(event.agentId)?.spec) ?? event.hostname)}`,
+        detail: `${event.sizeMb} MB on ${event.rbd ? "Ceph" : nameOfAgent(state, event)}`,
       };
     case "RbdAssigned":
       return {
         ...volumeContent(event.name, "reassigned"),
-        detail: `from agent ${event.from}${event.isFailover ? ", where it was stalled," : ""} to ${event.agentId}`,
+        detail: `from agent ${nameOfAgent(state, event.from)}${event.isFailover ? ", where it was stalled," : ""} to ${nameOfAgent(state, event.agentId)}`,
       };
     case "RbdProblemChanged":
       return event.problem === null

@@ -7,6 +7,8 @@ import type { RecordedFailure } from "../../frameworks/services/core/instances/f
 import { instanceIdOf } from "../../frameworks/services/core/tasks/find-task.ts";
 import type { Instance, InstanceTask } from "../../frameworks/services/model.ts";
 import { SERVICES_RECORDS } from "../../frameworks/services/store/records.ts";
+import { agentOfPlace } from "../../frameworks/shared/placement/place.ts";
+import { shownName } from "../../kernel/agents/name.ts";
 import { endFields } from "../../kernel/declarations/launch-failure.ts";
 import { asId } from "../../kernel/ids.ts";
 import type { FailedTask, MarkContent } from "./model.ts";
@@ -57,7 +59,8 @@ function marksOf(
 ): readonly MarkContent[] {
   const action = ACTIONS.get(failure?.state ?? "");
   if (failure === undefined || action === undefined) return [];
-  const { taskId, agentId, host, state } = failure;
+  const { taskId, agentId, state } = failure;
+  const host = shownName(failure);
   const message = statusText(failure);
   return [
     {
@@ -87,7 +90,8 @@ export function unhealthyMark(change: StoreChange, { before, after }: KeyChange)
   const instance = tryDecode(SERVICES_RECORDS.instance, after);
   const task = tasksOf(instance).find(({ health }) => health?.isHealthy === false);
   if (instance?.condition !== "Running" || instance.place === undefined || task === undefined) return null;
-  const { agentId, host } = instance.place;
+  const { agentId } = instance.place;
+  const host = shownName(agentOfPlace(instance.place));
   return {
     ...atPath("service", instance.specId),
     kind: "failure",
@@ -116,11 +120,10 @@ function failedTask(
 
 function failureOf(change: StoreChange, old: Instance, next: Instance | undefined): Failure | undefined {
   if (old.place === undefined || old.condition === "Scheduled") return undefined;
-  const { agentId, host } = old.place;
   const hasEnded = next?.incarnation !== old.incarnation || next.condition === "Scheduled";
   for (const task of tasksOf(old)) {
     const after = tasksOf(next).find(({ id }) => id === task.id);
-    const place = { taskId: task.id, agentId, host };
+    const place = { taskId: task.id, ...agentOfPlace(old.place) };
     if (task.kill === undefined && after?.kill?.cause === "health-check")
       return { ...place, state: "TASK_KILLED", message: after.kill.detail ?? "" };
     const reported = reportedTask(change, task);

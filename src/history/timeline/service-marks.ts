@@ -5,6 +5,7 @@ import { SERVICES_RECORDS } from "../../frameworks/services/store/records.ts";
 import { isDeepEqual } from "../../kernel/deep-equal.ts";
 import { asId } from "../../kernel/ids.ts";
 import { formatCount } from "../../kernel/text/format-count.ts";
+import { nameOfAgent } from "../../state/lookups.ts";
 import { definitionChange } from "./definition-change.ts";
 import { failureMarks, unhealthyMark } from "./failure-marks.ts";
 import type { MarkContent, WorkloadChange } from "./model.ts";
@@ -161,7 +162,7 @@ function replacementMark(change: StoreChange, { before, after }: KeyChange): Mar
   if (old === undefined || !isCounted(old) || isCounted(next)) return null;
   const key = `wanted/${old.specId}`;
   if (change.after(key) === undefined || change.after(key) !== change.before(key)) return null;
-  const host = old.place?.host ?? agentId;
+  const host = nameOfAgent(change.state, agentId);
   return {
     ...atPath("service", old.specId),
     kind: "agent",

@@ -2,10 +2,8 @@ import { taskAclObject } from "../../access/workloads.ts";
 import { type Inflate, readRecord, readRecords } from "../../explain/stores/store-records.ts";
 import { CONTAINER_RECORDS, type StoredDefinition } from "../../frameworks/docker/records/containers.ts";
 import { tryDecode } from "../../frameworks/runtime/records/codec.ts";
-import { agentName } from "../../kernel/agents/name.ts";
 import { DOCKER_FRAMEWORK, isBuiltIn, isDocker, workloadsOf } from "../../kernel/built-in/frameworks.ts";
 import { jobIdOf, pathOfJob } from "../../kernel/built-in/task-ids.ts";
-import { asId } from "../../kernel/ids.ts";
 import { findBuiltInStore } from "../../state/built-in/principal.ts";
 import { workloadOf } from "../../state/declarations/workloads.ts";
 import type { ClusterState, Framework, Task } from "../../state/model.ts";
@@ -38,10 +36,6 @@ export function ownedFramework(framework: Framework): Owned {
     subject: { type: "framework", id: framework.id, name: framework.spec.name },
     access: { permission: "view_frameworks", object: frameworkAclObject(framework) },
   };
-}
-
-export function hostOf({ agents }: ClusterState, agentId: string): string {
-  return agentName(agents.get(asId(agentId))?.spec) ?? agentId;
 }
 
 /** Returns the service, job or container that the task runs, or else the task itself. */

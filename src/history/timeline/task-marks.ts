@@ -8,12 +8,13 @@ import { isKilledByDrain, isRevoked } from "../../state/declarations/kills.ts";
 import { oomKillsIn, oomKillsOf } from "../../state/declarations/oom-kills.ts";
 import type { EventFor } from "../../state/event-kinds/readers.ts";
 import type { EventOf, TaskRef } from "../../state/events.ts";
+import { nameOfAgent } from "../../state/lookups.ts";
 import type { ClusterState, Task } from "../../state/model.ts";
 import { preemptionMessage } from "../../state/scheduling/grants/status.ts";
 import { frameworkAclObject } from "../../state/visibility/acl-objects.ts";
 import type { NamedWork } from "../../state/visibility/unfiltered.ts";
 import type { MarkContent } from "./model.ts";
-import { atPath, hostOf, type Owned, ownedFramework, ownedJob, ownerOfTask } from "./subjects.ts";
+import { atPath, type Owned, ownedFramework, ownedJob, ownerOfTask } from "./subjects.ts";
 
 export function taskMark(event: EventFor<"timeline", "task">, state: ClusterState): MarkContent | null {
   switch (event.kind) {
@@ -39,7 +40,7 @@ function findTask(state: ClusterState, { frameworkId, taskId }: TaskRef) {
   const framework = state.frameworks.get(frameworkId);
   const task = framework?.tasks.get(taskId);
   if (framework === undefined || task === undefined) return undefined;
-  const host = hostOf(state, task.agentId);
+  const host = nameOfAgent(state, task.agentId);
   const names = [task.id, task.role, task.agentId, host];
   return { task, host, content: { ...ownerOfTask(state, framework, task), names } };
 }
@@ -140,7 +141,7 @@ function preemptorMark(
   const owner = ownerOfWork(state, preemption);
   const count = preemption.victims.reduce((sum, { taskIds }) => sum + taskIds.length, 0);
   if (owner === undefined || count === 0) return null;
-  const detail = `${formatCount(count, "task")} on ${hostOf(state, preemption.agentId)}`;
+  const detail = `${formatCount(count, "task")} on ${nameOfAgent(state, preemption.agentId)}`;
   const names = [preemption.role];
   return { ...owner, kind: "preemption", severity: "neutral", action: "started a preemption", detail, names };
 }

@@ -12,6 +12,7 @@ import { JOBS_RECORDS } from "../../frameworks/jobs/core/records.ts";
 import { updateBetween } from "../../frameworks/jobs/core/update-run.ts";
 import { type ClusterRecord, REGISTRY_RECORDS } from "../../frameworks/kubernetes/records/registry.ts";
 import { tryDecode } from "../../frameworks/runtime/records/codec.ts";
+import { shownName } from "../../kernel/agents/name.ts";
 import { fromStoredJob } from "../../migrations/frameworks/jobs/definitions/stored.ts";
 import { definitionChange } from "./definition-change.ts";
 import type { MarkContent } from "./model.ts";
@@ -132,7 +133,7 @@ function lifecycleMarks(change: StoreChange): readonly MarkContent[] {
       kind: "container",
       severity: "neutral",
       detail: old === undefined ? stored?.definition.config.Image : undefined,
-      names: container.home === undefined ? [] : [container.home.hostname],
+      names: container.home === undefined ? [] : [shownName(container.home)],
       ...content,
       action: `container ${content.action}`,
       failed: content.kind === "failure" ? failedTask(old) : undefined,

@@ -77,7 +77,7 @@ function volumesOf(state: ClusterState, inflate: Inflate): readonly Orphan[] {
       state: "orphan",
       kind: "service",
       owner: specId,
-      hostname: place?.host ?? "",
+      ...agentNames(state.agents.get(asId(place?.agentId ?? ""))?.spec, place?.host),
       adopt: "create the service again, or scale it up",
       remove: `tepui service volumes --rm ${specId}`,
     }));

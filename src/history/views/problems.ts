@@ -8,8 +8,9 @@ import { routeProblems } from "../../explain/stores/route-causes.ts";
 import { unspreadServices } from "../../explain/stores/spread.ts";
 import { type Inflate, instancesBySpec, readRecords } from "../../explain/stores/store-records.ts";
 import { unreadableProblems } from "../../explain/stores/unreadable-records.ts";
+import { instanceIdOf } from "../../frameworks/services/core/tasks/find-task.ts";
 import { rolloutWaits } from "../../frameworks/services/rollout-waits.ts";
-import { agentName } from "../../kernel/agents/name.ts";
+import { agentName, shownName } from "../../kernel/agents/name.ts";
 import { SERVICES_FRAMEWORK } from "../../kernel/built-in/frameworks.ts";
 import { jobName } from "../../kernel/built-in/task-ids.ts";
 import { asId } from "../../kernel/ids.ts";
@@ -24,6 +25,7 @@ import { shareProblemOf } from "../../state/health/shares.ts";
 import { imagesOf } from "../../state/images/catalog.ts";
 import { REMOVAL_PAUSE_AGENTS_MIN } from "../../state/limits.ts";
 import { logForwardingProblems } from "../../state/log-forwarding/setting.ts";
+import { nameOfAgent } from "../../state/lookups.ts";
 import type { Agent, ClusterState } from "../../state/model.ts";
 import {
   isBeingRestored,
@@ -388,7 +390,7 @@ function volumeProblems(state: ClusterState): readonly Problem[] {
     const cause = isRemoved ? "was removed from the cluster" : "has lost its work directory";
     const text = isPlaceholder(volume)
       ? `Volume ${volume.name} has no data, because its restore failed: ${volume.restore?.error}.`
-      : `Volume ${volume.name} is lost: its agent ${volume.hostname} ${cause}.`;
+      : `Volume ${volume.name} is lost: its agent ${nameOfAgent(state, volume)} ${cause}.`;
     return [{ kind: "volume-lost", severity: "critical", text, view: "volumes" }];
   });
 }
@@ -408,7 +410,7 @@ function drainedVolumeProblems({ namedVolumes, agents }: ClusterState): readonly
     if (agents.get(agentId)?.deactivation?.drain == null || move !== undefined || rbd !== undefined)
       return [];
     const text =
-      `Volume ${name} is on the drained agent ${hostname}, so its workloads wait. ` +
+      `Volume ${name} is on the drained agent ${nameOfAgent({ agents }, { agentId, hostname })}, so its workloads wait. ` +
       `Run \`tepui volume move ${name}\`, or reactivate the agent.`;
     return [{ kind: "volume-drained", severity: "warning", text, view: "volumes" }];
   });
@@ -460,7 +462,7 @@ function serviceProblems(state: ClusterState, wallMs: number, inflate: Inflate):
     const all = instances.get(name) ?? [];
     // In a crash loop, the restarted instances look healthy for a moment.
     const loop = causes.find((cause) => cause.kind === "crash-loop");
-    const looping = all.find(({ id }) => loop?.kind === "crash-loop" && loop.task.id.startsWith(`${id}.`));
+    const looping = all.find(({ id }) => loop?.kind === "crash-loop" && instanceIdOf(loop.task.id) === id);
     const steady = all.filter(
       ({ specVersion, incarnation = 0, place }) =>
         (specVersion !== looping?.specVersion || incarnation <= 1) &&
@@ -497,7 +499,7 @@ function failureProblem({ name, causes, running, wanted }: DiagnosisReport): Ser
     if (cause.kind === "volume-agent-absent" && cause.agent.state === "unreachable")
       return problem(
         "volume-unavailable",
-        `waits for its volume on the unreachable agent ${cause.agent.host}: see \`tepui why ${name}\``,
+        `waits for its volume on the unreachable agent ${shownName(cause.agent)}: see \`tepui why ${name}\``,
       );
     if (cause.kind === "agent-excluded" && cause.refusal === "maintenance" && running < (wanted ?? 0))
       return problem("in-maintenance", `waits: ${cause.text}`);

@@ -1,13 +1,21 @@
+// The tasks of a service or a job, for its logs: those that the masters retain, and those that its framework has recorded.
+
 import {
   type DecodeStatus,
   describeTermination,
   type Termination,
 } from "../../explain/cluster/termination.ts";
 import { type Decoders, outcomeOf, recordedTermination } from "../../explain/stores/outcome.ts";
-import { readRecord, readRecords } from "../../explain/stores/store-records.ts";
+import { instancesBySpec, readRecord, readRecords } from "../../explain/stores/store-records.ts";
+import { parseTaskId, taskIdOf } from "../../frameworks/jobs/core/step.ts";
 import type { TaskFailure } from "../../frameworks/services/model.ts";
-import { declaredName } from "../../kernel/agents/name.ts";
+import { declaredName, hostRefOf } from "../../kernel/agents/name.ts";
+import { pathOfJob } from "../../kernel/built-in/task-ids.ts";
+import type { Workload } from "../../kernel/declarations/workload.ts";
+import { asId } from "../../kernel/ids.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
+import { workloadOf } from "../../state/declarations/workloads.ts";
+import { retainedTasks } from "../../state/lookups.ts";
 import type { ClusterState, Framework, Task } from "../../state/model.ts";
 import { WORKLOAD_TASKS_MAX } from "../limits.ts";
 
@@ -27,12 +35,13 @@ interface WorkloadTask {
 }
 
 /** A task as its framework recorded it. */
-type TaskRecord = Pick<WorkloadTask, "id" | "agentId" | "host" | "state" | "endedAt" | "termination">;
+type TaskRecord = Pick<
+  WorkloadTask,
+  "id" | "agentId" | "host" | "agentName" | "state" | "endedAt" | "termination"
+>;
 
-interface Workload {
+interface RecordedWorkload extends Workload {
   readonly store: string;
-  /** The start of its tasks' IDs. */
-  readonly prefix: string;
   /** Terminated tasks, which may be older than those that the masters retain. */
   readonly records: readonly TaskRecord[];
   /** The launches of the current instances after their first. Null for a job. */
@@ -58,11 +67,13 @@ export function workloadTasks(
   const workload = (id.startsWith("/") ? findService : findJob)(state, id, decoders);
   if (workload === null) return null;
   const { store, restarts } = workload;
-  const prefix = workload.prefix + idPartOf(selection);
-  const records = workload.records.filter((each) => prefix === workload.prefix || each.id.startsWith(prefix));
+  const records = workload.records.filter((each) => isSelected(each.id, selection));
   const frameworkId = readRecord(state, store, "framework", decoders.inflate) ?? "";
-  const framework = state.frameworks.values().find((each) => each.id === frameworkId);
-  const retained = framework === undefined ? [] : tasksOf(framework, prefix);
+  const framework = state.frameworks.get(asId(frameworkId));
+  const isOwn = (owner: Framework, task: Task) =>
+    workloadOf(state, owner, task)?.path === workload.path && isSelected(task.id, selection);
+  const retained =
+    framework === undefined ? [] : retainedTasks(framework).filter((task) => isOwn(framework, task));
   const rows = (tasks: readonly Task[]) =>
     framework === undefined ? [] : tasks.map((task) => taskRow(state, framework, task, decoders));
   const active = retained.filter((task) => !isTerminal(task.state));
@@ -89,29 +100,34 @@ export function workloadTasks(
   };
 }
 
-/** A task's id is `JOB_RUN.INDEX.ATTEMPT`. */
-function idPartOf({ run, index }: Selection): string {
-  if (!run) return "";
-  return index ? `${run}.${index}.` : `${run}.`;
+function isSelected(taskId: string, { run, index }: Selection): boolean {
+  if (!run) return true;
+  const task = parseTaskId(taskId);
+  return task?.runId === run && (!index || `${task.index}` === index);
 }
 
-function findService(state: ClusterState, id: string, { inflate }: Decoders): Workload | null {
+function findService(state: ClusterState, id: string, { inflate }: Decoders): RecordedWorkload | null {
   const store = "marathon";
   if (readRecord(state, store, `wanted/${id}`, inflate) === undefined) return null;
-  const prefix = `${id.slice(1).replaceAll("/", "_")}.instance-`;
   const failure = readRecord(state, store, `failure/${id}`, inflate);
   let restarts = 0;
-  for (const [, { incarnation }] of readRecords(state, store, `instance/${prefix}`, inflate))
+  for (const { incarnation } of instancesBySpec(state, inflate).get(id) ?? [])
     restarts += Math.max(0, incarnation - 1);
-  return { store, prefix, restarts, records: failure === undefined ? [] : [failureRecord(failure)] };
+  return {
+    kind: "service",
+    path: id,
+    store,
+    restarts,
+    records: failure === undefined ? [] : [failureRecord(failure)],
+  };
 }
 
 function failureRecord(failure: TaskFailure): TaskRecord {
-  const { taskId: id, agentId, host, state, at: endedAt } = failure;
-  return { id, agentId, host, state, endedAt, termination: recordedTermination(failure) };
+  const { taskId: id, state, at: endedAt } = failure;
+  return { id, ...hostRefOf(failure), state, endedAt, termination: recordedTermination(failure) };
 }
 
-function findJob(state: ClusterState, id: string, { inflate }: Decoders): Workload | null {
+function findJob(state: ClusterState, id: string, { inflate }: Decoders): RecordedWorkload | null {
   const store = "jobs";
   const runs = new Map(readRecords(state, store, "run/", inflate));
   // The records of jobs and submissions are subject to the read filter, so this check also guards their tasks.
@@ -121,23 +137,15 @@ function findJob(state: ClusterState, id: string, { inflate }: Decoders): Worklo
   for (const [key, task] of readRecords(state, store, "task/", inflate)) {
     const run = runs.get(key.slice(0, key.indexOf("/")));
     if (run?.jobId !== id || task.phase === "live") continue;
-    const { agentId, host, endedAt = task.launchedAt } = task;
+    const { endedAt = task.launchedAt } = task;
     // A task that a user has killed also fails its run.
     const termination = {
       ...describeTermination(task.state, task),
       ...(task.phase === "failed" && { isFailure: true }),
     };
-    const taskId = `${id}_${run.id}.${task.index}.${(task.idBase ?? 0) + task.attempt}`;
-    records.push({ id: taskId, agentId, host, state: task.state, endedAt, termination });
+    records.push({ id: taskIdOf(run, task), ...hostRefOf(task), state: task.state, endedAt, termination });
   }
-  return { store, prefix: `${id}_`, restarts: null, records };
-}
-
-function tasksOf({ tasks, unreachableTasks, completedTasks }: Framework, prefix: string): readonly Task[] {
-  const found: Task[] = [];
-  for (const group of [tasks.values(), unreachableTasks.values(), completedTasks])
-    for (const task of group) if (task.id.startsWith(prefix)) found.push(task);
-  return found;
+  return { kind: "job", path: pathOfJob(id), store, restarts: null, records };
 }
 
 function taskRow(state: ClusterState, framework: Framework, task: Task, decoders: Decoders): WorkloadTask {

@@ -38,17 +38,41 @@ export interface AgentNames {
   readonly agentName?: string;
 }
 
+/** Refers to an agent. Only the id identifies it: agents may share a hostname, and the names may be those of an earlier time. */
+export interface AgentRef extends AgentNames {
+  readonly agentId: string;
+}
+
+/** The same reference in the records of services and jobs, which follow Marathon in calling the hostname `host`. */
+export interface HostRef extends Omit<AgentRef, "hostname"> {
+  readonly host: string;
+}
+
 /** @param hostname for an agent that is gone */
 export function agentNames(agent: NamedAgent | undefined, hostname = ""): AgentNames {
   const name = declaredName(agent);
   return { hostname: agent?.hostname ?? hostname, ...(name !== undefined && { agentName: name }) };
 }
 
-export function shownName({ hostname, agentName }: AgentNames): string {
-  return agentName ?? hostname;
+/** The name for a sentence. */
+export function shownName(names: AgentNames | Omit<HostRef, "agentId">): string {
+  return names.agentName ?? ("hostname" in names ? names.hostname : names.host);
+}
+
+/** The field that records the name of an offer's agent, so that the name outlasts the agent. */
+export function offeredName(offer: {
+  readonly attributes?: readonly { readonly name: string; readonly text?: { readonly value: string } }[];
+}): Pick<AgentNames, "agentName"> {
+  const agentName = nameAmong(offer.attributes)?.value;
+  return agentName === undefined ? {} : { agentName };
 }
 
 /** Whether a user can mean the agent by this text. */
 export function isCalled(agent: NamedAgent, text: string): boolean {
   return [agentName(agent), agent.hostname].some((name) => name.toLowerCase() === text.toLowerCase());
+}
+
+/** Takes the reference out of a record. */
+export function hostRefOf({ agentId, host, agentName }: HostRef): HostRef {
+  return { agentId, host, ...(agentName !== undefined && { agentName }) };
 }

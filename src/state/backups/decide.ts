@@ -5,6 +5,7 @@ import { pauseObstacle } from "../budgets/volumes.ts";
 import type { Context } from "../commands.ts";
 import { accepted, type Decision, dropped, rejected } from "../decide/decision.ts";
 import type { Event } from "../events.ts";
+import { nameOfAgent } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
 import {
   findNamedVolume,
@@ -137,7 +138,7 @@ export function backupObstacle(state: ClusterState, volume: NamedVolume): string
   if (status.status !== "available") return status.reason;
   return volume.rbd === undefined || liveUsers(state, volume).length === 0
     ? null
-    : `Volume "${volume.name}" may still be in use on agent ${volume.hostname}, which is unreachable`;
+    : `Volume "${volume.name}" may still be in use on agent ${nameOfAgent(state, volume)}, which is unreachable`;
 }
 
 export function checkBackupLimit(state: ClusterState, volume: NamedVolume): string | null {

@@ -11,7 +11,7 @@ import { tasksOfUsers } from "../admission/tasks.ts";
 import { agentTotal } from "../agent-resources.ts";
 import { accepted, type Decision, dropped, rejected } from "../decide/decision.ts";
 import type { Event } from "../events.ts";
-import { agentOf, findTask, frameworkOf, taskOf } from "../lookups.ts";
+import { agentOf, findTask, frameworkOf, nameOfAgent, taskOf } from "../lookups.ts";
 import type { Agent, ClusterState, Task } from "../model.ts";
 import { checkAgentShare } from "../named-volumes/agent-share.ts";
 import { checkVolumeLimits, destroyEvents, freeDiskMb, newPlace } from "../named-volumes/disk.ts";
@@ -86,13 +86,13 @@ function sizeMbOf(command: RestoreVolume, volume: NamedVolume | undefined): numb
 }
 
 export function checkExisting(state: ClusterState, volume: NamedVolume, replaces: boolean): string | null {
-  const { name, hostname } = volume;
+  const { name } = volume;
   if (isBeingRestored(volume)) return beingRestoredText(volume);
   if (volume.move !== undefined)
     return `Volume "${name}" is moving. Wait, or run \`tepui volume move ${name} --cancel\``;
   if (!isReachable(state, volume)) return null;
   if (!replaces)
-    return `Volume "${name}" has data on ${volume.rbd ? "Ceph" : `agent ${hostname}`}. Add --replace to delete that data once the restore has succeeded, or restore into a new volume with --from`;
+    return `Volume "${name}" has data on ${volume.rbd ? "Ceph" : `agent ${nameOfAgent(state, volume)}`}. Add --replace to delete that data once the restore has succeeded, or restore into a new volume with --from`;
   return checkUnused(state, volume);
 }
 
@@ -100,7 +100,7 @@ function checkUnused(state: ClusterState, volume: NamedVolume): string | null {
   const [user] = liveUsers(state, volume);
   return user === undefined || isFree(state, volume)
     ? null
-    : `Volume "${volume.name}" is in use by ${user.taskId} on agent ${volume.hostname}: stop its tasks first, for example with tepui service scale NAME 0`;
+    : `Volume "${volume.name}" is in use by ${user.taskId} on agent ${nameOfAgent(state, volume)}: stop its tasks first, for example with tepui service scale NAME 0`;
 }
 
 /** An image needs no particular agent. */

@@ -78,12 +78,15 @@ function windowDrainSet({ maintenance }: ClusterState, { machines, drain }: Even
   }
 }
 
-/** Follows "drain". */
-export function changeText({ step, unfinished, move, failure = [] }: DrainChange): string {
+/** Follows "drain". @param target the name of the agent to which the volumes move */
+export function changeText(
+  { step, unfinished, move, failure = [] }: DrainChange,
+  target = move?.hostname,
+): string {
   if (step === "failed") return `failed: ${failure.join(" ")}`;
   if (step === "tasks") return "stops the remaining tasks";
-  if (move?.phase === "moving") return `moves ${namesOf(move)} to ${move.hostname}`;
+  if (move?.phase === "moving") return `moves ${namesOf(move)} to ${target}`;
   if (move?.phase === "restarting") return `waits for the tasks of ${namesOf(move)} to run again`;
-  if (move !== undefined) return `has moved ${namesOf(move)} to ${move.hostname}`;
+  if (move !== undefined) return `has moved ${namesOf(move)} to ${target}`;
   return unfinished === undefined ? "checks the volumes" : `no longer waits for ${batchText(unfinished)}`;
 }

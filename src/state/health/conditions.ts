@@ -1,12 +1,13 @@
 // The command and the events that raise and clear conditions.
-import { agentName } from "../../kernel/agents/name.ts";
+
 import { type AgentId, asId } from "../../kernel/ids.ts";
 import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
 import { rescissionEvents } from "../decide/agents/removal.ts";
 import { accepted, type Decision } from "../decide/decision.ts";
 import type { EventKinds } from "../event-kinds/event-kind.ts";
 import { noEffects } from "../event-kinds/receivers.ts";
-import type { Agent, ClusterState } from "../model.ts";
+import { nameOfAgent } from "../lookups.ts";
+import type { ClusterState } from "../model.ts";
 import type { Condition, ConditionEvent, SetCondition } from "./types.ts";
 
 const AGENT_PROBLEMS = [
@@ -116,11 +117,10 @@ export const CONDITION_PREDICATES: Readonly<
 /** Such as "Master m2 is down". */
 export function describeCondition({ kind, condition }: ConditionEvent, state: ClusterState): string {
   const { subject, id, type } = condition;
-  const agents: ReadonlyMap<string, Agent> = state.agents;
   const name = {
     master: `Master ${id}`,
     pool: `Pool ${id}`,
-    agent: `Agent ${agentName(agents.get(id)?.spec) ?? id}`,
+    agent: `Agent ${nameOfAgent(state, id)}`,
   }[subject];
   return `${name} ${CONDITION_PREDICATES[type][kind]}`;
 }

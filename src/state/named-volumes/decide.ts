@@ -10,7 +10,7 @@ import { accepted, type Decision, dropped, rejected } from "../decide/decision.t
 import { convertOnAgent } from "../decide/resources/operator.ts";
 import type { Event } from "../events.ts";
 import { launchProblemOf } from "../health/launches.ts";
-import { agentOf } from "../lookups.ts";
+import { agentOf, nameOfAgent } from "../lookups.ts";
 import type { Agent, ClusterState, Framework } from "../model.ts";
 import { isReserved } from "../pools/queries.ts";
 import { AWAITS_AGENTS, isRestoring } from "../restore/model.ts";
@@ -47,7 +47,7 @@ export function decideCreateVolume(state: ClusterState, command: CreateVolume, {
     return existing.sizeMb === sizeMb && (agentId ?? existing.agentId) === existing.agentId
       ? dropped()
       : conflict(
-          `Volume "${name}" already exists on ${existing.rbd ? "Ceph" : `agent ${existing.hostname}`}, with ${existing.sizeMb} MB`,
+          `Volume "${name}" already exists on ${existing.rbd ? "Ceph" : `agent ${nameOfAgent(state, existing)}`}, with ${existing.sizeMb} MB`,
         );
   }
   if (isRestoring(state)) return conflict(`${AWAITS_AGENTS}: try again shortly`);

@@ -6,7 +6,7 @@ import type { TaskId } from "../../kernel/ids.ts";
 import { notOnCephText } from "../../kernel/volumes/rbd.ts";
 import type { LaunchContext } from "../decide/offers/launch.ts";
 import type { Event, TaskGroupLaunched, TaskLaunched } from "../events.ts";
-import { agentOf } from "../lookups.ts";
+import { agentOf, nameOfAgent } from "../lookups.ts";
 import type { ClusterState, Task, TaskStateName } from "../model.ts";
 import { namespaceOfTask } from "../network/task-namespace.ts";
 import { checkAgentShare } from "./agent-share.ts";
@@ -147,7 +147,7 @@ function checkPlacement(launch: LaunchContext, uses: readonly VolumeUse[]): stri
     const status = volumeStatus(state, volume);
     if (status.status !== "available") return status.reason;
     if (volume.agentId !== agentId && !isFree(state, volume))
-      return `Volume "${name}" is on agent ${volume.hostname} (${volume.agentId}): launch the task on that agent`;
+      return `Volume "${name}" is on agent ${nameOfAgent(state, volume)} (${volume.agentId}): launch the task on that agent`;
   }
   return null;
 }

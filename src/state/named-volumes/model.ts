@@ -5,7 +5,7 @@ import { agentName } from "../../kernel/agents/name.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
 import { backupTimeText } from "../../kernel/volumes/backup-texts.ts";
 import { CEPH_NOT_CONFIGURED } from "../../kernel/volumes/rbd.ts";
-import { findExecutor, findTask } from "../lookups.ts";
+import { findExecutor, findTask, nameOfAgent } from "../lookups.ts";
 import type { Agent, AgentVolume, ClusterState } from "../model.ts";
 import { unfilteredState } from "../visibility/unfiltered.ts";
 import { cephHealthOf, isReachable, rbdRefusal } from "./rbd/model.ts";
@@ -129,8 +129,8 @@ function backupAdvice(state: ClusterState, { name, backups }: NamedVolume, wallM
 
 /** @param wallMs the current time, for the age of the last backup */
 export function volumeStatus(state: ClusterState, volume: NamedVolume, wallMs?: number): VolumeStatus {
-  const { name, agentId, hostname } = volume;
-  const where = `Volume "${name}" is on agent ${hostname} (${agentId})`;
+  const { name, agentId } = volume;
+  const where = `Volume "${name}" is on agent ${nameOfAgent(state, volume)} (${agentId})`;
   const restore = () => backupAdvice(state, volume, wallMs);
   const startOver = () =>
     `${restore()}. To start again with an empty volume, run \`tepui volume rm ${name}\``;
@@ -172,8 +172,7 @@ export function volumeStatus(state: ClusterState, volume: NamedVolume, wallMs?: 
   }
   const { move } = volume;
   if (move !== undefined && (move.phase !== "copying" || agent.deactivation !== undefined)) {
-    const target = move.phase === "switched" ? hostname : move.other.hostname;
-    return movingStatus(name, target);
+    return movingStatus(name, nameOfAgent(state, move.phase === "switched" ? volume : move.other));
   }
   return agent.deactivation === undefined
     ? { status: "available" }
@@ -193,7 +192,7 @@ function movingStatus(name: string, target: string): VolumeStatus {
 function rbdStatus(state: ClusterState, volume: NamedVolume): VolumeStatus {
   const unavailable = (reason: string) => ({ status: "unavailable", cause: "agent", reason }) as const;
   if (unfilteredState(state).ceph?.config == null) return unavailable(CEPH_NOT_CONFIGURED);
-  if (isLeaving(state, volume)) return movingStatus(volume.name, volume.hostname);
+  if (isLeaving(state, volume)) return movingStatus(volume.name, nameOfAgent(state, volume));
   const agent = state.agents.get(volume.agentId);
   if (agent === undefined || isFree(state, volume)) return { status: "available" };
   const where = `The Ceph volume "${volume.name}" is in use on agent ${agentName(agent.spec)} (${agent.id})`;

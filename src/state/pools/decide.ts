@@ -1,6 +1,7 @@
 // Decides the changes of a pool's settings, and which agents a pool admits.
 
 import { scalarOf } from "../../allocator/index.ts";
+import { agentName } from "../../kernel/agents/name.ts";
 import { POOL_ATTRIBUTE, POOL_MACHINE_ATTRIBUTE, poolNameProblem } from "../../kernel/agents/pools.ts";
 import { isDeepEqual } from "../../kernel/deep-equal.ts";
 import { formatCount } from "../../kernel/text/format-count.ts";
@@ -75,7 +76,7 @@ function findObstacle(state: ClusterState, pool: Pool | undefined, settings: Poo
 
 /** Includes Mesos' persistent volumes, and the targets of moves and restores. */
 function localVolumesOf({ volumes = [], spec }: Agent): readonly string[] {
-  return volumes.map(({ named, move, id }) => `${(named ?? move)?.name ?? id} on ${spec.hostname}`);
+  return volumes.map(({ named, move, id }) => `${(named ?? move)?.name ?? id} on ${agentName(spec)}`);
 }
 
 function decideRemove(state: ClusterState, name: string): Decision {

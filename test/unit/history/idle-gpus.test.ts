@@ -1,10 +1,12 @@
 // A task's report of idle GPUs is a notice in the problem list and in `tepui why`.
 // Guards: nothing.
+
 import { expect, test } from "vitest";
 import { describeDiagnosis, reportLines } from "../../../src/explain/causes/format.ts";
-import { oomDiagnoser } from "../../../src/explain/stores/oom-causes.ts";
+import { taskDiagnoser } from "../../../src/explain/stores/task-causes.ts";
 import { problemsView } from "../../../src/history/views/problems.ts";
 import { assertDefined } from "../../../src/kernel/assert.ts";
+import { pathOfJob } from "../../../src/kernel/built-in/task-ids.ts";
 import { IDLE_GPUS_LABEL } from "../../../src/kernel/declarations/idle-gpus.ts";
 import { visibleState } from "../../../src/state/read-filter.ts";
 import { Shop } from "../state/accounting/rig.ts";
@@ -33,12 +35,15 @@ test("the diagnosis of its job has the notice, which is no cause", () => {
   const shop = new Shop();
   const framework = assertDefined(shop.state.frameworks.get(shop.frameworkId), "the framework");
   Object.assign(framework, { spec: { ...framework.spec, name: "jobs" } });
-  const taskId = "shop.train_20260101000000abcde.0.1";
+  const taskId = "train";
   shop.run(taskId, "kim", { cpus: 1, gpus: 1 });
   report(shop, 1, taskId);
   const why = (name: string) =>
     describeDiagnosis(
-      oomDiagnoser(shop.state, "jobs")({ kind: "job", name, wanted: null, running: 1, causes: [] }),
+      taskDiagnoser(shop.state, "jobs")(
+        { kind: "job", name, wanted: null, running: 1, causes: [] },
+        pathOfJob(name),
+      ),
     );
   expect(reportLines(why("shop.train"))).toEqual([
     expect.not.stringContaining("no problem"),

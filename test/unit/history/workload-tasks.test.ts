@@ -136,7 +136,7 @@ test("counts the tasks of a large run, and lists its early failures before the t
   const work = { instances: 10_000 };
   store({
     "job/sweep": { id: "sweep", dependencies: [], schedules: [], run: work },
-    "run/r1": { id: "r1", jobId: "sweep", work, cause: {} },
+    "run/20260101000000abcde": { id: "20260101000000abcde", jobId: "sweep", work, cause: {} },
   });
   for (let first = 0; first < 500; first += 100) {
     const tasks = Array.from({ length: 100 }, (_, at) => {
@@ -144,7 +144,7 @@ test("counts the tasks of a large run, and lists its early failures before the t
       const [phase, state] = [1, 2, 17].includes(index)
         ? ["failed", "TASK_FAILED"]
         : ["succeeded", "TASK_FINISHED"];
-      return [`task/r1/${index}`, { index, attempt: 1, phase, state, endedAt: index }];
+      return [`task/20260101000000abcde/${index}`, { index, attempt: 1, phase, state, endedAt: index }];
     });
     store(Object.fromEntries(tasks));
   }
@@ -152,9 +152,9 @@ test("counts the tasks of a large run, and lists its early failures before the t
   expect(job("sweep")).toMatchObject({ name: "/sweep", history: [{ counts, failedIndices: "1-2,17" }] });
   expect(JSON.stringify(job("sweep")).length).toBeLessThan(5_000);
   const ids = (selection: object) => workload("sweep", selection)?.tasks.map(({ id }) => id);
-  const failed = [17, 2, 1].map((index) => `sweep_r1.${index}.1`);
+  const failed = [17, 2, 1].map((index) => `sweep_20260101000000abcde.${index}.1`);
   expect([ids({})?.slice(0, 3), ids({ failed: "true" })]).toEqual([failed, failed]);
-  expect(ids({ run: "r1", index: "1" })).toEqual(["sweep_r1.1.1"]);
+  expect(ids({ run: "20260101000000abcde", index: "1" })).toEqual(["sweep_20260101000000abcde.1.1"]);
 });
 
 test("a stopped run does not count as failed", () => {

@@ -79,7 +79,7 @@ export async function changeMember(
   if (flags.json === true) printJson({ member });
   else if (flags.detach !== true)
     print(
-      `${member.name} is ${action === "replace" ? "replaced" : "restarted"}, and ready on ${member.host}`,
+      `${member.name} is ${action === "replace" ? "replaced" : "restarted"}, and ready on ${member.agentName ?? member.host}`,
     );
 }
 
@@ -117,9 +117,9 @@ async function fetchMembers(client: ServicesClient, id: string): Promise<readonl
 
 export async function memberLines(client: ServicesClient, { id, labels }: AppView): Promise<readonly Line[]> {
   const rows = (hasMembersLabel(labels) ? await fetchMembers(client, id) : []).map(
-    ({ name, host, isReady, state, volumes, taskId }) => [
+    ({ name, host, agentName, isReady, state, volumes, taskId }) => [
       name,
-      host ?? "",
+      agentName ?? host ?? "",
       `${isReady ? "ready" : taskId === null ? "waiting" : "not ready"}${state === "existing" ? "" : `, ${state}`}`,
       volumes.join(", "),
       taskId ?? "",

@@ -5,6 +5,7 @@ import { isOnCeph } from "../../../contract/named-volumes.ts";
 import type { TaskStatus } from "../../../contract/types.ts";
 import { CHECKS_PER_STEP_MAX } from "./limits.ts";
 import type { Tracked } from "./model.ts";
+import { homeName } from "./model.ts";
 import { leaveFormerHome } from "./moved-volumes.ts";
 import { explainWait, unreachableRefusal } from "./operations.ts";
 import { forgetLeftover } from "./removal.ts";
@@ -30,7 +31,7 @@ export function handleProbe(step: Step, { task_id, agent_id, state }: TaskStatus
   const id = containerIdOf(task_id.value).replace(FORMER_SUFFIX, "");
   const container = waiting.has(id) ? containers.get(id) : undefined;
   if (container?.formerHome !== undefined && container.formerHome.agentId === agent_id?.value) {
-    const message = `the container's files are on agent ${container.formerHome.hostname}, which is unreachable`;
+    const message = `the container's files are on agent ${homeName(container.formerHome)}, which is unreachable`;
     if (isGone) leaveFormerHome(step, container);
     else if (state === "TASK_UNREACHABLE") explainWait(step, container, message);
   } else if (container?.home !== undefined && container.home.agentId === agent_id?.value) {
@@ -54,7 +55,7 @@ function leaveGoneAgent(step: Step, container: Tracked, mayReturn: boolean): voi
     return;
   }
   const message =
-    `the container's files were on agent ${home?.hostname}, which was removed from the cluster; ` +
+    `the container's files were on agent ${homeName(home)}, which was removed from the cluster; ` +
     `${mayReturn ? "start that agent again to get them back, or " : ""}remove the container and create it again`;
   failGoal(step, container, { status: 409, message, exitCode: START_FAILED_EXIT_CODE });
 }

@@ -2,6 +2,8 @@
 
 import type { VolumeInfo, VolumeListing, VolumeRequest } from "../../../contract/named-volumes.ts";
 import type { Offer, TaskInfo } from "../../../contract/types.ts";
+import type { AgentRef } from "../../../kernel/agents/name.ts";
+import { shownName } from "../../../kernel/agents/name.ts";
 import type { Skip } from "../../../kernel/declarations/skips.ts";
 import type { Location } from "../../../placement/rank.ts";
 import type { SchedulerAction } from "../../runtime/core.ts";
@@ -26,9 +28,7 @@ export interface Tracked extends Container {
   readonly skips?: readonly Skip[];
 }
 
-export interface Home {
-  readonly agentId: string;
-  readonly hostname: string;
+export interface Home extends AgentRef {
   readonly address: string;
 }
 
@@ -144,4 +144,9 @@ interface LaunchOptions {
 export interface OfferBatch {
   readonly offers: readonly Offer[];
   readonly volumes?: VolumeListing;
+}
+
+/** The name of a container's agent, for a sentence. */
+export function homeName(home: Home | undefined): string | undefined {
+  return home && shownName(home);
 }

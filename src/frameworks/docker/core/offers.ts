@@ -5,6 +5,7 @@ import { AcceptBudget } from "../../../contract/calls/accept.ts";
 import { VolumePlacement } from "../../../contract/named-volumes.ts";
 import type { Offer, TaskInfo } from "../../../contract/types.ts";
 import { formatAddress } from "../../../kernel/address.ts";
+import { offeredName, shownName } from "../../../kernel/agents/name.ts";
 import { assert } from "../../../kernel/assert.ts";
 import { matchRegex } from "../../../placement/constraints/regex.ts";
 import { allowsAgent, type Site } from "../../../placement/feasible.ts";
@@ -198,9 +199,9 @@ function launchOn(
 }
 
 /** The refusals that a start's error names, with Docker's name of a network. The master explains the others. */
-function textOf(refusal: OfferRefusal, { endpoints }: Tracked, { hostname }: Offer): string | undefined {
+function textOf(refusal: OfferRefusal, { endpoints }: Tracked, offer: Offer): string | undefined {
   if (refusal.kind === "no-images" || refusal.kind === "no-gpu-spec")
-    return `agent ${hostname} is ${refusalText(refusal)}`;
+    return `agent ${shownName(homeOf(offer))} is ${refusalText(refusal)}`;
   if (refusal.kind !== "network") return undefined;
   return noAgentCanJoin(
     endpoints.find(({ taskNetwork }) => taskNetwork === refusal.network)?.name ?? refusal.network,
@@ -221,7 +222,8 @@ function recordLaunch(step: Step, container: Tracked, offer: Offer, taskId: stri
   });
 }
 
-export function homeOf({ agent_id, hostname, url }: Offer): Home {
+export function homeOf(offer: Offer): Home {
+  const { agent_id, hostname, url } = offer;
   const address = formatAddress({ host: url?.address.ip ?? hostname, port: url?.address.port ?? 0 });
-  return { agentId: agent_id.value, hostname, address };
+  return { agentId: agent_id.value, hostname, address, ...offeredName(offer) };
 }

@@ -4,6 +4,7 @@ import type { Container, Endpoint, Health, PublishedPort } from "../model.ts";
 import { assignAddresses } from "./addresses.ts";
 import { DOCKER_CONTAINERS_MAX } from "./limits.ts";
 import type { Refusal, Stop, Tracked } from "./model.ts";
+import { homeName } from "./model.ts";
 import { removeContainer } from "./removal.ts";
 import { restartOnKill } from "./restarts.ts";
 import { call, changed, emit, type Step, save, track } from "./step.ts";
@@ -177,7 +178,7 @@ function deferredStop(container: Tracked): Refusal {
 }
 
 export function unreachableRefusal({ home }: Tracked): Refusal {
-  return { status: 500, message: `the container's agent ${home?.hostname} is unreachable` };
+  return { status: 500, message: `the container's agent ${homeName(home)} is unreachable` };
 }
 
 /** Records a signal that goes directly to the agent. As in Docker, a stop signal suspends the restart policy. */

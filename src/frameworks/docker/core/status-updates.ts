@@ -10,6 +10,7 @@ import { launchFailureOf } from "./launch-failures.ts";
 import { GPU_RETRY_MS, LOST_LAUNCHES_MAX, NAMESPACE_LIMIT_RETRY_MS } from "./limits.ts";
 import { handleProbe, isProbe } from "./lost-agents.ts";
 import type { Task, Tracked } from "./model.ts";
+import { homeName } from "./model.ts";
 import { STOPPED_WHILE_STARTING, unreachableRefusal } from "./operations.ts";
 import { restartGroupOf, restartOnKill } from "./restarts.ts";
 import { call, changed, containerIdOf, type Step, save, saveLeftover, schedule } from "./step.ts";
@@ -68,7 +69,7 @@ function markUnreachable(step: Step, container: Tracked, task: Task): void {
   if (task.isUnreachable) return;
   const refusal = unreachableRefusal(container);
   const wouldRestart = restartGroupOf(container) !== undefined && !task.isStoppedByUser;
-  const skip = wouldRestart && skipping(step, container, "data-unreachable", container.home?.hostname);
+  const skip = wouldRestart && skipping(step, container, "data-unreachable", homeName(container.home));
   save(step, container, { task: { ...task, isUnreachable: true }, error: refusal.message, ...skip });
   step.outcomes.push([container.id, { kind: "unreachable", ...refusal }]);
 }
@@ -150,7 +151,7 @@ function unobservedExit({ home }: Tracked, { state, reason, message = state }: T
   if (state === "TASK_KILLED") return { exitCode: KILLED_EXIT_CODE };
   const isRemoved =
     ["TASK_GONE_BY_OPERATOR", "TASK_UNKNOWN"].includes(state) || reason === "REASON_AGENT_REMOVED";
-  const error = isRemoved ? `the container's agent ${home?.hostname} was removed from the cluster` : message;
+  const error = isRemoved ? `the container's agent ${homeName(home)} was removed from the cluster` : message;
   return { exitCode: UNKNOWN_EXIT_CODE, error };
 }
 

@@ -10,6 +10,7 @@ import { STOP_SECONDS_DEFAULT, STOP_SECONDS_FOREVER } from "../containers/limits
 import type { Accepted, DockerCore, RequestOptions } from "../core/core.ts";
 import { containerEvent } from "../core/events.ts";
 import type { Outcome, Refusal, Tracked } from "../core/model.ts";
+import { homeName } from "../core/model.ts";
 import * as operations from "../core/operations.ts";
 import type { Step } from "../core/step.ts";
 import { SIGKILL } from "../core/transitions.ts";
@@ -148,7 +149,7 @@ export class DockerContainers implements Containers {
     const { home } = this.#current(id);
     const agent = home && (await this.#engine.agents.find(home.agentId));
     if (agent !== undefined) return agent.address;
-    const message = `the container's files are on agent ${home?.hostname}, which is unreachable or was removed from the cluster`;
+    const message = `the container's files are on agent ${homeName(home)}, which is unreachable or was removed from the cluster`;
     throw new EngineError(409, message);
   }
 
@@ -234,7 +235,7 @@ export class DockerContainers implements Containers {
       const result = await this.#within(timeoutMs, outcome);
       if (result?.kind === "unreachable") throw errorOf(result);
       if (result === undefined) {
-        const message = `agent ${container.home?.hostname} has not reported the container's exit; it stops the container as soon as it can`;
+        const message = `agent ${homeName(container.home)} has not reported the container's exit; it stops the container as soon as it can`;
         throw new EngineError(500, message);
       }
     }
@@ -338,7 +339,7 @@ export class DockerContainers implements Containers {
     if (container.task?.isUnreachable) throw errorOf(operations.unreachableRefusal(container));
     await call(this.#engine.agentClient, agentAddress, containerId).catch((error: unknown) => {
       if (error instanceof AgentError && error.status === 404) throw notRunning(container.id);
-      throw new EngineError(500, `agent ${container.home?.hostname}: ${errorMessage(error)}`);
+      throw new EngineError(500, `agent ${homeName(container.home)}: ${errorMessage(error)}`);
     });
   }
 

@@ -4,6 +4,7 @@ import { gpuTypeOf } from "../containers/resources.ts";
 import { requestsOf } from "../containers/task.ts";
 import type { DockerCore } from "../core/core.ts";
 import type { Notification, Tracked } from "../core/model.ts";
+import { homeName } from "../core/model.ts";
 import { explainWait, markQueued } from "../core/operations.ts";
 import { UNEXPLAINED_WAIT_MS_MAX } from "./limits.ts";
 
@@ -58,7 +59,7 @@ function reasonOf(container: Tracked, overdue: Overdue, diagnosis: DemandDiagnos
   const known = overdue.reason ?? overdue.refusal;
   if (known !== undefined) return known;
   const { home } = container;
-  const pinned = home === undefined ? "" : `its files are on agent ${home.hostname}; `;
+  const pinned = home === undefined ? "" : `its files are on agent ${homeName(home)}; `;
   if (diagnosis.reason !== undefined) return pinned + diagnosis.reason;
   if (!wasRejected && waitedMs < UNEXPLAINED_WAIT_MS_MAX) return undefined;
   const { cpus, mem, gpus = 0 } = requestsOf(container);

@@ -50,7 +50,7 @@ const endpoint = record<Endpoint>(
   { links: strings, isInternal: flag, subnet, address: string },
 );
 
-const home = record<Home>({ agentId: string, hostname: string, address: string }, {});
+const home = record<Home>({ agentId: string, hostname: string, address: string }, { agentName: string });
 
 const stop = record<Stop>(
   { cause: constant("stop", "kill", "restart"), signal: number, killAt: number, graceSeconds: number },

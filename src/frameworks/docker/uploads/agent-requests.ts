@@ -1,8 +1,10 @@
 // Sends a request about a copy to the agent that has its volume.
+
 import type { IncomingMessage } from "node:http";
 import { json } from "node:stream/consumers";
 import type { VolumeInfo } from "../../../contract/named-volumes.ts";
 import { type CopyState, UPLOAD_PATHS } from "../../../contract/uploads/api.ts";
+import { shownName } from "../../../kernel/agents/name.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { AgentError, type AgentRequest } from "../../sdk/agent/index.ts";
 import type { Engine } from "../engine.ts";
@@ -19,7 +21,7 @@ export async function requestAgent(
   if (agent === undefined)
     throw new EngineError(
       409,
-      volume.reason ?? `the volume is on agent ${volume.hostname}, which is unreachable`,
+      volume.reason ?? `the volume is on agent ${shownName(volume)}, which is unreachable`,
     );
   const query = { ...request.query, owner: volume.owner, volume: volume.name };
   return await engine.agentClient.stream(agent.address, { ...request, query }).catch((error: unknown) => {

@@ -1,5 +1,6 @@
 // Adopts the runs and attempts that were started after the backup from which the store was restored.
 
+import { offeredName } from "../../../kernel/agents/name.ts";
 import { taskEndOf, withEnd } from "../../../kernel/declarations/launch-failure.ts";
 import { readTaskLabel } from "../../../kernel/declarations/task-labels.ts";
 import { CREATOR_LABEL } from "../../../kernel/declarations/workload.ts";
@@ -154,6 +155,7 @@ function liveTask(step: Step, { index, attempt, idBase, agent, launchedAt }: Att
     state: "TASK_STAGING",
     agentId: agent.agent_id.value,
     host: agent.hostname,
+    ...offeredName(agent),
     launchedAt,
     startedAt: launchedAt,
     ...(idBase === undefined ? {} : { idBase }),

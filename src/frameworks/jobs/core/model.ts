@@ -166,6 +166,7 @@ export interface Task extends Skewed, TaskEnd {
   readonly launchFailure?: LaunchFailureCode;
   readonly agentId: string;
   readonly host: string;
+  readonly agentName?: string;
   readonly launchedAt: number;
   readonly startedAt?: number;
   readonly endedAt?: number;

@@ -6,6 +6,7 @@ import { AcceptBudget } from "../../../contract/calls/accept.ts";
 import { type VolumeListing, VolumePlacement } from "../../../contract/named-volumes.ts";
 import type { Offer, OfferOperation } from "../../../contract/types.ts";
 import type { Address } from "../../../kernel/address.ts";
+import { offeredName } from "../../../kernel/agents/name.ts";
 import { assert } from "../../../kernel/assert.ts";
 import { maxOf, pushAll } from "../../../kernel/lists.ts";
 import { matchRegex } from "../../../placement/constraints/regex.ts";
@@ -333,12 +334,7 @@ function requestOf(step: Step, run: Run, id: AttemptId): TaskToPlace {
   };
 }
 
-function newLaunchedTask(
-  step: Step,
-  { agent_id, hostname }: Offer,
-  id: AttemptId,
-  previous: Task | undefined,
-): Task {
+function newLaunchedTask(step: Step, offer: Offer, id: AttemptId, previous: Task | undefined): Task {
   const task: Task = {
     ...id,
     failures: previous?.failures ?? 0,
@@ -348,8 +344,9 @@ function newLaunchedTask(
     ...(previous?.drains === undefined ? {} : { drains: previous.drains }),
     phase: "live",
     state: "TASK_STAGING",
-    agentId: agent_id.value,
-    host: hostname,
+    agentId: offer.agent_id.value,
+    host: offer.hostname,
+    ...offeredName(offer),
     launchedAt: step.wallMs,
   };
   return withSkew(task, step);

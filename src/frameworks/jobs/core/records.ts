@@ -138,6 +138,7 @@ const task = record<Task>(
     preemptions: number,
     lostSeconds: number,
     drains: number,
+    agentName: string,
     message: string,
     launchFailure: code(),
     startedAt: number,

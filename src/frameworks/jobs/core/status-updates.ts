@@ -3,6 +3,7 @@
 
 import { isOnCeph } from "../../../contract/named-volumes.ts";
 import type { TaskStatus } from "../../../contract/types.ts";
+import { shownName } from "../../../kernel/agents/name.ts";
 import { type KillReason, killReason } from "../../../kernel/declarations/kill-cause.ts";
 import {
   endFields,
@@ -99,8 +100,8 @@ function findTask({ state }: Step, taskId: string): Found | undefined {
   return { runState, task };
 }
 
-function endedMember({ index, host }: Task): KillReason {
-  return killReason("gang-member-ended", `task ${index} on ${host}`);
+function endedMember(task: Task): KillReason {
+  return killReason("gang-member-ended", `task ${task.index} on ${shownName(task)}`);
 }
 
 function killAction({ task_id, agent_id }: TaskStatus, reason: KillReason) {
@@ -131,7 +132,7 @@ function markUnreachable(step: Step, runState: RunState, task: Task): void {
     setUnreachableAlarm(step.state, runState, lost);
     const timeout = unreachableTimeout(step.state, runState, lost.unreachableSince);
     if (typeof timeout !== "number")
-      recordRunSkip(step, runState.run, skipAt(step.wallMs, timeout, task.host));
+      recordRunSkip(step, runState.run, skipAt(step.wallMs, timeout, shownName(task)));
   } else if (runState.run.stopping !== undefined) {
     // The masters respond to a kill with this status, and a stop can shorten the timeout.
     setUnreachableAlarm(step.state, runState, lost);
@@ -246,10 +247,11 @@ function lostSecondsOf({ nowMs }: Step, task: Task): number {
 /** A gang's task can fail because it has lost a drained peer, even before that peer has exited. */
 function drainedHostOf(runState: RunState, task: Task, status: TaskStatus): string | undefined {
   if (status.state === "TASK_FINISHED" || runState.run.stopping !== undefined) return undefined;
-  if (taskEndOf(status).cause === DRAINED.cause) return task.host;
+  if (taskEndOf(status).cause === DRAINED.cause) return shownName(task);
   if (runState.run.work.gang !== true) return undefined;
   const peers = [...runState.tasks.values()];
-  return peers.find(({ phase, cause }) => phase === "live" && cause === DRAINED.cause)?.host;
+  const drained = peers.find(({ phase, cause }) => phase === "live" && cause === DRAINED.cause);
+  return drained && shownName(drained);
 }
 
 function succeed(step: Step, runState: RunState, ended: Task): void {

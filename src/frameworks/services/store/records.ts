@@ -287,6 +287,7 @@ const failure = record<StoredFailure>(
     peakMemoryBytes: number,
     launchFailure: code(),
     neverStarted: flag,
+    agentName: string,
     crashes: number,
     oomKills: number,
   },

@@ -1,6 +1,8 @@
+import type { HostRef } from "../../../kernel/agents/name.ts";
+import { nameAmong } from "../../../kernel/agents/name.ts";
 export interface Place {
   readonly agentId: string;
-  /** The agent's hostname, for constraints and display. */
+  /** The agent's hostname, for constraints. */
   readonly host: string;
   /** The agent's IP address, for connections. Older releases did not store it. */
   readonly address?: string;
@@ -22,4 +24,14 @@ export interface LocalVolume {
   /** The Mesos persistence id: `path#container#uuid`. */
   readonly persistenceId: string;
   readonly containerPath: string;
+}
+
+/** An instance that has never been placed refers to no agent. */
+export function agentOfPlace(place: Place | undefined): HostRef {
+  const agentName = nameAmong(place?.attributes);
+  return {
+    agentId: place?.agentId ?? "",
+    host: place?.host ?? "",
+    ...(agentName !== undefined && { agentName }),
+  };
 }

@@ -6,6 +6,7 @@ import {
   projectOf,
 } from "../../../explain/stores/container-records.ts";
 import type { Inflate } from "../../../explain/stores/store-records.ts";
+import { homeName } from "../../../frameworks/docker/core/model.ts";
 import { isDocker } from "../../../kernel/built-in/frameworks.ts";
 import { familiarName, shortId } from "../../../kernel/images/short-names.ts";
 import { namespacesOfOwner } from "../../../kernel/namespaced-names.ts";
@@ -56,7 +57,7 @@ function containerRow(container: ContainerRecord, task: Task | undefined) {
       ...new Set(container.ports.map((port) => `${port.hostPort}→${port.containerPort}/${port.protocol}`)),
     ],
     agentId: home?.agentId ?? null,
-    agent: home?.hostname ?? null,
+    agent: homeName(home) ?? null,
     task: task === undefined ? null : { frameworkId: task.frameworkId, id: task.id, title: name },
     changedAt: Math.max(container.createdAt, container.startedAt ?? 0, container.finishedAt ?? 0),
   };

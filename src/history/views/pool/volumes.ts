@@ -1,8 +1,8 @@
 // The list of named volumes, with the tasks that mount them.
 
 import type { Inflate } from "../../../explain/stores/store-records.ts";
-import { declaredName } from "../../../kernel/agents/name.ts";
 import { prefixOf } from "../../../kernel/namespaced-names.ts";
+import { nameOfAgent } from "../../../state/lookups.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import { liveUsers, volumeStatus } from "../../../state/named-volumes/model.ts";
 import { isMoving, sidesOf } from "../../../state/named-volumes/moves/model.ts";
@@ -12,7 +12,7 @@ import { namespaceOf, taskLink, workloadOfTask } from "./workloads.ts";
 
 export function volumeRows(state: ClusterState, inflate: Inflate) {
   return [...state.namedVolumes.values()].map((volume) => {
-    const { id, name, agentId, hostname, sizeMb, createdAt } = volume;
+    const { id, name, agentId, sizeMb, createdAt } = volume;
     const status = volumeStatus(state, volume);
     // The read filter removes a volume's users, so each is looked up among the visible tasks.
     const all = liveUsers(state, unfilteredState(state).namedVolumes.get(id) ?? volume);
@@ -27,7 +27,7 @@ export function volumeRows(state: ClusterState, inflate: Inflate) {
       id,
       name,
       agentId,
-      agent: declaredName(state.agents.get(agentId)?.spec) ?? hostname,
+      agent: nameOfAgent(state, volume),
       sizeMb,
       driver: volume.rbd === undefined ? "local" : "rbd",
       createdAt,
@@ -36,7 +36,7 @@ export function volumeRows(state: ClusterState, inflate: Inflate) {
       state: status.status,
       reason: status.status === "available" ? (mountObstacle(state, volume) ?? null) : status.reason,
       tasks: users.length,
-      movingTo: isMoving(volume) ? sidesOf(volume).target.hostname : null,
+      movingTo: isMoving(volume) ? nameOfAgent(state, sidesOf(volume).target) : null,
       backedUpAt: volume.backups?.newest?.at ?? null,
     };
   });

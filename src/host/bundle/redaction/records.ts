@@ -60,7 +60,7 @@ const services = allow(
   `id kind specId specVersion version deletedAt removedSince lastConfigChangeAt createdBy imagePolicy dependencies
   lastDeployment condition goal outcome volumeRole member notice restarts taskId state cause launchFailure steps action policy lower
   nextVersion releaseTaskId dataHost application copyOf jobs role removedJobs deployment deploymentId expiry names
-  place agentId host address region zone attributes name text volumes persistenceId containerPath killCause streak hosts`,
+  place agentId agentName host address region zone attributes name text volumes persistenceId containerPath killCause streak hosts`,
   {
     definition,
     skips,
@@ -83,7 +83,7 @@ const services = allow(
 const jobs = allow(
   `id jobId dependencies ownDeadlines met metRuns createdBy definedBy replaces after hold by
   cause kind scheduleId stopping end outcome kill killCause
-  schedules timezone concurrencyPolicy missedRuns cron cronText interval phase state agentId host launchFailure imageDigest
+  schedules timezone concurrencyPolicy missedRuns cron cronText interval phase state agentId agentName host launchFailure imageDigest
   pinnedImage name digest`,
   { labels, skips, run: definition, work: definition, message: jobMessage },
 );
@@ -111,7 +111,7 @@ export const dockerConfig: Rule = allow(
 const docker = allow(
   `id name namespace owner createdBy appId definition image imageId imageReference agentIds networkContainerId
   status goal health log task phase stop cause runs taskId frameworkId containerId layer layerAgentId
-  home formerHome agentId hostname address agentAddress ipAddress ports protocol hostIp backends
+  home formerHome agentId agentName hostname address agentAddress ipAddress ports protocol hostIp backends
   endpoints networkId taskNetwork links subnet cidr gateway range ipam Subnet IPRange Gateway driver scope
   previous replaced update uploads copies reason origins user project`,
   {

@@ -11,7 +11,7 @@ import { accepted, type Decision, dropped, rejected, responded } from "../../dec
 import { convertOnAgent } from "../../decide/resources/operator.ts";
 import { toAgent } from "../../event-kinds/receivers.ts";
 import type { Event } from "../../events.ts";
-import { agentOf, isConnected } from "../../lookups.ts";
+import { agentOf, isConnected, nameOfAgent } from "../../lookups.ts";
 import type { ClusterState } from "../../model.ts";
 import { destroyEvents, newPlace, persistentDisk, unreservedDisk } from "../disk.ts";
 import { MOVE_TARGET_WAIT_MS } from "../limits.ts";
@@ -92,17 +92,20 @@ function reassignments(
 export function decideCancel(state: ClusterState, name: VolumeName): Decision {
   const volume = findNamedVolume(state, name);
   if (volume === undefined) return rejected("volume-unknown", `Volume "${name.name}" does not exist`);
-  if (isLeaving(state, volume)) return alreadySwitched(volume);
+  if (isLeaving(state, volume)) return alreadySwitched(state, volume);
   if (!isMoving(volume)) return dropped();
   const { id, phase, other } = volume.move;
-  if (phase === "switched") return alreadySwitched(volume);
+  if (phase === "switched") return alreadySwitched(state, volume);
   const lists = [volume, other].map(({ agentId }) => volumesOfMove(state, agentId, id));
   const volumes = lists.find(({ length }) => length > 0) ?? [volume];
   return accepted(volumes.flatMap((each) => endEvents(state, each, "The move was canceled")));
 }
 
-function alreadySwitched({ name, hostname }: NamedVolume): Decision {
-  return rejected("operation-conflict", `Volume "${name}" has already switched to ${hostname}`);
+function alreadySwitched(state: ClusterState, volume: NamedVolume): Decision {
+  return rejected(
+    "operation-conflict",
+    `Volume "${volume.name}" has already switched to ${nameOfAgent(state, volume)}`,
+  );
 }
 
 /** Deletes the copy that is not the volume. */
@@ -157,8 +160,9 @@ function failureOf(state: ClusterState, volume: MovingVolume, report: MoveReport
   const target = agentOf(state, other.agentId);
   const isOverdue = report.step === "offered" && report.frozenMs > MOVE_TARGET_WAIT_MS;
   if (target.connection.kind === "unreachable" || (isOverdue && !isConnected(target)))
-    return `Agent ${other.hostname} is ${target.connection.kind}`;
-  if (target.deactivation !== undefined) return `Agent ${other.hostname} was deactivated or drained`;
+    return `Agent ${nameOfAgent(state, other)} is ${target.connection.kind}`;
+  if (target.deactivation !== undefined)
+    return `Agent ${nameOfAgent(state, other)} was deactivated or drained`;
   return checkMoveSupport(target) ?? checkMoveSupport(agentOf(state, volume.agentId));
 }
 

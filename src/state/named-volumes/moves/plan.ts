@@ -7,7 +7,7 @@ import { Fit } from "../../admission/fit.ts";
 import { listRefusals, quotaMessage, type Refusals, refusalMessage } from "../../admission/refusals.ts";
 import { VolumeSpread } from "../../admission/spread.ts";
 import { tasksOfUsers } from "../../admission/tasks.ts";
-import { agentOf } from "../../lookups.ts";
+import { agentOf, nameOfAgent } from "../../lookups.ts";
 import type { Agent, ClusterState, Task } from "../../model.ts";
 import { closureOf, maintenanceOf } from "../../placement/sites.ts";
 import { AWAITS_AGENTS, isRestoring } from "../../restore/model.ts";
@@ -54,7 +54,7 @@ export function planMove(
     return status.reason;
   const volumes = withCompanions(state, volume);
   if (source?.connection.kind !== "connected" && !volumes.every(isRbd))
-    return `Volume "${volume.name}" is used together with a local volume on agent ${volume.hostname}, which is not connected`;
+    return `Volume "${volume.name}" is used together with a local volume on agent ${nameOfAgent(state, volume)}, which is not connected`;
   const restored = volumes.find(isBeingRestored);
   if (restored !== undefined) return beingRestoredText(restored);
   const busy = volumes.find(({ move }) => move !== undefined);

@@ -5,6 +5,7 @@ import { bytesToHex, utf8ToBytes } from "@noble/hashes/utils.js";
 import { agentName } from "../../../kernel/agents/name.ts";
 import type { AgentId } from "../../../kernel/ids.ts";
 import { poolSpaceText } from "../../../kernel/volumes/rbd.ts";
+import { nameOfAgent } from "../../lookups.ts";
 import type { Agent, ClusterState } from "../../model.ts";
 import { unfilteredState } from "../../visibility/unfiltered.ts";
 import type { CephHealth, NamedVolume, RbdState, VolumeName, VolumePlace } from "../types.ts";
@@ -98,17 +99,17 @@ export function releasingAgent({ agents }: ClusterState, { agentId, rbd }: Volum
 
 /** Why the tasks that were launched with a Ceph volume cannot start yet or cannot write, or why it cannot grow. */
 export function mountObstacle(state: ClusterState, volume: NamedVolume): string | undefined {
-  const { name, hostname, agentId, rbd } = volume;
+  const { name, agentId, rbd } = volume;
+  const agent = nameOfAgent(state, volume);
   if (!isReachable(state.agents.get(agentId))) return undefined;
   if (rbd?.isStalled && cephHealthOf(state).space === "full")
     return `The volume "${name}" waits, because ${poolSpaceText(rbd.pool, "full")}`;
   if (rbd?.isStalled)
-    return `The Ceph volume "${name}" is stalled on agent ${hostname}: ${rbd.problem}. Its tasks move if another agent reaches Ceph and can run them`;
+    return `The Ceph volume "${name}" is stalled on agent ${agent}: ${rbd.problem}. Its tasks move if another agent reaches Ceph and can run them`;
   if (rbd?.problem !== undefined)
-    return `The Ceph volume "${name}" has a problem on agent ${hostname}: ${rbd.problem}`;
+    return `The Ceph volume "${name}" has a problem on agent ${agent}: ${rbd.problem}`;
   const former = releasingAgent(state, volume);
   return (
-    former &&
-    `Agent ${hostname} waits for agent ${agentName(former.spec)} to release the Ceph volume "${name}"`
+    former && `Agent ${agent} waits for agent ${agentName(former.spec)} to release the Ceph volume "${name}"`
   );
 }

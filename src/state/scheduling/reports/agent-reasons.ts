@@ -1,6 +1,8 @@
 // Applies src/placement to all agents, and reports the deciding refusals.
 
 import { add, ConstraintCache, isPlain, type Resources, sum } from "../../../allocator/index.ts";
+import type { HostRef } from "../../../kernel/agents/name.ts";
+import { declaredName } from "../../../kernel/agents/name.ts";
 import type { Gate } from "../../../kernel/agents/oversubscription.ts";
 import { POOL_MACHINE_ATTRIBUTE } from "../../../kernel/agents/pools.ts";
 import { isKubernetes } from "../../../kernel/built-in/frameworks.ts";
@@ -19,6 +21,7 @@ import {
   waitReason,
 } from "../../../placement/reason.ts";
 import type { Refusal } from "../../../placement/refusal.ts";
+import type { Explanation } from "../../../placement/refusal-text.ts";
 import {
   explainObstacle,
   NO_NODE_MATCHES,
@@ -31,7 +34,7 @@ import { canBeRevocable, usesRevocable } from "../../../placement/resources/revo
 import { countIn } from "../../../placement/room.ts";
 import { agentTotal, revocableTotal } from "../../agent-resources.ts";
 import { gpuConditions } from "../../health/gpus.ts";
-import { frameworkOf } from "../../lookups.ts";
+import { frameworkOf, nameOfAgent } from "../../lookups.ts";
 import type { ClusterState } from "../../model.ts";
 import { offersOn, unusedIn } from "../../placement/gpu-offers.ts";
 import { siteOf } from "../../placement/sites.ts";
@@ -95,15 +98,34 @@ export function agentReasons(
     const facts = factsOf(state, obstacle);
     if (at > 0 && (facts.kind === "architecture" || "pool" in each.refusal))
       return waitReason(facts, {
-        cause: `${each.site.hostname} is ${refusalText(each.refusal)}`,
+        cause: `${nameOfAgent(state, each.site)} is ${refusalText(each.refusal)}`,
         remedy: null,
       });
-    const { cause, remedy } = isUnselected ? NO_NODE_MATCHES : explainObstacle(obstacle);
+    const { cause, remedy } = isUnselected
+      ? NO_NODE_MATCHES
+      : (confinement(state, work, obstacle, obstacles?.slice(1) ?? []) ?? explainObstacle(obstacle));
     const absence =
       facts.kind === "agent-unreachable" &&
       `${absenceText(facts.agent)}, and the task ${obstacle.isPinned ? "can run only" : "would fit"} there`;
     return waitReason(facts, { cause: absence || cause, remedy }, each.isPermanent);
   });
+}
+
+/** Explains a task whose constraint allows only agents that an operator has closed. A further agent would not help it. */
+function confinement(
+  state: ClusterState,
+  { isPod }: Work,
+  obstacle: Obstacle,
+  others: readonly Obstacle[],
+): Explanation | undefined {
+  const { refusal, site, isPinned } = obstacle;
+  if (isPod || isPinned || (refusal.kind !== "draining" && refusal.kind !== "deactivated")) return undefined;
+  const unmet = others.flatMap((each) => (each.refusal.kind === "constraint" ? unmetText(each.refusal) : []));
+  if (unmet.length === 0 || unmet.length < others.length) return undefined;
+  return {
+    cause: `${explainObstacle(obstacle).cause}, and no active agent meets its constraint ${unmet[0]}`,
+    remedy: `change the constraint, or run tepui agents reactivate ${nameOfAgent(state, site)}`,
+  };
 }
 
 /** The gates of the agents that could run the revocable task if they were idle. */
@@ -223,7 +245,7 @@ function factsOf(state: ClusterState, { refusal, isPermanent, site }: Obstacle):
         isTooLarge: true,
       };
     default: {
-      const agent = absenceOf(state, site.agentId, site.hostname);
+      const agent = absenceOf(state, { agentId: site.agentId, host: site.hostname });
       return agent === null
         ? { kind: "agent-excluded", host: site.hostname, reason: refusalText(refusal), refusal: refusal.kind }
         : { kind: "agent-unreachable", agent, taskIds: [] };
@@ -232,8 +254,15 @@ function factsOf(state: ClusterState, { refusal, isPermanent, site }: Obstacle):
 }
 
 /** Null if the agent is connected. */
-export function absenceOf({ agents }: ClusterState, id: string, host: string): AbsentAgent | null {
-  const connection = agents.get(asId(id))?.connection;
+export function absenceOf({ agents }: ClusterState, recorded: HostRef): AbsentAgent | null {
+  const { connection, spec } = agents.get(asId(recorded.agentId)) ?? {};
   if (connection?.kind === "connected") return null;
-  return { id, host, state: connection?.kind ?? "removed", since: connection?.since ?? null };
+  const agentName = declaredName(spec) ?? recorded.agentName;
+  return {
+    id: recorded.agentId,
+    host: recorded.host,
+    ...(agentName !== undefined && { agentName }),
+    state: connection?.kind ?? "removed",
+    since: connection?.since ?? null,
+  };
 }

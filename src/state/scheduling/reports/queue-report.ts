@@ -1,7 +1,8 @@
 // Words the place of a demand in the queue. The state may be filtered, and the report names only what its user may view.
-import { agentName } from "../../../kernel/agents/name.ts";
+
 import type { Millis } from "../../../kernel/ids.ts";
 import { timeText } from "../../../placement/refusal-text.ts";
+import { nameOfAgent } from "../../lookups.ts";
 import type { ClusterState } from "../../model.ts";
 import { canViewWork, type NamedWork } from "../../visibility/unfiltered.ts";
 import { toWallTime } from "../../wall-time.ts";
@@ -79,7 +80,7 @@ function nameOf(work: NamedWork | null): string {
 function placeText({ agents }: ClusterState, { parts, awaitsQuota }: QueueHold): string {
   const [first] = parts;
   if (awaitsQuota || first === undefined) return "its role's quota is";
-  const host = agentName(agents.get(first.agentId)?.spec) ?? first.agentId;
+  const host = nameOfAgent({ agents }, first.agentId);
   return `resources on ${parts.length === 1 ? host : `${parts.length} agents`} are`;
 }
 

@@ -3,9 +3,6 @@
 
 import { sum } from "../../../allocator/index.ts";
 import { agentNames } from "../../../kernel/agents/name.ts";
-import type { Workloads } from "../../../kernel/built-in/frameworks.ts";
-import { workloadsOf } from "../../../kernel/built-in/frameworks.ts";
-import { pathInId, pathOfDemand } from "../../../kernel/built-in/task-ids.ts";
 import type { AgentId, FrameworkId } from "../../../kernel/ids.ts";
 import { findTask } from "../../lookups.ts";
 import type { ClusterState, Task } from "../../model.ts";
@@ -87,21 +84,6 @@ export function reportVictim(state: ClusterState, task: Task): VictimReport | nu
 /** Newest first. */
 export function reportVictimsAmong(state: ClusterState, tasks: readonly Task[]): readonly VictimReport[] {
   return tasks.flatMap((task) => reportVictim(state, task) ?? []).sort((a, b) => b.at - a.at);
-}
-
-/** Reads the victims of all services or all jobs. @returns a lookup by service path or job id */
-export function victimIndex(state: ClusterState, workloads: Workloads) {
-  // A user may view a service without viewing its scheduler.
-  const schedulers = [...unfilteredState(state).frameworks.values()].filter(
-    ({ spec }) => workloadsOf(spec).workloads === workloads,
-  );
-  const victims = Map.groupBy(
-    schedulers.flatMap(({ completedTasks, tasks }) =>
-      [...completedTasks, ...tasks.values()].filter(({ preempted }) => preempted !== undefined),
-    ),
-    ({ id }) => pathInId(workloads, id) ?? "",
-  );
-  return (name: string) => victims.get(pathOfDemand(workloads, name)) ?? [];
 }
 
 /** Returns the holds by agent, with one entry per role. */

@@ -1,9 +1,9 @@
 // Describes a demand's unused grants, for the list of problems and for the reason of its wait.
 
-import { agentName } from "../../../kernel/agents/name.ts";
 import { asMillis } from "../../../kernel/ids.ts";
 import { minOf } from "../../../kernel/lists.ts";
 import { timeText } from "../../../placement/refusal-text.ts";
+import { nameOfAgent } from "../../lookups.ts";
 import type { ClusterState } from "../../model.ts";
 import { toWallTime } from "../../wall-time.ts";
 import { avoidedUntil } from "../demand/unused-grants.ts";
@@ -22,7 +22,7 @@ const REMEDY = "check the framework's log for a requirement that it does not rep
 export function unusedGrantsText(state: ClusterState, records: readonly UnusedGrant[]): string | undefined {
   const last = records.at(-1);
   if (last === undefined) return undefined;
-  const host = agentName(state.agents.get(last.agentId)?.spec) ?? last.agentId;
+  const host = nameOfAgent(state, last.agentId);
   const hosts = records.length === 1 ? host : `${records.length} agents, such as ${host}`;
   const until = timeText(toWallTime(state, asMillis(minOf(records.map(avoidedUntil)))));
   return `its framework ${VERBS[last.cause]} the resources that it was granted on ${hosts}, so the master makes no room for it there until ${until}; ${REMEDY}`;

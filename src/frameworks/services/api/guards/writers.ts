@@ -1,5 +1,7 @@
 // Rejects a change that would give data a second writer. What an older release has accepted stays allowed, so that such a
 // service can still be updated, scaled and rolled back.
+
+import { shownName } from "../../../../kernel/agents/name.ts";
 import { err, type Result } from "../../../../kernel/result.ts";
 import type { Namespaces } from "../../../shared/definitions/namespaces.ts";
 import {
@@ -8,6 +10,7 @@ import {
   type Writer,
 } from "../../../shared/definitions/one-writer.ts";
 import { createRejection, type Rejection } from "../../../shared/definitions/rejection.ts";
+import { agentOfPlace } from "../../../shared/placement/place.ts";
 import { instanceCountOf, isResident } from "../../core/run-spec.ts";
 import { RELEASE_LABEL } from "../../core/settings/labels.ts";
 import { settingsOf } from "../../core/settings/settings.ts";
@@ -81,7 +84,7 @@ function absentWriters({ instances, versions }: Context["state"]): readonly Writ
   return [...(instances?.values() ?? [])].flatMap(({ specId, specVersion, condition, goal, place }) => {
     const isAbsent = condition === "Unreachable" && goal !== "Running";
     const writer = isAbsent ? writerOf(versions.get(specId)?.get(specVersion)) : undefined;
-    const title = `the last task of ${specId}, until its agent ${place?.host} returns or is marked gone,`;
+    const title = `the last task of ${specId}, until its agent ${shownName(agentOfPlace(place))} returns or is marked gone,`;
     return writer === undefined ? [] : { ...writer, title };
   });
 }

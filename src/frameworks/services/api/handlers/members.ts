@@ -1,6 +1,8 @@
 // `/v2/members`, which Marathon does not have: lists the members of a service, and restarts or replaces one.
+
 import { errorReply, json, message, notFound, type Reply } from "../../../shared/api/reply.ts";
 import { type ApiRequest, idParam, queryFlag } from "../../../shared/api/request.ts";
+import { agentOfPlace } from "../../../shared/placement/place.ts";
 import { isServing } from "../../core/instances/serving.ts";
 import { byNumber } from "../../core/members/member-spec.ts";
 import { hasMembers } from "../../core/run-spec.ts";
@@ -18,6 +20,7 @@ export interface MemberView extends Pick<Member, "number" | "state"> {
   /** Both are null while the member has no task. */
   readonly taskId: string | null;
   readonly host: string | null;
+  readonly agentName?: string | undefined;
   readonly volumes: readonly string[];
 }
 
@@ -100,6 +103,7 @@ function viewOf(state: ServicesState, instance: Instance): MemberView | undefine
     isReady: isServing(spec, instance),
     taskId: task?.id ?? null,
     host: (task && place?.host) ?? null,
+    agentName: task && agentOfPlace(place).agentName,
     volumes: ownVolumesOf(spec.definition, member.number),
   };
 }

@@ -1,8 +1,10 @@
 // Records the last failure of a run spec and counts consecutive failures. Recovery is persisted too, so that a crash
 // loop can be diagnosed from the store alone, without a clock.
 
+import { shownName } from "../../../../kernel/agents/name.ts";
 import { toSteady, withSkew } from "../../../runtime/steady-time.ts";
 import type { PathId } from "../../../shared/definitions/types.ts";
+import { agentOfPlace } from "../../../shared/placement/place.ts";
 import type { Instance, RunSpec, ServicesState, TaskFailure } from "../../model.ts";
 import { type Core, instancesOf, persist, specOf, steadySince } from "../core.ts";
 import {
@@ -14,6 +16,7 @@ import {
 } from "../limits.ts";
 import { configVersionOf, instanceCountOf } from "../run-spec.ts";
 import { markCrashing, markRecovered } from "../state/healthy-versions.ts";
+import { instanceIdOf } from "../tasks/find-task.ts";
 import { isReady } from "./instances.ts";
 
 export interface RecordedFailure extends TaskFailure {
@@ -23,7 +26,7 @@ export interface RecordedFailure extends TaskFailure {
   readonly streak?: {
     readonly count: number;
     readonly stableAfterMs: number;
-    /** Where the earlier failures were, unless all were on `host`. Latest first. */
+    /** The names of the earlier failures' agents, unless all were on this one. Latest first. */
     readonly hosts?: readonly string[];
   };
 }
@@ -55,11 +58,11 @@ export function recordFailure(
   const before: RecordedFailure | undefined = core.state.lastFailures.get(specId);
   const uptimeMs = condition === "Running" ? core.nowMs - steadySince(instance) : 0;
   const continues = before?.specVersion === specVersion && uptimeMs < STABLE_MS_MAX;
-  const location = { agentId: place?.agentId ?? "", host: place?.host ?? "" };
-  const earlier = continues && before.streak ? [before.host, ...(before.streak.hosts ?? [])] : [];
+  const location = agentOfPlace(place);
+  const earlier = continues && before.streak ? [shownName(before), ...(before.streak.hosts ?? [])] : [];
   const hosts = [...new Set(earlier)].slice(0, FAILURE_HOSTS_MAX);
   const streak = {
-    ...(hosts.some((host) => host !== location.host) && { hosts }),
+    ...(hosts.some((host) => host !== shownName(location)) && { hosts }),
     count: (continues ? (before.streak?.count ?? 0) : 0) + 1,
     stableAfterMs: Math.min(Math.max(uptimeMs * STABLE_UPTIME_FACTOR, STABLE_MS_MIN), STABLE_MS_MAX),
   };
@@ -117,7 +120,7 @@ export function recordRecovery(core: Core, specId: PathId): void {
   const recorded: RecordedFailure | undefined = core.state.lastFailures.get(specId);
   if (recorded?.streak === undefined) return;
   const { streak, ...failure } = recorded;
-  const instance = instancesOf(core, specId).find(({ id }) => failure.taskId.startsWith(`${id}.`));
+  const instance = instancesOf(core, specId).find(({ id }) => id === instanceIdOf(failure.taskId));
   if (instance?.outcome === "failed") return;
   const upSince =
     instance === undefined || instance.outcome === "complete"

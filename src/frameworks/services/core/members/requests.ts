@@ -1,5 +1,9 @@
 // A user's request to restart or to replace one member, or to replace an instance with persistent volumes.
+
+import { shownName } from "../../../../kernel/agents/name.ts";
 import { killReason } from "../../../../kernel/declarations/kill-cause.ts";
+import type { Place } from "../../../shared/placement/place.ts";
+import { agentOfPlace } from "../../../shared/placement/place.ts";
 import { memberNameOf } from "../../definitions/members.ts";
 import type { MemberRequest } from "../../interfaces.ts";
 import type { Instance, RunSpec } from "../../model.ts";
@@ -33,7 +37,7 @@ export function changeMember(core: Core, { instanceId, action, force }: MemberRe
 function replaceResident(core: Core, instance: Instance, force: boolean): string | undefined {
   const { id, goal, condition, place } = instance;
   if (goal !== "Running" || !hasVolumes(instance)) return `${id} has no persistent volumes in use`;
-  if (!force && !isIdle(instance) && condition !== "Unreachable") return `${id} ${runningText(place?.host)}`;
+  if (!force && !isIdle(instance) && condition !== "Unreachable") return `${id} ${runningText(place)}`;
   killInstance(core, { ...instance, isReplaced: true }, "Stopped", killReason("user", core.user));
   return undefined;
 }
@@ -50,17 +54,17 @@ function checkReplace(core: Core, spec: RunSpec, instance: Instance, force: bool
       ? unreachableText(instance)
       : "has no volume of its own; restart it instead";
   if (force || instance.member?.state === "replacing") return undefined;
-  if (!isIdle(instance) && instance.condition === "Running") return runningText(instance.place?.host);
+  if (!isIdle(instance) && instance.condition === "Running") return runningText(instance.place);
   const hasSource = instancesByGoal(core, spec).live.some((each) => isReady(core, each));
   return hasSource
     ? undefined
     : "would start empty, and no other member is ready to fill it; restore a backup of its volume, or pass --force";
 }
 
-function runningText(host: string | undefined): string {
-  return `is running on ${host}. If that machine has just failed, wait until it is unreachable; to give up the data anyway, pass --force`;
+function runningText(place: Place | undefined): string {
+  return `is running on ${shownName(agentOfPlace(place))}. If that machine has just failed, wait until it is unreachable; to give up the data anyway, pass --force`;
 }
 
 function unreachableText({ place }: Instance): string {
-  return `may still run on ${place?.host}, which is unreachable. Bring the agent back, or power its machine off and have an operator run tepui agents mark-gone ${place?.agentId}`;
+  return `may still run on ${shownName(agentOfPlace(place))}, which is unreachable. Bring the agent back, or power its machine off and have an operator run tepui agents mark-gone ${place?.agentId}`;
 }
