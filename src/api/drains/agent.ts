@@ -3,6 +3,7 @@
 import type { Principal } from "../../contract/auth/permissions.ts";
 import { isBatchTask } from "../../contract/batch-tasks.ts";
 import { taskInfoOf } from "../../contract/codec/encoded.ts";
+import { drainObstacle } from "../../explain/cluster/drain-obstacle.ts";
 import type { DrainWait } from "../../kernel/agents/drain-run.ts";
 import { type AgentId, asId } from "../../kernel/ids.ts";
 import { partition } from "../../kernel/lists.ts";
@@ -95,8 +96,14 @@ export function drainedAgent(
 /** What the last step of a drain waits for. */
 export function lastWait(context: ApiContext, agent: Agent): DrainWait {
   if (agent.connection.kind !== "connected") return { kind: "agents", subject: "the agent to reconnect" };
-  const { length } = liveTasksOn(context.master.state(), agent);
-  if (length > 0) return { kind: "tasks", subject: `${formatCount(length, "task")} to stop` };
+  const tasks = liveTasksOn(context.master.state(), agent);
+  const detail = drainObstacle(context.master.state(), tasks);
+  if (tasks.length > 0)
+    return {
+      kind: "tasks",
+      subject: `${formatCount(tasks.length, "task")} to stop`,
+      ...(detail && { detail }),
+    };
   return copiesWait(context, agent) ?? { kind: "tasks", subject: "frameworks to acknowledge status updates" };
 }
 
