@@ -9,6 +9,8 @@ export interface AgentSpec {
   /** In percent. */
   readonly oversubscription?: number;
   readonly attributes?: Readonly<Record<string, number | string>>;
+  /** What the agent reports in place of its own hostname. Only in process. */
+  readonly hostname?: string;
 }
 
 export interface BackendOptions {

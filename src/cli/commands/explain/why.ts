@@ -20,6 +20,7 @@ import {
   withLastChange,
 } from "../../../host/format/timeline-lines.ts";
 import { isBuiltIn } from "../../../kernel/built-in/frameworks.ts";
+import { jobIdIn } from "../../../kernel/built-in/task-ids.ts";
 import { isTerminal } from "../../../state/statuses.ts";
 import { type HistoryClient, withHistory } from "../../client/history.ts";
 import { RejectedError } from "../../client/http.ts";
@@ -213,7 +214,7 @@ function podLines(subject: string, { task }: Report): readonly string[] {
 async function resolveSubject(name: string, { namespace }: WhyFlags, source: Source): Promise<string> {
   const exists = async (candidate: string) => (await source.diagnoses(candidate)).length > 0;
   if (namespace !== undefined && !name.startsWith("/"))
-    for (const candidate of [`/${namespace}/${name}`, `${namespace}.${name}`])
+    for (const candidate of [`/${namespace}/${name}`, jobIdIn(`${namespace}/${name}`)])
       if (await exists(candidate)) return candidate;
   const alias = aliasedWorkload(name);
   if (alias === undefined || !(await exists(alias))) return name;

@@ -85,13 +85,16 @@ export async function startInProcessBackend(options: BackendOptions): Promise<Ba
   };
 }
 
-function hardwareOf({ attributes: values = {}, ...spec }: AgentSpec): readonly Hardware[] {
+function hardwareOf({ attributes: values = {}, hostname, ...spec }: AgentSpec): readonly Hardware[] {
   const attributes = Object.entries(values).map(([name, value]) =>
     typeof value === "number"
       ? ({ name, type: "SCALAR", scalar: { value } } as const)
       : ({ name, type: "TEXT", text: { value } } as const),
   );
-  return expandAgentSpecs([spec]).map((each) => ({ ...each, info: { ...each.info, attributes } }));
+  return expandAgentSpecs([spec]).map((each) => ({
+    ...each,
+    info: { ...each.info, attributes, ...(hostname && { hostname }) },
+  }));
 }
 
 /** Virtual time passes only during a scenario. @param errors the uncaught errors of all simulated processes */
