@@ -69,6 +69,8 @@ export const WHATIF_HEAP_MB_MAX = 2_048;
 /** How far `tepui why` searches for the first of a series of failures, and how many earlier tasks it examines. */
 export const REGRESSION_SEGMENTS_MAX = 200;
 export const REGRESSION_CANDIDATES_MAX = 3;
+/** The tasks of an outgoing version that the search for a first failure skips. Each needs a past state. */
+export const REGRESSION_CHECKS_MAX = 10;
 /** The team's other changes that it lists, and how long before the first failure they may be. */
 export const NEARBY_CHANGES_MAX = 10;
 export const NEARBY_CHANGES_MS = 3_600_000;

@@ -3,17 +3,19 @@
 import type { Inflate } from "../../explain/stores/store-records.ts";
 import { isServing } from "../../frameworks/services/core/instances/serving.ts";
 import { STABLE_MS_MAX, STABLE_MS_MIN, STABLE_UPTIME_FACTOR } from "../../frameworks/services/core/limits.ts";
+import { configVersionOf } from "../../frameworks/services/core/run-spec.ts";
 import { instanceIdOf } from "../../frameworks/services/core/tasks/find-task.ts";
 import { isBuiltIn } from "../../kernel/built-in/frameworks.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
+import { retainedTasks } from "../../state/lookups.ts";
 import type { ClusterState, Task } from "../../state/model.ts";
-import { MARKS_FOLDED_MAX, REGRESSION_SEGMENTS_MAX } from "../limits.ts";
+import { MARKS_FOLDED_MAX, REGRESSION_CHECKS_MAX, REGRESSION_SEGMENTS_MAX } from "../limits.ts";
 import { LOG_END, LOG_START } from "../segments.ts";
 import { REPEAT_GAP_MS } from "../timeline/fold.ts";
 import type { FailedTask, Mark, Subject } from "../timeline/model.ts";
 import { ownerOfTask } from "../timeline/subjects.ts";
 import { type MarkSource, markSelector, marksBetween } from "../timeline/view.ts";
-import { findInstance, findVersion } from "../views/services.ts";
+import { findInstance, findSpec, findVersion } from "../views/services.ts";
 
 /** By name, because Compose replaces a container with one that has another id. */
 export type Workload = Pick<Subject, "type" | "name">;
@@ -49,27 +51,68 @@ export async function findSeries(source: MarkSource, index: number, workload: Wo
   return { failures };
 }
 
+/** Returns whether a deployment was about to replace the task's version at that time. */
+type IsOutgoing = (taskId: string, wallMs: number) => Promise<boolean>;
+
 /**
  * Skips the failures that a recovery followed. As for the scheduler, a task has recovered if it lasts several times
- * as long as those of the crash loop.
+ * as long as those of the crash loop. The instances of an outgoing version say nothing about the version that fails: their
+ * crashes do not begin its series, and their replacements are no recovery.
  * @param others the tasks that have not failed
  */
-export function firstFailure(failures: readonly Failure[], others: readonly Launch[]) {
-  const start = failures.at(-1)?.wall ?? 0;
-  const relaunches = failures.filter(({ failed, wall }) => (failed.launchedAt ?? wall) > start).map(uptimeOf);
+export async function firstFailure(
+  all: readonly Failure[],
+  others: readonly Launch[],
+  isOutgoing: IsOutgoing,
+) {
+  const start = all.at(-1)?.wall ?? 0;
+  const relaunches = all.filter(({ failed, wall }) => (failed.launchedAt ?? wall) > start).map(uptimeOf);
   const loopMs = relaunches.reduce((a, b) => Math.min(a, b), relaunches[0] ?? 0);
   const isStable = (uptimeMs: number, hasPassed = false) =>
     uptimeMs >
     Math.min(STABLE_MS_MAX, Math.max(STABLE_UPTIME_FACTOR * loopMs, hasPassed ? 0 : STABLE_MS_MIN));
-  const worked = failures.filter(
+  const worked = all.filter(
     (each) => each.subject.type !== "job" && isStable(uptimeOf(each), each.failed.hasPassed),
   );
-  const recoveredAt = [
+  const stable = [
     ...worked.map(({ failed }) => failed),
     ...others.filter(({ uptimeMs }) => isStable(uptimeMs)),
-  ].reduce((latest, { launchedAt = 0 }) => Math.max(latest, launchedAt), 0);
-  const first = failures.findLast(({ wall }) => wall > recoveredAt) ?? failures[0];
+  ];
+  const recoveredAt = await lastRecovery(stable, start, isOutgoing);
+  const series = all.filter(({ wall }) => wall > recoveredAt).reverse();
+  const first =
+    (await findAsync(series, async (each) => !(await isOutgoing(each.failed.taskId, each.wall - 1)))) ??
+    series[0] ??
+    all[0];
   return first && { first, hadWorked: worked.includes(first) };
+}
+
+/** Returns the time of the latest launch after `start` that was a recovery, or 0. */
+async function lastRecovery(
+  stable: readonly FailedTask[],
+  start: number,
+  isOutgoing: IsOutgoing,
+): Promise<number> {
+  const launches = stable
+    .map(({ taskId, launchedAt = 0 }) => ({ taskId, launchedAt }))
+    .filter(({ launchedAt }) => launchedAt >= start)
+    .sort((a, b) => b.launchedAt - a.launchedAt);
+  const found = await findAsync(launches, async (each) => !(await isOutgoing(each.taskId, each.launchedAt)));
+  return found?.launchedAt ?? 0;
+}
+
+/** Checks only the first few, because each check reads a past state. */
+async function findAsync<Item>(items: readonly Item[], matches: (item: Item) => Promise<boolean>) {
+  for (const item of items.slice(0, REGRESSION_CHECKS_MAX)) if (await matches(item)) return item;
+  return undefined;
+}
+
+/** Whether the task's service is meant to run another configuration than the task has. */
+export function runsOutgoingVersion(state: ClusterState, taskId: string, inflate: Inflate): boolean {
+  const instance = findInstance(state, instanceIdOf(taskId) ?? "", inflate);
+  const own = instance && findVersion(state, instance.specId, instance.specVersion, inflate);
+  const wanted = instance && findSpec(state, instance.specId, inflate);
+  return own !== undefined && wanted !== undefined && configVersionOf(own) !== configVersionOf(wanted);
 }
 
 export function uptimeOf({ wall, failed: { launchedAt = wall, hasPassed } }: Failure): number {
@@ -88,11 +131,9 @@ export function tasksOf(state: ClusterState, workload: Workload): readonly Task[
   return [...state.frameworks.values()]
     .filter(({ spec }) => isBuiltIn(spec))
     .flatMap((framework) =>
-      [
-        ...framework.tasks.values(),
-        ...framework.unreachableTasks.values(),
-        ...framework.completedTasks,
-      ].filter((task) => isSameWorkload(ownerOfTask(state, framework, task).subject, workload)),
+      retainedTasks(framework).filter((task) =>
+        isSameWorkload(ownerOfTask(state, framework, task).subject, workload),
+      ),
     )
     .sort((a, b) => b.launchedAt - a.launchedAt);
 }

@@ -32,6 +32,7 @@ import {
   type Launch,
   mayHaveWorked,
   passesChecks,
+  runsOutgoingVersion,
   type Series,
   tasksOf,
   toLaunch,
@@ -75,9 +76,14 @@ export async function findRegression(
   const { search, latest } = now;
   const series = await findSeries(source, now.index, search.workload);
   const failedIds = new Set(series.failures.map(({ failed }) => failed.taskId));
-  const onset = firstFailure(
+  const onset = await firstFailure(
     series.failures,
     now.launches.filter(({ taskId }) => !failedIds.has(taskId)),
+    async (taskId, ms) =>
+      search.workload.type === "service" &&
+      (await read(search, { kind: "wall", ms }, (state) =>
+        runsOutgoingVersion(state, taskId, search.inflate),
+      )) === true,
   );
   // A container also has a diagnosis after a clean exit.
   if (onset === undefined || (latest !== undefined && !failedIds.has(latest))) return null;
@@ -85,7 +91,7 @@ export async function findRegression(
   const failed = await readSide(search, first.failed.taskId, first);
   const [before, after] = hadWorked
     ? [failed, await readSide(search, first.failed.taskId, first, "mark")]
-    : [await lastWorking(search, first, series, failedIds), failed];
+    : [await lastWorking(search, first, series), failed];
   return before && after && (await compare(search, onset, before, after));
 }
 
@@ -118,12 +124,13 @@ function launchesIn(state: ClusterState, { workload, inflate }: Search): readonl
     .map((task) => toLaunch(task, state.wall));
 }
 
-async function lastWorking(
-  search: Search,
-  first: Failure,
-  { previous }: Series,
-  failedIds: ReadonlySet<string>,
-) {
+async function lastWorking(search: Search, first: Failure, { failures, previous }: Series) {
+  // An old instance that crashed later had still worked.
+  const failedIds = new Set(
+    failures.flatMap((each) =>
+      uptimeOf(each) > 2 * uptimeOf(first) && each.index > first.index ? [] : each.failed.taskId,
+    ),
+  );
   const { workload, inflate } = search;
   // A task that was launched with the failed one may only have been stopped before it could fail.
   const isProven = ({ taskId, uptimeMs }: Launch) =>

@@ -188,6 +188,26 @@ test("a wrong variable and a futile fix; after the recovery, a lower memory limi
   expect(second.differences).toEqual(["mem: 64 → 48 (v5 deployed by env:kim)"]);
 });
 
+test("old instances are killed during a crash loop, and their replacements work", async (cluster) => {
+  const { kim, lee, stage } = await team(cluster, "old");
+  await kim.run(`service run --name web ${SIZE} -e DB=db1 -- 'test $DB = db1 || exit 3; sleep 9000'`);
+  const firstFailure = async () => /^First failure: .*/m.exec(await lee.run("why web"))?.[0];
+  const { differences } = await stage(async () => {
+    await kim.run("service update web -d -e DB=db2");
+    await sleep(10_000);
+    const first = await firstFailure();
+    expect(first).toBeDefined();
+    for (let round = 0; round < 2; round++) {
+      const { tasks } = JSON.parse(await kim.get("/v2/apps/old/web/tasks"));
+      const old = tasks.find(({ state }: { state: string }) => state === "TASK_RUNNING");
+      await kim.request("DELETE", `/v2/apps/old/web/tasks/${old.id}?force=true`);
+      await sleep(40_000);
+      expect(await firstFailure()).toBe(first);
+    }
+  });
+  expect(differences).toEqual(["env.DB: db1 → db2 (v2 deployed by old:kim)"]);
+});
+
 test("a tag has moved to another image", async (cluster) => {
   const { kim, stage } = await team(cluster, "tag");
   await kim.run(`service run --name web ${SIZE} --image app:stable --network host -- 'sleep 9000'`);
