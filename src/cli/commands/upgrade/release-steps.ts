@@ -1,5 +1,5 @@
 // What each release asks of the operator beyond the rolling upgrade, and how to tell whether a cluster is affected.
-// docs/guides/upgrading.md has the changes that a cluster's state does not reveal.
+// CHANGELOG.md has the changes that a cluster's state does not reveal.
 
 import { DOCKER_FRAMEWORK } from "../../../kernel/built-in/frameworks.ts";
 import { DATA_STEPS } from "./steps/data.ts";
@@ -21,7 +21,7 @@ export const RELEASE_STEPS: readonly ReleaseStep[] = [
   {
     since: 12,
     when: "before",
-    text: 'Read "Changes since log format 11" in docs/guides/upgrading.md: it concerns settings files, scripts and firewalls, which this command cannot read.',
+    text: 'Read "Changes since log format 11" in CHANGELOG.md: it concerns settings files, scripts and firewalls, which this command cannot read.',
     find: async () => true,
   },
   {
@@ -109,7 +109,7 @@ export const RELEASE_STEPS: readonly ReleaseStep[] = [
   {
     since: 13,
     when: "before",
-    text: 'If tepui-services.service comes from tepui setup and not from a package, add the lines under "Units from tepui setup" in docs/guides/upgrading.md. They keep Docker\'s published ports open during restarts.',
+    text: 'If tepui-services.service comes from tepui setup and not from a package, add the lines under "Units from tepui setup" in CHANGELOG.md. They keep Docker\'s published ports open during restarts.',
     find: async ({ frameworks }) =>
       (await frameworks()).some(({ name, TASK_RUNNING }) => name === DOCKER_FRAMEWORK && TASK_RUNNING > 0),
   },
@@ -128,7 +128,7 @@ export const RELEASE_STEPS: readonly ReleaseStep[] = [
   {
     since: 13,
     when: "before",
-    text: 'Read "GPUs" in docs/guides/upgrading.md: MIG slices get their own type, CUDA_VISIBLE_DEVICES has UUIDs, and containers no longer share a GPU by naming it. After upgrading each of these agents, check tepui agents gpus HOST.',
+    text: 'Read "GPUs" under 0.13.0 in CHANGELOG.md: MIG slices get their own type, CUDA_VISIBLE_DEVICES has UUIDs, and containers no longer share a GPU by naming it. After upgrading each of these agents, check tepui agents gpus HOST.',
     find: async ({ agents }) =>
       (await agents()).flatMap(({ hostname, resources }) => (resources.gpus ? hostname : [])),
   },
