@@ -122,6 +122,8 @@ export interface NetworkConfigFrame {
   readonly kind: "network-config";
   /** Null if the network is turned off. */
   readonly config: NetworkConfig | null;
+  /** The leader accepts `network-watch` frames. That of release 0.16 does not. */
+  readonly takesWatches?: true;
 }
 
 export interface NetworkConfig {
@@ -198,6 +200,11 @@ export interface VirtualAddress {
   readonly backends: readonly string[];
   /** The ports from `VIP_n` labels, or the declared ones, that have a backend. They take precedence over `backends`. */
   readonly ports: readonly VirtualPort[];
+  /**
+   * Present while backends are being removed. An agent that does not watch the virtual address learns of the removal of only
+   * the backends with these addresses in time, so it uses no others.
+   */
+  readonly stable?: readonly string[];
   /** Its name resolves only in this namespace, and for containers that share a network with a backend. */
   readonly namespace?: string;
 }

@@ -121,7 +121,7 @@ export class NetworkLab {
       domain: "mesos",
       ...(encryption && { encryption }),
     };
-    await host.agent.call("receive", { kind: "network-config", config });
+    await host.agent.call("receive", { kind: "network-config", config, takesWatches: true });
     const rows = peers.map(({ subnet, address }): NetworkChange => ({ kind: "peer", subnet, address }));
     await this.send([{ kind: "begin" }, ...rows, { kind: "complete" }], [host]);
   }

@@ -5,6 +5,7 @@ import { findFaults } from "../../src/agents/cluster-network/inspection.ts";
 import { type NetworkFrame, readSavedTable } from "../../src/agents/cluster-network/journal.ts";
 import { readKey } from "../../src/agents/cluster-network/wireguard-key.ts";
 import { createNetworks, DEFAULT_PLUGINS } from "../../src/agents/networks/networks.ts";
+import type { NetworkTableFrame, NetworkWatchFrame } from "../../src/contract/network-table/frames.ts";
 import type { NetworkInfo } from "../../src/contract/types.ts";
 import { openClusterNetwork } from "../../src/host/containers/cluster-network.ts";
 import { errorMessage } from "../../src/kernel/errors.ts";
@@ -29,12 +30,18 @@ const clusterNetwork = await openClusterNetwork({
 });
 const networks = createNetworks({ dir: join(workDirectory, "networks"), settings, clusterNetwork, logger });
 
+let watched: NetworkWatchFrame["topics"] = null;
+
 const requests = {
   /** Resolves when the frame is in effect. */
-  async receive(frame: NetworkFrame) {
-    clusterNetwork.receive(frame, () => undefined);
+  async receive(frame: NetworkFrame | NetworkTableFrame) {
+    clusterNetwork.receive(frame, (response) => {
+      if (response.kind === "network-watch") watched = response.topics;
+    });
     await clusterNetwork.sync();
   },
+  /** The topics of the latest `network-watch` frame. */
+  watched: async (_: null) => watched,
   join: ({ id, infos }: { readonly id: string; readonly infos: readonly NetworkInfo[] }) =>
     networks.join(asId<ContainerId>(id), {
       networks: infos.map((info) => ({ name: info.name ?? "", info })),

@@ -31,7 +31,7 @@ import { Encryption } from "./encryption.ts";
 import { readGuard } from "./guard.ts";
 import { hasTable } from "./inspection.ts";
 import { Journal, type NetworkFrame } from "./journal.ts";
-import type { Layout } from "./layout.ts";
+import { CNI_NETWORK, type Layout } from "./layout.ts";
 import { HANDSHAKE_POLL_MS, REMOVAL_ATTEMPTS_MAX, REMOVAL_RETRY_MS, VXLAN_DEVICE } from "./limits.ts";
 import { loadLocalMembers } from "./local-members.ts";
 import { TableReceiver } from "./receiver.ts";
@@ -43,6 +43,9 @@ import {
 } from "./requirements.ts";
 import { NetworkTable } from "./table.ts";
 import { isOwnedBy, readTunnel } from "./tunnel.ts";
+import { startConnectionReports } from "./watching/connection-reports.ts";
+import { Quarantine } from "./watching/quarantine.ts";
+import { Watches } from "./watching/watches.ts";
 
 export interface ClusterNetworkOptions {
   /** Absolute, under the work directory. */
@@ -64,9 +67,13 @@ const OTHER_AGENT = "another agent on this host has joined the cluster network";
 
 export class ClusterNetwork implements ClusterNetworkLink {
   readonly table = new NetworkTable();
+  readonly quarantine: Quarantine;
   readonly #options: ClusterNetworkOptions;
   readonly #journal: Journal;
   readonly #receiver = new TableReceiver(this.table, (frame) => this.#journal.apply(frame));
+  readonly #watches = new Watches(this.table, () => void this.sync());
+  /** Undefined until the cluster is large, and null if the host cannot report connections. */
+  #connectionReports: HostWatcher | null | undefined;
   readonly #dataPath: DataPath;
   readonly #containerRules: ContainerRules;
   /** The latest update of those rules. It runs outside the lock, so that it delays no other container. */
@@ -98,6 +105,7 @@ export class ClusterNetwork implements ClusterNetworkLink {
     const network = new ClusterNetwork(options);
     await network.#journal.load();
     await loadLocalMembers(network.table, options.networksDir);
+    await network.quarantine.load();
     await network.repair();
     return network;
   }
@@ -105,6 +113,7 @@ export class ClusterNetwork implements ClusterNetworkLink {
   private constructor(options: ClusterNetworkOptions) {
     this.#options = options;
     this.#problem = options.disabled;
+    this.quarantine = new Quarantine(join(this.leasesDir, CNI_NETWORK), this.table);
     this.#journal = new Journal(options.dir, this.table);
     this.#encryption = new Encryption(options.dir, this.table);
     this.#dataPath = new DataPath(options.dir, this.table, options.logger);
@@ -115,6 +124,8 @@ export class ClusterNetwork implements ClusterNetworkLink {
     this.#send = null;
     this.#connection++;
     this.#receiver.reset();
+    this.#watches.reset();
+    this.quarantine.setConnected(false);
     this.#reported = JSON.stringify(this.#status());
     return this.#status();
   }
@@ -130,12 +141,16 @@ export class ClusterNetwork implements ClusterNetworkLink {
     if (frame.kind === "network-config") {
       this.#send = send;
       this.#journal.apply(frame);
+      this.quarantine.setConnected(true);
+      if (frame.takesWatches === true) this.#watches.connect(send);
       void this.sync();
       return;
     }
+    if (frame.kind === "network-table" && frame.step === "watched") this.#watches.confirm();
     const connection = this.#connection;
     const barriers = this.#receiver.receive(frame, send);
     if (this.#receiver.isBehind) return;
+    this.quarantine.followTable();
     void this.sync().then(async () => {
       if (barriers.length > 0) await this.#containersUpdated;
       // Each connection restarts the numbers of its barriers.
@@ -234,6 +249,7 @@ export class ClusterNetwork implements ClusterNetworkLink {
     clearTimeout(this.#handshakeTimer);
     await this.#lock.run(async () => {
       this.#hostWatcher?.close();
+      this.#connectionReports?.close();
       this.#hostLock?.close();
     });
   }
@@ -260,6 +276,7 @@ export class ClusterNetwork implements ClusterNetworkLink {
   async #sync(isNeeded: boolean): Promise<void> {
     const { logger } = this.#options;
     if (this.#isClosed) return;
+    this.#watches.update();
     if (this.#hostLock !== null) {
       // The file comes first, so that a restarted agent never reverts the kernel to an older state.
       await this.#journal
@@ -316,6 +333,10 @@ export class ClusterNetwork implements ClusterNetworkLink {
       this.#dataPath.monitors(() => this.#linkRepairs.request()),
       () => this.repair(),
     );
+    if (this.table.isLarge && this.#connectionReports === undefined) {
+      this.#connectionReports = await startConnectionReports(layout, this.#watches);
+      if (this.#connectionReports !== null) this.#dataPath.enableReports();
+    }
     this.#containersUpdated = this.#containerRules.updateAll(layout);
     this.#mtu = await this.#dataPath.sync(layout, this.#encryption.key);
   }

@@ -21,6 +21,7 @@ import { routingMonitor, tableMonitors } from "./monitors.ts";
 import {
   clampSegments,
   DELETE_TABLE,
+  reportConnections,
   requireMark,
   restrictHostBackends,
   ruleset,
@@ -63,6 +64,7 @@ export class DataPath {
   #mark = 0;
   /** Another program has changed the nftables table. */
   #isTableChanged = false;
+  #hasReports = false;
   /** Null until the rest of the host's state has been checked. */
   #mtu: number | null = null;
 
@@ -85,6 +87,12 @@ export class DataPath {
     const isIntended = (line: string) =>
       this.#installed !== null && agreesWithPeers(line, this.#installed.layout, this.#installed.peers);
     return [...tableMonitors(onChange), routingMonitor(() => this.#mark, onContainerLink, isIntended)];
+  }
+
+  /** Makes the next `sync` add the rules of connection-reports.ts. */
+  enableReports(): void {
+    this.#hasReports = true;
+    this.#installed = null;
   }
 
   /** Applies the table's changes, or rebuilds everything if that is not possible. @returns the containers' MTU */
@@ -147,7 +155,8 @@ export class DataPath {
     const changed = this.#table.takeChanges();
     const elements = new Elements(this.#table);
     const peers = new Map(this.#table.peers);
-    const script = `${ruleset(layout)}${clamp}${firewalldRules}${setMark(layout, mark)}${elements.initial()}`;
+    const reports = this.#hasReports ? reportConnections(layout) : "";
+    const script = `${ruleset(layout)}${clamp}${firewalldRules}${reports}${setMark(layout, mark)}${elements.initial()}`;
     // The old table would admit a deleted flow again.
     await this.#commit(mark, script).finally(() => this.flows.follow(changed.members));
     this.#installed = {

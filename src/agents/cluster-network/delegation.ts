@@ -2,7 +2,7 @@
 // its own IPAM directory, and the executor's CNI configuration assigns only these addresses. They are therefore members
 // of the executor's network before a container has them, and never belong to another namespace in between.
 
-import { mkdir, rm, writeFile } from "node:fs/promises";
+import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { DelegatedNetwork } from "../../contract/container-options/delegated-network.ts";
 import { hasCode } from "../../kernel/errors.ts";
@@ -29,7 +29,7 @@ export interface Delegate {
 }
 
 /** `hostAddress` and `nameServer`. */
-const HOST_ADDRESSES = 2;
+export const HOST_ADDRESSES = 2;
 
 /** After a failure, call `revokeAddresses`. */
 export async function delegateAddresses(
@@ -71,7 +71,7 @@ export async function delegateAddresses(
   };
 }
 
-/** Removes the rules that the executor's containers have left, and frees the addresses. Idempotent. */
+/** Removes the rules that the executor's containers have left, and the host's addresses. The leases remain. Idempotent. */
 export async function revokeAddresses(leasesDir: string, delegate: Delegate): Promise<void> {
   for (const { address, holder } of await readLeases(join(delegate.dir, "leases", CNI_NETWORK)))
     await removeRules(address, holder, delegate.pluginDirs);
@@ -81,7 +81,6 @@ export async function revokeAddresses(leasesDir: string, delegate: Delegate): Pr
   // `-force` continues after the addresses that the host does not have.
   const commands = own.map(({ address }) => `address delete ${address}/32 dev lo\n`);
   await runProgram(["ip", "-force", "-batch", "-"], {}, commands.join(""));
-  for (const { file } of own) await rm(file, { force: true });
 }
 
 /** Takes the highest free addresses. Like host-local, it creates each lease file exclusively. */

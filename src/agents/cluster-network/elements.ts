@@ -110,7 +110,7 @@ export class Elements {
 
   #updateVirtualAddress(batch: Batch, address: string): readonly RemovedBackend[] {
     const old: Pools = this.#pools.get(address) ?? new Map();
-    const current = poolsOf(this.#table.virtualAddressAt(address), old);
+    const current = poolsOf(this.#table.usableAt(address), old);
     if (current.size === 0) this.#pools.delete(address);
     else this.#pools.set(address, current);
     for (const [key, pool] of old)
@@ -121,7 +121,8 @@ export class Elements {
   }
 
   #updateMember(batch: Batch, key: string): void {
-    const [old, current] = [this.#members.get(key) ?? [], this.#setsOf(key)];
+    const old = this.#members.get(key) ?? [];
+    const current = this.#setsOf(key);
     for (const set of old) if (!current.includes(set)) batch.delete({ set, key });
     for (const set of current) if (!old.includes(set)) batch.add({ set, key });
     if (current.length === 0) this.#members.delete(key);

@@ -64,3 +64,19 @@ export const SOCKETS_PER_ABORT_MAX = 200;
 /** How long a launch waits for the table to have its member's address. */
 export const MEMBER_ADDRESS_WAIT_MS_MAX = 10_000;
 export const MEMBER_ADDRESS_POLL_MS = 50;
+
+/** The NFLOG group of the reports of connections. */
+export const PACKET_LOG_GROUP = 7453;
+/** The kernel reports each virtual address and container that is in use this often. */
+export const CONNECTION_REPORT_SECONDS = 10;
+export const REPORTED_ADDRESSES_MAX = 65_535;
+/** An agent stops watching a virtual address or a default network that has had no new connection for this long. */
+export const WATCH_UNUSED_MS_MAX = 600_000;
+/** If no leader confirms a watch, the agent then uses all the backends that it knows. It is longer than a failover. */
+export const WATCH_CONFIRMATION_MS_MAX = 30_000;
+
+/** The addresses that an agent's subnet has for containers. */
+export const SUBNET_ADDRESSES = 253;
+/** How long a launch waits for an address that is in quarantine. */
+export const QUARANTINE_WAIT_MS_MAX = 90_000;
+export const QUARANTINE_POLL_MS = 500;

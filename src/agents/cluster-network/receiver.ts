@@ -121,7 +121,8 @@ export class TableReceiver {
 }
 
 function contentOf(rows: readonly NetworkRow[]): Content {
-  const [tree, assembler] = [new HashTree(), new RowAssembler()];
+  const tree = new HashTree();
+  const assembler = new RowAssembler();
   for (const entry of rows.flatMap(entriesOf)) tree.set(entry);
   Array.from(assembler.apply(tree.entries));
   return { tree, assembler };

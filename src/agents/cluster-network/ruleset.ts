@@ -14,10 +14,13 @@ import {
   BACKENDS_MAX,
   BACKENDS_SCANNED_MAX,
   CONNECT_SECONDS_MAX,
+  CONNECTION_REPORT_SECONDS,
   FAILED_BACKEND_SECONDS,
   FAILED_BACKENDS_MAX,
   MARK_MASK,
   NFT_TABLE,
+  PACKET_LOG_GROUP,
+  REPORTED_ADDRESSES_MAX,
   VXLAN_DEVICE,
   VXLAN_ID,
   VXLAN_PORT,
@@ -106,6 +109,21 @@ export function restrictHostBackends({ virtualRange }: Layout, open: readonly Po
     chain("host_backends", select, "filter hook input priority -5"),
   ];
   return `table ${NFT_TABLE} {\n${chains.join("\n")}\n}\n`;
+}
+
+/** See connection-reports.ts. The rules come before the choice of a backend, and before isolation. */
+export function reportConnections({ range, virtualRange, subnet }: Layout): string {
+  const report = (field: string) =>
+    `ip ${field} != @reported add @reported { ip ${field} } log group ${PACKET_LOG_GROUP}`;
+  const virtual = [`ip daddr ${virtualRange} ct state new ${report("daddr")}`];
+  const direct = `ct state new ip saddr ${subnet} ip daddr ${range} ip daddr != ${subnet} ${REQUESTED} != ${virtualRange}`;
+  const parts = [
+    `set reported { type ipv4_addr; flags dynamic, timeout; timeout ${CONNECTION_REPORT_SECONDS}s; size ${REPORTED_ADDRESSES_MAX}; }`,
+    chain("report_prerouting", virtual, "filter hook prerouting priority -120"),
+    chain("report_output", virtual, "filter hook output priority -120"),
+    chain("report_forward", [`${direct} ${report("saddr")}`], "filter hook forward priority -20"),
+  ];
+  return `table ${NFT_TABLE} {\n${parts.join("\n")}\n}\n`;
 }
 
 /** The commands that make the table set this mark (see guard.ts). */

@@ -18,6 +18,7 @@ import {
   type VirtualAddress,
 } from "../../contract/cluster-network.ts";
 import { hasPorts } from "../../contract/container-options/network-spec.ts";
+import { WATCHING_AGENTS_MIN } from "../../contract/network-table/limits.ts";
 import type { NetworkInfo } from "../../contract/types.ts";
 import type { Address } from "../../kernel/address.ts";
 import { overlaps, subnetOf } from "../../kernel/cidr.ts";
@@ -41,6 +42,9 @@ export interface ChangedKeys {
   readonly fences: Set<string>;
 }
 
+/** Virtual addresses and names of networks; null for all of them. See NetworkWatchFrame. */
+export type Topics = ReadonlySet<string> | null;
+
 const NONE: ReadonlySet<string> = new Set();
 
 export class NetworkTable {
@@ -60,6 +64,19 @@ export class NetworkTable {
   /** The rows of an incomplete snapshot. */
   #snapshot: Row[] | null = null;
   #changed = noChanges();
+  #watched: Topics = null;
+  #wasLarge = false;
+
+  /** Whether agents watch only what they use. It stays true, so that a cluster near the limit does not keep switching. */
+  get isLarge(): boolean {
+    this.#wasLarge ||= this.#peers.size >= WATCHING_AGENTS_MIN;
+    return this.#wasLarge;
+  }
+
+  /** What the leader keeps current. */
+  get watched(): Topics {
+    return this.#watched;
+  }
 
   get peers(): ReadonlyMap<string, string> {
     return this.#peers;
@@ -96,6 +113,31 @@ export class NetworkTable {
 
   virtualAddressAt(address: string): VirtualAddress | undefined {
     return this.#byAddress.get(address);
+  }
+
+  /** The virtual address with only the backends that may get new connections. */
+  usableAt(address: string): VirtualAddress | undefined {
+    const value = this.#byAddress.get(address);
+    if (value?.stable === undefined || (this.#watched?.has(address) ?? true)) return value;
+    const { stable, backends, ports } = value;
+    return {
+      ...value,
+      backends: backends.filter((each) => stable.includes(each)),
+      ports: ports.map((port) => ({
+        ...port,
+        backends: port.backends.filter((each) => stable.includes(each.address)),
+      })),
+    };
+  }
+
+  watch(topics: Topics): void {
+    const old = this.#watched;
+    this.#watched = topics;
+    if (old === topics) return;
+    const affected =
+      old === null || topics === null ? this.#byAddress.keys() : old.symmetricDifference(topics);
+    for (const address of affected)
+      if (this.#byAddress.get(address)?.stable !== undefined) this.#changed.virtualAddresses.add(address);
   }
 
   /** The networks of the container with this address, whether it is local or not. */

@@ -14,6 +14,7 @@ export interface Monitor {
   readonly argv: readonly string[];
   /** Whether a line calls for a repair. By default, every line does. */
   readonly isRelevant?: (line: string) => boolean;
+  readonly onExit?: () => void;
 }
 
 /** A monitor does not say when it has subscribed, which takes longer on a busy host. */
@@ -53,6 +54,7 @@ export class HostWatcher {
       // Finds the changes from before the monitor has subscribed.
       for (const ms of CATCH_UP_MS) setTimeout(() => this.#repairs.request(), ms).unref();
       await exited;
+      monitor.onExit?.();
       delayMs = performance.now() - start > delayMs ? RESTART_MS_MIN : Math.min(2 * delayMs, RESTART_MS_MAX);
       await sleep(delayMs, undefined, { ref: false });
     }

@@ -21,6 +21,7 @@ import type { ClusterNetwork } from "../cluster-network/cluster-network.ts";
 import {
   type Delegate,
   delegateAddresses,
+  HOST_ADDRESSES,
   type PreparedHost,
   revokeAddresses,
 } from "../cluster-network/delegation.ts";
@@ -60,7 +61,6 @@ import { addressesIn, type Dns, dnsIn, gatewaysIn } from "./results.ts";
 import {
   delegatedLeases,
   type Ownership,
-  releaseOrphanedLeases,
   releaseUnrecorded,
   removeStaleAddresses,
   removeStaleMappings,
@@ -315,10 +315,10 @@ class CniNetworks implements HostNetworks {
   #removeOrphans(): Promise<void> {
     this.#orphans ??= this.owners().then(async (owners) => {
       if (owners.length > 0) await stopOrphanedPlugins(this.#dir);
-      if (this.#cluster === undefined) return;
-      await releaseOrphanedLeases(this.#dir, this.#cluster.leasesDir).catch((error: unknown) =>
-        this.#logger.warn("network.not-removed", { error }),
-      );
+      // No container is starting, so a lease without a record is stale.
+      await this.#cluster?.quarantine
+        .release((holder) => !owners.includes(asId<ContainerId>(holder)))
+        .catch((error: unknown) => this.#logger.warn("network.not-removed", { error }));
     });
     return this.#orphans;
   }
@@ -345,7 +345,7 @@ class CniNetworks implements HostNetworks {
   }
 
   async #delegate(owner: ContainerId, { count, scope }: DelegationSpec): Promise<DelegatedNetwork> {
-    const host = await this.#prepareCluster();
+    const host = await this.#prepareCluster(count + HOST_ADDRESSES);
     const record = { version: 1, attachments: [], ...(scope === undefined ? {} : { scope }) } as const;
     await writeRecord(this.#dirOf(owner), { ...record, delegated: null });
     const delegated = await delegateAddresses(host, this.#delegateOf(owner), count);
@@ -362,8 +362,10 @@ class CniNetworks implements HostNetworks {
     );
   }
 
-  async #prepareCluster(): Promise<PreparedHost> {
+  /** @param count the addresses that the container needs @param requested those that it asks for */
+  async #prepareCluster(count: number, requested: readonly string[] = []): Promise<PreparedHost> {
     if (this.#cluster === undefined) throw new Error("the agent has no cluster network");
+    await this.#cluster.quarantine.makeRoom(count, requested);
     return await this.#cluster.prepare();
   }
 
@@ -443,7 +445,8 @@ class CniNetworks implements HostNetworks {
   }
 
   async #planCluster(index: number, request: NetworkRequest): Promise<Attachment> {
-    const host = await this.#prepareCluster();
+    const requested = request.info.ip_addresses?.flatMap(({ ip_address }) => ip_address ?? []);
+    const host = await this.#prepareCluster(1, requested);
     const configuration = cniConfiguration(host.layout, { ...host, hasPortMappings: hasPorts(request.info) });
     return await planAttachment(index, request, configuration, this.#pluginSearchPath());
   }
@@ -534,15 +537,22 @@ class CniNetworks implements HostNetworks {
     // Before the address is released, because the next container may get it.
     for (const [address] of membershipsOf(record)) void this.#cluster?.setLocal(address, null);
     if (record?.delegated != null) this.#nameServers?.release?.(record.delegated.nameServer);
-    if (record?.delegated !== undefined && this.#cluster !== undefined)
+    const releaseAddresses = async () =>
+      await this.#cluster?.quarantine.release((holder) => holder === owner);
+    if (record?.delegated !== undefined && this.#cluster !== undefined) {
       await revokeAddresses(this.#cluster.leasesDir, this.#delegateOf(owner));
+      await releaseAddresses();
+    }
     const errors: unknown[] = [];
     for (const attached of record?.attachments.toReversed() ?? []) {
       const dirs = new Set([...attached.pluginFolders, ...this.#pluginSearchPath()]);
       const attachment = { ...attached, pluginFolders: [...dirs] };
       await removeFromFirewalld(customSources(attachment)).catch((error: unknown) => errors.push(error));
-      await detach(attachment, { ...target, namespace }, () => deleteFlows(attachment)).catch(
-        (error: unknown) => errors.push(error),
+      // The cluster network deletes the flows of its own addresses.
+      const beforeRelease =
+        attachment.network === CNI_NETWORK ? releaseAddresses : () => deleteFlows(attachment);
+      await detach(attachment, { ...target, namespace }, beforeRelease).catch((error: unknown) =>
+        errors.push(error),
       );
     }
     await releaseNamespace(target.namespace, target.environment);
@@ -572,9 +582,7 @@ function isRoot(): boolean {
   return process.getuid?.() === 0;
 }
 
-/** The cluster network deletes the flows of its own addresses. */
-async function deleteFlows({ network, result }: Attachment): Promise<void> {
-  if (network === CNI_NETWORK) return;
+async function deleteFlows({ result }: Attachment): Promise<void> {
   for (const { ip_address = "" } of addressesIn(result)) await deleteFlowsOf(ip_address);
 }
 

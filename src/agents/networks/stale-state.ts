@@ -69,13 +69,6 @@ export async function removeStaleAddresses(own: Ownership): Promise<void> {
     );
 }
 
-/** Releases the cluster network's addresses whose holders have no record. No container may be starting. */
-export async function releaseOrphanedLeases(dir: string, clusterLeasesDir: string): Promise<void> {
-  const owners = new Set(await recordedOwners(dir));
-  for (const { holder, file } of await readLeases(join(clusterLeasesDir, CNI_NETWORK)))
-    if (!owners.has(holder)) await rm(file, { force: true });
-}
-
 /**
  * Releases the namespace and the addresses of a container whose record is lost.
  * @returns whether it had an address

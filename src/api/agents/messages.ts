@@ -12,7 +12,7 @@ import { decodeReports, isReportsFrame, type ReceivedReport } from "../../contra
 import { LEAVE_MS_MAX } from "../../contract/drains/limits.ts";
 import { isImageReport } from "../../contract/images/frames.ts";
 import { messageTypes } from "../../contract/message-types.ts";
-import { isHashesFrame } from "../../contract/network-table/frames.ts";
+import { isHashesFrame, isWatchFrame } from "../../contract/network-table/frames.ts";
 import type { ExecutorInfo, FrameworkInfo, KillPolicy } from "../../contract/types.ts";
 import { enumNumbers } from "../../contract/types.ts";
 import { isUsageReport } from "../../contract/usage/frames.ts";
@@ -181,6 +181,8 @@ function isFromAgent(
       return Number.isSafeInteger(value.barrier);
     case "network-hashes":
       return isHashesFrame(value);
+    case "network-watch":
+      return isWatchFrame(value);
     case "network-snapshot-wanted":
       return true;
     case "admission-result":

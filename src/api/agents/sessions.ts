@@ -234,7 +234,8 @@ export class AgentSessions {
     const { network } = session;
     if (network === null) return;
     const { dnsDomain: domain = DNS_DOMAIN_DEFAULT } = this.context.advertised();
-    this.sendTo(session, { kind: "network-config", config: ranges === null ? null : { ...ranges, domain } });
+    const config = ranges === null ? null : { ...ranges, domain };
+    this.sendTo(session, { kind: "network-config", config, takesWatches: true });
     const isJoined = ranges?.subnet != null && network.status.problem === null;
     this.context.agentLinks.setSubscribed(network, isJoined && session.phase === "registered");
   }
@@ -308,7 +309,11 @@ export class AgentSessions {
     else if (message.kind === "pong") this.onPong(session, message);
     else if (message.kind === "inventory") this.onInventory(session, message.item, frame.length);
     else if (message.kind === "network-applied") session.network?.barriers.confirm(message.barrier);
-    else if (message.kind === "network-hashes" || message.kind === "network-snapshot-wanted")
+    else if (
+      message.kind === "network-hashes" ||
+      message.kind === "network-watch" ||
+      message.kind === "network-snapshot-wanted"
+    )
       this.context.agentLinks.receive(session.network, message);
     else if (session.phase === "registered" && session.agentId !== null) {
       this.report(session, session.agentId, message);

@@ -91,6 +91,7 @@ export function reportCommand(frame: AgentReport, agentId: AgentId, now: Millis)
     case "resume":
     case "network-applied":
     case "network-hashes":
+    case "network-watch":
     case "network-snapshot-wanted":
     case "pong":
       return null;

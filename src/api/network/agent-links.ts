@@ -29,6 +29,10 @@ export interface AgentLink extends Pick<Connection, "send" | "bufferedBytes"> {
   status: AgentNetworkStatus;
   readonly barriers: Pick<Barriers, "pass" | "confirm">;
   table: HeldTable;
+  /** See NetworkWatchFrame. Undefined if the agent gets all changes at once. */
+  topics?: ReadonlySet<string> | undefined;
+  /** The agent waits for the response to its `network-watch` frame. */
+  awaitsWatch?: boolean;
 }
 
 export class AgentLinks {
@@ -38,6 +42,7 @@ export class AgentLinks {
   /** Called when a link has become a subscriber, or a subscriber has asked for a snapshot. */
   onSubscribe: (link: AgentLink) => void = () => undefined;
   onHashes: (link: AgentLink, frame: NetworkHashesFrame) => void = () => undefined;
+  onWatch: (link: AgentLink) => void = () => undefined;
   /** Resolves when the events so far have been sent to the subscribers. */
   whenPublished: () => Promise<void> = () => Promise.resolve();
 
@@ -50,7 +55,11 @@ export class AgentLinks {
   receive(link: AgentLink | null, frame: TableResponse): void {
     if (link === null) return;
     if (frame.kind === "network-hashes") this.onHashes(link, frame);
-    else {
+    else if (frame.kind === "network-watch") {
+      link.topics = frame.topics === null ? undefined : new Set(frame.topics);
+      link.awaitsWatch = true;
+      this.onWatch(link);
+    } else {
       link.table = { digest: null, isInTransfer: true };
       if (this.subscribers.has(link)) this.onSubscribe(link);
     }

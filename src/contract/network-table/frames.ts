@@ -1,6 +1,7 @@
 // The frames that keep an agent's copy of the cluster network's table equal to the leader's. An agent
 // receives none while its table is the leader's.
 import { TABLE_KEY_CHARACTERS_MAX } from "../limits.ts";
+import { WATCHED_TOPICS_MAX } from "./limits.ts";
 
 /** See rows.ts for the keys and values. A null value removes the key. */
 export type Entry = readonly [key: string, value: unknown];
@@ -19,7 +20,9 @@ export type TableStep =
   /** The transfer takes effect if its result has this digest. */
   | { readonly step: "end"; readonly digest: string }
   /** Asks for a `network-hashes` frame about the agent's table, which has this digest. */
-  | { readonly step: "query"; readonly digest: string; readonly nodes: readonly number[] };
+  | { readonly step: "query"; readonly digest: string; readonly nodes: readonly number[] }
+  /** The response to `network-watch`. It follows the changes that the agent had not been sent. */
+  | { readonly step: "watched" };
 
 export type NetworkTableFrame = { readonly kind: "network-table" } & TableStep;
 
@@ -32,11 +35,29 @@ export interface NetworkHashesFrame {
   readonly hashes: readonly ChildHashes[];
 }
 
+/**
+ * Replaces the topics whose changes the agent gets at once: virtual addresses, such as `198.18.0.7`, and names of networks.
+ * With null, as at the start of a connection, it gets all changes at once. An agent that sends topics quarantines its freed
+ * addresses, and follows `VirtualAddress.stable`. It sends no second frame before the response.
+ */
+export interface NetworkWatchFrame {
+  readonly kind: "network-watch";
+  readonly topics: readonly string[] | null;
+}
+
 /** After `network-snapshot-wanted`, the agent ignores all steps until a snapshot begins. */
-export type TableResponse = NetworkHashesFrame | { readonly kind: "network-snapshot-wanted" };
+export type TableResponse =
+  NetworkHashesFrame | NetworkWatchFrame | { readonly kind: "network-snapshot-wanted" };
 
 export function isTableText(value: unknown): value is string {
   return typeof value === "string" && value.length <= TABLE_KEY_CHARACTERS_MAX;
+}
+
+export function isWatchFrame({ topics }: { readonly [field: string]: unknown }): boolean {
+  return (
+    topics === null ||
+    (Array.isArray(topics) && topics.length <= WATCHED_TOPICS_MAX && topics.every(isTableText))
+  );
 }
 
 export function isHashesFrame({ digest, nodes, hashes }: { readonly [field: string]: unknown }): boolean {

@@ -7,6 +7,8 @@
 //   vip NAME                                      { address, namespace? }
 //   backend ADDRESS NAME                          true
 //   backend PROTOCOL,PORT,ADDRESS,PORT NAME       true
+//   stable NAME                                   addresses of backends
+import { setOrDelete } from "../../kernel/lists.ts";
 import type { FencedTargets, Member, NetworkRow, VirtualAddress, VirtualPort } from "../cluster-network.ts";
 import { BACKENDS_PER_ADDRESS_MAX } from "../limits.ts";
 import type { Entry } from "./frames.ts";
@@ -19,6 +21,12 @@ export function portBackendKeys(name: string, { protocol, port, backends }: Virt
   return backends.map((each) => backendKey(name, [protocol, port, each.address, each.port].join()));
 }
 
+/** `pool` identifies the port of the virtual address that a backend serves. It is empty if it serves all ports. */
+export function parseTarget(target: string): { readonly pool: string; readonly address: string } {
+  const [protocol, port, address] = target.split(",");
+  return address === undefined ? { pool: "", address: target } : { pool: `${protocol},${port}`, address };
+}
+
 /** The removal of a virtual address does not include its backends. */
 export function entriesOf(row: NetworkRow): readonly Entry[] {
   if (row.kind === "member") return [[`member ${row.address}`, row.value]];
@@ -28,20 +36,22 @@ export function entriesOf(row: NetworkRow): readonly Entry[] {
     return [[`peer ${subnet}`, peer.address === null ? null : peer]];
   }
   if (row.value === null) return [[`vip ${row.name}`, null]];
-  const { backends, ports, ...head } = row.value;
+  const { backends, ports, stable, ...head } = row.value;
   const keys = [
     ...backends.map((address) => backendKey(row.name, address)),
     ...ports.flatMap((port) => portBackendKeys(row.name, port)),
   ];
-  return [[`vip ${row.name}`, head], ...keys.map((key): Entry => [key, true])];
+  const restriction: readonly Entry[] = stable === undefined ? [] : [[`stable ${row.name}`, stable]];
+  return [[`vip ${row.name}`, head], ...keys.map((key): Entry => [key, true]), ...restriction];
 }
 
-type Head = Omit<VirtualAddress, "backends" | "ports">;
+type Head = Omit<VirtualAddress, "backends" | "ports" | "stable">;
 type FenceRow = Extract<NetworkRow, { readonly kind: "fence" }>;
 
 /** Must be given every change of a table's entries. It ignores the kinds of keys that a later release adds. */
 export class RowAssembler {
   readonly #heads = new Map<string, Head>();
+  readonly #stable = new Map<string, readonly string[]>();
   /** Sorted, by the name of the virtual address. */
   readonly #targets = new Map<string, readonly string[]>();
 
@@ -55,7 +65,10 @@ export class RowAssembler {
       else if (kind === "member") yield { kind, address: id, value: value as Member | null };
       else if (kind === "fence") fences.push({ kind, id, value: value as FencedTargets | null });
       else if (kind === "vip") {
-        this.#setHead(id, value as Head | null);
+        setOrDelete(this.#heads, id, value as Head | null);
+        changesOf(addresses, id);
+      } else if (kind === "stable") {
+        setOrDelete(this.#stable, id, value as readonly string[] | null);
         changesOf(addresses, id);
       } else if (kind === "backend") {
         const [target, name] = splitWord(id);
@@ -67,11 +80,6 @@ export class RowAssembler {
     yield* fences;
   }
 
-  #setHead(name: string, head: Head | null): void {
-    if (head === null) this.#heads.delete(name);
-    else this.#heads.set(name, head);
-  }
-
   #virtualAddress(name: string, changes: ReadonlyMap<string, boolean>): VirtualAddress | null {
     const targets = (this.#targets.get(name) ?? []).filter((each) => !changes.has(each));
     for (const [target, isPresent] of changes) if (isPresent) targets.push(target);
@@ -81,7 +89,8 @@ export class RowAssembler {
     if (head === undefined) return null;
     const select = (hasPort: boolean) =>
       targets.filter((each) => each.includes(",") === hasPort).slice(0, BACKENDS_PER_ADDRESS_MAX);
-    return { ...head, backends: select(false), ports: portsOf(select(true)) };
+    const stable = this.#stable.get(name);
+    return { ...head, backends: select(false), ports: portsOf(select(true)), ...(stable && { stable }) };
   }
 }
 
@@ -89,7 +98,7 @@ function changesOf(addresses: Map<string, Map<string, boolean>>, name: string): 
   return addresses.getOrInsertComputed(name, () => new Map<string, boolean>());
 }
 
-function splitWord(text: string): readonly [string, string] {
+export function splitWord(text: string): readonly [string, string] {
   const at = text.indexOf(" ");
   return [text.slice(0, at), text.slice(at + 1)];
 }
@@ -98,7 +107,8 @@ function portsOf(sortedTargets: readonly string[]): readonly VirtualPort[] {
   const ports: (VirtualPort & { backends: VirtualPort["backends"][number][] })[] = [];
   for (const target of sortedTargets) {
     const [protocol, port, address = "", targetPort] = target.split(",");
-    const [last, backend] = [ports.at(-1), { address, port: Number(targetPort) }];
+    const last = ports.at(-1);
+    const backend = { address, port: Number(targetPort) };
     if (last?.port === Number(port) && last.protocol === protocol) last.backends.push(backend);
     else
       ports.push({ protocol: protocol === "udp" ? "udp" : "tcp", port: Number(port), backends: [backend] });

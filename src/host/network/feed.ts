@@ -4,6 +4,7 @@
 import type { AgentLink, AgentLinks } from "../../api/index.ts";
 import { isStageConfirmed } from "../../api/network/encryption-progress.ts";
 import type { Entry, NetworkHashesFrame } from "../../contract/network-table/frames.ts";
+import { UNWATCHED_DELAY_MS } from "../../contract/network-table/limits.ts";
 import { entriesOf } from "../../contract/network-table/rows.ts";
 import type { ZoneChange } from "../../dns/changes.ts";
 import { errorStack } from "../../kernel/errors.ts";
@@ -17,6 +18,7 @@ import { hasJoined, type RangeFlags } from "../../state/network/model.ts";
 import { rangesProblem } from "../../state/network/subnets.ts";
 import { DirtySet } from "../dns/feed.ts";
 import { HealthFeed } from "../dns/health-feed.ts";
+import { Audience, type Batch } from "./audience.ts";
 import { FenceRows } from "./fences.ts";
 import {
   ADDITIONS_PAUSE_MS_MAX,
@@ -55,6 +57,7 @@ export function startNetworkFeed(options: NetworkFeedOptions): () => void {
     feed?.subscribe(link);
   };
   links.onHashes = (link, frame) => feed?.receive(link, frame);
+  links.onWatch = (link) => feed?.watch(link);
   links.whenPublished = async () => {
     poll();
     await feed?.whenPublished();
@@ -67,6 +70,7 @@ export function startNetworkFeed(options: NetworkFeedOptions): () => void {
     clearInterval(timer);
     links.onSubscribe = () => undefined;
     links.onHashes = () => undefined;
+    links.onWatch = () => undefined;
     links.whenPublished = () => Promise.resolve();
     feed?.stop();
   };
@@ -103,12 +107,16 @@ class TermFeed {
   readonly #rows: NetworkRows;
   readonly #fences: FenceRows;
   readonly #publisher: Publisher;
+  readonly #audience: Audience;
   readonly #health = new HealthFeed();
   readonly #unwatch: () => void;
   readonly #withheld = new WithheldEntries();
   #batchTimer: NodeJS.Timeout | undefined;
   /** Runs from each batch that was sent until the withheld entries may follow. */
   #additionsTimer: NodeJS.Timeout | undefined;
+  /** Runs from the first batch that an agent was not sent until all agents get a batch. */
+  #unwatchedTimer: NodeJS.Timeout | undefined;
+  #isDueForAll = false;
   #dirty = new DirtySet();
   #dirtyNamespaces = new Set<string>();
   /** New ranges replace every entry, so they start a new feed. */
@@ -128,6 +136,14 @@ class TermFeed {
     this.#rows = new NetworkRows(this.#state);
     this.#fences = new FenceRows(this.#state.network);
     this.#publisher = new Publisher(links.subscribers, (error) => this.#fail(error));
+    this.#audience = new Audience({
+      published: this.#publisher.entries,
+      hasWatchers: () => links.subscribers.values().some(({ topics }) => topics !== undefined),
+      isQuarantined: (address) => {
+        const owner = this.#rows.ownerOf(address);
+        return owner !== undefined && links.all.get(owner)?.topics !== undefined;
+      },
+    });
     this.#unwatch = master.watch((event) => this.#record(event));
     const problem = rangesProblem(this.#state.network, ranges);
     if (problem !== null) logger.error("cluster network settings refused", { problem });
@@ -157,9 +173,13 @@ class TermFeed {
     this.#publisher.receive(link, frame);
   }
 
-  /** Resolves when the events so far have been sent to the agents, or the feed has stopped. */
+  watch(link: AgentLink): void {
+    this.#publisher.watch(link);
+  }
+
+  /** Resolves when the events so far have been sent to all agents, or the feed has stopped. */
   async whenPublished(): Promise<void> {
-    if (!this.#withheld.isEmpty) this.#schedule();
+    if (!this.#withheld.isEmpty || this.#publisher.hasWithheld) this.#schedule();
     if (this.#phase === "loading" || this.#phase === "busy")
       await new Promise<void>((resolve) => this.#waiting.push(resolve));
   }
@@ -170,6 +190,7 @@ class TermFeed {
     this.#unwatch();
     clearTimeout(this.#batchTimer);
     clearTimeout(this.#additionsTimer);
+    clearTimeout(this.#unwatchedTimer);
     this.#publisher.stop();
   }
 
@@ -227,17 +248,35 @@ class TermFeed {
     await runInSlices(this.#collect(steps, collected), () => this.#isStopped());
     await runInSlices(this.#withhold(collected, changed), () => this.#isStopped());
     if (this.#isStopped()) return;
-    const isDue = isAwaited || this.#withheld.isUrgent || this.#additionsTimer === undefined;
+    const isForAll = isAwaited || this.#isDueForAll;
+    const isDue = isForAll || this.#withheld.isUrgent || this.#additionsTimer === undefined;
     const entries = isDue ? this.#withheld.take() : [];
     // The leader's state includes uncommitted events. If they do not commit, the next poll starts a new feed.
     if (entries.length > 0 && !(await master.confirmRead())) this.stop();
     if (this.#isStopped()) return;
-    const changes = await this.#publisher.publish(entries);
+    const changes = await this.#publish({ entries, topics: new Set(), isForAll });
     const pauseMs = Math.min(links.subscribers.size * BATCH_PAUSE_MS_PER_AGENT, BATCH_PAUSE_MS_MAX);
     if (changes.length + changed.length > 0) this.#pausedUntil = performance.now() + pauseMs;
     if (changes.length > 0) this.#pauseAdditions();
     if (this.#phase === "loading") await runInSlices(this.#subscribeAll(), () => this.#isStopped());
     if (!this.#isStopped()) this.#finishRun();
+  }
+
+  async #publish(batch: Batch): Promise<readonly Entry[]> {
+    await runInSlices(this.#audience.address(batch, performance.now()), () => this.#isStopped());
+    if (this.#isStopped()) return [];
+    if (batch.isForAll) {
+      clearTimeout(this.#unwatchedTimer);
+      this.#unwatchedTimer = undefined;
+      this.#isDueForAll = false;
+    }
+    const changes = await this.#publisher.publish(batch.entries, batch.isForAll ? undefined : batch.topics);
+    if (this.#publisher.hasWithheld || this.#audience.hasRestrictions)
+      this.#unwatchedTimer ??= setTimeout(() => {
+        this.#isDueForAll = true;
+        this.#schedule();
+      }, UNWATCHED_DELAY_MS).unref();
+    return changes;
   }
 
   *#withhold(entries: readonly Entry[], changed: Entry[]): Generator<unknown> {
@@ -271,6 +310,7 @@ class TermFeed {
   #finishRun(): void {
     this.#phase = "idle";
     const hasChanges =
+      this.#isDueForAll ||
       this.#dirtyNamespaces.size > 0 ||
       !this.#dirty.isEmpty() ||
       this.#health.hasChanges() ||

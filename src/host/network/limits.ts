@@ -4,13 +4,17 @@
 export const NETWORK_BATCH_MS = 20;
 /** How often to check whether this master leads a cluster that uses the network. Milliseconds. */
 export const NETWORK_POLL_MS = 250;
-/** A batch costs a write to each agent, so the pause after it grows with their number. Milliseconds. */
+/** A batch can cost a write to each agent, so the pause after it grows with their number. Milliseconds. */
 export const BATCH_PAUSE_MS_PER_AGENT = 1 / 2;
 /** Leaves most of the agents' BACKEND_REMOVAL_MS for sending and applying a change. */
 export const BATCH_PAUSE_MS_MAX = 250;
 /** The same for a batch that only makes new containers reachable. Milliseconds. */
 export const ADDITIONS_PAUSE_MS_PER_AGENT = 2;
 export const ADDITIONS_PAUSE_MS_MAX = 1_000;
+/** The backends of each port that an agent uses during an update, until it watches the virtual address. */
+export const STABLE_BACKENDS_MAX = 2;
+/** After this time without a removal, the agents use all backends again. */
+export const STABLE_BACKENDS_MS = 60_000;
 /** The work between yields to the event loop. Milliseconds. */
 export const NETWORK_SLICE_MS = 4;
 /** The same on a busy leader. */

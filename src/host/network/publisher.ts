@@ -1,5 +1,6 @@
 // Brings each subscriber from the table that it has to the leader's, and keeps it there. An agent that needs more than
-// one frame, or reads slowly, gets a transfer at its own pace.
+// one frame, or reads slowly, gets a transfer at its own pace. An agent that does not watch a batch's topics stays at an
+// older version, and later gets all that it has missed together.
 import { setImmediate, setTimeout } from "node:timers/promises";
 import type { AgentLink, HeldTable } from "../../api/network/agent-links.ts";
 import type { Entry, NetworkHashesFrame } from "../../contract/network-table/frames.ts";
@@ -11,6 +12,7 @@ import { Patch, packStep, type Version, Versions } from "./versions.ts";
 
 const BEGIN_CHANGES = packStep({ step: "begin", isSnapshot: false });
 const BEGIN_SNAPSHOT = packStep({ step: "begin", isSnapshot: true });
+const WATCHED = packStep({ step: "watched" });
 
 interface Transfer {
   /** The version to which the frames lead. */
@@ -18,17 +20,18 @@ interface Transfer {
   frames: Iterator<Uint8Array>;
 }
 
-/** A subscriber is current, or has a transfer, or waits for a comparison. */
+/** A subscriber has a version, or has a transfer, or waits for a comparison. */
 export class Publisher {
   readonly #subscribers: ReadonlySet<AgentLink>;
   readonly #onError: (error: unknown) => void;
   readonly #versions = new Versions();
-  readonly #current = new Set<AgentLink>();
+  readonly #held = new Map<AgentLink, Version>();
   readonly #transfers = new Map<AgentLink, Transfer>();
   /** By the digest of the agents' table. */
   readonly #comparisons = new Map<string, Comparison>();
   /** No transfer may end meanwhile, because it could include a part of the next version. */
   #isUpdating = false;
+  #hasWithheld = false;
   #isSending = false;
   #isStopped = false;
 
@@ -41,24 +44,30 @@ export class Publisher {
     return this.#versions.tree.entries;
   }
 
+  /** Whether an agent may have an older version, until a batch goes to all agents. */
+  get hasWithheld(): boolean {
+    return this.#hasWithheld;
+  }
+
   /**
-   * Resolves when each subscriber was sent the changes or the start of a transfer. Calls must not overlap.
+   * Resolves when the subscribers were sent the changes or the start of a transfer. Calls must not overlap.
    * @param entries must be committed
+   * @param topics if given, the agents that watch only other topics are sent nothing
    * @returns those that have changed the table
    */
-  async publish(entries: readonly Entry[]): Promise<readonly Entry[]> {
+  async publish(entries: readonly Entry[], topics?: ReadonlySet<string>): Promise<readonly Entry[]> {
     const changed: Entry[] = [];
-    await runInSlices(this.#publishSteps(entries, changed), () => this.#isStopped);
+    await runInSlices(this.#publishSteps(entries, topics, changed), () => this.#isStopped);
     return changed;
   }
 
   /** Call only after the whole table has been published. */
   subscribe(link: AgentLink): void {
-    this.#current.delete(link);
+    this.#held.delete(link);
     this.#transfers.delete(link);
     for (const { links } of this.#comparisons.values()) links.delete(link);
     const { digest, isInTransfer } = link.table;
-    if (digest === this.#versions.latest.digest && !isInTransfer) this.#current.add(link);
+    if (digest === this.#versions.latest.digest && !isInTransfer) this.#markCurrent(link);
     else if (digest === null || digest === EMPTY_DIGEST) this.#sendSnapshot(link);
     else {
       begin(link, BEGIN_CHANGES);
@@ -66,6 +75,13 @@ export class Publisher {
       if (patch === undefined) this.#compare(link, digest);
       else this.#transfer(link, patch);
     }
+  }
+
+  /** Call when the agent's topics have changed. A transfer or a comparison ends with the latest version anyway. */
+  watch(link: AgentLink): void {
+    const version = this.#held.get(link);
+    if (version !== undefined && this.#subscribers.has(link) && !this.#isStopped)
+      this.#catchUp(link, version);
   }
 
   receive(link: AgentLink, frame: NetworkHashesFrame): void {
@@ -86,28 +102,46 @@ export class Publisher {
     this.#isStopped = true;
   }
 
-  *#publishSteps(entries: readonly Entry[], changed: Entry[]): Generator<unknown> {
-    const previous = this.#versions.latest;
+  *#publishSteps(
+    entries: readonly Entry[],
+    topics: ReadonlySet<string> | undefined,
+    changed: Entry[],
+  ): Generator<unknown> {
     this.#isUpdating = true;
     yield* this.#versions.update(entries, changed);
     this.#isUpdating = false;
-    if (changed.length === 0) return;
-    for (const link of this.#current) yield this.#sendLatest(link, previous);
+    if (changed.length === 0 && !(this.#hasWithheld && topics === undefined)) return;
+    this.#hasWithheld = false;
+    for (const [link, version] of this.#held) {
+      if (!this.#subscribers.has(link)) this.#held.delete(link);
+      else if (topics !== undefined && link.topics?.isDisjointFrom(topics) === true) this.#hasWithheld = true;
+      else yield this.#catchUp(link, version);
+    }
   }
 
-  #sendLatest(link: AgentLink, previous: Version): void {
-    const { digest, frames } = this.#versions.latest;
-    const onlyFrame = frames.length === 1 ? frames[0] : undefined;
-    if (link.table.digest === digest) return;
-    if (!this.#subscribers.has(link)) this.#current.delete(link);
-    else if (onlyFrame !== undefined && link.bufferedBytes() <= TRANSFER_UNSENT_BYTES_MAX)
-      send(link, onlyFrame, { digest, isInTransfer: false });
-    else {
-      this.#current.delete(link);
+  #catchUp(link: AgentLink, version: Version): void {
+    const { digest } = this.#versions.latest;
+    if (link.table.digest === digest) {
+      this.#markCurrent(link);
+      return;
+    }
+    const isReady = !this.#isUpdating && link.bufferedBytes() <= TRANSFER_UNSENT_BYTES_MAX;
+    const changes = isReady ? this.#versions.catchUpFrom(version) : new Patch(version, []);
+    if (changes instanceof Patch) {
+      this.#held.delete(link);
       begin(link, BEGIN_CHANGES);
       // At once, so that the frames share one write.
-      this.#advance(link, this.#transfer(link, new Patch(previous, [])));
+      this.#advance(link, this.#transfer(link, changes));
+    } else {
+      send(link, changes, { digest, isInTransfer: false });
+      this.#markCurrent(link);
     }
+  }
+
+  #markCurrent(link: AgentLink): void {
+    this.#held.set(link, this.#versions.latest);
+    if (link.awaitsWatch === true) link.send(WATCHED);
+    link.awaitsWatch = false;
   }
 
   #sendSnapshot(link: AgentLink): void {
@@ -172,8 +206,8 @@ export class Publisher {
       } else if (next !== null) Object.assign(transfer, { version: next, frames: next.frames.values() });
       else {
         this.#transfers.delete(link);
-        this.#current.add(link);
         send(link, packStep({ step: "end", digest }), { digest, isInTransfer: false });
+        this.#markCurrent(link);
         return;
       }
     }

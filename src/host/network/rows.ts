@@ -6,9 +6,11 @@ import type { Entry } from "../../contract/network-table/frames.ts";
 import { entriesOf } from "../../contract/network-table/rows.ts";
 import type { HealthChange } from "../../dns/changes.ts";
 import { DeclaredHealth } from "../../dns/zone/declared-health.ts";
+import { subnetOf } from "../../kernel/cidr.ts";
 import type { AgentId, FrameworkId, TaskId } from "../../kernel/ids.ts";
 import { groupOfAddress, qualifiedName } from "../../kernel/namespaced-names.ts";
 import type { ClusterState } from "../../state/model.ts";
+import { SUBNET_PREFIX } from "../../state/network/limits.ts";
 import { type NetworkAgent, virtualAddressNames } from "../../state/network/model.ts";
 import { namespaceOfAddress } from "../../state/network/task-namespace.ts";
 import { deletePair, setPair } from "../../state/pairs.ts";
@@ -40,6 +42,11 @@ export class NetworkRows {
 
   constructor(state: ClusterState) {
     this.#state = state;
+  }
+
+  /** The agent whose subnet has this container address. */
+  ownerOf(address: string): AgentId | undefined {
+    return this.#subnetOwners.get(subnetOf(`${address}/${SUBNET_PREFIX}`));
   }
 
   refreshTask(frameworkId: FrameworkId, taskId: TaskId): void {

@@ -15,6 +15,8 @@ export interface Version {
   readonly changeCount: number;
   /** They lead here from the previous version. */
   readonly frames: readonly Uint8Array[];
+  /** Those that the frames change. */
+  readonly keys: readonly string[];
   next: Version | null;
 }
 
@@ -42,14 +44,19 @@ export class Patch {
   }
 }
 
+/** Leads to the latest version: a frame that takes effect alone, or the frames of a transfer. */
+type CatchUp = Uint8Array | Patch;
+
 export class Versions {
   readonly tree = new HashTree();
-  latest: Version = { digest: EMPTY_DIGEST, changeCount: 0, frames: [], next: null };
+  latest: Version = { digest: EMPTY_DIGEST, changeCount: 0, frames: [], keys: [], next: null };
   /** By digest, oldest first. */
   readonly #recent = new Map<string, Version>();
   /** For tables that were never this leader's, by digest. */
   readonly #patches = new Map<string, Patch>();
   #snapshot: Patch | null = null;
+  /** By the version at which they start. */
+  readonly #catchUps = new Map<Version, CatchUp>();
 
   /** Until it ends, the tree is ahead of `latest`. @param changed receives the entries that differ from the table */
   *update(entries: readonly Entry[], changed: Entry[]): Generator<unknown> {
@@ -62,11 +69,27 @@ export class Versions {
     const replayed = isFirst ? [] : changed;
     const isOneFrame = replayed.length <= NETWORK_CHANGES_PER_FRAME_MAX;
     for (const frame of framesOf(replayed, isOneFrame ? { digest } : {})) yield frames.push(frame);
-    this.latest.next = { digest, changeCount: this.latest.changeCount + replayed.length, frames, next: null };
+    const changeCount = this.latest.changeCount + replayed.length;
+    this.latest.next = { digest, changeCount, frames, keys: replayed.map(([key]) => key), next: null };
     this.latest = this.latest.next;
+    this.#catchUps.clear();
     this.#recent.delete(digest);
     this.#recent.set(digest, this.latest);
     this.#evict();
+  }
+
+  /** Has each key once, however often it has changed since the version. Do not call it during `update`. */
+  catchUpFrom(version: Version): CatchUp {
+    const { digest, frames } = this.latest;
+    if (version.next === this.latest)
+      return frames.length === 1 && frames[0] ? frames[0] : new Patch(version, []);
+    return this.#catchUps.getOrInsertComputed(version, () => {
+      const keys = new Set<string>();
+      for (let each = version.next; each !== null; each = each.next)
+        for (const key of each.keys) keys.add(key);
+      if (keys.size > NETWORK_CHANGES_PER_FRAME_MAX) return new Patch(this.latest, this.#entriesOf(keys));
+      return packStep({ step: "entries", entries: packEntries([...this.#entriesOf(keys)]), digest });
+    });
   }
 
   patchFor(digest: string): Patch | undefined {

@@ -1,4 +1,4 @@
-// Merges the batches that only make new containers reachable, because each batch costs a write to every agent. Any other
+// Merges the batches that only make new containers reachable, because a batch can cost a write to every agent. Any other
 // change may have to stop traffic, so it is sent at once, together with all earlier ones.
 import type { Member } from "../../contract/cluster-network.ts";
 import type { Entry } from "../../contract/network-table/frames.ts";
@@ -32,7 +32,7 @@ export class WithheldEntries {
     return isChange;
   }
 
-  take(): readonly Entry[] {
+  take(): Entry[] {
     const entries = [...this.#entries];
     this.#entries.clear();
     this.#isUrgent = false;

@@ -4,6 +4,7 @@ import { pack } from "msgpackr";
 import { Journal } from "../../../../src/agents/cluster-network/journal.ts";
 import { TableReceiver } from "../../../../src/agents/cluster-network/receiver.ts";
 import { NetworkTable } from "../../../../src/agents/cluster-network/table.ts";
+import { Watches } from "../../../../src/agents/cluster-network/watching/watches.ts";
 import { unpackToAgent } from "../../../../src/agents/frames.ts";
 import { decodeAgentFrame } from "../../../../src/api/agents/messages.ts";
 import type { AgentLink, AgentLinks } from "../../../../src/api/index.ts";
@@ -25,6 +26,7 @@ export class TableAgent {
   readonly table = new NetworkTable();
   readonly journal: Journal;
   readonly receiver = new TableReceiver(this.table, (frame) => this.journal.apply(frame));
+  readonly watches = new Watches(this.table, () => undefined);
   unread: Uint8Array[] = [];
   /** Of the current connection, in both directions. */
   bytes = 0;
@@ -42,7 +44,9 @@ export class TableAgent {
   connect(links: AgentLinks): this {
     this.disconnect();
     this.receiver.reset();
-    [this.bytes, this.snapshots] = [0, 0];
+    this.watches.reset();
+    this.bytes = 0;
+    this.snapshots = 0;
     const { unread } = this;
     const link: AgentLink = {
       ...linkOf(this.receiver.digest(), (frame) => void unread.push(frame)),
@@ -50,6 +54,13 @@ export class TableAgent {
     };
     this.#connection = { links, link };
     links.setSubscribed(link, true);
+    return this;
+  }
+
+  /** Acts as in a large cluster. Call it after `connect`. */
+  watch(): this {
+    this.watches.setReporting(true);
+    this.watches.connect((frame) => this.#send(frame));
     return this;
   }
 
@@ -66,6 +77,7 @@ export class TableAgent {
         throw new Error("invalid frame");
       this.bytes += bytes.length;
       if ("isSnapshot" in frame && frame.isSnapshot) this.snapshots++;
+      if ("step" in frame && frame.step === "watched") this.watches.confirm();
       for (const each of this.receiver.receive(frame, (response) => this.#send(response)))
         this.barriers.push(each);
     }
