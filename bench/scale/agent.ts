@@ -89,8 +89,11 @@ export class ScaleAgent extends EmulatedAgent {
       this.table.onConnected();
       this.counts.registrations++;
       this.registeredAt = now();
-    } else if (frame.kind === "network-config") this.#takeSubnet(frame.config?.subnet ?? null);
-    else if (frame.kind === "network-table") this.table.receive(frame, (hashes) => this.link.send(hashes));
+    } else if (frame.kind === "network-config") {
+      this.#takeSubnet(frame.config?.subnet ?? null);
+      if (frame.takesWatches === true) this.table.startWatching((watch) => this.link.send(watch));
+    } else if (frame.kind === "network-table")
+      this.table.receive(frame, (response) => this.link.send(response));
     else if (frame.kind === "usage-query") this.#sendUsage(frame);
     super.onFrame(frame);
   }
