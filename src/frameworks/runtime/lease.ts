@@ -1,16 +1,20 @@
 // Leader election through a lease in the store. The leader writes the lease once and never renews it, so an idle group writes nothing.
 // Standby processes probe the leader. If a probe fails, a standby writes a challenge key, which a live leader deletes. If the
 // challenge times out by the standby's own clock, the standby takes the lease. All of the leader's writes are conditional on the
-// lease's version, so deposing a live leader is safe.
+// lease's version, so deposing a live leader is safe. It is also expensive, because the next leader reads its whole store and
+// reconciles all tasks. Under overload that would cause the next takeover, so a challenge lasts longer when responses are slow.
 
 import type { Clock, Timer } from "../../kernel/ports.ts";
 import type { KeyStore, StoreChange, StoreWatchEvent } from "../sdk/index.ts";
 import {
+  CHALLENGE_DELAY_FACTOR,
+  CHALLENGE_EXTENSION_MS_MAX,
   CHALLENGE_INTERVAL_MS,
   CHALLENGE_REFUSED_TIMEOUT_MS,
   CHALLENGE_TIMEOUT_MS,
   LEASE_PROBE_INTERVAL_MS,
   RELEASE_TIMEOUT_MS,
+  SLOW_PROBE_MEMORY_MS,
   STORE_RETRY_MS,
 } from "./limits.ts";
 import { encodeRecord, type RecordType, recordType, tryDecode } from "./records/codec.ts";
@@ -44,10 +48,15 @@ export interface LeaseOptions {
   readonly onError: (error: unknown) => void;
 }
 
+/** The version that a change expects of each key. */
+type Versions = Readonly<Record<string, number>>;
+
 interface VersionedValue {
   readonly version: number;
   readonly text: string;
 }
+
+const NO_SLOW_PROBE = { tookMs: 0, untilMs: Number.NEGATIVE_INFINITY };
 
 export class Lease {
   readonly #options: LeaseOptions;
@@ -63,6 +72,8 @@ export class Lease {
   #acquireTimer: Timer | undefined;
   #nextChallengeAt = 0;
   #lastProbe: ProbeResult | undefined;
+  /** The slowest recent probe to which the current holder has responded. */
+  #slowProbe = NO_SLOW_PROBE;
   /** After releasing the lease, this process does not acquire it before this time. */
   #notBefore = 0;
   /** Depends on the result of the last probe. */
@@ -120,7 +131,10 @@ export class Lease {
       if (key === CHALLENGE_KEY) this.#challenge = { version, text: value };
     }
     const isNew = this.#lease?.version !== before;
-    if (isNew) this.#nextChallengeAt = 0;
+    if (isNew) {
+      this.#nextChallengeAt = 0;
+      this.#slowProbe = NO_SLOW_PROBE;
+    }
     // A restore gives the lease a new version. The term's memory is then ahead of the store.
     if (isNew && this.#isHeld) this.#lose();
     this.#evaluate(isNew ? 0 : LEASE_PROBE_INTERVAL_MS);
@@ -136,6 +150,7 @@ export class Lease {
     if (wasHeld && !isOurs) this.#lose();
     this.#holder = holder;
     this.#acquireTimer?.cancel();
+    this.#acquireTimer = undefined;
     if (this.#stopping.signal.aborted) return;
     if (lease === undefined) this.#acquireVacant();
     else if (isOurs) this.#hold(lease);
@@ -163,14 +178,38 @@ export class Lease {
 
   #standBy(lease: VersionedValue, probeDelayMs: number): void {
     const challenge = this.#challenge;
-    if (challenge !== undefined) {
-      const expect = { [LEASE_KEY]: lease.version, [CHALLENGE_KEY]: challenge.version };
-      this.#acquireTimer = this.#options.clock.after(
-        this.#challengeTimeoutMs,
-        () => void this.#acquire(expect),
-      );
-    }
+    if (challenge !== undefined)
+      this.#awaitChallenge({ [LEASE_KEY]: lease.version, [CHALLENGE_KEY]: challenge.version });
     this.#scheduleProbe(probeDelayMs);
+  }
+
+  #awaitChallenge(expect: Versions): void {
+    const { clock } = this.#options;
+    const timer = clock.after(this.#challengeTimeoutMs, async () => {
+      const extensionMs = await this.#extensionMs();
+      if (this.#acquireTimer !== timer || this.#stopping.signal.aborted) return;
+      this.#acquireTimer = clock.after(extensionMs, () => {
+        // A holder that responds again is only slow, and would not have been challenged.
+        if (this.#lastProbe === "alive") this.#awaitChallenge(expect);
+        else void this.#acquire(expect);
+      });
+    });
+    this.#acquireTimer = timer;
+  }
+
+  /** The holder needs up to three round trips to the masters to clear a challenge. A read shows how long one takes now. */
+  async #extensionMs(): Promise<number> {
+    const { store, clock } = this.#options;
+    const startedAt = clock.monotonicMs();
+    await store.get(CHALLENGE_KEY).catch(() => undefined);
+    const probeMs = this.#lastProbe === "refused" ? 0 : this.#slowProbeMs();
+    const delayMs = Math.max(clock.monotonicMs() - startedAt, probeMs);
+    return Math.min(CHALLENGE_DELAY_FACTOR * delayMs, CHALLENGE_EXTENSION_MS_MAX);
+  }
+
+  #slowProbeMs(): number {
+    const { tookMs, untilMs } = this.#slowProbe;
+    return this.#options.clock.monotonicMs() < untilMs ? tookMs : 0;
   }
 
   #scheduleProbe(delayMs: number): void {
@@ -182,8 +221,12 @@ export class Lease {
     const lease = this.#lease;
     const holder = this.#holder;
     if (lease === undefined || this.#isHeld) return;
+    const startedAt = this.#options.clock.monotonicMs();
     const result = await this.#probe(holder);
     if (this.#stopping.signal.aborted || this.#lease !== lease) return;
+    const now = this.#options.clock.monotonicMs();
+    if (result === "alive" && now - startedAt >= this.#slowProbeMs())
+      this.#slowProbe = { tookMs: now - startedAt, untilMs: now + SLOW_PROBE_MEMORY_MS };
     // The port has just closed, so a challenge that the holder cleared earlier no longer shows that it is alive.
     if (result === "refused" && this.#lastProbe !== "refused") this.#nextChallengeAt = 0;
     this.#lastProbe = result;
@@ -195,7 +238,6 @@ export class Lease {
       this.#evaluate(LEASE_PROBE_INTERVAL_MS);
       return;
     }
-    const now = this.#options.clock.monotonicMs();
     if (result !== "alive" && this.#challenge === undefined && now >= this.#nextChallengeAt) {
       this.#nextChallengeAt = now + CHALLENGE_INTERVAL_MS;
       await this.#change({
@@ -213,7 +255,7 @@ export class Lease {
   }
 
   /** The outcome arrives through the watch. */
-  async #acquire(expect: Readonly<Record<string, number>>): Promise<void> {
+  async #acquire(expect: Versions): Promise<void> {
     if (this.#stopping.signal.aborted) return;
     const { newId, address } = this.#options;
     const holder: Holder = { id: newId(), address };

@@ -14,6 +14,11 @@ export const LEASE_PROBE_TIMEOUT_MS = 5_000;
 export const CHALLENGE_TIMEOUT_MS = 3_000;
 /** The same, if the leader's address refuses connections. Milliseconds. */
 export const CHALLENGE_REFUSED_TIMEOUT_MS = 500;
+/** A challenge is extended by this multiple of the masters' or the leader's response time, up to this many milliseconds. */
+export const CHALLENGE_DELAY_FACTOR = 4;
+export const CHALLENGE_EXTENSION_MS_MAX = 30_000;
+/** How long a slow response of the leader to a probe extends challenges. Milliseconds. */
+export const SLOW_PROBE_MEMORY_MS = 60_000;
 /** Between two challenges of a leader that is alive but unreachable from this process. Milliseconds. */
 export const CHALLENGE_INTERVAL_MS = 30_000;
 /** Before a retry after a store error. Milliseconds. */

@@ -2,6 +2,7 @@
 import { expect, test, vi } from "vitest";
 import { Lease, type ProbeResult } from "../../../../src/frameworks/runtime/lease.ts";
 import { LeaseLost, StoreWriter } from "../../../../src/frameworks/runtime/store-writer.ts";
+import type { StoreChange } from "../../../../src/frameworks/sdk/index.ts";
 import { MemoryStore } from "../../../support/memory-store.ts";
 import { VirtualClock } from "../../raft/support/virtual-clock.ts";
 
@@ -13,15 +14,27 @@ class Group {
   /** The lease version of each process that considers itself the leader. */
   readonly active = new Map<string, number>();
   readonly errors: unknown[] = [];
+  /** The time of each request to the store, and of each probe. */
+  roundTripMs = 0;
+  probeMs = 0;
   #ids = 0;
 
   async add(address: string): Promise<{ readonly lease: Lease; kill(): void; partition(): void }> {
     const { clock, die } = this.clock.ofProcess();
     this.probeResults.set(address, "alive");
     let isPartitioned = false;
+    const wait = (ms: number) => new Promise<void>((resolve) => clock.after(ms, resolve));
     const store = new Proxy(this.store, {
       get: (target, name, receiver) => {
         if (isPartitioned) return () => new Promise(() => undefined);
+        if (name === "get" && this.roundTripMs > 0)
+          return (key: string) => wait(this.roundTripMs).then(() => target.get(key));
+        // The SDK reads a revision before a change, unless it has seen one recently, as a standby has in its challenge.
+        if (name === "change" && this.roundTripMs > 0)
+          return (change: StoreChange) =>
+            wait((change.put?.lease === undefined ? 2 : 1) * this.roundTripMs).then(() =>
+              target.change(change),
+            );
         const value: unknown = Reflect.get(target, name, receiver);
         return typeof value === "function" ? value.bind(target) : value;
       },
@@ -31,7 +44,10 @@ class Group {
       clock,
       newId: () => `id-${++this.#ids}`,
       address,
-      probe: (other) => Promise.resolve(this.probeResults.get(other) ?? "timeout"),
+      probe: async (other) => {
+        if (this.probeMs > 0) await wait(this.probeMs);
+        return this.probeResults.get(other) ?? "timeout";
+      },
       onAcquired: (version) => void this.active.set(address, version),
       onLost: () => void this.active.delete(address),
       onError: (error) => void this.errors.push(error),
@@ -232,3 +248,54 @@ test("a standby that stops neither releases the lease nor acquires it later", as
   await group.clock.advance(5_000);
   expect([await group.store.get("lease"), await group.store.get("lease/doubt")]).toEqual([lease, undefined]);
 });
+
+test.each([1_000, 4_000, 9_000])(
+  "the lease stays while the masters take %d ms for a round trip and every probe fails",
+  async (roundTripMs) => {
+    const { group } = await groupOfTwo();
+    const lease = await group.store.get("lease");
+    group.roundTripMs = roundTripMs;
+    group.probeResults.set("one:1", "timeout");
+    await group.clock.advance(600_000);
+    expect(await group.store.get("lease")).toEqual(lease);
+  },
+);
+
+test("slow masters delay the takeover from a dead leader, but do not prevent it", async () => {
+  const { group, one } = await groupOfTwo();
+  group.roundTripMs = 4_000;
+  one.kill();
+  await group.clock.advance(45_000);
+  expect(group.leaders()).toEqual(["two:1"]);
+});
+
+test("a challenged leader keeps the lease once it responds to probes again", async () => {
+  const { group, one } = await groupOfTwo();
+  one.partition();
+  group.probeResults.set("one:1", "timeout");
+  await group.clock.advance(1_000);
+  group.probeResults.set("one:1", "alive");
+  await group.clock.advance(60_000);
+  expect(group.active.has("two:1")).toBe(false);
+  group.probeResults.set("one:1", "timeout");
+  expect(await group.clock.until(() => group.active.has("two:1"))).toBeLessThan(4_000);
+});
+
+test.each([
+  { healthyMs: 0, leastMs: 15_000, mostMs: 16_000 },
+  { healthyMs: 61_000, leastMs: 3_000, mostMs: 4_000 },
+])(
+  "a slow probe extends a challenge for a minute: $healthyMs ms later",
+  async ({ healthyMs, leastMs, mostMs }) => {
+    const { group, one } = await groupOfTwo();
+    group.probeMs = 3_000;
+    await group.clock.advance(1_000);
+    group.probeMs = 0;
+    await group.clock.advance(3_000 + healthyMs);
+    one.partition();
+    group.probeResults.set("one:1", "timeout");
+    const tookMs = await group.clock.until(() => group.active.has("two:1"));
+    expect(tookMs).toBeGreaterThanOrEqual(leastMs);
+    expect(tookMs).toBeLessThanOrEqual(mostMs);
+  },
+);
