@@ -58,6 +58,8 @@ export interface Core {
   readonly parts: StepOutput[];
   /** Run specs whose instances may differ from the desired state. */
   readonly dirty: Set<PathId>;
+  /** The instances whose start is not in the store yet, and when each must be written, in that order. */
+  readonly unwrittenStarts: Map<string, number>;
   /** When the next large run spec may converge: see pacing.ts. */
   nextTurnAt: number;
   /** The starts and stops that each large update had in progress at its last convergence. */
@@ -193,6 +195,7 @@ export function newCore(random: Random, placement: Core["placement"]): Core {
     actions: [],
     parts: [],
     dirty: new Set(),
+    unwrittenStarts: new Map(),
     nextTurnAt: Number.NEGATIVE_INFINITY,
     updateWindows: new Map(),
     repairCount: 0,

@@ -87,6 +87,9 @@ export const SLOW_STOP_MS = 1_000;
 /** How long an extra instance that the strategy has not asked for may be pending, before an old instance stops first. */
 export const SURGE_WAIT_MS = 5_000;
 
+/** How long the record of a started instance waits for the first result of its checks, so that one write has both. */
+export const START_WRITE_DELAY_MS = 5_000;
+
 /** After this many lost instances, further ones are replaced only once the records of these are persisted. */
 export const REPAIR_WINDOW = 1_000;
 

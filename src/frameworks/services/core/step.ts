@@ -10,7 +10,7 @@ import { cancelDeployment } from "./deployments/change.ts";
 import { rollbackAt } from "./deployments/deployments.ts";
 import type { Input } from "./inputs.ts";
 import { convergeAll, resumeRepairs } from "./instances/converge.ts";
-import { updateAgentAddress } from "./instances/instances.ts";
+import { updateAgentAddress, writeDueStarts } from "./instances/instances.ts";
 import {
   detectReturnedAgents,
   handleInverseOffers,
@@ -40,6 +40,7 @@ export function finishStep(core: Core): readonly StepOutput[] {
   core.updatedInstances.clear();
   convergeAll(core, () => core.isPaced);
   core.isPaced = false;
+  writeDueStarts(core);
   flushReconciliation(core);
   releaseVacatedAgents(core);
   reviveOrSuppress(core);

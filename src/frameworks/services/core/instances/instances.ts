@@ -1,5 +1,6 @@
 // State transitions of a single instance. Each one updates the store entry and the indexes, and emits the event.
 
+import { assertDefined } from "../../../../kernel/assert.ts";
 import type { KillReason } from "../../../../kernel/declarations/kill-cause.ts";
 import { minOf } from "../../../../kernel/lists.ts";
 import { randomUuid } from "../../../../kernel/random.ts";
@@ -17,7 +18,7 @@ import {
   specOf,
 } from "../core.ts";
 import { isAwaited, targetOf } from "../deployments/deployments.ts";
-import { ORPHANED_VOLUMES_MS_MAX } from "../limits.ts";
+import { ORPHANED_VOLUMES_MS_MAX, START_WRITE_DELAY_MS } from "../limits.ts";
 import { restartOnKill, trackVacancy } from "../preemption/restarts.ts";
 import { restartPolicyOf } from "../restart-policy.ts";
 import {
@@ -66,10 +67,23 @@ export function putInstance(core: Core, instance: Instance): void {
   const next = withAge(old?.since === instance.since ? instance : withSkew(instance, core), old);
   core.state.putInstance(next);
   updateIndexes(core, old, next);
-  if (!isTransient(old, next) && !awaitsRepair(core, old, next))
-    persist(core, { kind: "instance", id: next.id, value: next, spec: specOf(core, next) });
+  if (awaitsFirstCheck(core, old, next)) core.unwrittenStarts.set(next.id, core.nowMs + START_WRITE_DELAY_MS);
+  else if (!isTransient(old, next) && !awaitsRepair(core, old, next)) writeInstance(core, next);
   if (old === undefined || !isRoutineLaunchProgress(core, old, next)) core.dirty.add(next.specId);
   if (old?.condition !== next.condition || old.goal !== next.goal) emitInstanceChanged(core, next);
+}
+
+export function writeInstance(core: Core, instance: Instance): void {
+  core.unwrittenStarts.delete(instance.id);
+  persist(core, { kind: "instance", id: instance.id, value: instance, spec: specOf(core, instance) });
+}
+
+/** Writes the started instances whose checks have had no result in time. Call it at the end of every step. */
+export function writeDueStarts(core: Core): void {
+  for (const [id, dueAt] of core.unwrittenStarts) {
+    if (core.nowMs < dueAt) return void core.timers.add(dueAt);
+    writeInstance(core, assertDefined(core.state.instances.get(id), "a started instance"));
+  }
 }
 
 /** An instance with persistent volumes is as old as they are. One that an older release stored has only its task's age. */
@@ -87,6 +101,20 @@ function isTransient(old: Instance | undefined, { condition, goal, incarnation, 
   if (old === undefined) return condition === "Scheduled" && incarnation === 0 && member === undefined;
   const isStarting = condition === "Staging" || condition === "Starting";
   return isStarting && goal === "Running" && old.goal === goal && LAUNCH_CONDITIONS.has(old.condition);
+}
+
+/**
+ * A start is written together with the first result of the checks. The record of the launch already declares the task as not
+ * ready, and the next leader would learn of the start by reconciliation. That is not enough if volumes or a restart
+ * policy depend on whether the task has ever run, or if only the agent knows that there is a check.
+ */
+function awaitsFirstCheck(core: Core, old: Instance | undefined, next: Instance): boolean {
+  if (old === undefined || old.condition === "Running" || !LAUNCH_CONDITIONS.has(old.condition)) return false;
+  if (next.condition !== "Running" || next.goal !== "Running" || old.goal !== "Running") return false;
+  const spec = specOf(core, next);
+  if (spec === undefined || isServing(spec, next)) return false;
+  if (hasVolumes(next) || next.member !== undefined || restartPolicyOf(spec) !== undefined) return false;
+  return Object.values(next.tasks).every(({ health, hasImageCheck }) => !health && !hasImageCheck);
 }
 
 /** Its turn in a later window writes its record. Until then, the next leader would learn of the loss by reconciliation. */
@@ -161,6 +189,7 @@ export function removeInstance(core: Core, instance: Instance, condition: Condit
     core.orphanedVolumes.set(instance.id, { role, untilMs: core.nowMs + ORPHANED_VOLUMES_MS_MAX });
     core.offerControl.request(role);
   }
+  core.unwrittenStarts.delete(instance.id);
   persist(core, { kind: "instance", id: instance.id, value: undefined });
   core.dirty.add(instance.specId);
   if (condition !== instance.condition) emitInstanceChanged(core, { ...instance, condition });
@@ -298,7 +327,8 @@ export function addIndexes(core: Core, instance: Instance): void {
 }
 
 function updateIndexes(core: Core, old: Instance | undefined, next: Instance | undefined): void {
-  const [oldQueue, newQueue] = [queuedSpecId(old), queuedSpecId(next)];
+  const oldQueue = queuedSpecId(old);
+  const newQueue = queuedSpecId(next);
   if (oldQueue !== newQueue) {
     if (oldQueue !== undefined && old !== undefined) removeFrom(core.launchQueue, oldQueue, old.id);
     if (newQueue !== undefined && next !== undefined) addTo(core.launchQueue, newQueue, next.id);
@@ -316,7 +346,8 @@ function updateIndexes(core: Core, old: Instance | undefined, next: Instance | u
   if (!core.state.instancesOf.has(specId)) core.readyCounts.delete(specId);
   if (old?.isMoving !== next?.isMoving)
     trackMove(core, specId, (next ?? old)?.id ?? "", next?.isMoving === true);
-  const [from, to] = [agentOf(old), agentOf(next)];
+  const from = agentOf(old);
+  const to = agentOf(next);
   if (from === to) return;
   if (core.everyAgentSpecs.has(specId)) trackVacancy(core, specId, from, to);
   if (from !== undefined && old !== undefined) removeFrom(core.instancesByAgent, from, old.id);
