@@ -25,6 +25,7 @@ Durations on two cores, about ${Math.round(BENCHMARKS.reduce((sum, { seconds }) 
 ${BENCHMARKS.map(describe).join("\n")}`,
   {
     only: ["", "the benchmarks to run, separated by commas; the others keep their figures and dates"],
+    with: ["", "options for the one benchmark of --only, such as '--agents 400'"],
     render: [false, "write the documentation from the newest saved results, without measuring"],
     against: ["", "alternate with this commit and report what became worse; saves this checkout's results"],
     rounds: [3, "rounds per commit for --against; one round cannot tell a change from noise"],
@@ -74,10 +75,12 @@ async function main(): Promise<boolean> {
     process.on(signal, () => interrupted.abort(new Error(`stopped by ${signal}`)));
   const run = {
     directory: CHECKOUT,
+    args: options.with.split(" ").filter(Boolean),
     timeoutMs: Math.round(options.timeout * 60_000),
     signal: interrupted.signal,
   };
   const { against: revision, rounds, render } = options;
+  if (options.with !== "" && selected.length !== 1) throw new Error("--with needs one benchmark in --only");
   if (revision === "") {
     if (!render) await measure(run);
     return publish();

@@ -10,6 +10,7 @@ import { eventually } from "../../test/support/cluster.ts";
 import type { Cleanup } from "../raft-vs-etcd/cleanup.ts";
 import type { AgentFunctions } from "./agents-process.ts";
 import type { ClientFunctions } from "./clients-process.ts";
+import { countsOf, sumOfMetric } from "./counts.ts";
 import { startRemote } from "./remote.ts";
 import { CLUSTER, REAL_AGENT_RESOURCES } from "./workload.ts";
 
@@ -18,8 +19,10 @@ const START_TIMEOUT_MS = 100_000;
 
 export type ScaleCluster = Awaited<ReturnType<typeof startScaleCluster>>;
 
-export async function startScaleCluster(nodeFlags: readonly string[], cleanup: Cleanup) {
-  const site = await createSite("scale", MASTERS + 1, launcherCommand(nodeFlags));
+/** @param sources a checkout. Its own emulated agents and clients run too, because they speak its protocols */
+export async function startScaleCluster(sources: string, nodeFlags: readonly string[], cleanup: Cleanup) {
+  const command = launcherCommand(nodeFlags, join(sources, "bin/tepui.mjs"));
+  const site = await createSite("scale", MASTERS + 1, command);
   const masters = site.servers.slice(0, MASTERS);
   const realAgent = assertDefined(site.servers[MASTERS], "the agent's machine");
   cleanup.add(() => site.destroy().then(() => removeCgroups(workDirectory(site, realAgent))));
@@ -33,9 +36,9 @@ export async function startScaleCluster(nodeFlags: readonly string[], cleanup: C
     TEPUI_TOKEN: await eventually("a leader", () => createToken("bench --role admin"), START_TIMEOUT_MS),
   };
   const node = [...site.network.inside("workstation"), process.execPath, "--max-semi-space-size=32"];
-  const fleet = startRemote<AgentFunctions>([...node, join(import.meta.dirname, "agents-process.ts")], env);
+  const fleet = startRemote<AgentFunctions>([...node, join(sources, "bench/scale/agents-process.ts")], env);
   const clients = startRemote<ClientFunctions>(
-    [...node, join(import.meta.dirname, "clients-process.ts")],
+    [...node, join(sources, "bench/scale/clients-process.ts")],
     env,
   );
   for (const remote of [fleet, clients]) cleanup.add(async () => remote.stop());
@@ -51,6 +54,8 @@ export async function startScaleCluster(nodeFlags: readonly string[], cleanup: C
       .flatMap((machine) => electionTimes(unit(machine, "master").log()).map((time) => ({ machine, time })))
       .sort((a, b) => a.time - b.time)
       .map(({ machine }) => machine);
+  const leader = () => assertDefined(leaders().at(-1), "a leader");
+  const scrape = ({ address }: Machine) => clients.call("request", "GET", `https://${address}:5050/metrics`);
   return {
     masters,
     realAgent,
@@ -62,16 +67,10 @@ export async function startScaleCluster(nodeFlags: readonly string[], cleanup: C
     createToken,
     masterApi: api(5050),
     servicesApi: api(5059),
-    leader: () => assertDefined(leaders().at(-1), "a leader"),
+    leader,
     elections: () => leaders().length,
-    /** The sum over the metric's series. */
-    async metric({ address }: Machine, name: string): Promise<number> {
-      const text = await clients.call("request", "GET", `https://${address}:5050/metrics`);
-      return [...text.matchAll(new RegExp(`^${name}(?:{.*})? (.+)$`, "gm"))].reduce(
-        (sum, [, value]) => sum + Number(value),
-        0,
-      );
-    },
+    metric: async (machine: Machine, name: string) => sumOfMetric(await scrape(machine), name),
+    leaderCounts: async () => countsOf(await scrape(leader()), unit(leader(), "master").pid() ?? 0),
     async startMaster(machine: Machine): Promise<void> {
       units.set(
         `${machine.hostname}/tepui-master`,
@@ -85,7 +84,9 @@ async function install(site: Site, masters: readonly Machine[], agent: Machine) 
   const { workstation } = site;
   const addresses = masters.map(({ address }) => address).join(",");
   const steps = await workstation.run(
-    `tepui setup ${CLUSTER} --masters ${addresses} --agents ${agent.address} --no-encrypt-network`,
+    `tepui setup ${CLUSTER} --masters ${addresses} --agents ${agent.address}`,
+    // The previous release lacks the flag --no-encrypt-network.
+    { env: { TEPUI_SETUP_ENCRYPT_NETWORK: "false" } },
   );
   const file = join(workstation.home, CLUSTER, "a1", "agent.json");
   const changes = { resources: REAL_AGENT_RESOURCES, "work-dir": workDirectory(site, agent) };

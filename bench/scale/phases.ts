@@ -5,6 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { now, progress } from "../fleet/progress.ts";
 import { cpuMicros } from "../pipeline/cluster.ts";
 import type { ScaleCluster } from "./cluster.ts";
+import { type Counts, mapCounts } from "./counts.ts";
 
 const PROGRESS_MS = 15_000;
 const POLL_MS = 250;
@@ -29,6 +30,7 @@ export class LastPhaseEnded extends Error {}
 
 export class Phases {
   readonly costs = new Map<string, Costs>();
+  readonly counts = new Map<string, Counts>();
   readonly #cluster: ScaleCluster;
   readonly #limitMs: number;
   readonly #phaseFile: string | null;
@@ -66,6 +68,19 @@ export class Phases {
       clearInterval(timer);
       this.#profile(null);
     }
+  }
+
+  /** Like `run`, for a phase that has one leader. The scrapes are outside the measured time. */
+  async runCounted<Figures>(name: string, action: () => Promise<Figures>): Promise<Figures> {
+    const before = await this.#cluster.leaderCounts();
+    const figures = await this.run(name, action);
+    const after = await this.#cluster.leaderCounts();
+    this.counts.set(
+      name,
+      mapCounts((count) => after[count] - before[count]),
+    );
+    progress(`${name}, counts: ${rounded(this.counts.get(name))}`);
+    return figures;
   }
 
   /** Polls until the condition holds or the phase fails. */

@@ -23,9 +23,9 @@ import {
 
 /** The network counts as settled after this time without a frame. */
 const QUIET_MS = 2_000;
-const STEADY_MS = 15_000;
-/** Rolling updates are repeated for this long, so that a hundred probes run. */
-const UPDATING_MS = 30_000;
+/** These are shares of the window. The warm-up keeps the deployment's snapshot and compilation out of the steady state. */
+const WARM_UP_SHARE = 0.5;
+const IDLE_SHARE = 0.5;
 const SLOW_POLL_MS = 1_000;
 const REQUESTS_AT_ONCE = 25;
 /** The default of 2,000 tasks and addresses is too low for a fiftieth of 4,000 agents. */
@@ -37,12 +37,15 @@ export class Scenario {
   readonly #cluster: ScaleCluster;
   readonly #phases: Phases;
   readonly #agents: number;
+  readonly #windowMs: number;
   /** The instances that should run on emulated agents. */
   #instances = 0;
   #runs = 0;
   #submitter: NodeJS.Timeout | undefined;
 
-  constructor(cluster: ScaleCluster, phases: Phases, agents: number) {
+  /** @param windowMs the length of the steady state. Rolling updates are repeated for as long */
+  constructor(cluster: ScaleCluster, phases: Phases, agents: number, windowMs: number) {
+    this.#windowMs = windowMs;
     this.#cluster = cluster;
     this.#phases = phases;
     this.#agents = agents;
@@ -58,17 +61,19 @@ export class Scenario {
       const token = await this.#cluster.createToken(`kim --namespace ${PROBE_NAMESPACE} --role developer`);
       await phases.run("network", () => this.#joinNetwork());
       await phases.run("queue", () => this.#fillQueue());
-      await phases.run("deployment", () => this.#deploy());
-      await phases.run("steady state", () => sleep(STEADY_MS));
-      const update = await phases.run("rolling update", () => this.#updateWithProbes(token));
+      await phases.runCounted("deployment", () => this.#deploy());
+      await phases.run("warm-up", () => sleep(WARM_UP_SHARE * this.#windowMs));
+      await phases.runCounted("steady state", () => sleep(this.#windowMs));
+      const update = await phases.runCounted("rolling update", () => this.#updateWithProbes(token));
       await phases.run("settling", () => this.#settle());
+      await phases.runCounted("idle", () => sleep(IDLE_SHARE * this.#windowMs));
       const oneEnd = await phases.run("one instance ends", () => this.#endOnlyOneInstance());
       const namespace = await phases.run("new namespace", () =>
         this.#withNetworkBytes(() => this.#addNamespace()),
       );
       const failover = await phases.run("failover", () => this.#withNetworkBytes(() => this.#failOver()));
       await phases.run("restart of a master", () => this.#restartMaster());
-      const zone = await phases.run("loss of a zone", () => this.#loseZone());
+      const zone = await phases.runCounted("loss of a zone", () => this.#loseZone());
       const { diskMb } = await phases.run("verification", () => this.#verify());
       return {
         agents: this.#agents,
@@ -80,6 +85,7 @@ export class Scenario {
         zone,
         diskMb,
         costs: phases.costs,
+        counts: phases.counts,
       };
     } finally {
       clearInterval(this.#submitter);
@@ -189,7 +195,7 @@ export class Scenario {
     const services = updatedServicesOf(this.#agents);
     const startedAt = now();
     let rounds = 0;
-    while (now() - startedAt < UPDATING_MS) {
+    while (now() - startedAt < this.#windowMs) {
       rounds++;
       await inBatches(services, (service) =>
         servicesApi("PUT", `/v2/apps${service.id}`, appOf(service, rounds)),
@@ -266,7 +272,8 @@ export class Scenario {
   async #loseZone() {
     const { fleet } = this.#cluster;
     await fleet.call("loseZone");
-    const [lostAt, left] = [now(), await fleet.call("status")];
+    const lostAt = now();
+    const left = await fleet.call("status");
     await this.#setQueueMoving(true);
     await this.#untilFleet(({ healthy }) => healthy > left.healthy);
     const firstHealthySeconds = (now() - lostAt) / 1_000;

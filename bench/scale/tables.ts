@@ -1,38 +1,58 @@
 // The tables, the targets and the README's figures.
 import { assertDefined } from "../../src/kernel/assert.ts";
+import { PREVIOUS_VERSION } from "../../test/support/old-version.ts";
 import { report } from "../suite/benchmark.ts";
-import { cost, type Figure, reference, type Target } from "../suite/table.ts";
+import { cost, type Figure, reference, type Table, type Target } from "../suite/table.ts";
+import type { Counts } from "./counts.ts";
 import type { Costs } from "./phases.ts";
 import type { Figures } from "./scenario.ts";
-import { type Totals, totalsTable } from "./totals.ts";
+import { beyondIdle, type Totals, totalsTable, type Usage } from "./totals.ts";
 import { CONTAINERS_PER_AGENT, instancesOf, servicesOf } from "./workload.ts";
 
-const PROCESSES = ["leader", "follower", "services", "real agent", "emulated agents"];
-const PHASES = ["deployment", "steady state", "rolling update", "failover", "loss of a zone"];
+export type Run = Figures & { readonly isPrevious: boolean };
+
+const PROCESSES = ["leader", "follower", "services", "real agent"];
+const LAUNCHING_PHASES = ["deployment", "steady state", "rolling update", "loss of a zone"];
 /** How much faster than the cluster the cost of a failover may grow. */
 const GROWTH_MAX = 1.5;
-/** How much more an instance may cost in the largest cluster than in the smallest. */
+/** How much more a launch may cost in the largest cluster than in the smallest. */
 const COST_GROWTH_MAX = 2;
 /** How long the masters of `tepui setup` wait for a lost agent. */
 const AGENT_TIMEOUT_SECONDS = 30;
+/** From this size on, the leader may take a fifth of the previous release's CPU time. Below it, a half. */
+const LARGE_CLUSTER_AGENTS = 2_000;
 
-const phase = ({ costs }: Figures, name: string): Costs => assertDefined(costs.get(name), name);
-const sizeOf = ({ agents }: Figures) => `${agents.toLocaleString("en")} agents`;
-const deployedIn = ({ agents }: Figures) => instancesOf(servicesOf(agents));
-const leaderMs = (run: Figures, name: string, instances: number) =>
-  cost((1_000 * (phase(run, name).cpuSeconds.leader ?? 0)) / instances, "ms");
+const phase = ({ costs }: Run, name: string): Costs => assertDefined(costs.get(name), name);
+const countsIn = ({ counts }: Run, name: string): Counts => assertDefined(counts.get(name), name);
+const sizeOf = ({ agents }: Run) => `${agents.toLocaleString("en")} agents`;
+const nameOf = (run: Run) => (run.isPrevious ? `${sizeOf(run)}, release ${PREVIOUS_VERSION}` : sizeOf(run));
+
+function usageOf(run: Run, name: string, process = "leader"): Usage {
+  const { seconds, cpuSeconds } = phase(run, name);
+  return { seconds, cpuSeconds: cpuSeconds[process] ?? 0 };
+}
+
+function shareOfCore(run: Run, name: string, process = "leader"): Figure {
+  const { seconds, cpuSeconds } = usageOf(run, name, process);
+  return cost((100 * cpuSeconds) / seconds, "%");
+}
+
+/** A window that is too short for any launch counts as one. */
+function perLaunch(run: Run, name: string, amount: number): number {
+  return amount / Math.max(1, countsIn(run, name).launches);
+}
+
+/** Without the idle cost, which would make the figure follow the phase's duration. */
+function launchMs(run: Run, name: string, process = "leader"): Figure {
+  const seconds = beyondIdle(usageOf(run, name, process), usageOf(run, "idle", process));
+  return cost(perLaunch(run, name, 1_000 * seconds), "ms");
+}
 
 const ROWS = {
   Containers: ({ agents }) => reference(agents * CONTAINERS_PER_AGENT),
   "Deployment, until all instances are healthy": (run) => cost(phase(run, "deployment").seconds, "s"),
   "Deployment, sent to all agents": (run) => cost(phase(run, "deployment").sentBytes / 1e6, "MB"),
-  "Deployment, the leader's CPU time per instance": (run) => leaderMs(run, "deployment", deployedIn(run)),
-  "Steady state, the leader's share of a core": (run) => {
-    const { cpuSeconds, seconds } = phase(run, "steady state");
-    return cost((100 * (cpuSeconds.leader ?? 0)) / seconds, "%");
-  },
-  "Rolling update, the leader's CPU time per instance": (run) =>
-    leaderMs(run, "rolling update", run.update.instances * run.update.rounds),
+  "Steady state, the leader's share of a core": (run) => shareOfCore(run, "steady state"),
   "Rolling update, instances": ({ update }) => reference(update.instances),
   "Rolling update, duration": ({ update }) => cost(update.secondsEach, "s"),
   "Rolling update, median API call": ({ update }) => cost(update.calls.p50, "s"),
@@ -52,10 +72,15 @@ const ROWS = {
   "Loss of a zone, until the first replacement is healthy": ({ zone }) => cost(zone.firstHealthySeconds, "s"),
   "Loss of a zone, until all replacements are healthy": (run) =>
     cost(phase(run, "loss of a zone").seconds, "s"),
+  "The leader's peak memory": ({ costs }) =>
+    cost(
+      costs.values().reduce((most, { peakMb }) => Math.max(most, peakMb.leader ?? 0), 0),
+      "MB",
+    ),
   "A master's data directory at the end": ({ diskMb }) => cost(diskMb, "MB"),
-} satisfies Record<string, (run: Figures) => Figure>;
+} satisfies Record<string, (run: Run) => Figure>;
 
-function targetsOf(smallest: Figures, largest: Figures): readonly Target[] {
+function targetsOf(smallest: Run, largest: Run): readonly Target[] {
   const target = (name: keyof typeof ROWS, bound: number) => ({ name, figure: ROWS[name](largest), bound });
   const growth = (name: keyof typeof ROWS) =>
     target(name, (ROWS[name](smallest).value * GROWTH_MAX * largest.agents) / smallest.agents);
@@ -65,80 +90,119 @@ function targetsOf(smallest: Figures, largest: Figures): readonly Target[] {
     ...(smallest === largest
       ? []
       : [growth("Failover, the leader's CPU time"), growth("Failover, sent to all agents")]),
-    target(
-      "Deployment, the leader's CPU time per instance",
-      COST_GROWTH_MAX * ROWS["Deployment, the leader's CPU time per instance"](smallest).value,
-    ),
+    {
+      name: "Deployment, the leader's CPU time per launch",
+      figure: launchMs(largest, "deployment"),
+      bound: COST_GROWTH_MAX * launchMs(smallest, "deployment").value,
+    },
     target("Failover, all agents back", 1.5 * largest.tlsAlone.allBackSeconds),
     target("One instance ends, network frames per agent", 300),
     target("Rolling update, p99 of API calls", 1),
     target("Rolling update, p99 of starts", 5),
     target("Rolling update, elections", 0),
     target("Loss of a zone, until the first replacement is healthy", AGENT_TIMEOUT_SECONDS + 10),
-    target("Loss of a zone, until all replacements are healthy", AGENT_TIMEOUT_SECONDS + 45),
+    target("Loss of a zone, until all replacements are healthy", AGENT_TIMEOUT_SECONDS + 30),
   ];
 }
 
-function costRows(run: Figures) {
-  const peak = (name: string) =>
-    [...run.costs.values()].reduce((most, { peakMb }) => Math.max(most, peakMb[name] ?? 0), 0);
+function targetsAgainst(previous: Run, run: Run): readonly Target[] {
+  const share = run.agents < LARGE_CLUSTER_AGENTS ? 1 / 2 : 1 / 5;
+  const target = (name: string, figureOf: (each: Run) => Figure) => ({
+    name: `${name}, ${sizeOf(run)}`,
+    figure: figureOf(run),
+    bound: share * figureOf(previous).value,
+  });
   return [
-    ...PHASES.map((name) => {
-      const { seconds, cpuSeconds } = phase(run, name);
-      return [
-        sizeOf(run),
-        `CPU time, ${name}`,
-        reference(seconds, "s"),
-        ...PROCESSES.map((each) => cost(cpuSeconds[each] ?? 0, "s")),
-      ];
-    }),
-    [sizeOf(run), "peak memory", "", ...PROCESSES.map((each) => cost(peak(each), "MB"))],
+    target("Steady state, the leader's share of a core", (each) => shareOfCore(each, "steady state")),
+    target("Rolling update, the leader's CPU time per launch", (each) => launchMs(each, "rolling update")),
   ];
 }
 
-function totalsOf(run: Figures): Totals {
-  const usage = (name: string) => ({ seconds: phase(run, name).seconds, ...phase(run, name).controlPlane });
+function idleTable(runs: readonly Run[]): Table {
+  const perMinute = (run: Run, count: keyof Counts) =>
+    cost((60 * countsIn(run, "idle")[count]) / phase(run, "idle").seconds);
   return {
-    name: `Tepui, ${sizeOf(run)}`,
-    instances: deployedIn(run),
-    deployment: usage("deployment"),
-    rest: usage("steady state"),
-    emptyMb: usage("queue").megabytes,
-    deployedMb: usage("steady state").megabytes,
+    id: "scale-idle",
+    columns: ["Idle cluster", "Leader", "Follower", "Services", "Real agent", "Entries/min", "Writes/min"],
+    rows: runs.map((run) => [
+      nameOf(run),
+      ...PROCESSES.map((each) => shareOfCore(run, "idle", each)),
+      perMinute(run, "entries"),
+      perMinute(run, "writes"),
+    ]),
   };
 }
 
-export function reportAll(results: readonly Figures[]): void {
-  const runs = results.toSorted((a, b) => a.agents - b.agents);
-  const [smallest, largest] = [runs[0], runs.at(-1)];
-  if (smallest === undefined || largest === undefined) return;
+function launchRow(run: Run, name: string) {
+  const counts = countsIn(run, name);
+  const idle = countsIn(run, "idle");
+  const idleShare = phase(run, name).seconds / phase(run, "idle").seconds;
+  const each = (count: keyof Counts) => perLaunch(run, name, counts[count] - idleShare * idle[count]);
+  return [
+    name,
+    nameOf(run),
+    reference(counts.launches),
+    launchMs(run, name),
+    launchMs(run, name, "services"),
+    ...(["entries", "events", "writes", "offers", "preempted"] as const).map((count) => cost(each(count))),
+    cost(each("logBytes") / 1_000, "KB"),
+  ];
+}
+
+function launchTable(runs: readonly Run[]): Table {
+  const counts = ["Entries", "Events", "Writes", "Offers", "Preempted", "Log"];
+  return {
+    id: "scale-launches",
+    columns: ["One launch", "Cluster", "Launches", "Leader", "Services", ...counts],
+    rows: LAUNCHING_PHASES.flatMap((name) => runs.map((run) => launchRow(run, name))),
+  };
+}
+
+function totalsOf(run: Run): Totals {
+  const usage = (name: string) => ({ seconds: phase(run, name).seconds, ...phase(run, name).controlPlane });
+  return {
+    name: `Tepui, ${nameOf(run)}`,
+    instances: instancesOf(servicesOf(run.agents)),
+    deployment: usage("deployment"),
+    idle: usage("idle"),
+    emptyMb: usage("queue").megabytes,
+    deployedMb: usage("idle").megabytes,
+  };
+}
+
+function summaryOf(runs: readonly Run[]): Pick<Table, "targets" | "headlines"> {
+  const current = runs.filter(({ isPrevious }) => !isPrevious);
+  const smallest = current[0];
+  const largest = current.at(-1);
+  if (smallest === undefined || largest === undefined) return {};
+  const compared = current.flatMap((run) => {
+    const previous = runs.find(({ isPrevious, agents }) => isPrevious && agents === run.agents);
+    return previous === undefined ? [] : targetsAgainst(previous, run);
+  });
   const subject = `${largest.agents.toLocaleString("en")} emulated agents with the settings of \`tepui setup\``;
   const containers = ROWS.Containers(largest).value.toLocaleString("en");
-  report({
-    id: "scale",
-    columns: ["Measurement", ...runs.map(sizeOf)],
-    rows: Object.entries(ROWS).map(([name, figureOf]) => [name, ...runs.map(figureOf)]),
-    targets: targetsOf(smallest, largest),
+  return {
+    targets: [...compared, ...targetsOf(smallest, largest)],
     headlines: [
       {
         name: `${subject} and ${containers} containers: leader killed, until all agents are back`,
         figure: ROWS["Failover, all agents back"](largest),
       },
     ],
-  });
-  report({
-    id: "scale-costs",
-    columns: [
-      "Cluster",
-      "Measurement",
-      "Duration",
-      "Leader",
-      "Follower",
-      "Services",
-      "Real agent",
-      "Emulated agents",
-    ],
-    rows: runs.flatMap(costRows),
-  });
-  report(totalsTable("scale-totals", runs.map(totalsOf), cost));
+  };
+}
+
+/** @param runs in ascending order of size */
+export function reportAll(runs: readonly Run[], kubernetes: readonly Totals[]): void {
+  if (runs.length > 0) {
+    report({
+      id: "scale",
+      columns: ["Measurement", ...runs.map(nameOf)],
+      rows: Object.entries(ROWS).map(([name, figureOf]) => [name, ...runs.map(figureOf)]),
+      ...summaryOf(runs),
+    });
+    report(idleTable(runs));
+    report(launchTable(runs));
+  }
+  if (runs.length + kubernetes.length > 0) report(totalsTable(runs.map(totalsOf), kubernetes));
 }

@@ -59,16 +59,10 @@ export const BENCHMARKS: readonly Benchmark[] = [
   },
   {
     name: "scale",
-    about: "the whole product with the settings of tepui setup",
-    seconds: 1_800,
-    tables: ["scale", "scale-costs", "scale-totals"],
+    about: "the whole product with the settings of tepui setup, against the previous release and Kubernetes",
+    seconds: 1_500,
+    tables: ["scale", "scale-idle", "scale-launches", "scale-totals"],
     needsRoot: true,
-  },
-  {
-    name: "scale-kubernetes",
-    about: "Kubernetes' control plane with the nodes and services of scale",
-    seconds: 900,
-    tables: ["scale-kubernetes"],
   },
   {
     name: "fleet",

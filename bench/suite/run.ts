@@ -17,6 +17,8 @@ export interface RunOptions {
   /** The checkout whose benchmark runs. */
   readonly directory: string;
   readonly env?: Readonly<Record<string, string>>;
+  /** The benchmark's own options. */
+  readonly args?: readonly string[];
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
 }
@@ -84,7 +86,7 @@ export async function runBenchmark(benchmark: Benchmark, options: RunOptions): P
 /** Returns the reason for a failure, or null. */
 async function runProgram(benchmark: Benchmark, file: string, options: RunOptions): Promise<string | null> {
   const env = { ...options.env, [RESULTS_VARIABLE]: file };
-  const child = start(benchmark, [], { ...options, env }, ["ignore", 2, 2]);
+  const child = start(benchmark, options.args ?? [], { ...options, env }, ["ignore", 2, 2]);
   const timeout = AbortSignal.timeout(options.timeoutMs);
   const stop = (): void => {
     child.kill("SIGTERM");

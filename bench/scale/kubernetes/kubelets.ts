@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { KubernetesClient } from "../../../src/frameworks/kubernetes/client/client.ts";
 import { Informer } from "../../../src/frameworks/kubernetes/client/informer.ts";
-import { AGENT_RESOURCES, ZONES } from "../../scale/workload.ts";
+import { AGENT_RESOURCES, ZONES } from "../workload.ts";
 
 const LEASES = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases";
 const BOUND_PODS = "/api/v1/pods?fieldSelector=spec.nodeName%21%3D";

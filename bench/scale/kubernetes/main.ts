@@ -4,15 +4,15 @@ import { Informer } from "../../../src/frameworks/kubernetes/client/informer.ts"
 import type { KubernetesObject } from "../../../src/frameworks/kubernetes/client/types.ts";
 import { assert } from "../../../src/kernel/assert.ts";
 import { cpuMicros, megabytesOf } from "../../pipeline/cluster.ts";
-import type { Totals, Usage } from "../../scale/totals.ts";
-import { instancesOf, NAMESPACES, type Service, servicesOf } from "../../scale/workload.ts";
 import { startControlPlane } from "../../services/kubernetes/control-plane.ts";
 import { secondsOf, until } from "../../services/workload.ts";
+import type { Totals, Usage } from "../totals.ts";
+import { instancesOf, NAMESPACES, type Service, servicesOf } from "../workload.ts";
 import { runPods, startNode } from "./kubelets.ts";
 
 const SETTLE_MS = 5_000;
 /** Two renewals of every lease. */
-const REST_MS = 20_000;
+const IDLE_MS = 20_000;
 const POLL_MS = 250;
 /** More would delay the renewals of the leases, which share their connections. */
 const CREATES_AT_ONCE = 8;
@@ -21,7 +21,7 @@ const CREATE_TIMEOUT_MS = 300_000;
 
 type Deployment = KubernetesObject & { readonly status?: { readonly readyReplicas?: number } };
 
-assert(process.pid === 1, "this program needs its own PID namespace; use npm run bench -- scale-kubernetes");
+assert(process.pid === 1, "this program needs its own PID namespace; use npm run bench -- scale");
 const { client, pids } = await startControlPlane(["node-lifecycle-controller", "endpointslice-controller"]);
 const deployments = new Informer<Deployment>(client, "/apis/apps/v1/deployments", {
   changed: () => undefined,
@@ -87,10 +87,10 @@ async function measure(nodes: number): Promise<Totals> {
   const services = servicesOf(nodes);
   const deployment = await usageOf(() => deploy(services));
   await sleep(SETTLE_MS);
-  const rest = await usageOf(() => sleep(REST_MS));
+  const idle = await usageOf(() => sleep(IDLE_MS));
   const name = `Kubernetes, ${nodes.toLocaleString("en")} nodes`;
   const deployedMb = await sumOf(megabytesOf);
-  return { name, instances: instancesOf(services), deployment, rest, emptyMb, deployedMb };
+  return { name, instances: instancesOf(services), deployment, idle, emptyMb, deployedMb };
 }
 
 process.stdout.write(JSON.stringify(await measure(Number(process.argv[2]))), () => process.exit(0));
