@@ -88,6 +88,9 @@ const pure = [
   "frameworks/shared/placement",
 ];
 
+/** Through this file, clients get the types of the routes that src/api declares. */
+const typedCall = "^src/contract/calls/route-request\\.ts$";
+
 const frameworks = "services|jobs|docker|kubernetes|custom";
 
 // Each part of src/state/scheduling may import only those before it.
@@ -120,7 +123,7 @@ module.exports = {
       return {
         name: `dependencies-of-${name}`,
         severity: "error",
-        from: { path: `^src/(migrations/|)${name}/` },
+        from: { path: `^src/(migrations/|)${name}/`, pathNot: typedCall },
         to: { path: `^src/(migrations/|)(${forbidden.join("|")})/` },
       };
     }),
@@ -130,6 +133,19 @@ module.exports = {
       from: { path: `^src/state/scheduling/${name}[/.]` },
       to: { path: `^src/state/scheduling/(${schedulingLayers.slice(index + 1).join("|")})[/.]` },
     })),
+    {
+      name: "clients-import-only-the-types-of-routes",
+      severity: "error",
+      comment: "The declarations load zod, which would slow down the start of every command.",
+      from: { path: typedCall },
+      to: { dependencyTypesNot: ["type-only"] },
+    },
+    {
+      name: "only-declarations-load-zod",
+      severity: "error",
+      from: { path: "^src/", pathNot: "^src/api/routes/" },
+      to: { path: "node_modules/zod/" },
+    },
     {
       name: "only-the-upgrade-reads-older-layouts",
       severity: "error",

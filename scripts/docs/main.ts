@@ -5,8 +5,8 @@ import { currentPage, pageWithLimits } from "../limits-table.ts";
 import { cliReference } from "./cli-reference.ts";
 import { httpReference } from "./http/http-reference.ts";
 import { openApiJson } from "./http/openapi.ts";
-import { servers } from "./http/servers.ts";
-import { BODIES_FILE } from "./http/type-schemas.ts";
+import { DECLARING_FILES, servers } from "./http/servers.ts";
+import { BODIES_FILE, Schemas } from "./http/type-schemas.ts";
 import type { Pages } from "./markdown.ts";
 import { createProgram, ROOT } from "./program.ts";
 import { ENTRY_POINTS, sdkReference } from "./sdk-reference.ts";
@@ -15,11 +15,13 @@ export const REFERENCE_DIR = join(ROOT, "docs", "reference");
 
 /** Maps each fully generated file to its content. */
 export async function generatedFiles(): Promise<Pages> {
-  const program = createProgram([BODIES_FILE, ...Object.values(ENTRY_POINTS)]);
+  const program = createProgram([BODIES_FILE, ...DECLARING_FILES, ...Object.values(ENTRY_POINTS)]);
+  const schemas = new Schemas(program);
+  const all = servers(schemas);
   return {
     ...(await cliReference()),
-    "http-api.md": httpReference(servers()),
-    "openapi.json": openApiJson(servers(), program),
+    "http-api.md": httpReference(all),
+    "openapi.json": openApiJson(all, schemas),
     ...sdkReference(program),
   };
 }

@@ -8,7 +8,6 @@ import type { Duplex } from "node:stream";
 import { hasLostRights, holderOf } from "../access/holder.ts";
 import { type Principal, parsePrincipal } from "../access/principal.ts";
 import { peerCertificate, usedCertificate } from "../contract/auth/request-credential.ts";
-import { MASTER_PATHS } from "../contract/calls/master-calls.ts";
 import { LEADER_PATH, TERM_HEADER } from "../contract/election/protocol.ts";
 import { MASTERS_HEADER } from "../contract/known-masters.ts";
 import { LISTEN_BACKLOG } from "../http/connections/limits.ts";
@@ -73,6 +72,7 @@ import { OperatorStreams } from "./operator/subscribers.ts";
 import { Downloads } from "./proxy/downloads.ts";
 import { isSessionUpgrade, TerminalSessions } from "./proxy/terminal-sessions.ts";
 import { Tickets } from "./proxy/tickets.ts";
+import { ROUTES } from "./routes/index.ts";
 import { SchedulerEndpoint } from "./scheduler/endpoint.ts";
 import { FrameworkSessions } from "./scheduler/sessions.ts";
 import { StoreWatchers } from "./store/watchers.ts";
@@ -403,7 +403,7 @@ class HttpApi implements Api {
     }
     whenAuthenticated(this.context.gate, request, false, onError, (identity) => {
       const rejection = identity.ok
-        ? this.context.gate.authorize(identity.value, requestsForAll(MASTER_PATHS["ANY /tepui/v1/agent"]))
+        ? this.context.gate.authorize(identity.value, requestsForAll(ROUTES["ANY /tepui/v1/agent"]))
         : identity.error;
       const agent = identity.ok ? identity.value : null;
       if (agent?.tokenId !== undefined)

@@ -141,7 +141,11 @@ export function unconfirmedReply(context: BaseContext, path: string): Reply {
  * leader has committed.
  * @param path includes the query string, for redirects
  */
-export async function confirmReply(context: BaseContext, reply: Reply, path: string): Promise<Reply> {
+export async function confirmReply<Json = never>(
+  context: BaseContext,
+  reply: Reply<Json>,
+  path: string,
+): Promise<Reply<Json>> {
   return (await context.master.confirmRead()) ? reply : unconfirmedReply(context, path);
 }
 
@@ -149,12 +153,12 @@ export async function confirmReply(context: BaseContext, reply: Reply, path: str
  * Converts a command's outcome to a reply.
  * @param done the reply on success
  */
-export async function replyToOutcome(
+export async function replyToOutcome<Json = never>(
   context: BaseContext,
   outcome: Outcome,
-  done: Reply,
+  done: Reply<Json>,
   path: string,
-): Promise<Reply> {
+): Promise<Reply<Json>> {
   switch (outcome.kind) {
     case "done":
       return done;

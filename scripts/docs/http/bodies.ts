@@ -1,38 +1,9 @@
 // The types of JSON bodies. Each property of `Bodies` becomes a schema in the OpenAPI document. Where a handler builds
 // its response inline, the fields are repeated here, and the compiler does not compare them with the handler.
 
-import type { MemberRole, Membership } from "../../../src/access/namespaces.ts";
-import type { ApiContext } from "../../../src/api/context.ts";
-import type { MasterStatusView } from "../../../src/api/endpoints/tepui/status.ts";
-import type { Usage } from "../../../src/api/usage/collect.ts";
-import type {
-  BackupRepositoryInfo,
-  VolumeBackupListing,
-  VolumeBackupStatus,
-} from "../../../src/contract/backups/views.ts";
 import type { DestroyedVersions, SecretRollout, SecretView } from "../../../src/contract/calls/secrets.ts";
-import type { ReencryptionResult, StoreKeysView } from "../../../src/contract/calls/store-keys.ts";
-import type { UpgradeView } from "../../../src/contract/calls/upgrade.ts";
-import type { NetworkMembership } from "../../../src/contract/cluster-network.ts";
-import type {
-  CephInfo,
-  VolumeInfo,
-  VolumeListing,
-  VolumeMovePlan,
-} from "../../../src/contract/named-volumes.ts";
-import type {
-  NamespaceChanges,
-  NamespaceInfo,
-  NewNamespace,
-} from "../../../src/contract/namespace-listing.ts";
-import type {
-  NetworkEncryption,
-  NetworkListing,
-  VirtualAddressInfo,
-} from "../../../src/contract/network-listing.ts";
-import type { LogCollector, LogForwardingInfo } from "../../../src/contract/task-logs.ts";
-import type { AccountingReport } from "../../../src/contract/usage/accounting.ts";
-import type { Readable, WhyReport } from "../../../src/explain/cluster/why.ts";
+import type { NamespaceChanges, NewNamespace } from "../../../src/contract/namespace-listing.ts";
+import type { LogCollector } from "../../../src/contract/task-logs.ts";
 import type { IssuedCertificate } from "../../../src/frameworks/docker/hosting/issuer.ts";
 import type { renderJob, renderRun, renderSchedule } from "../../../src/frameworks/jobs/api/render.ts";
 import type { RunsResponse, renderRunDetail } from "../../../src/frameworks/jobs/api/runs.ts";
@@ -90,19 +61,10 @@ import type { serviceDetail, serviceRows } from "../../../src/history/views/serv
 import type { taskDetail, taskList } from "../../../src/history/views/tasks.ts";
 import type { workloadTasks } from "../../../src/history/views/workload-tasks.ts";
 import type { ReachabilityReport } from "../../../src/http/reachability.ts";
-import type { DrainPlan, DrainPreview } from "../../../src/kernel/agents/drain-plan.ts";
-import type { DrainConsent, DrainRequestBody, DrainStatus } from "../../../src/kernel/agents/drain-run.ts";
-import type { PoolInfo, PoolListing, PoolRequest } from "../../../src/kernel/agents/pools.ts";
-import type { RemainsListing } from "../../../src/kernel/declarations/remains.ts";
-import type { BackupPolicy } from "../../../src/kernel/volumes/backup-policy.ts";
+import type { DrainPlan } from "../../../src/kernel/agents/drain-plan.ts";
+import type { DrainRequestBody } from "../../../src/kernel/agents/drain-run.ts";
+import type { PoolListing, PoolRequest } from "../../../src/kernel/agents/pools.ts";
 import type { WaitReason } from "../../../src/placement/reason.ts";
-import type {
-  AccessToken,
-  CertificateInfo,
-  KnownCertificate,
-  OperatorAction,
-  RevokedCertificate,
-} from "../../../src/state/model.ts";
 import type { WaitReport } from "../../../src/state/scheduling/reports/queue-report-model.ts";
 
 type Returned<Render> = Render extends (...args: never[]) => infer Value ? NonNullable<Value> : never;
@@ -117,129 +79,14 @@ type AtPosition<View> = { index: number; time: number; live: boolean } & View;
 type Position = { index: number; time: number };
 
 export interface Bodies {
-  MasterStatus: MasterStatusView;
-  Reachability: ReachabilityReport;
-  Members: {
-    leader: string;
-    lastIndex: number;
-    groupId: string | null;
-    members: Returned<ApiContext["master"]["members"]>;
-  };
-  MembershipChange:
-    | { kind: "add-learner"; id: string; raftAddress: string; apiAddress: string }
-    | { kind: "promote" | "remove"; id: string }
-    | { kind: "transfer"; id?: string };
-  MembershipResult: Bodies["Members"] | { leader: string };
-  LeaderReport: { leader: string | null; term: number; groupId: string | null };
-  CommitIndex: { index: number };
-  StoreKeyIds: { self: string; keys: string[] };
-  UpgradeView: UpgradeView;
-  StoreKeysView: StoreKeysView;
-  ReencryptionResult: ReencryptionResult;
-  WhyReports: Readable<WhyReport>[];
-  AuditLog: { orders: OperatorAction[] };
-  Identity: { name: string | null; role: string | null; serviceRules?: object; memberships?: Membership[] };
-  PermissionQuery: { words: string[] };
-  PermissionResult: {
-    name: string | null;
-    permission: string;
-    subject: object;
-    role: string | null;
-    memberships?: Membership[];
-  } & Returned<ApiContext["gate"]["decide"]>;
-  SingleSignOn: { issuer: string; client_id: string; client_secret?: string; redirect_port?: number };
-  TokenRequest: { principal: string; role?: string; seconds?: number | null; namespace?: string };
-  TicketRequest: { agent?: string };
-  NewToken: Pick<AccessToken, "id" | "principal" | "role"> & {
-    token: string;
-    expiresInMs: number | null;
-    namespace?: string;
-    memberRole?: MemberRole;
-  };
-  TokenList: {
-    tokens: (Omit<AccessToken, "hash" | "stamp" | "expiry" | "onlyAt" | "claims"> & {
-      expiresInMs: number | null;
-      namespace?: string;
-      memberRole?: MemberRole;
-    })[];
-  };
-  CertificateRequest: { request: string; name: string; hosts: string[] };
-  Namespace: NamespaceInfo;
-  RemainsListing: RemainsListing;
-  NamespaceList: { namespaces: NamespaceInfo[]; localNetworks?: string[] };
+  // The SDK publishes these request types, or their comments say more than the routes' schemas.
   NewNamespace: NewNamespace;
   NamespaceChanges: NamespaceChanges;
-  MemberRequest: { role: MemberRole };
-  NetworkList: NetworkListing;
-  NetworkEncryption: NetworkEncryption;
-  NetworkEncryptionRequest: { readonly action: "on" | "off" | "rotate" };
-  NetworkRequest: { name: string };
-  MaintenanceWindowRequest: {
-    hosts: string[];
-    startMs: number;
-    durationMs?: number;
-    drain?: { leadMs: number } & DrainConsent;
-  };
-  DrainRequest: DrainRequestBody;
-  DrainList: { drains: DrainStatus[] };
-  DrainResponse: { drains: DrainStatus[] } | DrainPreview;
-  TaskTimeLimitsRequest: { frameworkId: string; taskIds: string[]; timeLimitSeconds: number };
-  TaskNetworksRequest: { frameworkId: string; taskId: string; networks: NetworkMembership[] };
-  BackendsRequest: { name: string; ports: NonNullable<VirtualAddressInfo["ports"]> };
-  VirtualAddressList: { addresses: VirtualAddressInfo[] };
-  NamedVolume: VolumeInfo;
-  NamedVolumeList: VolumeListing;
-  NamedVolumeMove: VolumeMovePlan;
-  NamedVolumeMoveRequest: { agent?: string; dryRun?: boolean; force?: boolean };
-  NamedVolumeSize: { size: number | string };
-  NamedVolumeRequest: { name: string; size?: number | string; agent?: string };
-  LogForwarding: LogForwardingInfo;
-  LogForwardingRequest: LogCollector;
-  Pool: PoolInfo;
-  PoolList: PoolListing;
   PoolRequest: PoolRequest;
-  Ceph: CephInfo;
-  CephRequest:
-    | {
-        monitors: string[];
-        pool: string;
-        user: string;
-        key: string;
-        isEncrypted?: boolean;
-        namespaceLimit?: string | number;
-      }
-    | { namespaceLimit: string | number };
-  BackupRepository: BackupRepositoryInfo;
-  BackupRepositoryRequest: {
-    location: string;
-    password: string;
-    accessKeyId?: string;
-    secretAccessKey?: string;
-    region?: string;
-    /** By default true for S3. False says that the repository needs no backups of the masters. */
-    hasMasters?: boolean;
-  };
-  VolumeBackupList: VolumeBackupListing;
-  VolumeBackupStatus: VolumeBackupStatus;
-  VolumeBackupRequest: {
-    policy?: Partial<BackupPolicy>;
-    now?: boolean;
-    cancel?: boolean;
-    acceptSize?: boolean;
-  };
-  VolumeVerificationRequest: { id?: string };
-  VolumeRestoreRequest: {
-    at?: number;
-    id?: string;
-    from?: string;
-    agent?: string;
-    replace?: boolean;
-    skipCheck?: boolean;
-    driver?: "local" | "rbd";
-  };
-  CertificateList: { certificates: ((KnownCertificate | RevokedCertificate) & { agentId: string | null })[] };
-  RevocationRequest: { certificate: string };
-  RevocationResult: { revoked: CertificateInfo[] };
+  DrainRequest: DrainRequestBody;
+  LogForwardingRequest: LogCollector;
+
+  Reachability: ReachabilityReport;
   Version: { version: string };
   Flags: { flags: Record<string, string> };
   Numbers: Record<string, number>;
@@ -345,8 +192,6 @@ export interface Bodies {
   KubernetesCreate: CreateRequest;
   KubernetesUpgrade: UpgradeRequest;
   Leader: { leader: string };
-  Usage: Usage;
-  AccountingReport: AccountingReport;
   LogLevel: {
     logger: string;
     level: "trace" | "debug" | "info" | "warn" | "error";

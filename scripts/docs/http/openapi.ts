@@ -1,12 +1,11 @@
 // Renders the documented operations as an OpenAPI 3.1 document.
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import type ts from "typescript";
 import { ROOT } from "../program.ts";
 import { type Schema, STRING } from "./operation.ts";
 import { portableSchemas } from "./portable-schemas.ts";
 import type { Operation, Server } from "./servers.ts";
-import { bodySchemas, mesosSchemas } from "./type-schemas.ts";
+import { mesosSchemas, type Schemas } from "./type-schemas.ts";
 
 const DESCRIPTION =
   "The HTTP APIs of masters, agents, the services scheduler and the DNS server. Each operation's id starts with its server. " +
@@ -18,7 +17,7 @@ const SECURITY_SCHEMES = {
   token: { type: "http", scheme: "bearer", description: "An access token." },
 };
 
-export function openApiJson(servers: readonly Server[], program: ts.Program): string {
+export function openApiJson(servers: readonly Server[], schemas: Schemas): string {
   const { version, license } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
   const paths = pathItems(servers);
   const document = {
@@ -44,7 +43,7 @@ export function openApiJson(servers: readonly Server[], program: ts.Program): st
     paths,
     components: {
       securitySchemes: SECURITY_SCHEMES,
-      schemas: referencedSchemas(paths, portableSchemas({ ...mesosSchemas(), ...bodySchemas(program) })),
+      schemas: referencedSchemas(paths, portableSchemas({ ...mesosSchemas(), ...schemas.all() })),
     },
   };
   return `${format(JSON.parse(JSON.stringify(document)), "")}\n`;

@@ -1,5 +1,16 @@
 // Joins each server's route table with its documentation, and fails if they do not list the same routes.
 
+import { join } from "node:path";
+import { DECLARATIONS } from "../../../src/api/endpoints/routes.ts";
+import { ACCESS_ROUTES } from "../../../src/api/routes/access.ts";
+import { AGENT_ROUTES } from "../../../src/api/routes/agents.ts";
+import { BACKUP_ROUTES } from "../../../src/api/routes/backups.ts";
+import { CLUSTER_ROUTES, INTERNAL_ROUTES } from "../../../src/api/routes/cluster.ts";
+import { FRAMEWORK_ROUTES } from "../../../src/api/routes/frameworks.ts";
+import { IMAGE_ROUTES } from "../../../src/api/routes/images.ts";
+import { NAMESPACE_ROUTES } from "../../../src/api/routes/namespaces.ts";
+import { NETWORK_ROUTES } from "../../../src/api/routes/networks.ts";
+import { VOLUME_ROUTES } from "../../../src/api/routes/volumes.ts";
 import {
   AGENT_CALLS,
   AGENT_PATHS,
@@ -7,26 +18,18 @@ import {
   EXECUTOR_CALLS,
 } from "../../../src/contract/calls/agent-calls.ts";
 import type { CallSpec } from "../../../src/contract/calls/call-spec.ts";
-import { MASTER_CALLS, MASTER_PATHS, SCHEDULER_CALLS } from "../../../src/contract/calls/master-calls.ts";
+import { MASTER_CALLS, SCHEDULER_CALLS } from "../../../src/contract/calls/master-calls.ts";
 import { DNS_HTTP_PATHS } from "../../../src/dns/http-api.ts";
 import { HISTORY_PATHS } from "../../../src/history/handler.ts";
 import { DEFAULT_PORTS, SERVICES_PORT_OFFSET_WITH_DOCKER } from "../../../src/kernel/address.ts";
 import { code, row, table } from "../markdown.ts";
+import { ROOT } from "../program.ts";
 import { AGENT_SUMMARIES, EXECUTOR_SUMMARIES, MASTER_SUMMARIES, SCHEDULER_SUMMARIES } from "./calls.ts";
+import { declaredDocs, documentedName, type Tables } from "./declared.ts";
 import { DNS_DOCS } from "./dns-docs.ts";
 import { HISTORY_DOCS } from "./history-docs.ts";
-import { IMAGE_DOCS } from "./image-docs.ts";
 import { CHRONOS_DOCS, METRONOME_DOCS, RUNS_DOCS } from "./jobs-docs.ts";
-import {
-  ACCESS_DOCS,
-  CLUSTER_DOCS,
-  INTERNAL_DOCS,
-  MESOS_DOCS,
-  NAMESPACE_DOCS,
-  NETWORK_DOCS,
-  STORE_DOCS,
-  VOLUME_DOCS,
-} from "./master-docs.ts";
+import { MESOS_DOCS, STORE_DOCS } from "./master-docs.ts";
 import { AGENT_DOCS } from "./node-docs.ts";
 import {
   content,
@@ -40,6 +43,7 @@ import {
 } from "./operation.ts";
 import { SERVICES_DOCS } from "./services-docs.ts";
 import { SERVICES_ROUTES } from "./services-routes.ts";
+import type { Schemas } from "./type-schemas.ts";
 
 export interface Server {
   readonly name: string;
@@ -75,7 +79,10 @@ type Calls = readonly (readonly [type: string, call: CallSpec])[];
 /** Mesos-DNS' default. Tepui serves this API only with `--dns-http-port`. */
 const DNS_HTTP_PORT = 8123;
 
-export function servers(): readonly Server[] {
+export const DECLARING_FILES = [join(ROOT, "src/api/routes/index.ts")];
+
+export function servers(schemas: Schemas): readonly Server[] {
+  const declared = (tables: Tables) => declaredDocs(schemas, tables);
   const master = documentedGroups(masterRoutes(), [
     [
       "Master: operator API",
@@ -101,15 +108,42 @@ export function servers(): readonly Server[] {
       },
     ],
     ["Master: Mesos endpoints", "The Mesos endpoints that predate the v1 API, and metrics.", MESOS_DOCS],
-    ["Master: cluster", "Raft membership and scheduling diagnostics.", CLUSTER_DOCS],
-    ["Master: authentication", "Tokens, certificates and permission checks.", ACCESS_DOCS],
-    ["Master: namespaces", "Teams, with their members, quota and workload policy.", NAMESPACE_DOCS],
-    ["Master: cluster network", "Subnets, named networks and virtual addresses.", NETWORK_DOCS],
-    ["Master: named volumes", "Storage that outlives tasks and frameworks.", VOLUME_DOCS],
+    [
+      "Master: cluster",
+      "Raft membership, upgrades, usage and scheduling diagnostics.",
+      declared({ CLUSTER_ROUTES }),
+    ],
+    ["Master: authentication", "Tokens, certificates and permission checks.", declared({ ACCESS_ROUTES })],
+    [
+      "Master: namespaces",
+      "Teams, with their members, quota and workload policy.",
+      declared({ NAMESPACE_ROUTES }),
+    ],
+    [
+      "Master: agents and pools",
+      "Pools, drains, maintenance windows and log forwarding.",
+      declared({ AGENT_ROUTES }),
+    ],
+    [
+      "Master: cluster network",
+      "Subnets, named networks and virtual addresses.",
+      declared({ NETWORK_ROUTES }),
+    ],
+    ["Master: named volumes", "Storage that outlives tasks and frameworks.", declared({ VOLUME_ROUTES })],
+    [
+      "Master: volume backups",
+      "The backup repository, and the backups and restores of named volumes.",
+      declared({ BACKUP_ROUTES }),
+    ],
     [
       "Master: cluster images",
       "The catalog of the images that agents store for a namespace or principal.",
-      IMAGE_DOCS,
+      declared({ IMAGE_ROUTES }),
+    ],
+    [
+      "Master: frameworks",
+      "What frameworks use besides the scheduler API and the store.",
+      declared({ FRAMEWORK_ROUTES }),
     ],
     ["Master: key-value store", "Replicated storage for frameworks.", STORE_DOCS],
     [
@@ -120,7 +154,7 @@ export function servers(): readonly Server[] {
     [
       "Master: internal",
       "Tepui's own components use these endpoints. They are not meant for other clients.",
-      INTERNAL_DOCS,
+      declared({ INTERNAL_ROUTES }),
     ],
   ]);
   const agent = documentedGroups(agentRoutes(), [
@@ -198,9 +232,9 @@ export function documentedGroups(routes: Routes, sections: readonly Section[]): 
 }
 
 function masterRoutes(): Routes {
-  const paths = Object.entries(MASTER_PATHS).map(([name, each]): [string, Route] => [
-    name.replace("ANY", "GET"),
-    mesosRoute(each.needs, "isPublic" in each, each.servedBy === "leader"),
+  const paths = DECLARATIONS.map(({ name, spec }): [string, Route] => [
+    documentedName(name),
+    mesosRoute(spec.needs, spec.isPublic === true, spec.servedBy === "leader"),
   ]);
   const route = mesosRoute([], false, true);
   return new Map(paths.flatMap(expandHistory))

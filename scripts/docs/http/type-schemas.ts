@@ -3,6 +3,7 @@ import { join } from "node:path";
 import ts from "typescript";
 import type { FieldRow } from "../../../src/contract/codec/schema.ts";
 import { enumNumbers, messageRows } from "../../../src/contract/generated/schema.ts";
+import { assert } from "../../../src/kernel/assert.ts";
 import { docComment, exportsOf, isMesosMessage } from "../program.ts";
 import { arrayOf, BOOLEAN, INTEGER, oneOf, ref, type Schema, STRING } from "./operation.ts";
 
@@ -55,35 +56,74 @@ function objectSchema(
   };
 }
 
-/** Returns a schema for each property of `Bodies` and for each interface that they refer to. */
-export function bodySchemas(program: ts.Program, file = BODIES_FILE): Readonly<Record<string, Schema>> {
-  const checker = program.getTypeChecker();
-  const bodies = exportsOf(program, file).flatMap((each) =>
-    checker.getDeclaredTypeOfSymbol(each).getProperties(),
-  );
-  const converter = new Converter(checker);
-  const named = bodies.map((body) => ({ name: body.name, type: checker.getTypeOfSymbol(body) }));
-  for (const { name, type } of named) converter.reserve(name, type);
-  for (const { name, type } of named) converter.define(name, type);
-  return converter.schemas;
-}
-
-class Converter {
-  readonly schemas: Record<string, Schema> = {};
+/** Collects the schemas of `Bodies`, of the declared routes, and of each interface that they refer to. */
+export class Schemas {
+  readonly #schemas: Record<string, Schema> = {};
+  readonly #titled: Record<string, Schema> = {};
+  readonly #added = new Map<string, ts.Type>();
   readonly #names = new Map<ts.Type, string>();
+  readonly #program: ts.Program;
   readonly #checker: ts.TypeChecker;
 
-  constructor(checker: ts.TypeChecker) {
-    this.#checker = checker;
+  constructor(program: ts.Program, file = BODIES_FILE) {
+    this.#program = program;
+    this.#checker = program.getTypeChecker();
+    for (const each of exportsOf(program, file))
+      for (const body of this.#checker.getDeclaredTypeOfSymbol(each).getProperties())
+        this.addType(this.#checker.getTypeOfSymbol(body), body.name);
   }
 
-  reserve(name: string, type: ts.Type): void {
-    this.schemas[name] = {};
+  /** Converts the types last, so that each has its given name wherever it appears. A type wins over a zod schema of its name. */
+  all(): Readonly<Record<string, Schema>> {
+    for (const [name, type] of this.#added) this.#schemas[name] = this.#expand(type);
+    return { ...this.#titled, ...this.#schemas };
+  }
+
+  addType(type: ts.Type, name = type.symbol.name): Schema {
+    this.#added.set(name, type);
+    this.#reserve(name, type);
+    return ref(name);
+  }
+
+  /** Replaces each part that has a title with a reference. */
+  addTitled(schema: Schema): Schema {
+    return JSON.parse(JSON.stringify(schema), (_, value) => {
+      if (typeof value?.title !== "string") return value;
+      const { title, ...untitled } = value;
+      this.#titled[title] = untitled;
+      return ref(title);
+    });
+  }
+
+  /** The properties of a constant that a file with the name `routes.ts`, or in a directory `routes`, exports. */
+  entriesOf(constant: string) {
+    const table = this.#program
+      .getSourceFiles()
+      .filter(({ fileName }) => /routes(\.ts$|\/[^/]+$)/.test(fileName))
+      .flatMap(({ fileName }) => exportsOf(this.#program, fileName))
+      .find(({ name }) => name === constant);
+    assert(table !== undefined, `a module exports ${constant}`);
+    return this.#checker
+      .getTypeOfSymbol(table)
+      .getProperties()
+      .map((entry) => ({
+        name: entry.name,
+        comment: docComment(this.#checker, entry).replaceAll("\n", " "),
+        type: this.#checker.getTypeOfSymbol(entry),
+      }));
+  }
+
+  /** The type of a nested property. */
+  typeAt(type: ts.Type, ...[name, ...rest]: readonly string[]): ts.Type {
+    if (name === undefined) return type;
+    const property = type.getProperty(name);
+    assert(property !== undefined, `the type has the property ${name}`);
+    return this.typeAt(this.#checker.getNonNullableType(this.#checker.getTypeOfSymbol(property)), ...rest);
+  }
+
+  #reserve(name: string, type: ts.Type): void {
+    this.#schemas[name] = {};
     if (type.getProperties().length > 0 && !this.#checker.isArrayType(type)) this.#names.set(type, name);
-  }
-
-  define(name: string, type: ts.Type): void {
-    this.schemas[name] = this.#expand(type);
   }
 
   #convert(type: ts.Type): Schema {
@@ -92,9 +132,9 @@ class Converter {
       return mesosRef(symbol.name);
     if (!this.#names.has(type) && type.isClassOrInterface() && !this.#isBuiltIn(type)) {
       let name = type.symbol.name;
-      for (let n = 2; name in this.schemas; n++) name = `${type.symbol.name}${n}`;
-      this.reserve(name, type);
-      this.define(name, type);
+      for (let n = 2; name in this.#schemas; n++) name = `${type.symbol.name}${n}`;
+      this.#reserve(name, type);
+      this.#schemas[name] = this.#expand(type);
     }
     const name = this.#names.get(type);
     return name === undefined ? this.#expand(type) : ref(name);

@@ -3,20 +3,21 @@
 import type { AclObject } from "../../access/actions.ts";
 import { isMember } from "../../access/workloads.ts";
 import type { Principal } from "../../contract/auth/permissions.ts";
+import type { AccountingReport } from "../../contract/usage/accounting.ts";
 import type { Clock } from "../../kernel/ports.ts";
 import { formatTimestamp } from "../../kernel/timestamps.ts";
 import type { Consumer } from "../../state/accounting/model.ts";
 import type { ClusterState } from "../../state/model.ts";
 import type { Gate } from "../auth/gate.ts";
-import type { EndpointHandler } from "../endpoints/request.ts";
-import { badRequest, legacyJson, type Reply, text } from "../http/reply.ts";
+import type { Handler } from "../endpoints/request.ts";
+import { badRequest, jsonReply, type Reply, text } from "../http/reply.ts";
 import { createTimeSlicer } from "../metrics/time-slicer.ts";
 import { usageReply } from "../usage/endpoint.ts";
 import { parseAccountingQuery } from "./query.ts";
 import { type AccountingSource, type AccountingViewer, buildReport } from "./report.ts";
 import { buildStandings } from "./standings.ts";
 
-export const accountingReply: EndpointHandler = (context, request, exchange) => {
+export const accountingReply: Handler<"GET /tepui/v1/accounting"> = (context, request, exchange) => {
   const { master, clock, gate } = context;
   const gpuUsage: AccountingSource["gpuUsage"] = async ({ from, to }, namespace = "") => {
     const query = new URLSearchParams({
@@ -25,7 +26,7 @@ export const accountingReply: EndpointHandler = (context, request, exchange) => 
       namespace,
     });
     const reply = await usageReply(context, { ...request, query }, exchange);
-    return reply?.status === 200 ? JSON.parse(String(reply.body)) : null;
+    return reply.status === 200 ? JSON.parse(String(reply.body)) : null;
   };
   return accountingReplyAt(
     master.state(),
@@ -55,7 +56,7 @@ export async function accountingReplyAt(
     buildReport({ ledger, time, wall, now, gpuUsage }, parsed.value, viewer, createTimeSlicer(clock)),
     buildStandings(state, now, parsed.value, viewer, createTimeSlicer(clock)),
   ]);
-  return legacyJson(JSON.stringify({ ...report, standings }), null);
+  return jsonReply({ ...report, standings } satisfies AccountingReport);
 }
 
 const NOT_RECORDED = "The cluster had not started to record usage at this point of its log";

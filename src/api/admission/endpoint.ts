@@ -10,7 +10,7 @@ import type { TaskInfo } from "../../contract/types.ts";
 import { checkTaskPolicy } from "../../contract/workload-policy/check-task.ts";
 import { priorityOf } from "../../contract/workload-policy/priority.ts";
 import { mergeViolations } from "../../contract/workload-policy/violation.ts";
-import { type AgentId, asId, type FrameworkId, type RoleName, type TaskId } from "../../kernel/ids.ts";
+import { type AgentId, asId, type RoleName, type TaskId } from "../../kernel/ids.ts";
 import { type Replacement, selectReplacementAgent } from "../../state/admission/replacement.ts";
 import type { PlannedTask } from "../../state/admission/tasks.ts";
 import type { ClusterState, Framework } from "../../state/model.ts";
@@ -18,9 +18,9 @@ import { authorizeOwnFramework } from "../auth/own-framework.ts";
 import { type ApiContext, confirmReply } from "../context.ts";
 import { taskVolumes } from "../convert/named-volumes.ts";
 import { resourcesFromWire } from "../convert/resources.ts";
-import { isString, parseJsonFields } from "../endpoints/json-body.ts";
-import type { PathRequest } from "../endpoints/request.ts";
-import { badRequest, forbidden, legacyJson, type Reply } from "../http/reply.ts";
+import type { Handler, PathRequest } from "../endpoints/request.ts";
+import { badRequest, forbidden, typedJson } from "../http/reply.ts";
+import type { SentBody } from "../routes/index.ts";
 import { runTaskRequest } from "../scheduler/authorization.ts";
 import { authorizeSecrets } from "../task-secrets/authorization.ts";
 import { probeTask } from "./probes.ts";
@@ -30,14 +30,16 @@ interface Query extends Replacement {
   readonly infos: readonly TaskInfo[];
 }
 
-export async function checkAdmission(context: ApiContext, request: PathRequest): Promise<Reply> {
-  const fields = parseJsonFields(request.body);
+export const checkAdmission: Handler<"POST /tepui/v1/admission"> = async (context, request) => {
+  const body = request.parse();
+  if (!body.ok) return authorizeOwnFramework(context.gate, request.principal, undefined) ?? body.error;
+  const fields = body.value;
   const state = context.master.state();
-  const framework = state.frameworks.get(asId<FrameworkId>(String(fields.frameworkId)));
+  const framework = state.frameworks.get(fields.frameworkId);
   const denial = authorizeOwnFramework(context.gate, request.principal, framework);
   if (denial !== null) return denial;
   if (framework === undefined) return badRequest("Framework cannot be found");
-  if (fields.probe !== undefined) return await probeTask(context, framework, fields.probe);
+  if (fields.probe !== undefined) return typedJson(await probeTask(context, framework, fields.probe));
   const query = parseAdmissionQuery(fields, framework);
   if (typeof query === "string") return badRequest(query);
   const reason = authorizeTasks(context, request, framework, query);
@@ -45,8 +47,8 @@ export async function checkAdmission(context: ApiContext, request: PathRequest):
   const violation = findViolation(state, framework, query);
   const verdict: AdmissionVerdict =
     violation === undefined ? await decide(context, query) : { status: "refused", reason: violation };
-  return await confirmReply(context, legacyJson(JSON.stringify(verdict), null), request.target);
-}
+  return await confirmReply(context, typedJson(verdict), request.target);
+};
 
 async function decide({ admission, clock }: ApiContext, query: Query): Promise<AdmissionVerdict> {
   const choice = await admission?.choose((state, refusals) =>
@@ -58,17 +60,14 @@ async function decide({ admission, clock }: ApiContext, query: Query): Promise<A
 }
 
 export function parseAdmissionQuery(
-  fields: Readonly<Record<string, unknown>>,
+  fields: Omit<SentBody<"POST /tepui/v1/admission">, "probe">,
   framework: Framework,
 ): Query | string {
-  const { role, tasks: list, replaces = [], agentId, excludedAgentIds = [] } = fields;
-  if (!isString(role) || !(agentId === undefined || isString(agentId)))
-    return '"role" and "agentId" must be strings';
-  if (!isIds(replaces) || !isIds(excludedAgentIds))
-    return `"replaces" and "excludedAgentIds" must be lists of at most ${ADMISSION_TASKS_MAX} ids`;
-  if (!Array.isArray(list) || list.length === 0 || list.length > ADMISSION_TASKS_MAX)
-    return `"tasks" must be a list of 1 to ${ADMISSION_TASKS_MAX} tasks`;
-  const [infos, tasks]: [TaskInfo[], PlannedTask[]] = [[], []];
+  const { role, tasks: list = [], replaces = [], agentId, excludedAgentIds = [] } = fields;
+  if (role === undefined) return '"role" must be a string';
+  if (list.length === 0) return `"tasks" must be a list of 1 to ${ADMISSION_TASKS_MAX} tasks`;
+  const infos: TaskInfo[] = [];
+  const tasks: PlannedTask[] = [];
   for (const json of list) {
     const info = decodeJson(messageTypes.TaskInfo, JSON.stringify(json));
     if (!info.ok) return `Invalid task: ${info.error}`;
@@ -102,10 +101,6 @@ export function parseAdmissionQuery(
     agentId: agentId === undefined ? null : asId<AgentId>(agentId),
     excludedAgentIds: new Set(excludedAgentIds),
   };
-}
-
-function isIds(value: unknown): value is readonly string[] {
-  return Array.isArray(value) && value.length <= ADMISSION_TASKS_MAX && value.every(isString);
 }
 
 function authorizeTasks(

@@ -1,7 +1,8 @@
 // A new leader has no agents until they reregister. Requests that it would refuse for that reason wait for them.
-import type { PathName } from "../../contract/calls/master-calls.ts";
+
 import { hasDisconnectedAgents } from "../../state/scheduling/pass.ts";
 import type { BaseContext } from "../base-context.ts";
+import type { PathName } from "../endpoints/routes.ts";
 import { RETURNING_AGENTS_POLL_MS, RETURNING_AGENTS_WAIT_MS_MAX } from "../limits.ts";
 
 const NEEDS_AGENTS: ReadonlySet<PathName | undefined> = new Set<PathName>([

@@ -18,8 +18,8 @@ import {
 import type { Principal } from "../../access/principal.ts";
 import { AGENT_ID_HEADER, requestCredential } from "../../contract/auth/request-credential.ts";
 import { WEB_UI_HEADER } from "../../contract/auth/web-ui.ts";
-import type { PathName } from "../../contract/calls/master-calls.ts";
 import { err, ok } from "../../kernel/result.ts";
+import type { PathName } from "../endpoints/routes.ts";
 import { findEndpoint, findRoute } from "../endpoints/routes.ts";
 import { type Reply, text } from "../http/reply.ts";
 import { checkPoolScope } from "../pools/access.ts";

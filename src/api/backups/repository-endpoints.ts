@@ -3,17 +3,16 @@
 import { type BackupRepositoryInfo, MASTER_BACKUP_TAG } from "../../contract/backups/views.ts";
 import { DEFAULT_BACKUPS_SINCE } from "../../state/backups/types.ts";
 import { type ApiContext, confirmReply } from "../context.ts";
-import { parseJsonFields } from "../endpoints/json-body.ts";
-import type { PathRequest } from "../endpoints/request.ts";
-import { badRequest, forbidden, legacyJson, type Reply, text } from "../http/reply.ts";
+import type { Handler } from "../endpoints/request.ts";
+import { badRequest, forbidden, type Reply, text, typedJson } from "../http/reply.ts";
 import { parseAccess } from "./input.ts";
 import { openAccess, sealAccess } from "./secrets.ts";
 import { submit } from "./submit.ts";
 
-export async function getBackupRepository(
-  context: ApiContext,
-  { target, principal, query }: PathRequest,
-): Promise<Reply> {
+export const getBackupRepository: Handler<"GET /tepui/v1/backup-repository"> = async (
+  context,
+  { target, principal, query },
+) => {
   if (principal?.role === "member")
     return forbidden("A member of a namespace may not view the backup repository");
   const state = context.master.state();
@@ -25,18 +24,18 @@ export async function getBackupRepository(
   const uploads = await context.volumeBackups.catalog.list(access.value, tags, `masters:${principal?.name}`);
   if (!uploads.ok) return uploads.error;
   const info = { ...repositoryInfo(context), mastersBackedUpAt: uploads.value.snapshots.at(-1)?.at ?? null };
-  return legacyJson(JSON.stringify(info), null);
-}
+  return typedJson(info);
+};
 
 /** Saves nothing unless an agent can open or create the repository. */
-export async function setBackupRepository(context: ApiContext, request: PathRequest): Promise<Reply> {
+export const setBackupRepository: Handler<"PUT /tepui/v1/backup-repository"> = async (context, request) => {
   const { secrets, master, volumeBackups } = context;
-  const fields = parseJsonFields(request.body);
-  const access = parseAccess(fields);
+  const body = request.parse();
+  if (!body.ok) return body.error;
+  const access = parseAccess(body.value);
   if (!access.ok) return badRequest(access.error);
   const { location, s3 } = access.value;
-  const { hasMasters = s3 !== undefined } = fields;
-  if (typeof hasMasters !== "boolean") return badRequest('"hasMasters" must be a boolean');
+  const { hasMasters = s3 !== undefined } = body.value;
   if (hasMasters && s3 === undefined)
     return badRequest(
       "Masters do not run as root, so they cannot share a directory with the agents' restic. Put their --backup-dir on that file system instead",
@@ -45,7 +44,7 @@ export async function setBackupRepository(context: ApiContext, request: PathRequ
     return text(409, "The leader has no --store-key to encrypt the repository's password with");
   const opened = await volumeBackups.catalog.open(access.value);
   if (!opened.ok) return opened.error;
-  const exemptsMasters = fields.hasMasters === false && master.state().format >= DEFAULT_BACKUPS_SINCE;
+  const exemptsMasters = body.value.hasMasters === false && master.state().format >= DEFAULT_BACKUPS_SINCE;
   const repository = {
     location,
     sealed: sealAccess(access.value, secrets),
@@ -60,22 +59,19 @@ export async function setBackupRepository(context: ApiContext, request: PathRequ
   );
   void volumeBackups.sizes.measureAll();
   return reply;
-}
+};
 
-export function removeBackupRepository(context: ApiContext, request: PathRequest): Promise<Reply> {
-  return submit(context, request, { kind: "set-backup-repository", repository: null }, repositoryReply);
-}
+export const removeBackupRepository: Handler<"DELETE /tepui/v1/backup-repository"> = (context, request) =>
+  submit(context, request, { kind: "set-backup-repository", repository: null }, repositoryReply);
 
-export function pruneBackups(context: ApiContext, request: PathRequest): Promise<Reply> {
-  return submit(context, request, { kind: "request-backup-prune" }, repositoryReply);
-}
+export const pruneBackups: Handler<"POST /tepui/v1/backup-prune"> = (context, request) =>
+  submit(context, request, { kind: "request-backup-prune" }, repositoryReply);
 
-export function checkBackups(context: ApiContext, request: PathRequest): Promise<Reply> {
-  return submit(context, request, { kind: "request-backup-check" }, repositoryReply);
-}
+export const checkBackups: Handler<"POST /tepui/v1/backup-check"> = (context, request) =>
+  submit(context, request, { kind: "request-backup-check" }, repositoryReply);
 
-function repositoryReply(context: ApiContext): Reply {
-  return legacyJson(JSON.stringify(repositoryInfo(context)), null);
+function repositoryReply(context: ApiContext): Reply<BackupRepositoryInfo> {
+  return typedJson(repositoryInfo(context));
 }
 
 function repositoryInfo({ master, volumeBackups }: ApiContext): BackupRepositoryInfo {

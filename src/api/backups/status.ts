@@ -7,18 +7,18 @@ import { dataPathOf, findNamedVolume, replacesAbsentCopy } from "../../state/nam
 import type { VolumeName } from "../../state/named-volumes/types.ts";
 import { hasFences } from "../../state/network/fences.ts";
 import type { ApiContext } from "../context.ts";
-import { legacyJson, type Reply, text } from "../http/reply.ts";
+import { type Reply, text, typedJson } from "../http/reply.ts";
 
 export function statusReply(
   { master, volumeBackups }: ApiContext,
   { owner, name }: VolumeName,
   more: Pick<VolumeBackupStatus, "chosenBackup"> = {},
-): Reply {
+): Reply<VolumeBackupStatus> {
   const state = master.state();
   const volume = findNamedVolume(state, { owner, name });
   if (volume === undefined) return text(404, `Volume "${name}" does not exist`);
   const { backups, restore, hostname, verification } = volume;
-  const status: VolumeBackupStatus = {
+  return typedJson({
     ...more,
     name,
     owner,
@@ -51,6 +51,5 @@ export function statusReply(
                 absentCopy: { hostname, path: dataPathOf(volume), isFenced: hasFences(state) },
               }),
           },
-  };
-  return legacyJson(JSON.stringify(status), null);
+  });
 }

@@ -2,7 +2,7 @@
 
 import { hasUnixUsers, unavailableWithUnixUsers } from "../../access/unix-users.ts";
 import { BACKUP_ID_CHARACTERS, VOLUME_TAG } from "../../contract/backups/tags.ts";
-import type { VolumeBackupInfo } from "../../contract/backups/views.ts";
+import type { VolumeBackupInfo, VolumeBackupListing } from "../../contract/backups/views.ts";
 import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import { sizeDropText } from "../../kernel/volumes/backup-texts.ts";
@@ -12,53 +12,46 @@ import type { ClusterState } from "../../state/model.ts";
 import { findNamedVolume, volumeStatus } from "../../state/named-volumes/model.ts";
 import type { VolumeName } from "../../state/named-volumes/types.ts";
 import { type ApiContext, confirmReply } from "../context.ts";
-import { isString, parseJsonFields } from "../endpoints/json-body.ts";
-import type { PathRequest } from "../endpoints/request.ts";
+import type { Handler, PathRequest } from "../endpoints/request.ts";
 import { authorize, canViewVolume, findAgent, parseName } from "../endpoints/tepui/volumes.ts";
-import { badRequest, forbidden, jsonReply, type Reply, text } from "../http/reply.ts";
+import { badRequest, forbidden, type Reply, text, typedJson } from "../http/reply.ts";
+import type { ParsedBody } from "../routes/index.ts";
 import { type Listing, listingOf, type Selection, selectBackup } from "./choice.ts";
-import { parsePolicyChanges } from "./input.ts";
 import { restoreTarget } from "./restore-target.ts";
 import { openAccess } from "./secrets.ts";
 import { statusReply } from "./status.ts";
 import { submit } from "./submit.ts";
 import { effectiveOwner, nameTag } from "./tags.ts";
 
-/** `…/status` responds from the state, and everything else from the repository. */
-export async function getVolumeBackups(context: ApiContext, request: PathRequest): Promise<Reply> {
-  const { query, principal, rest, target } = request;
-  const state = context.master.state();
-  const volume = query.has("name") || rest === "/status" ? nameIn(state, request) : undefined;
+export const getVolumeBackups: Handler<"GET /tepui/v1/volume-backups"> = async (context, request) => {
+  const { query } = request;
+  const volume = query.has("name") ? visibleName(context, request) : undefined;
   if (volume !== undefined && "status" in volume) return volume;
-  if (volume !== undefined && !canViewVolume(context, principal, volume))
-    return forbidden(`You may not view volume "${volume.name}"`);
-  if (volume !== undefined && rest === "/status")
-    return await confirmReply(context, statusReply(context, volume), target);
   const backups = await listBackups(context, request, volume, query.get("foreign") === "true");
-  return backups.ok ? jsonReply(backups.value) : backups.error;
-}
+  return backups.ok ? typedJson(backups.value) : backups.error;
+};
 
-/** Changes the policy, and with `"now": true` requests a backup. `cancel` and `acceptSize` do only that. */
-export async function backUpVolume(context: ApiContext, request: PathRequest): Promise<Reply> {
+/** Responds from the state, and not from the repository. */
+export const getBackupStatus: Handler<"GET /tepui/v1/volume-backups/status"> = (context, request) => {
+  const volume = visibleName(context, request);
+  return "status" in volume ? volume : confirmReply(context, statusReply(context, volume), request.target);
+};
+
+export const backUpVolume: Handler<"POST /tepui/v1/volume-backups"> = async (context, request) => {
   const volume = authorizedName(context, request, "back up");
   if ("status" in volume) return volume;
-  const { policy = {}, now, cancel, acceptSize } = parseJsonFields(request.body);
+  const body = request.parse();
+  if (!body.ok) return body.error;
+  const { policy: changes, now = false, cancel, acceptSize } = body.value;
   if (cancel === true) return await cancelBackup(context, request, volume);
   if (acceptSize === true)
     return await submit(context, request, { kind: "accept-volume-size", ...volume }, statusReply);
-  const changes = parsePolicyChanges(policy);
-  if (!changes.ok) return badRequest(changes.error);
-  const denial = changes.value.command == null ? null : authorizeCommand(context, request, volume);
-  const command = {
-    kind: "back-up-volume",
-    ...volume,
-    changes: changes.value,
-    isRequested: now === true,
-  } as const;
+  const denial = changes.command == null ? null : authorizeCommand(context, request, volume);
+  const command = { kind: "back-up-volume", ...volume, changes, isRequested: now } as const;
   return denial ?? (await submit(context, request, command, statusReply));
-}
+};
 
-async function cancelBackup(context: ApiContext, request: PathRequest, name: VolumeName): Promise<Reply> {
+async function cancelBackup(context: ApiContext, request: PathRequest, name: VolumeName) {
   const volume = findNamedVolume(context.master.state(), name);
   const wallMs = context.clock.wallMs();
   if (volume?.backups === undefined || backupDueAt(volume, wallMs) > wallMs)
@@ -70,15 +63,24 @@ async function cancelBackup(context: ApiContext, request: PathRequest, name: Vol
 }
 
 /** Restores the newest backup, or the one with the `id`, into scratch space on the volume's agent. */
-export async function verifyVolumeBackup(context: ApiContext, request: PathRequest): Promise<Reply> {
+export const verifyVolumeBackup: Handler<"POST /tepui/v1/volume-verifications"> = async (
+  context,
+  request,
+) => {
   const volume = authorizedName(context, request, "back up");
   if ("status" in volume) return volume;
-  const { id = "" } = parseJsonFields(request.body);
-  if (!isString(id)) return badRequest('"id" must be a string');
+  const body = request.parse();
+  if (!body.ok) return body.error;
   if (findNamedVolume(context.master.state(), volume) === undefined)
     return text(404, `Volume "${volume.name}" does not exist. A restore verifies a backup too`);
   const command = `tepui volume backups ${volume.name} --verify`;
-  const backup = await findBackup(context, request, volume, { id: id.trim() || undefined, command }, false);
+  const backup = await findBackup(
+    context,
+    request,
+    volume,
+    { id: body.value.id || undefined, command },
+    false,
+  );
   if (!backup.ok) return backup.error;
   if (hasLostNamespace(context, request, volume))
     return forbidden(`You may not back up volume "${volume.name}"`);
@@ -88,13 +90,16 @@ export async function verifyVolumeBackup(context: ApiContext, request: PathReque
     { kind: "verify-volume-backup", ...volume, backupId: backup.value.id },
     statusReply,
   );
-}
+};
 
-export async function cancelVolumeVerification(context: ApiContext, request: PathRequest): Promise<Reply> {
+export const cancelVolumeVerification: Handler<"DELETE /tepui/v1/volume-verifications"> = async (
+  context,
+  request,
+) => {
   const volume = authorizedName(context, request, "back up");
   if ("status" in volume) return volume;
   return await submit(context, request, { kind: "cancel-volume-verification", ...volume }, statusReply);
-}
+};
 
 /** A user who may change a service can already run commands in its tasks. Another principal's need a permission. */
 function authorizeCommand(
@@ -114,21 +119,20 @@ function authorizeCommand(
     : gate.authorize(principal, [{ permission: "launch_nested_container_sessions", object: {} }]);
 }
 
-export async function restoreVolume(context: ApiContext, request: PathRequest): Promise<Reply> {
+export const restoreVolume: Handler<"POST /tepui/v1/volume-restores"> = async (context, request) => {
   const volume = authorizedName(context, request, "restore");
   if ("status" in volume) return volume;
-  const fields = parseJsonFields(request.body);
+  const body = request.parse();
+  if (!body.ok) return body.error;
+  const fields = body.value;
   const agentId = fields.agent === undefined ? null : findAgent(context.master.state(), fields.agent);
   if (agentId !== null && typeof agentId !== "string") return agentId;
   const skipsCheck = fields.skipCheck === true;
   if (skipsCheck && agentId === null) return badRequest('"skipCheck" needs an "agent"');
-  const { driver } = fields;
-  if (driver !== undefined && driver !== "local" && driver !== "rbd")
-    return badRequest('"driver" must be "local" or "rbd"');
   const backup = await chooseBackup(context, request, volume, fields);
   if (!backup.ok) return backup.error;
   const { id: backupId, at } = backup.value;
-  const target = restoreTarget(context.master.state(), volume, backup.value, driver);
+  const target = restoreTarget(context.master.state(), volume, backup.value, fields.driver);
   const agentIds = context.volumeBackups.agents.capable().filter((id) => id === (agentId ?? id));
   const restore = { backupId, ...target, replaces: fields.replace === true, agentIds, skipsCheck };
   const wanted = { kind: "restore-volume", ...volume, ...restore, isAgentNamed: agentId !== null } as const;
@@ -138,7 +142,7 @@ export async function restoreVolume(context: ApiContext, request: PathRequest): 
   if (typeof command === "string") return await confirmReply(context, text(409, command), request.target);
   const chosenBackup = { at, ageMs: context.clock.wallMs() - at };
   return await submit(context, request, command, () => statusReply(context, volume, { chosenBackup }));
-}
+};
 
 /** Reading a list takes time, in which the namespace may have been deleted and created again. */
 function hasLostNamespace(
@@ -151,17 +155,17 @@ function hasLostNamespace(
   return memberships.some((each) => each.namespace === namespace?.name && each.since !== namespace.since);
 }
 
-export async function cancelVolumeRestore(context: ApiContext, request: PathRequest): Promise<Reply> {
+export const cancelVolumeRestore: Handler<"DELETE /tepui/v1/volume-restores"> = async (context, request) => {
   const volume = authorizedName(context, request, "restore");
   if ("status" in volume) return volume;
   const { restore } = findNamedVolume(context.master.state(), volume) ?? {};
   if (restore?.phase !== "running") return text(409, `Volume "${volume.name}" is not being restored`);
   const result = { persistenceId: restore.place.persistenceId, error: "it was canceled" };
   return await submit(context, request, { kind: "finish-volume-restore", ...volume, ...result }, statusReply);
-}
+};
 
 /** restic deletes only while no backup runs, so the backups are hidden now and removed by the next prune. */
-export async function deleteVolumeBackups(context: ApiContext, request: PathRequest): Promise<Reply> {
+export const deleteVolumeBackups: Handler<"DELETE /tepui/v1/volume-backups"> = async (context, request) => {
   const volume = authorizedName(context, request, "remove");
   if ("status" in volume) return volume;
   const wanted =
@@ -181,10 +185,12 @@ export async function deleteVolumeBackups(context: ApiContext, request: PathRequ
   if (hasLostNamespace(context, request, volume))
     return forbidden(`You may not delete the backups of volume "${volume.name}"`);
   const command = { kind: "delete-volume-backups", ...volume, ids: backups.map(({ id }) => id) } as const;
-  const reply = await submit(context, request, command, () => jsonReply({ backups }));
+  const reply = await submit(context, request, command, () =>
+    typedJson<Pick<VolumeBackupListing, "backups">>({ backups }),
+  );
   measureBackups(context, volume);
   return reply;
-}
+};
 
 /** The recorded size may be outdated: a measurement may have failed, or a canceled backup has left snapshots. */
 function measureBackups({ master, volumeBackups }: ApiContext, volume: VolumeName): void {
@@ -197,14 +203,8 @@ async function chooseBackup(
   context: ApiContext,
   request: PathRequest,
   volume: VolumeName,
-  { from = volume.name, at, id, replace, agent, driver }: Readonly<Record<string, unknown>>,
+  { from = volume.name, at, id, replace, agent, driver }: ParsedBody<"POST /tepui/v1/volume-restores">,
 ): Promise<Result<VolumeBackupInfo, Reply>> {
-  if (
-    !isString(from) ||
-    !(at === undefined || Number.isSafeInteger(at)) ||
-    !(id === undefined || isString(id))
-  )
-    return err(badRequest('"from" and "id" must be strings, and "at" a time in milliseconds'));
   const state = context.master.state();
   const source = parseName(state, from, request);
   if ("status" in source) return err(source);
@@ -218,17 +218,11 @@ async function chooseBackup(
   const command = [
     `tepui volume restore ${volume.name}`,
     ...(source.name === volume.name ? [] : [`--from ${source.name}`]),
-    ...(isString(agent) ? [`--agent ${agent}`] : []),
-    ...(isString(driver) ? [`--driver ${driver}`] : []),
+    ...(agent ? [`--agent ${agent}`] : []),
+    ...(driver ? [`--driver ${driver}`] : []),
     replace === true ? "--replace --id" : "--id",
   ].join(" ");
-  const chosen = await findBackup(
-    context,
-    request,
-    source,
-    { id, at: Number(at ?? Infinity), command },
-    isAny,
-  );
+  const chosen = await findBackup(context, request, source, { id, at: at ?? Infinity, command }, isAny);
   const drop = findNamedVolume(state, source)?.backups?.drop;
   if (!chosen.ok || drop === undefined || replace !== true || (id ?? at) !== undefined) return chosen;
   return err(
@@ -297,6 +291,12 @@ function isAdmin({ gate }: ApiContext, { principal }: PathRequest): boolean {
 
 function nameIn(state: ClusterState, request: PathRequest): VolumeName | Reply {
   return parseName(state, request.query.get("name") ?? "", request);
+}
+
+function visibleName(context: ApiContext, request: PathRequest): VolumeName | Reply {
+  const volume = nameIn(context.master.state(), request);
+  if ("status" in volume || canViewVolume(context, request.principal, volume)) return volume;
+  return forbidden(`You may not view volume "${volume.name}"`);
 }
 
 function authorizedName(

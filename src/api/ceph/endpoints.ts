@@ -10,11 +10,9 @@ import { isFree } from "../../state/named-volumes/model.ts";
 import { allImages, cephHealthOf, lackingSupport } from "../../state/named-volumes/rbd/model.ts";
 import { namespacesWithoutCephLimit } from "../../state/named-volumes/rbd/namespace-limit.ts";
 import type { CephConfig, NamedVolume } from "../../state/named-volumes/types.ts";
-import type { BaseContext } from "../base-context.ts";
 import { type ApiContext, confirmReply, replyToOutcome } from "../context.ts";
-import { parseJsonFields } from "../endpoints/json-body.ts";
-import type { PathRequest } from "../endpoints/request.ts";
-import { badRequest, forbidden, legacyJson, type Reply, text } from "../http/reply.ts";
+import type { Handler, PathRequest } from "../endpoints/request.ts";
+import { badRequest, forbidden, type Reply, text, typedJson } from "../http/reply.ts";
 import { CEPH_SECRET_LOCATION, openCephAccess, parseCephAccess } from "./access.ts";
 import { cephAgents, inCluster, NO_CEPH_AGENT, runCephTask } from "./agent-tasks.ts";
 import {
@@ -26,12 +24,7 @@ import {
 import { withNamespaceLimit } from "./namespace-limit.ts";
 import { findOrphans } from "./orphans.ts";
 
-type Context = BaseContext & Pick<ApiContext, "secrets">;
-
-export async function getCeph(
-  context: ApiContext,
-  { principal, query, target }: PathRequest,
-): Promise<Reply> {
+export const getCeph: Handler<"GET /tepui/v1/ceph"> = async (context, { principal, query, target }) => {
   if (principal?.role === "member")
     return forbidden("A member of a namespace may not view the configuration of Ceph");
   const state = context.master.state();
@@ -47,10 +40,10 @@ export async function getCeph(
   const outdatedMounts = namesOf(state, ({ rbd }) => rbd?.isOutdated === true).filter(mayView);
   const reply = infoReply(state, { outdatedMounts, ...checked, ...(orphans && { orphans }) });
   return await confirmReply(context, reply, target);
-}
+};
 
 async function checkAgents(
-  context: Context,
+  context: ApiContext,
   config: CephConfig,
   access: CephAccess,
 ): Promise<Partial<CephInfo>> {
@@ -79,14 +72,17 @@ function namesOf(
 }
 
 /** Saves nothing unless an agent can use the pool. */
-export async function setCeph(context: Context, request: PathRequest): Promise<Reply> {
-  if (Object.keys(parseJsonFields(request.body)).join() === "namespaceLimit") {
-    const config = context.master.state().ceph?.config;
-    return config ? await configure(context, request, config) : text(409, CEPH_NOT_CONFIGURED);
-  }
+export const setCeph: Handler<"PUT /tepui/v1/ceph"> = async (context, request) => {
+  const body = request.parse();
+  if (!body.ok) return body.error;
   const { secrets, master } = context;
   const before = master.state().ceph?.config ?? null;
-  const parsed = parseCephAccess({ isEncrypted: before?.isEncrypted, ...parseJsonFields(request.body) });
+  const limit = body.value.namespaceLimit;
+  if (Object.keys(body.value).join() === "namespaceLimit")
+    return before
+      ? await configure(context, request, withNamespaceLimit(master.state(), before, limit))
+      : text(409, CEPH_NOT_CONFIGURED);
+  const parsed = parseCephAccess({ isEncrypted: before?.isEncrypted === true, ...body.value });
   if (!parsed.ok) return badRequest(parsed.error);
   if (secrets === null) return text(409, "The leader has no --store-key to encrypt the Ceph key with");
   const { pool, ...access } = parsed.value;
@@ -104,15 +100,15 @@ export async function setCeph(context: Context, request: PathRequest): Promise<R
   );
   const { key, ...settings } = access;
   const sealed = secrets.seal(key, CEPH_SECRET_LOCATION);
-  return await configure(context, request, { ...settings, pool, fsid, sealed }, { outdatedMounts });
-}
+  const config = withNamespaceLimit(master.state(), { ...settings, pool, fsid, sealed }, limit);
+  return await configure(context, request, config, { outdatedMounts });
+};
 
-export function removeCeph(context: Context, request: PathRequest): Promise<Reply> {
-  return configure(context, request, null);
-}
+export const removeCeph: Handler<"DELETE /tepui/v1/ceph"> = (context, request) =>
+  configure(context, request, null);
 
 async function check(
-  context: Context,
+  context: ApiContext,
   agent: Agent,
   access: CephAccess,
   pool: string,
@@ -124,21 +120,19 @@ async function check(
 }
 
 async function configure(
-  context: Context,
-  { target, body }: PathRequest,
-  settings: CephConfig | null,
+  context: ApiContext,
+  { target }: PathRequest,
+  config: CephConfig | string | null,
   findings?: Partial<CephInfo>,
-): Promise<Reply> {
-  const config =
-    settings && withNamespaceLimit(context.master.state(), settings, parseJsonFields(body).namespaceLimit);
+): Promise<Reply<CephInfo>> {
   if (typeof config === "string") return badRequest(config);
   const outcome = await context.master.submit({ kind: "configure-ceph", config });
   return await replyToOutcome(context, outcome, infoReply(context.master.state(), findings), target);
 }
 
-function infoReply(state: ClusterState, findings?: Partial<CephInfo>): Reply {
+function infoReply(state: ClusterState, findings?: Partial<CephInfo>): Reply<CephInfo> {
   const { config = null, discarded = [] } = state.ceph ?? {};
-  const info: CephInfo = {
+  return typedJson({
     config: config && {
       monitors: config.monitors,
       pool: config.pool,
@@ -152,6 +146,5 @@ function infoReply(state: ClusterState, findings?: Partial<CephInfo>): Reply {
     namespaceMb: config?.namespaceMb ?? null,
     unlimitedNamespaces: namespacesWithoutCephLimit(state).length,
     ...findings,
-  };
-  return legacyJson(JSON.stringify(info), null);
+  });
 }

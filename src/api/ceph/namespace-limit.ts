@@ -8,11 +8,11 @@ import { CEPH_NAMESPACE_MB_DEFAULT } from "./limits.ts";
 export function withNamespaceLimit(
   { ceph }: ClusterState,
   { namespaceMb: _, ...config }: CephConfig,
-  given: unknown,
+  given: number | string | null | undefined,
 ): CephConfig | string {
   const isNew = ceph?.config == null;
   const limit = given ?? (isNew ? CEPH_NAMESPACE_MB_DEFAULT : ceph?.config?.namespaceMb) ?? "none";
-  const text = typeof limit === "object" ? "" : `${limit}`.trim().toLowerCase();
+  const text = `${limit}`.trim().toLowerCase();
   if (text === "none") return config;
   const namespaceMb = parseVolumeSize(text);
   return namespaceMb === undefined

@@ -2,62 +2,37 @@
 
 import { holderOf } from "../../access/holder.ts";
 import type { Principal } from "../../contract/auth/permissions.ts";
-import { DRAIN_SECONDS_MAX } from "../../contract/drains/limits.ts";
 import {
   BELOW_MINIMUM,
   batchSecondsOf,
   NOWHERE_TO_GO,
   STRANDED_CONTAINERS,
 } from "../../contract/drains/terms.ts";
-import { bool, double, optional, required, text as string } from "../../contract/schema/combinators.ts";
-import { readRequest, shape, unknownField } from "../../contract/schema/requests.ts";
 import type { DrainPreview } from "../../kernel/agents/drain-plan.ts";
-import {
-  type DrainConsent,
-  type DrainRequestBody,
-  type DrainStatus,
-  isPreparing,
-  waitText,
-} from "../../kernel/agents/drain-run.ts";
+import { type DrainConsent, type DrainStatus, isPreparing, waitText } from "../../kernel/agents/drain-run.ts";
 import { agentNames, isCalled } from "../../kernel/agents/name.ts";
 import { type AgentId, asId } from "../../kernel/ids.ts";
-import { parseJson } from "../../kernel/text/json.ts";
 import { drainVerdict } from "../../state/budgets/drains.ts";
 import type { DrainTerms } from "../../state/drains/types.ts";
 import type { Agent, DrainConfig } from "../../state/model.ts";
 import { type ApiContext, confirmReply, replyToOutcome } from "../context.ts";
-import type { PathRequest } from "../endpoints/request.ts";
+import type { Handler } from "../endpoints/request.ts";
 import { findAgent } from "../endpoints/tepui/volumes.ts";
-import { badRequest, jsonReply, type Reply, text } from "../http/reply.ts";
-import { ID_CHARACTERS_MAX } from "../limits.ts";
+import { badRequest, type Reply, text, typedJson } from "../http/reply.ts";
 import { drainConfigOf } from "../operator/agent-calls.ts";
 import { drainRequests } from "../operator/authorization.ts";
+import type { DrainList } from "../routes/agents.ts";
 import { drainedAgent, lastWait, strandsContainers } from "./agent.ts";
 import { type DataPlan, DataPlanner } from "./data-plan.ts";
 import { finishedOutput, strandedCopies } from "./last-copies.ts";
 
-const SECONDS = double({ min: 0, max: DRAIN_SECONDS_MAX });
-const REQUEST = shape<DrainRequestBody>(
-  {
-    agent: required(string({ maxLength: ID_CHARACTERS_MAX })),
-    waitSeconds: optional(SECONDS),
-    maxGraceSeconds: optional(SECONDS),
-    force: optional(bool),
-    markGone: optional(bool),
-    keepVolumes: optional(bool),
-    stopContainers: optional(bool),
-    dryRun: optional(bool),
-  },
-  { unknown: unknownField },
-);
-const EXPECTED =
-  'Expecting a body such as {"agent": "host-7"}, and optionally the numbers waitSeconds and maxGraceSeconds, and the booleans force, markGone, keepVolumes, stopContainers and dryRun';
 const HIDDEN = "the details name workloads that you may not view";
 
-export async function startDrain(context: ApiContext, request: PathRequest): Promise<Reply> {
+export const startDrain: Handler<"POST /tepui/v1/drains"> = async (context, request) => {
   const { master } = context;
-  const [body, { principal, target }] = [readRequest(REQUEST, parseJson(request.body)), request];
-  if (!body.ok) return badRequest(EXPECTED);
+  const { principal, target } = request;
+  const body = request.parse();
+  if (!body.ok) return body.error;
   const agentId = findAgent(master.state(), body.value.agent);
   const id = typeof agentId === "string" ? agentId : body.value.agent;
   const denial = context.gate.authorize(principal, drainRequests({ id }, body.value.markGone));
@@ -72,7 +47,7 @@ export async function startDrain(context: ApiContext, request: PathRequest): Pro
   const isAbsent = master.state().agents.get(agentId)?.connection.kind === "unreachable" && !markGone;
   const terms = termsOf(isAbsent ? { keepVolumes: true } : body.value, principal);
   const { preview, isImmediate } = await check(context, principal, agentId, { ...terms, config }, dryRun);
-  if (dryRun === true) return await confirmReply(context, jsonReply(preview), target);
+  if (dryRun === true) return await confirmReply(context, typedJson<DrainPreview>(preview), target);
   if (preview.refusal !== undefined)
     return await confirmReply(
       context,
@@ -87,9 +62,9 @@ export async function startDrain(context: ApiContext, request: PathRequest): Pro
   );
   const agent = master.state().agents.get(agentId);
   return await replyToOutcome(context, outcome, listing(context, principal, agent ? [agent] : []), target);
-}
+};
 
-export function listDrains(context: ApiContext, { query, principal, target }: PathRequest): Promise<Reply> {
+export const listDrains: Handler<"GET /tepui/v1/drains"> = (context, { query, principal, target }) => {
   const name = query.get("agent")?.trim();
   const agents = [...context.master.state().agents.values()].filter(
     ({ id, spec }) => name === undefined || name === id || isCalled(spec, name),
@@ -99,7 +74,7 @@ export function listDrains(context: ApiContext, { query, principal, target }: Pa
     ? text(404, `No agent has the id, name or hostname "${name}"`)
     : listing(context, principal, agents);
   return confirmReply(context, reply, target);
-}
+};
 
 export function authorizeDrain({ gate }: ApiContext, principal: Principal | null, id?: string): Reply | null {
   return gate.authorize(principal, [{ permission: "drain_agents", object: id === undefined ? {} : { id } }]);
@@ -164,11 +139,15 @@ async function check(
   };
 }
 
-function listing(context: ApiContext, principal: Principal | null, agents: readonly Agent[]): Reply {
+function listing(
+  context: ApiContext,
+  principal: Principal | null,
+  agents: readonly Agent[],
+): Reply<DrainList> {
   const drains = agents
     .flatMap((agent) => statusOf(context, agent) ?? [])
     .filter((status) => authorizeDrain(context, principal, status.agentId) === null);
-  return jsonReply({ drains: mayViewAll(context, principal) ? drains : drains.map(withoutNames) });
+  return typedJson({ drains: mayViewAll(context, principal) ? drains : drains.map(withoutNames) });
 }
 
 /** Includes the drains of DRAIN_AGENT, which have only the last step. */

@@ -4,7 +4,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { isMember } from "../../access/workloads.ts";
 import type { Principal } from "../../contract/auth/permissions.ts";
-import { MASTER_PATHS, type PathName, type PathSpec } from "../../contract/calls/master-calls.ts";
+import type { PathSpec } from "../../contract/calls/master-calls.ts";
 import { decodeText } from "../../contract/decode-text.ts";
 import { readBody } from "../../http/request-body.ts";
 import type { RouteMatch } from "../../http/routes.ts";
@@ -14,15 +14,23 @@ import { withPrincipal } from "../auth/with-principal.ts";
 import { type ApiContext, rejectUnlessLeader } from "../context.ts";
 import { rejectInvalidUtf8 } from "../http/calls.ts";
 import { acceptsGzip } from "../http/compressor.ts";
-import { forbidden, methodNotAllowed, type Reply, tooLarge } from "../http/reply.ts";
+import { forbidden, methodNotAllowed, notFound, type Reply, tooLarge } from "../http/reply.ts";
 import { filterIfRestricted, filterJsonReply } from "../lists/filter-reply.ts";
 import { parseMaxAge, withFreshness } from "../lists/follower-reads.ts";
 import type { OperatorEndpoint } from "../operator/endpoint.ts";
+import { readJson } from "../routes/fields.ts";
 import { authorizeStore } from "../store/authorization.ts";
 import { parseStoreName, resolveOwner } from "../store/request.ts";
 import { CALL_PARSERS, PATH_HANDLERS } from "./handlers.ts";
-import type { PathRequest } from "./request.ts";
-import { findEndpoint, type PathRoute } from "./routes.ts";
+import type { EndpointHandler, PathRequest } from "./request.ts";
+import {
+  type Declaration,
+  findDeclaration,
+  findEndpoint,
+  type PathName,
+  type PathRoute,
+  paramsOf,
+} from "./routes.ts";
 
 export interface PathExchange {
   readonly request: IncomingMessage;
@@ -56,31 +64,35 @@ export class EndpointDispatcher {
     const redirect = isLocal ? null : rejectUnlessLeader(this.#context, url);
     if (redirect !== null) return redirect;
     if (name === undefined) return methodNotAllowed([...route.byMethod.keys()].join(", "), method);
+    const declared = findDeclaration(name, rest);
+    if (declared === undefined) return notFound();
     const { requestBodyBytesMax } = this.#context.limits;
     const body = await readBody(exchange.request, requestBodyBytesMax);
     if (body.kind === "aborted") return null;
     if (body.kind === "too-large") return tooLarge(requestBodyBytesMax);
-    const principal = isStorePath(name)
+    const principal = isStorePath(declared.spec)
       ? asOwnerOfStore(this.#context.master.state(), exchange.principal, storeNameIn(rest))
       : exchange.principal;
     const request = { method, target: url, query, jsonp, rest, principal, body: decodeText(body.bytes) };
-    return rejectInvalidUtf8(body) ?? this.#run(exchange, name, request, age.value);
+    return rejectInvalidUtf8(body) ?? this.#run(exchange, name, declared, request, age.value);
   }
 
   /** Does not await, because a suspended function would retain the body until the response. */
   #run(
     exchange: PathExchange,
     name: PathName,
+    declared: Declaration,
     request: PathRequest,
     ageMsMax: number | null,
   ): Reply | Promise<Reply | null> {
-    const [{ principal }, { response }] = [request, exchange];
+    const { principal, jsonp, rest, body } = request;
+    const { response } = exchange;
     if (isCallPath(name)) {
       const call = CALL_PARSERS[name](request);
       if ("status" in call) return call;
       return this.#operator.execute({ response, principal, target: request.target }, call);
     }
-    const spec: PathSpec = MASTER_PATHS[name];
+    const { spec } = declared;
     const rejection = this.#authorize(principal, name, spec, request);
     if (rejection !== null) return rejection;
     this.#context.observeCall?.("path", name, response);
@@ -88,8 +100,10 @@ export class EndpointDispatcher {
     const wantsCompressed = request.jsonp === null && acceptsGzip(exchange.request);
     const reads = this.#context.reads.withOptions({ filter, ageMsMax, wantsCompressed });
     const context = { ...this.#context, reads, master: withPrincipal(this.#context.master, principal) };
-    const { jsonp } = request;
-    return Promise.resolve(PATH_HANDLERS[name](context, request, exchange)).then(
+    // The table's type has already matched each handler with its declaration.
+    const handler = (PATH_HANDLERS as Readonly<Record<string, unknown>>)[declared.name] as EndpointHandler;
+    const typed = { ...request, params: paramsOf(declared, rest), parse: () => readJson(spec, body) };
+    return Promise.resolve(handler(context, typed, exchange)).then(
       (reply) =>
         reply && withFreshness(filterJsonReply(context, principal, spec, jsonp, reply), reads.freshness),
     );
@@ -104,7 +118,7 @@ export class EndpointDispatcher {
     const { gate } = this.#context;
     // For members, these handlers also remove other roles.
     if (spec.call === undefined && spec.requiresAllObjects === true && isMember(principal)) return null;
-    const rejection = isStorePath(name)
+    const rejection = isStorePath(spec)
       ? authorizeStore(this.#context, principal, spec, {
           owner: resolveOwner(query, principal),
           name: storeNameIn(rest),
@@ -117,8 +131,7 @@ export class EndpointDispatcher {
   }
 }
 
-function isStorePath(name: PathName): boolean {
-  const spec: PathSpec = MASTER_PATHS[name];
+function isStorePath(spec: PathSpec): boolean {
   return spec.call === undefined && spec.isOwnerScoped === true;
 }
 

@@ -1,11 +1,7 @@
 // `/help`: lists every endpoint and call of a master with the permissions that it requires.
-import {
-  MASTER_CALLS,
-  MASTER_PATHS,
-  type PathSpec,
-  SCHEDULER_CALLS,
-} from "../../contract/calls/master-calls.ts";
+import { MASTER_CALLS, SCHEDULER_CALLS } from "../../contract/calls/master-calls.ts";
 import type { Reply } from "../http/reply.ts";
+import { DECLARATIONS } from "./routes.ts";
 
 type Rows = Readonly<Record<string, { readonly needs: readonly string[] }>>;
 
@@ -27,8 +23,7 @@ export function help(): Reply {
 }
 
 function paths(): Rows {
-  const rows: readonly (readonly [string, PathSpec])[] = Object.entries(MASTER_PATHS);
-  return Object.fromEntries(rows.map(([name, spec]) => [name.replace("ANY ", "GET "), spec]));
+  return Object.fromEntries(DECLARATIONS.map(({ name, spec }) => [name.replace("ANY ", "GET "), spec]));
 }
 
 function table(title: string, rows: Rows): readonly string[] {

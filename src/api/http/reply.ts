@@ -7,13 +7,15 @@ import { LONG_BODY_BYTES } from "../limits.ts";
 import type { Backlog } from "./backlog.ts";
 import { SendQueue } from "./send-queue.ts";
 
-export interface Reply {
+export interface Reply<Json = never> {
   readonly status: number;
   /** Alternating names and values, without Date. */
   readonly headers: readonly string[];
   readonly body: string | Uint8Array | LongBody;
   /** Clients repeat the request, so even a short body gets an ETag. */
   readonly isPolled?: true;
+  /** Never set. It lets the compiler compare a JSON body with the route's declaration. */
+  readonly json?: Json;
 }
 
 /** A body that is streamed as fast as the client reads it. */
@@ -145,4 +147,9 @@ export function writeHead(
 
 export function jsonReply(value: object): Reply {
   return legacyJson(JSON.stringify(value), null);
+}
+
+/** Takes the body's type from the route of the calling handler. */
+export function typedJson<Json>(value: NoInfer<Json> & object): Reply<Json> {
+  return jsonReply(value);
 }

@@ -6,9 +6,9 @@ import { namespaceOwner } from "../../kernel/namespaced-names.ts";
 import { digestsOf, imagesOf, withoutUploads } from "../../state/images/catalog.ts";
 import type { ClusterImage, ImageCommand } from "../../state/images/types.ts";
 import { type ApiContext, confirmReply, replyToOutcome } from "../context.ts";
-import { parseJsonFields } from "../endpoints/json-body.ts";
-import type { PathRequest } from "../endpoints/request.ts";
-import { badRequest, jsonReply, type Reply, text } from "../http/reply.ts";
+import type { Handler, PathRequest } from "../endpoints/request.ts";
+import { badRequest, empty, type Reply, text, typedJson } from "../http/reply.ts";
+import type { ImageList } from "../routes/images.ts";
 import { authorizeImages, denyImages } from "./access.ts";
 import { allowedOrigin, findImageOrPrefix, restrictionOf } from "./lookup.ts";
 import { pinnedDigests, runningImages, spareUploads } from "./usage.ts";
@@ -16,16 +16,15 @@ import { pinnedDigests, runningImages, spareUploads } from "./usage.ts";
 /** Shorter than the SDK's request timeout. */
 const COPY_WAIT_MS = 1_000;
 
-export async function listImages(context: ApiContext, request: PathRequest): Promise<Reply> {
+export const listImages: Handler<"GET /tepui/v1/images"> = async (context, request) => {
   const scope = authorizeImages(context, request, "view");
   if ("status" in scope) return scope;
   const state = context.master.state();
   const images = withoutUploads(imagesOf(state, scope.owner)).map(imageDescriber(context, scope.owner));
-  return await confirmReply(context, jsonReply({ images }), request.target);
-}
+  return await confirmReply(context, typedJson({ images }), request.target);
+};
 
-/** With `wait=true`, the response is delayed briefly while the image is being copied. */
-export async function inspectImage(context: ApiContext, request: PathRequest): Promise<Reply> {
+export const inspectImage: Handler<"GET /tepui/v1/images/inspect"> = async (context, request) => {
   const scope = authorizeImages(context, request, "view");
   if ("status" in scope) return scope;
   const image = requestedEntry(context, scope.owner, request.query.get("reference"));
@@ -42,10 +41,10 @@ export async function inspectImage(context: ApiContext, request: PathRequest): P
       : config,
     layerBytes: image.layerBytes,
   };
-  return await confirmReply(context, jsonReply(details), request.target);
-}
+  return await confirmReply(context, typedJson(details), request.target);
+};
 
-export async function tagImage(context: ApiContext, request: PathRequest): Promise<Reply> {
+export const tagImage: Handler<"PUT /tepui/v1/images/tags"> = async (context, request) => {
   const scope = authorizeImages(context, request, "change");
   if ("status" in scope) return scope;
   const tag = parseImageTag(request.query.get("tag") ?? "");
@@ -56,17 +55,17 @@ export async function tagImage(context: ApiContext, request: PathRequest): Promi
     const tagged = imagesOf(context.master.state(), scope.owner).find(({ id }) => id === image.id);
     return imageDescriber(context, scope.owner)(tagged ?? image);
   });
-}
+};
 
-export async function untagImage(context: ApiContext, request: PathRequest): Promise<Reply> {
+export const untagImage: Handler<"DELETE /tepui/v1/images/tags"> = async (context, request) => {
   const scope = authorizeImages(context, request, "change");
   if ("status" in scope) return scope;
   const tag = parseImageTag(request.query.get("tag") ?? "");
   if (!tag.ok) return badRequest(tag.error);
   return await submit(context, request, { kind: "untag-image", ...scope, tag: tag.value }, () => ({}));
-}
+};
 
-export async function removeImage(context: ApiContext, request: PathRequest): Promise<Reply> {
+export const removeImage: Handler<"DELETE /tepui/v1/images"> = async (context, request) => {
   const scope = authorizeImages(context, request, "change");
   if ("status" in scope) return scope;
   const reference = request.query.get("reference");
@@ -81,14 +80,14 @@ export async function removeImage(context: ApiContext, request: PathRequest): Pr
       request.target,
     );
   return await remove(context, request, { kind: "remove-images", ...scope, ids: [image.id] }, [image]);
-}
+};
 
-export async function pruneImages(context: ApiContext, request: PathRequest): Promise<Reply> {
+export const pruneImages: Handler<"POST /tepui/v1/images/prune"> = async (context, request) => {
   const scope = authorizeImages(context, request, "change");
   if ("status" in scope) return scope;
-  const { all = false, only } = parseJsonFields(request.body);
-  if (typeof all !== "boolean" || (only !== undefined && !Array.isArray(only)))
-    return badRequest('"all" must be a boolean, and "only" a list of image ids');
+  const body = request.parse();
+  if (!body.ok) return body.error;
+  const { all, only } = body.value;
   const state = context.master.state();
   const running = runningImages(state, scope.owner);
   const pinned = pinnedDigests(state, scope.owner);
@@ -106,14 +105,14 @@ export async function pruneImages(context: ApiContext, request: PathRequest): Pr
     { kind: "remove-images", ...scope, ids: unused.map(({ id }) => id) },
     unused,
   );
-}
+};
 
 function remove(
   context: ApiContext,
   request: PathRequest,
   command: ImageCommand,
   removed: readonly ClusterImage[],
-) {
+): Promise<Reply<ImageList>> {
   const images = removed.map(imageDescriber(context, command.owner));
   return submit(context, request, command, () => {
     context.imageHolders.reconcile();
@@ -122,20 +121,16 @@ function remove(
 }
 
 /** @param onDone returns the response's body */
-export async function submit(
+export async function submit<Json>(
   context: ApiContext,
   request: PathRequest,
   command: ImageCommand,
-  onDone: () => object,
-): Promise<Reply> {
+  onDone: () => NoInfer<Json> & object,
+): Promise<Reply<Json>> {
   const unixUser = unixUserOf(request, command.owner);
   const outcome = await context.master.submit(unixUser === undefined ? command : { ...command, unixUser });
-  return await replyToOutcome(
-    context,
-    outcome,
-    jsonReply(outcome.kind === "done" ? onDone() : {}),
-    request.target,
-  );
+  if (outcome.kind === "done") return typedJson<Json>(onDone());
+  return await replyToOutcome(context, outcome, empty(200), request.target);
 }
 
 function unixUserOf({ principal }: PathRequest, owner: string): string | null | undefined {

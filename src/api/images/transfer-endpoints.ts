@@ -4,8 +4,7 @@
 import { holderOf } from "../../access/holder.ts";
 import { createPrincipal, type Principal } from "../../access/principal.ts";
 import { normalizeReference } from "../../contract/container-options/image-reference.ts";
-import type { AddedImage, SavedImage } from "../../contract/images/api.ts";
-import { ARCHIVE_IMAGES_MAX, TICKET_BASES_MAX, TICKET_TAGS_MAX } from "../../contract/images/limits.ts";
+import type { AddedImage, SavedImage, TicketResponse } from "../../contract/images/api.ts";
 import { parseImageName, parseImageTag } from "../../contract/images/references.ts";
 import { type ImageTicket, verify } from "../../contract/images/tickets.ts";
 import { checkImage } from "../../contract/workload-policy/images.ts";
@@ -15,9 +14,8 @@ import { namespacesOfOwner } from "../../kernel/namespaced-names.ts";
 import { hasTag, imagesOf, withoutUploads } from "../../state/images/catalog.ts";
 import { architectureOfImage, architecturesOf } from "../../state/placement/architectures.ts";
 import type { ApiContext } from "../context.ts";
-import { isString, parseJsonFields } from "../endpoints/json-body.ts";
-import type { PathRequest } from "../endpoints/request.ts";
-import { badRequest, forbidden, jsonReply, type Reply, text } from "../http/reply.ts";
+import type { Handler } from "../endpoints/request.ts";
+import { badRequest, forbidden, type Reply, text, typedJson } from "../http/reply.ts";
 import { authorizeImages } from "./access.ts";
 import { imageDescriber, requestedImage, submit } from "./catalog-endpoints.ts";
 import { findImage, restrictionOf } from "./lookup.ts";
@@ -29,21 +27,30 @@ const NO_AGENT =
 type TicketContext = ApiContext &
   Pick<ImageTicket, "client"> & { readonly architecture?: string | undefined };
 
-export function issueImageTicket(api: ApiContext, request: PathRequest): Reply {
+export const issueImageTicket: Handler<"POST /tepui/v1/images/tickets"> = (api, request) => {
   const scope = authorizeImages(api, request, "change");
   if ("status" in scope) return scope;
   const context =
     request.principal === null ? api : { ...api, client: clientOf(request.principal, scope.owner) };
-  const { action, reference, references, tags, bases = [], architecture } = parseJsonFields(request.body);
-  if (action === "pull" || action === "look-up")
-    return ticketToPull(context, scope.owner, action, reference, architecture);
-  if (action === "load" || action === "import")
-    return ticketToLoad(preferring(context), scope.owner, action, tags, bases);
-  if (action === "push" || action === "fetch") return ticketToRead(context, scope.owner, action, reference);
-  if (action === "upload") return ticketToUpload(context, scope.owner);
-  if (action === "save") return ticketToSave(context, scope.owner, references);
-  return badRequest('"action" must be pull, look-up, push, fetch, load, import, save or upload');
-}
+  const body = request.parse();
+  if (!body.ok) return body.error;
+  const wanted = body.value;
+  switch (wanted.action) {
+    case "pull":
+    case "look-up":
+      return ticketToPull(context, scope.owner, wanted.action, wanted.reference, wanted.architecture);
+    case "load":
+    case "import":
+      return ticketToLoad(preferring(context), scope.owner, wanted.action, wanted.tags, wanted.bases);
+    case "push":
+    case "fetch":
+      return ticketToRead(context, scope.owner, wanted.action, wanted.reference);
+    case "upload":
+      return ticketToUpload(context, scope.owner);
+    case "save":
+      return ticketToSave(context, scope.owner, wanted.references);
+  }
+};
 
 /** What an agent needs to ask whether the client still has its rights on the owner's images. */
 function clientOf(principal: Principal, owner: string): Principal {
@@ -59,10 +66,9 @@ function ticketToPull(
   context: TicketContext,
   owner: string,
   action: "pull" | "look-up",
-  given: unknown,
-  architecture: unknown,
-): Reply {
-  if (!isString(given)) return badRequest('"reference" must be a string');
+  given: string,
+  architecture: string | null | undefined,
+): Reply<TicketResponse> {
   const name = parseImageName(given);
   if (!name.ok) return badRequest(name.error);
   // An agent that has an earlier version of the image has most of its layers.
@@ -82,9 +88,8 @@ function ticketToRead(
   context: TicketContext,
   owner: string,
   action: "push" | "fetch",
-  given: unknown,
-): Reply {
-  if (!isString(given)) return badRequest('"reference" must be a string');
+  given: string,
+): Reply<TicketResponse> {
   const image = requestedImage(context, owner, given);
   if ("status" in image) return image;
   const { digest } = image;
@@ -101,19 +106,14 @@ function ticketToLoad(
   context: TicketContext,
   owner: string,
   action: "load" | "import",
-  given: unknown,
-  baseNames: unknown,
-): Reply {
+  given: readonly string[] | undefined,
+  baseNames: readonly string[],
+): Reply<TicketResponse> {
   const denial = denySource(context, owner, undefined);
   if (denial !== null) return denial;
-  if (!isStrings(baseNames) || baseNames.length > TICKET_BASES_MAX)
-    return badRequest(`"bases" must list at most ${TICKET_BASES_MAX} images (TICKET_BASES_MAX)`);
   const own = withoutUploads(imagesOf(context.master.state(), owner));
   const bases = baseNames.flatMap((name) => findImage(own, name)?.digest ?? []);
   if (given === undefined) return grant(context, { action, owner, bases }, bases);
-  if (!isStrings(given)) return badRequest('"tags" must be a list of strings');
-  if (given.length > TICKET_TAGS_MAX)
-    return badRequest(`An image can be loaded with at most ${TICKET_TAGS_MAX} tags (TICKET_TAGS_MAX)`);
   const tags: string[] = [];
   for (const tag of given.map(parseImageTag)) {
     if (!tag.ok) return badRequest(tag.error);
@@ -123,15 +123,16 @@ function ticketToLoad(
   return grant(context, { action, owner, tags, bases }, [...earlier, ...bases]);
 }
 
-function ticketToUpload(context: TicketContext, owner: string): Reply {
+function ticketToUpload(context: TicketContext, owner: string): Reply<TicketResponse> {
   const user = context.client?.memberships?.[0]?.unixUser;
   return grant(context, { action: "upload", owner, ...(user && { user }) }, []);
 }
 
-function ticketToSave(context: TicketContext, owner: string, references: unknown): Reply {
-  if (!isStrings(references) || references.length === 0) return badRequest('"references" must list an image');
-  if (references.length > ARCHIVE_IMAGES_MAX)
-    return badRequest(`An archive can have at most ${ARCHIVE_IMAGES_MAX} images (ARCHIVE_IMAGES_MAX)`);
+function ticketToSave(
+  context: TicketContext,
+  owner: string,
+  references: readonly string[],
+): Reply<TicketResponse> {
   const images: SavedImage[] = [];
   for (const reference of references) {
     const image = requestedImage(context, owner, reference);
@@ -144,7 +145,7 @@ function ticketToSave(context: TicketContext, owner: string, references: unknown
 }
 
 /** An agent takes its own platform from a multi-platform image, so the choice of the agent must not be left to chance. */
-function preferring(context: TicketContext, wanted?: unknown): TicketContext {
+function preferring(context: TicketContext, wanted?: string | null): TicketContext {
   const all = architecturesOf(context.master.state());
   return all.length > 1
     ? { ...context, architecture: all.find((each) => each === wanted) ?? all[0] }
@@ -156,7 +157,7 @@ function grant(
   ticket: ImageTicket,
   related: readonly string[],
   more = {},
-): Reply {
+): Reply<TicketResponse> {
   const isUpload = ticket.action === "upload";
   const all = imageHolders.agentsFor(isUpload);
   const preferred = architecture
@@ -165,7 +166,7 @@ function grant(
   const agent = imageHolders.choose(related, preferred.length > 0 ? preferred : all);
   return agent === undefined
     ? text(409, isUpload ? "No connected agent can store an upload" : NO_AGENT)
-    : jsonReply({ ...imageHolders.ticketFor(agent, { ...ticket, ...(client && { client }) }), ...more });
+    : typedJson({ ...imageHolders.ticketFor(agent, { ...ticket, ...(client && { client }) }), ...more });
 }
 
 /**
@@ -182,13 +183,13 @@ function denySource({ master }: ApiContext, owner: string, origin: string | unde
   return denial === null ? null : forbidden(violation(namespacesOfOwner(owner)[0] ?? "", denial).message);
 }
 
-export async function registerImages(context: ApiContext, request: PathRequest): Promise<Reply> {
+export const registerImages: Handler<"POST /tepui/v1/images"> = async (context, request) => {
   const scope = authorizeImages(context, request, "change");
   if ("status" in scope) return scope;
   const { owner } = scope;
-  const { receipt: given } = parseJsonFields(request.body);
-  if (!isString(given)) return badRequest('"receipt" must be a string');
-  const [agentId, signed = ""] = given.split(" ");
+  const body = request.parse();
+  if (!body.ok) return body.error;
+  const [agentId, signed = ""] = body.value.receipt.split(" ");
   const agent = context.imageHolders.agents().find(({ id }) => id === agentId);
   // The client retries, since the agent may be about to reconnect after a failover.
   if (agent === undefined) return text(503, "The agent that stored the image is not connected");
@@ -218,8 +219,4 @@ export async function registerImages(context: ApiContext, request: PathRequest):
     });
     return { added };
   });
-}
-
-function isStrings(value: unknown): value is readonly string[] {
-  return Array.isArray(value) && value.every(isString);
-}
+};

@@ -1,8 +1,9 @@
 // `?from=here` lets any master serve a list or the operator event stream. Without it, followers redirect to the leader,
 // as Mesos clients expect.
-import type { PathName } from "../../contract/calls/master-calls.ts";
+
 import type { MasterCallType } from "../../contract/types.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
+import type { PathName } from "../endpoints/routes.ts";
 import { badRequest, type Reply } from "../http/reply.ts";
 
 /** The requests that every master's read replica can serve. */

@@ -2,7 +2,6 @@
 import { X509Certificate } from "node:crypto";
 import { createSecureContext } from "node:tls";
 import type { CollectorUpdate, LogCollector } from "../../contract/task-logs.ts";
-import { isObject } from "../../kernel/is-object.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
 import type { ClusterState } from "../../state/model.ts";
 import type { SecretBox } from "../store/secrets.ts";
@@ -13,18 +12,17 @@ export const COLLECTOR_SECRET_LOCATION = "log collector";
 
 const SYSLOG_PORTS: Readonly<Record<string, string>> = { "syslog+tcp:": "514", "syslog+tls:": "6514" };
 
-export function parseCollector(fields: Readonly<Record<string, unknown>>): Result<LogCollector, string> {
-  const { url: text, headers = {}, ca, cert, key, ...others } = fields;
-  const url = typeof text === "string" && URL.canParse(text) ? new URL(text) : null;
+export function parseCollector(fields: LogCollector): Result<LogCollector, string> {
+  const { url: text, headers = {}, ca, cert, key } = fields;
+  const url = URL.parse(text);
   const syslogPort = SYSLOG_PORTS[url?.protocol ?? ""];
   if (!url?.hostname || (syslogPort === undefined && !/^https?:$/.test(url.protocol)))
     return err(
       "The URL must start with https:// or http:// for OTLP, or with syslog+tls:// or syslog+tcp://",
     );
-  if (Object.keys(others).length > 0) return err("The only fields are url, headers, ca, cert and key");
   if (Buffer.byteLength(JSON.stringify(fields)) > COLLECTOR_BYTES_MAX)
     return err(`The URL, headers and certificates may have ${COLLECTOR_BYTES_MAX} bytes together`);
-  if (!isObject(headers) || !Object.entries(headers).every(isHeader))
+  if (!Object.entries(headers).every(isHeader))
     return err("Each header needs a name without spaces, and a value of printable ASCII characters");
   const httpParts = [url.username, url.password, url.pathname.slice(1), url.search, ...Object.keys(headers)];
   if (syslogPort !== undefined && httpParts.some(Boolean))
@@ -34,21 +32,21 @@ export function parseCollector(fields: Readonly<Record<string, unknown>>): Resul
   if (syslogPort !== undefined) url.port ||= syslogPort;
   else if (!url.pathname.endsWith("/logs"))
     url.pathname = url.pathname.replace(/(\/v1\/logs)?\/*$/, "/v1/logs");
-  const collector = { ...fields, url: url.href } as LogCollector;
+  const collector = { ...fields, url: url.href };
   return hasValidCertificates(collector)
     ? ok(collector)
     : err("Certificates must be PEM, and a client certificate needs its key, without a passphrase");
 }
 
-function isHeader([name, value]: readonly [string, unknown]): boolean {
-  return /^[\w.-]+$/.test(name) && typeof value === "string" && /^[ -~]*$/.test(value);
+function isHeader([name, value]: readonly [string, string]): boolean {
+  return /^[\w.-]+$/.test(name) && /^[ -~]*$/.test(value);
 }
 
 function hasValidCertificates({ ca, cert, key }: LogCollector): boolean {
   try {
     for (const pem of [ca, cert]) if (pem !== undefined) new X509Certificate(pem);
     createSecureContext({ cert, key });
-    return cert === undefined ? key === undefined : typeof key === "string" && key !== "";
+    return cert === undefined ? key === undefined : Boolean(key);
   } catch {
     return false;
   }

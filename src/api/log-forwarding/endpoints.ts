@@ -5,26 +5,27 @@ import type { LogForwarding } from "../../state/log-forwarding/types.ts";
 import { isConnected } from "../../state/lookups.ts";
 import type { Agent } from "../../state/model.ts";
 import { type ApiContext, confirmReply, replyToOutcome } from "../context.ts";
-import { parseJsonFields } from "../endpoints/json-body.ts";
-import type { PathRequest } from "../endpoints/request.ts";
-import { badRequest, forbidden, legacyJson, type Reply, text } from "../http/reply.ts";
+import type { Handler, PathRequest } from "../endpoints/request.ts";
+import { badRequest, forbidden, type Reply, text, typedJson } from "../http/reply.ts";
 import { COLLECTOR_SECRET_LOCATION, parseCollector } from "./collector.ts";
 import { COLLECTOR_AGENTS_TRIED_MAX, COLLECTOR_QUERIES_MAX } from "./limits.ts";
 
-export async function getLogForwarding(
-  context: ApiContext,
-  { principal, target }: PathRequest,
-): Promise<Reply> {
+export const getLogForwarding: Handler<"GET /tepui/v1/log-forwarding"> = async (
+  context,
+  { principal, target },
+) => {
   if (principal?.role === "member")
     return forbidden("A member of a namespace may not view the log collector");
   const state = context.master.state();
   return await confirmReply(context, infoReply(state.logForwarding, logForwardingProblems(state)), target);
-}
+};
 
 /** Unless it is forced, it saves nothing if an agent fails to send a test record. */
-export async function setLogForwarding(context: ApiContext, request: PathRequest): Promise<Reply> {
+export const setLogForwarding: Handler<"PUT /tepui/v1/log-forwarding"> = async (context, request) => {
   const { secrets, master } = context;
-  const collector = parseCollector(parseJsonFields(request.body));
+  const body = request.parse();
+  if (!body.ok) return body.error;
+  const collector = parseCollector(body.value);
   if (!collector.ok) return badRequest(collector.error);
   if (secrets === null) return text(409, "The leader has no --store-key to encrypt the setting with");
   const count = request.query.get("force") === "true" ? 0 : COLLECTOR_AGENTS_TRIED_MAX;
@@ -36,11 +37,10 @@ export async function setLogForwarding(context: ApiContext, request: PathRequest
   const { protocol, host, pathname } = new URL(collector.value.url);
   const sealed = secrets.seal(JSON.stringify(collector.value), COLLECTOR_SECRET_LOCATION);
   return await configure(context, request, { location: `${protocol}//${host}${pathname}`, sealed });
-}
+};
 
-export function removeLogForwarding(context: ApiContext, request: PathRequest): Promise<Reply> {
-  return configure(context, request, null);
-}
+export const removeLogForwarding: Handler<"DELETE /tepui/v1/log-forwarding"> = (context, request) =>
+  configure(context, request, null);
 
 /** Resolves to the reason of a failure. */
 async function test({ admission }: ApiContext, agent: Agent, logCollector: LogCollector) {
@@ -58,9 +58,6 @@ async function configure(context: ApiContext, { target }: PathRequest, logForwar
 function infoReply(
   setting: LogForwarding | null | undefined,
   problems: LogForwardingInfo["problems"],
-): Reply {
-  return legacyJson(
-    JSON.stringify({ url: setting?.location ?? null, problems } satisfies LogForwardingInfo),
-    null,
-  );
+): Reply<LogForwardingInfo> {
+  return typedJson({ url: setting?.location ?? null, problems });
 }

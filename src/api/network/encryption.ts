@@ -1,15 +1,13 @@
 // /tepui/v1/network-encryption: GET reports the stage and each agent's progress, and POST requests a change.
 
-import type { NetworkEncryption } from "../../contract/network-listing.ts";
 import { agentNames } from "../../kernel/agents/name.ts";
 import { encryptionOf, whyCannotEncrypt } from "../../state/network/encryption.ts";
-import { type ApiContext, confirmReply, replyToOutcome } from "../context.ts";
-import { parseJsonFields } from "../endpoints/json-body.ts";
-import type { PathRequest } from "../endpoints/request.ts";
-import { badRequest, empty, legacyJson, type Reply } from "../http/reply.ts";
+import { confirmReply, replyToOutcome } from "../context.ts";
+import type { Handler } from "../endpoints/request.ts";
+import { empty, typedJson } from "../http/reply.ts";
 import { encryptionProgress } from "./encryption-progress.ts";
 
-export function getNetworkEncryption(context: ApiContext, request: PathRequest): Promise<Reply> {
+export const getNetworkEncryption: Handler<"GET /tepui/v1/network-encryption"> = (context, request) => {
   const state = context.master.state();
   const { target, stage } = encryptionOf(state);
   const agents = [...encryptionProgress(state, context.agentLinks)].map(([agent, pending]) => ({
@@ -19,14 +17,15 @@ export function getNetworkEncryption(context: ApiContext, request: PathRequest):
     problem: whyCannotEncrypt(agent),
     pending,
   }));
-  const body: NetworkEncryption = { target, stage, agents };
-  return confirmReply(context, legacyJson(JSON.stringify(body), null), request.target);
-}
+  return confirmReply(context, typedJson({ target, stage, agents }), request.target);
+};
 
-export async function changeNetworkEncryption(context: ApiContext, request: PathRequest): Promise<Reply> {
-  const { action } = parseJsonFields(request.body);
-  if (action !== "on" && action !== "off" && action !== "rotate")
-    return badRequest('"action" must be "on", "off" or "rotate"');
-  const outcome = await context.master.submit({ kind: "change-network-encryption", action });
+export const changeNetworkEncryption: Handler<"POST /tepui/v1/network-encryption"> = async (
+  context,
+  request,
+) => {
+  const body = request.parse();
+  if (!body.ok) return body.error;
+  const outcome = await context.master.submit({ kind: "change-network-encryption", ...body.value });
   return await replyToOutcome(context, outcome, empty(200), request.target);
-}
+};

@@ -1,88 +1,58 @@
 // /tepui/v1/pools: lists, creates, changes and deletes pools.
 
 import { parseResources } from "../../allocator/index.ts";
-import { bool, dictionary, integer, optional, text as string } from "../../contract/schema/combinators.ts";
-import { explained, nullable, readRequest, shape, unknownField } from "../../contract/schema/requests.ts";
-import type { PoolListing, PoolRequest } from "../../kernel/agents/pools.ts";
+import type { PoolInfo, PoolRequest } from "../../kernel/agents/pools.ts";
 import { err, ok, type Result } from "../../kernel/result.ts";
-import { parseJson } from "../../kernel/text/json.ts";
 import { POOL_MACHINES_DEFAULT } from "../../state/pools/limits.ts";
 import { unknownPoolText } from "../../state/pools/queries.ts";
 import type { MachineShape, PoolCommand, PoolSettings } from "../../state/pools/types.ts";
 import { poolInfo, poolInfos } from "../../state/pools/view.ts";
 import { visibleState } from "../../state/read-filter.ts";
 import { type ApiContext, confirmReply, replyToOutcome } from "../context.ts";
-import type { PathRequest } from "../endpoints/request.ts";
-import { badRequest, jsonReply, type Reply, text } from "../http/reply.ts";
-import { issuePoolCredential } from "./invitations.ts";
-import { syncPool } from "./sync.ts";
+import type { Handler, PathRequest } from "../endpoints/request.ts";
+import { badRequest, type Reply, text, typedJson } from "../http/reply.ts";
 
-type Handler = (context: ApiContext, request: PathRequest) => Promise<Reply>;
-
-const whole = (name: string) => optional(explained(integer(), `${name} must be a whole number`));
-const flag = (name: string) => optional(explained(bool, `${name} must be true or false`));
-const REQUEST = shape<PoolRequest>(
-  {
-    name: optional(explained(string(), "name must be a string")),
-    min: whole("min"),
-    max: whole("max"),
-    order: whole("order"),
-    bootSeconds: whole("bootSeconds"),
-    idleSeconds: whole("idleSeconds"),
-    ephemeral: flag("ephemeral"),
-    reserved: flag("reserved"),
-    machine: optional(explained(nullable(string()), 'machine must be null, or such as "cpus:8;mem:32G"')),
-    attributes: optional(explained(dictionary(string()), "attributes must be an object of strings")),
-  },
-  { expected: 'Expecting a body such as {"name": "batch", "max": 50}', unknown: unknownField },
-);
-
-export function getPools(context: ApiContext, { rest, target, principal }: PathRequest): Promise<Reply> {
-  const name = rest.slice(1);
+export const listPools: Handler<"GET /tepui/v1/pools"> = (context, { target, principal }) => {
   const state = visibleState(context.master.state(), context.gate.acls(), principal);
-  const pools = () => poolInfos(state, context.clock.wallMs());
-  const reply =
-    name === "" ? jsonReply({ pools: pools() } satisfies PoolListing) : poolReply(context, name, state);
-  return confirmReply(context, reply, target);
-}
-
-/** Each handler authorizes its request, because the token of a pool may use the routes below that pool. */
-export const postToPools: Handler = async (context, request) => {
-  if (request.rest.length <= 1) return await createPool(context, request);
-  const synced = /^\/([^/]+)\/sync$/.exec(request.rest)?.[1];
-  if (synced !== undefined) return await syncPool(context, request, synced);
-  return (await issuePoolCredential(context, request)) ?? text(404, "No such route");
+  return confirmReply(context, typedJson({ pools: poolInfos(state, context.clock.wallMs()) }), target);
 };
 
-async function createPool(context: ApiContext, request: PathRequest): Promise<Reply> {
-  const denial = context.gate.authorize(request.principal, [{ permission: "change_members", object: {} }]);
-  if (denial !== null) return denial;
-  const body = readRequest(REQUEST, parseJson(request.body));
-  if (!body.ok) return badRequest(body.error);
+export const getPool: Handler<"GET /tepui/v1/pools/{name}"> = (context, { params, target, principal }) => {
+  const state = visibleState(context.master.state(), context.gate.acls(), principal);
+  return confirmReply(context, poolReply(context, params.name, state), target);
+};
+
+export const createPool: Handler<"POST /tepui/v1/pools"> = (context, request) => {
+  const body = request.parse();
+  if (!body.ok) return body.error;
   const { name = "", min = 0 } = body.value;
   if (body.value.machine != null && body.value.max === undefined)
     return badRequest("A pool that the leader sizes needs max, which bounds its cost");
   const defaults = { name, min, max: Math.max(min, POOL_MACHINES_DEFAULT), order: 0 };
-  return await putPool(context, request, changed(defaults, body.value), "new");
-}
-
-/** Changes only the fields that the body has. */
-export const updatePool: Handler = async (context, request) => {
-  const [name, body] = [request.rest.slice(1), readRequest(REQUEST, parseJson(request.body))];
-  if (!body.ok) return badRequest(body.error);
-  if ((body.value.name ?? name) !== name) return badRequest("A pool cannot be renamed");
-  const pool = context.master.state().pools?.get(name);
-  if (pool === undefined) return await confirmReply(context, poolReply(context, name), request.target);
-  return await putPool(context, request, changed(pool.settings, body.value), "existing");
+  return putPool(context, request, changed(defaults, body.value), "new");
 };
 
-/** Also `…/NAME/machines/MACHINE`. */
-export const deletePool: Handler = async (context, { rest, target }) => {
-  const [, pool, name] = /^\/([^/]+)\/machines\/([^/]+)$/.exec(rest) ?? [];
-  const outcome = await context.master.submit(
-    pool && name ? { kind: "delete-pool-machine", pool, name } : { kind: "remove-pool", name: rest.slice(1) },
-  );
-  return await replyToOutcome(context, outcome, jsonReply({}), target);
+export const updatePool: Handler<"PUT /tepui/v1/pools/{name}"> = (context, request) => {
+  const { name } = request.params;
+  const body = request.parse();
+  if (!body.ok) return body.error;
+  if ((body.value.name ?? name) !== name) return badRequest("A pool cannot be renamed");
+  const pool = context.master.state().pools?.get(name);
+  if (pool === undefined) return confirmReply(context, poolReply(context, name), request.target);
+  return putPool(context, request, changed(pool.settings, body.value), "existing");
+};
+
+export const deletePool: Handler<"DELETE /tepui/v1/pools/{name}"> = async (context, { params, target }) => {
+  const outcome = await context.master.submit({ kind: "remove-pool", name: params.name });
+  return await replyToOutcome(context, outcome, typedJson({}), target);
+};
+
+export const deleteMachine: Handler<"DELETE /tepui/v1/pools/{name}/machines/{machine}"> = async (
+  context,
+  { params: { name: pool, machine: name }, target },
+) => {
+  const outcome = await context.master.submit({ kind: "delete-pool-machine", pool, name });
+  return await replyToOutcome(context, outcome, typedJson({}), target);
 };
 
 async function putPool(
@@ -90,7 +60,7 @@ async function putPool(
   { target }: PathRequest,
   settings: Result<PoolSettings, string>,
   expects: NonNullable<Extract<PoolCommand, { kind: "put-pool" }>["expects"]>,
-): Promise<Reply> {
+): Promise<Reply<PoolInfo>> {
   if (!settings.ok) return badRequest(settings.error);
   const outcome = await context.master.submit({ kind: "put-pool", settings: settings.value, expects });
   // The pool may have become ephemeral, and hold the only copies of an image.
@@ -98,11 +68,11 @@ async function putPool(
   return await replyToOutcome(context, outcome, poolReply(context, settings.value.name), target);
 }
 
-function poolReply({ master, clock }: ApiContext, name: string, state = master.state()): Reply {
+function poolReply({ master, clock }: ApiContext, name: string, state = master.state()): Reply<PoolInfo> {
   const pool = state.pools?.get(name);
   return pool === undefined
     ? text(404, unknownPoolText(name))
-    : jsonReply(poolInfo(state, pool, clock.wallMs()));
+    : typedJson(poolInfo(state, pool, clock.wallMs()));
 }
 
 function changed(before: PoolSettings, request: PoolRequest): Result<PoolSettings, string> {

@@ -1,41 +1,26 @@
 // POST /tepui/v1/pools/NAME/sync: takes the report of `tepui pool run`, and responds with its orders.
 
-import { list, optional, required, text as string } from "../../contract/schema/combinators.ts";
-import { readRequest, shape } from "../../contract/schema/requests.ts";
-import {
-  CLOUD_ERROR_CHARACTERS_MAX,
-  type CloudFailure,
-  type CloudList,
-  type PoolSyncRequest,
-} from "../../kernel/agents/pools.ts";
-import { parseJson } from "../../kernel/text/json.ts";
+import { CLOUD_ERROR_CHARACTERS_MAX, type CloudOrders } from "../../kernel/agents/pools.ts";
+import { unknownPoolText } from "../../state/pools/queries.ts";
 import { ordersOf } from "../../state/pools/sizing/decide.ts";
 import type { PoolSettings } from "../../state/pools/types.ts";
-import { type ApiContext, confirmReply, replyToOutcome } from "../context.ts";
-import type { PathRequest } from "../endpoints/request.ts";
-import { badRequest, jsonReply, type Reply, text } from "../http/reply.ts";
+import { confirmReply, replyToOutcome } from "../context.ts";
+import type { Handler } from "../endpoints/request.ts";
+import { text, typedJson } from "../http/reply.ts";
 import { authorizePool } from "./access.ts";
 
 const RUNNER_TIMEOUT_MS = 10_000;
 
-const names = required(list(string()));
-const REQUEST = shape<PoolSyncRequest>({
-  runner: required(string()),
-  created: names,
-  failed: required(list(shape<CloudFailure>({ name: required(string()), message: required(string()) }))),
-  list: optional(shape<CloudList>({ names, deleted: names })),
-  error: optional(string()),
-});
-
 /** The process that has each pool's orders. Two would both create each machine. A change of the settings forgets it. */
 const RUNNERS = new WeakMap<PoolSettings, { id: string; seenAt: number }>();
 
-export async function syncPool(context: ApiContext, request: PathRequest, name: string): Promise<Reply> {
+export const syncPool: Handler<"POST /tepui/v1/pools/{name}/sync"> = async (context, request) => {
   const { master, clock } = context;
+  const { name } = request.params;
   const denial = authorizePool(context, request.principal, name);
   if (denial !== null) return denial;
-  const body = readRequest(REQUEST, parseJson(request.body));
-  if (!body.ok) return badRequest(body.error);
+  const body = request.parse();
+  if (!body.ok) return body.error;
   const { runner, failed, error, ...rest } = body.value;
   const settings = master.state().pools?.get(name)?.settings;
   if (settings !== undefined && settings.machine === undefined)
@@ -55,7 +40,8 @@ export async function syncPool(context: ApiContext, request: PathRequest, name: 
   };
   const outcome = await master.submit({ kind: "sync-pool", pool: name, report });
   const pool = master.state().pools?.get(name);
-  const reply = jsonReply(pool === undefined ? {} : ordersOf(pool));
+  const reply =
+    pool === undefined ? text(404, unknownPoolText(name)) : typedJson<CloudOrders>(ordersOf(pool));
   // A deletion must not be ordered from an entry that is not committed.
   return await replyToOutcome(
     context,
@@ -63,7 +49,7 @@ export async function syncPool(context: ApiContext, request: PathRequest, name: 
     await confirmReply(context, reply, request.target),
     request.target,
   );
-}
+};
 
 function takeOrders(settings: PoolSettings, id: string, now: number): boolean {
   const holder = RUNNERS.getOrInsertComputed(settings, () => ({ id, seenAt: now }));

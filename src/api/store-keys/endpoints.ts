@@ -4,18 +4,17 @@
 import type { ReencryptionResult } from "../../contract/calls/store-keys.ts";
 import type { Trust } from "../../http/client.ts";
 import type { MemberView } from "../../master/members.ts";
-import { type ApiContext, confirmReply, replyToOutcome } from "../context.ts";
-import type { PathRequest } from "../endpoints/request.ts";
-import { empty, jsonReply, type Reply, text } from "../http/reply.ts";
+import { confirmReply, replyToOutcome } from "../context.ts";
+import type { Handler } from "../endpoints/request.ts";
+import { empty, text, typedJson } from "../http/reply.ts";
 import { REENCRYPTED_AT_ONCE_MAX, REENCRYPTION_REQUEST_MS, STORE_KEYS_TIMEOUT_MS } from "../limits.ts";
 import { sendUpstream } from "../proxy/relay.ts";
 import { encryptedValues } from "./encrypted-values.ts";
 import type { HeldKeys } from "./store-keys.ts";
 
 /** Public, because a joining master does not know the leader yet. An id is 32 bits of a hash of the key. */
-export function getStoreKeyIds({ master, secrets }: ApiContext): Reply {
-  return jsonReply({ self: master.status().self, keys: secrets?.keyIds() ?? [] });
-}
+export const getStoreKeyIds: Handler<"GET /tepui/v1/store-key-ids"> = ({ master, secrets }) =>
+  typedJson({ self: master.status().self, keys: secrets?.keyIds() ?? [] });
 
 export async function fetchStoreKeyIds(
   { id, apiAddress: address }: Pick<MemberView, "id" | "apiAddress">,
@@ -37,11 +36,11 @@ export async function fetchStoreKeyIds(
   }
 }
 
-export async function getStoreKeys(context: ApiContext, { target }: PathRequest): Promise<Reply> {
-  return await confirmReply(context, jsonReply(await context.storeKeys.inspect()), target);
-}
+export const getStoreKeys: Handler<"GET /tepui/v1/store-keys"> = async (context, { target }) => {
+  return await confirmReply(context, typedJson(await context.storeKeys.inspect()), target);
+};
 
-export async function reencryptSecrets(context: ApiContext, { target }: PathRequest): Promise<Reply> {
+export const reencryptSecrets: Handler<"POST /tepui/v1/store-keys"> = async (context, { target }) => {
   const { master, secrets, storeKeys, clock } = context;
   if (secrets === null) return text(409, "The leader has no --store-key");
   // Just after the files were replaced, all masters would still agree on the old key, and nothing would be re-encrypted.
@@ -69,5 +68,5 @@ export async function reencryptSecrets(context: ApiContext, { target }: PathRequ
     reencrypted += submitted.length;
   }
   const result: ReencryptionResult = { ...(await storeKeys.inspect()), reencrypted, unreadable };
-  return await confirmReply(context, jsonReply(result), target);
-}
+  return await confirmReply(context, typedJson(result), target);
+};

@@ -46,7 +46,6 @@ import {
   STORE_VALUE_CHARACTERS_MAX,
 } from "../../state/limits.ts";
 import type { StoreName, StoreValue } from "../../state/stores.ts";
-import { isString } from "../endpoints/json-body.ts";
 
 /** The change that a request body describes. */
 export type StoreChangeRequest = Omit<ChangeStore, "kind" | "store" | "adopts"> & { readonly dryRun?: true };
@@ -171,7 +170,7 @@ function parseValues(
   for (const [key, input] of Object.entries(put)) {
     const { value, secret = false, redacted, ...rest } = isObject(input) ? input : { value: input };
     const declares = declarationIn(rest);
-    if (!isString(value) || typeof secret !== "boolean" || !isWellFormed(value))
+    if (typeof value !== "string" || typeof secret !== "boolean" || !isWellFormed(value))
       return malformed(
         `The value of "${key}" must be a string or {"value": a string, "secret": true}. Serialize JSON values as strings`,
       );
@@ -254,7 +253,7 @@ function validateSize({ put, deleted }: StoreChangeRequest): StoreRequestError |
 }
 
 function isShort(value: unknown, charactersMax: number): value is string {
-  return isString(value) && value !== "" && value.length <= charactersMax && isWellFormed(value);
+  return typeof value === "string" && value !== "" && value.length <= charactersMax && isWellFormed(value);
 }
 
 /** A lone surrogate would become a different character in the log's UTF-8. */

@@ -9,21 +9,29 @@ import { workloadsOf } from "../../kernel/built-in/frameworks.ts";
 import { type AgentId, asId } from "../../kernel/ids.ts";
 import { readerOf } from "../../state/read-filter.ts";
 import type { ApiContext } from "../context.ts";
-import type { EndpointHandler } from "../endpoints/request.ts";
-import { badRequest, legacyJson, type Reply, text } from "../http/reply.ts";
+import type { Handler } from "../endpoints/request.ts";
+import { badRequest, type Reply, text, typedJson } from "../http/reply.ts";
 import { collectUsage, type Usage, type UsageViewer } from "./collect.ts";
 import { forwardUsage, isForwarded, parseForwarded } from "./forward.ts";
 import { parseUsageQuery, type UsageQuery } from "./query.ts";
 
 /** A follower finds the users in its own history, so that its web UI does not start the leader's read replica too. */
-export const usageReply: EndpointHandler = async (context, { query, principal }, { request }) => {
+export const usageReply: Handler<"GET /tepui/v1/usage"> = async (
+  context,
+  { query, principal },
+  { request },
+) => {
   if (context.isLeading()) return await serveUsage(context, query, principal, !isForwarded(request));
   const reply = await forwardUsage(context, query, principal, request);
   if (reply.status !== 200) return reply;
-  return legacyJson(JSON.stringify(await withDeployers(context, JSON.parse(String(reply.body)))), null);
+  return typedJson(await withDeployers(context, JSON.parse(String(reply.body))));
 };
 
-export const forwardedUsageReply: EndpointHandler = (context, { query, body }, { request }) => {
+export const forwardedUsageReply: Handler<"POST /tepui/v1/forwarded-usage"> = (
+  context,
+  { query, body },
+  { request },
+) => {
   const principal = parseForwarded(context, request, body);
   return principal.ok ? serveUsage(context, query, principal.value, false) : principal.error;
 };
@@ -33,7 +41,7 @@ async function serveUsage(
   parameters: URLSearchParams,
   principal: Principal | null,
   hasUsers: boolean,
-): Promise<Reply> {
+): Promise<Reply<Usage>> {
   const { clock, gate, usageAgents, usageCache } = context;
   const { agents } = context.master.state();
   const parsed = parseUsageQuery(parameters, clock.wallMs(), agents.size);
@@ -53,7 +61,7 @@ async function serveUsage(
     principal,
   );
   if (usage === null) return text(503, "Too many usage queries are in progress: try again");
-  return legacyJson(JSON.stringify(usage), null);
+  return typedJson(usage);
 }
 
 /** Agents keep samples by name, so a member's window starts after an earlier namespace of that name. */
@@ -69,7 +77,8 @@ function withinMemberships(query: UsageQuery, principal: Principal | null): Usag
       ...query,
       window: { ...window, fromMs: since, stepMs: Math.max(1, window.fromMs + window.stepMs - since) },
     };
-  const [fromMs, points] = [window.fromMs + skipped * window.stepMs, Math.max(1, window.points - skipped)];
+  const fromMs = window.fromMs + skipped * window.stepMs;
+  const points = Math.max(1, window.points - skipped);
   return { ...query, window: { ...window, fromMs, points } };
 }
 

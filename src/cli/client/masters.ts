@@ -7,6 +7,7 @@ import {
   OUTCOME_UNKNOWN,
   withUnknownOutcome,
 } from "../../contract/calls/election-errors.ts";
+import { type Call, type Output, type RouteName, routeRequest } from "../../contract/calls/route-request.ts";
 import { currentMembers, knownMasters } from "../../contract/known-masters.ts";
 import { NewLeaderError, requestWatched, trackerFor } from "./elections.ts";
 import {
@@ -208,12 +209,16 @@ export function retryOnLeader<T>(
 export class StillLoadingError extends Error {}
 
 /** A read-only request, retried across leader changes. @throws StillLoadingError, or as `findLeader` and `expectOk` */
-export function queryLeader(path: string, target: ClusterTarget, body?: object): Promise<unknown> {
-  return retryOnLeader<unknown>(target, path, { body, timeoutMs: READ_TIMEOUT_MS }, (response) => {
+export async function queryLeader(path: string, target: ClusterTarget, body?: object): Promise<unknown> {
+  return JSON.parse(await readLeader(path, target, body));
+}
+
+function readLeader(path: string, target: ClusterTarget, body?: object): Promise<string> {
+  return retryOnLeader(target, path, { body, timeoutMs: READ_TIMEOUT_MS }, (response) => {
     if (response?.errorCode === HISTORY_LOADING) throw new StillLoadingError(response.text);
     return response === null || hasLostLeadership(response)
       ? new Retry("the leader is not responding")
-      : JSON.parse(expectOk(response));
+      : expectOk(response);
   });
 }
 
@@ -257,6 +262,15 @@ export async function sendToLeader(
   body?: object,
 ): Promise<string> {
   return expectOk(await requestLeader(target, path, { method, body }));
+}
+
+/** Calls one of Tepui's own routes on the leader. @throws as `queryLeader` for a GET, and otherwise as `sendToLeader` */
+export async function callLeader<Name extends RouteName>(
+  target: ClusterTarget,
+  ...call: Call<Name>
+): Promise<Output<Name>> {
+  const { method, path, body, read } = routeRequest<Name>(...call);
+  return read(await (method === "GET" ? readLeader(path, target) : sendToLeader(target, method, path, body)));
 }
 
 /** A read-only call of Mesos' operator API. */

@@ -124,7 +124,7 @@ export type PathSpec = ReadPathSpec | CallPathSpec;
 /** `ANY`: on read-only endpoints Mesos treats every method as GET. */
 export type PathMethod = "ANY" | "GET" | "POST" | "PUT" | "DELETE";
 
-/** The legacy endpoints and Tepui's own endpoints. Each is also served under `/master`. */
+/** Mesos' endpoints, and the path prefixes whose handlers read the rest. Tepui's own routes are in src/api/routes. */
 export const MASTER_PATHS = {
   "ANY /health": { servedBy: "each", isPublic: true, needs: [] },
   "ANY /version": { servedBy: "each", isPublic: true, needs: [] },
@@ -161,146 +161,15 @@ export const MASTER_PATHS = {
   "ANY /metrics": { servedBy: "each", needs: ["get_endpoints"] },
   "ANY /metrics/snapshot": { servedBy: "each", needs: ["get_endpoints"] },
   "POST /teardown": legacyPathFor("TEARDOWN"),
-  /** The master's view of itself and its Raft group. Clients use it to find the leader. */
-  "ANY /tepui/v1/status": { servedBy: "each", needs: [] },
-  /** Clients wait here for the next leader. The master ignores their credentials. */
-  "GET /tepui/v1/leader": { servedBy: "each", isPublic: true, needs: [] },
-  /** The commit index. Followers request it before they serve a read. */
-  "GET /tepui/v1/committed": { servedBy: "leader", isPublic: true, needs: [] },
-  /** The leader polls these on the other masters. */
-  "GET /tepui/v1/disk-pressure": { servedBy: "each", isPublic: true, needs: [] },
-  "GET /tepui/v1/store-key-ids": { servedBy: "each", isPublic: true, needs: [] },
-  /** Whether this master can connect to the other masters and to agents. */
-  "GET /tepui/v1/reachability": { servedBy: "each", needs: ["get_endpoints"] },
-  "GET /tepui/v1/members": { servedBy: "leader", needs: ["get_endpoints"] },
-  "POST /tepui/v1/members": { servedBy: "leader", needs: ["change_members"] },
-  "ANY /tepui/v1/why": { servedBy: "leader", needs: ["view_roles"], requiresAllObjects: true },
-  "GET /tepui/v1/wait": { servedBy: "leader", needs: ["view_roles"], requiresAllObjects: true },
   /** The web UI's static files. The UI makes its API requests with the user's credentials. */
   "GET /ui": { servedBy: "each", isPublic: true, needs: [] },
   /** A path prefix: the cluster state at any log position. */
   "GET /tepui/v1/history": { servedBy: "each", needs: ["view_roles"], requiresAllObjects: true },
-  "GET /tepui/v1/accounting": { servedBy: "each", needs: ["view_roles"], requiresAllObjects: true },
-  "GET /tepui/v1/usage": { servedBy: "each", needs: ["view_roles"], requiresAllObjects: true },
-  /** The handler requires a master's certificate, which is not a client credential. */
-  "POST /tepui/v1/forwarded-usage": { servedBy: "each", needs: [], isPublic: true },
-  /** A path prefix: the web UI's proxy. The upstream authorizes each request; see src/api/proxy. */
-  "GET /tepui/v1/pass": { servedBy: "each", needs: [] },
-  "POST /tepui/v1/pass": { servedBy: "each", needs: [] },
-  "PUT /tepui/v1/pass": { servedBy: "each", needs: [] },
-  "DELETE /tepui/v1/pass": { servedBy: "each", needs: [] },
-  /** A path prefix. The secret id of a download that the web UI has started is the credential. */
-  "GET /tepui/v1/downloads": { servedBy: "each", isPublic: true, needs: [] },
-  "GET /tepui/v1/whoami": { servedBy: "each", needs: [] },
-  "POST /tepui/v1/can-i": { servedBy: "leader", needs: [] },
-  /** Exchanges a secret for a token. */
-  "POST /tepui/v1/login": { servedBy: "leader", needs: [] },
-  /** The OpenID Connect provider for users, and this cluster's client id. */
-  "GET /tepui/v1/sign-in": { servedBy: "each", isPublic: true, needs: [] },
-  /** Revokes the request's token. */
-  "DELETE /tepui/v1/login": { servedBy: "leader", needs: [] },
-  /** Issues a ticket that the client presents to agents instead of its secret or token. */
-  "POST /tepui/v1/tickets": { servedBy: "leader", needs: [] },
-  /** The handlers check `manage_tokens`, which a namespace's admins have for its tokens. */
-  "GET /tepui/v1/tokens": { servedBy: "leader", needs: [] },
-  "POST /tepui/v1/tokens": { servedBy: "leader", needs: [] },
-  "DELETE /tepui/v1/tokens": { servedBy: "leader", needs: [] },
-  /** Also `…/NAME` and `…/NAME/members/MEMBER`. The handlers authorize each request for its namespace. */
-  "GET /tepui/v1/namespaces": { servedBy: "leader", needs: [] },
-  "POST /tepui/v1/namespaces": { servedBy: "leader", needs: [] },
-  "PUT /tepui/v1/namespaces": { servedBy: "leader", needs: [] },
-  "DELETE /tepui/v1/namespaces": { servedBy: "leader", needs: [] },
-  "DELETE /tepui/v1/confined-principals": { servedBy: "leader", needs: ["manage_namespaces"] },
-  /** The cluster's CA certificate. A joining node verifies it against the digest in its invitation. */
-  "GET /tepui/v1/authority": { servedBy: "each", isPublic: true, needs: [] },
-  /** Issues or renews an agent's certificate. */
-  "POST /tepui/v1/certificates": { servedBy: "leader", needs: ["register_agents"] },
-  "GET /tepui/v1/certificates": { servedBy: "leader", needs: ["manage_tokens"] },
-  "POST /tepui/v1/revoked-certificates": { servedBy: "leader", needs: ["manage_tokens"] },
-  /** Unbinds an agent id from its certificate, so that the next agent with another certificate can claim it. */
-  "DELETE /tepui/v1/agent-holder": { servedBy: "leader", needs: ["manage_tokens"] },
-  /** Decides about a disk whose volumes may be stale. */
-  "POST /tepui/v1/agent-disk": { servedBy: "leader", needs: ["change_members"] },
-  /** The cluster network. The handlers check `manage_networks` for the owner of the network or address. */
-  "GET /tepui/v1/networks": { servedBy: "leader", needs: [] },
-  "POST /tepui/v1/networks": { servedBy: "leader", needs: [] },
-  "DELETE /tepui/v1/networks": { servedBy: "leader", needs: [] },
-  /** Followed by a path of Mesos-DNS' HTTP API, without its `/v1`. */
-  "GET /tepui/v1/dns": { servedBy: "leader", needs: ["view_tasks"], requiresAllObjects: true },
-  "GET /tepui/v1/network-encryption": { servedBy: "leader", needs: ["get_endpoints"] },
-  "POST /tepui/v1/network-encryption": { servedBy: "leader", needs: ["change_members"] },
-  /** Also `…/NAME`. The handler of POST authorizes each request. */
-  "GET /tepui/v1/pools": { servedBy: "leader", needs: ["get_endpoints"] },
-  "POST /tepui/v1/pools": { servedBy: "leader", needs: [] },
-  "PUT /tepui/v1/pools": { servedBy: "leader", needs: ["change_members"] },
-  "DELETE /tepui/v1/pools": { servedBy: "leader", needs: ["change_members"] },
-  "GET /tepui/v1/drains": { servedBy: "leader", needs: [] },
-  "POST /tepui/v1/drains": { servedBy: "leader", needs: [] },
-  "PUT /tepui/v1/maintenance": { servedBy: "leader", needs: ["update_maintenance_schedules"] },
-  "DELETE /tepui/v1/maintenance": { servedBy: "leader", needs: ["update_maintenance_schedules"] },
-  "PUT /tepui/v1/task-time-limits": { servedBy: "leader", needs: [] },
-  "PUT /tepui/v1/task-networks": { servedBy: "leader", needs: [] },
-  "GET /tepui/v1/virtual-addresses": { servedBy: "leader", needs: [] },
-  "POST /tepui/v1/virtual-addresses": { servedBy: "leader", needs: [] },
-  "DELETE /tepui/v1/virtual-addresses": { servedBy: "leader", needs: [] },
-  /** The handler authorizes by the framework's principal. */
-  "POST /tepui/v1/inventory": { servedBy: "leader", needs: [] },
-  "POST /tepui/v1/admission": { servedBy: "leader", needs: [] },
-  /** Named volumes. The handlers authorize each volume by its owner or its path. */
-  "GET /tepui/v1/volumes": { servedBy: "leader", needs: [] },
-  "POST /tepui/v1/volumes": { servedBy: "leader", needs: [] },
-  "PUT /tepui/v1/volumes": { servedBy: "leader", needs: [] },
-  "POST /tepui/v1/volumes/move": { servedBy: "leader", needs: [] },
-  "POST /tepui/v1/volumes/set-aside": { servedBy: "leader", needs: [] },
-  "DELETE /tepui/v1/volumes/move": { servedBy: "leader", needs: [] },
-  "DELETE /tepui/v1/volumes": { servedBy: "leader", needs: [] },
-  "POST /tepui/v1/rbd-volumes": { servedBy: "leader", needs: [] },
-  "GET /tepui/v1/log-forwarding": { servedBy: "leader", needs: ["get_endpoints"] },
-  "PUT /tepui/v1/log-forwarding": { servedBy: "leader", needs: ["change_members"] },
-  "DELETE /tepui/v1/log-forwarding": { servedBy: "leader", needs: ["change_members"] },
-  "GET /tepui/v1/ceph": { servedBy: "leader", needs: ["get_endpoints"] },
-  "PUT /tepui/v1/ceph": { servedBy: "leader", needs: ["change_members"] },
-  "DELETE /tepui/v1/ceph": { servedBy: "leader", needs: ["change_members"] },
-  /** Backups of named volumes. The handlers authorize each like its volume. */
-  "GET /tepui/v1/backup-repository": { servedBy: "leader", needs: ["get_endpoints"] },
-  "PUT /tepui/v1/backup-repository": { servedBy: "leader", needs: ["change_members"] },
-  "DELETE /tepui/v1/backup-repository": { servedBy: "leader", needs: ["change_members"] },
-  "POST /tepui/v1/backup-prune": { servedBy: "leader", needs: ["change_members"] },
-  "POST /tepui/v1/backup-check": { servedBy: "leader", needs: ["change_members"] },
-  "POST /tepui/v1/volume-verifications": { servedBy: "leader", needs: [] },
-  "DELETE /tepui/v1/volume-verifications": { servedBy: "leader", needs: [] },
-  "GET /tepui/v1/volume-backups": { servedBy: "leader", needs: [] },
-  "POST /tepui/v1/volume-backups": { servedBy: "leader", needs: [] },
-  "DELETE /tepui/v1/volume-backups": { servedBy: "leader", needs: [] },
-  "POST /tepui/v1/volume-restores": { servedBy: "leader", needs: [] },
-  "DELETE /tepui/v1/volume-restores": { servedBy: "leader", needs: [] },
-  /** The handlers authorize by the images' owner. */
-  "GET /tepui/v1/images": { servedBy: "leader", needs: [] },
-  "POST /tepui/v1/images": { servedBy: "leader", needs: [] },
-  "DELETE /tepui/v1/images": { servedBy: "leader", needs: [] },
-  "GET /tepui/v1/images/inspect": { servedBy: "leader", needs: [] },
-  "PUT /tepui/v1/images/tags": { servedBy: "leader", needs: [] },
-  "DELETE /tepui/v1/images/tags": { servedBy: "leader", needs: [] },
-  "POST /tepui/v1/images/prune": { servedBy: "leader", needs: [] },
-  "POST /tepui/v1/images/tickets": { servedBy: "leader", needs: [] },
-  /** The most recent operator actions. */
-  "GET /tepui/v1/orders": { servedBy: "leader", needs: ["get_endpoints"] },
   /** `…/NAME`: the frameworks' key-value stores. */
   "GET /tepui/v1/stores": { servedBy: "leader", needs: ["use_stores"], isOwnerScoped: true },
   "POST /tepui/v1/stores": { servedBy: "leader", needs: ["use_stores"], isOwnerScoped: true },
   "DELETE /tepui/v1/stores": { servedBy: "leader", needs: ["use_stores"], isOwnerScoped: true },
-  /** The store keys of all masters. POST re-encrypts the secrets with the newest key. */
-  "GET /tepui/v1/store-keys": { servedBy: "leader", needs: ["get_endpoints"] },
-  "POST /tepui/v1/store-keys": { servedBy: "leader", needs: ["change_members"] },
-  /** The log format and the processes' versions. POST finalizes an upgrade. */
-  "GET /tepui/v1/upgrade": { servedBy: "leader", needs: ["get_endpoints"] },
-  "POST /tepui/v1/upgrade": { servedBy: "leader", needs: ["change_members"] },
-  /** Agents upgrade this request to their protocol connection. */
-  "ANY /tepui/v1/agent": { servedBy: "each", needs: ["register_agents"] },
 } as const satisfies Readonly<Record<`${PathMethod} /${string}`, PathSpec>>;
-
-/** Method and path. */
-export type PathName = keyof typeof MASTER_PATHS;
 
 function accessOf(type: KnownCallType<MasterCallType>): AccessSpec {
   const { needs, filtersResponse } = MASTER_CALLS[type];

@@ -53,7 +53,9 @@ export class Admission {
 }
 
 /** The JSON object in the body of the request. */
-export function admissionFields(request: AdmissionRequest): Readonly<Record<string, unknown>> {
+export function admissionFields(
+  request: AdmissionRequest,
+): Omit<AdmissionRequest, "tasks"> & { readonly tasks: unknown[] } {
   const tasks = request.tasks.map((task): unknown => JSON.parse(encodeJson(messageTypes.TaskInfo, task)));
   return { ...request, tasks };
 }

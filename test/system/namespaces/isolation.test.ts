@@ -2,8 +2,9 @@
 // Guards: access.
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { SERVICES_ROUTES } from "../../../scripts/docs/http/services-routes.ts";
+import { PATH_NAMES } from "../../../src/api/endpoints/routes.ts";
 import { AGENT_CALLS, AGENT_PATHS } from "../../../src/contract/calls/agent-calls.ts";
-import { MASTER_CALLS, MASTER_PATHS, SCHEDULER_CALLS } from "../../../src/contract/calls/master-calls.ts";
+import { MASTER_CALLS, SCHEDULER_CALLS } from "../../../src/contract/calls/master-calls.ts";
 import { eventually } from "../../support/cluster.ts";
 import {
   ENV_VALUE,
@@ -108,7 +109,7 @@ function allRequests(): readonly Request[] {
     ...servicesRequests(),
     ...pathRequests(master, Object.fromEntries(followerReads.map((path) => [path, { use: "list" }]))),
     ...callRequests(master, withOthers(Object.keys(MASTER_CALLS), masterCalls(work))),
-    ...pathRequests(master, withOthers(Object.keys(MASTER_PATHS), masterPaths(work))),
+    ...pathRequests(master, withOthers(PATH_NAMES, masterPaths(work))),
   ];
 }
 

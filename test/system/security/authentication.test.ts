@@ -4,8 +4,9 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { PATH_NAMES } from "../../../src/api/endpoints/routes.ts";
 import { AGENT_CALLS, AGENT_PATHS, EXECUTOR_CALLS } from "../../../src/contract/calls/agent-calls.ts";
-import { MASTER_CALLS, MASTER_PATHS, SCHEDULER_CALLS } from "../../../src/contract/calls/master-calls.ts";
+import { MASTER_CALLS, SCHEDULER_CALLS } from "../../../src/contract/calls/master-calls.ts";
 import { Framework, type Offer, taskInfo } from "../../../src/frameworks/sdk/index.ts";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { sandboxFile } from "../../support/sandboxes.ts";
@@ -40,7 +41,7 @@ test("returns 401 to unauthenticated clients on every non-public route and call"
   const master = `http://${cluster.apis[0]}`;
   const agent = `http://${agentApi()}`;
   const requests: (readonly [string, Promise<Response>])[] = [
-    ...Object.keys(MASTER_PATHS).map((name) => {
+    ...PATH_NAMES.map((name) => {
       const [method = "", path = ""] = name.split(" ");
       return [name, fetch(master + path, { method: method === "ANY" ? "GET" : method })] as const;
     }),

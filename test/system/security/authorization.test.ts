@@ -6,8 +6,9 @@ import { join } from "node:path";
 import { chromium } from "playwright-core";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { SERVICES_ROUTES } from "../../../scripts/docs/http/services-routes.ts";
+import { PATH_NAMES } from "../../../src/api/endpoints/routes.ts";
 import { AGENT_CALLS, AGENT_PATHS } from "../../../src/contract/calls/agent-calls.ts";
-import { MASTER_CALLS, MASTER_PATHS } from "../../../src/contract/calls/master-calls.ts";
+import { MASTER_CALLS } from "../../../src/contract/calls/master-calls.ts";
 import { signIn } from "../../support/browser.ts";
 import { eventually, startTestCluster, type TestCluster } from "../../support/cluster.ts";
 import { tepui } from "../../support/tepui.ts";
@@ -204,7 +205,7 @@ function reads(): readonly (readonly [url: string, call?: object])[] {
     "overview agents frameworks tasks roles offers services jobs maintenance waiting events marks span";
   const query = `?search=bank&subject=marathon&embed=activeRuns`;
   const sandbox = `/frameworks/${bankTask.framework_id}/executors/${bankTask.id}/runs/latest`;
-  const paths = Object.keys(MASTER_PATHS).flatMap((name) => /^(?:GET|ANY) (.*)/.exec(name)?.[1] ?? []);
+  const paths = PATH_NAMES.flatMap((name) => /^(?:GET|ANY) (.*)/.exec(name)?.[1] ?? []);
   const calls = (url: string, types: readonly string[]) =>
     types.filter((type) => type.startsWith("GET_")).map((type) => [`${url}/api/v1`, { type }] as const);
   return [

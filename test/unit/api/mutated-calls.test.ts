@@ -3,7 +3,8 @@
 // for each.
 // Guards: access.
 import { expect, it } from "vitest";
-import { MASTER_CALLS, MASTER_PATHS, SCHEDULER_CALLS } from "../../../src/contract/calls/master-calls.ts";
+import { PATH_NAMES } from "../../../src/api/endpoints/routes.ts";
+import { MASTER_CALLS, SCHEDULER_CALLS } from "../../../src/contract/calls/master-calls.ts";
 import { seededRandom } from "../../../src/kernel/random.ts";
 import type { Event } from "../../../src/state/events.ts";
 import {
@@ -31,7 +32,7 @@ const recordings = ["scheduler", "operator", "legacy"].flatMap(namesOf).map(reco
 const rows = [
   ...Object.keys(SCHEDULER_CALLS).map((type) => `/api/v1/scheduler ${type}`),
   ...Object.keys(MASTER_CALLS).map((type) => `/api/v1 ${type}`),
-  ...Object.keys(MASTER_PATHS),
+  ...PATH_NAMES,
 ];
 
 /** Returns the recorded requests for a call or endpoint, or a minimal one. */

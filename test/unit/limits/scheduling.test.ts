@@ -1,5 +1,7 @@
 // The limits on extended tasks and on the images that an offer rules out.
 import { expect, test } from "vitest";
+import { readJson } from "../../../src/api/routes/fields.ts";
+import { ROUTES } from "../../../src/api/routes/index.ts";
 import { extendTasks } from "../../../src/api/scheduler/extend-tasks.ts";
 import { checkArchitecture } from "../../../src/placement/architecture.ts";
 import { OFFERED_FOREIGN_IMAGES_MAX } from "../../../src/state/images/limits.ts";
@@ -12,7 +14,11 @@ test("a request for more than EXTENDED_TASKS_MAX tasks is refused before its aut
   const extend = (length: number) => {
     const taskIds = Array.from({ length }, (_, at) => `t${at}`);
     const body = JSON.stringify({ frameworkId: "f", taskIds, timeLimitSeconds: 60 });
-    return extendTasks(context as never, { body } as never);
+    return extendTasks(
+      context as never,
+      { parse: () => readJson(ROUTES["PUT /tepui/v1/task-time-limits"], body) } as never,
+      {} as never,
+    );
   };
   expect(await extend(EXTENDED_TASKS_MAX)).toMatchObject({ status: 403 });
   expect(await extend(EXTENDED_TASKS_MAX + 1)).toMatchObject({ status: 400 });

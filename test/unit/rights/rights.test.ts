@@ -3,14 +3,14 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { SERVICES_ROUTES } from "../../../scripts/docs/http/services-routes.ts";
-import { findEndpoint, findRoute } from "../../../src/api/endpoints/routes.ts";
+import { DECLARATIONS, findDeclaration, findEndpoint, findRoute } from "../../../src/api/endpoints/routes.ts";
 import {
   AGENT_CALLS,
   AGENT_PATHS,
   type AgentPathSpec,
   EXECUTOR_CALLS,
 } from "../../../src/contract/calls/agent-calls.ts";
-import { MASTER_CALLS, MASTER_PATHS, SCHEDULER_CALLS } from "../../../src/contract/calls/master-calls.ts";
+import { MASTER_CALLS, SCHEDULER_CALLS } from "../../../src/contract/calls/master-calls.ts";
 import { createRouter as createDockerRouter } from "../../../src/frameworks/docker/http/router.ts";
 import type { MountedRoute } from "../../../src/frameworks/shared/api/route.ts";
 import { createRouter } from "../../../src/frameworks/shared/api/routing.ts";
@@ -40,10 +40,11 @@ const SECTIONS: Readonly<Record<string, Section>> = {
     start: () => startMaster("/api/v1/scheduler"),
   },
   "Masters: endpoints": {
-    routes: Object.keys(MASTER_PATHS),
+    routes: DECLARATIONS.map(({ name }) => name),
     routeOf(method, path) {
-      const route = findRoute(path)?.route;
-      return typeof route === "object" ? findEndpoint(route, method) : undefined;
+      const { route, rest = "" } = findRoute(path) ?? {};
+      const endpoint = typeof route === "object" ? findEndpoint(route, method) : undefined;
+      return endpoint && findDeclaration(endpoint, rest)?.name;
     },
     start: startMaster,
   },

@@ -124,7 +124,7 @@ describe("a task's workload", () => {
       gate: ALLOW_ALL_GATE,
     };
     const request = { query: new URLSearchParams({ subject: "big" }), principal: null };
-    const { body } = await whyReply(context as never, request as never);
+    const { body } = await whyReply(context as never, request as never, {} as never);
     expect(body).toContain("Framework 'sweeps' has the workload /big");
   });
 });

@@ -16,29 +16,32 @@ import { WEB_UI_HEADER, type WebUiContext } from "../../../contract/auth/web-ui.
 import { DNS_DOMAIN_DEFAULT } from "../../../contract/cluster-network.ts";
 import { taskNameMatcher } from "../../../contract/codec/task-name.ts";
 import { findSubjects } from "../../../explain/cluster/why.ts";
+import { parseJson } from "../../../kernel/text/json.ts";
 import type { ClusterState } from "../../../state/model.ts";
 import { createReadFilter, type ReadFilter, readerOf, visibleState } from "../../../state/read-filter.ts";
 import { findAnyFramework, frameworkAclObject, roleOfTask } from "../../../state/visibility/acl-objects.ts";
 import { CREDENTIAL_CHANGED } from "../../auth/gate.ts";
 import { NOT_CAUGHT_UP } from "../../auth/state-age.ts";
 import { type ApiContext, confirmReply } from "../../context.ts";
-import { badRequest, jsonReply, type Reply, text } from "../../http/reply.ts";
-import { isString, parseJsonFields } from "../json-body.ts";
-import type { PathRequest } from "../request.ts";
+import { badRequest, text, typedJson } from "../../http/reply.ts";
+import type { Identity } from "../../routes/access.ts";
+import type { ParsedBody } from "../../routes/index.ts";
+import type { Handler } from "../request.ts";
 
 /**
  * With `principal`, `role` and `certificate`, an agent asks about a client that it has authenticated itself. With
  * `holder`, it asks about the client of an open session.
  */
-export async function whoAmI(
-  context: ApiContext,
-  { principal: client, query }: PathRequest,
-  { request }: { readonly request: IncomingMessage },
-): Promise<Reply> {
+export const whoAmI: Handler<"GET /tepui/v1/whoami"> = async (
+  context,
+  { principal: client, query },
+  { request },
+) => {
   const { gate, stateAge } = context;
-  const [name, holder] = [query.get("principal"), query.get("holder")];
+  const name = query.get("principal");
+  const holder = query.get("holder");
   if (name === null && holder === null)
-    return jsonReply({
+    return typedJson({
       ...describePrincipal(gate, client, AGENT_ID_HEADER in request.headers),
       ...(WEB_UI_HEADER in request.headers && webUiContext(context, client, request)),
     });
@@ -47,13 +50,13 @@ export async function whoAmI(
   const other = parseHolder(
     holder === null
       ? { name, role: query.get("role"), certificateId: query.get("certificate") }
-      : parseJsonFields(holder),
+      : parseJson(holder),
   );
   if (other === null) return badRequest("The role is unknown");
   // The agent ends the sessions of a holder whose token or membership this master has not heard of.
   const isKnown = await stateAge.confirm(holder === null ? undefined : 0);
-  return isKnown ? jsonReply(describePrincipal(gate, await gate.refresh(other), true)) : NOT_CAUGHT_UP;
-}
+  return isKnown ? typedJson(describePrincipal(gate, await gate.refresh(other), true)) : NOT_CAUGHT_UP;
+};
 
 function webUiContext(
   context: ApiContext,
@@ -71,7 +74,7 @@ function describePrincipal(
   gate: ApiContext["gate"],
   principal: Principal | null,
   isForAgent: boolean,
-): object {
+): Identity {
   const serviceRules = serviceRulesOf(gate.acls(), principal);
   // Agents apply these rules to the tasks of services and jobs.
   const rules = serviceRules.view.length + serviceRules.change.length === 0 ? {} : { serviceRules };
@@ -92,30 +95,32 @@ function membershipsOf(principal: Principal | null): Pick<Principal, "membership
   return principal?.memberships === undefined ? {} : { memberships: principal.memberships };
 }
 
-export function getSignInProvider({ signIn }: ApiContext): Reply {
+export const getSignInProvider: Handler<"GET /tepui/v1/sign-in"> = ({ signIn }) => {
   if (signIn === null) return text(404, "Single sign-on is not configured: this master has no --oidc-issuer");
   const { issuer, clientId, clientSecret, redirectPort, scopes } = signIn;
-  return jsonReply({
+  return typedJson({
     issuer,
     client_id: clientId,
     client_secret: clientSecret,
     redirect_port: redirectPort,
     scopes,
   });
-}
+};
 
-export async function canI(
-  context: ApiContext,
-  { body, principal: requester, target }: PathRequest,
-  { request }: { readonly request: IncomingMessage },
-): Promise<Reply> {
-  const { words: args, as, withHolder } = parseJsonFields(body);
+export const canI: Handler<"POST /tepui/v1/can-i"> = async (
+  context,
+  { parse, principal: requester, target },
+  { request },
+) => {
+  const body = parse();
+  if (!body.ok) return body.error;
+  const { words, as, withHolder } = body.value;
   if (as !== undefined && requester?.role === "member")
     return text(403, "Checking the permissions of another principal requires a cluster-wide role");
   const principal = as === undefined || requester === null ? requester : await findOther(context, as);
   if (principal === null && requester !== null)
     return text(401, "The certificate or token is revoked, or names an unknown role");
-  const query = Array.isArray(args) && args.every(isString) ? parsePermissionQuery(args) : null;
+  const query = parsePermissionQuery(words);
   if (query === null) return badRequest(`Expecting a query such as: ${QUERY_EXAMPLES.join("; ")}`);
   const stamp =
     withHolder === true && as === undefined && principal !== null
@@ -142,7 +147,7 @@ export async function canI(
   } = isHidden ? ({} as AclObject) : object;
   return await confirmReply(
     context,
-    jsonReply({
+    typedJson({
       name,
       permission,
       subject: visibleObject,
@@ -153,13 +158,15 @@ export async function canI(
     }),
     target,
   );
-}
+};
 
 /** Resolves `as`: the certificate or the holder of a client whose permissions a framework's server checks. */
-async function findOther({ master, gate }: ApiContext, as: unknown): Promise<Principal | null> {
-  const { name, role, id, holder } = parseJsonFields(JSON.stringify(as));
-  if (isString(id) && master.state().revokedCertificates.has(id)) return null;
-  const other = parseHolder(isString(holder) ? parseJsonFields(holder) : isString(role) && { name, role });
+async function findOther(
+  { master, gate }: ApiContext,
+  { name, role, id, holder }: NonNullable<ParsedBody<"POST /tepui/v1/can-i">["as"]>,
+): Promise<Principal | null> {
+  if (id !== undefined && master.state().revokedCertificates.has(id)) return null;
+  const other = parseHolder(holder === undefined ? role != null && { name, role } : parseJson(holder));
   return other === null ? null : await gate.refresh(other);
 }
 
@@ -193,7 +200,7 @@ function resolveObject(
     : object;
 }
 
-export function listOperatorActions(context: ApiContext, { target, principal }: PathRequest): Promise<Reply> {
+export const listOperatorActions: Handler<"GET /tepui/v1/orders"> = (context, { target, principal }) => {
   const state = visibleState(context.master.state(), context.gate.acls(), principal);
-  return confirmReply(context, jsonReply({ orders: state.orders }), target);
-}
+  return confirmReply(context, typedJson({ orders: state.orders }), target);
+};

@@ -17,27 +17,28 @@ import { FIRST_CERTIFICATE_MS } from "../../../state/limits.ts";
 import type { CertificateInfo, ClusterState } from "../../../state/model.ts";
 import { checkOrder, isHeld } from "../../../state/pools/credentials.ts";
 import { type ApiContext, confirmReply, replyToOutcome } from "../../context.ts";
-import { badRequest, empty, legacyJson, type Reply, text } from "../../http/reply.ts";
+import { badRequest, empty, type Reply, text, typedJson } from "../../http/reply.ts";
 import { AUTHORITY_POLLS_PER_SECOND_MAX, ID_CHARACTERS_MAX } from "../../limits.ts";
 import { invitedTo } from "../../pools/access.ts";
-import { isString, parseJsonFields } from "../json-body.ts";
-import type { EndpointHandler, PathRequest } from "../request.ts";
+import type { Handler, RouteRequest } from "../request.ts";
 
 const NAME = /^[A-Za-z0-9][A-Za-z0-9._-]*$/;
-const HOST = /^[A-Za-z0-9][A-Za-z0-9._:-]*$/;
-const HOSTS_MAX = 32;
 export const NO_SIGNER =
   "this master cannot sign certificates: it has no --tls-ca-key, which every master needs because the leader signs";
 
 /** Invited agents ask again after `max-age`, which grows with the cluster so that their rate stays bounded. */
-export function getCaCertificate({ signer, master }: ApiContext): Reply {
+export const getCaCertificate: Handler<"GET /tepui/v1/authority"> = ({ signer, master }) => {
   if (signer === null) return text(404, NO_SIGNER);
   const seconds = Math.ceil(master.state().agents.size / AUTHORITY_POLLS_PER_SECOND_MAX);
   return text(200, signer.authority(), ["Cache-Control", `max-age=${seconds}`]);
-}
+};
 
 /** Records the certificate as soon as it is issued, so that it can be revoked before its first use. */
-export const issueCertificate: EndpointHandler = async (context, pathRequest, { request }) => {
+export const issueCertificate: Handler<"POST /tepui/v1/certificates"> = async (
+  context,
+  pathRequest,
+  { request },
+) => {
   const { signer, master } = context;
   if (signer === null) return text(501, NO_SIGNER);
   const signingRequest = parseSigningRequest(pathRequest);
@@ -113,7 +114,7 @@ function hostsOfOthers(
   ];
 }
 
-export function listCertificates(context: ApiContext, { target }: PathRequest): Promise<Reply> {
+export const listCertificates: Handler<"GET /tepui/v1/certificates"> = (context, { target }) => {
   const { certificates: active, revokedCertificates, agents } = context.master.state();
   const agentOf = new Map([...agents.values()].map(({ id, holder }) => [holder, id]));
   const all = [...active.values(), ...revokedCertificates.values()].map((each) => ({
@@ -121,34 +122,34 @@ export function listCertificates(context: ApiContext, { target }: PathRequest): 
     agentId: agentOf.get(each.name) ?? null,
   }));
   const unexpired = all.filter(({ expiresAt }) => expiresAt > context.clock.wallMs());
-  return confirmReply(context, legacyJson(JSON.stringify({ certificates: unexpired }), null), target);
-}
+  return confirmReply(context, typedJson({ certificates: unexpired }), target);
+};
 
-/** Accepts a certificate in PEM, or the id or name of known certificates. */
-export async function revokeCertificates(context: ApiContext, { body, target }: PathRequest): Promise<Reply> {
-  const { certificate } = parseJsonFields(body);
-  if (!isString(certificate) || certificate.trim() === "")
-    return badRequest('"certificate" must be a certificate in PEM, or the id or name of a known certificate');
-  const selected = selectCertificates(context.master.state(), certificate.trim());
+export const revokeCertificates: Handler<"POST /tepui/v1/revoked-certificates"> = async (
+  context,
+  { parse, target },
+) => {
+  const body = parse();
+  if (!body.ok) return body.error;
+  const selected = selectCertificates(context.master.state(), body.value.certificate);
   if (typeof selected === "string") return confirmReply(context, text(404, selected), target);
   for (const each of selected) {
     const outcome = await context.master.submit({ kind: "revoke-certificate", certificate: each });
     if (outcome.kind !== "done") return await replyToOutcome(context, outcome, empty(200), target);
   }
-  return legacyJson(JSON.stringify({ revoked: selected }), null);
-}
+  return typedJson({ revoked: selected });
+};
 
-/** Unbinds the agent named in the query from its certificate's name. */
-export async function releaseAgent(context: ApiContext, { query, target }: PathRequest): Promise<Reply> {
+export const releaseAgent: Handler<"DELETE /tepui/v1/agent-holder"> = async (context, { query, target }) => {
   const agentId = asId<AgentId>(query.get("agent") ?? "");
   const outcome = await context.master.submit({ kind: "release-agent", agentId });
   return await replyToOutcome(context, outcome, empty(200), target);
-}
+};
 
-export async function decideAboutDisk(context: ApiContext, { body, target }: PathRequest): Promise<Reply> {
-  const { agent, disk, use } = parseJsonFields(body);
-  if (!isString(agent) || !isString(disk) || typeof use !== "boolean")
-    return badRequest('Expecting a body such as {"agent": ID, "disk": ID, "use": true}');
+export const decideAboutDisk: Handler<"POST /tepui/v1/agent-disk"> = async (context, { parse, target }) => {
+  const body = parse();
+  if (!body.ok) return body.error;
+  const { agent, disk, use } = body.value;
   const outcome = await context.master.submit({
     kind: "decide-disk",
     agentId: asId(agent),
@@ -156,7 +157,7 @@ export async function decideAboutDisk(context: ApiContext, { body, target }: Pat
     isUsed: use,
   });
   return await replyToOutcome(context, outcome, empty(200), target);
-}
+};
 
 /** Returns the certificates to revoke, or an error message. A name includes its unused copies, which a stolen key can obtain. */
 function selectCertificates(state: ClusterState, selector: string): readonly CertificateInfo[] | string {
@@ -184,30 +185,14 @@ function parseCertificate(pem: string): CertificateInfo | null {
 }
 
 /** An agent may renew its own certificate, but not request one for another name. */
-function parseSigningRequest({ body, principal }: PathRequest) {
+function parseSigningRequest({ parse, principal }: RouteRequest<"POST /tepui/v1/certificates">) {
   if (principal === null) return text(401, "The request is not authenticated: join with an invitation");
-  const { request, name, hosts, address, isCopy } = parseJsonFields(body);
-  if (!isString(request))
-    return badRequest('"request" must be a certificate signing request (PKCS #10) in PEM');
-  if (
-    !isString(name) ||
-    (principal.name !== AGENT_PREFIX + name && (!NAME.test(name) || name.length > ID_CHARACTERS_MAX))
-  )
+  const body = parse();
+  if (!body.ok) return body.error;
+  const { name, address, isCopy = false } = body.value;
+  if (principal.name !== AGENT_PREFIX + name && (!NAME.test(name) || name.length > ID_CHARACTERS_MAX))
     return badRequest(`"name" must consist of at most ${ID_CHARACTERS_MAX} letters, digits, dots and dashes`);
-  if (
-    !Array.isArray(hosts) ||
-    hosts.length > HOSTS_MAX ||
-    !hosts.every((host) => isString(host) && HOST.test(host))
-  )
-    return badRequest(`"hosts" must be a list of at most ${HOSTS_MAX} host names and addresses`);
   if (principal.name.startsWith(AGENT_PREFIX) && principal.name !== AGENT_PREFIX + name)
     return text(403, `'${principal.name}' can only renew its own certificate`);
-  return {
-    client: principal,
-    request,
-    name,
-    isCopy: isCopy === true,
-    hosts,
-    address: isString(address) ? address : undefined,
-  };
+  return { ...body.value, client: principal, isCopy, address: address ?? undefined };
 }

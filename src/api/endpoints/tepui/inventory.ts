@@ -1,17 +1,12 @@
 // /tepui/v1/inventory: a framework's tasks and persistent volumes. Tasks include their environment, so the client needs
 // the same permission as for the framework's store.
 
-import {
-  type AgentInventory,
-  INVENTORY_AGENTS_MAX,
-  type Inventory,
-  pack,
-} from "../../../contract/calls/inventory.ts";
+import { type AgentInventory, type Inventory, pack } from "../../../contract/calls/inventory.ts";
 import { taskInfoOf } from "../../../contract/codec/encoded.ts";
 import { messageTypes } from "../../../contract/message-types.ts";
 import { withoutSecrets } from "../../../contract/redact-secrets.ts";
 import type { ExecutorInfo } from "../../../contract/types.ts";
-import { type AgentId, asId, type FrameworkId, type OfferId } from "../../../kernel/ids.ts";
+import { type AgentId, asId, type OfferId } from "../../../kernel/ids.ts";
 import { isTerminal } from "../../../kernel/task-states.ts";
 import { agentTotal } from "../../../state/agent-resources.ts";
 import type { Agent, ClusterState, Framework, Offer, Task } from "../../../state/model.ts";
@@ -19,21 +14,20 @@ import { networkAttributesOf } from "../../../state/network/offer-attributes.ts"
 import { authorizeOwnFramework } from "../../auth/own-framework.ts";
 import { type ApiContext, confirmReply } from "../../context.ts";
 import { offerToWire } from "../../convert/offers.ts";
-import { badRequest, legacyJson, type Reply } from "../../http/reply.ts";
-import { isString, parseJsonFields } from "../json-body.ts";
-import type { PathRequest } from "../request.ts";
+import { typedJson } from "../../http/reply.ts";
+import type { Handler, PathRequest } from "../request.ts";
 
-export async function getInventory(context: ApiContext, request: PathRequest): Promise<Reply> {
-  const { frameworkId, name, agents = [], since = 0 } = parseJsonFields(request.body);
+export const getInventory: Handler<"POST /tepui/v1/inventory"> = async (context, request) => {
+  const body = request.parse();
+  if (!body.ok) return authorizeOwnFramework(context.gate, request.principal, undefined) ?? body.error;
+  const { frameworkId, name, agents, since } = body.value;
   const state = context.master.state();
-  const framework = isString(frameworkId)
-    ? state.frameworks.get(asId<FrameworkId>(frameworkId))
-    : findAbandoned(context, name, request.principal);
+  const framework =
+    frameworkId === undefined
+      ? findAbandoned(context, name, request.principal)
+      : state.frameworks.get(frameworkId);
   const denial = authorizeOwnFramework(context.gate, request.principal, framework);
   if (denial !== null) return denial;
-  if (!Array.isArray(agents) || agents.length > INVENTORY_AGENTS_MAX || !agents.every(isString))
-    return badRequest(`"agents" must be a list of at most ${INVENTORY_AGENTS_MAX} agent ids`);
-  if (typeof since !== "number") return badRequest('"since" must be a time in Unix milliseconds');
   const inventory: Inventory = {
     connections: Object.fromEntries([...state.agents].map(([id, { connection }]) => [id, connection.kind])),
     incomplete: [...state.agents.values()].flatMap(({ id, inventory }) =>
@@ -43,12 +37,12 @@ export async function getInventory(context: ApiContext, request: PathRequest): P
       ? { frameworkId: null, liveTasks: [], agents: [] }
       : inventoryOf(state, framework, agents, since)),
   };
-  return await confirmReply(context, legacyJson(JSON.stringify(inventory), null), request.target);
-}
+  return await confirmReply(context, typedJson(inventory), request.target);
+};
 
 function findAbandoned(
   { gate, master }: ApiContext,
-  name: unknown,
+  name: string | undefined,
   client: PathRequest["principal"],
 ): Framework | undefined {
   return [...master.state().frameworks.values()].find(

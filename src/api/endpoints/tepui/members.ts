@@ -1,17 +1,7 @@
 // /tepui/v1/members, used by `tepui members`. GET lists the members and their replication progress. POST changes the
 // membership or transfers leadership. Followers redirect to the leader.
-import { optional, required, text } from "../../../contract/schema/combinators.ts";
-import {
-  converted,
-  explained,
-  literal,
-  nullable,
-  readRequest,
-  shape,
-} from "../../../contract/schema/requests.ts";
-import { DEFAULT_PORTS, formatAddress, parseAddress } from "../../../kernel/address.ts";
-import { asId, type MemberId } from "../../../kernel/ids.ts";
-import { parseJson } from "../../../kernel/text/json.ts";
+
+import type { MemberId } from "../../../kernel/ids.ts";
 import type {
   MembershipChange,
   MembersOutcome,
@@ -19,33 +9,36 @@ import type {
   TransferOutcome,
 } from "../../../master/members.ts";
 import { type ApiContext, redirectTo } from "../../context.ts";
-import { badRequest, legacyJson, type Reply, tooLarge } from "../../http/reply.ts";
-import { ID_CHARACTERS_MAX, MEMBERS_BODY_BYTES_MAX } from "../../limits.ts";
-import type { PathRequest } from "../request.ts";
+import { jsonReply, type Reply, tooLarge, typedJson } from "../../http/reply.ts";
+import { MEMBERS_BODY_BYTES_MAX } from "../../limits.ts";
+import type { Members, MembershipRefusal } from "../../routes/cluster.ts";
+import type { ParsedBody } from "../../routes/index.ts";
+import type { Handler } from "../request.ts";
 
 type MembersRequest = { readonly kind: "transfer"; readonly to: MemberId | null } | MembershipChange;
 
-export async function changeMembers(
-  context: ApiContext,
-  { body, target, principal }: PathRequest,
-): Promise<Reply> {
+export const changeMembers: Handler<"POST /tepui/v1/members"> = async (
+  context,
+  { body, parse, target, principal },
+) => {
   if (Buffer.byteLength(body) > MEMBERS_BODY_BYTES_MAX)
     return tooLarge(MEMBERS_BODY_BYTES_MAX, "MEMBERS_BODY_BYTES_MAX");
-  const change = parseMembersRequest(body);
-  if (typeof change === "string") return badRequest(change);
+  const parsed = parse();
+  if (!parsed.ok) return parsed.error;
+  const change = changeOf(parsed.value);
   const { master, logger } = context;
   // Logged here because Raft's configuration entries cannot record the principal.
   if (principal !== null) logger.info("membership change requested", { ...change, by: principal.name });
   if (change.kind === "remove" && losesQuorumWithout(master.members(), change.id))
-    return json({ refused: "loses-quorum" }, 409);
+    return refuse({ refused: "loses-quorum" });
   const refusal = await checkStoreKeys(context, change);
-  if (refusal !== null) return json(refusal, 409);
+  if (refusal !== null) return refuse(refusal);
   // An agent learns of a new member with its next ping, and the master that it knows may be gone by then.
   context.announceMasters();
   if (change.kind === "transfer")
     return replyToTransfer(context, await master.transferLeadership(change.to), target);
   return replyToChange(context, await master.changeMembers(change), target);
-}
+};
 
 /** The new configuration takes effect before it commits, so such a removal could not be undone. */
 function losesQuorumWithout(members: readonly MemberView[], removed: MemberId): boolean {
@@ -71,24 +64,28 @@ async function checkStoreKeys({ master, storeKeys }: ApiContext, change: Members
     : { refused: "store-key-missing", missing };
 }
 
-export function listMembers(context: ApiContext): Reply {
+export function listMembers(context: ApiContext): Reply<Members> {
   const { self, lastIndex, groupId } = context.master.status();
-  return json({ leader: self, lastIndex, groupId, members: context.master.members() });
+  return typedJson({ leader: self, lastIndex, groupId, members: context.master.members() });
 }
 
-function replyToChange(context: ApiContext, outcome: MembersOutcome, target: string): Reply {
+function replyToChange(context: ApiContext, outcome: MembersOutcome, target: string): Reply<Members> {
   if (outcome.kind === "done") return listMembers(context);
   const { reason } = outcome;
   if (reason === "not-leader") return redirectToLeader(context, target);
-  return json({ refused: reason }, reason === "lost-leadership" || reason === "stopped" ? 503 : 409);
+  return refuse({ refused: reason }, reason === "lost-leadership" || reason === "stopped" ? 503 : 409);
 }
 
-function replyToTransfer(context: ApiContext, outcome: TransferOutcome, target: string): Reply {
-  if (outcome.kind === "done") return json({ leader: outcome.leader });
-  if (outcome.kind === "failed") return json({ refused: "transfer-failed" }, 409);
+function replyToTransfer(
+  context: ApiContext,
+  outcome: TransferOutcome,
+  target: string,
+): Reply<Pick<Members, "leader">> {
+  if (outcome.kind === "done") return typedJson({ leader: outcome.leader });
+  if (outcome.kind === "failed") return refuse({ refused: "transfer-failed" });
   return outcome.reason === "not-leader"
     ? redirectToLeader(context, target)
-    : json({ refused: outcome.reason }, 409);
+    : refuse({ refused: outcome.reason });
 }
 
 function redirectToLeader(context: ApiContext, target: string): Reply {
@@ -96,57 +93,13 @@ function redirectToLeader(context: ApiContext, target: string): Reply {
   return redirectTo(context, leader === self ? null : leader, target);
 }
 
-function json(value: object, status = 200): Reply {
-  return { ...legacyJson(JSON.stringify(value), null), status };
+function refuse(refusal: MembershipRefusal, status = 409): Reply {
+  return { ...jsonReply(refusal), status };
 }
 
-/** The names that `tepui master --member` can express. */
-const MEMBER_ID = explained(
-  converted(
-    text({ maxLength: ID_CHARACTERS_MAX, matches: (name) => /^[^\s=,;]+$/.test(name) }),
-    asId<MemberId>,
-  ),
-  `"id" must be a member's name: 1 to ${ID_CHARACTERS_MAX} characters without spaces, "=", "," and ";"`,
-);
-
-function address(field: string, defaultPort: number) {
-  const normalized = converted(text({ maxLength: ID_CHARACTERS_MAX }), (value) => {
-    const parsed = parseAddress(value, defaultPort);
-    return parsed.ok ? formatAddress(parsed.value) : undefined;
-  });
-  return required(explained(normalized, `"${field}" must be host:port`));
-}
-
-const TRANSFER = shape<{ kind: "transfer"; id?: MemberId | null }>({
-  kind: required(literal(["transfer"])),
-  id: optional(nullable(MEMBER_ID)),
-});
-const CHANGE = shape<{ id: MemberId; kind: MembershipChange["kind"] }>(
-  {
-    id: required(MEMBER_ID),
-    kind: required(
-      explained(
-        literal(["add-learner", "promote", "remove"]),
-        '"kind" must be add-learner, promote, remove or transfer',
-      ),
-    ),
-  },
-  { expected: "Expecting a JSON object" },
-);
-const CONTACT = shape<{ raftAddress: string; apiAddress: string }>({
-  raftAddress: address("raftAddress", DEFAULT_PORTS.raft),
-  apiAddress: address("apiAddress", DEFAULT_PORTS.api),
-});
-
-/** Returns the requested change, or a validation error. */
-function parseMembersRequest(body: string): MembersRequest | string {
-  const json = parseJson(body);
-  const transfer = readRequest(TRANSFER, json);
-  if (transfer.ok) return { kind: "transfer", to: transfer.value.id ?? null };
-  const change = readRequest(CHANGE, json);
-  if (!change.ok) return change.error;
-  const { kind, id } = change.value;
-  if (kind !== "add-learner") return { kind, id };
-  const contact = readRequest(CONTACT, json);
-  return contact.ok ? { kind, id, contact: contact.value } : contact.error;
+function changeOf(body: ParsedBody<"POST /tepui/v1/members">): MembersRequest {
+  if (body.kind === "transfer") return { kind: body.kind, to: body.id ?? null };
+  if (body.kind !== "add-learner") return body;
+  const { kind, id, ...contact } = body;
+  return { kind, id, contact };
 }

@@ -6,7 +6,6 @@ import {
   CLUSTER_NETWORK,
   DNS_DOMAIN_DEFAULT,
   dnsNameOf,
-  isDnsName,
   SERVICE_SUBDOMAIN,
 } from "../../../contract/cluster-network.ts";
 import type {
@@ -30,24 +29,20 @@ import {
 } from "../../../state/network/subnets.ts";
 import { namespaceOfAddress } from "../../../state/network/task-namespace.ts";
 import { attachedTasks } from "../../../state/network/usage.ts";
-import type { BaseContext } from "../../base-context.ts";
 import { type ApiContext, confirmReply, replyToOutcome } from "../../context.ts";
-import { badRequest, empty, legacyJson, type Reply, text } from "../../http/reply.ts";
+import { badRequest, empty, type Reply, text, typedJson } from "../../http/reply.ts";
 import { ID_CHARACTERS_MAX } from "../../limits.ts";
 import { parseDeclaredPorts } from "../../network/declared-ports.ts";
 import { withDefaultNamespace } from "../../network/default-namespace.ts";
 import { withFrameworkRights } from "../../network/framework-rights.ts";
 import { BUILT_IN_NETWORKS } from "../../network/task-request.ts";
 import { resolveOwner } from "../../store/request.ts";
-import { isString, parseJsonFields } from "../json-body.ts";
-import type { PathRequest } from "../request.ts";
+import type { Handler, PathRequest } from "../request.ts";
 
 /** Docker's rule for network names, after an optional namespace. */
 const NETWORK_NAME = /^(?:[a-z0-9-]{1,63}\/)?[A-Za-z0-9][A-Za-z0-9_.-]{0,127}$/;
 
-type ListingContext = BaseContext & Pick<ApiContext, "agentLinks">;
-
-export function listNetworks(context: ListingContext, request: PathRequest): Promise<Reply> {
+export const listNetworks: Handler<"GET /tepui/v1/networks"> = (context, request) => {
   const state = context.master.state();
   const flags = context.advertised().network ?? null;
   const ranges = activeRanges(state.network, flags);
@@ -63,21 +58,21 @@ export function listNetworks(context: ListingContext, request: PathRequest): Pro
     servicesOwners: builtInPrincipals(state),
     ...(stage === "on" && target === "on" && { isEncrypted: true }),
   };
-  return confirmReply(context, legacyJson(JSON.stringify(listing), null), request.target);
-}
+  return confirmReply(context, typedJson(listing), request.target);
+};
 
 function exhausted({ range }: NetworkRanges): string {
   return `all ${subnetCount(range)} subnets of ${range} are assigned: mark lost agents as gone, or enlarge --cluster-network`;
 }
 
-function agentInfo(context: ListingContext, agent: Agent, ranges: NetworkRanges | null): AgentNetworkInfo {
+function agentInfo(context: ApiContext, agent: Agent, ranges: NetworkRanges | null): AgentNetworkInfo {
   const record = context.master.state().network.agents.get(agent.id);
   const problem = record === undefined ? whyNoSubnet(context, agent, ranges) : record.problem;
   return { id: agent.id, ...agentNames(agent.spec), subnet: record?.subnet ?? null, problem };
 }
 
 function whyNoSubnet(
-  { master, agentLinks }: ListingContext,
+  { master, agentLinks }: ApiContext,
   { id, connection }: Agent,
   ranges: NetworkRanges | null,
 ): string {
@@ -95,9 +90,10 @@ function whyNoSubnet(
   );
 }
 
-export async function createNetwork(context: ApiContext, request: PathRequest): Promise<Reply> {
-  const { name: given } = parseJsonFields(request.body);
-  const name = withDefaultNamespace(request.principal, isString(given) ? given.trim() : "");
+export const createNetwork: Handler<"POST /tepui/v1/networks"> = async (context, request) => {
+  const body = request.parse();
+  if (!body.ok) return body.error;
+  const name = withDefaultNamespace(request.principal, body.value.name);
   if (!NETWORK_NAME.test(name))
     return badRequest(
       '"name" must have 1 to 128 letters, digits, dots, dashes and underscores, and start with a letter or digit. It may follow NAMESPACE/',
@@ -111,16 +107,16 @@ export async function createNetwork(context: ApiContext, request: PathRequest): 
     namespace === undefined ? resolveOwner(request.query, request.principal) : namespaceOwner(namespace);
   if (owner.length > ID_CHARACTERS_MAX) return badRequest(`"owner" exceeds ${ID_CHARACTERS_MAX} characters`);
   return await submitAsOwner(context, request, "create-network", { name, owner }, namespace);
-}
+};
 
-export async function deleteNetwork(context: ApiContext, request: PathRequest): Promise<Reply> {
+export const deleteNetwork: Handler<"DELETE /tepui/v1/networks"> = async (context, request) => {
   const name = withDefaultNamespace(request.principal, request.query.get("name")?.trim() ?? "");
   if (name.split("/").at(-1) === CLUSTER_NETWORK) return badRequest(`'${name}' is a built-in network`);
   const network = context.master.state().network.networks.get(name);
   if (network === undefined || isNetworkHidden(request, network))
     return await notFound(context, request, `Network '${name}' does not exist`);
   return await submitAsOwner(context, request, "delete-network", network, prefixOf(name) || undefined);
-}
+};
 
 function isBuiltIn(name: string): boolean {
   const local = name.slice(name.indexOf("/") + 1);
@@ -128,10 +124,10 @@ function isBuiltIn(name: string): boolean {
 }
 
 /** Lists the addresses of the owners whose frameworks the client may view. */
-export function listVirtualAddresses(
-  context: ApiContext,
-  { principal, target }: PathRequest,
-): Promise<Reply> {
+export const listVirtualAddresses: Handler<"GET /tepui/v1/virtual-addresses"> = (
+  context,
+  { principal, target },
+) => {
   const state = context.master.state();
   const counts = new Map<string, number>();
   for (const [, network] of attachedTasks(state))
@@ -165,17 +161,16 @@ export function listVirtualAddresses(
         : [];
     },
   );
-  return confirmReply(context, legacyJson(JSON.stringify({ addresses }), null), target);
-}
+  return confirmReply(context, typedJson({ addresses }), target);
+};
 
 /** The name's last label selects the namespace, as for services. */
-export async function declareBackends(context: ApiContext, request: PathRequest): Promise<Reply> {
-  const fields = parseJsonFields(request.body);
-  const service = isString(fields.name) ? fields.name.trim().toLowerCase() : "";
-  if (!isDnsName(service)) return badRequest('"name" must be a service name such as db.shop');
-  const ports = parseDeclaredPorts(fields.ports);
-  if (isString(ports)) return badRequest(ports);
-  const name = `${service}.${SERVICE_SUBDOMAIN}`;
+export const declareBackends: Handler<"POST /tepui/v1/virtual-addresses"> = async (context, request) => {
+  const body = request.parse();
+  if (!body.ok) return body.error;
+  const ports = parseDeclaredPorts(body.value.ports);
+  if (typeof ports === "string") return badRequest(ports);
+  const name = `${body.value.name}.${SERVICE_SUBDOMAIN}`;
   const owner = request.principal?.name ?? "";
   const namespace = namespaceOfAddress(context.master.state(), name);
   const object = aclObject(namespace, owner);
@@ -185,10 +180,12 @@ export async function declareBackends(context: ApiContext, request: PathRequest)
   if (denial !== null) return denial;
   const outcome = await context.master.submit({ kind: "declare-backends", name, owner, ports });
   return await replyToOutcome(context, outcome, empty(200), request.target);
-}
+};
 
-/** Accepts the name, the DNS name, the service name or the address. */
-export async function releaseVirtualAddress(context: ApiContext, request: PathRequest): Promise<Reply> {
+export const releaseVirtualAddress: Handler<"DELETE /tepui/v1/virtual-addresses"> = async (
+  context,
+  request,
+) => {
   const given = (request.query.get("name") ?? "").trim().toLowerCase().replace(/\.$/, "");
   const state = context.master.state();
   const { addresses, namesByAddress } = state.network;
@@ -201,7 +198,7 @@ export async function releaseVirtualAddress(context: ApiContext, request: PathRe
   if (record === undefined || isHidden(request, [namespace]))
     return await notFound(context, request, `Virtual address '${given}' does not exist`);
   return await submitAsOwner(context, request, "release-virtual-address", record, namespace);
-}
+};
 
 async function submitAsOwner(
   context: ApiContext,

@@ -3,14 +3,13 @@
 import { PROBED_AGENTS_MAX } from "../../../http/reachability.ts";
 import { formatAddress } from "../../../kernel/address.ts";
 import { type AgentId, asId } from "../../../kernel/ids.ts";
-import type { ApiContext } from "../../context.ts";
-import { badRequest, legacyJson, type Reply } from "../../http/reply.ts";
-import type { PathRequest } from "../request.ts";
+import { badRequest, typedJson } from "../../http/reply.ts";
+import type { Handler } from "../request.ts";
 
-export async function reachabilityReply(
-  { master, prober }: ApiContext,
-  { query }: PathRequest,
-): Promise<Reply> {
+export const reachabilityReply: Handler<"GET /tepui/v1/reachability"> = async (
+  { master, prober },
+  { query },
+) => {
   const ids = query.getAll("agent");
   if (ids.length > PROBED_AGENTS_MAX) return badRequest(`Expecting at most ${PROBED_AGENTS_MAX} agents`);
   const { self, members } = master.status();
@@ -21,5 +20,5 @@ export async function reachabilityReply(
   const agents = ids
     .flatMap((id) => master.state().agents.get(asId<AgentId>(id))?.spec ?? [])
     .map(({ ip, hostname, port }) => formatAddress({ host: ip ?? hostname, port }));
-  return legacyJson(JSON.stringify(await prober.probe([...peers, ...agents])), null);
-}
+  return typedJson(await prober.probe([...peers, ...agents]));
+};

@@ -1,7 +1,7 @@
 // /tepui/v1/login, /tokens and /tickets: issues, lists and revokes tokens. Used by `tepui login` and `tepui tokens`.
 
 import type { IncomingMessage } from "node:http";
-import { TOKEN_GROUPS_MAX, TOKEN_SECONDS_DEFAULT } from "../../../access/limits.ts";
+import { TOKEN_GROUPS_MAX } from "../../../access/limits.ts";
 import { isMemberRole, MEMBER_ROLES } from "../../../access/namespaces.ts";
 import {
   isPrincipalRole,
@@ -26,10 +26,10 @@ import type { AccessToken, ClusterState } from "../../../state/model.ts";
 import { CREDENTIAL_CHANGED } from "../../auth/gate.ts";
 import type { BaseContext } from "../../base-context.ts";
 import { type ApiContext, confirmReply, replyToOutcome } from "../../context.ts";
-import { badRequest, empty, jsonReply, type Reply, text } from "../../http/reply.ts";
-import { ID_CHARACTERS_MAX, TICKET_TTL_MS, TOKEN_SECONDS_MAX } from "../../limits.ts";
-import { isString, parseJsonFields } from "../json-body.ts";
-import type { PathRequest } from "../request.ts";
+import { badRequest, empty, type Reply, text, typedJson } from "../../http/reply.ts";
+import { ID_CHARACTERS_MAX, TICKET_TTL_MS } from "../../limits.ts";
+import type { NewToken } from "../../routes/access.ts";
+import type { Handler } from "../request.ts";
 import { normalizeName } from "./namespaces/request.ts";
 
 /** The first log format in which tokens have a `stamp`. */
@@ -41,28 +41,28 @@ type TokenRequest = TokenIdentity &
   Pick<CreateToken, "lifeMs" | "memberRole">;
 
 /** Exchanges a secret for a token, so that the client need not store the secret. */
-export async function login(
-  context: ApiContext,
-  { body, principal, target }: PathRequest,
-  { request }: { readonly request: IncomingMessage },
-): Promise<Reply> {
+export const login: Handler<"POST /tepui/v1/login"> = async (
+  context,
+  { parse, principal, target },
+  { request },
+) => {
   if (principal === null || principal.isBySecret !== true)
     return badRequest("Log in with a principal and its secret, not with a token");
-  const { seconds } = parseJsonFields(body);
-  const lifeMs = isValidLifetime(seconds) ? Math.min(seconds * 1_000, LOGIN_TTL_MS) : LOGIN_TTL_MS;
+  const body = parse();
+  if (!body.ok) return body.error;
+  const lifeMs = Math.min((body.value.seconds ?? Infinity) * 1_000, LOGIN_TTL_MS);
   const identity = await stampedIdentityOf(context, principal, request);
   return identity === null ? CREDENTIAL_CHANGED : await issueToken(context, { ...identity, lifeMs }, target);
-}
+};
 
-export async function logout(context: ApiContext, { principal, target }: PathRequest): Promise<Reply> {
+export const logout: Handler<"DELETE /tepui/v1/login"> = async (context, { principal, target }) => {
   if (principal?.tokenId === undefined)
     return badRequest("The request has no token from this cluster to revoke");
   const outcome = await context.master.submit({ kind: "revoke-token", tokenId: principal.tokenId });
   return await replyToOutcome(context, outcome, empty(200), target);
-}
+};
 
-/** A namespace's admins see the tokens that are valid only in it. */
-export async function listTokens(context: ApiContext, { principal, target }: PathRequest): Promise<Reply> {
+export const listTokens: Handler<"GET /tepui/v1/tokens"> = async (context, { principal, target }) => {
   const { master } = context;
   const denial = authorizeAny(context, principal);
   if (denial !== null) return denial;
@@ -75,7 +75,7 @@ export async function listTokens(context: ApiContext, { principal, target }: Pat
   );
   const visible = await withoutEndedLogins(context, candidates);
   const collisionsOf = authorize(context, principal, undefined) === null ? collisionsIn(context) : () => [];
-  const describeCollisions = (name: string, namespace: string | undefined): object => {
+  const describeCollisions = (name: string, namespace: string | undefined) => {
     const collidesWith = namespace === undefined ? [] : collisionsOf(name, namespace);
     return collidesWith.length === 0 ? {} : { collidesWith };
   };
@@ -86,8 +86,8 @@ export async function listTokens(context: ApiContext, { principal, target }: Pat
     expiresInMs: expiry === null ? null : expiry - master.now(),
   }));
   const unexpired = all.filter(({ expiresInMs }) => expiresInMs === null || expiresInMs > 0);
-  return await confirmReply(context, jsonReply({ tokens: unexpired }), target);
-}
+  return await confirmReply(context, typedJson({ tokens: unexpired }), target);
+};
 
 async function withoutEndedLogins({ gate }: ApiContext, tokens: readonly AccessToken[]) {
   const valid: AccessToken[] = [];
@@ -98,7 +98,7 @@ async function withoutEndedLogins({ gate }: ApiContext, tokens: readonly AccessT
   return valid;
 }
 
-function describeMembership({ namespaces }: ClusterState, id: string, namespace: string | undefined): object {
+function describeMembership({ namespaces }: ClusterState, id: string, namespace: string | undefined) {
   if (namespace === undefined) return {};
   const member = namespaces.get(namespace)?.members.find(({ kind, name }) => kind === "token" && name === id);
   return { namespace, memberRole: member?.role };
@@ -108,21 +108,19 @@ const ROLE_REQUIRED =
   `A token needs a role (--role): one of ${PRINCIPAL_ROLES.join(", ")}. ` +
   "With the role member, it has only the rights that namespaces and ACL rules give it";
 
-/** `"seconds": null` asks for a token that never expires. */
-export async function createToken(
-  context: ApiContext,
-  { body, target, principal: client }: PathRequest,
-): Promise<Reply> {
-  const fields = parseJsonFields(body);
-  const { principal: named, role, seconds = TOKEN_SECONDS_DEFAULT, namespace: given = null } = fields;
+export const createToken: Handler<"POST /tepui/v1/tokens"> = async (
+  context,
+  { parse, target, principal: client },
+) => {
+  const body = parse();
+  if (!body.ok) return authorizeAny(context, client) ?? body.error;
+  const { principal: named, role, seconds, namespace: given = null } = body.value;
   const namespace = given === null ? undefined : normalizeName(given);
   const principal = withoutPrefix(named, namespace);
   const denial = authorize(context, client, namespace);
   if (denial !== null) return denial;
-  if (!isString(principal) || !/^[^\s:]+$/.test(principal) || principal.length > ID_CHARACTERS_MAX)
+  if (!/^[^\s:]+$/.test(principal) || principal.length > ID_CHARACTERS_MAX)
     return badRequest(`"principal" must have 1 to ${ID_CHARACTERS_MAX} characters, without spaces or colons`);
-  if (seconds !== null && !isValidLifetime(seconds))
-    return badRequest(`"seconds" must be a whole number from 1 to ${TOKEN_SECONDS_MAX}, or null`);
   const common = {
     lifeMs: seconds === null ? null : seconds * 1_000,
     ...(client !== null && { createdBy: client.name }),
@@ -152,12 +150,12 @@ export async function createToken(
     { principal: name, role: "member", claims, memberRole, ...common },
     target,
   );
-}
+};
 
 /** `tepui tokens list` shows the principal with its prefix, so users pass that back. */
-function withoutPrefix(name: unknown, namespace: string | undefined): unknown {
+function withoutPrefix(name: string, namespace: string | undefined): string {
   const prefix = namespace === undefined ? "" : namespacePrincipal(namespace, "");
-  return isString(name) && name.startsWith(prefix) ? name.slice(prefix.length) : name;
+  return name.startsWith(prefix) ? name.slice(prefix.length) : name;
 }
 
 /** Returns who else has the principal of a namespace's token: the built-in frameworks, a user, or other namespaces. */
@@ -174,23 +172,25 @@ function collisionsIn({
 }
 
 /** Issues a ticket for the agent at the given address, or for all agents. */
-export async function createTicket(
-  context: ApiContext,
-  { body, principal: client, target }: PathRequest,
-  { request }: { readonly request: IncomingMessage },
-): Promise<Reply> {
+export const createTicket: Handler<"POST /tepui/v1/tickets"> = async (
+  context,
+  { parse, principal: client, target },
+  { request },
+) => {
   // The principal may be known only to the agent. The 404 makes the client present its original credential there.
   if (client === null) return text(404, "The request is not authenticated");
   const { agents } = context.master.state();
-  const { agent } = parseJsonFields(body);
-  const onlyAt = agent === undefined ? "*" : isString(agent) ? findAgentId(agents, agent) : null;
+  const body = parse();
+  if (!body.ok) return body.error;
+  const { agent } = body.value;
+  const onlyAt = agent === undefined ? "*" : findAgentId(agents, agent);
   if (onlyAt === null) return confirmReply(context, badRequest(`There is no agent at ${agent}`), target);
   const identity = await stampedIdentityOf(context, client, request);
   if (identity === null) return CREDENTIAL_CHANGED;
   return await issueToken(context, { ...identity, lifeMs: TICKET_TTL_MS, onlyAt }, target, (id) =>
     context.gate.bindTicket?.(id, request),
   );
-}
+};
 
 /**
  * Issues a short-lived token with which a master proxies requests for a client that authenticated with a certificate.
@@ -204,7 +204,7 @@ export async function issueProxyToken(context: BaseContext, client: Principal): 
     role: role ?? null,
     claims: { isForCertificate: true, ...certificateClaim(client) },
   };
-  return await issueToken(context, { ...identity, lifeMs: TICKET_TTL_MS }, "/");
+  return (await issueToken(context, { ...identity, lifeMs: TICKET_TTL_MS }, "/")) as Reply;
 }
 
 /** Returns the id of the agent at `host:port`. An unreachable agent may have left its address to a new one. */
@@ -218,10 +218,10 @@ function findAgentId(agents: ClusterState["agents"], text: string): string | nul
   return (all.findLast(isConnected) ?? all.at(-1))?.id ?? null;
 }
 
-export async function revokeToken(
-  context: ApiContext,
-  { query, target, principal }: PathRequest,
-): Promise<Reply> {
+export const revokeToken: Handler<"DELETE /tepui/v1/tokens"> = async (
+  context,
+  { query, target, principal },
+) => {
   const denial = authorizeAny(context, principal);
   if (denial !== null) return denial;
   const tokenId = query.get("id") ?? "";
@@ -230,7 +230,7 @@ export async function revokeToken(
     return await confirmReply(context, text(404, `Token ${tokenId} not found`), target);
   const outcome = await context.master.submit({ kind: "revoke-token", tokenId });
   return await replyToOutcome(context, outcome, empty(200), target);
-}
+};
 
 /** @param namespace undefined for all tokens */
 function authorize(
@@ -293,7 +293,7 @@ async function issueToken(
   request: TokenRequest,
   target: string,
   onId?: (id: string) => void,
-): Promise<Reply> {
+): Promise<Reply<NewToken>> {
   const { principal, role, lifeMs, memberRole, ...scope } = request;
   const { id, hash, text: token } = generateToken(context.random, sha256Hex);
   onId?.(id);
@@ -308,11 +308,7 @@ async function issueToken(
   return await replyToOutcome(
     context,
     outcome,
-    jsonReply({ id, principal, role, token, namespace, ...membership, expiresInMs: lifeMs }),
+    typedJson({ id, principal, role, token, namespace, ...membership, expiresInMs: lifeMs }),
     target,
   );
-}
-
-function isValidLifetime(seconds: unknown): seconds is number {
-  return Number.isSafeInteger(seconds) && Number(seconds) >= 1 && Number(seconds) <= TOKEN_SECONDS_MAX;
 }

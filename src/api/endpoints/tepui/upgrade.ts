@@ -12,20 +12,23 @@ import { SERVICES_FRAMEWORK, SERVICES_LEASE_KEY } from "../../../kernel/built-in
 import { FORMAT_VERSION } from "../../../state/format.ts";
 import { findStore, storeIdOf } from "../../../state/stores.ts";
 import { type ApiContext, confirmReply, replyToOutcome } from "../../context.ts";
-import { legacyJson, type Reply, text } from "../../http/reply.ts";
-import type { PathRequest } from "../request.ts";
+import { type Reply, text, typedJson } from "../../http/reply.ts";
+import type { Handler, PathRequest } from "../request.ts";
 
 /** Longer than the SDK's longest backoff, so that every running services process has found a new leader. */
 const RECONNECTION_MS = 6_000;
 const NAMES_MAX = 10;
 
-export async function getUpgrade(context: ApiContext, { target, principal }: PathRequest): Promise<Reply> {
+export async function getUpgrade(
+  context: ApiContext,
+  { target, principal }: PathRequest,
+): Promise<Reply<UpgradeView>> {
   if (isMember(principal)) return text(403, "The state of an upgrade requires a cluster-wide role");
   return await confirmReply(context, viewReply(context), target);
 }
 
 /** With `force`, older agents and services processes do not count. Older masters always do, because they would stop. */
-export async function finalizeUpgrade(context: ApiContext, request: PathRequest): Promise<Reply> {
+export const finalizeUpgrade: Handler<"POST /tepui/v1/upgrade"> = async (context, request) => {
   const { master } = context;
   if (master.state().format >= FORMAT_VERSION) return await getUpgrade(context, request);
   const refusal =
@@ -33,7 +36,7 @@ export async function finalizeUpgrade(context: ApiContext, request: PathRequest)
   if (refusal !== null) return await confirmReply(context, refusal, request.target);
   const outcome = await master.submit({ kind: "raise-format", format: FORMAT_VERSION });
   return await replyToOutcome(context, outcome, viewReply(context), request.target);
-}
+};
 
 function checkMasters({ master }: ApiContext): Reply | null {
   const { members, commonFormat } = master.status();
@@ -90,11 +93,7 @@ function processesOf({ master, watchers }: ApiContext): readonly ProcessVersion[
   return [...services, ...agents];
 }
 
-function viewReply(context: ApiContext): Reply {
-  const view: UpgradeView = {
-    format: context.master.state().format,
-    newestFormat: FORMAT_VERSION,
-    processes: processesOf(context),
-  };
-  return legacyJson(JSON.stringify(view), null);
+function viewReply(context: ApiContext): Reply<UpgradeView> {
+  const { format } = context.master.state();
+  return typedJson({ format, newestFormat: FORMAT_VERSION, processes: processesOf(context) });
 }

@@ -11,22 +11,21 @@ import { needsDrain, withCompanions } from "../../../state/named-volumes/moves/p
 import type { NamedVolume, VolumeName } from "../../../state/named-volumes/types.ts";
 import { chooseMoveTarget } from "../../admission/moves.ts";
 import { type ApiContext, confirmReply, replyToOutcome } from "../../context.ts";
-import { badRequest, empty, jsonReply, type Reply, text } from "../../http/reply.ts";
-import { parseJsonFields } from "../json-body.ts";
-import type { PathRequest } from "../request.ts";
+import { empty, type Reply, text, typedJson } from "../../http/reply.ts";
+import type { Handler, PathRequest } from "../request.ts";
 import { authorize, findAgent, parseName } from "./volumes.ts";
 
-export async function moveVolume(context: ApiContext, request: PathRequest): Promise<Reply> {
+export const moveVolume: Handler<"POST /tepui/v1/volumes/move"> = async (context, request) => {
   const name = authorizedName(context, request);
   if ("status" in name) return name;
-  const { agent, dryRun = false, force = false } = parseJsonFields(request.body);
-  if (typeof dryRun !== "boolean") return badRequest('"dryRun" must be true or false');
-  if (typeof force !== "boolean") return badRequest('"force" must be true or false');
+  const body = request.parse();
+  if (!body.ok) return body.error;
+  const { agent, dryRun = false, force = false } = body.value;
   const agentId = agent === undefined ? null : findAgent(context.master.state(), agent);
   if (agentId !== null && typeof agentId !== "string") return agentId;
   const plan = await planOf(context, name, agentId, dryRun);
   if ("status" in plan || dryRun)
-    return await confirmReply(context, "status" in plan ? plan : jsonReply(plan), request.target);
+    return await confirmReply(context, "status" in plan ? plan : typedJson(plan), request.target);
   // The check takes time, in which a task may have mounted a further volume.
   const still = authorizedName(context, request);
   if ("status" in still) return still;
@@ -37,17 +36,17 @@ export async function moveVolume(context: ApiContext, request: PathRequest): Pro
     ...(force && { isForced: force }),
   });
   const volume = findNamedVolume(context.master.state(), name);
-  const done =
-    volume === undefined ? unknown(name) : jsonReply(destinationOf(context.master.state(), volume));
+  const done: Reply<VolumeMovePlan> =
+    volume === undefined ? unknown(name) : typedJson(destinationOf(context.master.state(), volume));
   return await replyToOutcome(context, outcome, done, request.target);
-}
+};
 
-export async function cancelMove(context: ApiContext, request: PathRequest): Promise<Reply> {
+export const cancelMove: Handler<"DELETE /tepui/v1/volumes/move"> = async (context, request) => {
   const name = authorizedName(context, request);
   if ("status" in name) return name;
   const outcome = await context.master.submit({ kind: "cancel-move", ...name });
   return await replyToOutcome(context, outcome, empty(200), request.target);
-}
+};
 
 function authorizedName(context: ApiContext, request: PathRequest): VolumeName | Reply {
   const name = parseName(context.master.state(), request.query.get("name") ?? "", request);

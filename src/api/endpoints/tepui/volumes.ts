@@ -5,7 +5,6 @@ import { firstDenial, serviceRulesOf } from "../../../access/authorizer.ts";
 import { namespaceNameOf } from "../../../access/namespaces.ts";
 import type { Principal, RequiredPermission } from "../../../contract/auth/permissions.ts";
 import {
-  parseVolumeSize,
   RBD_SIZE_MB_DEFAULT,
   VOLUME_SIZE_MB_DEFAULT,
   VOLUMES_PER_TASK_MAX,
@@ -42,17 +41,14 @@ import type { NamedVolume, VolumeCommand, VolumeName } from "../../../state/name
 import type { MoveProgressReports } from "../../agents/move-progress.ts";
 import { type ApiContext, confirmReply, replyToOutcome } from "../../context.ts";
 import { sharedStorageOf } from "../../convert/shared-storage.ts";
-import { badRequest, empty, forbidden, legacyJson, type Reply, text } from "../../http/reply.ts";
+import { badRequest, empty, forbidden, type Reply, text, typedJson } from "../../http/reply.ts";
 import { ID_CHARACTERS_MAX } from "../../limits.ts";
 import { withDefaultNamespace } from "../../network/default-namespace.ts";
 import { withFrameworkRights } from "../../network/framework-rights.ts";
 import { resolveOwner } from "../../store/request.ts";
-import { isString, parseJsonFields } from "../json-body.ts";
-import type { PathRequest } from "../request.ts";
+import type { Handler, PathRequest, RouteRequest } from "../request.ts";
 
-/** The simulator serves these endpoints too. */
-
-export function listVolumes(context: ApiContext, request: PathRequest): Promise<Reply> {
+export const listVolumes: Handler<"GET /tepui/v1/volumes"> = (context, request) => {
   const { query, principal, target } = request;
   if (query.has("name")) return listOneVolume(context, request);
   const state = context.master.state();
@@ -82,11 +78,11 @@ export function listVolumes(context: ApiContext, request: PathRequest): Promise<
       ),
     }),
   };
-  return confirmReply(context, legacyJson(JSON.stringify(listing), null), target);
-}
+  return confirmReply(context, typedJson(listing), target);
+};
 
 /** Resolves the name as the other requests do, and omits what the listing says about agents. */
-async function listOneVolume(context: ApiContext, request: PathRequest): Promise<Reply> {
+async function listOneVolume(context: ApiContext, request: PathRequest): Promise<Reply<VolumeListing>> {
   const state = context.master.state();
   const name = parseName(state, request.query.get("name") ?? "", request);
   if ("status" in name) return name;
@@ -95,8 +91,7 @@ async function listOneVolume(context: ApiContext, request: PathRequest): Promise
     volume !== undefined && canViewVolume(context, request.principal, volume)
       ? [volumeInfo(state, volume, namespaceOfVolume(state, volume), context)]
       : [];
-  const listing: VolumeListing = { volumes, unsupportedAgents: [] };
-  return await confirmReply(context, legacyJson(JSON.stringify(listing), null), request.target);
+  return await confirmReply(context, typedJson({ volumes, unsupportedAgents: [] }), request.target);
 }
 
 export function canViewVolume(
@@ -133,28 +128,27 @@ function crowdedAgents(
   return crowded.length === 0 ? {} : { crowdedAgents: crowded };
 }
 
-export function createVolume(context: ApiContext, request: PathRequest): Promise<Reply> {
-  return create(context, request, undefined);
-}
+export const createVolume: Handler<"POST /tepui/v1/volumes"> = (context, request) => create(context, request);
+export const createRbdVolume: Handler<"POST /tepui/v1/rbd-volumes"> = (context, request) =>
+  create(context, request, "rbd");
 
-export function createRbdVolume(context: ApiContext, request: PathRequest): Promise<Reply> {
-  return create(context, request, "rbd");
-}
-
-async function create(context: ApiContext, request: PathRequest, driver: "rbd" | undefined): Promise<Reply> {
-  const { name, size, agent, driver: field } = parseJsonFields(request.body);
+async function create(
+  context: ApiContext,
+  request: RouteRequest<"POST /tepui/v1/volumes">,
+  driver?: "rbd",
+): Promise<Reply<VolumeInfo>> {
+  const body = request.parse();
+  if (!body.ok) return body.error;
+  const { name, size, agent, driver: field } = body.value;
   if (field === "rbd" && driver === undefined)
     return badRequest("Create a Ceph volume with POST /tepui/v1/rbd-volumes");
-  if (!isString(name)) return badRequest('"name" must be a string');
   const volume = parseName(context.master.state(), name, request);
   if ("status" in volume) return volume;
   const state = context.master.state();
   const denial = authorize(context, request.principal, volume, "create");
   if (denial !== null) return denial;
-  const given =
+  const sizeMb =
     size ?? findNamedVolume(state, volume)?.sizeMb ?? (driver ? RBD_SIZE_MB_DEFAULT : VOLUME_SIZE_MB_DEFAULT);
-  const sizeMb = parseSize(given);
-  if (typeof sizeMb !== "number") return sizeMb;
   const invalid = driver && validateVolumeOptions({ name, sizeMb, driver });
   if (invalid) return badRequest(invalid);
   const agentId = agent === undefined ? null : findAgent(state, agent);
@@ -170,34 +164,33 @@ async function create(context: ApiContext, request: PathRequest, driver: "rbd" |
   });
 }
 
-export async function resizeVolume(context: ApiContext, request: PathRequest): Promise<Reply> {
+export const resizeVolume: Handler<"PUT /tepui/v1/volumes"> = async (context, request) => {
   const volume = parseName(context.master.state(), request.query.get("name") ?? "", request);
   if ("status" in volume) return volume;
   const denial = authorize(context, request.principal, volume, "resize");
   if (denial !== null) return denial;
-  const sizeMb = parseSize(parseJsonFields(request.body).size);
-  if (typeof sizeMb !== "number") return sizeMb;
-  return await submit(context, request, { kind: "resize-volume", ...volume, sizeMb });
-}
-
-function parseSize(given: unknown): number | Reply {
-  const sizeMb = isString(given) || typeof given === "number" ? parseVolumeSize(given) : undefined;
-  return sizeMb ?? badRequest('"size" must be a number of megabytes, or a size such as "10G"');
-}
+  const body = request.parse();
+  if (!body.ok) return body.error;
+  return await submit(context, request, { kind: "resize-volume", ...volume, sizeMb: body.value.size });
+};
 
 /** Responds with the volume. */
-async function submit(context: ApiContext, request: PathRequest, volume: VolumeCommand): Promise<Reply> {
+async function submit(
+  context: ApiContext,
+  request: PathRequest,
+  volume: VolumeCommand,
+): Promise<Reply<VolumeInfo>> {
   const outcome = await context.master.submit(volume);
   const after = context.master.state();
   const created = findNamedVolume(after, volume);
-  const done =
+  const done: Reply<VolumeInfo> =
     created === undefined
       ? text(409, `Volume "${volume.name}" was removed by another request`)
-      : legacyJson(JSON.stringify(volumeInfo(after, created, namespaceOfVolume(after, created))), null);
+      : typedJson(volumeInfo(after, created, namespaceOfVolume(after, created)));
   return await replyToOutcome(context, outcome, done, request.target);
 }
 
-export async function removeVolume(context: ApiContext, request: PathRequest): Promise<Reply> {
+export const removeVolume: Handler<"DELETE /tepui/v1/volumes"> = async (context, request) => {
   const volume = parseName(context.master.state(), request.query.get("name") ?? "", request);
   if ("status" in volume) return volume;
   const denial = authorize(context, request.principal, volume, "remove");
@@ -208,16 +201,16 @@ export async function removeVolume(context: ApiContext, request: PathRequest): P
   const condition = createdAt === undefined ? {} : { createdAt: Number(createdAt) };
   const outcome = await context.master.submit({ kind: "remove-volume", ...volume, ...condition });
   return await replyToOutcome(context, outcome, empty(200), request.target);
-}
+};
 
-export async function setVolumeAside(context: ApiContext, request: PathRequest): Promise<Reply> {
+export const setVolumeAside: Handler<"POST /tepui/v1/volumes/set-aside"> = async (context, request) => {
   const volume = parseName(context.master.state(), request.query.get("name") ?? "", request);
   if ("status" in volume) return volume;
   const denial = authorize(context, request.principal, volume, "remove");
   if (denial !== null) return denial;
   const outcome = await context.master.submit({ kind: "set-volume-aside", ...volume });
   return await replyToOutcome(context, outcome, empty(200), request.target);
-}
+};
 
 /** A name in a namespace needs no owner, unless it means an older volume of another principal than the services. */
 export function parseName(
@@ -225,7 +218,8 @@ export function parseName(
   given: string,
   { query, principal }: PathRequest,
 ): VolumeName | Reply {
-  const [name, owner] = [withDefaultNamespace(principal, given.trim()), resolveOwner(query, principal)];
+  const name = withDefaultNamespace(principal, given.trim());
+  const owner = resolveOwner(query, principal);
   if (owner.length > ID_CHARACTERS_MAX) return badRequest(`"owner" exceeds ${ID_CHARACTERS_MAX} characters`);
   const error = validateVolumeName(name);
   if (error !== null) return badRequest(error);
@@ -236,8 +230,7 @@ export function parseName(
 }
 
 /** @param given an agent's id or hostname */
-export function findAgent({ agents }: ClusterState, given: unknown): AgentId | Reply {
-  if (!isString(given)) return badRequest('"agent" must be the id or hostname of an agent');
+export function findAgent({ agents }: ClusterState, given: string): AgentId | Reply {
   const wanted = given.trim();
   if (agents.has(asId<AgentId>(wanted))) return asId<AgentId>(wanted);
   const [first, second] = [...agents.values()].filter(
@@ -287,7 +280,7 @@ export function volumeInfo(
   const { name, owner, sizeMb, agentId, createdAt } = volume;
   const names = agentNames(state.agents.get(agentId)?.spec, volume.hostname);
   const users = liveUsers(state, volume).map(({ frameworkId, taskId }) => ({ frameworkId, taskId }));
-  const [path, usage] = [dataPathOf(volume), volumeReports?.usageOf(volume)];
+  const usage = volumeReports?.usageOf(volume);
   return {
     name,
     owner,
@@ -297,7 +290,7 @@ export function volumeInfo(
     ...(usage && { usage }),
     agentId,
     ...names,
-    path,
+    path: dataPathOf(volume),
     createdAt,
     ...volumeStatus(state, volume),
     users,

@@ -15,15 +15,14 @@ import { visibleState } from "../../../state/read-filter.ts";
 import { Explainer } from "../../../state/scheduling/reports/explainer.ts";
 import { canViewRole, type MemberState } from "../../../state/visibility/hidden-roles.ts";
 import { withOrigin } from "../../../state/visibility/unfiltered.ts";
-import type { ApiContext } from "../../context.ts";
 import { statusToWire } from "../../convert/statuses.ts";
-import { badRequest, legacyJson, type Reply, text } from "../../http/reply.ts";
-import type { PathRequest } from "../request.ts";
+import { badRequest, legacyJson, text, typedJson } from "../../http/reply.ts";
+import type { Handler } from "../request.ts";
 
 /** The maximum number of matching frameworks and tasks in one response. */
 export const WHY_SUBJECTS_MAX = 16;
 
-export async function whyReply(context: ApiContext, { query, principal }: PathRequest): Promise<Reply> {
+export const whyReply: Handler<"ANY /tepui/v1/why"> = async (context, { query, principal }) => {
   const subject = query.get("subject") ?? "";
   if (subject === "") return badRequest("Specify a framework, a task or a role: ?subject=<id or name>");
   const resources = parseNeeds(query.get("needs") ?? query.get("wanted"));
@@ -40,11 +39,11 @@ export async function whyReply(context: ApiContext, { query, principal }: PathRe
   const now = context.master.now();
   const reports = found.flatMap((each) => why(state, now, each, resources, statusToWire) ?? []);
   return legacyJson(`[${reports.map(whyJson).join(",")}]`, null);
-}
+};
 
-/** GET /tepui/v1/wait?framework=…&role=…&needs=…: why a new task would wait. It costs much less than a report. */
-export function waitReply(context: ApiContext, { query, principal }: PathRequest): Reply {
-  const [frameworkId, role] = [asId<FrameworkId>(query.get("framework") ?? ""), query.get("role") ?? "*"];
+export const waitReply: Handler<"GET /tepui/v1/wait"> = (context, { query, principal }) => {
+  const frameworkId = asId<FrameworkId>(query.get("framework") ?? "");
+  const role = query.get("role") ?? "*";
   const resources = parseNeeds(query.get("needs")) ?? [];
   if (typeof resources === "string") return badRequest(`Invalid 'needs': ${resources}`);
   if (resources.length === 0) return badRequest("Specify the task's resources: ?needs=cpus:1;mem:128");
@@ -66,8 +65,8 @@ export function waitReply(context: ApiContext, { query, principal }: PathRequest
     asId(role),
     resources,
   );
-  return legacyJson(JSON.stringify({ wait: wait.kind === "starting" ? null : wait }), null);
-}
+  return typedJson({ wait: wait.kind === "starting" ? null : wait });
+};
 
 /** Narrows the client's view, so that a framework can pass the report on to the members of a namespace. */
 function withinNamespace(state: ClusterState, namespace: string): ClusterState {

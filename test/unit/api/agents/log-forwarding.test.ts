@@ -10,6 +10,7 @@ import { encryptedValues } from "../../../../src/api/store-keys/encrypted-values
 import { LOG_FORWARDING_PATH } from "../../../../src/contract/task-logs.ts";
 import { createSecretBox } from "../../../../src/host/auth/store-key.ts";
 import { assertDefined } from "../../../../src/kernel/assert.ts";
+import { parseBody } from "../endpoints/parse-body.ts";
 import { sendRequest } from "../support/client.ts";
 import { FakeAgent } from "../support/fake-agent.ts";
 import { startApi } from "../support/fixture.ts";
@@ -76,9 +77,12 @@ test.each([
   [{ url: "syslog+tcp://u:sesame@logs" }, "Syslog takes no"],
   [{ url: "http://logs", ca: "sesame" }, "Certificates need"],
   [{ url: "https://logs", ca: "sesame" }, "must be PEM"],
-  [{ url: "https://logs", key: 1 }, "must be PEM"],
+  [{ url: "https://logs", key: 1 }, '"key" must be a string'],
   [{ url: "https://logs", headers: { A: "sesame\r\nB: c" } }, "Each header"],
-  [{ url: "https://logs", token: "sesame" }, "only fields"],
+  [{ url: "https://logs", token: "sesame" }, 'Unknown field "token"'],
 ])("refuses %j", (fields, message) => {
-  expect(parseCollector(fields)).toEqual({ ok: false, error: expect.stringContaining(message) });
+  expect(parseBody("PUT /tepui/v1/log-forwarding", fields, parseCollector)).toEqual({
+    ok: false,
+    error: expect.stringContaining(message),
+  });
 });

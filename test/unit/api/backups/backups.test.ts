@@ -1,6 +1,6 @@
 // The leader's side of backups, with an agent that the test plays.
 import { expect, test } from "vitest";
-import { parseAccess, parsePolicyChanges } from "../../../../src/api/backups/input.ts";
+import { parseAccess } from "../../../../src/api/backups/input.ts";
 import { BACKUP_SCAN_MS } from "../../../../src/api/backups/limits.ts";
 import { backupOf, seriesOf, tagsOf } from "../../../../src/api/backups/tags.ts";
 import { encryptedValues } from "../../../../src/api/store-keys/encrypted-values.ts";
@@ -10,6 +10,7 @@ import { assertDefined } from "../../../../src/kernel/assert.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
 import type { NamedVolume } from "../../../../src/state/named-volumes/types.ts";
 import { Cluster } from "../../state/support/cluster.ts";
+import { parseBody } from "../endpoints/parse-body.ts";
 import { sendRequest } from "../support/client.ts";
 import { AGENT_INFO, FakeAgent } from "../support/fake-agent.ts";
 import { startApi } from "../support/fixture.ts";
@@ -172,5 +173,5 @@ test("locations and policies are normalized or refused", () => {
     { intervalMs: 1 },
     { location: "/" },
   ])
-    expect(parsePolicyChanges(policy).ok, JSON.stringify(policy)).toBe(false);
+    expect(parseBody("POST /tepui/v1/volume-backups", { policy }).ok, JSON.stringify(policy)).toBe(false);
 });

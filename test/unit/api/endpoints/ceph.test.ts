@@ -11,6 +11,7 @@ import { ok } from "../../../../src/kernel/result.ts";
 import { sendRequest } from "../support/client.ts";
 import { AGENT_INFO, FakeAgent } from "../support/fake-agent.ts";
 import { startApi } from "../support/fixture.ts";
+import { parseBody } from "./parse-body.ts";
 
 const STORE_KEY = "a store key of at least 32 characters";
 const ACCESS = { monitors: ["mon.invalid"], pool: "rbd", user: "client.tepui", key: "AQDsesame==" };
@@ -87,9 +88,11 @@ test("a check says what an agent without Ceph's programs lacks", async () => {
   ]);
 });
 
+const parse = (body: object) => parseBody("PUT /tepui/v1/ceph", body, parseCephAccess);
+
 test("invalid settings and volumes are refused by name", async () => {
   const monitors = (length: number) => ({ monitors: Array.from({ length }, () => "v2:[::1]:3300") });
-  expect(parseCephAccess({ ...ACCESS, ...monitors(CEPH_MONITORS_MAX) }).ok).toBe(true);
+  expect(parse({ ...ACCESS, ...monitors(CEPH_MONITORS_MAX) }).ok).toBe(true);
   for (const change of [
     monitors(0),
     monitors(CEPH_MONITORS_MAX + 1),
@@ -98,8 +101,8 @@ test("invalid settings and volumes are refused by name", async () => {
     { user: "-n" },
     { key: "a\nb" },
   ])
-    expect(parseCephAccess({ ...ACCESS, ...change })).toMatchObject({
-      error: expect.stringContaining(`"${Object.keys(change)}" must`),
+    expect(parse({ ...ACCESS, ...change })).toMatchObject({
+      error: expect.stringMatching(`^"${Object.keys(change)}(.0)?" must`),
     });
   const { call } = await start();
   expect((await call("POST", "rbd-volumes", { name: "tiny", size: 15 })).text).toContain("at least 16 MB");
@@ -154,9 +157,9 @@ test("doctor names an orphaned image's volume, but no image that a volume got du
 
 test("only an admin's explicit choice turns on encryption, which drops the monitors of protocol 1", () => {
   const fields = { monitors: ["10.0.0.1", "v1:10.0.0.2:6789"], pool: "rbd", user: "tepui", key: "a2V5" };
-  expect(parseCephAccess(fields)).toEqual({ ok: true, value: fields });
-  expect(parseCephAccess({ ...fields, isEncrypted: true })).toMatchObject({
+  expect(parse(fields)).toEqual({ ok: true, value: fields });
+  expect(parse({ ...fields, isEncrypted: true })).toMatchObject({
     value: { monitors: ["10.0.0.1:3300"] },
   });
-  expect(parseCephAccess({ ...fields, isEncrypted: "false" })).toMatchObject({ ok: false });
+  expect(parse({ ...fields, isEncrypted: "false" })).toMatchObject({ ok: false });
 });

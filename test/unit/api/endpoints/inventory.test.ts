@@ -69,7 +69,11 @@ test("it has the newer tasks without secrets, and the volumes, for those who may
   expect((await call(port, INVENTORY_PATH, { agents: "all" })).status).toBe(400);
 
   const refusing = { master, gate: { authorize: (_: unknown, needs: unknown) => needs } };
-  expect(await getInventory(refusing as never, { body: JSON.stringify(request) } as never)).toEqual([
-    { permission: "use_stores", object: { principal: "ann", workloads: "services" } },
-  ]);
+  expect(
+    await getInventory(
+      refusing as never,
+      { parse: () => ({ ok: true, value: request }) } as never,
+      {} as never,
+    ),
+  ).toEqual([{ permission: "use_stores", object: { principal: "ann", workloads: "services" } }]);
 });

@@ -1,7 +1,7 @@
 // Generates definitions from a JSON Schema. It sets random fields of a valid definition, and keeps each change that the
 // framework's own validation accepts.
 import { join } from "node:path";
-import { bodySchemas } from "../../../../scripts/docs/http/type-schemas.ts";
+import { Schemas } from "../../../../scripts/docs/http/type-schemas.ts";
 import { createProgram } from "../../../../scripts/docs/program.ts";
 import { isObject } from "../../../../src/kernel/is-object.ts";
 import type { Random } from "../../../../src/kernel/ports.ts";
@@ -24,7 +24,9 @@ interface Schema {
 
 const TYPES_FILE = join(import.meta.dirname, "definitions.ts");
 /** The compiler takes seconds, so the test files of a process share the result. */
-const SCHEMAS = bodySchemas(createProgram([TYPES_FILE]), TYPES_FILE) as Readonly<Record<string, Schema>>;
+const SCHEMAS = new Schemas(createProgram([TYPES_FILE]), TYPES_FILE).all() as Readonly<
+  Record<string, Schema>
+>;
 
 /** Returns a copy of a value in which one field has a random value. */
 type Change = (value: unknown) => unknown;

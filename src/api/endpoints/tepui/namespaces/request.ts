@@ -2,43 +2,22 @@
 
 import {
   formatMember,
-  isMemberRole,
-  MEMBER_ROLES,
+  type MemberRole,
   type NamespaceMember,
   parseMember,
 } from "../../../../access/namespaces.ts";
 import { parsePolicyChanges } from "../../../../access/policy-rules.ts";
 import { parseCapability } from "../../../../contract/container-options/capabilities.ts";
 import type { ResourceAmounts } from "../../../../contract/namespace-listing.ts";
-import {
-  bool,
-  dictionary,
-  list,
-  optional,
-  required,
-  text,
-  withDefault,
-} from "../../../../contract/schema/combinators.ts";
-import {
-  anyValue,
-  converted,
-  explained,
-  readRequest,
-  shape,
-  unknownField,
-} from "../../../../contract/schema/requests.ts";
 import { CLUSTER_NETWORK } from "../../../../kernel/network-names.ts";
 import { err, ok, type Result } from "../../../../kernel/result.ts";
-import { parseJson } from "../../../../kernel/text/json.ts";
 import type { NamespaceSettings } from "../../../../state/namespaces/types.ts";
 import { ID_CHARACTERS_MAX } from "../../../limits.ts";
 import { BUILT_IN_NETWORKS } from "../../../network/task-request.ts";
 import { parseConfig } from "../../../operator/quotas.ts";
-import { isString } from "../../json-body.ts";
+import type { ParsedBody } from "../../../routes/index.ts";
 
-type Fields = Readonly<Record<string, unknown>>;
-
-export const SETTINGS_FIELDS = ["policy", "guarantees", "limits", "force"];
+type Body = ParsedBody<"POST /tepui/v1/namespaces">;
 
 /** A DNS label, which is also valid as a role, a service group and the first part of a job's id. */
 const NAME = /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/;
@@ -55,8 +34,8 @@ const RESERVED_NAMES = new Set([
   "group",
 ]);
 
-export function normalizeName(name: unknown): string {
-  return isString(name) ? name.trim().toLowerCase().replace(/^\//, "") : "";
+export function normalizeName(name: string): string {
+  return name.trim().toLowerCase().replace(/^\//, "");
 }
 
 export function validateName(name: string): string | null {
@@ -65,69 +44,49 @@ export function validateName(name: string): string | null {
   return RESERVED_NAMES.has(name) ? `'${name}' is reserved: choose another name for the namespace` : null;
 }
 
-export function parseBody(body: string, known: readonly string[]): Result<Fields, string> {
-  const fields = Object.fromEntries(known.map((name) => [name, optional(anyValue)]));
-  const rules = { expected: "The body must be a JSON object", unknown: unknownField };
-  return readRequest(shape<Fields>(fields, rules), parseJson(body));
-}
-
-const FORCE = explained(bool, '"force" must be true or false');
-/** JSON.parse reads 1e999 as Infinity, which the quota's own checks refuse. */
-const AMOUNTS = explained(
-  dictionary(converted(anyValue, (value) => (typeof value === "number" ? { value } : undefined))),
-  '"guarantees" and "limits" must map resource names to numbers, as in {"cpus": 2}',
-);
-
 /** @param current the role's quota, of which the request may replace the guarantees, the limits or both */
 export function parseSettings(
   name: string,
-  { policy = {}, guarantees, limits, force = false }: Fields,
+  { policy = {}, guarantees, limits, force = false }: Omit<Body, "name">,
   current: { readonly guarantees: ResourceAmounts; readonly limits: ResourceAmounts },
 ): Result<NamespaceSettings, string> {
   const changes = parsePolicyChanges(policy);
   if (!changes.ok) return changes;
   const unknown = changes.value.capabilities?.find((each) => parseCapability(each) === undefined);
   if (unknown !== undefined) return err(`The rule capabilities has the unknown capability '${unknown}'`);
-  const isForced = readRequest(FORCE, force);
-  if (!isForced.ok) return isForced;
-  const settings = { name, policy: changes.value, force: isForced.value };
+  const settings = { name, policy: changes.value, force };
   if (guarantees === undefined && limits === undefined) return ok({ ...settings, quota: null });
-  const amounts = readRequest(list(AMOUNTS), [guarantees ?? current.guarantees, limits ?? current.limits]);
-  if (!amounts.ok) return amounts;
-  const [guaranteed = {}, limited = {}] = amounts.value;
-  const quota = parseConfig({ role: name, guarantees: guaranteed, limits: limited });
+  const quota = parseConfig({
+    role: name,
+    guarantees: scalarsOf(guarantees ?? current.guarantees),
+    limits: scalarsOf(limits ?? current.limits),
+  });
   return quota.ok ? ok({ ...settings, quota: quota.value }) : quota;
+}
+
+function scalarsOf(amounts: ResourceAmounts) {
+  return Object.fromEntries(Object.entries(amounts).map(([name, value]) => [name, { value }]));
 }
 
 const INVALID_MEMBER = `A member must be a principal without spaces or colons, token:ID or group:NAME, of at most ${ID_CHARACTERS_MAX} characters`;
 
 /** @param given `kim`, `token:ID` or `group:NAME` */
-export function parseMemberWithRole(given: string, role: unknown): Result<NamespaceMember, string> {
+export function parseMemberWithRole(given: string, role: MemberRole): Result<NamespaceMember, string> {
   const member = parseMember(given);
-  if (member === null || member.name.length > ID_CHARACTERS_MAX) return err(INVALID_MEMBER);
-  return isMemberRole(role)
-    ? ok({ ...member, role })
-    : err(`A member's role must be one of ${MEMBER_ROLES.join(", ")}`);
+  return member === null || member.name.length > ID_CHARACTERS_MAX
+    ? err(INVALID_MEMBER)
+    : ok({ ...member, role });
 }
 
-const MEMBER = converted(
-  explained(
-    shape<{ kind: unknown; name: string; role?: unknown }>({
-      kind: withDefault(anyValue, "principal"),
-      name: required(text()),
-      role: optional(anyValue),
-    }),
-    INVALID_MEMBER,
-  ),
-  ({ kind, name, role }) => parseMemberWithRole(kind === "principal" ? name : `${kind}:${name}`, role),
-);
-
-export function parseMembers(json: unknown): Result<readonly NamespaceMember[], string> {
-  if (!Array.isArray(json)) return err('"members" must be a list');
-  const given = readRequest(list(MEMBER), json);
-  if (!given.ok) return given;
+export function parseMembers(
+  given: NonNullable<Body["members"]>,
+): Result<readonly NamespaceMember[], string> {
   const members = new Map<string, NamespaceMember>();
-  for (const member of given.value) {
+  for (const each of given) {
+    const member = parseMemberWithRole(
+      each.kind === "principal" ? each.name : `${each.kind}:${each.name}`,
+      each.role,
+    );
     if (!member.ok) return member;
     const name = formatMember(member.value);
     if (members.has(name)) return err(`The member '${name}' is listed twice`);
