@@ -11,8 +11,12 @@ export const PROXY_STALE_MS = 15_000;
 export const PROXY_ADDRESSES_MAX = 10_000;
 /** The timeout of a supervisor's request to its Traefik. */
 export const TRAEFIK_REQUEST_MS_MAX = 3_000;
-/** The longest delay of new connections while a Traefik starts, and how often it is asked whether it has its routes. */
-export const GATE_SECONDS_MAX = 5;
+/**
+ * The longest delay of new connections while a Traefik starts. On a busy machine a start takes over five seconds, and a
+ * visitor who connects too early gets a certificate error. A Traefik that exits ends the delay.
+ */
+export const GATE_SECONDS_MAX = 20;
+/** How often a starting Traefik is asked whether it has its routes. */
 export const GATE_POLL_MS = 50;
 /** A stopping Traefik still reads the requests of its new connections for this long. The gate is closed for twice as long. */
 export const TRAEFIK_ACCEPT_GRACE_MS = 400;

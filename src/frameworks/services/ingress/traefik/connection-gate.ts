@@ -5,7 +5,7 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { errorMessage } from "../../../../kernel/errors.ts";
 import type { Logger } from "../../../../kernel/ports.ts";
-import { GATE_SECONDS_MAX, TRAEFIK_REQUEST_MS_MAX } from "../http/limits.ts";
+import { GATE_SECONDS_MAX } from "../http/limits.ts";
 
 export interface ConnectionGate {
   close(): Promise<void>;
@@ -16,7 +16,7 @@ export interface ConnectionGate {
 export function createConnectionGate(id: number, logger: Logger): ConnectionGate {
   const table = `inet tepui_proxy_${id}`;
   const nft = async (commands: readonly string[]): Promise<void> => {
-    await promisify(execFile)("nft", [commands.join("\n")], { timeout: TRAEFIK_REQUEST_MS_MAX }).catch(
+    await promisify(execFile)("nft", [commands.join("\n")], { timeout: GATE_SECONDS_MAX * 1_000 }).catch(
       (error: unknown) => logger.warn("ingress.gate-failed", { error: errorMessage(error) }),
     );
   };
