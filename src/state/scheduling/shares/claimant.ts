@@ -152,7 +152,8 @@ export class Claimant {
     const fairShare = shares.fairShare(node);
     const hasCompetitors =
       fairShare < (node.parent === null ? 1 : shares.fairShare(this.ledger.nodeOf(node.parent)));
-    const isFarBelow = hasCompetitors && this.ledger.share(node, this.#credit, -1) < fairShare / 2;
+    const isFarBelow =
+      hasCompetitors && this.ledger.share(node, this.#credit, -1) < shares.claimableShare(node);
     return isFarBelow ? { kind: "fair-share", role: node.role ?? this.demand.role } : null;
   }
 

@@ -2,7 +2,8 @@
 //
 // While runs of several users wait, the queue is *contested*, and recent usage decides: first the team's, then, after
 // priority, the user's. That alone would let a large run wait for weeks, so a *senior* run, which has waited clearly
-// longer than the next one by usage, goes before it. `#nextSenior` has the exceptions.
+// longer than the next one by usage, goes before it. `#nextSenior` has the exceptions. Nor does a run start before one
+// that would preempt it (claims-first.ts).
 import { add, NO_RESOURCES } from "../../../allocator/index.ts";
 import type { Millis } from "../../../kernel/ids.ts";
 import { partition, takeInTurns } from "../../../kernel/lists.ts";
@@ -19,6 +20,7 @@ import {
 } from "../limits.ts";
 import type { Demand } from "../model.ts";
 import { Claimant } from "./claimant.ts";
+import { withClaimsFirst } from "./claims-first.ts";
 import { compareInRole, compareUrgency } from "./order.ts";
 import { RecentUsage, type User, userKey, userOf } from "./recent-usage.ts";
 import type { Shares } from "./shares.ts";
@@ -42,6 +44,8 @@ export function haveSameOwner(a: Demand, b: Demand): boolean {
 
 interface Entry {
   readonly waiting: Waiting;
+  /** The tasks for which it has its place by usage. */
+  readonly count: number;
   readonly user: User;
   readonly teamHours: number;
   readonly userHours: number;
@@ -127,7 +131,7 @@ export class QueueOrder {
       const { framework, demand } = waiting;
       const user = userOf(this.#shares.ledger.state, framework, demand.role, demand.owner);
       const hours = { teamHours: usage.ofTeam(user.team), userHours: usage.ofUser(user) };
-      return { waiting, user, ...hours, stalledAt: stalledAt(demand, now) };
+      return { waiting, count: waiting.count, user, ...hours, stalledAt: stalledAt(demand, now) };
     });
     const byUsage = this.#inTurns(sortByUser(entries), ({ waiting }) => waiting.demand).sort(
       (a, b) => a.teamHours - b.teamHours,
@@ -135,10 +139,8 @@ export class QueueOrder {
     if (this.#shares.ledger.state.allocator.quotas.size > 0)
       for (const own of Map.groupBy(byUsage, ({ waiting }) => waiting.demand.role).values())
         this.#appendGuaranteed(own, own[0] === byUsage[0]);
-    this.#appendWithSeniors(
-      byUsage.filter(({ waiting }) => !this.#places.has(waiting.key)),
-      usage,
-    );
+    const rest = byUsage.filter(({ waiting }) => !this.#places.has(waiting.key));
+    this.#appendWithSeniors(withClaimsFirst(this.#shares, rest), usage);
   }
 
   #appendWithSeniors(byUsage: readonly Entry[], usage: RecentUsage): void {
@@ -148,7 +150,7 @@ export class QueueOrder {
       while (!this.#places.has(next.waiting.key)) {
         const entry = this.#nextSenior(next, seniors.values(), holders) ?? next;
         seniors.delete(entry);
-        this.#append(entry, entry === next ? entry.waiting.count : 1);
+        this.#append(entry, entry === next ? entry.count : 1);
       }
     }
   }

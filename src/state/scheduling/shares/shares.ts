@@ -49,6 +49,11 @@ export class Shares {
     return (ofParent * weight) / (this.#weights.get(parent) ?? weight);
   }
 
+  /** Below this fraction of the cluster, the node may preempt for fair share. Small differences thus cost no work. */
+  claimableShare(node: RoleNode): number {
+    return this.fairShare(node) / 2;
+  }
+
   /**
    * Returns how much of the resource must stay unused for the guarantees that are not lent, in thousandths.
    * @param role leaves out the guarantees that this role may use
