@@ -103,7 +103,9 @@ const schedulingLayers = [
   "grants",
   "log",
   "turn",
+  "resting",
   "pass",
+  "queue-index",
   "reports",
 ];
 

@@ -28,7 +28,7 @@ export const YIELD_AFTER_STEPS = 64;
 export const OWN_DIGESTS_MAX = 16;
 /** How often deadlines are checked. */
 export const DEADLINE_CHECK_MS = 100;
-/** Parked demand is searched again this often, in case a change that could start it was missed. */
+/** The queue's index is rebuilt this often, in case a change that could start it was missed. */
 export const IDLE_PASS_MS = 60_000;
 /** The delay between an allocation trigger and its cycle, which coalesces triggers. */
 export const ALLOCATION_GAP_MS = 20;

@@ -82,10 +82,16 @@ export class SlicedCycles {
   #isPreparing = false;
   #lastSlice: LastSlice | null = null;
   #belowMinimum: BelowMinimumCache = { agents: [], minimum: [], free: [] };
+  #candidates: readonly AgentId[] | undefined;
 
   /** Whether a cycle is in progress. If so, `next` continues it. */
   get isInProgress(): boolean {
     return this.#isPreparing || (this.#progress !== null && !isComplete(this.#progress));
+  }
+
+  /** Later cycles visit only these agents, or else all. The caller knows that no other agent could be offered. */
+  restrictTo(agentIds: readonly AgentId[] | undefined): void {
+    this.#candidates = agentIds;
   }
 
   /**
@@ -150,6 +156,7 @@ export class SlicedCycles {
   }
 
   #agents(s: AllocatorState): readonly AgentId[] | null {
+    if (this.#candidates !== undefined) return this.#candidates.toSorted(compareIds);
     return isScanCheaper(s)
       ? this.#ring.sortedIds(s.agents, NEW_AGENTS_PER_SLICE_MAX)
       : [...s.withFree.keys()].sort(compareIds);

@@ -29,8 +29,8 @@ import { isCollectionDue } from "../../state/network/collection.ts";
 import { type Policy, policyChanges } from "../../state/policy.ts";
 import { SizingSchedule } from "../../state/pools/sizing/schedule.ts";
 import { ELECTION_AGENT_WAIT_MS } from "../../state/scheduling/limits.ts";
-import { Parking } from "../../state/scheduling/parking/parking.ts";
 import { hasDisconnectedAgents, hasPreemptionWork } from "../../state/scheduling/pass.ts";
+import { QueueIndex } from "../../state/scheduling/queue-index/queue-index.ts";
 import { OfferSamples } from "../../state/scheduling/samples.ts";
 import { DEADLINE_CHECK_MS, IDLE_PASS_MS } from "../limits.ts";
 import type { MemberView } from "../members.ts";
@@ -75,9 +75,9 @@ export class LeaderTerm {
   private readonly timers: TimerGroup;
   private readonly allocation: AllocationSchedule;
   private readonly cycles: SlicedCycles = new SlicedCycles();
-  private readonly parking: Parking = new Parking();
+  private readonly queue: QueueIndex = new QueueIndex();
   private readonly sizing: SizingSchedule = new SizingSchedule();
-  private readonly samples: OfferSamples = new OfferSamples();
+  private readonly samples: OfferSamples = new OfferSamples(() => this.queue.searches.review?.agents);
   /** When the next preemption pass may start, on the monotonic clock. */
   private preemptAt = 0;
   private eventsAtPass = 0;
@@ -162,6 +162,7 @@ export class LeaderTerm {
       decide: (state, command, context) => this.decide(state, command, context),
       acceptsProposals,
       propose,
+      onApplied: (event) => this.queue.onEvent(this.state(), event),
       onProposed: (_index, events) => this.onProposed(events),
       deliver,
       onFailure,
@@ -226,7 +227,7 @@ export class LeaderTerm {
     });
     this.timers.every(this.state().policy.allocationIntervalMs, () => this.requestCycle());
     if (this.options.master.tuning?.hasIdlePass !== false)
-      this.timers.every(IDLE_PASS_MS, () => this.parking.searches.wake());
+      this.timers.every(IDLE_PASS_MS, () => this.queue.reset());
   }
 
   private sizePools(): void {
@@ -244,7 +245,6 @@ export class LeaderTerm {
 
   private onProposed(events: readonly Event[]): void {
     this.options.onProposed();
-    this.parking.onEvents(this.state(), events);
     // The new format may record more settings.
     if (events.some(({ kind }) => kind === "FormatRaised")) this.policy = null;
     const gapMs = allocationGapMs(events);
@@ -258,6 +258,11 @@ export class LeaderTerm {
   }
 
   private allocate(): void {
+    if (!this.cycles.isInProgress && this.queue.offerableAgents(this.state())?.length === 0) {
+      this.options.cycleTimes.abandon();
+      this.allocation.onSliceDone({ tookMs: 0, offers: 0, isInProgress: false });
+      return;
+    }
     this.pipeline.submit({ kind: "allocate" }, ({ kind }) => {
       if (kind === "overloaded") this.allocation.onSliceRejected();
     });
@@ -271,6 +276,8 @@ export class LeaderTerm {
     const started = clock.monotonicMs();
     // Passes pile up behind a long queue of commands, and would then run without their pauses.
     if (command.kind === "preempt" && started < this.preemptAt) return accepted([]);
+    if (command.kind === "allocate" && !this.cycles.isInProgress)
+      this.cycles.restrictTo(this.queue.offerableAgents(state));
     const decision = decide(state, command, context);
     const ended = clock.monotonicMs();
     if (command.kind === "preempt") {
@@ -293,7 +300,7 @@ export class LeaderTerm {
       settings: agentLoss.settingsAt(now),
       constraintCache,
       cycles: this.cycles,
-      searches: this.parking.searches,
+      searches: this.queue.searches,
       samples: this.samples,
       get newClusterId() {
         return asId<ClusterId>(randomUuid(random));
@@ -303,7 +310,8 @@ export class LeaderTerm {
 
   private expire(): void {
     const { agentLoss, replica } = this.options;
-    const [state, now] = [this.state(), replica.now()];
+    const state = this.state();
+    const now = replica.now();
     agentLoss.observe(state, now);
     const { agentRemovalLimit: limit, heldAgents } = agentLoss.settingsAt(now);
     this.recordDelayedRemovals(dueAgents(state, now, limit, heldAgents).delayed);
@@ -323,13 +331,13 @@ export class LeaderTerm {
     if (state.preemption.active.size > 0) this.submitInternal({ kind: "advance-preemptions" });
     const now = this.options.master.clock.monotonicMs();
     const awaitsAgents = now - this.leadingSince < ELECTION_AGENT_WAIT_MS && hasDisconnectedAgents(state);
-    if (now >= this.preemptAt && !awaitsAgents && !this.isParked()) this.submitInternal({ kind: "preempt" });
+    if (now >= this.preemptAt && !awaitsAgents && this.isPassDue()) this.submitInternal({ kind: "preempt" });
   }
 
-  private isParked(): boolean {
+  private isPassDue(): boolean {
     const { replica, master } = this.options;
     const now = replica.now();
-    return this.parking.nextPassAt(this.state(), now, master.clock.wallMs()) > now;
+    return this.queue.nextPassAt(this.state(), now, master.clock.wallMs()) <= now;
   }
 
   private recordDelayedRemovals(agents: number): void {

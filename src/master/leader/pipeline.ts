@@ -40,6 +40,8 @@ export interface PipelineOptions {
   acceptsProposals(): boolean;
   /** Appends an entry. A null result stops the pipeline, with the state ahead of the log. */
   propose(payload: Uint8Array): LogIndex | null;
+  /** Called after each event is applied, which may be long before its entry is proposed. */
+  onApplied?(event: Event): void;
   /** Called after each proposal, while the state reflects exactly that entry. */
   onProposed(index: LogIndex, events: readonly Event[]): void;
   deliver(effect: Effect): void;
@@ -228,6 +230,7 @@ export class Pipeline {
     const effects: Effect[] = [];
     replica.applyUncommitted(decision.events, now, wall, (event) => {
       for (const effect of effectsOf(event, replica.state())) effects.push(effect);
+      this.options.onApplied?.(event);
     });
     for (const effect of decision.effects) effects.push(effect);
     return { events: decision.events, effects, outcome: { kind: "done", reply: decision.reply }, done };

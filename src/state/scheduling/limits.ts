@@ -37,10 +37,18 @@ export const CANDIDATE_WORK = 4;
 export const SEARCH_WORK_PER_PAUSE_MS = 50;
 export const SEARCH_PAUSE_MS_MIN = 200;
 export const SEARCH_PAUSE_MS_MAX = 1_000;
-/** A step of the wall clock by this much wakes parked demand. */
+/** A step of the wall clock by this much starts a review. */
 export const WALL_CLOCK_STEP_MS_MIN = 1_000;
-/** With more waiting teams, or users of one team, demand is parked only for SEARCH_PAUSE_MS_MAX. */
+/** With more waiting teams, or users of one team, their order is reviewed regularly. */
 export const COMPARED_USERS_MAX = 128;
+/** The least time between two reviews of the queue grows with its demands and with the agents, up to this limit. */
+export const REVIEW_INTERVAL_MS_MAX = 10_000;
+export const REVIEW_MS_PER_DEMAND = 200;
+export const REVIEW_MS_PER_AGENT = 2;
+/** The sizes of tasks for which the leader retains the agents with room. */
+export const INDEXED_SIZES_MAX = 256;
+/** An allocation cycle visits all agents if it could offer more than this many, or if the roles have more minimums. */
+export const OFFERABLE_AGENTS_MAX = 128;
 
 /** Fair share spares an attempt until it has run this many times as long as the earlier attempts together. */
 export const LOST_WORK_FACTOR = 2;

@@ -2,7 +2,8 @@
 //
 // Most tasks start from the allocator's ordinary offers. Offers alone starve a large task, cannot start a gang, and take
 // nothing back from a role that has too much. Frameworks therefore state their waiting tasks as *demand*, and the leader
-// runs this pass over it after each change. Each demand gets a turn (turn.ts), which ends in the first of these that applies:
+// runs this pass over it after each change. Each demand gets a turn (turn.ts), unless it rests (resting.ts). A turn ends in the
+// first of these that applies:
 //
 //   - The tasks fit into unused resources, and are left to ordinary offers.
 //   - The tasks get a *grant*: room that only their framework is offered. Victims are preempted for it if necessary.
@@ -35,8 +36,8 @@
 //   holds/    where and when a blocked demand can start
 //   victims/  the search for room, with or without victims
 //   grants/   the life of a grant, from the notice to the launch
-//   parking/  when a pass would change nothing, so that the leader skips it
 //   log/      how events change the state
+//   queue-index/ what the leader retains between passes, so that it skips most turns and passes
 //   reports/  why work waits and when it will start, found by running the code above
 
 import type { Resources } from "../../allocator/index.ts";
@@ -52,12 +53,14 @@ import { Holds, staleHolds } from "./holds/holds.ts";
 import { FIRST_REQUEST_WAIT_MS, FRONT_MISSES_MAX, PASS_WORK_MAX } from "./limits.ts";
 import { type RestartEvent, restartEvents } from "./restarts/model.ts";
 import { reviewRestartHolds } from "./restarts/review.ts";
+import { rests } from "./resting.ts";
 import { laterSearchAt, SearchSchedule } from "./schedule.ts";
 import { Claimant } from "./shares/claimant.ts";
 import { queueShares } from "./shares/claims.ts";
-import { type OrderContext, shortestFirst } from "./shares/queue-order.ts";
-import { waitingDemands, waitingGuarantees } from "./shares/waiting.ts";
-import { type Due, launchesFromOffers, type Pass, retryGang, Turn } from "./turn.ts";
+import { isContested, type OrderContext, shortestFirst } from "./shares/queue-order.ts";
+import { RecentUsage } from "./shares/recent-usage.ts";
+import { type Waiting, waitingDemands, waitingGuarantees } from "./shares/waiting.ts";
+import { type Due, launchesFromOffers, type Pass, retryGang, serve, Turn } from "./turn.ts";
 import { Misses } from "./victims/misses.ts";
 import { preemptRestartHolds } from "./victims/restart-holds.ts";
 import { recentOffers } from "./victims/room.ts";
@@ -97,30 +100,33 @@ function runPass(state: ClusterState, context: PassContext, schedule: SearchSche
 
   // 6. Lend what is still held to the blocked demand that agrees to be preempted.
   for (const waiting of inBackfillOrder(pass, unserved))
-    if (pass.holds.all.holds.length > 0 && !pass.grants.isFull)
+    if (pass.holds.size > 0 && !pass.grants.isFull && !pass.shares.ledger.lacksRoom(waiting.demand))
       Turn.take(pass, waiting, (turn) => turn.backfill());
 
   // 7. Let a blocked demand take the restart holds of tasks that it could have preempted.
   const preempted = takeRestartHolds(pass, unserved);
+
+  // The demands that were not due may need no turn either.
+  for (const waiting of demands)
+    if (waiting.progress.settledIn !== pass.round && !isFull(pass)) rests(pass, waiting);
 
   // 8. Rescind the offers that are in the way, and record the grants and the holds.
   schedule.work += workOf(pass);
   schedule.plansValidUntil = Math.min(schedule.plansValidUntil, pass.holds.validUntil);
   // Steps 3 and 7 may have skipped a demand.
   if (isHalfFull(pass) && state.preemption.restartHolds.size > 0) schedule.wake();
+  if (isHalfFull(pass) || preempted.length > 0) repeatSearches(pass, unserved);
   return [...pass.grants.events(pass.isPaced), ...pass.holds.events, ...reviewed, ...preempted];
 }
 
 function listWaiting(state: ClusterState, { now, searches }: PassContext, schedule: SearchSchedule) {
   const reclaimAt = searches === undefined ? now : now + FIRST_REQUEST_WAIT_MS;
-  const demands = [...waitingDemands(state, now)].map((each) => ({
-    ...each,
-    progress: schedule.progressOf(each.key, now),
-  }));
-  const guarantees = [...waitingGuarantees(state, now)].map((each) => ({
-    ...each,
-    progress: schedule.progressOf(each.key, reclaimAt),
-  }));
+  const toDue = (waiting: Waiting, dueAt: number): Due => {
+    const progress = schedule.progressOf(waiting.key, dueAt);
+    return { ...waiting, progress, needsSearch: schedule.needsSearch(waiting, progress) };
+  };
+  const demands = Array.from(waitingDemands(state, now), (each) => toDue(each, now));
+  const guarantees = Array.from(waitingGuarantees(state, now), (each) => toDue(each, reclaimAt));
   const isDue = ({ progress }: Due) => progress.dueAt <= now;
   // When a hold ends, the next demand must get its hold before the allocator offers the resources.
   const hasStaleHolds = staleHolds(state, demands, now).length > 0;
@@ -136,15 +142,26 @@ function openPass(
 ): Pass {
   const { now, searches } = context;
   const isPaced = searches !== undefined;
-  const shares = queueShares(state, now, schedule.constraints);
+  const { review } = schedule;
+  if (review !== undefined) {
+    review.holds = Math.max(review.holds, state.preemption.holds.size);
+    if (isContested(state)) review.usage ??= new RecentUsage(state, now);
+  }
+  const shares = queueShares(state, now, schedule.constraints, review?.agents);
   const known = new Map<FrameworkId | null, ReadonlyMap<AgentId, Resources>>();
   return {
     now,
     isPaced,
     round: schedule.round,
+    review,
     cache: schedule.constraints,
     shares,
-    holds: new Holds(shares, context, schedule.constraints, demands),
+    holds: new Holds(
+      shares,
+      review?.usage ? { ...context, usage: review.usage } : context,
+      schedule.constraints,
+      demands,
+    ),
     grants: new Grants(state, now),
     misses: new Misses(shares),
     recentOffersFor: (grantee) => {
@@ -183,6 +200,7 @@ function takeRestartHolds(pass: Pass, blocked: readonly Due[]): readonly Restart
   for (const waiting of all.length === 0 ? [] : blocked) {
     if (isFull(pass)) break;
     if (!waiting.mayPreempt || pass.holds.isServed(waiting) || restarts.of(waiting).length > 0) continue;
+    if (!waiting.needsSearch) continue;
     pass.searchWork += all.length;
     const claimant = new Claimant(pass.shares, waiting.framework, wholeOf(waiting.demand));
     const grant = () =>
@@ -197,14 +215,22 @@ function takeRestartHolds(pass: Pass, blocked: readonly Due[]): readonly Restart
   return [];
 }
 
+/** The demands that may have been skipped for the restart holds need another full turn. */
+function repeatSearches({ shares }: Pass, blocked: readonly Due[]): void {
+  if (shares.ledger.state.preemption.restartHolds.size === 0) return;
+  for (const { progress, needsSearch } of blocked) if (needsSearch) progress.missed = null;
+}
+
 /** Without this, free resources would go to whichever run a pass happens to reach. */
 function serveFront(pass: Pass, demands: readonly Due[]): void {
   const { holds } = pass;
   let misses = 0;
   for (const waiting of holds.order.sorted(demands)) {
     if (!holds.order.ranks(waiting) || holds.isServed(waiting)) continue;
-    if (misses >= FRONT_MISSES_MAX || isHalfFull(pass) || holds.isBehindHolder(waiting)) return;
-    if (!Turn.take(pass, waiting, (turn) => turn.serveFromUnused())) misses++;
+    if (misses >= FRONT_MISSES_MAX || isHalfFull(pass)) return;
+    const isResting = rests(pass, waiting);
+    if (!isResting && holds.isBehindHolder(waiting)) return;
+    if (isResting || !Turn.take(pass, waiting, (turn) => turn.serveFromUnused())) misses++;
   }
 }
 
@@ -221,8 +247,9 @@ function takeTurns(
   for (const waiting of wasBehind ? ordered : withBackfillLast(pass, ordered)) {
     schedule.isBehind = isFull(pass);
     if (schedule.isBehind) break;
+    if (rests(pass, waiting)) continue;
     if (waiting.reclaims !== undefined) Turn.take(pass, waiting, (turn) => turn.reclaim());
-    else if (Turn.take(pass, waiting, (turn) => turn.serve()) === "blocked") blocked.push(waiting);
+    else if (serve(pass, waiting) === "blocked") blocked.push(waiting);
   }
   for (const waiting of blocked.slice(FRONT_MISSES_MAX)) {
     const { demand, progress } = waiting;
@@ -237,6 +264,7 @@ function takeTurns(
 function* withBackfillLast(pass: Pass, ordered: readonly Due[]): Generator<Due> {
   const behind: Due[] = [];
   for (const waiting of ordered) {
+    if (rests(pass, waiting)) continue;
     if (!isHalfFull(pass) && pass.holds.isBehindHolder(waiting)) behind.push(waiting);
     else yield waiting;
   }

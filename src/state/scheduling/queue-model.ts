@@ -125,4 +125,6 @@ export interface PlanCursor {
   agentIds: readonly AgentId[];
   /** Counts the agents that the plans have examined. */
   seen?: number;
+  /** If set, an existing hold considers only these agents besides the useful ones, because nothing has ended on the others. */
+  changed?: readonly AgentId[] | undefined;
 }

@@ -10,7 +10,7 @@ import {
   scalarOf,
   without,
 } from "../../allocator/index.ts";
-import type { AgentId, FrameworkId, Millis, RoleName } from "../../kernel/ids.ts";
+import { type AgentId, asId, type FrameworkId, type Millis, type RoleName } from "../../kernel/ids.ts";
 import { WORK_PER_CYCLE_MAX } from "../../placement/constraints/limits.ts";
 import { zoneOf } from "../../placement/rank.ts";
 import { findMaintenance } from "../machines.ts";
@@ -18,6 +18,7 @@ import type { ClusterState } from "../model.ts";
 import { setPair } from "../pairs.ts";
 import { EMPTY_SAMPLE_MS, SAMPLE_AGENT_IDS_MAX, SAMPLE_MS, SAMPLES_MAX } from "./limits.ts";
 import type { SampleRequest, Samples } from "./sample-model.ts";
+import type { AgentIndex } from "./shares/agent-index.ts";
 import { SampleSearch } from "./victims/sample-search.ts";
 
 interface Sample extends SampleRequest {
@@ -37,6 +38,12 @@ export class OfferSamples implements Samples {
   /** By framework and role. */
   readonly #samples = new Map<string, Sample>();
   readonly #constraints = new ConstraintCache({ workMax: WORK_PER_CYCLE_MAX });
+  readonly #index: () => AgentIndex | undefined;
+
+  /** @param index returns that of the leader's passes */
+  constructor(index: () => AgentIndex | undefined = () => undefined) {
+    this.#index = index;
+  }
 
   /** Ends the samples of the revived roles, and starts the requested ones. */
   onRevive(
@@ -116,7 +123,7 @@ export class OfferSamples implements Samples {
       if (demands === undefined || sample.agents.size > 0 || now - rankedAt < EMPTY_SAMPLE_MS) continue;
       // Its tasks may have started from grants. They must not count against the other samples.
       if (liveClientOf(state, sample) === undefined) continue;
-      search ??= new SampleSearch(state, this.#constraints, now);
+      search ??= new SampleSearch(state, this.#constraints, now, this.#index());
       const best = search.bestAgents(sample.frameworkId, demands, named);
       sample.rankedAt = now;
       if (best === "none") this.#samples.delete(key);
@@ -139,8 +146,10 @@ function hasEnded({ offers, allocator }: ClusterState, sample: Sample, now: Mill
   const counts = (agentId: AgentId, room: Resources) =>
     sample.named?.has(agentId) !== false && isEnough(room, sample);
   for (const { agentId, resources } of offers.values()) if (counts(agentId, resources)) return false;
-  for (const [agentId, { active, free }] of allocator.agents)
-    if (active && counts(agentId, free)) return false;
+  for (const id of sample.named ?? allocator.agents.keys()) {
+    const agent = allocator.agents.get(asId(id));
+    if (agent?.active === true && isEnough(agent.free, sample)) return false;
+  }
   return true;
 }
 

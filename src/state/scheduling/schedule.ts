@@ -2,11 +2,20 @@
 // replicated: a new leader searches for every demand at once.
 
 import { ConstraintCache } from "../../allocator/index.ts";
-import type { Millis } from "../../kernel/ids.ts";
+import type { AgentId, Millis } from "../../kernel/ids.ts";
 import { minOf } from "../../kernel/lists.ts";
 import { WORK_PER_CYCLE_MAX } from "../../placement/constraints/limits.ts";
-import { SEARCH_PAUSE_MS_MAX, SEARCH_PAUSE_MS_MIN, SEARCH_WORK_PER_PAUSE_MS } from "./limits.ts";
+import {
+  PASS_WORK_MAX,
+  SEARCH_PAUSE_MS_MAX,
+  SEARCH_PAUSE_MS_MIN,
+  SEARCH_WORK_PER_PAUSE_MS,
+} from "./limits.ts";
 import type { PlanCursor } from "./queue-model.ts";
+import type { AgentIndex } from "./shares/agent-index.ts";
+import type { RecentUsage } from "./shares/recent-usage.ts";
+import type { Waiting } from "./shares/waiting.ts";
+import { shapeOf } from "./victims/misses.ts";
 
 export interface SearchProgress {
   searchedAt: number;
@@ -20,6 +29,25 @@ export interface SearchProgress {
   startedIn: number | null;
   /** The same for the last search that has ended. */
   settledIn: number | null;
+  /** The last full turn, if it has left the demand blocked: the round in which it began, and what it searched for. */
+  missed: { readonly round: number; readonly waiting: Searched } | null;
+  /** How many of `Review.freed` its last turn has seen. */
+  freedSeen: number;
+}
+
+type Searched = Pick<Waiting, "demand" | "mayPreempt" | "avoided">;
+
+/** What the passes retain from one review until the next. See queue-index/queue-index.ts. */
+export interface Review {
+  /** Its first round. */
+  readonly round: number;
+  readonly agents: AgentIndex;
+  /** Orders the queue. The first pass sets it. */
+  usage?: RecentUsage;
+  /** The agent of each task or executor that has ended since. */
+  readonly freed: AgentId[];
+  /** With fewer holds than this, one has ended, and resting demand may get the next. */
+  holds: number;
 }
 
 export class SearchSchedule {
@@ -38,8 +66,15 @@ export class SearchSchedule {
   hasSeenOffers = false;
   /** See `Planner.validUntil`. For all plans of this round. */
   plansValidUntil: number = Number.POSITIVE_INFINITY;
+  /** Without it, a pass retains nothing, and every turn is a full one. */
+  review: Review | undefined;
   #previous = new Map<string, SearchProgress>();
   #current = new Map<string, SearchProgress>();
+
+  /** The number of demands in the last pass. */
+  get size(): number {
+    return this.#current.size;
+  }
 
   /** Whether this round has had a pass, and a complete search for every demand. */
   get isSettled(): boolean {
@@ -62,6 +97,27 @@ export class SearchSchedule {
     this.roundStartedAt = Number.POSITIVE_INFINITY;
     this.hasSeenOffers = false;
     this.plansValidUntil = Number.POSITIVE_INFINITY;
+  }
+
+  startReview(agents: AgentIndex): void {
+    this.wake();
+    this.review = { round: this.round, agents, freed: [], holds: 0 };
+  }
+
+  /** Without waiting demand, no review would ever empty the list. */
+  onFreed(agentId: AgentId): void {
+    if ((this.review?.freed.push(agentId) ?? 0) > PASS_WORK_MAX) this.review = undefined;
+  }
+
+  /** Whether the demand's next turn must be a full one. */
+  needsSearch({ demand, mayPreempt, avoided }: Searched, { missed }: SearchProgress): boolean {
+    if (missed === null || this.review === undefined || missed.round < this.review.round) return true;
+    const before = missed.waiting;
+    return (
+      before.mayPreempt !== mayPreempt ||
+      before.avoided.length !== avoided.length ||
+      shapeOf(before.demand) !== shapeOf(demand)
+    );
   }
 
   /** Forgets the demands that the last pass did not ask for. Returns whether that pass was behind. */
@@ -95,6 +151,8 @@ export class SearchSchedule {
       plan: { next: 0, agentIds: [] },
       startedIn: null,
       settledIn: null,
+      missed: null,
+      freedSeen: 0,
     };
     this.#current.set(key, progress);
     return progress;

@@ -12,7 +12,7 @@ import { ORDINARY_OFFER_WAIT_MS, PASS_WORK_MAX, PROGRESS_MS, UNSERVED_MS_MAX } f
 import type { Preemption } from "./model.ts";
 import type { Grant } from "./queue-model.ts";
 import type { Kept } from "./restarts/kept.ts";
-import { nextSearchAt, type SearchProgress } from "./schedule.ts";
+import { nextSearchAt, type Review, type SearchProgress } from "./schedule.ts";
 import { Claimant } from "./shares/claimant.ts";
 import type { Shares } from "./shares/shares.ts";
 import { shortfallOf, type Waiting } from "./shares/waiting.ts";
@@ -27,6 +27,7 @@ export interface Pass {
   readonly isPaced: boolean;
   /** See `SearchSchedule.round`. */
   readonly round: number;
+  readonly review: Review | undefined;
   readonly cache: ConstraintCache;
   readonly shares: Shares;
   readonly holds: Holds;
@@ -38,6 +39,24 @@ export interface Pass {
 
 export interface Due extends Waiting {
   readonly progress: SearchProgress;
+  /** False between two reviews, once a full turn has left it blocked. It then preempts no tasks, and only evicts them. */
+  readonly needsSearch: boolean;
+}
+
+/** What a turn's end is compared with. */
+interface Start {
+  readonly holdsWork: number;
+  /** See `PlanCursor.seen`. */
+  readonly planned: number;
+}
+
+interface Result {
+  readonly isGranted: boolean;
+  readonly isUnfinished: boolean;
+  /** The cost of its search, or of the search that stands for it. */
+  readonly work: number;
+  /** See `Search.next`. */
+  readonly next: number;
 }
 
 /** The tasks that are left to the allocator's offers. */
@@ -59,8 +78,7 @@ export class Turn {
   /** The resources in offers that are left to their frameworks. */
   readonly #offers: ReadonlyMap<AgentId, Resources>;
   readonly #isHolder: boolean;
-  readonly #holdsWorkBefore: number;
-  readonly #plannedBefore: number;
+  readonly #start: Start;
   #started: Search | undefined;
   /** As it was before the turn placed a task. Set with the search. */
   #isEntitled = false;
@@ -78,9 +96,7 @@ export class Turn {
     const usesOffers = waiting.demand.gang === undefined && waiting.reclaims === undefined;
     this.#offers = pass.recentOffersFor(usesOffers ? waiting.framework.id : null);
     this.#isHolder = pass.holds.of(waiting) !== undefined || this.#kept.length > 0;
-    this.#holdsWorkBefore = pass.holds.work;
-    if (waiting.progress.startedIn === null) waiting.progress.plan.seen = 0;
-    this.#plannedBefore = waiting.progress.plan.seen ?? 0;
+    this.#start = startTurn(pass, waiting);
   }
 
   /** Most turns in a long queue need none. */
@@ -121,29 +137,28 @@ export class Turn {
     const count = this.#pass.grants.allowedCount(this.#waiting, this.#isHolder ? 1 : this.#dueCount());
     const { holds, misses } = this.#pass;
     const { withheld } = holds.accessOf(this.#waiting);
-    const mayBeKnown = count > 0 && this.#kept.length === 0;
-    const missedWork = mayBeKnown ? misses.workFor(this.#waiting, withheld, this.#isHolder) : undefined;
-    if (missedWork !== undefined) return this.#stayBlocked(missedWork);
     const ordinary = this.#leaveToOffers(count);
     const isGranted = this.#grantRoom(count, ordinary);
     const isBlocked = count > 0 && !isGranted && !ordinary.isPromising;
     const isUnfinished = this.#isUnfinished();
     const { next, fits } = this.#waiting.progress;
     if (!this.#isHolder && isBlocked && !isUnfinished && next === 0 && fits === null)
-      misses.add(this.#waiting, withheld, this.#search.work);
-    if (isBlocked) this.#hold();
+      misses.add(asSearched(this.#waiting), withheld, this.#search.work);
+    if (isBlocked) renewHold(this.#pass, this.#waiting);
     else if (isGranted && this.#isHolder && this.#pass.holds.order.ranks(this.#waiting))
       this.#grantUnused(this.#dueCount() - count);
-    this.#scheduleNext(isGranted, isUnfinished);
+    this.#end(isGranted, isUnfinished);
+    if (!isBlocked && this.#waiting.needsSearch) this.#waiting.progress.missed = null;
     return isBlocked ? "blocked" : "served";
   }
 
   /** Grants unused resources, or else places a hold. It is cheaper than `serve`, because it looks for no victims. */
   serveFromUnused(): boolean {
     const isGranted = this.#grantUnused(this.#dueCount());
-    if (!isGranted && !this.#isHolder) this.#hold();
+    if (!isGranted && !this.#isHolder) renewHold(this.#pass, this.#waiting);
     // It may have come from the tail of the queue.
-    const [{ progress }, work] = [this.#waiting, this.#started?.work ?? 0];
+    const { progress } = this.#waiting;
+    const work = this.#started?.work ?? 0;
     progress.dueAt = Math.min(progress.dueAt, nextSearchAt(this.#pass.now, work));
     this.#pass.searchWork += work;
     return isGranted;
@@ -160,7 +175,7 @@ export class Turn {
       victims: this.#victimSearch(),
     });
     const isGranted = this.#grant(room.freed, { until: null, backfillOf: null });
-    this.#scheduleNext(isGranted, this.#isUnfinished());
+    this.#end(isGranted, this.#isUnfinished());
   }
 
   /** Grants room, but places no hold. */
@@ -175,20 +190,11 @@ export class Turn {
 
   /** Grants held resources, on the condition that the tasks are preempted when a holder can start. */
   backfill(): void {
-    const { grants, holds, shares } = this.#pass;
-    if (shares.ledger.lacksRoom(this.#waiting.demand)) return;
+    const { grants, holds } = this.#pass;
     const count = grants.allowedCount(this.#waiting, this.#waiting.count);
     const room = findRoom(this.#search, { count, withheld: holds.none, offers: this.#offers, victims: null });
     this.#grant(this.#select(room, []), { until: null, backfillOf: holds.youngestId });
     this.#pass.searchWork += this.#search.work;
-  }
-
-  /** @param missedWork of the search that stands for this one. Equal pauses bring both demands into one pass again */
-  #stayBlocked(missedWork: number): "blocked" {
-    this.#waiting.progress.fits = null;
-    this.#hold();
-    this.#scheduleNext(false, false, missedWork);
-    return "blocked";
   }
 
   #dueCount(): number {
@@ -255,7 +261,7 @@ export class Turn {
 
   /** A holder evicts backfill and tasks past their time limit even without `--preemption`. */
   #victimSearch(): RoomRequest["victims"] {
-    const { mayPreempt, progress } = this.#waiting;
+    const { mayPreempt, progress } = asSearched(this.#waiting);
     if (!(mayPreempt || this.#isHolder) || this.#search.claimant.demand.resources.length === 0) return null;
     return { from: progress.next, workMax: this.#pass.isPaced ? PASS_WORK_MAX : Number.POSITIVE_INFINITY };
   }
@@ -291,43 +297,73 @@ export class Turn {
     return true;
   }
 
-  #hold(): void {
-    const { demand, progress } = this.#waiting;
-    if (!hasLaunchedWithin(demand, PROGRESS_MS, this.#pass.now))
-      this.#pass.holds.renew(this.#waiting, progress.plan);
-  }
-
   #isUnfinished(): boolean {
     return this.#started !== undefined && (this.#started.next > 0 || this.#started.placement.isBehind);
   }
 
-  /** A search that has seen all agents and found nothing pauses in proportion to its cost. */
-  #scheduleNext(isGranted: boolean, isUnfinished: boolean, missedWork = 0): void {
-    const { now, holds } = this.#pass;
-    const { progress } = this.#waiting;
+  #end(isGranted: boolean, isUnfinished: boolean): void {
     const { work = 0, next = 0 } = this.#started ?? {};
     this.#pass.searchWork += work;
-    progress.searchedAt = now;
-    progress.dueAt =
-      isGranted || isUnfinished
-        ? now
-        : nextSearchAt(now, work + missedWork + holds.work - this.#holdsWorkBefore);
-    progress.next = isGranted ? 0 : next;
-    this.#settle();
+    endTurn(this.#pass, this.#waiting, this.#start, { isGranted, isUnfinished, work, next });
   }
+}
 
-  /** Ends the demand's search once it has seen all agents, both for victims and for its hold. */
-  #settle(): void {
-    const { now, round, shares } = this.#pass;
-    const { progress } = this.#waiting;
-    const { seen = 0 } = progress.plan;
-    progress.startedIn ??= round;
-    const isPlanning = this.#plannedBefore < seen && seen < shares.ledger.state.allocator.agents.size;
-    // While launches go on, each turn restarts the wait for ordinary offers.
-    if (this.#isUnfinished() || isPlanning || progress.fits?.since === now) return;
-    progress.settledIn = progress.startedIn;
-    progress.startedIn = null;
+/** Gives the demand a turn, unless it is known that its search would find nothing. It may then still get a hold. */
+export function serve(pass: Pass, waiting: Due): "served" | "blocked" {
+  const { holds, misses, shares } = pass;
+  const work =
+    shares.ledger.restarts.of(waiting).length > 0
+      ? undefined
+      : misses.workFor(
+          asSearched(waiting),
+          holds.accessOf(waiting).withheld,
+          holds.of(waiting) !== undefined,
+        );
+  if (work === undefined) return Turn.take(pass, waiting, (turn) => turn.serve());
+  const start = startTurn(pass, waiting);
+  waiting.progress.fits = null;
+  renewHold(pass, waiting);
+  // Equal pauses bring both demands into one pass again.
+  endTurn(pass, waiting, start, { isGranted: false, isUnfinished: false, work, next: 0 });
+  return "blocked";
+}
+
+function renewHold({ holds, review, now }: Pass, waiting: Due): void {
+  const { demand, progress, needsSearch } = waiting;
+  const isCurrent = !needsSearch && holds.of(waiting) !== undefined;
+  progress.plan.changed = isCurrent ? review?.freed.slice(progress.freedSeen) : undefined;
+  progress.freedSeen = review?.freed.length ?? 0;
+  if (!hasLaunchedWithin(demand, PROGRESS_MS, now)) holds.renew(waiting, progress.plan);
+}
+
+function startTurn({ holds }: Pass, { progress }: Due): Start {
+  if (progress.startedIn === null) progress.plan.seen = 0;
+  return { holdsWork: holds.work, planned: progress.plan.seen ?? 0 };
+}
+
+/**
+ * A search ends once it has seen all agents, both for victims and for the demand's hold. If it has found nothing, it pauses in
+ * proportion to its cost.
+ */
+function endTurn({ now, round, holds, shares }: Pass, waiting: Due, start: Start, result: Result): void {
+  const { progress, needsSearch } = waiting;
+  const { isGranted, isUnfinished, work, next } = result;
+  progress.searchedAt = now;
+  progress.dueAt = isGranted || isUnfinished ? now : nextSearchAt(now, work + holds.work - start.holdsWork);
+  progress.next = isGranted ? 0 : next;
+  progress.startedIn ??= round;
+  const { seen = 0 } = progress.plan;
+  const isPlanning = start.planned < seen && seen < shares.ledger.state.allocator.agents.size;
+  // While launches go on, each turn restarts the wait for ordinary offers.
+  if (isUnfinished || isPlanning || progress.fits?.since === now) return;
+  if (needsSearch) {
+    const { demand, mayPreempt, avoided } = waiting;
+    progress.missed = isGranted
+      ? null
+      : { round: progress.startedIn, waiting: { demand, mayPreempt, avoided } };
   }
+  progress.settledIn = progress.startedIn;
+  progress.startedIn = null;
 }
 
 /** Other demand recovers from an unused grant through ordinary offers, but a gang starts only from a grant. */
@@ -357,8 +393,12 @@ export function launchesFromOffers(pass: Pass, waiting: Due): boolean {
   return fits;
 }
 
-function searchFor({ shares, holds, cache, now }: Pass, waiting: Waiting): Search {
-  const { framework, demand, heldOn, mayPreempt, credit, reclaims } = waiting;
+function asSearched(waiting: Due): Due {
+  return waiting.needsSearch ? waiting : { ...waiting, mayPreempt: false };
+}
+
+function searchFor({ shares, holds, cache, now }: Pass, waiting: Due): Search {
+  const { framework, demand, heldOn, mayPreempt, credit, reclaims } = asSearched(waiting);
   const options = {
     cache,
     heldOn,

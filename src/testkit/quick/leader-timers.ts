@@ -13,8 +13,8 @@ import type { ClusterState } from "../../state/model.ts";
 import { isCollectionDue } from "../../state/network/collection.ts";
 import { SizingSchedule } from "../../state/pools/sizing/schedule.ts";
 import { ELECTION_AGENT_WAIT_MS } from "../../state/scheduling/limits.ts";
-import { Parking } from "../../state/scheduling/parking/parking.ts";
 import { hasDisconnectedAgents, hasPreemptionWork } from "../../state/scheduling/pass.ts";
+import { QueueIndex } from "../../state/scheduling/queue-index/queue-index.ts";
 import type { SearchSchedule } from "../../state/scheduling/schedule.ts";
 import { nextExpiry, nextOptimisticOffer } from "./timeouts.ts";
 
@@ -29,7 +29,7 @@ interface Leader {
 const BOOKKEEPING: ReadonlySet<Event["kind"]> = new Set(["TaskStatusAcknowledged", "StoreChanged"]);
 
 export class LeaderTimers {
-  #parking = new Parking();
+  #queue = new QueueIndex();
   readonly #sizing = new SizingSchedule();
   readonly #leader: Leader;
   readonly #clock: Clock;
@@ -49,18 +49,18 @@ export class LeaderTimers {
   }
 
   get searches(): SearchSchedule {
-    return this.#parking.searches;
+    return this.#queue.searches;
   }
 
   startTerm(): void {
-    this.#parking = new Parking();
+    this.#queue = new QueueIndex();
     this.#electedAt = this.#leader.now;
   }
 
   onEvents(events: readonly Event[]): void {
     const { state, now } = this.#leader;
     this.#tickAt(now);
-    this.#parking.onEvents(state, events);
+    for (const event of events) this.#queue.onEvent(state, event);
     if (events.every(({ kind }) => BOOKKEEPING.has(kind))) return;
     const gapMs = allocationGapMs(events);
     if (gapMs === null) this.#periodicCycleAt(now);
@@ -76,7 +76,7 @@ export class LeaderTimers {
     const { state, now, idlePassMs } = this.#leader;
     if (now >= this.#idleAt) {
       this.#idleAt = roundUp(now + 1, idlePassMs);
-      this.searches.wake();
+      this.#queue.reset();
       this.#periodicCycleAt(now);
     }
     if (hasExpired(state, now)) this.#leader.submit({ kind: "expire" });
@@ -98,7 +98,7 @@ export class LeaderTimers {
       this.#leader.submit({ kind: "advance-preemptions" });
       this.#tickAt(now);
     }
-    const nextPassAt = () => this.#parking.nextPassAt(state, now, this.#clock.wallMs());
+    const nextPassAt = () => this.#queue.nextPassAt(state, now, this.#clock.wallMs());
     const awaitsAgents = now - this.#electedAt < ELECTION_AGENT_WAIT_MS && hasDisconnectedAgents(state);
     if (nextPassAt() <= now && !awaitsAgents) this.#leader.submit({ kind: "preempt" });
     this.#tickAt(nextPassAt());

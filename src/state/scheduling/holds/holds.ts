@@ -147,6 +147,10 @@ export class Holds {
     return this.#byKey.get(key);
   }
 
+  get size(): number {
+    return this.#byKey.size;
+  }
+
   /** What ordinary offers leave out. */
   get all(): Withheld {
     return this.#withheldBy([...this.#byKey.values()]);

@@ -129,7 +129,9 @@ export class Planner {
   plan(): HoldPlan | null {
     const paid = this.#request.claimant.debts.map((debt) => this.#whenPaid(debt));
     if (!paid.every((moment) => moment !== null) || !this.#fitsBesideGuarantees()) return null;
-    const slots = this.#choose(this.#findSlots());
+    const changed = this.#request.previous && this.#request.cursor.changed;
+    const slots =
+      (changed && this.#choose(this.#findSlots(changed))) ?? this.#choose(this.#findSlots(undefined));
     if (slots === null) return null;
     const awaitsLimit = this.#awaitsLimit();
     // Other roles refill the agents meanwhile. If their tasks counted, the role's own could pass the hold for ever.
@@ -229,26 +231,49 @@ export class Planner {
     return Math.max(0, this.#count - this.#claim.countOnAbsentMachines(this.#now));
   }
 
-  #findSlots(): Slot[] {
+  #findSlots(onlyOn: readonly AgentId[] | undefined): Slot[] {
     const { cursor, occupancy } = this.#request;
+    const { agents } = occupancy.state.allocator;
     const known = new Set([...this.#held, ...cursor.agentIds]);
     const slots = [...known].flatMap((agentId) => this.#slotsOn(agentId));
     // No slot after this time can be chosen.
     let latest = slots.map(({ at }) => at).sort((a, b) => a - b)[this.#count - 1];
     for (const slot of slots) latest = this.#toBeat(slot, latest);
-    const agentIds = [...occupancy.state.allocator.agents.keys()];
-    const workEnd = this.work + PASS_WORK_MAX;
-    let seen = 0;
-    for (; seen < agentIds.length && this.work < workEnd; seen++) {
-      const agentId = agentIds[(cursor.next + seen) % agentIds.length];
-      for (const slot of agentId === undefined || known.has(agentId) ? [] : this.#slotsOn(agentId, latest)) {
+    const visit = (agentId: AgentId): void => {
+      for (const slot of known.has(agentId) ? [] : this.#slotsOn(agentId, latest)) {
         slots.push(slot);
         latest = this.#toBeat(slot, latest);
       }
+    };
+    if (onlyOn !== undefined) {
+      new Set(onlyOn).forEach(visit);
+      return slots;
+    }
+    const workEnd = this.work + PASS_WORK_MAX;
+    let seen = 0;
+    for (const agentId of agentsFrom(agents, cursor.next)) {
+      if (this.work >= workEnd) break;
+      const others = this.#onlyEarlierOn(latest);
+      if (others !== undefined) {
+        others.forEach(visit);
+        seen = agents.size;
+        break;
+      }
+      visit(agentId);
+      seen++;
     }
     cursor.seen = (cursor.seen ?? 0) + seen;
-    cursor.next = seen < agentIds.length ? (cursor.next + seen) % agentIds.length : 0;
+    cursor.next = seen < agents.size ? (cursor.next + seen) % agents.size : 0;
     return slots;
+  }
+
+  /** Returns the only agents that can have an earlier slot for a single task, or undefined if any can. See `#endsNothingBy`. */
+  #onlyEarlierOn(latest: number | undefined): ReadonlySet<AgentId> | undefined {
+    const { shares, occupancy, demand } = this.#request;
+    if (this.#count > 1 || latest === undefined || latest >= this.#now + this.#timeoutMs) return undefined;
+    if (shares.ledger.mayHaveTimedTasks()) return undefined;
+    const withRoom = shares.ledger.agentsWithRoom(demand, this).map(([agentId]) => agentId);
+    return new Set([...withRoom, ...occupancy.agentsWithGrants()]);
   }
 
   /** A single task takes the first slot. In a tie, `#choose` prefers none to a held slot, or to one with a single blocker. */
@@ -410,6 +435,12 @@ export class Planner {
 function claimOf({ shares: { ledger }, claimant, demand, placement, occupancy }: PlanRequest): Claim {
   const request = { state: ledger.state, frameworkId: claimant.framework.id, demand, fit: placement };
   return new Claim(request, suppliesOf(ledger, occupancy.now));
+}
+
+/** Yields all agents, from this position on. */
+function* agentsFrom(agents: AllocatorState["agents"], position: number): Generator<AgentId> {
+  yield* agents.keys().drop(position);
+  yield* agents.keys().take(position);
 }
 
 /** Sorts what ends by time. Each item's moment is when it and all before it have ended. */

@@ -102,7 +102,8 @@ export class Claimant {
     const ownShare =
       this.ledger.share(own, this.#options.gang?.unplaced ?? without(this.demand.resources, this.#credit)) /
       own.weight;
-    return ownShare > this.ledger.share(other, resources, -1) / other.weight ? "share" : null;
+    const isLevel = ownShare >= this.ledger.share(other) / other.weight;
+    return isLevel || ownShare > this.ledger.share(other, resources, -1) / other.weight ? "share" : null;
   }
 
   unpaidDebts(): readonly Debt[] {

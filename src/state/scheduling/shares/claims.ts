@@ -8,14 +8,20 @@ import { unitOf, wholeOf } from "../demand/demands.ts";
 import { DemandFit } from "../demand/fit.ts";
 import { stalledAt } from "../demand/waits.ts";
 import { PASS_WORK_MAX, UNSERVED_MS_MAX } from "../limits.ts";
+import type { AgentIndex } from "./agent-index.ts";
 import { Claimant } from "./claimant.ts";
 import { Ledger } from "./ledger.ts";
 import { Shares } from "./shares.ts";
 
 /** Returns the shares for a pass or a view of the queue. A demand that takes too long to check keeps its claim. */
-export function queueShares(state: ClusterState, now: Millis, cache: ConstraintCache): Shares {
+export function queueShares(
+  state: ClusterState,
+  now: Millis,
+  cache: ConstraintCache,
+  index?: AgentIndex,
+): Shares {
   let work = 0;
-  const shares: Shares = new Shares(new Ledger(state), (framework, demand) => {
+  const shares: Shares = new Shares(new Ledger(state, index), (framework, demand) => {
     const { rights, debts } = new Claimant(shares, framework, wholeOf(demand));
     if (!rights.isGuaranteed) return false;
     // A demand that has waited for longer has found no victims, so only unused resources can start it.

@@ -24,10 +24,11 @@ import { frameworkOf } from "../../lookups.ts";
 import type { ClusterState, Framework, Task } from "../../model.ts";
 import { limitsOf, shareLimitsOf } from "../../namespaces/share.ts";
 import { unfilteredState } from "../../visibility/unfiltered.ts";
-import { taskSizeKey } from "../demand/demands.ts";
-import { PASS_WORK_MAX, PRIORITIES_PER_WORK, PRIORITIES_READ_MAX } from "../limits.ts";
+import { coversScalars, taskSizeKey } from "../demand/demands.ts";
+import { AGENTS_PER_WORK, PASS_WORK_MAX, PRIORITIES_PER_WORK, PRIORITIES_READ_MAX } from "../limits.ts";
 import type { Demand } from "../model.ts";
 import { keptByWork } from "../restarts/kept.ts";
+import { AgentIndex } from "./agent-index.ts";
 import { Budgets } from "./budgets.ts";
 import { preemptingPriority } from "./priorities.ts";
 import { Ranking } from "./ranking.ts";
@@ -57,8 +58,7 @@ export class Ledger {
   /** The tasks that preemptions already wait for. */
   readonly victims: Set<Task> = new Set();
   readonly restarts: RestartRoom;
-  /** By `taskSizeKey`: the only agents whose room is large enough, once a search has seen all of them. */
-  readonly agentsWithRoom: Map<string, ReadonlyMap<AgentId, AgentEntry>> = new Map();
+  readonly #index: AgentIndex;
   readonly #nodes = new Map<RoleName, RoleNode>();
   readonly #paths = new Map<RoleName, readonly RoleNode[]>();
   readonly #budgets = new Map<FrameworkId, Budgets>();
@@ -70,16 +70,22 @@ export class Ledger {
   /** The unreserved scalars that no task uses, in thousandths by name. Maintained only if a role has a quota. */
   readonly #unused: Map<string, number>;
   #ranking: Ranking | undefined;
-  #timedAgents: ReadonlySet<AgentId> | null | undefined;
   readonly #nothing = emptyNode(null, null);
   readonly #shareLimits: ReadonlyMap<RoleName, Quota["limits"]>;
 
-  constructor(state: ClusterState) {
+  /** @param index that of the previous ledger, if it has been told of all resources that tasks have freed since */
+  constructor(state: ClusterState, index: AgentIndex = new AgentIndex()) {
     this.state = state;
+    this.#index = index;
+    index.renew();
     this.#shareLimits = shareLimitsOf(unfilteredState(state), state.allocator.roles.keys());
     this.#unused = new Map(state.allocator.offerableSums);
-    for (const { role, agentId, resources, optimistic } of state.offers.values())
-      if (optimistic !== true) this.release(role, agentId, resources);
+    for (const { role, agentId, resources, optimistic } of state.offers.values()) {
+      if (optimistic === true) continue;
+      // The index has counted these resources as room before they were offered.
+      this.#rooms.set(agentId, add(this.room(agentId), exclusiveOf(resources)));
+      this.charge(role, resources, -1);
+    }
     const active = [...state.preemption.active.values()].filter(({ agentId }) => state.agents.has(agentId));
     for (const preemption of active) {
       for (const { victim, agentId, tasks, resources } of remainingVictims(state, preemption)) {
@@ -101,9 +107,17 @@ export class Ledger {
     return this.#rooms.get(agentId) ?? free;
   }
 
-  /** Whether an earlier search has found every agent too full for a task of this size. */
+  /** Yields the agents whose room has the scalars of one task. @param meter is charged for each agent that is read */
+  agentsWithRoom(demand: Demand, meter = { work: 0 }): IteratorObject<readonly [AgentId, AgentEntry]> {
+    return this.#index.find(this.state.allocator.agents, taskSizeKey(demand), (agentId, { free }) => {
+      meter.work += 1 / AGENTS_PER_WORK;
+      return coversScalars(this.room(agentId, free), demand.resources);
+    });
+  }
+
+  /** Whether an earlier search has seen all agents for a task of this size, and none has room for it now. */
   lacksRoom(demand: Demand): boolean {
-    return this.agentsWithRoom.get(taskSizeKey(demand))?.size === 0;
+    return this.#index.has(taskSizeKey(demand)) && this.agentsWithRoom(demand).next().done === true;
   }
 
   unused(name: string): number {
@@ -121,8 +135,8 @@ export class Ledger {
   }
 
   withhold(agentId: AgentId, resources: Resources, sign: 1 | -1): void {
-    for (const [size, agents] of sign < 0 ? this.agentsWithRoom : [])
-      if (!agents.has(agentId)) this.agentsWithRoom.delete(size);
+    if (sign < 0) this.#index.add(agentId);
+    else this.#index.onWithheld(agentId);
     this.#rooms.set(agentId, (sign > 0 ? without : add)(this.room(agentId), exclusiveOf(resources)));
   }
 
@@ -180,7 +194,8 @@ export class Ledger {
 
   /** Returns the nodes of two different roles at the level where their paths diverge. */
   diverging(a: RoleName, b: RoleName): readonly [RoleNode | undefined, RoleNode | undefined] {
-    const [pathA, pathB] = [this.pathOf(a), this.pathOf(b)];
+    const pathA = this.pathOf(a);
+    const pathB = this.pathOf(b);
     const level = pathA.findIndex((node, at) => node !== pathB[at]);
     return [pathA[level], pathB[level]];
   }
@@ -207,8 +222,10 @@ export class Ledger {
 
   /** False if no task has a time limit or is backfill: on this agent, or else on any. */
   mayHaveTimedTasks(agentId?: AgentId): boolean {
-    if (this.#timedAgents === undefined) this.#timedAgents = agentsWithTimedTasks(this.state);
-    return agentId === undefined ? this.#timedAgents?.size !== 0 : this.#timedAgents?.has(agentId) !== false;
+    if (this.#index.withTimedTasks === undefined)
+      this.#index.withTimedTasks = agentsWithTimedTasks(this.state);
+    const agentIds = this.#index.withTimedTasks;
+    return agentId === undefined ? agentIds?.size !== 0 : agentIds?.has(agentId) !== false;
   }
 
   budgetsOf(frameworkId: FrameworkId): Budgets {
@@ -254,7 +271,8 @@ function lowestPriorities(tasks: Iterable<Task>, meter: { work: number }): Reado
 
 /** Returns how much of a change in the node's usage lies within its guarantee, without the sign. */
 function coveredBy({ guarantees, consumedQuota }: RoleNode, name: string, millis: number): number {
-  const [guarantee, used] = [guarantees.get(name) ?? 0, consumedQuota.get(name) ?? 0];
+  const guarantee = guarantees.get(name) ?? 0;
+  const used = consumedQuota.get(name) ?? 0;
   return Math.abs(Math.min(guarantee, used + millis) - Math.min(guarantee, used));
 }
 

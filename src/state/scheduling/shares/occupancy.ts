@@ -65,6 +65,10 @@ export class Occupancy {
     return this.#list(agentId, true);
   }
 
+  agentsWithGrants(): Iterable<AgentId> {
+    return this.#granted.keys();
+  }
+
   hasGrantOn(agentId: AgentId): boolean {
     return this.#granted.has(agentId);
   }

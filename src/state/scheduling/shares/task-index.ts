@@ -31,7 +31,7 @@ export function tasksWithTerms(framework: Framework): Iterable<Task> {
 }
 
 /** Returns the agents with a task that has a time limit or is backfill, or null if there are too many tasks to read. */
-export function agentsWithTimedTasks({ frameworks }: ClusterState): ReadonlySet<AgentId> | null {
+export function agentsWithTimedTasks({ frameworks }: ClusterState): Set<AgentId> | null {
   const agentIds = new Set<AgentId>();
   let unread = PRIORITIES_READ_MAX;
   for (const framework of frameworks.values()) {

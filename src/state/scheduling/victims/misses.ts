@@ -1,5 +1,7 @@
 // Spares a pass the searches whose result it already knows. A long queue has many runs of a few shapes, and in a full cluster
 // none of them finds room.
+import { NO_RESOURCES } from "../../../allocator/index.ts";
+import type { Framework } from "../../model.ts";
 import { backoffOf, isRun, unitOf } from "../demand/demands.ts";
 import type { Demand } from "../model.ts";
 import { Claimant } from "../shares/claimant.ts";
@@ -46,16 +48,29 @@ export class Misses {
     const { ledger } = this.#shares;
     if (isHolder && ledger.mayHaveTimedTasks()) return true;
     if (!mayPreempt) return false;
-    const { isEntitled, debts } = new Claimant(this.#shares, framework, demand, { withheld, isHolder });
-    if (isEntitled || debts.length > 0 || demand.gang !== undefined) return true;
+    const claimant = new Claimant(this.#shares, framework, demand, { withheld, isHolder });
+    if (claimant.debts.length > 0 || demand.gang !== undefined) return true;
     const { frameworks, allocator } = ledger.state;
     this.work += frameworks.size;
-    return frameworks
-      .values()
+    const mayHaveLowerPriority = (each: Framework) =>
+      allocator.frameworks.get(each.id)?.clients.has(demand.role) !== false &&
+      ledger.mayHaveLowerPriority(each, demand, this);
+    return this.#mayPreemptOtherRoles(claimant) || frameworks.values().some(mayHaveLowerPriority);
+  }
+
+  /** In a full cluster, many teams may be far below their fair share, but none can preempt another that has as little. */
+  #mayPreemptOtherRoles(claimant: Claimant): boolean {
+    if (!claimant.isEntitled) return false;
+    const { roles } = this.#shares.ledger.state.allocator;
+    this.work += roles.size;
+    return roles
+      .entries()
       .some(
-        (each) =>
-          allocator.frameworks.get(each.id)?.clients.has(demand.role) !== false &&
-          ledger.mayHaveLowerPriority(each, demand, this),
+        ([role, { own }]) =>
+          own.allocated.size > 0 &&
+          role !== claimant.demand.role &&
+          claimant.reasonAgainst(role) !== null &&
+          claimant.protectionOf(role, NO_RESOURCES, [], false) === null,
       );
   }
 
@@ -64,12 +79,14 @@ export class Misses {
     const statement = this.#shares.ledger.state.preemption.statements.get(framework.id);
     if (heldOn.length + avoided.length + credit.length > 0 || demand.replicas !== undefined) return undefined;
     if (backoffOf(statement, demand) !== undefined) return undefined;
-    return `${framework.id} ${mayPreempt} ${SHAPES.getOrInsertComputed(demand, () => shapeOf(demand))}`;
+    return `${framework.id} ${mayPreempt} ${shapeOf(demand)}`;
   }
 }
 
 /** Includes every field that is not named here, so a new need is safe. */
-function shapeOf(demand: Demand): string {
-  const { name: _name, id: _id, wait: _wait, owner: _owner, ...rest } = demand;
-  return JSON.stringify({ ...rest, count: unitOf(demand), isRun: isRun(demand) });
+export function shapeOf(demand: Demand): string {
+  return SHAPES.getOrInsertComputed(demand, () => {
+    const { name: _name, id: _id, wait: _wait, owner: _owner, ...rest } = demand;
+    return JSON.stringify({ ...rest, count: unitOf(demand), isRun: isRun(demand) });
+  });
 }

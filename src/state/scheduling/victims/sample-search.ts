@@ -5,6 +5,7 @@ import { pushAll } from "../../../kernel/lists.ts";
 import type { ClusterState } from "../../model.ts";
 import { SAMPLE_SPARE_AGENTS, SAMPLE_TASKS_MAX } from "../limits.ts";
 import type { Demand } from "../model.ts";
+import type { AgentIndex } from "../shares/agent-index.ts";
 import { Claimant } from "../shares/claimant.ts";
 import { Ledger } from "../shares/ledger.ts";
 import { Shares } from "../shares/shares.ts";
@@ -23,8 +24,8 @@ export class SampleSearch {
   /** An offer has all of its agent's room, so another role would have to wait for the response. */
   readonly #offered = new Map<AgentId, Resources>();
 
-  constructor(state: ClusterState, cache: ConstraintCache, now: Millis) {
-    const ledger = new Ledger(state);
+  constructor(state: ClusterState, cache: ConstraintCache, now: Millis, index?: AgentIndex) {
+    const ledger = new Ledger(state, index);
     for (const { parts, awaitsQuota } of state.preemption.holds.values())
       for (const { agentId, resources } of awaitsQuota ? [] : parts)
         if (state.agents.has(agentId)) ledger.withhold(agentId, resources, 1);
@@ -45,13 +46,15 @@ export class SampleSearch {
     missed: Iterable<string>,
   ): BestAgents | "no-quota" | "none" {
     const { ledger } = this.#shares;
-    const [framework, [first]] = [ledger.state.frameworks.get(frameworkId), demands];
+    const framework = ledger.state.frameworks.get(frameworkId);
+    const [first] = demands;
     if (framework === undefined || first === undefined || !ledger.state.allocator.frameworks.has(frameworkId))
       return "none";
     if (demands.reduce((all, { count }) => all + count, 0) > SAMPLE_TASKS_MAX) return "none";
     const avoided = [...missed].map((id) => ({ agentId: asId<AgentId>(id) }));
     const options = { ...this.#options, avoided, heldOn: [], mayPreempt: false };
-    const [parts, spares] = [new Map<AgentId, Resources>(), [] as AgentId[]];
+    const parts = new Map<AgentId, Resources>();
+    const spares: AgentId[] = [];
     let lacksQuota = false;
     for (const demand of demands) {
       if (ledger.lacksRoom(demand)) {

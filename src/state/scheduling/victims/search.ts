@@ -18,7 +18,7 @@ import { pairsOf, setPair } from "../../pairs.ts";
 import { type AgentCandidate, candidateOf } from "../../placement/ranking.ts";
 import { sizedPools } from "../../pools/sizing/machines.ts";
 import { emptyMachines } from "../../pools/sizing/tenants.ts";
-import { backoffOf, coversScalars, taskSizeKey, wholeOf } from "../demand/demands.ts";
+import { backoffOf, coversScalars, wholeOf } from "../demand/demands.ts";
 import { DemandFit } from "../demand/fit.ts";
 import { evictionOf } from "../demand/terms.ts";
 import { stalledAt } from "../demand/waits.ts";
@@ -138,19 +138,13 @@ export class Search {
     offered = this.#offered,
   ): ReadonlyMap<AgentId, number> {
     const counts = new Map<AgentId, number>();
-    const { ledger } = this.#shares;
-    const [size, withRoom] = [taskSizeKey(this.#demand), new Map<AgentId, AgentEntry>()];
     let found = 0;
-    for (const [agentId, agent] of ledger.agentsWithRoom.get(size) ?? ledger.state.allocator.agents) {
-      if (found >= enough) return counts;
-      this.work += 1 / AGENTS_PER_WORK;
-      if (!coversScalars(ledger.room(agentId, agent.free), this.#demand.resources)) continue;
-      withRoom.set(agentId, agent);
+    for (const [agentId, agent] of enough > 0 ? this.#shares.ledger.agentsWithRoom(this.#demand, this) : []) {
       const count = this.#countOn(agentId, agent, offered);
       if (count > 0) counts.set(agentId, count);
       found += Math.min(weightMax, count);
+      if (found >= enough) break;
     }
-    ledger.agentsWithRoom.set(size, withRoom);
     return counts;
   }
 

@@ -40,7 +40,7 @@ it("serves a run with a higher priority although others of its size have found n
   expect(lab.starts("urgent")).toHaveLength(1);
 });
 
-it("logs nothing when the jobs repeat their roles, so blocked runs stay parked", async () => {
+it("logs nothing when the jobs repeat their roles, so blocked runs get no pass", async () => {
   const { cluster } = await fullCluster(4, 1);
   const id = [...cluster.state.frameworks.values()].find(({ spec }) => spec.name === "jobs")?.id;
   const { id: frameworkId, spec, suppressedRoles } = frameworkOf(cluster.state, id ?? expect.unreachable());

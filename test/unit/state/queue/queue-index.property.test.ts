@@ -1,12 +1,14 @@
-// Parked demand starts when a pass that always runs would start it: whenever the leader has been idle for a while, a pass
-// with no memory finds nothing to do. The idle pass is off, so only events and timeouts wake the demand.
-import { expect, it } from "vitest";
+// The leader's index misses nothing. Its lists of agents agree with a scan after each change, and once the leader has been idle
+// until its next review, a pass with no memory finds nothing to do. The idle pass is off, so only events and timeouts start one.
+import { expect, it, onTestFinished } from "vitest";
+import { checkQueueIndex } from "../../../../simulations/checkers/state/check-queue-index.ts";
 import { describeEvent } from "../../../../src/debugger/index.ts";
 import { asMillis, asWallMillis } from "../../../../src/kernel/ids.ts";
 import type { Random } from "../../../../src/kernel/ports.ts";
 import { between, pick, seededRandom } from "../../../../src/kernel/random.ts";
-import { SEARCH_PAUSE_MS_MAX } from "../../../../src/state/scheduling/limits.ts";
+import { REVIEW_MS_PER_DEMAND, SEARCH_PAUSE_MS_MAX } from "../../../../src/state/scheduling/limits.ts";
 import { decideSchedulingPass } from "../../../../src/state/scheduling/pass.ts";
+import { QueueIndex } from "../../../../src/state/scheduling/queue-index/queue-index.ts";
 import { SearchSchedule } from "../../../../src/state/scheduling/schedule.ts";
 import { SEED } from "../../../support/seeded.ts";
 import { someOf } from "../../../support/thorough.ts";
@@ -35,7 +37,8 @@ class CheckedLab extends Lab {
 
   #check(): void {
     const { state, wallOffsetMs } = this.cluster;
-    const now = asMillis(this.cluster.now - DELAY_MS_MAX);
+    const demands = [...state.preemption.statements.values()].flatMap((each) => each.demands);
+    const now = asMillis(this.cluster.now - DELAY_MS_MAX - REVIEW_MS_PER_DEMAND * demands.length);
     if (now < state.time) return;
     const wall = asWallMillis(now + wallOffsetMs);
     const decision = decideSchedulingPass(state, { now, wall, searches: new SearchSchedule() });
@@ -109,6 +112,12 @@ async function runHistory(random: Random): Promise<CheckedLab> {
 }
 
 it("misses no start, hold or release in random histories", async () => {
+  const { nextPassAt } = QueueIndex.prototype;
+  onTestFinished(() => void Object.assign(QueueIndex.prototype, { nextPassAt }));
+  QueueIndex.prototype.nextPassAt = function (state, now, wall) {
+    checkQueueIndex(this, state);
+    return nextPassAt.call(this, state, now, wall);
+  };
   let checks = 0;
   for (let number = 0; number < someOf(100); number++) {
     const lab = await runHistory(seededRandom(`${SEED} ${number}`));

@@ -1,6 +1,5 @@
 // The times at which a pass may decide differently although the state has not changed. Code that compares a time with
 // `now` in a pass needs an entry here, unless it can only keep a blocked demand blocked. All times are cluster times.
-import { minOf } from "../../../kernel/lists.ts";
 import { windowOf } from "../../../placement/feasible.ts";
 import type { ClusterState } from "../../model.ts";
 import { avoidedUntil, gangRetryAt, unusedGrantsOf } from "../demand/unused-grants.ts";
@@ -21,34 +20,47 @@ import type { SearchSchedule } from "../schedule.ts";
 import { tasksWithTerms } from "../shares/task-index.ts";
 import { nextReorderAt } from "./usage-order.ts";
 
-/** Returns the first timeout that the searches of the current round may have missed, or infinity. */
-export function nextTimeout(state: ClusterState, searches: SearchSchedule): number {
-  const { roundStartedAt: after } = searches;
-  const progress = [...searches.all()];
-  const sources = [ofStatements(state), ofRestartHolds(state)];
-  if (progress.length > 0)
-    sources.push(ofOffers(state), ofHolds(state), ofTasks(state), ofMaintenance(state));
-  let first = Math.min(searches.plansValidUntil, nextReorderAt(state, after));
-  for (const source of sources) for (const time of source) if (after < time && time < first) first = time;
-  const unserved = progress.flatMap(({ fits }) =>
-    fits === null ? [] : [fits.since + ORDINARY_OFFER_WAIT_MS, fits.since + UNSERVED_MS_MAX],
-  );
-  return Math.min(first, minOf(unserved.filter((time) => time > after)));
+/** Returns the first timeout after which a demand may wait or have room, and that this round may have missed, or infinity. */
+export function nextRoomTimeout(state: ClusterState, searches: SearchSchedule): number {
+  const sources = [ofBackoffs(state), ofRestartHolds(state), ofUnserved(searches)];
+  return firstAfter(searches.roundStartedAt, searches.size === 0 ? sources : [...sources, ofOffers(state)]);
 }
 
-function* ofStatements(state: ClusterState): Generator<number> {
+/** The same for the timeouts that change only the order, the victims or the holds. */
+export function nextPlanTimeout(state: ClusterState, searches: SearchSchedule): number {
+  const { roundStartedAt: after, plansValidUntil, size } = searches;
+  const sources = size === 0 ? [] : [ofWaits(state), ofHolds(state), ofTasks(state), ofMaintenance(state)];
+  return Math.min(plansValidUntil, nextReorderAt(state, after), firstAfter(after, sources));
+}
+
+function firstAfter(after: number, sources: readonly Iterable<number>[]): number {
+  let first = Number.POSITIVE_INFINITY;
+  for (const source of sources) for (const time of source) if (after < time && time < first) first = time;
+  return first;
+}
+
+function* ofUnserved(searches: SearchSchedule): Generator<number> {
+  for (const { fits } of searches.all())
+    if (fits !== null) yield* [fits.since + ORDINARY_OFFER_WAIT_MS, fits.since + UNSERVED_MS_MAX];
+}
+
+function* ofBackoffs(state: ClusterState): Generator<number> {
   const { launchBackoffs, statements } = state.preemption;
   for (const { until } of launchBackoffs.values()) yield until;
-  for (const { frameworkId, demands, backoffs, dropped = [] } of statements.values()) {
+  for (const { frameworkId, backoffs, dropped = [] } of statements.values()) {
     for (const { until } of backoffs) yield until;
     for (const { at } of dropped) yield at + DISCONNECTED_HOLD_MS;
     for (const record of unusedGrantsOf(state, frameworkId))
       yield* [avoidedUntil(record), gangRetryAt(record)];
+  }
+}
+
+function* ofWaits({ preemption }: ClusterState): Generator<number> {
+  for (const { demands } of preemption.statements.values())
     for (const { wait } of demands) {
       if (wait !== undefined) yield (wait.launchedAt ?? wait.statedAt) + UNSERVED_MS_MAX;
       if (wait?.launchedAt != null) yield* [wait.launchedAt + PROGRESS_MS, wait.launchedAt + RIVALRY_MS];
     }
-  }
 }
 
 function* ofRestartHolds({ preemption }: ClusterState): Generator<number> {
