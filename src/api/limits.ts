@@ -152,10 +152,12 @@ export const NETWORK_BARRIER_TIMEOUT_MS = 5_000;
 export const CONDITION_CHECK_MS = 1_000;
 /** How long a condition must last before it is recorded. */
 export const CONDITION_RAISE_MS = 4_000;
-/** How long a recorded condition must be absent before it is cleared. A master in a crash loop stays down. */
+/** How long a recorded condition must be absent before it is cleared. */
 export const CONDITION_CLEAR_MS = 30_000;
 /** The same for an agent that can launch tasks again. It is shorter, because tasks may be waiting for that agent. */
 export const LAUNCH_CONDITION_CLEAR_MS = 6_000;
+/** A master that is down again within this time after its return may be in a crash loop, and stays down for longer. */
+export const MASTER_FLAP_MS = 600_000;
 /** The length of the reason that an agent gives for a condition. */
 export const CONDITION_REASON_CHARACTERS_MAX = 400;
 /** How often the leader asks the other masters about their disks, and the timeout of that request. */

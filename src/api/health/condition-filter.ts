@@ -2,11 +2,18 @@
 import { conditionKey, isAgentProblem, isRecorded } from "../../state/health/conditions.ts";
 import type { Condition, SetCondition } from "../../state/health/types.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { CONDITION_CLEAR_MS, CONDITION_RAISE_MS, LAUNCH_CONDITION_CLEAR_MS } from "../limits.ts";
+import {
+  CONDITION_CLEAR_MS,
+  CONDITION_RAISE_MS,
+  LAUNCH_CONDITION_CLEAR_MS,
+  MASTER_FLAP_MS,
+} from "../limits.ts";
 
 export class ConditionFilter {
   /** Since when each observation has differed from the state, by change. */
   #differsSince = new Map<string, number>();
+  /** When each master was last recorded as no longer down, by the key of that condition. */
+  readonly #returnedAt = new Map<string, number>();
 
   /** @param nowMs any monotonic clock */
   lastingChanges(
@@ -23,13 +30,21 @@ export class ConditionFilter {
       return { key, condition, isRaised, since: this.#differsSince.get(key) ?? nowMs };
     });
     this.#differsSince = new Map(changes.map(({ key, since }) => [key, since]));
-    return changes
-      .filter(({ condition, isRaised, since }) => nowMs - since >= delayMs(condition, isRaised))
-      .map(({ condition, isRaised }) => ({ kind: "set-condition", condition, isRaised }));
+    const lasting = changes.filter(
+      ({ condition, isRaised, since }) => nowMs - since >= this.#delayMs(condition, isRaised, nowMs),
+    );
+    for (const { condition, isRaised } of lasting)
+      if (!isRaised && condition.type === "down") this.#returnedAt.set(conditionKey(condition), nowMs);
+    return lasting.map(({ condition, isRaised }) => ({ kind: "set-condition", condition, isRaised }));
   }
-}
 
-function delayMs({ type }: Condition, isRaised: boolean): number {
-  if (isRaised) return CONDITION_RAISE_MS;
-  return isAgentProblem(type) || type === "disk-in-doubt" ? LAUNCH_CONDITION_CLEAR_MS : CONDITION_CLEAR_MS;
+  #delayMs(condition: Condition, isRaised: boolean, nowMs: number): number {
+    const { type } = condition;
+    if (isRaised) return CONDITION_RAISE_MS;
+    if (isAgentProblem(type) || type === "disk-in-doubt") return LAUNCH_CONDITION_CLEAR_MS;
+    if (type !== "down") return CONDITION_CLEAR_MS;
+    // A return is recorded as soon as an outage, or the masters of a rolling restart would all be down at once.
+    const returnedAt = this.#returnedAt.get(conditionKey(condition)) ?? -Infinity;
+    return nowMs - returnedAt < MASTER_FLAP_MS ? CONDITION_CLEAR_MS : CONDITION_RAISE_MS;
+  }
 }

@@ -66,8 +66,12 @@ test("a healthy cluster and a short outage write nothing", async () => {
   expect(written()).toBe(0);
 });
 
-test("a master in a crash loop is recorded once, and cleared once it stays up", async () => {
+test("a master that has restarted is cleared as soon as it was recorded, and in a crash loop only once it stays up", async () => {
   const { cluster, m2, wait, written } = monitored();
+  m2.isResponding = false;
+  expect(await wait(RAISE_MS)).toEqual(["master/down/m2"]);
+  m2.isResponding = true;
+  expect(await wait(RAISE_MS)).toEqual([]);
   for (let i = 0; i < 10; i++) {
     m2.isResponding = false;
     expect(await wait(RAISE_MS)).toEqual(["master/down/m2"]);
@@ -76,7 +80,7 @@ test("a master in a crash loop is recorded once, and cleared once it stays up", 
   }
   expect([...cluster.state.conditions.values()]).toMatchObject([{ voters: ["m1", "m2"] }]);
   expect(await wait(CLEAR_MS)).toEqual([]);
-  expect(written()).toBe(2);
+  expect(written()).toBe(4);
 });
 
 test("a follower that stays behind the commit index is lagging", async () => {

@@ -257,6 +257,13 @@ test("the quorum of a past moment uses the voters of that moment", () => {
   expect(masterProblems(masters, 0)[0]?.text).toContain("Quorum is at risk: 2 of 3 masters are up");
 });
 
+test("a master that has won an election is not down", () => {
+  const cluster = new Cluster();
+  const id = cluster.state.leader?.memberId ?? "";
+  raise(cluster, { subject: "master", id, type: "down", voters: [id, "m2", "m3"] });
+  expect(mastersView(cluster.state, 0).conditions).toEqual([]);
+});
+
 test.each([
   [{}, ["warning not-spread 1"]],
   [{ constraints: [["hostname", "CLUSTER"]] }, []],
