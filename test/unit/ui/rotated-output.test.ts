@@ -1,4 +1,4 @@
-// The web UI pages back to the oldest line that log rotation has retained, and no further.
+// The web UI pages back to the oldest line that log rotation has retained, and no further, and searches the whole file.
 import { afterEach, expect, it, vi } from "vitest";
 import type { FileWindow } from "../../../web/src/task/file-window.ts";
 
@@ -16,15 +16,27 @@ const { FileFollower } = await vi.importActual<{
 
 afterEach(() => vi.unstubAllGlobals());
 
-it("shows all retained lines and none of the hole before them", async () => {
-  const lines = Array.from({ length: 1_000 }, (_, i) => `line ${i}`.padEnd(99, "."));
-  const file = Buffer.concat([Buffer.alloc(5_000_000), Buffer.from(`${lines.join("\n")}\n`)]);
+function serve(file: Buffer) {
   const fetch = vi.fn(async (_url: unknown, { body }: { readonly body: string }) => {
     const { offset, length } = JSON.parse(body).read_file as { offset: number; length: number };
     const data = file.subarray(offset, offset + length).toString("base64");
     return Response.json({ read_file: { size: file.length, data } });
   });
   vi.stubGlobal("fetch", fetch);
+  return fetch;
+}
+
+it("finds a line below an earlier match, and a last line without a newline", async () => {
+  serve(Buffer.from(Array.from({ length: 300_001 }, (_, i) => i).join("\n")));
+  const follower = new FileFollower("a", "/sandbox/numbers", false);
+  await follower.loadEnd();
+  for (const term of ["12345", "299999", "300000"])
+    expect(await follower.find(term, null, () => true), term).not.toBeNull();
+});
+
+it("shows all retained lines and none of the hole before them", async () => {
+  const lines = Array.from({ length: 1_000 }, (_, i) => `line ${i}`.padEnd(99, "."));
+  const fetch = serve(Buffer.concat([Buffer.alloc(5_000_000), Buffer.from(`${lines.join("\n")}\n`)]));
   const follower = new FileFollower("a", "/sandbox/stdout", false);
   await follower.loadEnd();
   for (let page = 0; page < 3; page++) await follower.loadPrevious();
@@ -32,5 +44,6 @@ it("shows all retained lines and none of the hole before them", async () => {
   const { window, error } = follower.getSnapshot();
   expect(error).toBeNull();
   expect(window?.blocks.flatMap((block) => block.lines)).toEqual(lines);
-  expect(fetch).toHaveBeenCalledTimes(3);
+  // The search only asks for the file's size.
+  expect(fetch).toHaveBeenCalledTimes(4);
 });

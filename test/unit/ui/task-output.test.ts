@@ -2,12 +2,12 @@
 import { expect, it } from "vitest";
 import { parseAnsi } from "../../../web/src/task/ansi.ts";
 import {
+  allBlocks,
   append,
   emptyWindow,
   type FileWindow,
   firstLineStart,
   parseChunk,
-  partialLine,
   prepend,
   trimAround,
 } from "../../../web/src/task/file-window.ts";
@@ -21,7 +21,7 @@ it("assembles lines from chunks that end anywhere", () => {
   const file = bytes("één\nzwei\n\nthree");
   let window = emptyWindow(0);
   for (const byte of file) window = append(window, Uint8Array.of(byte));
-  expect([linesOf(window), partialLine(window), window.end]).toEqual([
+  expect([linesOf(window), allBlocks(window).at(-1)?.lines[0], window.end]).toEqual([
     ["één", "zwei", ""],
     "three",
     file.length,

@@ -106,6 +106,9 @@ export class FileFollower {
   ): Promise<LinePosition | null> {
     let match: LinePosition | null = null;
     await this.#enqueue(async () => {
+      // A new search starts at the end of the file, wherever an earlier one has left the window.
+      if (above === null && (await this.#read(0, 0)).size !== this.#snapshot.window?.end)
+        await this.#readEnd();
       const { window } = this.#snapshot;
       if (window === null) return;
       match = findLastLine(window, term, above);

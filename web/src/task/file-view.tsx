@@ -3,7 +3,7 @@ import { memo, type ReactNode, useMemo, useSyncExternalStore } from "react";
 import { parseAnsi } from "./ansi.ts";
 import { DownloadLink } from "./download-link.tsx";
 import { FileFollower, type FileSnapshot } from "./file-follower.ts";
-import { type Block, partialLine } from "./file-window.ts";
+import { allBlocks, type Block } from "./file-window.ts";
 import { type SearchMatch, useFileScroll } from "./use-file-scroll.ts";
 
 export interface FileViewProps {
@@ -76,16 +76,11 @@ export function FileView({ agentId, path, name, isLive, sizeMax, children }: Fil
 function Lines({ snapshot, match }: { readonly snapshot: FileSnapshot; readonly match: SearchMatch | null }) {
   const { window: lines, error } = snapshot;
   if (lines === null) return <p className="empty">{error === null ? "Loading…" : ""}</p>;
-  const partial = partialLine(lines);
-  if (lines.blocks.length === 0 && partial === "") return <p className="empty">This file is empty.</p>;
-  return (
-    <>
-      {lines.blocks.map((block) => (
-        <BlockLines key={block.offset} block={block} match={match?.offset === block.offset ? match : null} />
-      ))}
-      {partial !== "" && <Line text={partial} lineId="partial" term={null} />}
-    </>
-  );
+  const blocks = allBlocks(lines);
+  if (blocks.length === 0) return <p className="empty">This file is empty.</p>;
+  return blocks.map((block) => (
+    <BlockLines key={block.offset} block={block} match={match?.offset === block.offset ? match : null} />
+  ));
 }
 
 const BlockLines = memo(function BlockLines({

@@ -58,9 +58,7 @@ export function append(window: FileWindow, bytes: Uint8Array): FileWindow {
 /** Builds a window without the line limit. @param offset the file offset of `bytes`, at the start of a line */
 export function parseChunk(bytes: Uint8Array, offset: number): FileWindow {
   const { blocks, rest } = splitBlocks(bytes, offset);
-  const end = offset + bytes.length;
-  const lastBlock = rest.length === 0 ? [] : [{ offset: end - rest.length, end, lines: [decode(rest)] }];
-  return fromBlocks([...blocks, ...lastBlock]);
+  return fromBlocks(allBlocks({ start: offset, end: offset + bytes.length, blocks, partial: rest }));
 }
 
 /** @param bytes the data that ends where the window starts @param offset the file offset of `bytes` */
@@ -93,8 +91,10 @@ export function firstLineStart(bytes: Uint8Array, offset: number): number {
   return newline === bytes.length - 1 ? 0 : newline + 1;
 }
 
-export function partialLine({ partial }: FileWindow): string {
-  return decode(partial);
+/** The blocks, followed by one for a last line without a newline. */
+export function allBlocks({ blocks, partial, end }: FileWindow): readonly Block[] {
+  if (partial.length === 0) return blocks;
+  return [...blocks, { offset: end - partial.length, end, lines: [decode(partial)] }];
 }
 
 function fromBlocks(blocks: readonly Block[]): FileWindow {

@@ -1,7 +1,7 @@
 // Searches the lines of a file window backward.
 
 import { parseAnsi } from "./ansi.ts";
-import type { FileWindow } from "./file-window.ts";
+import { allBlocks, type FileWindow } from "./file-window.ts";
 
 /** Identifies a line by the offset of its block and its index in that block. */
 export interface LinePosition {
@@ -11,11 +11,11 @@ export interface LinePosition {
 
 /** @param term in lowercase @param above search only above this line; null searches all lines */
 export function findLastLine(
-  { blocks }: FileWindow,
+  window: FileWindow,
   term: string,
   above: LinePosition | null,
 ): LinePosition | null {
-  for (const { offset, lines } of blocks.toReversed()) {
+  for (const { offset, lines } of allBlocks(window).toReversed()) {
     if (above !== null && offset > above.offset) continue;
     const until = offset === above?.offset ? above.line : lines.length;
     const line = lines.slice(0, until).findLastIndex((text) => toSearchText(text).includes(term));
