@@ -24,12 +24,12 @@ import {
 } from "./limits.ts";
 import { findRegression } from "./regression/view.ts";
 import { LOG_END, LOG_START } from "./segments.ts";
-import { compareInventories, takeInventory } from "./timeline/compare.ts";
+import { changesAmong, compareInventories, takeInventory } from "./timeline/compare.ts";
 import { eventSearchText, summarizeEvent, withDecodedStatus } from "./timeline/event-summary.ts";
 import { lastChanges, workloadMatcher } from "./timeline/last-change.ts";
 import { nameMatcher } from "./timeline/name-matcher.ts";
 import { marksView } from "./timeline/slider.ts";
-import { type MarkSource, marksBetween, timelineView } from "./timeline/view.ts";
+import { type MarkSource, markSelector, marksBetween, timelineView } from "./timeline/view.ts";
 import { agentDetail, agentRows } from "./views/agents.ts";
 import { definitionView } from "./views/definition.ts";
 import { findDeployers } from "./views/deployers.ts";
@@ -219,7 +219,7 @@ export async function handleHistoryRequest(
     return { status: 200, value: { regression } };
   }
   if (view === "secrets") return { status: 200, value: await secretsView(source) };
-  if (view === "compare") return await compare(historyReader, filter, at, query, dependencies);
+  if (view === "compare") return await compare(historyReader, source, at, query, dependencies);
   if (view === "events") return await events(historyReader, query, dependencies);
   if (view === "why") return await explainAt(historyReader, at, query, dependencies);
   if (view === "placement") return await placement(historyReader, filter, at, query);
@@ -436,7 +436,7 @@ async function lastChange(
 
 async function compare(
   historyReader: HistorySource,
-  filter: ReadFilter | null,
+  source: MarkSource,
   at: PointInTime,
   query: HistoryRequest["query"],
   { parseTime, inflate }: HistoryDependencies,
@@ -444,15 +444,22 @@ async function compare(
   const from = parsePointInTime(query.from, parseTime);
   if (from === null || from.kind === "now")
     return { status: 400, value: `"from" must be ${POINT_IN_TIME_SYNTAX}` };
+  const { filter } = source;
   const read = (point: PointInTime) =>
     historyReader.readState(point, (view) => ({
       position: positionFields(view),
-      inventory: takeInventory(view.state, inflate),
+      inventory: takeInventory(view.state, inflate, filter),
     }));
-  const [old, next] = [await read(from), await read(at)];
+  const old = await read(from);
+  const next = await read(at);
   if (old === null || next === null) return beforeStart(historyReader);
   const isRedacted = (path: string): boolean => filter?.isRedacted(path) === true;
-  const differences = compareInventories(old.inventory, next.inventory, isRedacted);
+  const period = {
+    from: { ...LOG_START, index: old.position.index + 1 },
+    to: { ...LOG_END, index: next.position.index },
+  };
+  const changes = await changesAmong(marksBetween(source, period, "marks"), markSelector(filter));
+  const differences = compareInventories(old.inventory, next.inventory, isRedacted, undefined, changes);
   return { status: 200, value: { ...next.position, from: old.position, ...differences } };
 }
 

@@ -74,3 +74,5 @@ export const REGRESSION_CHECKS_MAX = 10;
 /** The team's other changes that it lists, and how long before the first failure they may be. */
 export const NEARBY_CHANGES_MAX = 10;
 export const NEARBY_CHANGES_MS = 3_600_000;
+/** The changes that a comparison lists for each object. */
+export const COMPARED_MARKS_MAX = 3;

@@ -138,7 +138,7 @@ const SEVERITIES: readonly (readonly [RegExp, Severity])[] = [
     "neutral",
   ],
   [
-    /staging|starting|killing|deploying|waiting|scheduled|provisioned|draining|planned|in use|^pending$|^notified$|^removing$|^degraded$|^creating$|^booting$/,
+    /staging|starting|killing|deploying|waiting|scheduled|provisioned|draining|planned|in use|^pending$|^held$|^awaiting promotion$|^notified$|^removing$|^degraded$|^creating$|^booting$/,
     "warning",
   ],
 ];

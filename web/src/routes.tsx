@@ -22,6 +22,7 @@ import { isRecording } from "./recording.ts";
 import { ServicesPage } from "./services/list.tsx";
 import { ServicePage } from "./services/page.tsx";
 import { TaskPage } from "./task/page.tsx";
+import { useTimeZone } from "./time-zone.ts";
 
 const EditorPage = lazy(async () => ({ default: (await import("./editor/page.tsx")).EditorPage }));
 const UsagePage = lazy(async () => ({ default: (await import("./usage/page.tsx")).UsagePage }));
@@ -35,6 +36,8 @@ const LIVE_ONLY_PATH =
 const decode = decodeURIComponent;
 
 export function Routes() {
+  // The functions that format times are no hooks, so a new time zone must render the whole page again.
+  useTimeZone();
   return (
     <Switch>
       {isRecording() && <Route path={LIVE_ONLY_PATH} component={NotRecorded} />}

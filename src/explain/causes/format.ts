@@ -3,6 +3,7 @@
 import { canaryLines } from "../../frameworks/services/canary-status.ts";
 import { jobName } from "../../kernel/built-in/task-ids.ts";
 import { formatSize } from "../../kernel/volumes/backup-texts.ts";
+import { displayLabel } from "./label.ts";
 import { type Cause, type Diagnosis, isAtLimit, isPrimary } from "./model.ts";
 import { describeCause } from "./texts.ts";
 
@@ -47,11 +48,6 @@ export function describeDiagnosis(diagnosis: Diagnosis): DiagnosisReport {
 function formatCounts(running: number, desired: number | null): string {
   if (desired === null) return `${running} running`;
   return running > desired ? `${running} running, ${desired} desired` : `${running} of ${desired} running`;
-}
-
-/** The label for text output. JSON keeps the label "health check" for compatibility. */
-export function displayLabel({ kind, label }: DescribedCause): string {
-  return kind === "health-check" ? "unhealthy" : label;
 }
 
 /** The cause that a list of waiting work shows. */

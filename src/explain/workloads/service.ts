@@ -232,7 +232,7 @@ function pendingCauses(
     (each) => isResident(each) || isCurrent(service, each.specVersion),
   );
   const residents = waiting.filter(isResident);
-  const isMissing = waiting.length > residents.length || isUnplaced(service, live);
+  const isMissing = waiting.length > residents.length || unplacedCount(service, live) > 0;
   const causes = [...residents, ...(isMissing ? [undefined] : [])].flatMap(
     (resident): Cause | readonly Cause[] => {
       const agent = resident === undefined ? null : absenceOf(resident, environment);
@@ -285,19 +285,19 @@ function unplacedStableVersion(service: ServiceRecords, live: readonly Instance[
 }
 
 /** An instance that has never been placed is not persisted, so it shows only as a shortfall. */
-function isUnplaced(service: ServiceRecords, live: readonly Instance[]): boolean {
+export function unplacedCount(service: ServiceRecords, live: readonly Instance[]): number {
   const { spec, deployment, instances } = service;
   const { concurrency = Infinity } = restartPolicyOf(spec) ?? {};
   const count = Math.min(dueCountOf(service) - instances.filter(hasEnded).length, concurrency);
-  if (isInLaterStep(service) || deployment?.held?.[spec.definition.id] !== undefined) return false;
-  if (isOnEveryAgent(spec)) return count > 0 && live.length === 0;
+  if (isInLaterStep(service) || deployment?.held?.[spec.definition.id] !== undefined) return 0;
+  if (isOnEveryAgent(spec)) return Number(count > 0 && live.length === 0);
   const action = deployment?.steps[deployment.step]?.find(({ specId }) => specId === spec.definition.id);
   const active = live.filter(({ condition }) => condition !== "UnreachableInactive");
-  if (action?.action.startsWith("Restart") !== true) return active.length < count;
+  if (action?.action.startsWith("Restart") !== true) return Math.max(0, count - active.length);
   const current = active.filter(({ specVersion }) => isCurrent(service, specVersion));
   // A rolling update launches more instances only after the new ones are ready and the old ones have exited.
   const isPaused = live.length < instances.length || current.some((each) => !isServing(spec, each));
-  return !isPaused && current.length < count;
+  return isPaused ? 0 : Math.max(0, count - current.length);
 }
 
 /** The replacement of an instance that leaves its agent is not persisted until it is placed. */

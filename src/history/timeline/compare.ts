@@ -1,5 +1,7 @@
 // The `compare` view: what differs between two states of the cluster.
 
+import { formatMember } from "../../access/namespaces.ts";
+import { containerRecords } from "../../explain/stores/container-records.ts";
 import { type Inflate, readRecords } from "../../explain/stores/store-records.ts";
 import { agentName } from "../../kernel/agents/name.ts";
 import { isDocker, workloadsOf } from "../../kernel/built-in/frameworks.ts";
@@ -7,15 +9,21 @@ import { isDeepEqual } from "../../kernel/deep-equal.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
 import { formatCount } from "../../kernel/text/format-count.ts";
 import { fromStoredJob } from "../../migrations/frameworks/jobs/definitions/stored.ts";
+import { timeText } from "../../placement/refusal-text.ts";
+import type { Event } from "../../state/events.ts";
 import type { ClusterState } from "../../state/model.ts";
+import type { ReadFilter } from "../../state/read-filter.ts";
 import { canViewRole } from "../../state/visibility/hidden-roles.ts";
-import { COMPARED_ROWS_MAX } from "../limits.ts";
+import { canViewSecret, unfilteredState } from "../../state/visibility/unfiltered.ts";
+import { COMPARED_MARKS_MAX, COMPARED_ROWS_MAX } from "../limits.ts";
 import { amountsOf } from "../views/amounts.ts";
 import { toVisible } from "../views/definition.ts";
 import { quotaText } from "./cluster-marks.ts";
-import type { Subject } from "./model.ts";
+import type { Mark, Subject } from "./model.ts";
+import { secretVersions } from "./secret-marks.ts";
 import { changedFields } from "./service-marks.ts";
-import { atPath, ownedFramework, ownedJob, ownerOfTask } from "./subjects.ts";
+import { atPath, ownedContainer, ownedFramework, ownedJob, ownerOfTask } from "./subjects.ts";
+import { toLine } from "./view.ts";
 
 type Objects<Value> = ReadonlyMap<string, { readonly subject: Subject; readonly value: Value }>;
 
@@ -27,9 +35,21 @@ export interface Inventory {
   readonly tasks: Objects<ReadonlySet<string>>;
   readonly agents: Objects<string>;
   readonly quotas: Objects<string>;
+  readonly containers: Objects<string>;
+  readonly volumes: Objects<string>;
+  readonly secrets: Objects<string>;
+  readonly tokens: Objects<string>;
+  readonly namespaces: Objects<object>;
 }
 
-export function takeInventory(state: ClusterState, inflate: Inflate): Inventory {
+/** @param filter the one that has filtered the state, in which it leaves all tokens */
+export function takeInventory(
+  state: ClusterState,
+  inflate: Inflate,
+  filter: ReadFilter | null = null,
+): Inventory {
+  const canView = (kind: Event["kind"], ...about: string[]) =>
+    filter?.canViewOperatorAction({ kind, about }) !== false;
   const specs = new Map(readRecords(state, "marathon", "spec/", inflate));
   const services = [...readRecords(state, "marathon", "wanted/", inflate)].flatMap(([id, version]) => {
     const value = specs.get(`${id}@${version}`)?.definition;
@@ -39,12 +59,23 @@ export function takeInventory(state: ClusterState, inflate: Inflate): Inventory 
     subject: ownedJob(id).subject,
     value: fromStoredJob(value),
   }));
+  const containers = [...containerRecords(state, inflate)].map((each) => ({
+    subject: ownedContainer(each.id, each, undefined).subject,
+    value: `${each.image}, ${each.status}`,
+  }));
   return {
     services: byId(services),
     jobs: byId(jobs),
     tasks: tasksByWorkload(state),
     agents: byId(agentStates(state)),
     quotas: byId(roleSettings(state)),
+    containers: byId(containers),
+    volumes: byId(volumeStates(state)),
+    secrets: byId(secretStates(state)),
+    tokens: byId(canView("TokenCreated") ? tokenStates(state) : []),
+    namespaces: byId(
+      namespaceSettings(state).filter(({ subject }) => canView("NamespaceMemberSet", subject.id)),
+    ),
   };
 }
 
@@ -55,7 +86,7 @@ function byId<Item extends { readonly subject: Subject }>(items: readonly Item[]
 function tasksByWorkload(state: ClusterState): Inventory["tasks"] {
   const workloads = new Map<string, { readonly subject: Subject; readonly value: Set<string> }>();
   const idsOf = (subject: Subject): Set<string> => {
-    const key = `${subject.type} ${subject.id}`;
+    const key = keyOf(subject);
     const workload = workloads.get(key) ?? { subject, value: new Set() };
     workloads.set(key, workload);
     return workload.value;
@@ -85,6 +116,41 @@ function agentStates({ agents }: ClusterState) {
   });
 }
 
+function volumeStates({ namedVolumes }: ClusterState) {
+  return [...namedVolumes.values()].map(({ name, sizeMb, hostname, createdAt, restore }) => {
+    const restored = restore?.phase === "done" ? `, restored from backup ${restore.backupId}` : "";
+    const value = `${sizeMb} MB on ${hostname} since ${timeText(createdAt)}${restored}`;
+    return { subject: { type: "volume", id: name, name: `Volume ${name}` } as const, value };
+  });
+}
+
+function secretStates(state: ClusterState) {
+  return [...secretVersions(unfilteredState(state))]
+    .filter(([path]) => canViewSecret(state, path))
+    .map(([path, version]) => ({ subject: atPath("secret", path).subject, value: `version ${version}` }));
+}
+
+/** Omits the short-lived tokens for agents, as the timeline does. */
+function tokenStates({ tokens }: ClusterState) {
+  return [...tokens.values()]
+    .filter(({ onlyAt, invitation }) => onlyAt === undefined && invitation?.isRevoked !== true)
+    .map(({ id, principal, role }) => ({
+      subject: { type: "cluster", id, name: principal } as const,
+      value: `token ${id}, ${role ?? "unrestricted"}`,
+    }));
+}
+
+function namespaceSettings({ namespaces, tokens }: ClusterState) {
+  return [...namespaces.values()].map(({ name, members, policy }) => {
+    const roles = members.map((each) => {
+      const principal = each.kind === "token" ? tokens.get(each.name)?.principal : undefined;
+      return [`${formatMember(each)}${principal === undefined ? "" : ` (${principal})`}`, each.role];
+    });
+    const value = { members: Object.fromEntries(roles), policy };
+    return { subject: { type: "namespace", id: name, name } as const, value };
+  });
+}
+
 const DEFAULT_WEIGHT_MILLIS = 1_000;
 
 function roleSettings(state: ClusterState) {
@@ -101,6 +167,27 @@ function roleSettings(state: ClusterState) {
   });
 }
 
+/** By subject: its latest changes, each with its author. */
+type Changes = ReadonlyMap<string, readonly ReturnType<typeof toLine>[]>;
+
+/** @param newestFirst the marks between the two states @param select returns those that the user may view */
+export async function changesAmong(
+  newestFirst: AsyncIterable<readonly Mark[]>,
+  select: (marks: readonly Mark[]) => readonly Mark[],
+): Promise<Changes> {
+  const changes = new Map<string, ReturnType<typeof toLine>[]>();
+  for await (const marks of newestFirst)
+    for (const mark of select(marks.filter(({ by }) => by !== undefined))) {
+      const lines = changes.getOrInsert(keyOf(mark.subject), []);
+      if (lines.length < COMPARED_MARKS_MAX) lines.push(toLine(mark));
+    }
+  return changes;
+}
+
+function keyOf({ type, id }: Subject): string {
+  return `${type} ${id}`;
+}
+
 export type Comparison = ReturnType<typeof compareInventories>;
 
 /** @param isRedacted whether the user must not read the confidential values of a path */
@@ -109,12 +196,18 @@ export function compareInventories(
   next: Inventory,
   isRedacted: (path: string) => boolean,
   rowsMax = COMPARED_ROWS_MAX,
+  changes: Changes = new Map(),
 ) {
-  const limited = <Item, Row>(items: readonly Item[], toRow: (item: Item) => Row) => ({
+  const limited = <Item extends { readonly subject: Subject }, Row>(
+    items: readonly Item[],
+    toRow: (item: Item) => Row,
+  ) => ({
     total: items.length,
-    rows: items.slice(0, rowsMax).map(toRow),
+    rows: items
+      .slice(0, rowsMax)
+      .map((item) => ({ ...toRow(item), changes: changes.get(keyOf(item.subject)) ?? [] })),
   });
-  const definitions = (name: "services" | "jobs") =>
+  const definitions = (name: "services" | "jobs" | "namespaces") =>
     limited(
       differences(old[name], next[name], (a, b) => changedFields(a, b).length === 0),
       (row) => {
@@ -127,7 +220,7 @@ export function compareInventories(
         return { subject: row.subject, fields, before: show(row.before), after: show(row.after) };
       },
     );
-  const texts = (name: "agents" | "quotas") =>
+  const texts = (name: "agents" | "quotas" | "containers" | "volumes" | "secrets" | "tokens") =>
     limited(differences(old[name], next[name], isDeepEqual), (row) => row);
   const isSameSet = (a: ReadonlySet<string>, b: ReadonlySet<string>) =>
     a.size === b.size && countMissing(a, b) === 0;
@@ -135,12 +228,18 @@ export function compareInventories(
     services: definitions("services"),
     jobs: definitions("jobs"),
     tasks: limited(differences(old.tasks, next.tasks, isSameSet), ({ subject, ...ids }) => {
-      const [before, after] = [ids.before?.size ?? 0, ids.after?.size ?? 0];
+      const before = ids.before?.size ?? 0;
+      const after = ids.after?.size ?? 0;
       const started = countMissing(ids.after, ids.before);
       return { subject, before, after, started, ended: before + started - after };
     }),
     agents: texts("agents"),
     quotas: texts("quotas"),
+    containers: texts("containers"),
+    volumes: texts("volumes"),
+    secrets: texts("secrets"),
+    tokens: texts("tokens"),
+    namespaces: definitions("namespaces"),
   };
 }
 

@@ -28,7 +28,10 @@ export function serviceMarks(change: StoreChange): readonly MarkContent[] {
     const own = specKeys.filter((key) => key.startsWith(`spec/${id}@`));
     // Once the oldest versions are pruned, a position no longer identifies a version.
     if (own.length >= VERSIONS_MAX) return "new version";
-    return `v${own.filter((key) => key <= `spec/${id}@${version}`).length}`;
+    const earlier = own.filter((key) => key < `spec/${id}@${version}`).sort();
+    // The versions of a deleted service with the same name do not count.
+    const isDeleted = (key: string) => change.after(key)?.includes('"deletedAt":"') === true;
+    return `v${earlier.length - earlier.findLastIndex(isDeleted)}`;
   };
   const versions = change.changes("wanted/");
   const authors = authorsByVersion(change, versions);

@@ -13,7 +13,9 @@ import { heldByAgent } from "./held.ts";
 import { countTasks } from "./maintenance.ts";
 import { agentUsage } from "./usage.ts";
 
+/** The fields that end in `Used` are allocations, not measurements. */
 export type AgentRow = ReturnType<typeof agentRow>;
+export type AgentDetail = NonNullable<ReturnType<typeof agentDetail>>;
 
 export function* agentRows(state: ClusterState): Generator<AgentRow> {
   const held = heldByAgent(state);
@@ -61,13 +63,15 @@ function revocableFields(state: ClusterState, agent: Agent, { gate, cpuMillis, m
 export function agentDetail(state: ClusterState, id: string) {
   const agent = state.agents.values().find((candidate) => candidate.id === id);
   if (agent === undefined) return null;
-  const { spec, registeredAt, reregisteredAt, tasks } = agent;
+  const { spec, registeredAt, reregisteredAt, tasks, connection } = agent;
   return {
     ...agentRow(state, agent),
     attributes: spec.attributes,
     resources: formatResources(spec.resources),
     registeredAt,
     reregisteredAt,
+    /** When it became disconnected or unreachable. */
+    ...(connection.kind !== "connected" && { absentSince: connection.since }),
     frameworks: [...tasks].map(([frameworkId, { size }]) => ({
       id: frameworkId,
       name: state.frameworks.get(frameworkId)?.spec.name ?? "",

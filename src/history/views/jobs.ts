@@ -3,14 +3,16 @@
 import { statusText } from "../../explain/causes/failure.ts";
 import { recordedText } from "../../explain/causes/texts.ts";
 import { withTasks } from "../../explain/stores/runs.ts";
-import { type Inflate, readRecords } from "../../explain/stores/store-records.ts";
-import type { Run as JobRun, Task as JobTask, RunResult } from "../../frameworks/jobs/core/model.ts";
-import { exitOfRun, summarizeTasks } from "../../frameworks/jobs/core/summary.ts";
+import { type Inflate, readRecord, readRecords } from "../../explain/stores/store-records.ts";
+import type { JobProgress, Run, Task } from "../../frameworks/jobs/core/model.ts";
+import { PARAMETERS_VARIABLE, parametersIn, withParameters } from "../../frameworks/jobs/core/parameters.ts";
+import { activeRunState, exitOfRun, summarizeTasks } from "../../frameworks/jobs/core/summary.ts";
 import { definitionOfRun } from "../../frameworks/jobs/definitions/run-requests.ts";
 import type { RunSpec } from "../../frameworks/jobs/definitions/types.ts";
 import { jobName } from "../../kernel/built-in/task-ids.ts";
-import { exitFields, type TaskExit } from "../../kernel/declarations/launch-failure.ts";
+import { exitFields } from "../../kernel/declarations/launch-failure.ts";
 import type { ClusterState } from "../../state/model.ts";
+import { changedFields } from "../timeline/service-marks.ts";
 
 const STORE = "jobs";
 
@@ -29,27 +31,9 @@ interface Definition {
   readonly run: RunSpec;
 }
 
-interface Progress {
-  readonly successCount: number;
-  readonly failureCount: number;
-  /** A part of `failureCount`. */
-  readonly stoppedCount?: number;
-  readonly lastSuccessAt?: number;
-  readonly lastFailureAt?: number;
-}
+type Progress = Pick<JobProgress, "successCount" | "failureCount" | "stoppedCount">;
 
-interface Run {
-  readonly id: string;
-  readonly jobId: string;
-  readonly work: RunSpec;
-  readonly createdAt: number;
-  readonly createdBy?: string;
-  readonly cause: { readonly kind: string };
-  readonly end?: { readonly outcome: string; readonly at: number } & Omit<RunResult, "outcome">;
-}
-
-type Task = Pick<JobTask, "index" | "attempt" | "idBase" | "phase" | "state" | "host" | "message"> & TaskExit;
-
+export type JobDetail = NonNullable<ReturnType<typeof jobDetail>>;
 export type JobRow = ReturnType<typeof jobRow> & {
   /** The row stands for the submissions of one name, and has no definition. */
   readonly isOneOff?: true;
@@ -83,12 +67,12 @@ function countResults(runs: readonly Run[]): Progress {
   return { successCount: count("succeeded"), failureCount: count("failed") };
 }
 
-function runsByJob(state: ClusterState, inflate: Inflate): ReadonlyMap<string, readonly JobRun[]> {
+function runsByJob(state: ClusterState, inflate: Inflate): ReadonlyMap<string, readonly Run[]> {
   const all = [...readRecords(state, STORE, "run/", inflate)].map(([, run]) => run);
   return Map.groupBy(all, ({ jobId }) => jobId);
 }
 
-export function findRunOfTask(state: ClusterState, taskId: string, inflate: Inflate): JobRun | undefined {
+export function findRunOfTask(state: ClusterState, taskId: string, inflate: Inflate): Run | undefined {
   const runs = [...readRecords(state, STORE, "run/", inflate)];
   return runs.find(([, { jobId, id }]) => taskId.startsWith(`${jobId}_${id}.`))?.[1];
 }
@@ -97,8 +81,8 @@ export function findRunOfTask(state: ClusterState, taskId: string, inflate: Infl
 export function activeRuns(
   state: ClusterState,
   inflate: Inflate,
-  isSelected: (run: JobRun) => boolean,
-): readonly { readonly run: JobRun; readonly tasks: readonly JobTask[] }[] {
+  isSelected: (run: Run) => boolean,
+): readonly { readonly run: Run; readonly tasks: readonly Task[] }[] {
   const all = [...readRecords(state, STORE, "run/", inflate)].map(([, run]) => run);
   return withTasks(
     state,
@@ -146,41 +130,53 @@ function formatSchedule({
 const RUNS_LISTED_MAX = 50;
 
 /** Returns null for an unknown ID. Without `hasTasks`, the runs have only their counts and first failures. */
-export function jobDetail(state: ClusterState, id: string, inflate: Inflate, hasTasks = true): object | null {
+export function jobDetail(state: ClusterState, id: string, inflate: Inflate, hasTasks = true) {
   const row = [...jobRows(state, inflate)].find((each) => each.id === id);
   if (row === undefined) return null;
   const runs = [...(runsByJob(state, inflate).get(id) ?? [])]
     .sort((a, b) => b.createdAt - a.createdAt)
     .slice(0, RUNS_LISTED_MAX);
   const tasks = Map.groupBy(readRecords(state, STORE, "task/", inflate), ([key]) => key.split("/")[0]);
-  const [frameworkId] = [...readRecords(state, STORE, "framework", inflate)].map(([, value]) => value);
+  const job = readRecord(state, STORE, `job/${id}`, inflate);
   return {
     ...row,
-    frameworkId: frameworkId ?? null,
-    history: runs.map((run) =>
-      runRow(
+    frameworkId: readRecord(state, STORE, "framework", inflate) ?? null,
+    history: runs.map((run) => ({
+      ...runRow(
         run,
         (tasks.get(run.id) ?? []).map(([, task]) => task),
         hasTasks,
       ),
-    ),
+      outdatedFields: job === undefined ? [] : outdatedFields(run, job.run),
+    })),
   };
+}
+
+/** An active run keeps the request with which it was created. @returns the fields in which a new run would differ */
+function outdatedFields({ work, end, isSubmission }: Run, current: RunSpec): readonly string[] {
+  if (end !== undefined || isSubmission) return [];
+  const parameters = parametersIn(work.env?.[PARAMETERS_VARIABLE]?.toString());
+  // A run without a time limit has got its namespace's default.
+  const next = { timeLimitSeconds: work.timeLimitSeconds, ...withParameters(current, parameters) };
+  return changedFields(work, next);
 }
 
 function runRow(run: Run, tasks: readonly Task[], hasTasks: boolean) {
   const { id, jobId, createdAt, cause, end, work } = run;
   const { counts, failedIndices, failures } = summarizeTasks(run, tasks);
-  const taskRow = ({ index, attempt, idBase = 0, state, host, message, ...task }: Task) => ({
+  const hasStarted = tasks.some(({ startedAt }) => startedAt !== undefined);
+  const taskRow = ({ index, attempt, idBase = 0, state, host, agentName, message, ...task }: Task) => ({
     id: `${jobId}_${id}.${index}.${idBase + attempt}`,
     index,
     state,
     host,
+    agentName,
     message: message === undefined ? null : statusText({ ...task, state, message }),
     ...exitFields(task),
   });
   return {
     id,
-    state: end?.outcome ?? (counts.running === 0 ? "waiting" : "running"),
+    state: end?.outcome ?? activeRunState(counts, run.hold !== undefined, hasStarted),
     cause: cause.kind,
     ...(run.createdBy !== undefined && { owner: run.createdBy }),
     startedAt: createdAt,

@@ -1,7 +1,8 @@
 // The service list and details views, with instances, versions and deployments, read from the services framework's
-// store.
+// store. Their verdicts come from the code of the scheduler and of `tepui why`.
 
 import type { DiagnosisReport } from "../../explain/causes/format.ts";
+import { displayLabel } from "../../explain/causes/label.ts";
 import { isTransient } from "../../explain/causes/model.ts";
 import { serviceDiagnoser } from "../../explain/stores/diagnoses.ts";
 import { siteStatusOf } from "../../explain/stores/route-causes.ts";
@@ -11,81 +12,25 @@ import {
   readRecord,
   readRecords,
 } from "../../explain/stores/store-records.ts";
-import { recordedStatusOf } from "../../frameworks/services/core/deployments/outcomes.ts";
+import { unplacedCount } from "../../explain/workloads/service.ts";
+import { failuresOf, recordedStatusOf } from "../../frameworks/services/core/deployments/outcomes.ts";
+import { rolledBackByStop, updates } from "../../frameworks/services/core/deployments/rollback-targets.ts";
+import { type FailureState, hasFailureStreak } from "../../frameworks/services/core/instances/failures.ts";
 import { isServing } from "../../frameworks/services/core/instances/serving.ts";
+import { configVersionOf, instanceCountOf, versionOf } from "../../frameworks/services/core/run-spec.ts";
 import { memberNameOf } from "../../frameworks/services/definitions/members.ts";
-import type { DeploymentRecord } from "../../frameworks/services/model.ts";
-import { readLabel } from "../../frameworks/shared/definitions/labels.ts";
+import type { Instance, RunSpec } from "../../frameworks/services/model.ts";
+import type { StoredDeployment, Versions } from "../../frameworks/services/store/records.ts";
 import { nameAmong } from "../../kernel/agents/name.ts";
 import { asId } from "../../kernel/ids.ts";
-import type { TextAttribute } from "../../placement/attributes.ts";
 import type { ClusterState } from "../../state/model.ts";
 import { virtualAddressRows } from "./service-addresses.ts";
 
 const STORE = "marathon";
 
-/** The fields of an app or pod definition that the views use. */
-interface Definition {
-  readonly id: string;
-  readonly version: string;
-  readonly cmd?: string;
-  readonly args?: readonly string[];
-  readonly cpus?: number;
-  readonly mem?: number;
-  readonly instances?: number;
-  readonly role: string;
-  readonly labels?: Readonly<Record<string, string>>;
-  readonly container?: { readonly docker?: { readonly image?: string } };
-  readonly scaling?: { readonly instances: number };
-  readonly containers?: readonly {
-    readonly resources: { readonly cpus: number; readonly mem: number };
-    readonly image?: { readonly id: string };
-  }[];
-}
-
-interface Spec {
-  readonly wasHealthy?: true;
-  readonly isRolledBack?: true;
-  readonly lastDeployment?: DeploymentRecord;
-  readonly kind: "app" | "pod";
-  readonly definition: Definition;
-}
-
-interface Instance {
-  readonly id: string;
-  readonly specId: string;
-  readonly specVersion: string;
-  readonly member?: { readonly number: number };
-  readonly incarnation?: number;
-  readonly condition: string;
-  readonly goal: string;
-  readonly outcome?: string;
-  readonly since: number;
-  readonly place?: {
-    readonly agentId: string;
-    readonly host: string;
-    readonly attributes?: readonly TextAttribute[];
-  };
-  readonly tasks: Readonly<Record<string, InstanceTask>>;
-}
-
-interface InstanceTask {
-  readonly id: string;
-  readonly message?: string;
-  readonly health?: { readonly isHealthy: boolean };
-  readonly hostPorts?: readonly number[];
-  readonly ipAddresses?: readonly { readonly ipAddress: string }[];
-}
-
-interface Deployment {
-  readonly id: string;
-  readonly steps: readonly (readonly { readonly action: string; readonly specId: string }[])[];
-  readonly step: number;
-  readonly startedAt: number;
-  readonly canaries?: Readonly<Record<string, unknown>>;
-}
-
 export type ServiceRow = ReturnType<typeof serviceRow> & { readonly healthy: number };
+export type ServiceDetail = NonNullable<ReturnType<typeof serviceDetail>>;
+type Service = NonNullable<ReturnType<ReturnType<typeof serviceReader>>>;
 
 /** The condition of an instance that is waiting for an offer. */
 const WAITING = "Scheduled";
@@ -106,17 +51,13 @@ export function* serviceRows(state: ClusterState, inflate: Inflate): Generator<S
   }
 }
 
-/** Only a service that lacks instances or has canaries may wait, so the others are not diagnosed. */
+/** Only a service that lacks instances may wait, so the others are not diagnosed. */
 export function* waitingServiceRows(state: ClusterState, inflate: Inflate): Generator<ServiceRow> {
-  const instances = instancesBySpec(state, inflate);
-  const deployments = deploymentsBySpec(state, inflate);
+  const serviceOf = serviceReader(state, inflate);
   let rowOf: ReturnType<typeof serviceRowReader> | undefined;
   for (const id of serviceIds(state, inflate)) {
-    const spec = findSpec(state, id, inflate);
-    const own = deployments.get(id) ?? [];
-    const undiagnosed = spec && serviceRow(spec, instances.get(id) ?? [], own, undefined);
-    if (undiagnosed?.state !== "waiting" && !own.some(({ canaries }) => canaries?.[id] !== undefined))
-      continue;
+    const service = serviceOf(id);
+    if (service === undefined || countWaiting(service) === 0) continue;
     rowOf ??= serviceRowReader(state, inflate);
     const row = rowOf(id);
     if (row?.state === "waiting") yield row;
@@ -140,22 +81,53 @@ export function findInstance(state: ClusterState, id: string, inflate: Inflate) 
   return readRecord(state, STORE, `instance/${id}`, inflate);
 }
 
+/**
+ * The store keeps the versions of a deleted service, and they are no part of a later service with its name.
+ * @returns the versions of the latest service with this name, newest first, and the time at which its predecessor was deleted
+ */
+export function lifetimeOf(state: ClusterState, id: string, inflate: Inflate) {
+  const all = [...readRecords(state, STORE, `spec/${id}@`, inflate)]
+    .map(([, spec]) => spec)
+    .sort((a, b) => (versionOf(a) < versionOf(b) ? 1 : -1));
+  const latest = findSpec(state, id, inflate) ?? all[0];
+  const since = latest && all.find((each) => each.deletedAt && each.deletedAt < versionOf(latest))?.deletedAt;
+  return { versions: all.filter((each) => versionOf(each) > (since ?? "")), since };
+}
+
+/** @returns a function that returns a service's records, or undefined for an unknown service */
+function serviceReader(state: ClusterState, inflate: Inflate) {
+  const instances = instancesBySpec(state, inflate);
+  const deployments = new Map<string, StoredDeployment>();
+  for (const [, deployment] of readRecords(state, STORE, "deployment/", inflate))
+    for (const { specId } of deployment.steps.flat()) deployments.set(specId, deployment);
+  return (id: string) => {
+    const spec = findSpec(state, id, inflate);
+    return (
+      spec && {
+        spec,
+        specAt: (version: string) => findVersion(state, id, version, inflate),
+        instances: instances.get(id) ?? [],
+        deployment: deployments.get(id),
+        failure: readRecord(state, STORE, `failure/${id}`, inflate),
+        delay: undefined,
+      }
+    );
+  };
+}
+
 /** Reads the store once. @returns a function that returns a service's row, or undefined for an unknown service */
 export function serviceRowReader(
   state: ClusterState,
   inflate: Inflate,
 ): (id: string) => ServiceRow | undefined {
-  const specs = new Map(readRecords(state, STORE, "spec/", inflate));
-  const instances = instancesBySpec(state, inflate);
-  const deployments = deploymentsBySpec(state, inflate);
+  const serviceOf = serviceReader(state, inflate);
   const diagnose = serviceDiagnoser(state, inflate);
   return (id) => {
-    const spec = specs.get(`${id}@${readRecord(state, STORE, `wanted/${id}`, inflate)}`);
-    const own = instances.get(id) ?? [];
+    const service = serviceOf(id);
     return (
-      spec && {
-        ...serviceRow(spec, own, deployments.get(id) ?? [], diagnose(id)),
-        healthy: countHealthy(state, own, inflate),
+      service && {
+        ...serviceRow(service, diagnose(id)),
+        healthy: countHealthy(state, service.instances, inflate),
       }
     );
   };
@@ -163,92 +135,47 @@ export function serviceRowReader(
 
 /** Counts the instances that may receive traffic. */
 export function countHealthy(state: ClusterState, instances: readonly Instance[], inflate: Inflate): number {
-  return instances.filter(({ id, goal }) => goal === "Running" && isInstanceServing(state, id, inflate))
+  return instances.filter((each) => each.goal === "Running" && isInstanceServing(state, each, inflate))
     .length;
 }
 
-function deploymentsBySpec(
-  state: ClusterState,
-  inflate: Inflate,
-): ReadonlyMap<string, readonly Deployment[]> {
-  const bySpec = new Map<string, Deployment[]>();
-  for (const [, deployment] of readRecords(state, STORE, "deployment/", inflate))
-    for (const id of new Set(deployment.steps.flat().map(({ specId }) => specId)))
-      bySpec.getOrInsert(id, []).push(deployment);
-  return bySpec;
-}
-
-function serviceRow(
-  { kind, definition }: Spec,
-  instances: readonly Instance[],
-  deployments: readonly Deployment[],
-  diagnosis: DiagnosisReport | undefined,
-) {
+function serviceRow(service: Service, diagnosis: DiagnosisReport | undefined) {
+  const { spec, instances, deployment } = service;
+  const { id, role, version } = spec.definition;
   const cause = diagnosis?.causes.find((each) => !isTransient(each));
-  const live = instances.filter(({ goal }) => goal === "Running");
-  const running = live.filter(({ condition }) => condition === "Running");
+  const running = instances.filter(({ goal, condition }) => goal === "Running" && condition === "Running");
   const unhealthy = running.filter(isUnhealthy).length;
   const count = (wanted: string) => instances.filter(({ outcome }) => outcome === wanted).length;
-  const wanted = Math.max(
-    0,
-    (definition.instances ?? definition.scaling?.instances ?? 0) - count("complete"),
-  );
-  const due = Math.min(wanted - count("failed"), readLabel(definition.labels, "TEPUI_CONCURRENCY") || wanted);
+  const wanted = Math.max(0, instanceCountOf(spec) - count("complete"));
   const canaries = diagnosis?.canaries;
-  const unplaced = Math.max(
-    0,
-    canaries === undefined
-      ? due - countAccountedFor(definition, instances, deployments, wanted)
-      : canaries.desired - canaries.instances.length,
-  );
-  const waiting = live.filter(({ condition }) => condition === WAITING).length + unplaced;
-  const isDeploying = deployments.some((each) => affectsService(each, definition.id));
+  const waiting = countWaiting(service);
+  const isDeploying = deployment !== undefined;
+  const state =
+    FAILING.has(cause?.kind) || count("failed") > 0
+      ? "failing"
+      : stateOf({ wanted, running: running.length, waiting, unhealthy, isDeploying });
   return {
-    id: definition.id,
-    kind,
-    runs: imageOrCommand(definition),
-    state:
-      FAILING.has(cause?.kind) || count("failed") > 0
-        ? "failing"
-        : stateOf({ wanted, running: running.length, waiting, unhealthy, isDeploying }),
+    id,
+    kind: spec.kind,
+    runs: imageOrCommand(spec),
+    state,
+    /** What `tepui service ls` shows first, or else the state. */
+    status: cause ? displayLabel(cause) : canaries?.isPaused ? "awaiting promotion" : state,
     cause: cause?.label ?? null,
     ...(canaries && { canaries }),
     wanted,
     running: diagnosis?.running ?? running.length,
     waiting,
     unhealthy,
-    ...resourcesOf(definition),
-    role: definition.role,
-    version: definition.version,
+    ...resourcesOf(spec),
+    role,
+    version,
   };
 }
 
-/**
- * Returns how many of the desired instances need no placement now. An instance that has never been placed is not
- * persisted, so it shows only as a shortfall.
- */
-function countAccountedFor(
-  { id, version, labels }: Definition,
-  instances: readonly Instance[],
-  deployments: readonly Deployment[],
-  desired: number,
-): number {
-  if (readLabel(labels, "TEPUI_EVERY_AGENT") === true) return desired;
-  const live = instances.filter(({ goal }) => goal === "Running");
-  const deployment = deployments.find((each) => affectsService(each, id));
-  const remainingActions = (deployment?.steps.slice(deployment.step) ?? []).map((actions) =>
-    actions.find(({ specId }) => specId === id),
-  );
-  const [currentAction] = remainingActions;
-  // The service's dependencies are deployed first.
-  if (currentAction === undefined && remainingActions.some((action) => action !== undefined)) return desired;
-  if (currentAction?.action.startsWith("Restart") !== true) return live.length;
-  const current = live.filter(({ specVersion }) => specVersion === version);
-  // A rolling update launches more instances only after the new ones are healthy and the old ones have exited.
-  const isPaused =
-    live.length < instances.length ||
-    current.some((each) => each.condition !== "Running" || isUnhealthy(each));
-  return isPaused ? desired : current.length;
+function countWaiting(service: Service): number {
+  const live = service.instances.filter(({ goal }) => goal === "Running");
+  return live.filter(({ condition }) => condition === WAITING).length + unplacedCount(service, live);
 }
 
 interface Counts {
@@ -267,54 +194,47 @@ function stateOf({ wanted, running, waiting, unhealthy, isDeploying }: Counts): 
   return running >= wanted ? "running" : "starting";
 }
 
-function isUpdated(instance: Instance, version: string): boolean {
-  const { specVersion, goal, condition } = instance;
-  return specVersion === version && goal === "Running" && condition === "Running" && !isUnhealthy(instance);
-}
-
 function isUnhealthy({ tasks }: Instance): boolean {
   return Object.values(tasks).some(({ health }) => health?.isHealthy === false);
 }
 
-function affectsService({ steps }: Deployment, id: string): boolean {
-  return steps.some((actions) => actions.some(({ specId }) => specId === id));
-}
-
-function resourcesOf({ cpus = 0, mem = 0, containers }: Definition) {
-  if (containers === undefined) return { cpus, mem };
-  const sum = (name: "cpus" | "mem") => containers.reduce((all, { resources }) => all + resources[name], 0);
+function resourcesOf({ kind, definition }: RunSpec) {
+  if (kind === "app") return { cpus: definition.cpus, mem: definition.mem };
+  const sum = (name: "cpus" | "mem") =>
+    definition.containers.reduce((all, { resources }) => all + resources[name], 0);
   return { cpus: sum("cpus"), mem: sum("mem") };
 }
 
-function imageOrCommand({ cmd, args = [], container, containers }: Definition): string {
-  const images = containers?.map(({ image }) => image?.id ?? "").filter((image) => image !== "");
-  return container?.docker?.image ?? images?.join(", ") ?? cmd ?? args.join(" ");
+function imageOrCommand({ kind, definition }: RunSpec): string {
+  if (kind === "pod") return definition.containers.flatMap(({ image }) => image?.id ?? []).join(", ");
+  return definition.container?.docker?.image ?? definition.cmd ?? definition.args?.join(" ") ?? "";
 }
 
 /** A service can have tens of thousands of instances. */
 const INSTANCES_LISTED_MAX = 500;
 
-/** If the list must be truncated, unhealthy and non-running instances come first. */
-function instanceRows(instances: readonly Instance[]): readonly ReturnType<typeof instanceRow>[] {
-  const isOk = ({ state, isHealthy }: ReturnType<typeof instanceRow>): boolean =>
-    state === "running" && isHealthy !== false;
-  const rows = instances
-    .toSorted((a, b) => (a.member?.number ?? 0) - (b.member?.number ?? 0))
-    .map(instanceRow);
-  if (rows.length <= INSTANCES_LISTED_MAX) return rows;
-  return rows.sort((a, b) => Number(isOk(a)) - Number(isOk(b))).slice(0, INSTANCES_LISTED_MAX);
-}
-
 /** Returns null for an unknown ID. */
-export function serviceDetail(state: ClusterState, id: string, inflate: Inflate): object | null {
+export function serviceDetail(state: ClusterState, id: string, inflate: Inflate) {
+  const service = serviceReader(state, inflate)(id);
   const row = serviceRowReader(state, inflate)(id);
-  if (row === undefined) return null;
-  const instances = instancesBySpec(state, inflate).get(id) ?? [];
-  const [frameworkId] = [...readRecords(state, STORE, "framework", inflate)].map(([, value]) => value);
-  const [failure] = [...readRecords(state, STORE, `failure/${id}`, inflate)].filter(([rest]) => rest === "");
-  const { definition } = readRecord(state, STORE, `spec/${id}@${row.version}`, inflate) ?? {};
-  const hasNamedNetwork = (definition?.networks ?? []).some(({ name }) => name !== undefined);
-  const taskIds = instances.flatMap(({ tasks }) => Object.values(tasks).map((task) => task.id));
+  if (service === undefined || row === undefined) return null;
+  const { spec, specAt, deployment, failure } = service;
+  const frameworkId = readRecord(state, STORE, "framework", inflate);
+  const hasNamedNetwork = spec.definition.networks?.some(({ name }) => name !== undefined) === true;
+  const instances = service.instances
+    .toSorted((a, b) => (a.member?.number ?? 0) - (b.member?.number ?? 0))
+    .map((each) => withAgentState(state, each))
+    .map((each) => ({
+      ...instanceRow(each),
+      isServing: isInstanceServing(state, each, inflate),
+      /** Scaling makes a new version, but replaces no instance. */
+      isCurrent: configVersionOf(specAt(each.specVersion) ?? spec) === configVersionOf(spec),
+    }));
+  // Between two crashes, an instance runs and may even pass its checks.
+  const isCrashing = hasFailureStreak(failureStateOf(state, inflate), spec);
+  const updated = instances.filter(
+    (each) => each.isCurrent && each.state === "running" && each.isServing && !(isCrashing && each.restarts),
+  );
   return {
     ...row,
     frameworkId: frameworkId ?? null,
@@ -323,29 +243,28 @@ export function serviceDetail(state: ClusterState, id: string, inflate: Inflate)
     virtualAddresses: virtualAddressRows(
       state,
       { id, frameworkId: frameworkId ?? "", hasNamedNetwork },
-      taskIds,
+      instances.flatMap(({ taskIds }) => taskIds),
     ),
-    instances: instanceRows(instances.map((each) => withAgentState(state, each))).map((each) => ({
-      ...each,
-      isServing: isInstanceServing(state, each.id, inflate),
-    })),
-    updated: instances.filter((each) => isUpdated(each, row.version)).length,
+    instances: listed(instances),
+    updated: updated.length,
     notShown: Math.max(0, instances.length - INSTANCES_LISTED_MAX),
-    deployments: [...readRecords(state, STORE, "deployment/", inflate)]
-      .filter(([, deployment]) => affectsService(deployment, id))
-      .map(([, deployment]) => deploymentRow(deployment)),
-    versions: [...readRecords(state, STORE, `spec/${id}@`, inflate)]
-      .map(([, spec]) => versionRow(spec))
-      .reverse(),
-    lastFailure: failure?.[1] ?? null,
+    deployments: deployment === undefined ? [] : [deploymentRow(state, deployment, id, inflate)],
+    versions: lifetimeOf(state, id, inflate).versions.map(versionRow),
+    lastFailure: failure ?? null,
   };
 }
 
+/** If the list must be truncated, unhealthy and non-running instances come first. */
+function listed<Row extends ReturnType<typeof instanceRow>>(rows: readonly Row[]): readonly Row[] {
+  if (rows.length <= INSTANCES_LISTED_MAX) return rows;
+  const isOk = ({ state, isHealthy }: Row): boolean => state === "running" && isHealthy !== false;
+  return rows.toSorted((a, b) => Number(isOk(a)) - Number(isOk(b))).slice(0, INSTANCES_LISTED_MAX);
+}
+
 /** Whether the instance runs and has passed all health and readiness checks of its version. */
-function isInstanceServing(state: ClusterState, id: string, inflate: Inflate): boolean {
-  const instance = findInstance(state, id, inflate);
-  const spec = readRecord(state, STORE, `spec/${instance?.specId}@${instance?.specVersion}`, inflate);
-  return instance !== undefined && (spec === undefined || isServing(spec, instance));
+function isInstanceServing(state: ClusterState, instance: Instance, inflate: Inflate): boolean {
+  const spec = findVersion(state, instance.specId, instance.specVersion, inflate);
+  return spec === undefined || isServing(spec, instance);
 }
 
 /** The scheduler learns of a lost agent later than the master does; until then its record of the instance is stale. */
@@ -358,7 +277,7 @@ function withAgentState({ agents }: ClusterState, instance: Instance): Instance 
 }
 
 function instanceRow(instance: Instance) {
-  const { id, condition, goal, since, place, tasks, specVersion, incarnation = 1 } = instance;
+  const { id, condition, goal, since, place, tasks, specVersion, incarnation } = instance;
   const all = Object.values(tasks);
   const health = all.flatMap((task) => (task.health === undefined ? [] : [task.health.isHealthy]));
   return {
@@ -369,8 +288,8 @@ function instanceRow(instance: Instance) {
     host: place?.host ?? null,
     agentName: nameAmong(place?.attributes),
     agentId: place?.agentId ?? null,
-    hostPorts: all.flatMap(({ hostPorts = [] }) => hostPorts.filter((port) => port > 0)),
-    ip: all[0]?.ipAddresses?.[0]?.ipAddress ?? null,
+    hostPorts: all.flatMap(({ hostPorts }) => hostPorts.filter((port) => port > 0)),
+    ip: all[0]?.ipAddresses[0]?.ipAddress ?? null,
     version: specVersion,
     restarts: Math.max(0, incarnation - 1),
     taskIds: all.map((task) => task.id),
@@ -379,19 +298,49 @@ function instanceRow(instance: Instance) {
   };
 }
 
-function deploymentRow({ id, steps, step, startedAt }: Deployment) {
-  return { id, startedAt, step: step + 1, steps: steps.length, actions: steps[step] ?? [] };
+/** The store in the form in which the scheduler judges failures. */
+function failureStateOf(state: ClusterState, inflate: Inflate): FailureState {
+  const instances = instancesBySpec(state, inflate);
+  return {
+    lastFailures: { get: (id) => readRecord(state, STORE, `failure/${id}`, inflate) },
+    versions: { get: (id) => new Map(readRecords(state, STORE, `spec/${id}@`, inflate)) },
+    instances: { get: (id) => findInstance(state, id, inflate) },
+    instancesOf: { get: (id) => new Set(instances.get(id)?.map((each) => each.id)) },
+  };
 }
 
-function versionRow(spec: Spec) {
-  const { definition, wasHealthy, lastDeployment } = spec;
-  const { version, instances, scaling } = definition;
+function deploymentRow(state: ClusterState, stored: StoredDeployment, serviceId: string, inflate: Inflate) {
+  const specsOf = (versions: Versions) =>
+    new Map(Object.entries(versions).map(([id, each]) => [id, findVersion(state, id, each ?? "", inflate)]));
+  const deployment = { ...stored, before: specsOf(stored.before), after: specsOf(stored.after) };
+  const { id, steps, step, startedAt, releases = {} } = deployment;
+  const failures = failuresOf(failureStateOf(state, inflate), deployment);
+  const failing = failures.has(serviceId) ? serviceId : [...failures.keys()][0];
   return {
-    version,
+    id,
+    startedAt,
+    step: step + 1,
+    steps: steps.length,
+    actions: steps[step] ?? [],
+    /** Set if the new instances of this service, or else of another one, keep exiting. */
+    ...(failing && { failure: { service: failing, message: failures.get(failing)?.message ?? "" } }),
+    /** It only changes the service's count, so the service has no version to roll back. */
+    isScaling: !updates(deployment, serviceId),
+    services: deployment.after.size,
+    /** The services whose release step has not succeeded yet. */
+    awaitedReleases: Object.keys(releases),
+    rolledBackByStop: rolledBackByStop(deployment),
+  };
+}
+
+function versionRow(spec: RunSpec) {
+  const { wasHealthy, lastDeployment } = spec;
+  return {
+    version: versionOf(spec),
     ...(wasHealthy === true ? { wasHealthy } : {}),
     ...(lastDeployment && { outcome: recordedStatusOf(spec), reason: lastDeployment.reason }),
-    runs: imageOrCommand(definition),
-    wanted: instances ?? scaling?.instances ?? 0,
-    ...resourcesOf(definition),
+    runs: imageOrCommand(spec),
+    wanted: instanceCountOf(spec),
+    ...resourcesOf(spec),
   };
 }

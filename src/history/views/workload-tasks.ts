@@ -8,18 +8,23 @@ import {
 import { type Decoders, outcomeOf, recordedTermination } from "../../explain/stores/outcome.ts";
 import { instancesBySpec, readRecord, readRecords } from "../../explain/stores/store-records.ts";
 import { parseTaskId, taskIdOf } from "../../frameworks/jobs/core/step.ts";
+import { releaseIdOf } from "../../frameworks/services/core/releases/release-spec.ts";
 import type { TaskFailure } from "../../frameworks/services/model.ts";
 import { declaredName, hostRefOf } from "../../kernel/agents/name.ts";
 import { pathOfJob } from "../../kernel/built-in/task-ids.ts";
 import type { Workload } from "../../kernel/declarations/workload.ts";
 import { asId } from "../../kernel/ids.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
+import { parseTimestamp } from "../../kernel/timestamps.ts";
 import { workloadOf } from "../../state/declarations/workloads.ts";
 import { retainedTasks } from "../../state/lookups.ts";
 import type { ClusterState, Framework, Task } from "../../state/model.ts";
 import { WORKLOAD_TASKS_MAX } from "../limits.ts";
+import { lifetimeOf } from "./services.ts";
 
-interface WorkloadTask {
+export type WorkloadTasks = NonNullable<ReturnType<typeof workloadTasks>>;
+
+export interface WorkloadTask {
   readonly id: string;
   readonly frameworkId: string;
   readonly agentId: string;
@@ -42,6 +47,10 @@ type TaskRecord = Pick<
 
 interface RecordedWorkload extends Workload {
   readonly store: string;
+  /** Whether the task belongs to a deleted workload with the same name. */
+  readonly isFormer: (task: Task) => boolean;
+  /** Set if the release step of a service's newest version has failed. */
+  readonly failedRelease?: { readonly version: string; readonly reason: string; readonly taskId: string };
   /** Terminated tasks, which may be older than those that the masters retain. */
   readonly records: readonly TaskRecord[];
   /** The launches of the current instances after their first. Null for a job. */
@@ -70,8 +79,11 @@ export function workloadTasks(
   const records = workload.records.filter((each) => isSelected(each.id, selection));
   const frameworkId = readRecord(state, store, "framework", decoders.inflate) ?? "";
   const framework = state.frameworks.get(asId(frameworkId));
+  const paths = [workload.path, releaseIdOf(workload.path)];
   const isOwn = (owner: Framework, task: Task) =>
-    workloadOf(state, owner, task)?.path === workload.path && isSelected(task.id, selection);
+    paths.includes(workloadOf(state, owner, task)?.path ?? "") &&
+    !workload.isFormer(task) &&
+    isSelected(task.id, selection);
   const retained =
     framework === undefined ? [] : retainedTasks(framework).filter((task) => isOwn(framework, task));
   const rows = (tasks: readonly Task[]) =>
@@ -86,8 +98,13 @@ export function workloadTasks(
   const failed = ended.filter((task) => task.termination?.isFailure === true || failedIds.has(task.id));
   const lastFailure =
     (store === "jobs" ? failed[0] : ended.find((task) => task.id === records[0]?.id)) ?? null;
+  const failedRelease = workload.failedRelease && {
+    ...workload.failedRelease,
+    task: ended.find((task) => task.id === workload.failedRelease?.taskId) ?? null,
+  };
+  const summary = { lastFailure, restarts, ...(failedRelease && { failedRelease }) };
   if (selection.failed === "true")
-    return { total: failed.length, tasks: failed.slice(0, WORKLOAD_TASKS_MAX), lastFailure, restarts };
+    return { total: failed.length, tasks: failed.slice(0, WORKLOAD_TASKS_MAX), ...summary };
   // Previous tasks get at least half of the places, and a job's failures precede its other ones.
   const shown = rows(active.slice(-Math.max(WORKLOAD_TASKS_MAX / 2, WORKLOAD_TASKS_MAX - ended.length)));
   const first = store === "jobs" ? failed.slice(0, WORKLOAD_TASKS_MAX / 2) : [];
@@ -95,8 +112,7 @@ export function workloadTasks(
   return {
     total: active.length + ended.length,
     tasks: [...shown, ...previous].slice(0, WORKLOAD_TASKS_MAX),
-    lastFailure,
-    restarts,
+    ...summary,
   };
 }
 
@@ -108,7 +124,15 @@ function isSelected(taskId: string, { run, index }: Selection): boolean {
 
 function findService(state: ClusterState, id: string, { inflate }: Decoders): RecordedWorkload | null {
   const store = "marathon";
-  if (readRecord(state, store, `wanted/${id}`, inflate) === undefined) return null;
+  const { versions, since } = lifetimeOf(state, id, inflate);
+  const { definition, lastDeployment, releaseTaskId: taskId = "" } = versions[0] ?? {};
+  const failedRelease =
+    lastDeployment?.outcome === "failed"
+      ? { version: definition?.version ?? "", reason: lastDeployment.reason ?? "", taskId }
+      : undefined;
+  // A failed release step deletes a new service, and its user still needs the step's output.
+  if (!failedRelease && readRecord(state, store, `wanted/${id}`, inflate) === undefined) return null;
+  const sinceMs = since === undefined ? 0 : parseTimestamp(since);
   const failure = readRecord(state, store, `failure/${id}`, inflate);
   let restarts = 0;
   for (const { incarnation } of instancesBySpec(state, inflate).get(id) ?? [])
@@ -117,6 +141,8 @@ function findService(state: ClusterState, id: string, { inflate }: Decoders): Re
     kind: "service",
     path: id,
     store,
+    isFormer: ({ launchedAt }) => launchedAt < sinceMs,
+    ...(failedRelease && { failedRelease }),
     restarts,
     records: failure === undefined ? [] : [failureRecord(failure)],
   };
@@ -145,7 +171,9 @@ function findJob(state: ClusterState, id: string, { inflate }: Decoders): Record
     };
     records.push({ id: taskIdOf(run, task), ...hostRefOf(task), state: task.state, endedAt, termination });
   }
-  return { kind: "job", path: pathOfJob(id), store, restarts: null, records };
+  // The deletion of a job deletes its runs.
+  const isFormer = (task: Task) => !runs.has(parseTaskId(task.id)?.runId ?? "");
+  return { kind: "job", path: pathOfJob(id), store, isFormer, restarts: null, records };
 }
 
 function taskRow(state: ClusterState, framework: Framework, task: Task, decoders: Decoders): WorkloadTask {

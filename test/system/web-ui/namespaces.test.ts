@@ -141,6 +141,7 @@ test("a namespace's admin adds and removes a member", async () => {
   await page.getByRole("button", { name: "Add member" }).click();
   const remove = page.getByRole("button", { name: "Remove group:oncall" });
   await remove.click();
+  await page.getByRole("dialog").getByRole("button", { name: "Remove" }).click();
   await remove.waitFor({ state: "detached" });
   expect(await page.getByRole("button", { name: /^Remove/ }).count()).toBe(3);
   expect(failures).toEqual([]);

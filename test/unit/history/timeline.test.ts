@@ -3,10 +3,13 @@
 import { expect, test } from "vitest";
 import type { MemberRole } from "../../../src/access/namespaces.ts";
 import { fetchTimeline } from "../../../src/cli/client/timeline.ts";
+import { SECRET_PREFIX } from "../../../src/frameworks/shared/tasks/secrets.ts";
 import type { Timeline } from "../../../src/history/index.ts";
 import { COMPARED_ROWS_MAX } from "../../../src/history/limits.ts";
 import type { Comparison } from "../../../src/history/timeline/compare.ts";
 import { skipAt, withSkip } from "../../../src/kernel/declarations/skips.ts";
+import { SECRET_STORE } from "../../../src/state/secrets/store.ts";
+import { scalars } from "../state/support/cluster.ts";
 import { newImage } from "../state/support/images.ts";
 import { demand, PreemptingCluster } from "../state/support/preempting-cluster.ts";
 import { crash, deploy, follow, member, write } from "./recorded-work.ts";
@@ -298,4 +301,49 @@ test("an upload is not called an image", async () => {
   cluster.do({ kind: "remove-images", owner: "", ids: [upload.id] });
   const { lines } = await follow(cluster);
   expect((await lines()).join()).toMatch(/^Upload \w+ removed,Upload \w+ added/);
+});
+
+test("a comparison has secrets, volumes and tokens with their authors, for those who may view them", async () => {
+  const cluster = new PreemptingCluster();
+  const agentId = cluster.agent(scalars({ cpus: 1, disk: 100 }));
+  const setSecret = (askedBy: string) =>
+    cluster.do({
+      kind: "change-store",
+      store: SECRET_STORE,
+      expect: [],
+      put: [{ key: `${SECRET_PREFIX}shop/key`, value: askedBy }],
+      deleted: [],
+      askedBy,
+    });
+  setSecret("lee");
+  const from = String(cluster.entries().length);
+  setSecret("kim");
+  cluster.do({ kind: "create-volume", owner: "", name: "bank/data", sizeMb: 1, agentId, askedBy: "lee" });
+  const token = { id: "0badcafe", principal: "robot", role: "viewer", hash: "" };
+  cluster.do({ kind: "create-token", token, lifeMs: null, askedBy: "ada" });
+  const { get } = await follow(cluster);
+  const version = expect.stringMatching(/^version \d+$/);
+  expect(await get("compare", { from })).toMatchObject({
+    secrets: { rows: [{ before: version, after: version, changes: [{ by: "kim" }] }] },
+    volumes: { rows: [{ subject: { id: "bank/data" }, before: null, changes: [{ by: "lee" }] }] },
+    tokens: { rows: [{ after: "token 0badcafe, viewer", changes: [{ by: "ada" }] }] },
+  });
+  const totalsFor = async (role: MemberRole) => {
+    const { secrets, volumes, tokens } = await get<Comparison>("compare", { from }, member("shop", role));
+    return [secrets.total, volumes.total, tokens.total];
+  };
+  expect(await totalsFor("developer")).toEqual([1, 0, 0]);
+  expect(await totalsFor("viewer")).toEqual([0, 0, 0]);
+});
+
+test("a service that is created again has none of its predecessor's versions", async () => {
+  const cluster = new PreemptingCluster();
+  const [first, deletedAt, second, third] = [1, 2, 3, 4].map((day) => `2027-01-0${day}T00:00:00.000Z`);
+  const definition = { id: "/web", version: first };
+  write(cluster, "marathon", { [`spec//web@${first}`]: { definition, deletedAt } });
+  deploy(cluster, "/web", second ?? "", {});
+  deploy(cluster, "/web", third ?? "", { mem: 32 });
+  const { get, lines } = await follow(cluster);
+  expect(await get("services/%2Fweb")).toMatchObject({ versions: [{ version: third }, { version: second }] });
+  expect((await lines({ search: "web" }))[0]).toContain("web v2 deployed");
 });

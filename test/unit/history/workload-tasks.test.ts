@@ -126,7 +126,7 @@ test.each([
   store({
     "job/sweep": { id: "sweep", dependencies: [], schedules: [], run: work },
     "run/r1": { id: "r1", jobId: "sweep", work, cause: {} },
-    "task/r1/0": { index: 0, attempt: 1, phase, state: "TASK_RUNNING" },
+    "task/r1/0": { index: 0, attempt: 1, phase, state: "TASK_RUNNING", startedAt: 1 },
   });
   expect(job("sweep")).toMatchObject({ state, history: [{ state }] });
 });

@@ -1,6 +1,5 @@
 // Lists, sets, rolls out and deletes secrets. No API returns their values.
 
-import { useMutation, useQuery } from "@tanstack/react-query";
 import { type FormEvent, useState } from "react";
 import {
   DESTROYED_VALUES_REMAIN,
@@ -12,10 +11,11 @@ import {
 } from "../../../src/contract/calls/secret-texts.ts";
 import type { DestroyedVersions, SecretRollout, SecretView } from "../../../src/contract/calls/secrets.ts";
 import { Action } from "../actions/action.tsx";
+import { useChange } from "../api/change.ts";
 import { useHistoryQuery } from "../api/history.ts";
 import { useIsAllowed, useIsMember } from "../api/identity.ts";
+import { usePolled } from "../api/polled.ts";
 import { proxyRequest } from "../api/proxy.ts";
-import { queryClient } from "../api/query-client.ts";
 import { ErrorMessage } from "../components/status.tsx";
 import { type Column, LocalTable } from "../components/table.tsx";
 import { formatTimestamp } from "../format.ts";
@@ -31,7 +31,6 @@ interface SecretHistory {
 type Secret = SecretHistory & SecretView;
 
 const PATH = "services/v2/secrets";
-const QUERY_KEY = ["secrets"];
 const REFRESH_MS = 10_000;
 
 const COLUMNS: readonly Column<Secret>[] = [
@@ -67,11 +66,7 @@ export function SecretsPage() {
   const isMember = useIsMember();
   const isAllowedEverywhere = useIsAllowed([["change", "service", "/"]], !isMember) === true;
   const choices = useNamespaceChoices(isAllowedEverywhere, ["developer", "admin"]);
-  const { data, error } = useQuery({
-    queryKey: QUERY_KEY,
-    queryFn: () => proxyRequest<{ secrets: readonly Secret[] }>(PATH),
-    refetchInterval: REFRESH_MS,
-  });
+  const { data, error } = usePolled<{ secrets: readonly Secret[] }>(PATH, REFRESH_MS);
   const history = useHistoryQuery<{ secrets: readonly SecretHistory[] }>("secrets", {}, true).data;
   const byName = new Map(history?.secrets.map((each) => [each.name, each]));
   const secrets = data?.secrets.map((each) => ({ ...byName.get(each.name), usedBy: [], ...each }));
@@ -96,20 +91,14 @@ export function SecretsPage() {
   );
 }
 
-async function send<Body>(
+function send<Body>(
   method: "PUT" | "POST" | "DELETE",
   route: string,
   name: string,
   body?: object,
 ): Promise<Body> {
   // As one segment, so that URL parsers do not resolve `..` in it.
-  const response = await proxyRequest<Body>(
-    `services/v2/${route}/${encodeURIComponent(`/${name}`)}`,
-    method,
-    body,
-  );
-  await queryClient.invalidateQueries({ queryKey: QUERY_KEY });
-  return response;
+  return proxyRequest<Body>(`services/v2/${route}/${encodeURIComponent(`/${name}`)}`, method, body);
 }
 
 async function rollOut(name: string): Promise<string> {
@@ -182,20 +171,18 @@ function SecretForm({ choices, existing }: SecretFormProps) {
   const [typed, setTyped] = useState("");
   const namespace = choices.includes(chosen) ? chosen : (choices[0] ?? "");
   const name = qualify(namespace, typed);
-  const { mutate, data, error, isPending } = useMutation({
-    mutationFn: async (form: HTMLFormElement) => {
-      const field = form.elements.namedItem("value") as HTMLTextAreaElement;
-      const secret = await send<SecretView>("PUT", "secrets", name, {
-        value: field.value.replace(/\n$/, ""),
-      });
-      field.value = "";
-      setTyped("");
-      return setText(secret);
-    },
+  const change = useChange(async (form: HTMLFormElement) => {
+    const field = form.elements.namedItem("value") as HTMLTextAreaElement;
+    const secret = await send<SecretView>("PUT", "secrets", name, {
+      value: field.value.replace(/\n$/, ""),
+    });
+    field.value = "";
+    setTyped("");
+    return setText(secret);
   });
   const submit = (event: FormEvent<HTMLFormElement>): void => {
     event.preventDefault();
-    mutate(event.currentTarget);
+    change.send(event.currentTarget);
   };
   return (
     <article className="access-form">
@@ -216,13 +203,13 @@ function SecretForm({ choices, existing }: SecretFormProps) {
           Value
           <textarea name="value" required autoComplete="off" autoCapitalize="none" spellCheck={false} />
         </label>
-        <button type="submit" disabled={isPending}>
+        <button type="submit" disabled={change.isPending}>
           {existing.some((each) => each.name === name) ? "Replace secret" : "Set secret"}
         </button>
       </form>
-      <ErrorMessage error={error?.message ?? null} />
+      <ErrorMessage error={change.problem} />
       <p className="muted" role="status">
-        {data ?? "The value is stored encrypted, and is never shown again."}
+        {change.result ?? "The value is stored encrypted, and is never shown again."}
       </p>
     </article>
   );

@@ -1,10 +1,10 @@
 // Lists, creates and revokes tokens: all for the cluster's admins, and a namespace's for its admins.
-import { useMutation, useQuery } from "@tanstack/react-query";
 import { type FormEvent, useState } from "react";
 import { Action } from "../actions/action.tsx";
+import { useChange } from "../api/change.ts";
 import { useIsAllowed } from "../api/identity.ts";
+import { usePolled } from "../api/polled.ts";
 import { proxyRequest } from "../api/proxy.ts";
-import { queryClient } from "../api/query-client.ts";
 import { ErrorMessage, Loading } from "../components/status.tsx";
 import { type Column, LocalTable } from "../components/table.tsx";
 import { formatDateTime, formatDuration, formatTimestamp } from "../format.ts";
@@ -23,7 +23,6 @@ type Token = {
 };
 
 const PATH = "leader/tepui/v1/tokens";
-const QUERY_KEY = ["tokens"];
 const REFRESH_MS = 10_000;
 const SECONDS_PER_DAY = 86_400;
 /** The first is the default. */
@@ -63,12 +62,7 @@ export function TokensPage() {
   const isAllowedEverywhere = useIsAllowed([["create", "token"]]);
   const choices = useNamespaceChoices(isAllowedEverywhere === true, ["admin"]);
   const isAllowed = isAllowedEverywhere === true || choices.length > 0;
-  const { data, error } = useQuery({
-    queryKey: QUERY_KEY,
-    queryFn: () => proxyRequest<{ tokens: readonly Token[] }>(PATH),
-    refetchInterval: REFRESH_MS,
-    enabled: isAllowed,
-  });
+  const { data, error } = usePolled<{ tokens: readonly Token[] }>(PATH, REFRESH_MS, isAllowed);
   if (isAllowedEverywhere === undefined) return <Loading error={null} />;
   const rows = (isAllowed ? data?.tokens : [])
     ?.filter((token) => namespace === "" || token.namespace === namespace)
@@ -95,7 +89,6 @@ export function TokensPage() {
 function RevokeToken({ token: { id, principal } }: { readonly token: Token }) {
   const run = async (): Promise<string> => {
     await proxyRequest(`${PATH}?${new URLSearchParams({ id })}`, "DELETE");
-    await queryClient.invalidateQueries({ queryKey: QUERY_KEY });
     return "Revoked.";
   };
   // The list has only the tokens that the user may revoke.
@@ -115,27 +108,24 @@ function RevokeToken({ token: { id, principal } }: { readonly token: Token }) {
   );
 }
 
-async function createToken(form: HTMLFormElement, namespace: string) {
+function createToken(form: HTMLFormElement, namespace: string) {
   const { principal, role, days } = Object.fromEntries(new FormData(form));
-  const created = await proxyRequest<{ principal: string; token: string }>(PATH, "POST", {
+  return proxyRequest<{ principal: string; token: string }>(PATH, "POST", {
     principal: String(principal).trim(),
     role,
     namespace: namespace || null,
     seconds: days === "" ? null : Number(days) * SECONDS_PER_DAY,
   });
-  void queryClient.invalidateQueries({ queryKey: QUERY_KEY });
-  return created;
 }
 
 function TokenForm({ choices }: { readonly choices: readonly string[] }) {
   const [chosen, setChosen] = useState("");
   const namespace = choices.includes(chosen) ? chosen : (choices[0] ?? "");
-  const { mutate, data, error, isPending } = useMutation({
-    mutationFn: (form: HTMLFormElement) => createToken(form, namespace),
-  });
+  const change = useChange((form: HTMLFormElement) => createToken(form, namespace));
+  const created = change.result;
   const submit = (event: FormEvent<HTMLFormElement>): void => {
     event.preventDefault();
-    mutate(event.currentTarget);
+    change.send(event.currentTarget);
   };
   return (
     <article className="access-form">
@@ -145,7 +135,7 @@ function TokenForm({ choices }: { readonly choices: readonly string[] }) {
         <label>
           Name
           <input
-            key={data?.token}
+            key={created?.token}
             name="principal"
             required
             placeholder="a person or a program"
@@ -164,15 +154,18 @@ function TokenForm({ choices }: { readonly choices: readonly string[] }) {
           Days valid
           <input name="days" type="number" min="1" defaultValue="90" placeholder="no expiry" />
         </label>
-        <button type="submit" disabled={isPending}>
+        <button type="submit" disabled={change.isPending}>
           Create token
         </button>
       </form>
-      <ErrorMessage error={error?.message ?? null} />
-      {data !== undefined && (
+      <ErrorMessage error={change.problem} />
+      {change.isUnknown && (
+        <p>If the list has the new token, revoke it and create another one, because it cannot be shown.</p>
+      )}
+      {created !== undefined && (
         <p className="notice new-token" role="status">
-          Copy the token of {data.principal} now. It is not shown again.
-          <code>{data.token}</code>
+          Copy the token of {created.principal} now. It is not shown again.
+          <code>{created.token}</code>
         </p>
       )}
     </article>

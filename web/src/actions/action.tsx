@@ -1,15 +1,18 @@
 // A button for an operator action. It opens a confirmation dialog, checks the user's permissions, and shows the result.
 import { useMutation } from "@tanstack/react-query";
 import { type ReactNode, useId, useRef } from "react";
+import { useChange } from "../api/change.ts";
 import { findDenial, type Permissions, useIsOffered } from "../api/identity.ts";
-import { useLiveStatus } from "../api/live-updates.ts";
 import "./action.css";
 
-const UNKNOWN_OUTCOME = new Error("This master does not respond: the change may or may not take effect");
+const LOCKED =
+  "A deployment of this service is in progress. Wait until it has ended, or supersede it with this change.";
 
 interface ActionProps {
   /** The label of the button and of the dialog's confirm button: `Stop`. */
   readonly title: string;
+  /** The accessible name of a button that stands in a list of similar ones: `Remove kim`. */
+  readonly label?: string;
   /** The label of the button that leaves the dialog without acting. `Cancel` by default. */
   readonly dismissTitle?: string;
   /** The dialog's heading: `Stop web-1?` */
@@ -20,22 +23,26 @@ interface ActionProps {
   readonly preview?: ReactNode;
   /** Runs whenever the dialog opens. The action can be confirmed, and `preview` appears, only after it has succeeded. */
   readonly prepare?: () => Promise<unknown>;
+  /** Resets the dialog's fields, whenever it opens. */
+  readonly onOpen?: () => void;
   readonly permissions: Permissions;
   readonly isDangerous?: boolean;
   /** False hides the button. An open dialog stays, so that its result can still be read. */
   readonly isAvailable?: boolean;
-  /** @returns the success message */
-  readonly run: () => Promise<string>;
+  /** @param force the user has chosen to supersede a deployment @returns the success message */
+  readonly run: (force: boolean) => Promise<string>;
 }
 
 export function Action(props: ActionProps) {
   const {
     title,
+    label,
     dismissTitle = "Cancel",
     heading,
     children,
     preview,
     prepare,
+    onOpen,
     permissions,
     isDangerous = false,
     isAvailable = true,
@@ -45,21 +52,25 @@ export function Action(props: ActionProps) {
   const isOffered = useIsOffered(permissions);
   const headingId = useId();
   const authorization = useMutation({ mutationFn: () => authorize(permissions).then(() => prepare?.()) });
-  const action = useMutation({ mutationFn: run });
+  const change = useChange(run);
   const open = (): void => {
-    action.reset();
+    change.reset();
+    onOpen?.();
     authorization.mutate();
     dialog.current?.showModal();
   };
-  const isSilent = useLiveStatus().connection === "silent";
-  // `fetch` rejects with a TypeError. An open dialog covers the banner that warns of a silent master.
-  const isUnknown = action.error instanceof TypeError || (action.isPending && isSilent);
-  const error = authorization.error ?? (isUnknown ? UNKNOWN_OUTCOME : action.error);
-  const result = error?.message ?? action.data;
+  const { isLocked, isPending } = change;
+  const problem = authorization.error?.message ?? (isLocked ? null : change.problem);
+  const result = problem ?? change.result;
   return (
     <>
       {isAvailable && isOffered && (
-        <button type="button" className={isDangerous ? "danger" : undefined} onClick={open}>
+        <button
+          type="button"
+          className={isDangerous ? "danger" : undefined}
+          aria-label={label}
+          onClick={open}
+        >
           {title}
         </button>
       )}
@@ -69,9 +80,14 @@ export function Action(props: ActionProps) {
           <div>
             {children}
             {authorization.isSuccess && preview}
+            {isLocked && (
+              <p className="notice" role="alert">
+                {LOCKED}
+              </p>
+            )}
           </div>
         ) : (
-          <p role="status" className={error === null ? undefined : "error"}>
+          <p role="status" className={problem === null ? undefined : "error"}>
             {result}
           </p>
         )}
@@ -83,10 +99,10 @@ export function Action(props: ActionProps) {
             <button
               type="button"
               className={isDangerous ? "primary danger" : "primary"}
-              disabled={!authorization.isSuccess || action.isPending}
-              onClick={() => action.mutate()}
+              disabled={!authorization.isSuccess || isPending}
+              onClick={() => change.send(isLocked)}
             >
-              {action.isPending ? "In progress…" : title}
+              {isPending ? "In progress…" : isLocked ? "Supersede the deployment" : title}
             </button>
           )}
         </footer>

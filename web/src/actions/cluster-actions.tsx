@@ -14,6 +14,7 @@ const DRAIN_CHOICES = [
   ["keepVolumes", "Leave all volumes on the agent, and stop their tasks"],
   ["stopContainers", "Stop the Docker containers that cannot move"],
 ] as const;
+const NO_CHOICES = { stopsBatch: false, keepVolumes: false, stopContainers: false };
 
 interface AgentActionsProps {
   readonly id: string;
@@ -25,7 +26,7 @@ interface AgentActionsProps {
 
 export function AgentActions({ id, host, tasks, isDeactivated }: AgentActionsProps) {
   const agent_id = { value: id };
-  const [choices, setChoices] = useState({ stopsBatch: false, keepVolumes: false, stopContainers: false });
+  const [choices, setChoices] = useState(NO_CHOICES);
   const { stopsBatch, ...consent } = choices;
   const request = { agent: id, ...consent };
   const drain = async (): Promise<string> => {
@@ -59,6 +60,7 @@ export function AgentActions({ id, host, tasks, isDeactivated }: AgentActionsPro
         permissions={[["drain_agents"]]}
         isDangerous
         isAvailable={!isDeactivated}
+        onOpen={() => setChoices(NO_CHOICES)}
         run={drain}
         preview={
           <>

@@ -2,23 +2,16 @@
 
 import { useState } from "react";
 import { jobName, pathOfJob } from "../../../src/kernel/built-in/task-ids.ts";
+import { listNames } from "../../../src/kernel/text/list-names.ts";
 import { type Permissions, useIsMember } from "../api/identity.ts";
 import { HttpError, proxyRequest } from "../api/proxy.ts";
 import { RollbackNotice } from "../applications/links.tsx";
 import { EditLink } from "../editor/links.tsx";
 import { formatCount, formatDateTime, formatNumber } from "../format.ts";
+import type { Deployment, Service } from "../services/types.ts";
 import { Action } from "./action.tsx";
 import { DeleteAction } from "./delete-action.tsx";
 import { OwnerNote } from "./owner-note.tsx";
-
-interface Service {
-  readonly id: string;
-  readonly kind: "app" | "pod";
-  readonly wanted: number;
-  readonly version: string;
-  readonly versions: readonly { readonly version: string }[];
-  readonly deployments: readonly { readonly id: string }[];
-}
 
 export function usePermissions(path: string): Permissions {
   return useIsMember() ? [["change_services", path]] : [["run_tasks"]];
@@ -42,8 +35,8 @@ export function ServiceActions({ service }: { readonly service: Service }) {
   const name = id.slice(1);
   const permissions = usePermissions(id);
   const [deployment] = deployments;
-  const restart = async (): Promise<string> => {
-    await proxyRequest(`services/v2/apps${id}/restart`, "POST");
+  const restart = async (force: boolean): Promise<string> => {
+    await proxyRequest(`services/v2/apps${id}/restart?scoped=true&force=${force}`, "POST");
     return `Started a rolling restart of ${name}.`;
   };
   return (
@@ -61,7 +54,7 @@ export function ServiceActions({ service }: { readonly service: Service }) {
         permissions={permissions}
         isAvailable={deployment === undefined && versions.some((each) => each.version < version)}
         preview={<RollbackNotice id={id} />}
-        run={() => rollBack(id)}
+        run={(force) => rollBack(id, `force=${force}`)}
       >
         <p>A rolling update replaces the running instances with the last healthy version.</p>
       </Action>
@@ -71,20 +64,16 @@ export function ServiceActions({ service }: { readonly service: Service }) {
 }
 
 export function DeploymentActions({
-  id,
-  deploymentId,
-  canaries,
-  isScaling = false,
+  service: { id, canaries },
+  deployment,
 }: {
-  readonly id: string;
-  readonly deploymentId: string;
-  readonly canaries?: { readonly isPaused: boolean };
-  /** The deployment only changes this service's count, so the service has no version to roll back. */
-  readonly isScaling?: boolean;
+  readonly service: Service;
+  readonly deployment: Deployment;
 }) {
+  const { isScaling } = deployment;
   const permissions = usePermissions(id);
   const stop = async (): Promise<string> => {
-    await proxyRequest(`services/v2/deployments/${deploymentId}?force=true`, "DELETE");
+    await proxyRequest(`services/v2/deployments/${deployment.id}?force=true`, "DELETE");
     return "Stopped the deployment.";
   };
   const promote = async (): Promise<string> => {
@@ -122,12 +111,36 @@ export function DeploymentActions({
         isAvailable={canaries === undefined}
         run={stop}
       >
-        <p>
-          No further instances are replaced. Running instances keep their versions, and new ones use the new
-          version.
-        </p>
+        <StopEffects deployment={deployment} />
       </Action>
     </span>
+  );
+}
+
+function StopEffects({ deployment }: { readonly deployment: Deployment }) {
+  const { awaitedReleases, rolledBackByStop, services } = deployment;
+  const names = (ids: readonly string[]) => listNames(ids.map((id) => id.slice(1)));
+  return (
+    <>
+      {awaitedReleases.length > 0 && (
+        <p className="notice">
+          The release step of {names(awaitedReleases)} has not finished. If it is running, this{" "}
+          <strong>kills it</strong>, and does not undo what it has done.
+        </p>
+      )}
+      {rolledBackByStop.length > 0 && (
+        <p>
+          This rolls {names(rolledBackByStop)} back to the previous version. A service that the deployment
+          creates is deleted instead.
+        </p>
+      )}
+      {services > rolledBackByStop.length && (
+        <p>
+          No further instances{rolledBackByStop.length > 0 && " of the other services"} are replaced. Running
+          instances keep their versions, and new ones use the new version.
+        </p>
+      )}
+    </>
   );
 }
 
@@ -135,14 +148,15 @@ function Scale({ service: { id, kind, wanted } }: { readonly service: Service })
   const [instances, setInstances] = useState(String(wanted));
   const name = id.slice(1);
   const permissions = usePermissions(id);
-  const scale = async (): Promise<string> => {
+  const scale = async (force: boolean): Promise<string> => {
+    const query = `scoped=true&force=${force}`;
     const count = Number(instances);
     if (instances.trim() === "" || !Number.isInteger(count) || count < 0)
       throw new Error("The number of instances must be a non-negative integer");
-    if (kind === "app") await proxyRequest(`services/v2/apps${id}?scoped=true`, "PUT", { instances: count });
+    if (kind === "app") await proxyRequest(`services/v2/apps${id}?${query}`, "PUT", { instances: count });
     else {
       const pod = await proxyRequest<object>(`services/v2/pods${id}`);
-      await proxyRequest(`services/v2/pods${id}?scoped=true`, "PUT", {
+      await proxyRequest(`services/v2/pods${id}?${query}`, "PUT", {
         ...pod,
         scaling: { kind: "fixed", instances: count },
       });
@@ -150,7 +164,13 @@ function Scale({ service: { id, kind, wanted } }: { readonly service: Service })
     return `Scaling ${name} to ${formatCount(count, "instance")}.`;
   };
   return (
-    <Action title="Scale" heading={`Scale ${name}`} permissions={permissions} run={scale}>
+    <Action
+      title="Scale"
+      heading={`Scale ${name}`}
+      permissions={permissions}
+      onOpen={() => setInstances(String(wanted))}
+      run={scale}
+    >
       <label className="inline-field">
         Instances
         <input
@@ -172,7 +192,7 @@ export function RollBackToVersion({ id, version }: { readonly id: string; readon
       heading={`Roll back to the version of ${formatDateTime(Date.parse(version))}?`}
       permissions={usePermissions(id)}
       preview={<RollbackNotice id={id} />}
-      run={() => rollBack(id, `to=${encodeURIComponent(version)}`)}
+      run={(force) => rollBack(id, `to=${encodeURIComponent(version)}&force=${force}`)}
     >
       <p>A rolling update replaces the running instances with this version. Their number stays the same.</p>
     </Action>
@@ -266,26 +286,31 @@ interface CancelRunProps {
   readonly id: string;
   readonly runId: string;
   readonly owner: string | null;
+  /** The queue cancels a run, and a job's page stops it. */
+  readonly verb: "Cancel" | "Stop";
+  readonly isAvailable?: boolean;
 }
 
-export function CancelRun({ id, runId, owner }: CancelRunProps) {
+export function CancelRun({ id, runId, owner, verb, isAvailable = true }: CancelRunProps) {
   const permissions = usePermissions(pathOfJob(id));
   const cancel = async (): Promise<string> => {
     await proxyRequest(`services/v1/jobs/${encodeURIComponent(id)}/runs/${runId}/actions/stop`, "POST", {});
-    return `Canceled run ${runId}.`;
+    return `${verb === "Stop" ? "Stopping" : "Canceled"} run ${runId}.`;
   };
   return (
     <Action
-      title="Cancel run"
-      heading={`Cancel this run of ${jobName(id)}?`}
+      title={`${verb} run`}
+      heading={`${verb} this run of ${jobName(id)}?`}
       permissions={permissions}
       isDangerous
+      isAvailable={isAvailable}
       dismissTitle="Keep run"
       run={cancel}
     >
       <OwnerNote subject="run" owner={owner} />
       <p>
-        Run <code>{runId}</code> leaves the queue, and any of its tasks that have started are killed.
+        Run <code>{runId}</code> leaves the queue, and any of its tasks that have started are killed. Other
+        runs continue.
       </p>
     </Action>
   );

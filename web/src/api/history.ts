@@ -12,6 +12,8 @@ interface ViewResult<View> {
   readonly data: View | null;
   /** Why `data` is missing or out of date. */
   readonly error: string | null;
+  /** The object does not exist at that point in time, or the user may not view it. */
+  readonly isMissing?: boolean;
 }
 
 type Params = Readonly<Record<string, string>>;
@@ -55,7 +57,7 @@ export function useHistoryQuery<View>(
   });
   const data = result?.data ?? null;
   if (failureReason === null)
-    return { data, error: result?.error ?? null, isLoading: isPending || isPlaceholderData };
+    return { ...result, data, error: result?.error ?? null, isLoading: isPending || isPlaceholderData };
   const server = isRecording() ? "tepui debug" : "the master";
   return {
     data,
@@ -108,7 +110,8 @@ async function loadView<View>({
   } catch (error) {
     if (!(error instanceof HttpError) || error.status === 503) throw error;
     const previous = queryClient.getQueryData<ViewResult<View>>(queryKey)?.data ?? null;
-    return { data: error.status === 404 ? null : previous, error: error.message };
+    const isMissing = error.status === 404;
+    return { data: isMissing ? null : previous, error: error.message, isMissing };
   }
 }
 
@@ -142,7 +145,7 @@ const DEPENDENCIES: Readonly<Record<string, readonly string[]>> = {
   secrets: ["marks"],
   marks: ["marks"],
   timeline: ["marks"],
-  compare: ["stores", "tasks", "agents", "roles"],
+  compare: ["stores", "tasks", "agents", "roles", "volumes", "cluster", "marks"],
   namespaces: ["cluster"],
   masters: ["cluster"],
   problems: ["cluster", "agents", "frameworks", "stores"],

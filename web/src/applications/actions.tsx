@@ -14,9 +14,9 @@ export function RollBackApplication({ id }: { readonly id: string }) {
   const send = (query: string) =>
     proxyRequest<ReleaseResponse>(`${applicationPath(id)}/rollback?${query}`, "POST");
   const { data: plan, mutateAsync: dryRun } = useMutation({ mutationFn: () => send("dryRun=true") });
-  const rollBack = async (): Promise<string> => {
+  const rollBack = async (force: boolean): Promise<string> => {
     // With the number, a release that finishes while the dialog is open cannot change the target.
-    const { restores } = await send(`to=${plan?.restores}`);
+    const { restores } = await send(`to=${plan?.restores}&force=${force}`);
     return `Started rolling back ${id.slice(1)} to release ${restores}.`;
   };
   return (

@@ -35,8 +35,10 @@ export interface Finding {
   readonly severity: "error" | "warning";
 }
 
-export function fetchDefinition(kind: Kind, id: string): Promise<StoredDefinition> {
-  return proxyRequest(`services/v2/definitions/${kind}/${encodeURIComponent(id)}`);
+export function fetchDefinition(kind: Kind, id: string, version = ""): Promise<StoredDefinition> {
+  return proxyRequest(
+    `services/v2/definitions/${kind}/${encodeURIComponent(id)}${version && `?version=${encodeURIComponent(version)}`}`,
+  );
 }
 
 export async function previewDefinition(
@@ -72,7 +74,7 @@ export async function applyDefinition(
   );
 }
 
-/** Whether another user has changed or deleted the definition. */
+/** Whether the definition has been changed or deleted since it was read. */
 export function isConflict(error: Error | null): boolean {
   return error instanceof HttpError && error.status === 412;
 }

@@ -1,4 +1,4 @@
-// Shows what another user has changed since the user started editing.
+// Shows what has changed since the user started editing.
 import { useQuery } from "@tanstack/react-query";
 import { HttpError } from "../api/proxy.ts";
 import { Diff } from "../components/diff.tsx";
@@ -22,7 +22,7 @@ export function Conflict({ kind, id, base, onMerge }: ConflictProps) {
   if (error instanceof HttpError && error.status === 404) {
     return (
       <div className="notice conflict" role="alert">
-        <strong>Another user has deleted this {NOUNS[kind]}.</strong>
+        <strong>This {NOUNS[kind]} has been deleted since you started editing.</strong>
         <button type="button" onClick={() => onMerge({ ...base, revision: "" })}>
           Review as a new {NOUNS[kind]}
         </button>
@@ -32,9 +32,15 @@ export function Conflict({ kind, id, base, onMerge }: ConflictProps) {
   if (data === undefined) return <Loading error={error?.message ?? null} />;
   return (
     <div className="notice conflict" role="alert">
-      <strong>Another user has changed this {NOUNS[kind]} since you started editing.</strong>
-      <Diff label="Their changes" before={toYaml(base.definition)} after={toYaml(data.definition)} />
-      <span>Fields that you both changed keep your value. You review the result before you apply it.</span>
+      <strong>This {NOUNS[kind]} has changed since you started editing.</strong>
+      <Diff
+        label="Changes since you started"
+        before={toYaml(base.definition)}
+        after={toYaml(data.definition)}
+      />
+      <span>
+        Fields that you have changed too keep your value. You review the result before you apply it.
+      </span>
       <button type="button" onClick={() => onMerge(data)}>
         Merge into my text
       </button>

@@ -35,14 +35,20 @@ interface EditLinkProps {
   readonly id: string;
   /** A table has many of these links, so their accessible names include the id. */
   readonly isInTable?: boolean;
+  /** The editor starts with the text of this version. */
+  readonly version?: string;
 }
 
-export function EditLink({ kind, id, isInTable = false }: EditLinkProps) {
+export function EditLink({ kind, id, isInTable = false, version = "" }: EditLinkProps) {
   const [namespace = ""] = kind === "jobs" ? id.split(".") : id.slice(1).split("/");
   return (
     useIsEditable(namespace) && (
-      <Link className={isInTable ? "" : "button"} page={`${kind}/${encodeURIComponent(id)}/edit`}>
-        Edit
+      <Link
+        className={isInTable ? "" : "button"}
+        page={`${kind}/${encodeURIComponent(id)}/edit`}
+        query={{ version }}
+      >
+        {version === "" ? "Edit" : "Edit the failed version"}
         {isInTable && (
           <span className="visually-hidden"> {kind === "jobs" ? jobName(id) : id.replace(/^\//, "")}</span>
         )}

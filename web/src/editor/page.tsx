@@ -1,7 +1,8 @@
 // Creates or edits a service or job as YAML, next to the dry run of the change.
 import type { EditorView } from "@codemirror/view";
-import { useMutation, useQuery } from "@tanstack/react-query";
+import { useQuery } from "@tanstack/react-query";
 import { useRef, useState } from "react";
+import { type Change, useChange } from "../api/change.ts";
 import { ErrorMessage, Loading } from "../components/status.tsx";
 import { navigateTo, useUiLocation } from "../navigation.ts";
 import {
@@ -17,6 +18,7 @@ import { type Kind, NOUNS } from "./links.tsx";
 import { hasChanges, ReviewPanel } from "./review-panel.tsx";
 import { templateOf, useNamespaces } from "./scope.ts";
 import { useDraft } from "./use-draft.ts";
+import { useIsStored } from "./use-is-stored.ts";
 import { type Subject, useReview } from "./use-review.ts";
 import { YamlEditor } from "./yaml-editor.tsx";
 import "./editor.css";
@@ -24,22 +26,37 @@ import "./editor.css";
 /** @param id null to create a service or job */
 export function EditorPage({ kind, id }: { readonly kind: Kind; readonly id: string | null }) {
   const namespaces = useNamespaces(id);
+  const { version = "" } = useUiLocation().query;
   const { data, error } = useQuery({
-    queryKey: ["definition", kind, id],
-    queryFn: () => fetchDefinition(kind, id ?? ""),
+    queryKey: ["definition", kind, id, version],
+    queryFn: () => fetchStart(kind, id ?? "", version),
     enabled: id !== null,
     staleTime: Number.POSITIVE_INFINITY,
   });
-  const stored = id === null ? { revision: "", definition: templateOf(kind, namespaces ?? []) } : data;
-  if (namespaces === undefined || stored === undefined) return <Loading error={error?.message ?? null} />;
-  return <Editor subject={{ kind, id, namespaces }} stored={stored} />;
+  const template = templateOf(kind, namespaces ?? []);
+  const start = id === null ? { stored: { revision: "", definition: template }, initial: template } : data;
+  if (namespaces === undefined || start === undefined) return <Loading error={error?.message ?? null} />;
+  return <Editor subject={{ kind, id, version, namespaces }} {...start} />;
 }
 
-function Editor({ subject, stored }: { readonly subject: Subject; readonly stored: StoredDefinition }) {
+interface Start {
+  readonly stored: StoredDefinition;
+  /** The definition that the text starts with. */
+  readonly initial: object;
+}
+
+/** The text of an earlier version is a change of the current one, unless the service has been deleted. */
+async function fetchStart(kind: Kind, id: string, version: string): Promise<Start> {
+  const selected = await fetchDefinition(kind, id, version);
+  const stored = version === "" || selected.revision === "" ? selected : await fetchDefinition(kind, id);
+  return { stored, initial: selected.definition };
+}
+
+function Editor({ subject, stored, initial }: Start & { readonly subject: Subject }) {
   const { kind, id } = subject;
   const { at } = useUiLocation();
   const view = useRef<EditorView>(null);
-  const { text, base, update, discard } = useDraft(subject, stored);
+  const { text, base, update, discard } = useDraft(subject, stored, initial);
   // The confirmation holds only for the text that the user has seen it with.
   const [confirmedText, setConfirmedText] = useState<string | null>(null);
   const dropVolumes = confirmedText === text;
@@ -49,13 +66,16 @@ function Editor({ subject, stored }: { readonly subject: Subject; readonly store
     discard();
     navigateTo({ page: target === null ? kind : `${kind}/${encodeURIComponent(target)}`, at, query: {} });
   };
-  const apply = useMutation({
-    mutationFn: (reviewed: DefinitionRequest) =>
-      applyDefinition(kind, reviewed, preview?.needsForce === true),
-    onSuccess: () => leave(preview?.id ?? id),
+  const apply = useChange((reviewed: DefinitionRequest) =>
+    applyDefinition(kind, reviewed, preview?.needsForce === true),
+  );
+  const [sent, setSent] = useState({ id: "", text: "" });
+  const send = (reviewed: DefinitionRequest, target: string): void => {
+    setSent({ id: target, text });
     // The new dry run explains a conflict, or a deployment that has started since the last one.
-    onError: review.retry,
-  });
+    apply.send(reviewed, { onSuccess: () => leave(target), onError: review.retry });
+  };
+  const isStored = useIsStored(kind, sent.id, apply.problem !== null && sent.text === text ? request : null);
   const merge = (latest: StoredDefinition): void => {
     const insert = mergeChanges(text, base.definition, latest.definition);
     view.current?.dispatch({ changes: { from: 0, to: text.length, insert } });
@@ -93,7 +113,14 @@ function Editor({ subject, stored }: { readonly subject: Subject; readonly store
           <h2>
             Dry run <span className="muted">with defaults filled in</span>
           </h2>
-          {id !== null && isConflict(review.error) ? (
+          {isStored ? (
+            <div className="notice conflict" role="alert">
+              <strong>Your change has taken effect: the {NOUNS[kind]} has this definition.</strong>
+              <button type="button" onClick={() => leave(sent.id)}>
+                View the {NOUNS[kind]}
+              </button>
+            </div>
+          ) : id !== null && isConflict(review.error) ? (
             <Conflict kind={kind} id={id} base={base} onMerge={merge} />
           ) : (
             <ReviewPanel review={review} text={text} onSelect={select} />
@@ -108,9 +135,7 @@ function Editor({ subject, stored }: { readonly subject: Subject; readonly store
               Drop the omitted volumes: unmount them, and retain their data
             </label>
           )}
-          {!isConflict(apply.error) && (
-            <ErrorMessage error={apply.error && `Apply failed: ${apply.error.message}`} />
-          )}
+          {!isStored && !isConflict(apply.error) && <ErrorMessage error={applyProblem(apply)} />}
           <footer className="actions">
             <button type="button" onClick={() => leave(id)}>
               Discard
@@ -119,7 +144,7 @@ function Editor({ subject, stored }: { readonly subject: Subject; readonly store
               type="button"
               className="primary"
               disabled={!canApply}
-              onClick={() => request && apply.mutate(request)}
+              onClick={() => request && preview && send(request, preview.id)}
             >
               {apply.isPending ? "Applying…" : "Apply"}
             </button>
@@ -128,4 +153,13 @@ function Editor({ subject, stored }: { readonly subject: Subject; readonly store
       </div>
     </section>
   );
+}
+
+function applyProblem({
+  problem,
+  isUnknown,
+  isLocked,
+}: Pick<Change, "problem" | "isUnknown" | "isLocked">): string | null {
+  if (isLocked) return "A deployment has started since the dry run. Apply again to supersede it.";
+  return problem === null || isUnknown ? problem : `Apply failed: ${problem}`;
 }

@@ -17,22 +17,23 @@ window.addEventListener("beforeunload", (event) => {
   if (queryClient.getQueriesData({ queryKey: ["draft"] }).length > 0) event.preventDefault();
 });
 
-export function useDraft({ kind, id }: Subject, stored: StoredDefinition) {
+/** @param initial the definition that a new draft has as its text */
+export function useDraft({ kind, id, version }: Subject, stored: StoredDefinition, initial: object) {
   const [draft, setDraft] = useState(
     () =>
-      queryClient.getQueryData<Draft>(["draft", kind, id]) ?? {
-        text: toYaml(stored.definition),
+      queryClient.getQueryData<Draft>(["draft", kind, id, version]) ?? {
+        text: toYaml(initial),
         base: stored,
       },
   );
   useEffect(() => {
-    const queryKey = ["draft", kind, id];
+    const queryKey = ["draft", kind, id, version];
     if (draft.text === toYaml(draft.base.definition)) queryClient.removeQueries({ queryKey });
     else queryClient.setQueryData(queryKey, draft);
-  }, [kind, id, draft]);
+  }, [kind, id, version, draft]);
   return {
     ...draft,
     update: (change: Partial<Draft>) => setDraft((current) => ({ ...current, ...change })),
-    discard: () => queryClient.removeQueries({ queryKey: ["draft", kind, id] }),
+    discard: () => queryClient.removeQueries({ queryKey: ["draft", kind, id, version] }),
   };
 }

@@ -13,6 +13,8 @@ export interface Subject {
   readonly kind: Kind;
   /** Null for a new service or job. */
   readonly id: string | null;
+  /** The version of a service that the text starts from; empty for the current one. */
+  readonly version: string;
   readonly namespaces: readonly string[];
 }
 

@@ -9,10 +9,11 @@ import { LineText } from "../task/file-view.tsx";
 import { extraMessage } from "../task/task-state.tsx";
 import { outputQuery } from "./read-output.ts";
 import { TaskLink } from "./task-link.tsx";
+import type { Stream } from "./task-output.ts";
 import type { WorkloadTask } from "./workload-tasks.ts";
 import "./logs.css";
 
-const STDERR_LINES = 10;
+const LINES_SHOWN = 10;
 
 interface LastFailureProps {
   readonly task: WorkloadTask;
@@ -50,7 +51,7 @@ export function LastFailure({ task, cause, restarts, startsWithFailed }: LastFai
         <TimeFact name="Next attempt" time={cause?.nextAttemptAt ?? null} />
       </dl>
       {message && <p className="termination-message">{message}</p>}
-      {!isRecording() && <StderrTail task={task} />}
+      <OutputTail task={task} stream="stderr" />
     </article>
   );
 }
@@ -73,22 +74,37 @@ function TimeFact({ name, time }: { readonly name: string; readonly time: number
   );
 }
 
-function StderrTail({ task }: { readonly task: WorkloadTask }) {
+/** @param stream null for both */
+export function OutputTail({
+  task,
+  stream,
+}: {
+  readonly task: WorkloadTask;
+  readonly stream: Stream | null;
+}) {
+  const name = stream ?? "its output";
   const { data, error } = useQuery({
-    ...outputQuery(task, { stream: "stderr", tail: STDERR_LINES, until: null }, false),
+    ...outputQuery(task, { stream, tail: LINES_SHOWN, until: null }, false),
     // Keeps the page from jumping at each crash.
     placeholderData: (previous) => previous,
+    enabled: !isRecording(),
   });
-  if (error !== null) return <p className="muted">stderr is unavailable: {error.message}</p>;
-  if (data === undefined) return <p className="muted">Loading stderr…</p>;
-  const lines = data.output.lines.slice(-STDERR_LINES);
-  if (lines.length === 0) return <p className="muted">The task wrote nothing to stderr.</p>;
+  if (isRecording()) return null;
+  if (error !== null)
+    return (
+      <p className="muted">
+        Cannot read {name}: {error.message}
+      </p>
+    );
+  if (data === undefined) return <p className="muted">Loading {name}…</p>;
+  const lines = data.output.lines.toSorted((a, b) => a.time - b.time).slice(-LINES_SHOWN);
+  if (lines.length === 0) return <p className="muted">The task wrote nothing{stream && ` to ${stream}`}.</p>;
   return (
     <figure>
-      <figcaption>Last lines of stderr</figcaption>
+      <figcaption>Last lines of {name}</figcaption>
       <div className="stderr-tail">
-        {lines.map(({ offset, text }) => (
-          <div key={offset} className="line">
+        {lines.map(({ stream: from, offset, text }) => (
+          <div key={`${from} ${offset}`} className="line">
             <LineText text={text} term={null} />
           </div>
         ))}

@@ -11,6 +11,7 @@ import type { Canaries } from "../services/types.ts";
 import { LineText } from "../task/file-view.tsx";
 import { toSearchText } from "../task/line-search.ts";
 import { shortTaskId } from "../task/task-state.tsx";
+import { useTimeZone } from "../time-zone.ts";
 import { LINES_SHOWN_MAX, TAIL_LINES } from "./limits.ts";
 import { outputQuery } from "./read-output.ts";
 import { TaskLink } from "./task-link.tsx";
@@ -214,6 +215,7 @@ const EntryRow = memo(function EntryRow(
   props: Entry & { readonly term: string; readonly isFirstOfTask: boolean; readonly isCanary: boolean },
 ) {
   const { task, time, line, term, isFirstOfTask, isCanary } = props;
+  useTimeZone();
   const ending = task.termination?.isFailure === true ? "ending failure" : "ending";
   return (
     <div className={`log-entry ${line?.stream ?? ending}${isFirstOfTask ? " first" : ""}`}>

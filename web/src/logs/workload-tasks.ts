@@ -1,34 +1,17 @@
 // The current and previous tasks of a service or job at the selected point in time.
+import type { WorkloadTasks } from "../../../src/history/views/workload-tasks.ts";
 import { useView } from "../api/history.ts";
 import { useUiLocation } from "../navigation.ts";
-import type { Termination } from "../task/task-state.tsx";
 
-export interface WorkloadTask {
-  readonly id: string;
-  readonly frameworkId: string;
-  readonly agentId: string;
-  readonly host: string | null;
-  readonly agentName?: string;
-  readonly state: string;
-  readonly sandbox: string;
-  readonly endedAt: number | null;
-  readonly termination: Termination | null;
-  /** Whether the task has a page. */
-  readonly isRetained: boolean;
-}
-
-interface WorkloadTasks {
-  readonly time: number;
-  readonly total: number;
-  readonly tasks: readonly WorkloadTask[];
-  readonly lastFailure: WorkloadTask | null;
-  readonly restarts: number | null;
-}
+export type { WorkloadTask } from "../../../src/history/views/workload-tasks.ts";
 
 /** @param id a job ID, or a service ID, which starts with a slash */
 export function useWorkloadTasks(id: string, selection: Readonly<Record<string, string>> = {}) {
   const { at } = useUiLocation();
-  const { data, error } = useView<WorkloadTasks>(`workload-tasks/${encodeURIComponent(id)}`, selection);
+  const { data, error } = useView<WorkloadTasks & { readonly time: number }>(
+    `workload-tasks/${encodeURIComponent(id)}`,
+    selection,
+  );
   return { data, error, until: at === "" || data === null ? null : Math.floor(timeOf(at) ?? data.time) };
 }
 

@@ -1,5 +1,6 @@
 // The agent details page: resources, attributes, frameworks and tasks.
 
+import type { AgentDetail } from "../../../src/history/views/agents.ts";
 import { GATE_TEXTS } from "../../../src/kernel/agents/oversubscription.ts";
 import { AgentActions } from "../actions/cluster-actions.tsx";
 import { DrainProgress } from "../actions/drain-progress.tsx";
@@ -11,19 +12,13 @@ import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";
 import { formatCount, formatDateTime, formatMemory } from "../format.ts";
 import { useUiLocation } from "../navigation.ts";
 import { UsageChart } from "../usage/chart.tsx";
-import { type AgentRow, agentAddress } from "./agents.tsx";
+import { AbsentAgent } from "./absent-agent.tsx";
+import { agentAddress } from "./agents.tsx";
 import { TaskList } from "./lists.tsx";
-
-interface Agent extends AgentRow {
-  readonly attributes: Readonly<Record<string, string>>;
-  readonly resources: string;
-  readonly registeredAt: number;
-  readonly frameworks: readonly { readonly id: string; readonly name: string; readonly tasks: number }[];
-}
 
 export function AgentPage({ id }: { readonly id: string }) {
   const { at } = useUiLocation();
-  const { data, error } = useView<Agent>(`agents/${encodeURIComponent(id)}`);
+  const { data, error } = useView<AgentDetail>(`agents/${encodeURIComponent(id)}`);
   if (data === null) return <Loading error={error} />;
   const { host, port, name, state, keptOut, attributes, frameworks } = data;
   return (
@@ -40,6 +35,7 @@ export function AgentPage({ id }: { readonly id: string }) {
           )}
         </header>
         <ErrorMessage error={error} />
+        {data.absentSince !== undefined && <AbsentAgent agent={data} since={data.absentSince} />}
         {at === "" && <DrainProgress id={id} isDeactivated={keptOut !== null} />}
         {data.diskPressure !== "none" && (
           <p className="notice">

@@ -1,8 +1,9 @@
 // The list of agents.
 
 import { useState } from "react";
+import type { AgentRow } from "../../../src/history/views/agents.ts";
 import { formatAddress } from "../../../src/kernel/address.ts";
-import { GATE_TEXTS, type Gate } from "../../../src/kernel/agents/oversubscription.ts";
+import { GATE_TEXTS } from "../../../src/kernel/agents/oversubscription.ts";
 import { useIsMember } from "../api/identity.ts";
 import { Link } from "../components/link.tsx";
 import { heldText, Meter } from "../components/meter.tsx";
@@ -12,31 +13,6 @@ import { formatMemory, formatNumber } from "../format.ts";
 import { useUiLocation } from "../navigation.ts";
 import { type Usage, useUsage } from "../usage/use-usage.ts";
 import { Pools } from "./pools.tsx";
-
-/** The fields that end in `Used` are allocations, not measurements. */
-export interface AgentRow {
-  readonly id: string;
-  readonly host: string;
-  readonly name?: string;
-  readonly ip: string | null;
-  readonly port: number;
-  readonly state: string;
-  readonly keptOut: string | null;
-  readonly version: string;
-  readonly tasks: number;
-  readonly cpus: number;
-  readonly cpusUsed: number;
-  readonly mem: number;
-  readonly memUsed: number;
-  readonly disk: number;
-  readonly diskUsed: number;
-  readonly diskPressure: "none" | "low" | "full";
-  readonly gpus: number;
-  readonly gpusUsed: number;
-  readonly held?: Readonly<Record<"cpus" | "mem" | "disk" | "gpus", number>>;
-  readonly gpuType?: string | null;
-  readonly revocable?: Pick<AgentRow, "cpus" | "cpusUsed" | "mem" | "memUsed"> & { readonly gate: Gate };
-}
 
 export function agentAddress({ ip, host, port }: AgentRow): string {
   return formatAddress({ host: ip ?? host, port });

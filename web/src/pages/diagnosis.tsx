@@ -1,5 +1,6 @@
 // Explains why a service or job is not running, and shows its last failure. The master supplies the diagnosis.
 
+import { displayLabel } from "../../../src/explain/causes/label.ts";
 import { useView } from "../api/history.ts";
 import { formatCause } from "../format.ts";
 import { CheckOutput } from "../logs/check-output.tsx";
@@ -33,11 +34,6 @@ export interface Diagnosis {
   readonly idleGpus?: string;
   readonly olderSecrets?: readonly string[];
   readonly skips?: readonly { readonly text: string }[];
-}
-
-/** Matches the CLI's text output. The API keeps the label "health check" for compatibility. */
-function displayLabel(kind: string, label: string): string {
-  return kind === "health-check" ? "unhealthy" : label;
 }
 
 /** @param name a job ID, or a service ID, which starts with a slash */
@@ -74,7 +70,7 @@ export function DiagnosisNotices({ name }: { readonly name: string }) {
         <LastFailure
           task={failed}
           startsWithFailed={kind === "job"}
-          cause={explained ? { ...explained, label: displayLabel(explained.kind, explained.label) } : null}
+          cause={explained ? { ...explained, label: displayLabel(explained) } : null}
           restarts={explained?.restarts ?? workload?.restarts ?? null}
         />
       )}
@@ -93,10 +89,10 @@ export function WhatChanged({ name, causes }: Pick<Diagnosis, "name" | "causes">
 export function CauseNotices({ causes }: { readonly causes: readonly Cause[] }) {
   return causes
     .filter(({ isSecondary }) => isSecondary !== true)
-    .map(({ kind, label, text, details = [] }) => (
-      <div className="notice diagnosis" key={`${kind} ${text}`}>
-        <strong>{displayLabel(kind, label)}:</strong> {formatCause(text)}
-        <Details lines={details} />
+    .map((cause) => (
+      <div className="notice diagnosis" key={`${cause.kind} ${cause.text}`}>
+        <strong>{displayLabel(cause)}:</strong> {formatCause(cause.text)}
+        <Details lines={cause.details ?? []} />
       </div>
     ));
 }

@@ -1,8 +1,8 @@
 // The runs of a job: the counts of their tasks, and the failed tasks of one run.
 import type { FormEvent } from "react";
-import type { TaskCounts } from "../../../src/frameworks/jobs/core/summary.ts";
+import type { JobDetail } from "../../../src/history/views/jobs.ts";
 import type { TaskExit } from "../../../src/kernel/declarations/launch-failure.ts";
-import { RetryAction } from "../actions/service-actions.tsx";
+import { CancelRun, RetryAction } from "../actions/service-actions.tsx";
 import { Link } from "../components/link.tsx";
 import { StateLabel } from "../components/status.tsx";
 import {
@@ -16,25 +16,7 @@ import {
 import { navigateTo, useUiLocation } from "../navigation.ts";
 import "./job-runs.css";
 
-export interface Run extends TaskExit {
-  readonly id: string;
-  readonly state: string;
-  readonly cause: string;
-  readonly owner?: string;
-  readonly startedAt: number;
-  readonly endedAt: number | null;
-  readonly message: string | null;
-  readonly wanted: number;
-  readonly counts: TaskCounts;
-  readonly failedIndices: string;
-  /** The first of the failed tasks. */
-  readonly failures: readonly (TaskExit & {
-    readonly index: number;
-    readonly state: string;
-    readonly host: string;
-    readonly message: string | null;
-  })[];
-}
+type Run = JobDetail["history"][number];
 
 const COUNTS = [
   ["waiting", "Waiting"],
@@ -48,6 +30,26 @@ const TRIGGER_LABELS: Readonly<Record<string, string>> = {
   schedule: "schedule",
   dependencies: "dependencies succeeded",
 };
+
+/** The active runs that a change of the job has not reached. */
+export function OutdatedRuns({ history }: { readonly history: readonly Run[] }) {
+  const { page } = useUiLocation();
+  const outdated = history.filter(({ outdatedFields }) => outdatedFields.length > 0);
+  const [first] = outdated;
+  if (first === undefined) return null;
+  return (
+    <p className="notice">
+      The {first.state} run{" "}
+      <Link page={page} query={{ run: first.id }}>
+        {first.id}
+      </Link>{" "}
+      keeps its own request, which differs from the job's current definition in{" "}
+      <strong>{first.outdatedFields.join(", ")}</strong>.
+      {outdated.length > 1 && ` ${formatNumber(outdated.length)} active runs differ in all.`} To use the
+      current definition, stop the run and start a new one.
+    </p>
+  );
+}
 
 /** The run in the URL, or else the latest one. */
 export function SelectedRun({
@@ -72,6 +74,16 @@ export function SelectedRun({
           View its logs
         </Link>
         {at === "" && <RetryAction id={jobId} runId={id} isAvailable={isRetriable} />}
+        {at === "" && (
+          <CancelRun
+            key={id}
+            id={jobId}
+            runId={id}
+            owner={run.owner ?? null}
+            verb="Stop"
+            isAvailable={run.endedAt === null}
+          />
+        )}
       </header>
       <dl>
         {[...COUNTS, ...(counts.stopped > 0 ? [["stopped", "Stopped"] as const] : [])].map(
@@ -114,12 +126,12 @@ function Failures({ run: { id, counts, failedIndices, failures, wanted } }: { re
             </tr>
           </thead>
           <tbody>
-            {failures.map(({ index, state, host, message, ...exit }) => (
+            {failures.map(({ index, state, host, agentName, message, ...exit }) => (
               <tr key={index}>
                 <td>{index}</td>
                 <td className="wrapped">{message ?? formatState(state)}</td>
                 <ExitCells exit={exit} />
-                <td className="optional">{host}</td>
+                <td className="optional">{agentName ?? host}</td>
                 <td>
                   <Link page={page} query={logsOf(`${index}`)}>
                     Logs<span className="visually-hidden"> of task {index}</span>

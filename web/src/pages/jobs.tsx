@@ -1,5 +1,6 @@
 // The job list, and the job details page with its runs.
 
+import type { JobDetail, JobRow } from "../../../src/history/views/jobs.ts";
 import { JobActions } from "../actions/service-actions.tsx";
 import { useView } from "../api/history.ts";
 import { PartOf } from "../applications/links.tsx";
@@ -16,23 +17,8 @@ import { DefinitionDetails } from "../services/definition-details.tsx";
 import { useDefinition } from "../services/definition-fields.ts";
 import { UsageChart } from "../usage/chart.tsx";
 import { DiagnosisNotices } from "./diagnosis.tsx";
-import { type Run, RunTable, SelectedRun } from "./job-runs.tsx";
-
-interface JobRow {
-  readonly id: string;
-  readonly name: string;
-  readonly description: string;
-  readonly state: string;
-  readonly runs: string;
-  readonly when: string;
-  readonly active: number;
-  readonly succeeded: number;
-  readonly failed: number;
-  readonly lastRunAt: number | null;
-  readonly cpus: number;
-  readonly mem: number;
-  readonly isOneOff?: true;
-}
+import { OutdatedRuns, RunTable, SelectedRun } from "./job-runs.tsx";
+import { MissingWorkload } from "./missing-workload.tsx";
 
 const JOB_COLUMNS: readonly Column<JobRow>[] = [
   {
@@ -100,15 +86,14 @@ export function JobsPage() {
   );
 }
 
-interface Job extends JobRow {
-  readonly history: readonly Run[];
-}
-
 export function JobPage({ id }: { readonly id: string }) {
   const { at } = useUiLocation();
-  const { data, error } = useView<Job>(`jobs/${encodeURIComponent(id)}`, { embed: "taskCounts" });
+  const { data, error, isMissing } = useView<JobDetail>(`jobs/${encodeURIComponent(id)}`, {
+    embed: "taskCounts",
+  });
   const details = useDefinition(id).data;
   const nextRunAt = details?.nextRunAt ?? null;
+  if (isMissing) return <MissingWorkload id={id} error={error} />;
   if (data === null) return <Loading error={error} />;
   const { name, state, description, runs, when, cpus, mem, succeeded, failed, history } = data;
   const activeRuns = history.filter(({ endedAt }) => endedAt === null);
@@ -122,6 +107,7 @@ export function JobPage({ id }: { readonly id: string }) {
       </header>
       <ErrorMessage error={error} />
       <WorkloadTabs id={id}>
+        <OutdatedRuns history={history} />
         <SelectedRun jobId={id} history={history} />
         <DiagnosisNotices name={id} />
         <div className="cards">

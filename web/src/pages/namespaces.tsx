@@ -1,12 +1,13 @@
 // The namespaces page: each namespace's quota, limits, usage, members and workload policy.
 
-import { useMutation, useQuery } from "@tanstack/react-query";
 import type { FormEvent } from "react";
 import { formatMember } from "../../../src/access/namespaces.ts";
 import type { NamespaceInfo } from "../../../src/contract/namespace-listing.ts";
+import { Action } from "../actions/action.tsx";
+import { useChange } from "../api/change.ts";
 import { useIdentity } from "../api/identity.ts";
+import { usePolled } from "../api/polled.ts";
 import { proxyRequest } from "../api/proxy.ts";
-import { queryClient } from "../api/query-client.ts";
 import { Link } from "../components/link.tsx";
 import { PropertyList } from "../components/property-list.tsx";
 import { ErrorMessage, Loading } from "../components/status.tsx";
@@ -18,18 +19,13 @@ import { NamespaceLimits, NamespaceQuota } from "./namespace-limits.tsx";
 type Rule = boolean | string | readonly string[];
 
 const PATH = "leader/tepui/v1/namespaces";
-const QUERY_KEY = ["namespaces"];
 const REFRESH_MS = 5_000;
 /** Each chart is a query to agents. With more namespaces, only the selected one has a chart. */
 const CHARTS_MAX = 4;
 
 export function NamespacesPage() {
   const { at, namespace: selected } = useUiLocation();
-  const { data, error } = useQuery({
-    queryKey: QUERY_KEY,
-    queryFn: () => proxyRequest<{ namespaces: readonly NamespaceInfo[] }>(PATH),
-    refetchInterval: REFRESH_MS,
-  });
+  const { data, error } = usePolled<{ namespaces: readonly NamespaceInfo[] }>(PATH, REFRESH_MS);
   return (
     <section>
       <h1>Namespaces</h1>
@@ -112,25 +108,53 @@ function formatRule(value: Rule): string {
   return typeof value === "string" ? value : value.join(", ") || "none";
 }
 
-/** Adds a member or changes its role; without a role, removes it. */
-async function changeMember(namespace: string, member: string, role?: string): Promise<void> {
-  const path = `${PATH}/${namespace}/members/${encodeURIComponent(member)}`;
-  await (role === undefined ? proxyRequest(path, "DELETE") : proxyRequest(path, "PUT", { role }));
-  await queryClient.invalidateQueries({ queryKey: QUERY_KEY });
+function memberPath(namespace: string, member: string): string {
+  return `${PATH}/${namespace}/members/${encodeURIComponent(member)}`;
+}
+
+interface RemoveMemberProps {
+  readonly namespace: string;
+  readonly member: NamespaceInfo["members"][number];
+}
+
+function RemoveMember({ namespace, member }: RemoveMemberProps) {
+  const name = member.principal ?? formatMember(member);
+  const remove = async (): Promise<string> => {
+    await proxyRequest(memberPath(namespace, formatMember(member)), "DELETE");
+    return `Removed ${name}.`;
+  };
+  return (
+    <Action
+      title="Remove"
+      label={`Remove ${name}`}
+      heading={`Remove ${name} from ${namespace}?`}
+      permissions={[]}
+      isDangerous
+      run={remove}
+    >
+      <p>The member loses access to the namespace at once. Their workloads keep running.</p>
+      {member.kind === "token" && (
+        <p className="notice">
+          If the token <code>{member.name}</code> was created for this namespace, this revokes it. That cannot
+          be undone.
+        </p>
+      )}
+    </Action>
+  );
 }
 
 function Members({ namespace: { name, members = [], yourRole } }: { readonly namespace: NamespaceInfo }) {
   const clusterRole = useIdentity()?.role;
   const canManage =
     !isRecording() && (yourRole === "admin" || clusterRole === "admin" || clusterRole === null);
-  const change = useMutation({
-    mutationFn: ({ member, role }: { member: string; role?: string }) => changeMember(name, member, role),
+  const change = useChange(async (form: HTMLFormElement) => {
+    const { member, role } = Object.fromEntries(new FormData(form));
+    await proxyRequest(memberPath(name, String(member).trim()), "PUT", { role });
+    form.reset();
   });
   const add = (event: FormEvent<HTMLFormElement>): void => {
     event.preventDefault();
-    const form = event.currentTarget;
-    const { member, role } = Object.fromEntries(new FormData(form));
-    change.mutate({ member: String(member).trim(), role: String(role) }, { onSuccess: () => form.reset() });
+    change.send(event.currentTarget);
   };
   return (
     <article>
@@ -149,15 +173,7 @@ function Members({ namespace: { name, members = [], yourRole } }: { readonly nam
                   {principal !== undefined && `, with the token ${each.name}`}
                 </span>
               </span>
-              {canManage && (
-                <button
-                  type="button"
-                  aria-label={`Remove ${principal ?? member}`}
-                  onClick={() => change.mutate({ member })}
-                >
-                  Remove
-                </button>
-              )}
+              {canManage && <RemoveMember namespace={name} member={each} />}
             </li>
           );
         })}
@@ -181,7 +197,7 @@ function Members({ namespace: { name, members = [], yourRole } }: { readonly nam
           </button>
         </form>
       )}
-      <ErrorMessage error={change.error?.message ?? null} />
+      <ErrorMessage error={change.problem} />
     </article>
   );
 }

@@ -81,7 +81,8 @@ function keyOf({ position, kind, frameworkId, name, id }: QueueRow): string {
 /** A service or a pod would only be queued again. */
 function Cancel({ row: { kind, name, workload, id, frameworkId, owner } }: { readonly row: QueueRow }) {
   if (useUiLocation().at !== "") return null;
-  if (kind === "job" && id !== null) return <CancelRun id={workload} runId={id} owner={owner} />;
+  if (kind === "job" && id !== null)
+    return <CancelRun id={workload} runId={id} owner={owner} verb="Cancel" />;
   if (kind !== "framework" || frameworkId === null) return null;
   return <TearDownFramework id={frameworkId} name={`the framework of ${name}`} owner={owner} isAvailable />;
 }

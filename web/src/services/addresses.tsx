@@ -4,7 +4,7 @@ import { formatAddress } from "../../../src/kernel/address.ts";
 import { useView } from "../api/history.ts";
 import { useIdentity } from "../api/identity.ts";
 import { PropertyList } from "../components/property-list.tsx";
-import { formatNumber } from "../format.ts";
+import { formatDateTime, formatNumber } from "../format.ts";
 import type { Service } from "./types.ts";
 
 const ADDRESSES_LISTED_MAX = 10;
@@ -19,9 +19,7 @@ export function ServiceAddresses({ service }: { readonly service: Service }) {
   const hasMesosDnsName = service.kind === "app" && !namespaces.includes(role.split("/")[0] ?? "");
   const rows = Object.entries({
     "HTTP hosts": service.hosts.map(({ name, expiresAt }) =>
-      expiresAt === undefined
-        ? name
-        : `https://${name} (certificate until ${new Date(expiresAt).toISOString().slice(0, 10)})`,
+      expiresAt === undefined ? name : `https://${name} (certificate until ${formatDateTime(expiresAt)})`,
     ),
     "DNS name": [
       ...virtualAddresses.flatMap(({ name }) => dnsNameOf(name, dnsDomain) ?? []),

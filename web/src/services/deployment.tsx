@@ -13,14 +13,11 @@ export function DeploymentProgress({
   readonly deployment: Deployment;
 }) {
   const { at } = useUiLocation();
-  const { step, steps, startedAt, actions } = deployment;
+  const { step, steps, startedAt, actions, failure } = deployment;
   const { id, updated, wanted, canaries } = service;
   if (canaries !== undefined)
-    return <CanaryProgress id={id} deploymentId={deployment.id} canaries={canaries} />;
+    return <CanaryProgress service={service} deployment={deployment} canaries={canaries} />;
   const progress = `${formatNumber(Math.min(updated, wanted))} of ${formatCount(wanted, "instance")} up to date`;
-  const isScaling =
-    service.versions.length > 1 &&
-    actions.some(({ action, specId }) => specId === id && action.startsWith("Scale"));
   const current = actions
     .map(({ action, specId }) => `${formatAction(action)} ${specId.slice(1)}`)
     .join(", ");
@@ -28,20 +25,32 @@ export function DeploymentProgress({
     <div className="notice deployment">
       <header>
         <span>
-          <strong>Deployment in progress</strong> since <time>{formatTimestamp(startedAt)}</time>: {progress}
+          <strong>{failure ? "The deployment is failing" : "Deployment in progress"}</strong>
+          {failure ? ". It started at" : " since"} <time>{formatTimestamp(startedAt)}</time>: {progress}
           {steps > 1 && ` (step ${step} of ${steps}: ${current})`}
         </span>
-        {at === "" && <DeploymentActions id={id} deploymentId={deployment.id} isScaling={isScaling} />}
+        {at === "" && <DeploymentActions service={service} deployment={deployment} />}
       </header>
+      <Failure id={id} failure={failure} />
       <Meter label={progress} parts={[updated]} total={wanted} />
     </div>
   );
 }
 
+function Failure({ id, failure }: { readonly id: string; readonly failure: Deployment["failure"] }) {
+  if (failure === undefined) return null;
+  const { service, message } = failure;
+  return (
+    <p className="error">
+      New instances{service !== id && ` of ${service.slice(1)}`} keep exiting: {message}
+    </p>
+  );
+}
+
+/** A failed release step has a card of its own. */
 const FAILURES: Readonly<Record<string, string>> = {
   "rolled-back": "was rolled back",
   canceled: "was canceled",
-  failed: "failed",
 };
 
 /** Shows the recorded outcome of the newest version, unless that has succeeded. */
@@ -59,8 +68,8 @@ export function DeploymentFailure({ service: { versions } }: { readonly service:
 }
 
 function CanaryProgress(props: {
-  readonly id: string;
-  readonly deploymentId: string;
+  readonly service: Service;
+  readonly deployment: Deployment;
   readonly canaries: Canaries;
 }) {
   const { at } = useUiLocation();
@@ -77,6 +86,7 @@ function CanaryProgress(props: {
         </span>
         {at === "" && <DeploymentActions {...props} />}
       </header>
+      <Failure id={props.service.id} failure={props.deployment.failure} />
       <Meter label={progress} parts={[healthy]} total={healthy + stableHealthy} />
     </div>
   );

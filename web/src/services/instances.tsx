@@ -68,14 +68,14 @@ export function InstanceTable({ service }: { readonly service: Service }) {
 
 /** Numbered as in the table of versions. */
 function versionName(
-  { versions, version: current, canaries }: Service,
-  { id, version }: Service["instances"][number],
+  { versions, canaries }: Service,
+  { id, version, isCurrent }: Service["instances"][number],
 ): string {
   const index = versions.findIndex((each) => each.version === version);
-  if (index === -1) return version === current ? "current" : "earlier";
+  if (index === -1) return isCurrent ? "current" : "earlier";
   if (canaries !== undefined)
     return `v${versions.length - index} (${canaries.instances.includes(id) ? "canary" : "stable"})`;
-  return `v${versions.length - index}${version === current ? "" : " (earlier)"}`;
+  return `v${versions.length - index}${isCurrent ? "" : " (earlier)"}`;
 }
 
 function instanceState({ state, isHealthy, isServing }: Service["instances"][number]): string {

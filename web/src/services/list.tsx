@@ -5,7 +5,7 @@ import { StateLabel } from "../components/status.tsx";
 import { type Column, Table } from "../components/table.tsx";
 import { EditLink, NewLink } from "../editor/links.tsx";
 import { formatMemory, formatNumber, formatTimestamp } from "../format.ts";
-import { InstanceGauge, statusName } from "./status.tsx";
+import { InstanceGauge } from "./status.tsx";
 import type { ServiceRow } from "./types.ts";
 
 const SERVICE_COLUMNS: readonly Column<ServiceRow>[] = [
@@ -19,7 +19,7 @@ const SERVICE_COLUMNS: readonly Column<ServiceRow>[] = [
     field: "state",
     title: "State",
     width: 2.05,
-    render: (row) => <StateLabel name={statusName(row)} />,
+    render: ({ status }) => <StateLabel name={status} />,
   },
   { field: "running", title: "Instances", width: 1.7, render: (row) => <InstanceGauge row={row} /> },
   {

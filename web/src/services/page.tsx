@@ -4,9 +4,11 @@ import { ServiceActions } from "../actions/service-actions.tsx";
 import { useView } from "../api/history.ts";
 import { PartOf } from "../applications/links.tsx";
 import { ErrorMessage, Loading, StateLabel } from "../components/status.tsx";
+import { FailedRelease } from "../logs/failed-release.tsx";
 import { WorkloadTabs } from "../logs/workload-tabs.tsx";
 import { useUiLocation } from "../navigation.ts";
 import { DiagnosisNotices } from "../pages/diagnosis.tsx";
+import { MissingWorkload } from "../pages/missing-workload.tsx";
 import { UsageChart } from "../usage/chart.tsx";
 import { ServiceAddresses } from "./addresses.tsx";
 import { Autoscaling } from "./autoscaling.tsx";
@@ -14,20 +16,20 @@ import { Definition } from "./definition.tsx";
 import { DefinitionDetails } from "./definition-details.tsx";
 import { DeploymentFailure, DeploymentProgress } from "./deployment.tsx";
 import { InstanceTable } from "./instances.tsx";
-import { statusName } from "./status.tsx";
 import type { Service } from "./types.ts";
 import { VersionTable } from "./versions.tsx";
 
 export function ServicePage({ id }: { readonly id: string }) {
   const { at } = useUiLocation();
-  const { data, error } = useView<Service>(`services/${encodeURIComponent(id)}`);
+  const { data, error, isMissing } = useView<Service>(`services/${encodeURIComponent(id)}`);
+  if (isMissing) return <MissingWorkload id={id} error={error} />;
   if (data === null) return <Loading error={error} />;
   const { deployments } = data;
   return (
     <section>
       <header className="page-header">
         <h1>{id.slice(1)}</h1>
-        <StateLabel name={statusName(data)} />
+        <StateLabel name={data.status} />
         <PartOf id={id} />
         {at === "" && <ServiceActions service={data} />}
       </header>
@@ -37,6 +39,7 @@ export function ServicePage({ id }: { readonly id: string }) {
           <DeploymentProgress key={item.id} service={data} deployment={item} />
         ))}
         <DeploymentFailure service={data} />
+        <FailedRelease id={id} />
         <DiagnosisNotices name={id} />
         <div className="cards">
           <Definition service={data} />

@@ -3,12 +3,6 @@ import { Meter } from "../components/meter.tsx";
 import { formatNumber } from "../format.ts";
 import type { ServiceRow } from "./types.ts";
 
-/** The API keeps the label "health check" for compatibility. */
-export function statusName({ state, cause, canaries }: ServiceRow): string {
-  if (cause === null && canaries?.isPaused === true) return "awaiting promotion";
-  return cause === "health check" ? "unhealthy" : (cause ?? state);
-}
-
 export function InstanceGauge({ row }: { readonly row: ServiceRow }) {
   const { wanted, running, unhealthy } = row;
   // An instance that has not passed its checks yet is neither healthy nor counted as unhealthy.
@@ -20,7 +14,7 @@ export function InstanceGauge({ row }: { readonly row: ServiceRow }) {
   return (
     <span
       className={
-        unhealthy > 0 || row.cause === "health check" ? "gauge instances has-unhealthy" : "gauge instances"
+        unhealthy > 0 || row.status === "unhealthy" ? "gauge instances has-unhealthy" : "gauge instances"
       }
     >
       <Meter label={text} parts={[healthy, running - healthy]} total={Math.max(wanted, running)} />

@@ -1,40 +1,19 @@
 // The Compare page: what differs between an earlier point in time and the selected one.
 import type { ReactNode } from "react";
+import type { Comparison } from "../../../src/history/timeline/compare.ts";
 import { useHistoryQuery, useView } from "../api/history.ts";
 import { Diff } from "../components/diff.tsx";
 import { Chip } from "../components/list-header.tsx";
 import { ErrorMessage, Loading } from "../components/status.tsx";
 import { toYaml } from "../editor/to-yaml.ts";
-import { formatDateTime, formatNumber } from "../format.ts";
+import { formatCause, formatDateTime, formatNumber, formatTimestamp } from "../format.ts";
 import { navigateTo, useUiLocation } from "../navigation.ts";
 import { currentRecording } from "../recording.ts";
 import { SubjectLink } from "./subject-link.tsx";
 import { TimeField } from "./time-field.tsx";
 import "./timeline.css";
-import type { Subject } from "./types.ts";
 
-/** Null means that the object does not exist at that time. */
-interface Change<Value> {
-  readonly subject: Subject;
-  readonly before: Value | null;
-  readonly after: Value | null;
-}
-
-type DefinitionChange = Change<object> & { readonly fields: readonly string[] };
-type TaskChange = Change<number> & { readonly started: number; readonly ended: number };
-
-interface Changes<Row> {
-  readonly total: number;
-  readonly rows: readonly Row[];
-}
-
-interface Comparison {
-  readonly services: Changes<DefinitionChange>;
-  readonly jobs: Changes<DefinitionChange>;
-  readonly tasks: Changes<TaskChange>;
-  readonly agents: Changes<Change<string>>;
-  readonly quotas: Changes<Change<string>>;
-}
+type Row<Kind extends keyof Comparison> = Comparison[Kind]["rows"][number];
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
@@ -99,37 +78,43 @@ export function ComparePage() {
 function Differences({ from }: { readonly from: string }) {
   const { data, error } = useView<Comparison>("compare", { from });
   if (data === null) return <Loading error={error} />;
-  const { services, jobs, tasks, agents, quotas } = data;
-  const isSame = [services, jobs, tasks, agents, quotas].every(({ total }) => total === 0);
+  const { services, jobs, containers, tasks, volumes, secrets, agents, quotas, namespaces, tokens } = data;
+  const all = [services, jobs, containers, tasks, volumes, secrets, agents, quotas, namespaces, tokens];
+  const isSame = all.every(({ total }) => total === 0);
   return (
     <>
       <ErrorMessage error={error} />
       {isSame && <p className="empty">Nothing differs between these two points in time.</p>}
       <Card title="Services" changes={services} from={from} render={definitionChange} />
       <Card title="Jobs" changes={jobs} from={from} render={definitionChange} />
+      <Card title="Docker containers" changes={containers} from={from} render={textChange} />
       <Card title="Tasks" changes={tasks} from={from} render={taskChange} />
+      <Card title="Volumes" changes={volumes} from={from} render={textChange} />
+      <Card title="Secrets" changes={secrets} from={from} render={textChange} />
       <Card title="Agents" changes={agents} from={from} render={textChange} />
       <Card title="Quotas and weights" changes={quotas} from={from} render={textChange} />
+      <Card title="Namespaces" changes={namespaces} from={from} render={definitionChange} />
+      <Card title="Tokens" changes={tokens} from={from} render={textChange} />
     </>
   );
 }
 
-interface CardProps<Row> {
+interface CardProps<Each> {
   readonly title: string;
-  readonly changes: Changes<Row>;
+  readonly changes: { readonly total: number; readonly rows: readonly Each[] };
   readonly from: string;
-  readonly render: (row: Row) => ReactNode;
+  readonly render: (row: Each) => ReactNode;
 }
 
-function Card<Row extends Change<unknown>>({
+function Card<Each extends Row<keyof Comparison>>({
   title,
   changes: { total, rows },
   from,
   render,
-}: CardProps<Row>) {
+}: CardProps<Each>) {
   if (total === 0) return null;
   return (
-    <article>
+    <article aria-label={title}>
       <h2>
         {title} <span className="muted">{formatNumber(total)}</span>
       </h2>
@@ -150,7 +135,7 @@ function Card<Row extends Change<unknown>>({
   );
 }
 
-function ChangeLabel({ before, after }: Pick<Change<unknown>, "before" | "after">) {
+function ChangeLabel({ before, after }: Record<"before" | "after", unknown>) {
   if (before === null) return <span className="state success">added</span>;
   return after === null ? (
     <span className="state critical">removed</span>
@@ -159,12 +144,21 @@ function ChangeLabel({ before, after }: Pick<Change<unknown>, "before" | "after"
   );
 }
 
-function definitionChange({ subject, before, after, fields }: DefinitionChange) {
+function Authors({ changes }: Pick<Row<keyof Comparison>, "changes">) {
+  return changes.map(({ index, action, by, wall }) => (
+    <span key={`${index} ${action}`} className="cell-note">
+      {action} by {by}, {formatTimestamp(wall)}
+    </span>
+  ));
+}
+
+function definitionChange({ subject, before, after, fields, changes }: Row<"services">) {
   const [old, next] = [before, after].map((each) => (each === null ? "" : toYaml(each)));
   return (
     <details open={fields.length > 0}>
       <summary>
         <ChangeLabel before={before} after={after} /> <span className="muted">{fields.join(", ")}</span>
+        <Authors changes={changes} />
       </summary>
       {old === next ? (
         <p className="muted">Only values that you may not view have changed.</p>
@@ -175,20 +169,21 @@ function definitionChange({ subject, before, after, fields }: DefinitionChange) 
   );
 }
 
-function taskChange({ before, after, started, ended }: TaskChange) {
+function taskChange({ before, after, started, ended }: Row<"tasks">) {
   const parts = [started > 0 && `${formatNumber(started)} new`, ended > 0 && `${formatNumber(ended)} ended`];
   return (
     <>
-      {formatNumber(before ?? 0)} → {formatNumber(after ?? 0)} active{" "}
+      {formatNumber(before)} → {formatNumber(after)} active{" "}
       <span className="muted">({parts.filter(Boolean).join(", ")})</span>
     </>
   );
 }
 
-function textChange({ before, after }: Change<string>) {
+function textChange({ before, after, changes }: Row<"agents">) {
   return (
     <>
-      <ChangeLabel before={before} after={after} /> {[before, after].filter(Boolean).join(" → ")}
+      <ChangeLabel before={before} after={after} /> {formatCause([before, after].filter(Boolean).join(" → "))}
+      <Authors changes={changes} />
     </>
   );
 }

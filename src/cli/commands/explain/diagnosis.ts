@@ -41,14 +41,7 @@ export function causesLineOf(
   { causes }: DiagnosisReport,
   isWanted: CauseFilter = () => true,
 ): string | undefined {
-  return causes.filter(isPrimary).filter(isWanted).map(progressLine).join("; ") || undefined;
-}
-
-/** A health check is expected to fail during its grace period. */
-function progressLine(cause: DiagnosisReport["causes"][number]): string {
-  return cause.kind === "health-check" && cause.message === null
-    ? `starting: ${cause.text}`
-    : causeLine(cause);
+  return causes.filter(isPrimary).filter(isWanted).map(causeLine).join("; ") || undefined;
 }
 
 export async function linesWithStderr(

@@ -3,6 +3,7 @@
 import type { Command } from "commander";
 import { formatTimeLimit } from "../../../access/time-limits.ts";
 import { pathOfJob } from "../../../contract/auth/service-rules.ts";
+import { activeRunState } from "../../../frameworks/jobs/core/summary.ts";
 import { hasDisabledDependency } from "../../../frameworks/jobs/definitions/dependencies.ts";
 import { configLines } from "../../../host/definitions/config-summary.ts";
 import { isRunId, jobName } from "../../../kernel/built-in/task-ids.ts";
@@ -174,7 +175,8 @@ export function detailsTable(runs: readonly RunDetail[]): readonly Line[] {
 
 function stateOf({ status, hold, counts, stopped }: ListedRun): string {
   if (stopped === true) return "stopped";
-  return hold !== undefined && counts?.running === 0 ? "held" : STATE_NAMES[status];
+  if (counts === undefined || status === "SUCCESS" || status === "FAILED") return STATE_NAMES[status];
+  return activeRunState(counts, hold !== undefined, status === "ACTIVE");
 }
 
 async function showJob(client: ServicesClient, job: JobView, flags: ShowFlags): Promise<void> {

@@ -1,7 +1,8 @@
 // `tepui service ls` and `tepui service show`.
 
 import type { Command } from "commander";
-import { type DiagnosisReport, displayLabel } from "../../../explain/causes/format.ts";
+import type { DiagnosisReport } from "../../../explain/causes/format.ts";
+import { displayLabel } from "../../../explain/causes/label.ts";
 import { isPrimary } from "../../../explain/causes/model.ts";
 import { isCanary } from "../../../frameworks/services/canary-status.ts";
 import { hasEveryAgentLabel } from "../../../frameworks/services/core/settings/labels.ts";

@@ -1,6 +1,7 @@
 // Renders jobs, schedules and runs in Metronome's JSON format. Tepui's extensions are included only if they differ from
 // their defaults.
 
+import { hostRefOf } from "../../../kernel/agents/name.ts";
 import { exitFields } from "../../../kernel/declarations/launch-failure.ts";
 import { effectiveUcr } from "../../../migrations/frameworks/jobs/definitions/ucr.ts";
 import type { Job, JobProgress, JobsView, Run, RunState, Task } from "../core/model.ts";
@@ -179,15 +180,14 @@ function tasksOf({ tasks }: RunState): readonly Task[] {
 }
 
 function renderTask(run: Run, task: Task): object {
-  const { index, state, startedAt, endedAt, message, host, agentId } = task;
+  const { index, state, startedAt, endedAt, message } = task;
   return {
     id: taskIdOf(run, task),
     index,
     status: state,
     startedAt: timeOrNull(startedAt),
     completedAt: timeOrNull(endedAt),
-    host,
-    agentId,
+    ...hostRefOf(task),
     ...exitFields(task),
     ...(message === undefined ? {} : { message }),
   };

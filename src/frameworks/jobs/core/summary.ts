@@ -39,6 +39,15 @@ export function summarizeTasks<Each extends Pick<Task, "index" | "phase">>(
   return { counts, failedIndices, failures: failed.slice(0, FAILURES_LISTED_MAX) };
 }
 
+/**
+ * The state of a run that has not ended.
+ * @param hasStarted whether any of its tasks has got past its launch
+ */
+export function activeRunState({ running }: TaskCounts, isHeld: boolean, hasStarted: boolean): string {
+  if (running === 0) return isHeld ? "held" : "waiting";
+  return hasStarted ? "running" : "starting";
+}
+
 /** The highest peak memory of a run's tasks. A finished run also has the exit code of the first task with its outcome. */
 export function exitOfRun(
   { end }: { readonly end?: { readonly outcome: string } },

@@ -91,14 +91,14 @@ export const errands: Errand[] = [
         .waitFor();
       await site.as("kim", "tepui service update cart -e THEIRS=1 --force --detach");
       await click(page, "Apply");
-      await page.getByText("Another user has changed this service").waitFor();
+      await page.getByText("This service has changed since you started editing").waitFor();
       await added(page, "THEIRS");
       await click(page, "Merge into my text");
       await added(page, "mem: 999999");
       assert.match(await textOf(page), /# more[\s\S]*THEIRS/);
       await page.route("**/definitions/services?force=*", (route) => route.abort(), { times: 1 });
       await click(page, "Apply");
-      await page.getByText("Apply failed: Failed to fetch").waitFor();
+      await page.getByText("It may or may not have taken effect").waitFor();
       await click(page, "Apply");
       await page
         .getByText(/mem/)

@@ -28,14 +28,18 @@ import { strictEdit } from "../guards/strict.ts";
 import { versionHistoryOf } from "../version-history.ts";
 import { applyEdit, checkChange, checkLaunches, conflictOptions, rejectionOfClaims } from "./apply-edit.ts";
 
+/** With `version`, the definition is that of a stored version, and the revision is empty if the service was deleted. */
 export function getServiceDefinition(context: ApiContext, request: ApiRequest): Reply {
   const id = idParam(request);
-  const spec = context.services.state().desired.specs.get(id);
-  if (spec === undefined) return notFound(`Service '${id}' does not exist`);
-  const fields = fieldsOf(spec);
+  const { desired, versions } = context.services.state();
+  const current = desired.specs.get(id);
+  const version = request.query.get("version");
+  const spec = version ? versions.get(id)?.get(version) : current;
+  if (spec === undefined)
+    return notFound(`Service '${id}' does not exist${version ? ` in version ${version}` : ""}`);
   return json({
-    revision: revisionOf(editedFieldsOf(spec)),
-    definition: omitDefaults(fields, normalizerOf(context, spec)),
+    revision: current === undefined ? "" : revisionOf(editedFieldsOf(current)),
+    definition: omitDefaults(fieldsOf(spec), normalizerOf(context, spec)),
   });
 }
 

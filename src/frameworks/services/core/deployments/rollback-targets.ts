@@ -122,6 +122,14 @@ export function updates({ before, steps }: Deployment, id: PathId): boolean {
 }
 
 /**
+ * A forced cancellation still rolls back the services with canaries or a release step. Otherwise canaries
+ * would count as promoted, and a version would start without its release step.
+ */
+export function rolledBackByStop({ canaries, releases }: Deployment): readonly PathId[] {
+  return Object.keys({ ...canaries, ...releases });
+}
+
+/**
  * What the rollback of a deployment restores. The targets keep their versions, so that their instances keep running.
  * @returns nothing for a single run spec that has no older version
  */
@@ -130,10 +138,8 @@ export function rollbackTargets(
   deployment: Deployment,
   { force, specId, keepsFinished }: CancelOptions,
 ): Targets {
-  const { before, steps, step, canaries = {}, releases = {} } = deployment;
-  // A forced cancellation still rolls back the services with canaries or a release step. Otherwise canaries
-  // would count as promoted, and a version would start without its release step.
-  if (force) return targetsOf(state, deployment, Object.keys({ ...canaries, ...releases }), false);
+  const { before, steps, step } = deployment;
+  if (force) return targetsOf(state, deployment, rolledBackByStop(deployment), false);
   const idsFrom = (first: number) =>
     steps.slice(first).flatMap((actions) => actions.map((each) => each.specId));
   if (keepsFinished === true) return targetsOf(state, deployment, idsFrom(step), false);
