@@ -7,7 +7,8 @@ import { type DockerCluster, startDockerCluster } from "../../docker/cluster.ts"
 import type { Environment } from "../../machines/machine.ts";
 import type { SetupClusterOptions } from "../../machines/setup-cluster.ts";
 import { launcherScript } from "../../machines/site.ts";
-import { accessibilityViolations, launchBrowser, signIn } from "../../support/browser.ts";
+import { accessibilityViolations, HEADLESS_SHELL, launchBrowser, signIn } from "../../support/browser.ts";
+import { photograph } from "./steps.ts";
 
 /** `kim` develops in the namespace `shop`, `lee` in `bank`, and `ops` is an operator of the cluster. */
 export type User = "kim" | "lee" | "ops";
@@ -36,8 +37,6 @@ export interface Errand {
   run(site: ErrandSite): Promise<void>;
 }
 
-/** Chromium opens a browser window for each context, which takes six times the CPU of a context in this build. */
-const HEADLESS_SHELL = "/usr/bin/chromium-headless-shell";
 const STEP_TIMEOUT_MS = 75_000;
 const COLOR_RULES = ["color-contrast", "link-in-text-block"];
 
@@ -78,7 +77,7 @@ export async function startErrandSite(options: SetupClusterOptions = {}): Promis
     return context;
   }
 
-  async function attempt({ run }: Errand): Promise<void> {
+  async function attempt({ name, run }: Errand): Promise<void> {
     const contexts: BrowserContext[] = [];
     const pageErrors: string[] = [];
     const open: ErrandSite["open"] = async (user, path = "", options = {}) => {
@@ -102,6 +101,8 @@ export async function startErrandSite(options: SetupClusterOptions = {}): Promis
       await run({ ...cluster, as, open });
       assert.deepEqual(pageErrors, []);
     } finally {
+      for (const [i, page] of contexts.flatMap((context) => context.pages()).entries())
+        await photograph(page, `end of ${name} ${i}`);
       await Promise.all(contexts.map((context) => context.close()));
     }
   }
