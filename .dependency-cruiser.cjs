@@ -110,7 +110,7 @@ const schedulingLayers = [
 ];
 
 // Each part of src/explain may import only those before it.
-const explainLayers = ["causes", "workloads", "cluster", "stores"];
+const explainLayers = ["causes", "workloads", "cluster", "stores", "problems"];
 
 module.exports = {
   forbidden: [
@@ -177,14 +177,14 @@ module.exports = {
       severity: "error",
       comment: "The services must not reach jobs, Docker or the master's state through an explanation.",
       from: { path: "^src/(frameworks|explain/(causes|workloads))/" },
-      to: { path: "^src/(state/|allocator/|explain/(cluster/|stores/|workloads/(job|container)\\.ts$))" },
+      to: { path: "^src/(state/|allocator/|explain/(cluster/|stores/|problems/|workloads/(job|container)\\.ts$))" },
     },
     {
       name: "the-api-explains-only-the-cluster",
       severity: "error",
       comment: "The master's API knows no framework's records.",
       from: { path: "^src/(api|explain/cluster)/" },
-      to: { path: "^src/(frameworks|explain/(workloads|stores))/" },
+      to: { path: "^src/(frameworks|explain/(workloads|stores|problems))/" },
     },
     {
       name: "frameworks-use-the-public-sdk",

@@ -44,23 +44,9 @@ export const ROWS_PER_RESPONSE_MAX = 1_000;
 export const ROWS_PER_RESPONSE_DEFAULT = 100;
 /** A what-if request simulates at most this many of the newest events, which takes a few seconds. */
 export const WHATIF_EVENTS_MAX = 100_000;
-/** Further problems of one kind are only counted. */
-export const PROBLEMS_PER_KIND_MAX = 5;
-/** A deployment that takes longer is reported as stuck. Kubernetes' progress deadline has the same default. */
-export const DEPLOYMENT_STUCK_MS = 10 * 60 * 1_000;
-/** A certificate or token that expires within this time is a critical problem. */
-export const EXPIRY_CRITICAL_MS = 2 * 24 * 60 * 60 * 1_000;
-/** A built-in framework that stays disconnected for this long is down. A failover of a master or of the services is quicker. */
-export const FRAMEWORK_DOWN_MS = 20_000;
-
-/** The loss of most agents is a problem after this long, because every failover disconnects them briefly. */
-export const AGENTS_LOST_LISTED_MS = 30_000;
 
 /** The rows of the queue without stated demand that one response explains. Each reads all agents. */
 export const UNSTATED_EXPLAINED_MAX = 20;
-
-/** How long after its start a failed drain is a problem. */
-export const FAILED_DRAIN_SHOWN_MS = 24 * 3_600_000;
 
 /** The time and the memory after which a master stops the thread of a what-if request. */
 export const WHATIF_MS_MAX = 60_000;

@@ -1,6 +1,8 @@
 // Checks that every entry of the problem list has a present cause.
+
+import type { Problem } from "../../../src/explain/problems/problem.ts";
 import { inflate } from "../../../src/frameworks/services/store/codec.ts";
-import { type Problem, problemsView } from "../../../src/history/views/problems.ts";
+import { problemsView } from "../../../src/history/views/problems.ts";
 import type { ClusterWorld } from "../../../src/testkit/world.ts";
 import { CheckFailure } from "../check.ts";
 

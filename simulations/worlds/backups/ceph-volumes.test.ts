@@ -1,7 +1,7 @@
 // The masters' scheduler and the agents' jobs back up and restore a Ceph volume that no task uses.
 import { expect, test } from "vitest";
+import { backupProblems } from "../../../src/explain/problems/backups.ts";
 import { Framework, runTasks } from "../../../src/frameworks/sdk/index.ts";
-import { backupProblems } from "../../../src/history/views/backup-problems.ts";
 import { assertDefined } from "../../../src/kernel/assert.ts";
 import { seededRandom } from "../../../src/kernel/random.ts";
 import { findNamedVolume } from "../../../src/state/named-volumes/model.ts";

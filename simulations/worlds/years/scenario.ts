@@ -1,7 +1,7 @@
 // The course of the years world. The machine with the databases is absent once in each quarter. The services process and
 // the master restart only in the first year and at the end, because a restart hides what grows in their memory.
 import { isDeepStrictEqual } from "node:util";
-import type { Problem } from "../../../src/history/views/problems.ts";
+import type { Problem } from "../../../src/explain/problems/problem.ts";
 import { SERVICES_FRAMEWORK } from "../../../src/kernel/built-in/frameworks.ts";
 import { between } from "../../../src/kernel/random.ts";
 import { WorkloadViews } from "../../../src/testkit/built-ins/views.ts";

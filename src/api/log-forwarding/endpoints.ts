@@ -1,6 +1,6 @@
 // /tepui/v1/log-forwarding: the collector of the tasks' output. No response has its credentials.
 import type { LogCollector, LogForwardingInfo } from "../../contract/task-logs.ts";
-import { logForwardingProblems } from "../../state/log-forwarding/setting.ts";
+import { logForwardingProblems } from "../../explain/cluster/conditions.ts";
 import type { LogForwarding } from "../../state/log-forwarding/types.ts";
 import { isConnected } from "../../state/lookups.ts";
 import type { Agent } from "../../state/model.ts";

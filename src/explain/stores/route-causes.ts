@@ -25,7 +25,7 @@ export function siteStatusOf(state: ClusterState, id: string): SiteStatus | unde
   return isVisible ? read(state, INGRESS_RECORDS.site, `site/${id}`) : undefined;
 }
 
-function proxyMessages(state: ClusterState): readonly string[] {
+export function proxyMessages(state: ClusterState): readonly string[] {
   return read(state, INGRESS_RECORDS.proxies, "proxies") ?? [];
 }
 
@@ -38,25 +38,12 @@ export function routeCauses(state: ClusterState, id: string): readonly Cause[] {
   ];
 }
 
-export function routeProblems(state: ClusterState) {
+/** The statuses of the services that have routes, as far as the user may view them. */
+export function siteStatuses(state: ClusterState) {
   const keys = findBuiltInStore(unfilteredState(state), HTTP_INGRESS_STORE)?.entries.keys() ?? [];
-  const sites = [...keys].flatMap((key) => {
+  return [...keys].flatMap((key) => {
     const id = key.slice("site/".length);
     const status = key.startsWith("site/") ? siteStatusOf(state, id) : undefined;
     return status === undefined ? [] : { id, ...status };
   });
-  const view = "services";
-  return [
-    ...(sites.length === 0 ? [] : proxyMessages(state)).map(
-      (message) =>
-        ({ kind: "proxy", severity: "critical", text: `HTTP routing: ${message}.`, view }) as const,
-    ),
-    ...sites.flatMap(({ id, problems }) =>
-      problems.flatMap(({ subject: kind, severity, message }) =>
-        severity === "pending"
-          ? []
-          : { kind, severity, text: `Service ${id.slice(1)}: ${message}.`, view, id },
-      ),
-    ),
-  ];
 }

@@ -1,43 +1,19 @@
-// The records that frameworks report as unreadable: as problems, and as the diagnosis of the workloads that they affect.
+// The records that frameworks report as unreadable, as the diagnosis of the workloads that they affect.
 
 import { FAULTS, FAULTS_KEY, type UnreadableFault } from "../../frameworks/runtime/faults.ts";
-import { FAULT_CHARACTERS_MAX, UNREADABLE_LISTED_MAX } from "../../frameworks/runtime/limits.ts";
+import { UNREADABLE_LISTED_MAX } from "../../frameworks/runtime/limits.ts";
 import { describeRecord, tryDecode } from "../../frameworks/runtime/records/codec.ts";
 import { includes, REMEDY_HINT } from "../../frameworks/runtime/records/quarantine.ts";
-import { shellWord } from "../../kernel/text/shell-word.ts";
-import { findBuiltInStore, isBuiltInStore } from "../../state/built-in/principal.ts";
+import { findBuiltInStore } from "../../state/built-in/principal.ts";
 import type { ClusterState } from "../../state/model.ts";
 import type { Store } from "../../state/stores.ts";
 import { unfilteredState } from "../../state/visibility/unfiltered.ts";
 import { type DiagnosisReport, describeDiagnosis } from "../causes/format.ts";
 import type { Diagnosis } from "../causes/model.ts";
 
-function unreadableIn(store: Store | undefined): readonly UnreadableFault[] {
+export function unreadableIn(store: Store | undefined): readonly UnreadableFault[] {
   const { unreadable = [] } = tryDecode(FAULTS, store?.entries.get(FAULTS_KEY)?.value) ?? {};
   return unreadable.slice(0, UNREADABLE_LISTED_MAX).filter(({ key }) => store?.entries.has(key));
-}
-
-/** Any client can report such records in its own store, so only those of the built-in frameworks are critical. */
-export function unreadableProblems(state: ClusterState) {
-  return [...state.stores.all.values()].flatMap((store) =>
-    unreadableIn(store).map(({ key, reason, owners }) => {
-      const cause = describeRecord(store.name, { key, reason: reason.slice(0, FAULT_CHARACTERS_MAX) });
-      const names = owners?.join(", ").slice(0, FAULT_CHARACTERS_MAX) || "some of its work";
-      const effect = owners === undefined ? "is suspended" : `has quarantined ${names}`;
-      const remedy = `run a release that reads the record, or correct it with ${putCommand(store, key)}`;
-      const text = `Framework ${store.name} ${effect}, because ${cause}; its tasks keep running: ${remedy}.`;
-      const severity = isBuiltInStore(state, store) ? "critical" : "warning";
-      return { kind: "unreadable-record", severity, text, view: "frameworks" } as const;
-    }),
-  );
-}
-
-function putCommand({ name, owner, entries }: Store, key: string): string {
-  const flags = [
-    ...(owner === "" ? [] : ["--owner", owner]),
-    ...(entries.get(key)?.secret ? ["--secret"] : []),
-  ];
-  return `tepui store put ${[name, key, ...flags].map(shellWord).join(" ")}`;
 }
 
 /**

@@ -2,6 +2,7 @@
 
 import { formatMember, type MemberRef } from "../../access/namespaces.ts";
 import { describeEvent } from "../../debugger/index.ts";
+import { CONDITION_PREDICATES } from "../../explain/cluster/conditions.ts";
 import { agentName, distinctName } from "../../kernel/agents/name.ts";
 import { GATE_TEXTS } from "../../kernel/agents/oversubscription.ts";
 import { skipAt } from "../../kernel/declarations/skips.ts";
@@ -12,7 +13,6 @@ import { changeText } from "../../state/drains/events.ts";
 import { type EventFor, isFor } from "../../state/event-kinds/readers.ts";
 import type { Event, EventOf, RoleQuota } from "../../state/events.ts";
 import { auditSubjects } from "../../state/evolve/audit-log.ts";
-import { CONDITION_PREDICATES } from "../../state/health/conditions.ts";
 import { imagesOf } from "../../state/images/catalog.ts";
 import { nameOfAgent } from "../../state/lookups.ts";
 import type { AgentSpec, ClusterState, MachineId } from "../../state/model.ts";

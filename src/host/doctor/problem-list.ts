@@ -1,7 +1,7 @@
 // Reads the leader's problem list.
 import { setTimeout as sleep } from "node:timers/promises";
-import { FRAMEWORK_DOWN_MS } from "../../history/limits.ts";
-import type { Problem } from "../../history/views/problems.ts";
+import { FRAMEWORK_DOWN_MS } from "../../explain/problems/limits.ts";
+import type { Problem } from "../../explain/problems/problem.ts";
 import { ok, type Result } from "../../kernel/result.ts";
 
 const POLL_MS = 500;

@@ -1,7 +1,9 @@
 // Evaluates the cluster's problem list and the masters' backups and archives.
+
 import type { BackupStatus } from "../../contract/metrics/backup-status.ts";
-import type { Problem } from "../../history/views/problems.ts";
+import type { Problem } from "../../explain/problems/problem.ts";
 import type { ArchiveHealth } from "../../log/index.ts";
+import type { Check, Remedy } from "./finding.ts";
 import { type Finding, finding, listNames, orOk } from "./finding.ts";
 
 /** The log does not have the state of the backups, so their problems come from the masters' statuses. */
@@ -27,19 +29,19 @@ const CHECKED_ELSEWHERE: ReadonlySet<string> = new Set([
   ...["disk-full", "disk-low", "expiry", "store-key-missing"],
 ]);
 
+const START_SERVICES: Remedy = {
+  fix: "Start tepui services on the masters' machines. If it is running, its log has the cause.",
+  commands: ["sudo systemctl start tepui-services", "sudo journalctl -u tepui-services"],
+};
+
 /** A failing workload is only a warning, because the cluster itself works. */
 export function checkProblems(problems: readonly Problem[]): readonly Finding[] {
   const down = problems
     .filter(({ kind }) => kind === "scheduler-down")
-    .map(({ text }) =>
-      finding("services", "failure", asMessage(text), {
-        fix: "Start tepui services on the masters' machines. If it is running, its log has the cause.",
-        commands: ["sudo systemctl start tepui-services", "sudo journalctl -u tepui-services"],
-      }),
-    );
+    .map((each) => toFinding("services", each, START_SERVICES));
   const others = problems
     .filter(({ kind }) => !CHECKED_ELSEWHERE.has(kind))
-    .map(({ text }) => finding("problems", "warning", asMessage(text)));
+    .map((each) => toFinding("problems", { ...each, severity: "warning" }));
   return [
     ...orOk(down, "services", "no built-in framework is down"),
     ...orOk(others, "problems", "no service or job is failing"),
@@ -65,9 +67,7 @@ export function checkBackups(masters: readonly MasterBackups[]): readonly Findin
   if (scheduled.length === 0) return masters.some(({ backup }) => backup === null) ? [UNSCHEDULED] : [];
   const fix =
     "Check the free space and the owner of its backup-dir, and that it has a leader. It retries by itself.";
-  const problems = backupProblems(masters).map(({ severity, text }) =>
-    finding("backups", severity === "critical" ? "failure" : "warning", asMessage(text), { fix }),
-  );
+  const problems = backupProblems(masters).map((each) => toFinding("backups", each, { fix }));
   const names = listNames(scheduled.map(({ self }) => self));
   return orOk(problems, "backups", `backups are on schedule on ${names}`);
 }
@@ -90,8 +90,9 @@ const UNSCHEDULED = finding("backups", "warning", "no master has scheduled backu
   commands: ["sudo install -d -m 0700 -o tepui-master /var/lib/tepui/backups"],
 });
 
-function asMessage(sentence: string): string {
-  return sentence.charAt(0).toLowerCase() + sentence.slice(1).replace(/\.$/, "");
+function toFinding(check: Check, { severity, text }: ListedProblem, remedy?: Remedy): Finding {
+  const message = text.charAt(0).toLowerCase() + text.slice(1).replace(/\.$/, "");
+  return finding(check, severity === "critical" ? "failure" : "warning", message, remedy);
 }
 
 function formatAge(ms: number): string {

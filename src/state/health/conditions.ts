@@ -6,7 +6,6 @@ import { rescissionEvents } from "../decide/agents/removal.ts";
 import { accepted, type Decision } from "../decide/decision.ts";
 import type { EventKinds } from "../event-kinds/event-kind.ts";
 import { noEffects } from "../event-kinds/receivers.ts";
-import { nameOfAgent } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
 import type { Condition, ConditionEvent, SetCondition } from "./types.ts";
 
@@ -68,59 +67,3 @@ export const CONDITION_EVENTS = {
     evolve: ({ conditions }, { condition }) => void conditions.delete(conditionKey(condition)),
   },
 } satisfies Partial<EventKinds>;
-
-export const CONDITION_PREDICATES: Readonly<
-  Record<Condition["type"], Record<ConditionEvent["kind"], string>>
-> = {
-  down: { ConditionRaised: "is down", ConditionCleared: "is no longer down" },
-  lagging: {
-    ConditionRaised: "lags behind the leader",
-    ConditionCleared: "no longer lags behind the leader",
-  },
-  "disk-low": {
-    ConditionRaised: "is low on disk space or inodes",
-    ConditionCleared: "is no longer low on disk space or inodes",
-  },
-  "disk-full": { ConditionRaised: "has a full disk", ConditionCleared: "no longer has a full disk" },
-  "dns-blocked": {
-    ConditionRaised: "cannot serve DNS to its containers",
-    ConditionCleared: "serves DNS to its containers again",
-  },
-  "cannot-launch": { ConditionRaised: "cannot launch tasks", ConditionCleared: "can launch tasks again" },
-  "gpus-withdrawn": {
-    ConditionRaised: "has a problem with its GPUs",
-    ConditionCleared: "no longer has a problem with its GPUs",
-  },
-  "share-unresponsive": {
-    ConditionRaised: "has a file system or directory service that does not respond",
-    ConditionCleared: "no longer waits for a file system or directory service",
-  },
-  "logs-not-forwarded": {
-    ConditionRaised: "has a problem with log forwarding",
-    ConditionCleared: "no longer has a problem with log forwarding",
-  },
-  "disk-in-doubt": { ConditionRaised: "has a disk in doubt", ConditionCleared: "has no disk in doubt" },
-  "join-refused": {
-    ConditionRaised: "turns machines away",
-    ConditionCleared: "no longer turns machines away",
-  },
-  "join-at-risk": {
-    ConditionRaised: "may be unable to admit machines",
-    ConditionCleared: "can admit machines again",
-  },
-  "store-key-missing": {
-    ConditionRaised: "lacks a store key that secrets are encrypted with",
-    ConditionCleared: "no longer lacks a store key",
-  },
-};
-
-/** Such as "Master m2 is down". */
-export function describeCondition({ kind, condition }: ConditionEvent, state: ClusterState): string {
-  const { subject, id, type } = condition;
-  const name = {
-    master: `Master ${id}`,
-    pool: `Pool ${id}`,
-    agent: `Agent ${nameOfAgent(state, id)}`,
-  }[subject];
-  return `${name} ${CONDITION_PREDICATES[type][kind]}`;
-}

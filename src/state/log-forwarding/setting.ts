@@ -1,6 +1,4 @@
-// The cluster's log collector: its event, and the problems that agents have with it.
-import { agentName } from "../../kernel/agents/name.ts";
-import { asId } from "../../kernel/ids.ts";
+// The cluster's log collector: its event, and what members may not see of the agents' problems with it.
 import { type EventKinds, preserveNothing } from "../event-kinds/event-kind.ts";
 import type { Condition } from "../health/types.ts";
 import type { ClusterState } from "../model.ts";
@@ -19,14 +17,6 @@ export const LOG_FORWARDING_EVENTS = {
     subjects: () => [],
   },
 } satisfies Partial<EventKinds>;
-
-export function logForwardingProblems({ conditions, agents }: ClusterState) {
-  return [...conditions.values()].flatMap(({ type, id, reason, since }) => {
-    const agent = type === "logs-not-forwarded" ? agents.get(asId(id)) : undefined;
-    const isConnected = agent?.connection.kind === "connected";
-    return isConnected ? [{ agentId: id, text: `Agent ${agentName(agent.spec)} ${reason}.`, since }] : [];
-  });
-}
 
 /** Whether the condition's reason can name the tasks of any namespace, and so must be hidden from members. */
 export function namesTasks({ type }: Pick<Condition, "type">): boolean {

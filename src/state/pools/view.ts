@@ -70,7 +70,7 @@ export function poolInfo(
         ? null
         : pool.sizing?.runner?.isRunning === true,
     machines: [...ordered, ...others.map(machineOfAgent)],
-    problems: sizingProblems(state, pool, wallMs).map(({ text }) => text),
+    problems: sizingProblems(state, pool, wallMs),
   };
 }
 

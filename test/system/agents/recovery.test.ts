@@ -2,7 +2,7 @@
 // Guards: nothing beyond test/system/containers/named-volumes.test.ts.
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import type { Problem } from "../../../src/history/views/problems.ts";
+import type { Problem } from "../../../src/explain/problems/problem.ts";
 import { assertDefined } from "../../../src/kernel/assert.ts";
 import type { Machine } from "../../machines/machine.ts";
 import { otherAddresses } from "../../machines/other-interfaces.ts";

@@ -1,9 +1,9 @@
 // The problems view, and the web UI's verdict on the masters.
 
 import { expect, test } from "vitest";
+import { DEPLOYMENT_STUCK_MS, FRAMEWORK_DOWN_MS } from "../../../src/explain/problems/limits.ts";
 import { FAULTS_KEY } from "../../../src/frameworks/runtime/faults.ts";
 import { FAILURE_MEMORY_MS } from "../../../src/frameworks/runtime/limits.ts";
-import { DEPLOYMENT_STUCK_MS, FRAMEWORK_DOWN_MS } from "../../../src/history/limits.ts";
 import { mastersView } from "../../../src/history/views/masters.ts";
 import { problemsView } from "../../../src/history/views/problems.ts";
 import { readProblemList } from "../../../src/host/doctor/problem-list.ts";

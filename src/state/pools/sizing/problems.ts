@@ -13,11 +13,7 @@ import { type Life, livesOf, STATES } from "./states.ts";
 import type { PoolBackoff } from "./types.ts";
 
 /** @param wallMs the current time, which may be long after the latest entry of an idle cluster */
-export function sizingProblems(
-  state: ClusterState,
-  pool: Pool,
-  wallMs: number,
-): readonly { readonly text: string }[] {
+export function sizingProblems(state: ClusterState, pool: Pool, wallMs: number): readonly string[] {
   const { name, min } = pool.settings;
   const { machines, backoff, programError, missingSince, wanted, unhelped, runner } = sizingOf(pool);
   const hasLasted = (since: Millis | undefined, ms = POOL_PROBLEM_MS) =>
@@ -39,7 +35,7 @@ export function sizingProblems(
     unhelped.length > 0 &&
       `The machines of pool ${name} cannot run waiting work that its settings allow; compare tepui pool show ${name} with tepui agents list.`,
   ];
-  return texts.flatMap((text) => (typeof text === "string" ? { text } : []));
+  return texts.filter((text) => typeof text === "string");
 }
 
 /** Machines with the same problem share its text. */

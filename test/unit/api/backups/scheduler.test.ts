@@ -4,7 +4,7 @@ import { BackupAgents } from "../../../../src/api/backups/agents.ts";
 import { BACKUP_SCAN_MS, PRUNE_HOLD_MS_MAX } from "../../../../src/api/backups/limits.ts";
 import { BackupScheduler, type BackupSchedulerOptions } from "../../../../src/api/backups/scheduler.ts";
 import type { BackupJobFrame, BackupJobResult } from "../../../../src/contract/backups/frames.ts";
-import { backupProblems } from "../../../../src/history/views/backup-problems.ts";
+import { backupProblems } from "../../../../src/explain/problems/backups.ts";
 import { assertDefined } from "../../../../src/kernel/assert.ts";
 import { seededRandom } from "../../../../src/kernel/random.ts";
 import {

@@ -1,7 +1,7 @@
 // Backups in the cluster state: when they are due, and a restore that no task sees half done.
 
 import { expect, test } from "vitest";
-import { backupProblems } from "../../../../src/history/views/backup-problems.ts";
+import { backupProblems } from "../../../../src/explain/problems/backups.ts";
 import { assertDefined } from "../../../../src/kernel/assert.ts";
 import { type AgentId, asIndex, asWallMillis } from "../../../../src/kernel/ids.ts";
 import { agentTotal } from "../../../../src/state/agent-resources.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { secondServicesProblems } from "../../../../src/history/views/framework-problems.ts";
+import { secondServicesProblems } from "../../../../src/explain/problems/frameworks.ts";
 import { declareGauges, declareObject } from "../../../../src/kernel/declarations/objects.ts";
 import { asId } from "../../../../src/kernel/ids.ts";
 import {

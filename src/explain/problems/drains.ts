@@ -1,16 +1,17 @@
 // The drains that have failed, or have waited for a long time.
 
-import type { DiagnosisReport } from "../../../explain/causes/format.ts";
-import { agentName } from "../../../kernel/agents/name.ts";
-import type { AgentId } from "../../../kernel/ids.ts";
-import { drainVerdict } from "../../../state/budgets/drains.ts";
-import { pathsOf } from "../../../state/drains/queries.ts";
-import type { DrainRun } from "../../../state/drains/types.ts";
-import { agentOf, findTask } from "../../../state/lookups.ts";
-import type { ClusterState } from "../../../state/model.ts";
-import { pairsOf } from "../../../state/pairs.ts";
-import { unfilteredState } from "../../../state/visibility/unfiltered.ts";
-import { DEPLOYMENT_STUCK_MS, FAILED_DRAIN_SHOWN_MS } from "../../limits.ts";
+import { agentName } from "../../kernel/agents/name.ts";
+import type { AgentId } from "../../kernel/ids.ts";
+import { drainVerdict } from "../../state/budgets/drains.ts";
+import { pathsOf } from "../../state/drains/queries.ts";
+import type { DrainRun } from "../../state/drains/types.ts";
+import { agentOf, findTask } from "../../state/lookups.ts";
+import type { ClusterState } from "../../state/model.ts";
+import { pairsOf } from "../../state/pairs.ts";
+import { unfilteredState } from "../../state/visibility/unfiltered.ts";
+import type { DiagnosisReport } from "../causes/format.ts";
+import { DEPLOYMENT_STUCK_MS, FAILED_DRAIN_SHOWN_MS } from "./limits.ts";
+import { problem } from "./problem.ts";
 
 export function stuckDrainProblems(
   state: ClusterState,
@@ -29,7 +30,7 @@ export function stuckDrainProblems(
     const name = pathsOf(state, own, "service").find((path) => waiting.has(path));
     if (name === undefined || wallMs - since < DEPLOYMENT_STUCK_MS) return [];
     const text = `The drain of ${agentName(spec)} waits for service ${name.slice(1)}: see \`tepui why ${name}\`.`;
-    return { kind: "drain-stuck", severity: "warning", text, view: "services", id: name, since } as const;
+    return problem("drain-stuck", text, { view: "services", id: name, since });
   });
 }
 
@@ -38,8 +39,7 @@ export function failedDrainProblems({ agents }: ClusterState, wallMs: number) {
   return [...agents.values()].flatMap(({ id, spec, drainRun }) => {
     if (drainRun?.step !== "failed" || wallMs - drainRun.since > FAILED_DRAIN_SHOWN_MS) return [];
     const text = `The drain of ${agentName(spec)} has failed: see \`tepui events\`.`;
-    const { since } = drainRun;
-    return { kind: "drain-failed", severity: "warning", text, view: "agents", id, since } as const;
+    return problem("drain-failed", text, { view: "agents", id, since: drainRun.since });
   });
 }
 
@@ -50,8 +50,7 @@ export function waitingDrainProblems(state: ClusterState, wallMs: number) {
     const awaited = awaitedBy(unfilteredState(state), id, drainRun);
     if (awaited === undefined) return [];
     const text = `The drain of ${agentName(spec)} waits for ${awaited}: see \`tepui agents show ${agentName(spec)}\`.`;
-    const { since } = drainRun;
-    return { kind: "drain-stuck", severity: "warning", text, view: "agents", id, since } as const;
+    return problem("drain-stuck", text, { view: "agents", id, since: drainRun.since });
   });
 }
 
