@@ -6,7 +6,7 @@ import type { FrameworkInfo, TaskInfo, TaskStatus } from "../../src/contract/typ
 import { mapMetrics, type UsageQueryFrame, type Workload } from "../../src/contract/usage/frames.ts";
 import { domainInfo } from "../../src/host/config/domain.ts";
 import { assertDefined } from "../../src/kernel/assert.ts";
-import { workloadInId } from "../../src/kernel/built-in/task-ids.ts";
+import { workloadInId } from "../../src/migrations/kernel/undeclared-tasks.ts";
 import { isTerminal } from "../../src/state/statuses.ts";
 import { EmulatedAgent, type StatusFields } from "../fleet/agents.ts";
 import { now } from "../fleet/progress.ts";

@@ -2,9 +2,9 @@
 
 import type { ContainerSpec } from "../agents/runtime.ts";
 import { serviceOfRelease } from "../frameworks/services/core/releases/release-spec.ts";
-import { workloadInId } from "../kernel/built-in/task-ids.ts";
 import { asId } from "../kernel/ids.ts";
 import { parseDurationMs } from "../kernel/parse-duration.ts";
+import { workloadInId } from "../migrations/kernel/undeclared-tasks.ts";
 import type { ClusterState } from "../state/model.ts";
 import { durationToMs, formatVirtualDuration } from "./durations.ts";
 import { checkOptions } from "./options.ts";

@@ -3,8 +3,9 @@
 import { namespaceNameOf } from "../../access/namespaces.ts";
 import type { FrameworkInfo } from "../../contract/types.ts";
 import type { Workload } from "../../contract/usage/frames.ts";
-import { CREATED_BY_LABEL, DOCKER_FRAMEWORK } from "../../kernel/built-in/frameworks.ts";
-import { workloadInId } from "../../kernel/built-in/task-ids.ts";
+import { CREATED_BY_LABEL, DOCKER_FRAMEWORK, workloadsOf } from "../../kernel/built-in/frameworks.ts";
+import { readWorkloadLabel } from "../../kernel/declarations/workload.ts";
+import { workloadInId } from "../../migrations/kernel/undeclared-tasks.ts";
 import type { TaskRecord } from "../checkpoints/records.ts";
 import { sumScalar } from "../views/resources.ts";
 import type { SampledTask } from "./sample-log.ts";
@@ -33,8 +34,12 @@ function nameWorkload(
   frameworkName: string,
   role: string,
 ): Pick<Workload, "kind" | "name" | "createdBy"> {
-  const workload = workloadInId({ name: frameworkName }, taskId);
-  if (workload !== undefined) return { kind: workload.kind, name: workload.path, createdBy: null };
+  const { workloads } = workloadsOf({ name: frameworkName });
+  const workload =
+    workloads &&
+    (readWorkloadLabel({ labels: info.labels }) ?? workloadInId({ name: frameworkName }, taskId));
+  if (workload !== undefined)
+    return { kind: workloads === "jobs" ? "job" : "service", name: workload.path, createdBy: null };
   if (frameworkName !== DOCKER_FRAMEWORK)
     return { kind: "framework", name: frameworkName.slice(0, NAME_LENGTH), createdBy: null };
   const prefix = role === "*" ? "" : `/${namespaceNameOf(role)}`;

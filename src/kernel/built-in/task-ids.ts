@@ -1,9 +1,8 @@
 // The paths in the ids of the services' and jobs' tasks. ACL rules by path apply where only the id is known, as in a sandbox's
 // path or a status update.
 
-import type { Workload } from "../declarations/workload.ts";
 import { isObject } from "../is-object.ts";
-import { type Named, type Workloads, workloadsOf } from "./frameworks.ts";
+import type { Workloads } from "./frameworks.ts";
 
 /** The job `shop.report` has the path `/shop/report`. */
 export function pathOfJob(id: string): string {
@@ -62,14 +61,4 @@ export function pathOfReservations(reservations: readonly unknown[]): string | u
  */
 export function withoutExecutorPrefix(executorId: string): string {
   return /^instance-.*-[0-9a-f]{12}$/.test(executorId) ? executorId.slice("instance-".length) : executorId;
-}
-
-/** The service or job that the id of a built-in framework's task names. */
-export function workloadInId(
-  framework: Named,
-  taskId: string,
-): (Workload & { readonly kind: "service" | "job" }) | undefined {
-  const { workloads } = workloadsOf(framework);
-  const path = workloads && pathInId(workloads, taskId);
-  return path === undefined ? undefined : { kind: workloads === "jobs" ? "job" : "service", path };
 }

@@ -2,13 +2,13 @@
 
 import { namespaceNameOf } from "../../access/namespaces.ts";
 import { isBuiltIn } from "../../kernel/built-in/frameworks.ts";
-import { workloadInId } from "../../kernel/built-in/task-ids.ts";
 import {
   readWorkloadLabel,
   WORKLOAD_LABEL,
   WORKLOAD_PATH_CHARACTERS_MAX,
   type Workload,
 } from "../../kernel/declarations/workload.ts";
+import { workloadInId } from "../../migrations/kernel/undeclared-tasks.ts";
 import type { ClusterState, Framework, Task } from "../model.ts";
 
 /** Caches each task's workload, because reading a label decodes the task, and one report reads thousands. */

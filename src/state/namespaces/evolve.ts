@@ -3,9 +3,9 @@
 
 import { formatMember, type MemberRef, type Namespace, namespaceNameOf } from "../../access/namespaces.ts";
 import { assert } from "../../kernel/assert.ts";
-import { workloadInId } from "../../kernel/built-in/task-ids.ts";
 import { pushAll } from "../../kernel/lists.ts";
 import { namespaceOwner, namespacesOfOwner } from "../../kernel/namespaced-names.ts";
+import { workloadInId } from "../../migrations/kernel/undeclared-tasks.ts";
 import { markFormerNamespace } from "../accounting/hours.ts";
 import type { ClusterState, Framework, Task } from "../model.ts";
 import { DELETED_NAMESPACES_MAX } from "./limits.ts";

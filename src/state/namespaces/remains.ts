@@ -3,9 +3,8 @@
 
 import { namespaceNameOf } from "../../access/namespaces.ts";
 import { agentName } from "../../kernel/agents/name.ts";
-import type { Named } from "../../kernel/built-in/frameworks.ts";
-import { isKubernetes, kubernetesClusterOf } from "../../kernel/built-in/frameworks.ts";
-import { jobIdOf, workloadInId } from "../../kernel/built-in/task-ids.ts";
+import { isKubernetes, kubernetesClusterOf, workloadsOf } from "../../kernel/built-in/frameworks.ts";
+import { jobIdOf } from "../../kernel/built-in/task-ids.ts";
 import { chargedNamespace } from "../../kernel/declarations/entry.ts";
 import { OBJECT_KINDS } from "../../kernel/declarations/objects.ts";
 import type { Remain, RemainsListing } from "../../kernel/declarations/remains.ts";
@@ -13,8 +12,9 @@ import { namespaceOwner, namespacePrincipal, prefixOf } from "../../kernel/names
 import { traitsOf } from "../../placement/resources/metadata.ts";
 import { objectsOfNamespace } from "../built-in/objects.ts";
 import { builtInPrincipalOf, isBuiltInFramework, isBuiltInStore } from "../built-in/principal.ts";
+import { workloadOf } from "../declarations/workloads.ts";
 import { imagesOf } from "../images/catalog.ts";
-import type { ClusterState } from "../model.ts";
+import type { ClusterState, Framework, Task } from "../model.ts";
 import { isSecretStore, secretsOfNamespace } from "../secrets/store.ts";
 import type { Store } from "../stores.ts";
 
@@ -42,10 +42,10 @@ export function blockersOf(state: ClusterState, namespace: string): readonly Rem
   const tasks = [...state.frameworks.values()].flatMap((each) =>
     [...each.tasks.values(), ...each.unreachableTasks.values()]
       .filter(({ role }) => namespaceNameOf(role) === namespace)
-      .map(({ id, agentId }) => {
-        const agent = each.unreachableTasks.has(id) ? state.agents.get(agentId) : undefined;
+      .map((task) => {
+        const agent = each.unreachableTasks.has(task.id) ? state.agents.get(task.agentId) : undefined;
         return {
-          ...ownerOfTask(each.spec, id, namespace),
+          ...ownerOfTask(state, each, task, namespace),
           ...(agent && { unreachableOn: agentName(agent.spec) }),
         };
       }),
@@ -74,9 +74,9 @@ export function dataOf(state: ClusterState, namespace: string): readonly Remain[
 }
 
 /** Returns the service or job that would relaunch the task, or else the task itself. */
-function ownerOfTask(framework: Named, taskId: string, namespace: string): Remain {
-  const workload = workloadInId(framework, taskId);
-  if (workload === undefined) return { kind: "tasks", name: taskId };
+function ownerOfTask(state: ClusterState, framework: Framework, task: Task, namespace: string): Remain {
+  const workload = workloadsOf(framework.spec).workloads && workloadOf(state, framework, task);
+  if (workload === undefined) return { kind: "tasks", name: task.id };
   const { kind, path } = workload;
   const remain: Remain =
     kind === "job" ? { kind: "jobs", name: jobIdOf(path) } : { kind: "services", name: path };

@@ -2,9 +2,9 @@
 
 import { namespaceNameOf } from "../../access/namespaces.ts";
 import type { Named } from "../../kernel/built-in/frameworks.ts";
-import { workloadInId } from "../../kernel/built-in/task-ids.ts";
 import { groupOfAddress, type TaskScope } from "../../kernel/namespaced-names.ts";
 import { CLUSTER_NETWORK } from "../../kernel/network-names.ts";
+import { workloadInId } from "../../migrations/kernel/undeclared-tasks.ts";
 import type { ClusterState, Task } from "../model.ts";
 
 /**

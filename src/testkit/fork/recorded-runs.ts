@@ -2,9 +2,9 @@
 
 import { tryStatusToWire } from "../../api/convert/statuses.ts";
 import type { TaskStatus } from "../../contract/types.ts";
-import { workloadInId } from "../../kernel/built-in/task-ids.ts";
 import { taskEndOf } from "../../kernel/declarations/launch-failure.ts";
 import type { FrameworkId } from "../../kernel/ids.ts";
+import { workloadInId } from "../../migrations/kernel/undeclared-tasks.ts";
 import type { Task } from "../../state/model.ts";
 import { isTerminal } from "../../state/statuses.ts";
 import { launchesOf } from "../../state/task-groups.ts";

@@ -3,8 +3,8 @@ import { parseExecutorLabels, taskCgroupOf } from "../../../contract/executor-la
 import { labelTextsOf } from "../../../contract/labels.ts";
 import { SHARED_LOG_LABEL } from "../../../contract/task-logs.ts";
 import { optsOutOfForwarding } from "../../../contract/workload-policy/log-opt-out.ts";
-import { workloadInId } from "../../../kernel/built-in/task-ids.ts";
 import { readWorkloadLabel } from "../../../kernel/declarations/workload.ts";
+import { workloadInId } from "../../../migrations/kernel/undeclared-tasks.ts";
 import { type ContainerRecord, isTerminal, type TaskRecord } from "../../checkpoints/records.ts";
 import { policyOf } from "../../policy/launch-policy.ts";
 import { type AgentState, tasksWithin } from "../../views/agent-state.ts";
