@@ -126,6 +126,8 @@ export type Command = CommandBody & {
   readonly askedBy?: string;
 };
 
+export type CommandOf<Kind extends Command["kind"]> = Extract<Command, { readonly kind: Kind }>;
+
 type CommandBody =
   /** A master has become leader. If `policy` is omitted, the logged policy stays in effect. */
   | {

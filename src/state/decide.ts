@@ -3,13 +3,12 @@
 // them.
 
 import { allocate } from "../allocator/index.ts";
-import { assertNever } from "../kernel/assert.ts";
-import type { OfferId } from "../kernel/ids.ts";
+import type { FrameworkId, OfferId } from "../kernel/ids.ts";
 import { decideRoutedChange } from "../migrations/state/secrets.ts";
 import { decideVolumeBackup } from "./backups/decide.ts";
 import { decideBackupCheck } from "./backups/decide-checks.ts";
 import { maxPackedBytes } from "./codec/packed-size.ts";
-import type { Command, Context } from "./commands.ts";
+import type { Command, CommandOf, Context } from "./commands.ts";
 import {
   decideDeactivate,
   decideDrain,
@@ -32,6 +31,7 @@ import { decideExpire } from "./decide/deadlines.ts";
 import { accepted, type Decision } from "./decide/decision.ts";
 import { decideRaiseFormat, enforceFormat } from "./decide/format.ts";
 import {
+  connectedFramework,
   decideDisconnect,
   decideRevive,
   decideSubscribe,
@@ -93,288 +93,160 @@ import { decideReencryptSecret } from "./secrets/reencryption.ts";
 
 export type { Decision, Reply } from "./decide/decision.ts";
 
-type AgentCommand = Extract<
-  Command,
-  {
-    kind:
-      | "register-agent"
-      | "resume-agent"
-      | "correct-agent"
-      | "disconnect-agent"
-      | "unregister-agent"
-      | "update-status"
-      | "update-statuses"
-      | "executor-exited"
-      | "message-framework";
-  }
->;
-
-type OperatorCommand = Extract<
-  Command,
-  {
-    kind:
-      | "deactivate-agent"
-      | "reactivate-agent"
-      | "drain-agent"
-      | "mark-agent-gone"
-      | "update-maintenance-schedule"
-      | "set-maintenance-window"
-      | "start-maintenance"
-      | "stop-maintenance"
-      | "operate"
-      | "create-volume"
-      | "resize-volume"
-      | "remove-volume"
-      | "set-volume-aside"
-      | "update-weights"
-      | "update-quotas"
-      | "set-quota"
-      | "remove-quota"
-      | "create-token"
-      | "revoke-token"
-      | "revoke-certificate"
-      | "release-agent";
-  }
->;
+type Decider<Call> = (state: ClusterState, command: Call, context: Context) => Decision;
 
 /** Returns the events to apply in order and log as one entry, or a rejection. */
 export function decide(state: ClusterState, command: Command, context: Context): Decision {
-  const decision = withPrincipal(command.askedBy, dispatch(state, command, context));
+  // The compiler cannot see that the kind has selected the function.
+  const decider = DECIDERS[command.kind] as Decider<Command>;
+  const decision = withPrincipal(command.askedBy, decider(state, command, context));
   return enforceFormat(state, withRestartHolds(state, command, context, decision));
 }
 
-function dispatch(state: ClusterState, command: Command, context: Context): Decision {
-  switch (command.kind) {
-    case "lead":
-      return decideLead(state, command, context);
-    case "record-skip":
-      return decideRecordSkip(state, command, context.wall);
-    case "configure-log-forwarding":
-      return accepted([{ kind: "LogForwardingConfigured", logForwarding: command.logForwarding }]);
-    case "put-pool":
-    case "remove-pool":
-      return decidePool(state, command);
-    case "size-pools":
-    case "sync-pool":
-    case "delete-pool-machine":
-      return decideSizing(state, command, context);
-    case "set-condition":
-      return decideSetCondition(state, command);
-    case "request-backup-check":
-    case "finish-backup-check":
-    case "report-backup-damage":
-    case "verify-volume-backup":
-    case "finish-volume-verification":
-    case "cancel-volume-verification":
-    case "accept-volume-size":
-      return decideBackupCheck(state, command);
-    case "start-backup-prune":
-    case "set-backup-repository":
-    case "request-backup-prune":
-    case "finish-backup-prune":
-    case "delete-volume-backups":
-    case "record-backups-size":
-    case "back-up-volume":
-    case "finish-volume-backup":
-    case "assign-volume-for-backup":
-    case "restore-volume":
-    case "finish-volume-restore":
-      return decideVolumeBackup(state, command, context);
-    case "reencrypt-secret":
-      return decideReencryptSecret(state, command);
-    case "subscribe":
-      return decideSubscribe(state, command);
-    case "update-framework":
-      return decideUpdateFramework(state, command);
-    case "disconnect-framework":
-      return decideDisconnect(state, command, context);
-    case "teardown":
-      return decideTeardown(state, command, context);
-    case "accept":
-      return decideAccept(state, command, context);
-    case "decline":
-      return decideDecline(state, command, context);
-    case "revive":
-      return decideRevive(state, command, context);
-    case "suppress":
-      return decideSuppress(state, command);
-    case "add-images":
-    case "tag-image":
-    case "untag-image":
-    case "remove-images":
-      return decideImages(state, command);
-    case "report-oversubscription":
-      return decideOversubscription(state, command);
-    case "refuse-image":
-      return decideRefuseImage(state, command, context.now);
-    case "kill":
-      return decideKill(state, command, context);
-    case "acknowledge":
-      return decideAcknowledge(state, command);
-    case "reconcile":
-      return decideReconcile(state, command, context);
-    case "acknowledge-operation":
-      return decideAcknowledgeOperation(state, command);
-    case "reconcile-operations":
-      return decideReconcileOperations(state, command);
-    case "message-executor":
-      return messageExecutor(state, command);
-    case "shutdown-executor":
-      return shutdownExecutor(state, command);
-    case "answer-inverse-offers":
-      return decideInverseOfferResponse(state, command, context);
-    case "set-policy":
-      return decideSetPolicy(state, command.policy);
-    case "raise-format":
-      return decideRaiseFormat(state, command.format);
-    case "expire":
-      return decideExpire(state, context);
-    case "allocate":
-      return isRestoring(state) ? accepted([]) : decideAllocate(state, context);
-    case "request":
-      return decideRequest(state, command, context);
-    case "extend-tasks":
-      return decideExtendTasks(state, command, context.now);
-    case "preempt":
-      return isRestoring(state) ? accepted([]) : decideSchedulingPass(state, context);
-    case "advance-preemptions":
-      return decideAdvancePreemptions(state, context);
-    case "change-store":
-      return decideRoutedChange(state, command);
-    case "remove-store":
-      return decideRemoveStore(state, command.store);
-    case "decide-disk":
-      return decideDisk(state, command);
-    case "note-certificate":
-      return decideNoteCertificate(state, command, context);
-    case "report-network":
-    case "change-network-encryption":
-    case "advance-network-encryption":
-    case "create-network":
-    case "delete-network":
-    case "release-virtual-address":
-    case "declare-backends":
-    case "change-task-networks":
-    case "collect-virtual-addresses":
-      return decideNetwork(state, command, context);
-    case "create-namespace":
-    case "update-namespace":
-    case "delete-namespace":
-    case "set-namespace-member":
-    case "remove-namespace-member":
-    case "release-principal":
-      return decideNamespace(state, command);
-    case "leave-agent":
-      return decideLeave(state, command, context);
-    case "finish-drain":
-    case "request-drain":
-    case "advance-drain":
-      return decideDrainRun(state, command, context);
-    case "move-volume":
-    case "cancel-move":
-    case "report-move":
-      return decideMove(state, command, context);
-    case "report-volume-space":
-      return decideVolumeSpace(state, command);
-    case "configure-ceph":
-    case "report-ceph-health":
-    case "report-rbd":
-    case "report-rbd-deletion":
-      return decideRbd(state, command);
-    case "reclaim-volumes":
-      return decideReclaim(state, command, context);
-    case "record-digest":
-      return accepted([{ kind: "DigestRecorded", index: command.index, digest: command.digest }]);
-    default:
-      return decideForAgent(state, command, context);
-  }
+const DECIDERS: { readonly [Kind in Command["kind"]]: Decider<CommandOf<Kind>> } = {
+  lead: decideLead,
+  "record-skip": (state, command, context) => decideRecordSkip(state, command, context.wall),
+  "configure-log-forwarding": (_, command) =>
+    accepted([{ kind: "LogForwardingConfigured", logForwarding: command.logForwarding }]),
+  "put-pool": decidePool,
+  "remove-pool": decidePool,
+  "size-pools": decideSizing,
+  "sync-pool": decideSizing,
+  "delete-pool-machine": decideSizing,
+  "set-condition": decideSetCondition,
+  "request-backup-check": decideBackupCheck,
+  "finish-backup-check": decideBackupCheck,
+  "report-backup-damage": decideBackupCheck,
+  "verify-volume-backup": decideBackupCheck,
+  "finish-volume-verification": decideBackupCheck,
+  "cancel-volume-verification": decideBackupCheck,
+  "accept-volume-size": decideBackupCheck,
+  "start-backup-prune": decideVolumeBackup,
+  "set-backup-repository": decideVolumeBackup,
+  "request-backup-prune": decideVolumeBackup,
+  "finish-backup-prune": decideVolumeBackup,
+  "delete-volume-backups": decideVolumeBackup,
+  "record-backups-size": decideVolumeBackup,
+  "back-up-volume": decideVolumeBackup,
+  "finish-volume-backup": decideVolumeBackup,
+  "assign-volume-for-backup": decideVolumeBackup,
+  "restore-volume": decideVolumeBackup,
+  "finish-volume-restore": decideVolumeBackup,
+  "reencrypt-secret": decideReencryptSecret,
+  subscribe: decideSubscribe,
+  "update-framework": fromConnectedFramework(decideUpdateFramework),
+  "disconnect-framework": decideDisconnect,
+  teardown: decideTeardown,
+  accept: fromConnectedFramework(decideAccept),
+  decline: fromConnectedFramework(decideDecline),
+  revive: fromConnectedFramework(decideRevive),
+  suppress: fromConnectedFramework(decideSuppress),
+  "add-images": decideImages,
+  "tag-image": decideImages,
+  "untag-image": decideImages,
+  "remove-images": decideImages,
+  "report-oversubscription": decideOversubscription,
+  "refuse-image": (state, command, context) => decideRefuseImage(state, command, context.now),
+  kill: fromConnectedFramework(decideKill),
+  acknowledge: fromConnectedFramework(decideAcknowledge),
+  reconcile: fromConnectedFramework(decideReconcile),
+  "acknowledge-operation": fromConnectedFramework(decideAcknowledgeOperation),
+  "reconcile-operations": fromConnectedFramework(decideReconcileOperations),
+  "message-executor": fromConnectedFramework(messageExecutor),
+  "shutdown-executor": fromConnectedFramework(shutdownExecutor),
+  "answer-inverse-offers": fromConnectedFramework(decideInverseOfferResponse),
+  "set-policy": (state, command) => decideSetPolicy(state, command.policy),
+  "raise-format": (state, command) => decideRaiseFormat(state, command.format),
+  expire: (state, _, context) => decideExpire(state, context),
+  allocate: (state, _, context) => (isRestoring(state) ? accepted([]) : decideAllocate(state, context)),
+  request: decideRequest,
+  "extend-tasks": (state, command, context) => decideExtendTasks(state, command, context.now),
+  preempt: (state, _, context) => (isRestoring(state) ? accepted([]) : decideSchedulingPass(state, context)),
+  "advance-preemptions": (state, _, context) => decideAdvancePreemptions(state, context),
+  "change-store": decideRoutedChange,
+  "remove-store": (state, command) => decideRemoveStore(state, command.store),
+  "decide-disk": decideDisk,
+  "note-certificate": decideNoteCertificate,
+  "report-network": decideNetwork,
+  "change-network-encryption": decideNetwork,
+  "advance-network-encryption": decideNetwork,
+  "create-network": decideNetwork,
+  "delete-network": decideNetwork,
+  "release-virtual-address": decideNetwork,
+  "declare-backends": decideNetwork,
+  "change-task-networks": decideNetwork,
+  "collect-virtual-addresses": decideNetwork,
+  "create-namespace": decideNamespace,
+  "update-namespace": decideNamespace,
+  "delete-namespace": decideNamespace,
+  "set-namespace-member": decideNamespace,
+  "remove-namespace-member": decideNamespace,
+  "release-principal": decideNamespace,
+  "leave-agent": decideLeave,
+  "finish-drain": decideDrainRun,
+  "request-drain": decideDrainRun,
+  "advance-drain": decideDrainRun,
+  "move-volume": decideMove,
+  "cancel-move": decideMove,
+  "report-move": decideMove,
+  "report-volume-space": decideVolumeSpace,
+  "configure-ceph": decideRbd,
+  "report-ceph-health": decideRbd,
+  "report-rbd": decideRbd,
+  "report-rbd-deletion": decideRbd,
+  "reclaim-volumes": decideReclaim,
+  "record-digest": (_, command) =>
+    accepted([{ kind: "DigestRecorded", index: command.index, digest: command.digest }]),
+  "register-agent": registration(decideRegister),
+  "resume-agent": registration(decideResume),
+  "correct-agent": decideCorrect,
+  "disconnect-agent": decideDisconnectAgent,
+  "unregister-agent": decideUnregister,
+  "update-status": (state, command, context) => decideUpdateStatus(state, command, context.now),
+  "update-statuses": (state, command, context) => decideUpdateStatuses(state, command, context.now),
+  "executor-exited": decideExecutorExited,
+  "message-framework": messageFramework,
+  "deactivate-agent": (state, command) => decideDeactivate(state, command.agentId),
+  "reactivate-agent": decideReactivate,
+  "drain-agent": decideDrain,
+  "mark-agent-gone": decideMarkGone,
+  "update-maintenance-schedule": (state, command) => decideSchedule(state, command.windows),
+  "set-maintenance-window": decideWindow,
+  "start-maintenance": decideStartMaintenance,
+  "stop-maintenance": (state, command) => decideStopMaintenance(state, command.machines),
+  operate: decideOperate,
+  "resize-volume": decideResizeVolume,
+  "create-volume": decideCreateVolume,
+  "set-volume-aside": (state, command, context) => decideSetAside(state, command, context.wall),
+  "remove-volume": decideRemoveVolume,
+  "update-weights": decideUpdateWeights,
+  "update-quotas": decideUpdateQuotas,
+  "set-quota": decideSetQuota,
+  "remove-quota": (state, command) => decideRemoveQuota(state, command.role),
+  "create-token": decideCreateToken,
+  "revoke-token": (state, command) => decideRevokeToken(state, command.tokenId),
+  "revoke-certificate": (state, command, context) =>
+    decideRevokeCertificate(state, command.certificate, context),
+  "release-agent": (state, command) => decideReleaseAgent(state, command.agentId),
+};
+
+/** Rejects the call of a framework that is unknown or not connected. */
+function fromConnectedFramework<Call extends { readonly frameworkId: FrameworkId }>(
+  decider: Decider<Call>,
+): Decider<Call> {
+  return (state, command, context) => {
+    const found = connectedFramework(state, command.frameworkId);
+    return "rejection" in found ? found.rejection : decider(state, command, context);
+  };
 }
 
-/** Handles agent commands and passes the rest to `decideForOperator`. */
-function decideForAgent(
-  state: ClusterState,
-  command: AgentCommand | OperatorCommand,
-  context: Context,
-): Decision {
-  switch (command.kind) {
-    case "register-agent":
-      return withLiftedFences(
-        state,
-        command,
-        withNetworkReport(state, command, context.settings, decideRegister(state, command, context)),
-      );
-    case "resume-agent":
-      return withLiftedFences(
-        state,
-        command,
-        withNetworkReport(state, command, context.settings, decideResume(state, command, context)),
-      );
-    case "correct-agent":
-      return decideCorrect(state, command);
-    case "disconnect-agent":
-      return decideDisconnectAgent(state, command, context);
-    case "unregister-agent":
-      return decideUnregister(state, command, context);
-    case "update-status":
-      return decideUpdateStatus(state, command, context.now);
-    case "update-statuses":
-      return decideUpdateStatuses(state, command, context.now);
-    case "executor-exited":
-      return decideExecutorExited(state, command);
-    case "message-framework":
-      return messageFramework(state, command);
-    default:
-      return decideForOperator(state, command, context);
-  }
-}
-
-function decideForOperator(state: ClusterState, command: OperatorCommand, context: Context): Decision {
-  switch (command.kind) {
-    case "deactivate-agent":
-      return decideDeactivate(state, command.agentId);
-    case "reactivate-agent":
-      return decideReactivate(state, command);
-    case "drain-agent":
-      return decideDrain(state, command, context);
-    case "mark-agent-gone":
-      return decideMarkGone(state, command, context);
-    case "update-maintenance-schedule":
-      return decideSchedule(state, command.windows);
-    case "set-maintenance-window":
-      return decideWindow(state, command);
-    case "start-maintenance":
-      return decideStartMaintenance(state, command, context);
-    case "stop-maintenance":
-      return decideStopMaintenance(state, command.machines);
-    case "operate":
-      return decideOperate(state, command, context);
-    case "resize-volume":
-      return decideResizeVolume(state, command, context);
-    case "create-volume":
-      return decideCreateVolume(state, command, context);
-    case "set-volume-aside":
-      return decideSetAside(state, command, context.wall);
-    case "remove-volume":
-      return decideRemoveVolume(state, command);
-    case "update-weights":
-      return decideUpdateWeights(state, command);
-    case "update-quotas":
-      return decideUpdateQuotas(state, command);
-    case "set-quota":
-      return decideSetQuota(state, command);
-    case "remove-quota":
-      return decideRemoveQuota(state, command.role);
-    case "create-token":
-      return decideCreateToken(state, command, context);
-    case "revoke-token":
-      return decideRevokeToken(state, command.tokenId);
-    case "revoke-certificate":
-      return decideRevokeCertificate(state, command.certificate, context);
-    case "release-agent":
-      return decideReleaseAgent(state, command.agentId);
-    default:
-      return assertNever(command);
-  }
+function registration<Call extends CommandOf<"register-agent" | "resume-agent">>(
+  decider: Decider<Call>,
+): Decider<Call> {
+  return (state, command, context) => {
+    const decision = withNetworkReport(state, command, context.settings, decider(state, command, context));
+    return withLiftedFences(state, command, decision);
+  };
 }
 
 function decideAllocate(state: ClusterState, context: Context): Decision {

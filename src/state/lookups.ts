@@ -1,10 +1,11 @@
 // Lookup helpers for the cluster state.
+
 import type { AgentRef } from "../kernel/agents/name.ts";
 import { agentNames, shownName } from "../kernel/agents/name.ts";
 import { assert, assertDefined } from "../kernel/assert.ts";
 import type { AgentId, ExecutorId, FrameworkId, Millis, TaskId } from "../kernel/ids.ts";
 import { asId } from "../kernel/ids.ts";
-import type { Agent, ClusterState, Executor, Framework, Task } from "./model.ts";
+import type { Agent, ClusterState, Executor, Framework, Offer, Task } from "./model.ts";
 
 /** For ids taken from an event. Throws if the framework does not exist. */
 export function frameworkOf(state: ClusterState, frameworkId: FrameworkId): Framework {
@@ -47,6 +48,17 @@ export function taskOf(state: ClusterState, frameworkId: FrameworkId, taskId: Ta
     frameworkId,
     taskId,
   });
+}
+
+/** The agent's live and unreachable tasks. Not for a filtered state, whose agents also list hidden tasks. */
+export function* tasksOn(state: ClusterState, agent: Agent): Generator<Task> {
+  for (const [frameworkId, taskIds] of agent.tasks)
+    for (const taskId of taskIds.keys()) yield taskOf(state, frameworkId, taskId);
+}
+
+/** The outstanding offers of an agent or of a framework. */
+export function offersOf({ offers }: ClusterState, holder: Agent | Framework): readonly Offer[] {
+  return [...holder.offers.keys()].flatMap((id) => offers.get(id) ?? []);
 }
 
 export function findExecutor(

@@ -1,4 +1,5 @@
 // Maps the machines of a maintenance schedule to the agents that run on them.
+import type { Millis } from "../kernel/ids.ts";
 import type { Agent, AgentSpec, ClusterState, Machine, MachineId, Maintenance } from "./model.ts";
 
 /** Returns a key that ignores the hostname's case and treats missing fields as empty. */
@@ -60,4 +61,12 @@ export function machineJson({ hostname, ip }: MachineId): string {
 export function machineText({ hostname, ip }: MachineId): string {
   if (hostname === undefined) return `(${ip ?? ""})`;
   return ip === undefined ? hostname : `${hostname} (${ip})`;
+}
+
+/** The largest valid Date, in milliseconds. */
+export const LAST_DATE_MS = 8.64e15;
+
+/** Converts a time of a maintenance window, which may lie beyond the last date. */
+export function nanosToDateMs(nanos: bigint): Millis {
+  return Math.min(Number(nanos / 1_000_000n), LAST_DATE_MS) as Millis;
 }

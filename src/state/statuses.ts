@@ -1,6 +1,8 @@
 // Task states, and the statuses that the master generates. These have no uuid and are not acknowledged.
+
 import { type EndCause, withEnd } from "../kernel/declarations/launch-failure.ts";
 import type { AgentId, ExecutorId, FrameworkId, Millis, TaskId, WallMillis } from "../kernel/ids.ts";
+import type { Event } from "./events.ts";
 
 export { isTerminal } from "../kernel/task-states.ts";
 
@@ -89,4 +91,9 @@ export function taskRef(
   task: Task,
 ): { frameworkId: FrameworkId; taskId: TaskId; agentId: AgentId } {
   return { frameworkId: framework.id, taskId: task.id, agentId: task.agentId };
+}
+
+/** The event with which the master itself changes a task's state. */
+export function masterUpdate({ frameworkId, id: taskId, agentId }: Task, status: TaskStatus): Event {
+  return { kind: "TaskStatusUpdated", frameworkId, taskId, agentId, status, latestState: status.state };
 }

@@ -1,9 +1,8 @@
 // Task groups. A group is delivered to its agent as a whole, and killed as a whole until it has been delivered.
 
 import type { TaskGroupLaunched, TaskLaunched } from "./events.ts";
-import { taskOf } from "./lookups.ts";
+import { tasksOn } from "./lookups.ts";
 import type { Agent, ClusterState, Framework, Task } from "./model.ts";
-import { pairsOf } from "./pairs.ts";
 
 /** Expands the event into single launches. In a group, the first launch starts the executor. */
 export function launchesOf(event: TaskLaunched | TaskGroupLaunched): readonly TaskLaunched[] {
@@ -24,11 +23,8 @@ export function launchesOf(event: TaskLaunched | TaskGroupLaunched): readonly Ta
 /** Returns the agent's live and unreachable tasks by group number, in launch order. */
 export function groupsOn(state: ClusterState, agent: Agent): ReadonlyMap<number, readonly Task[]> {
   const groups = new Map<number, Task[]>();
-  for (const [frameworkId, taskId] of pairsOf(agent.tasks)) {
-    const task = taskOf(state, frameworkId, taskId);
-    if (task.group === undefined) continue;
-    groups.getOrInsert(task.group.number, []).push(task);
-  }
+  for (const task of tasksOn(state, agent))
+    if (task.group !== undefined) groups.getOrInsert(task.group.number, []).push(task);
   return groups;
 }
 

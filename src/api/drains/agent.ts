@@ -73,7 +73,8 @@ export function drainedAgent(
       return volume !== undefined && !ignoresBudgets(config) ? healthOfUsers(state(), volume) : undefined;
     },
     checkBudgets(key) {
-      const [agent, volume] = [state().agents.get(id), key && findNamedVolume(state(), key)];
+      const agent = state().agents.get(id);
+      const volume = key && findNamedVolume(state(), key);
       if (agent === undefined || ignoresBudgets(config)) return undefined;
       if (key !== undefined) return budgetWait(volume && moveShortfall(state(), volume));
       const verdict = drainVerdict(state(), agent, config);

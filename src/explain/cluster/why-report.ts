@@ -5,6 +5,8 @@ import { shownName } from "../../kernel/agents/name.ts";
 import { POOL_ATTRIBUTE, RESERVED_ATTRIBUTE } from "../../kernel/agents/pools.ts";
 import { pushAll } from "../../kernel/lists.ts";
 import { isTerminal } from "../../kernel/task-states.ts";
+import { formatCount } from "../../kernel/text/format-count.ts";
+import { listSome } from "../../kernel/text/list-names.ts";
 import { formatSpan } from "../../kernel/text/span.ts";
 import { formatTimestamp } from "../../kernel/timestamps.ts";
 import { formatSize } from "../../kernel/volumes/backup-texts.ts";
@@ -105,7 +107,7 @@ function endLines({ state, kill, message, exitCode, preempted }: NonNullable<Rep
 
 function describePreemption({ demands = [], victims = [] }: Report): string[] {
   const waiting = demands.flatMap(({ name, role, count, resources, priority, text, reason }) => [
-    `  ${name || "unnamed"}: ${count} ${count === 1 ? "task" : "tasks"} of ${resources} in role ${role}${priority === 0 ? "" : `, priority ${priority}`}`,
+    `  ${name || "unnamed"}: ${formatCount(count, "task")} of ${resources} in role ${role}${priority === 0 ? "" : `, priority ${priority}`}`,
     `    ${reason?.text ?? text}`,
     ...(reason?.details ?? []).map((detail) => `      ${detail}`),
   ]);
@@ -118,9 +120,7 @@ function describePreemption({ demands = [], victims = [] }: Report): string[] {
 
 /** A task group needs a single offer that fits all its tasks. */
 function groupText({ size, taskIds, resources }: NonNullable<NonNullable<Report["task"]>["group"]>): string {
-  const more = size - taskIds.length;
-  const names = `${taskIds.join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
-  return `  it belongs to a task group (${names}), which needs ${resources}`;
+  return `  it belongs to a task group (${listSome(taskIds, size)}), which needs ${resources}`;
 }
 
 function describeRole({ role, status, share, levels, waiting }: Role, at: number): string[] {
@@ -153,8 +153,7 @@ function describeLevel({ name, position, chance, of, ahead, own }: Level): strin
   const rank = `  ${name} is number ${position} of ${of}, with ${percent(own.weightedShare)}${weightText(own.weight)}`;
   if (ahead.length === 0) return rank;
   const others = ahead.map((other) => `${other.name} ${percent(other.weightedShare)}`);
-  const more = position - 1 - ahead.length;
-  return `${rank}; ahead of it: ${others.join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
+  return `${rank}; ahead of it: ${listSome(others, position - 1)}`;
 }
 
 function weightText(weight: number): string {
@@ -162,8 +161,7 @@ function weightText(weight: number): string {
 }
 
 function describeAgents(report: Report): string[] {
-  const { agents } = report;
-  const { machinesDown } = report;
+  const { agents, machinesDown } = report;
   const down =
     machinesDown.length === 0 ? [] : [`Down for maintenance, with their agents: ${machinesDown.join(", ")}.`];
   if (report.isRestoring === true) return [`${AWAITS_AGENTS}. It makes no offers until then.`, ...down];
@@ -257,10 +255,9 @@ function deactivationText({ keptOut, verdict }: Agent, at: number): string | nul
 function randomOrderText(drawn: Agent["drawn"]): string {
   if (drawn === undefined) return "";
   const { turns, of, own } = drawn;
-  const names = turns.map(({ frameworkId, role }) => `${frameworkId} (${role})`).join(", ");
-  const more = of - turns.length;
+  const names = turns.map(({ frameworkId, role }) => `${frameworkId} (${role})`);
   const ownPosition = own === null ? "this framework was not reached" : `this framework was number ${own}`;
-  return `; random order: ${names}${more > 0 ? ` and ${more} more` : ""}; ${ownPosition}`;
+  return `; random order: ${listSome(names, of)}; ${ownPosition}`;
 }
 
 function isFull(verdict: Verdict): boolean {

@@ -23,10 +23,11 @@ import type { WaitReason } from "../../placement/reason.ts";
 import { type DecodeMessage, killReasonOf } from "../../state/declarations/kills.ts";
 import { declaredReadiness } from "../../state/declarations/readiness.ts";
 import { workloadOf } from "../../state/declarations/workloads.ts";
+import { liveTasksOn } from "../../state/drains/queries.ts";
 import { executorsOn } from "../../state/evolve/executors.ts";
 import { launchProblemOf } from "../../state/health/launches.ts";
-import { after, agentRefOf, findExecutor, retainedTasks } from "../../state/lookups.ts";
-import { findMaintenance, machineText } from "../../state/machines.ts";
+import { after, agentRefOf, findExecutor, offersOf, retainedTasks } from "../../state/lookups.ts";
+import { findMaintenance, machineText, nanosToDateMs } from "../../state/machines.ts";
 import type {
   Agent,
   ClusterState,
@@ -289,7 +290,7 @@ export function why(
       name: framework.spec.name,
       ...(framework.spec.isNamesake && { isNamesake: true }),
       connection: connectionOf(state, framework),
-      offers: offersOf(state, framework),
+      offers: offersOf(state, framework).map((offer) => offerView(state, offer)),
     },
     task:
       task === undefined
@@ -429,17 +430,12 @@ function groupView(framework: Framework, task: Task, size: number): GroupView {
   };
 }
 
-function offersOf(state: ClusterState, framework: Framework): readonly OfferView[] {
-  const views: OfferView[] = [];
-  for (const offerId of framework.offers.keys()) {
-    const offer = state.offers.get(offerId);
-    if (offer === undefined) continue;
-    const { id, agentId, role, resources, optimistic } = offer;
-    const madeAt = toWallTime(state, offer.madeAt);
-    const view = { id, ...agentRefOf(state, agentId), role, resources, madeAt };
-    views.push(optimistic === true ? { ...view, optimistic } : view);
-  }
-  return views;
+function offerView(
+  state: ClusterState,
+  { id, agentId, role, resources, madeAt, optimistic }: Offer,
+): OfferView {
+  const view = { id, ...agentRefOf(state, agentId), role, resources, madeAt: toWallTime(state, madeAt) };
+  return optimistic === true ? { ...view, optimistic } : view;
 }
 
 function agentView(state: ClusterState, verdict: AgentVerdict, holds: AgentView["holds"]): AgentView {
@@ -448,7 +444,7 @@ function agentView(state: ClusterState, verdict: AgentVerdict, holds: AgentView[
   const exclusion = agent?.deactivation === undefined ? null : toExclusion(agent.deactivation);
   const launchProblem = agent?.connection.kind === "connected" ? launchProblemOf(state, agent.id) : null;
   const planned = agent === undefined ? undefined : findMaintenance(state, agent.spec);
-  const unavailableFrom = planned === undefined ? null : millisOf(planned.unavailability.start);
+  const unavailableFrom = planned === undefined ? null : nanosToDateMs(planned.unavailability.start);
   return {
     ...verdict,
     ...agentNames(agent?.spec),
@@ -464,30 +460,14 @@ function toExclusion({ since, drain }: Deactivation): AgentExclusion {
   return drain === null ? { kind: "deactivated", since } : { kind: drain.state, since: drain.since };
 }
 
-/** Converts nanoseconds to milliseconds, capped at the maximum Date. */
-function millisOf(nanos: bigint): Millis {
-  return Math.min(Number(nanos / 1_000_000n), LAST_DATE_MS) as Millis;
-}
-
-const LAST_DATE_MS = 8.64e15;
-
 function holdersOf(state: ClusterState, agent: Agent): readonly Holder[] {
   const used = new Map<FrameworkId, Resources[]>();
-  const offered = new Map<FrameworkId, Offer[]>();
-  for (const [frameworkId, tasks] of agent.tasks) {
-    for (const taskId of tasks.keys()) {
-      const task = state.frameworks.get(frameworkId)?.tasks.get(taskId);
-      if (task?.holdsResources === true) used.getOrInsert(frameworkId, []).push(task.resources);
-    }
-  }
+  for (const task of liveTasksOn(state, agent)) used.getOrInsert(task.frameworkId, []).push(task.resources);
   for (const [framework, executor] of executorsOn(state, agent)) {
     if (executor.holdsResources) used.getOrInsert(framework.id, []).push(executor.resources);
   }
-  for (const offerId of agent.offers.keys()) {
-    const offer = state.offers.get(offerId);
-    if (offer !== undefined && offer.optimistic !== true)
-      offered.getOrInsert(offer.frameworkId, []).push(offer);
-  }
+  const exclusive = offersOf(state, agent).filter(({ optimistic }) => optimistic !== true);
+  const offered = Map.groupBy(exclusive, ({ frameworkId }) => frameworkId);
   const ids = [...new Set([...used.keys(), ...offered.keys()])];
   return ids.map((id) => holder(state, id, used.get(id) ?? [], offered.get(id) ?? []));
 }

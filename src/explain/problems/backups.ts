@@ -13,8 +13,16 @@ import { problem } from "./problem.ts";
 const NO_MASTERS =
   "The backup repository gets no backups of the masters: set an S3 repository with `tepui volume repository`, or set it again with `--no-include-masters` if you copy them yourself";
 
-export function* backupProblems(state: ClusterState, wallMs: number): Generator<Problem> {
-  for (const volume of state.namedVolumes.values()) yield* problemsOfVolume(state, volume, wallMs);
+export function backupProblems(state: ClusterState, wallMs: number): readonly Problem[] {
+  return [
+    ...state.namedVolumes.values().flatMap((volume) => problemsOfVolume(state, volume, wallMs)),
+    ...scheduleProblems(state, wallMs),
+    ...(state.backupRepository === undefined ? [] : repositoryProblems(state.backupRepository)),
+  ];
+}
+
+/** What gets no backups. */
+function* scheduleProblems(state: ClusterState, wallMs: number): Generator<Problem> {
   // A member does not see the repository, but decides about the schedules.
   for (const { id, name, rbd, backups, createdAt } of unscheduledVolumes(unfilteredState(state), wallMs)) {
     // The leader is about to schedule a Ceph volume that has no policy.
@@ -28,7 +36,6 @@ export function* backupProblems(state: ClusterState, wallMs: number): Generator<
     const text = (namespace.backupsMb ?? 0) > 0 ? backupLimitText(namespace) : null;
     if (text !== null) yield problem("backup-limit", text);
   }
-  if (state.backupRepository !== undefined) yield* repositoryProblems(state.backupRepository);
 }
 
 function* repositoryProblems({ pruneError, prunedAt, check, damage }: BackupRepository): Generator<Problem> {

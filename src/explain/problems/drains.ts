@@ -3,11 +3,10 @@
 import { agentName } from "../../kernel/agents/name.ts";
 import type { AgentId } from "../../kernel/ids.ts";
 import { drainVerdict } from "../../state/budgets/drains.ts";
-import { pathsOf } from "../../state/drains/queries.ts";
+import { liveTasksOn, pathsOf } from "../../state/drains/queries.ts";
 import type { DrainRun } from "../../state/drains/types.ts";
-import { agentOf, findTask } from "../../state/lookups.ts";
+import { agentOf } from "../../state/lookups.ts";
 import type { ClusterState } from "../../state/model.ts";
-import { pairsOf } from "../../state/pairs.ts";
 import { unfilteredState } from "../../state/visibility/unfiltered.ts";
 import type { DiagnosisReport } from "../causes/format.ts";
 import { DEPLOYMENT_STUCK_MS, FAILED_DRAIN_SHOWN_MS } from "./limits.ts";
@@ -22,12 +21,10 @@ export function stuckDrainProblems(
     diagnoses.flatMap(({ name, causes }) => (causes.some(({ kind }) => kind === "draining") ? name : [])),
   );
   return [...(waiting.size === 0 ? [] : state.draining.keys())].flatMap((id) => {
-    const { spec, tasks, deactivation } = agentOf(unfilteredState(state), id);
+    const agent = agentOf(unfilteredState(state), id);
+    const { spec, deactivation } = agent;
     const since = deactivation?.drain?.since ?? wallMs;
-    const own = [...pairsOf(tasks)].flatMap(
-      ([frameworkId, taskId]) => findTask(state, frameworkId, taskId) ?? [],
-    );
-    const name = pathsOf(state, own, "service").find((path) => waiting.has(path));
+    const name = pathsOf(state, liveTasksOn(state, agent), "service").find((path) => waiting.has(path));
     if (name === undefined || wallMs - since < DEPLOYMENT_STUCK_MS) return [];
     const text = `The drain of ${agentName(spec)} waits for service ${name.slice(1)}: see \`tepui why ${name}\`.`;
     return problem("drain-stuck", text, { view: "services", id: name, since });

@@ -41,9 +41,12 @@ const CONTAINERS_LISTED_MAX = 100;
 export function serviceDiagnoser(state: ClusterState, inflate: Inflate, wallMs?: number) {
   const read = <Prefix extends string>(prefix: Prefix) =>
     new Map(readRecords(state, "marathon", prefix, inflate));
-  const [specs, desiredVersions] = [read("spec/"), read("wanted/")];
-  const [failures, delays] = [read("failure/"), read("delay/")];
-  const [autoscalers, skips] = [read("autoscaler/"), read("skips/")];
+  const specs = read("spec/");
+  const desiredVersions = read("wanted/");
+  const failures = read("failure/");
+  const delays = read("delay/");
+  const autoscalers = read("autoscaler/");
+  const skips = read("skips/");
   const instances = instancesBySpec(state, inflate);
   const deployments = new Map<string, StoredDeployment>();
   for (const deployment of read("deployment/").values())

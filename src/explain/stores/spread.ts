@@ -126,7 +126,8 @@ class Sharing {
    * as it has, plus one, so that a slightly uneven large service is no problem.
    */
   relievedBy(zone: string, agentId: string): readonly Place[] | undefined {
-    const [inZone, onAgent] = [this.#byZone.get(zone)?.length ?? 0, this.#byAgent.get(agentId)?.length ?? 0];
+    const inZone = this.#byZone.get(zone)?.length ?? 0;
+    const onAgent = this.#byAgent.get(agentId)?.length ?? 0;
     const keepsZonesEven = (from: Place) =>
       zoneOf(from) === zone || (this.#byZone.get(zoneOf(from))?.length ?? 0) > inZone;
     return (

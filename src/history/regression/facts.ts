@@ -47,7 +47,8 @@ export function readFacts(state: ClusterState, query: FactsQuery): Facts {
   const { secretVersions: pins, ...fields }: Pinned = definitionOf(state, query) ?? {};
   const definition = Object.keys(fields).length === 0 ? undefined : fields;
   const others = new Map<string, Fact>();
-  const [paths, versions] = [secretPathsOf(definition ?? {}), secretVersions(whole)];
+  const paths = secretPathsOf(definition ?? {});
+  const versions = secretVersions(whole);
   const visible = paths.filter((path) => canViewSecret(filter, path));
   for (const path of visible) {
     const value = versions.has(path)

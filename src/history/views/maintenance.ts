@@ -2,12 +2,8 @@
 
 import { declaredName } from "../../kernel/agents/name.ts";
 import { exclusionOf } from "../../state/drains/queries.ts";
-import { machineKey, machineOf, machineText } from "../../state/machines.ts";
+import { LAST_DATE_MS, machineKey, machineOf, machineText, nanosToDateMs } from "../../state/machines.ts";
 import type { Agent, ClusterState, Machine } from "../../state/model.ts";
-
-const NANOS_PER_MS = 1_000_000n;
-/** The largest valid Date, in milliseconds. */
-const LAST_DATE_MS = 8.64e15;
 
 export function maintenanceView(state: ClusterState) {
   const byMachine = Map.groupBy(state.agents.values(), ({ spec }) => machineKey(machineOf(spec)));
@@ -19,13 +15,13 @@ export function maintenanceView(state: ClusterState) {
 }
 
 function machineRow({ id, mode, unavailability: { start, duration } }: Machine, agents: readonly Agent[]) {
-  const from = nanosToMs(start);
+  const from = nanosToDateMs(start);
   return {
     name: machineText(id),
     state: mode === "down" ? "down" : "planned",
     from,
     /** Null for an indefinite window. */
-    until: duration === null ? null : Math.min(LAST_DATE_MS, from + nanosToMs(duration)),
+    until: duration === null ? null : Math.min(LAST_DATE_MS, from + nanosToDateMs(duration)),
     agents: agents.length,
     tasks: agents.reduce((sum, agent) => sum + countTasks(agent), 0),
   };
@@ -49,8 +45,4 @@ function deactivatedAgentRow(agent: Agent) {
 
 export function countTasks({ tasks }: Agent): number {
   return tasks.values().reduce((sum, { size }) => sum + size, 0);
-}
-
-function nanosToMs(nanos: bigint): number {
-  return Math.min(Number(nanos / NANOS_PER_MS), LAST_DATE_MS);
 }

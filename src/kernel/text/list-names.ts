@@ -3,6 +3,10 @@
 const NAMES_LISTED_MAX = 5;
 
 export function listNames(names: readonly string[]): string {
-  const more = names.length - NAMES_LISTED_MAX;
-  return `${names.slice(0, NAMES_LISTED_MAX).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
+  return listSome(names.slice(0, NAMES_LISTED_MAX), names.length);
+}
+
+/** Lists the first of `total` names, and counts the others. */
+export function listSome(first: readonly string[], total: number): string {
+  return `${first.join(", ")}${total > first.length ? ` and ${total - first.length} more` : ""}`;
 }

@@ -3,14 +3,13 @@ import { assertDefined } from "../../kernel/assert.ts";
 import type { WallMillis } from "../../kernel/ids.ts";
 import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
 import { type EventKinds, preserveNothing } from "../event-kinds/event-kind.ts";
-import { noEffects } from "../event-kinds/receivers.ts";
 import type { EventOf } from "../events.ts";
 import type { ClusterState } from "../model.ts";
 import { label, volumeOf } from "../named-volumes/labels.ts";
 import type { VolumeName } from "../named-volumes/types.ts";
 import { forgetBackups, putRecord, repositoryOf, settingsOf } from "./records.ts";
 
-const OF_REPOSITORY = { since: 12, preserve: preserveNothing, effects: noEffects };
+const OF_REPOSITORY = { since: 12, preserve: preserveNothing };
 const OF_VOLUMES = { ...OF_REPOSITORY, preserve: (cow: CopyOnWrite) => cow.namedVolumes() };
 const subjects = (event: VolumeName) => [label(event)];
 

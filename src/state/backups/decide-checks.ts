@@ -1,5 +1,7 @@
 // Requests and records checks of the backup repository, and verifications of single backups.
+
 import { DAMAGED_BACKUPS_MAX } from "../../kernel/volumes/backup-policy.ts";
+import type { CommandOf } from "../commands.ts";
 import { accepted, type Decision, dropped, rejected } from "../decide/decision.ts";
 import type { Event } from "../events.ts";
 import type { ClusterState } from "../model.ts";
@@ -7,8 +9,6 @@ import { findNamedVolume } from "../named-volumes/model.ts";
 import type { VolumeName } from "../named-volumes/types.ts";
 import { NO_REPOSITORY } from "./model.ts";
 import type { BackupCheckCommand, BackupRepository } from "./types.ts";
-
-type CommandOf<Kind> = Extract<BackupCheckCommand, { kind: Kind }>;
 
 export function decideBackupCheck(state: ClusterState, command: BackupCheckCommand): Decision {
   const repository = state.backupRepository;

@@ -2,7 +2,7 @@
 
 import { BACKUP_POLICY_DEFAULT, type BackupPolicy } from "../../kernel/volumes/backup-policy.ts";
 import { pauseObstacle } from "../budgets/volumes.ts";
-import type { Context } from "../commands.ts";
+import type { CommandOf, Context } from "../commands.ts";
 import { accepted, type Decision, dropped, rejected } from "../decide/decision.ts";
 import type { Event } from "../events.ts";
 import { nameOfAgent } from "../lookups.ts";
@@ -21,8 +21,6 @@ import { backupLimitText, isOnItsAgent, isUnused, NO_REPOSITORY } from "./model.
 import { decideAssignForBackup, needsAnotherAgent } from "./rbd.ts";
 import { decideFinishRestore, decideRestore } from "./restore.ts";
 import { DEFAULT_BACKUPS_SINCE, type VolumeBackupCommand } from "./types.ts";
-
-type CommandOf<Kind> = Extract<VolumeBackupCommand, { kind: Kind }>;
 
 export function decideVolumeBackup(
   state: ClusterState,

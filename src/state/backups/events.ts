@@ -4,7 +4,6 @@ import { assertDefined } from "../../kernel/assert.ts";
 import type { WallMillis } from "../../kernel/ids.ts";
 import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
 import { type EventKinds, preserveNothing } from "../event-kinds/event-kind.ts";
-import { noEffects } from "../event-kinds/receivers.ts";
 import type { EventOf } from "../events.ts";
 import type { ClusterState } from "../model.ts";
 import {
@@ -23,11 +22,10 @@ import { BACKUP_CHECK_EVENTS } from "./check-events.ts";
 import { forgetBackups, putRecord, repositoryOf, settingsOf } from "./records.ts";
 import type { BackupOutcome, BackupRepository } from "./types.ts";
 
-const OF_REPOSITORY = { since: 11, preserve: preserveNothing, effects: noEffects };
+const OF_REPOSITORY = { since: 11, preserve: preserveNothing };
 const OF_VOLUME = {
   since: 11,
   preserve: (cow: CopyOnWrite) => cow.namedVolumes(),
-  effects: noEffects,
 };
 const subjects = (event: VolumeName) => [label(event)];
 

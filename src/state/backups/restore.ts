@@ -11,7 +11,7 @@ import { tasksOfUsers } from "../admission/tasks.ts";
 import { agentTotal } from "../agent-resources.ts";
 import { accepted, type Decision, dropped, rejected } from "../decide/decision.ts";
 import type { Event } from "../events.ts";
-import { agentOf, findTask, frameworkOf, nameOfAgent, taskOf } from "../lookups.ts";
+import { agentOf, findTask, frameworkOf, nameOfAgent, tasksOn } from "../lookups.ts";
 import type { Agent, ClusterState, Task } from "../model.ts";
 import { checkAgentShare } from "../named-volumes/agent-share.ts";
 import { checkVolumeLimits, destroyEvents, freeDiskMb, newPlace } from "../named-volumes/disk.ts";
@@ -30,9 +30,8 @@ import { checkCephLimit } from "../named-volumes/rbd/namespace-limit.ts";
 import { reserveDisk } from "../named-volumes/reserve-disk.ts";
 import type { NamedVolume, VolumeName, VolumePlace } from "../named-volumes/types.ts";
 import { fenceTasks } from "../network/fences.ts";
-import { pairsOf } from "../pairs.ts";
 import { AWAITS_AGENTS, isRestoring } from "../restore/model.ts";
-import { isTerminal, orLost, sentState, statusOfTask, taskRef } from "../statuses.ts";
+import { isTerminal, masterUpdate, orLost, sentState, statusOfTask } from "../statuses.ts";
 import { toWallTime } from "../wall-time.ts";
 import { KEPT_VOLUME_NAME_CHARACTERS_MAX } from "./limits.ts";
 import { isOnItsAgent } from "./model.ts";
@@ -49,7 +48,8 @@ export function decideRestore(state: ClusterState, command: RestoreVolume, now: 
     return dropped();
   const chosen = checkRestore(state, command) ?? selectRestoreAgent(state, toWallTime(state, now), command);
   if (typeof chosen === "string") return rejected("operation-conflict", chosen);
-  const [agent, { sizeMb, isLimited }] = [chosen.target, restoredSize(command, volume)];
+  const agent = chosen.target;
+  const { sizeMb, isLimited } = restoredSize(command, volume);
   const place =
     command.driver === "rbd"
       ? newRbdPlace(state, agent, { owner, name, sizeMb }, 0)
@@ -260,9 +260,7 @@ export function endUsers(
   const users = new Set(
     liveUsers(state, volume).map(({ frameworkId, taskId }) => findTask(state, frameworkId, taskId)),
   );
-  const onAgent = [...pairsOf(agentOf(state, volume.agentId).tasks)].map(([frameworkId, taskId]) =>
-    taskOf(state, frameworkId, taskId),
-  );
+  const onAgent = [...tasksOn(state, agentOf(state, volume.agentId))];
   const executorOf = (task: Task) => `${task.frameworkId} ${task.executorId}`;
   const bound = new Set(onAgent.filter(isBoundToExecutor).map(executorOf));
   const pods = new Set(
@@ -273,14 +271,11 @@ export function endUsers(
   );
   const message = `Its agent is absent, and volume "${volume.name}" ${fate}`;
   const updates = ended.map((task): Event => {
-    const framework = frameworkOf(state, task.frameworkId);
-    const latestState = orLost(framework, "TASK_GONE_BY_OPERATOR");
-    const status = statusOfTask(
+    const gone = orLost(frameworkOf(state, task.frameworkId), "TASK_GONE_BY_OPERATOR");
+    return masterUpdate(
       task,
-      { state: latestState, reason: "AGENT_REMOVED_BY_OPERATOR", message },
-      wall,
+      statusOfTask(task, { state: gone, reason: "AGENT_REMOVED_BY_OPERATOR", message }, wall),
     );
-    return { kind: "TaskStatusUpdated", ...taskRef(framework, task), status, latestState };
   });
   return [...fenceTasks(state, ended), ...updates];
 }

@@ -1,7 +1,7 @@
 // Records and revokes certificates, and binds agent ids to them.
 
 import type { AgentId } from "../../kernel/ids.ts";
-import type { Command, Context, RegisterAgent } from "../commands.ts";
+import type { CommandOf, Context, RegisterAgent } from "../commands.ts";
 import type { Event } from "../events.ts";
 import { firstToExpire, isLongExpired } from "../evolve/certificates.ts";
 import { CERTIFICATES_REVOKED_MAX } from "../limits.ts";
@@ -11,7 +11,7 @@ import { accepted, type Decision, dropped, rejected } from "./decision.ts";
 
 export function decideNoteCertificate(
   state: ClusterState,
-  { certificate, isIssued }: Extract<Command, { kind: "note-certificate" }>,
+  { certificate, isIssued }: CommandOf<"note-certificate">,
   { wall }: Context,
 ): Decision {
   const { certificates, revokedCertificates } = state;

@@ -23,6 +23,7 @@ import { countTasksAndExecutors } from "./agents/removal.ts";
 import { dueAgents, markRateLimited } from "./agents/removal-rate.ts";
 import { type Accepted, accepted, partiallyAccepted } from "./decision.ts";
 import { decideFrameworkRemoval, frameworkRemovalEvents, taskCount } from "./framework-removal.ts";
+import { rescind } from "./offers/rescind.ts";
 import { operationsDue } from "./resources/operation-feedback.ts";
 import { retainsFramework } from "./retention.ts";
 import { expiredTokens } from "./token-expiry.ts";
@@ -109,9 +110,9 @@ function expiredOffers(state: ClusterState, now: Millis): readonly Event[] {
   const { offerTimeoutMs: timeoutMs } = state.policy;
   if (timeoutMs === null) return [];
   const offers = [];
-  for (const { id, frameworkId, madeAt } of state.offers.values()) {
-    if (madeAt + timeoutMs > now || offers.length === EXPIRED_OFFERS_MAX) break;
-    offers.push({ frameworkId, offerId: id });
+  for (const offer of state.offers.values()) {
+    if (offer.madeAt + timeoutMs > now || offers.length === EXPIRED_OFFERS_MAX) break;
+    offers.push(offer);
   }
-  return offers.length === 0 ? [] : [{ kind: "OffersRescinded", cause: "timeout", offers }];
+  return rescind(offers, "timeout");
 }

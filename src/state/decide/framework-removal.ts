@@ -2,6 +2,7 @@
 // terminated in earlier entries, so that no replica blocks its event loop; no other command runs in between. If
 // leadership is lost midway, the framework is left disconnected with some tasks terminated, and agents kill those when
 // they reregister.
+
 import type { AgentId, Millis, WallMillis } from "../../kernel/ids.ts";
 import { maxEventBytes } from "../codec.ts";
 import type { Context } from "../commands.ts";
@@ -11,7 +12,7 @@ import type { Event, FrameworkRemoved } from "../events.ts";
 import { TASKS_AT_ONCE_MAX, TERMINATIONS_BYTES_MAX } from "../limits.ts";
 import { after, isConnected } from "../lookups.ts";
 import type { ClusterState, Framework, Task } from "../model.ts";
-import { isTerminal, statusOfTask, taskRef } from "../statuses.ts";
+import { isTerminal, masterUpdate, statusOfTask } from "../statuses.ts";
 import { type Accepted, accepted, partiallyAccepted } from "./decision.ts";
 import { storeRemovals } from "./stores.ts";
 
@@ -84,7 +85,7 @@ function terminationBatch(framework: Framework, wall: WallMillis): readonly Even
   const events: Event[] = [];
   let bytes = 0;
   for (const task of firstTasks(framework)) {
-    const event = terminationEvent(framework, task, wall);
+    const event = terminationEvent(task, wall);
     bytes += maxEventBytes([event]);
     if (bytes > TERMINATIONS_BYTES_MAX && events.length > 0) break;
     events.push(event);
@@ -92,7 +93,7 @@ function terminationBatch(framework: Framework, wall: WallMillis): readonly Even
   return events;
 }
 
-function terminationEvent(framework: Framework, task: Task, wall: WallMillis): Event {
+function terminationEvent(task: Task, wall: WallMillis): Event {
   const message = "Framework has been removed";
   const state = isTerminal(task.state) ? task.state : "TASK_KILLED";
   const lastSent = task.unacknowledged ?? task.statuses.at(-1);
@@ -100,16 +101,10 @@ function terminationEvent(framework: Framework, task: Task, wall: WallMillis): E
     lastSent?.state === state
       ? { ...statusInBytes(lastSent), uuid: null }
       : statusOfTask(task, { state, reason: "FRAMEWORK_REMOVED", message }, wall);
-  return { kind: "TaskStatusUpdated", ...taskRef(framework, task), status, latestState: state };
+  return masterUpdate(task, status);
 }
 
 function firstTasks({ tasks, unreachableTasks }: Framework): readonly Task[] {
-  const first: Task[] = [];
-  for (const group of [tasks, unreachableTasks]) {
-    for (const task of group.values()) {
-      if (first.length === TASKS_AT_ONCE_MAX) return first;
-      first.push(task);
-    }
-  }
-  return first;
+  const all = [tasks, unreachableTasks].values().flatMap((group) => group.values());
+  return all.take(TASKS_AT_ONCE_MAX).toArray();
 }

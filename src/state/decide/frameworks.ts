@@ -1,21 +1,20 @@
 // Framework lifecycle: subscribe, update, disconnect, teardown, revive and suppress.
 
-import type { FrameworkId, OfferId, RoleName } from "../../kernel/ids.ts";
+import type { FrameworkId, RoleName } from "../../kernel/ids.ts";
 import { gainsPrefix } from "../../migrations/state/token-principals.ts";
 import { isBuiltInFramework } from "../built-in/principal.ts";
-import type { Command, Context, Subscribe, UpdateFramework } from "../commands.ts";
+import type { Command, CommandOf, Context, Subscribe, UpdateFramework } from "../commands.ts";
 import type { Event } from "../events.ts";
 import { FRAMEWORKS_MAX, ID_CHARACTERS_MAX } from "../limits.ts";
-import { after } from "../lookups.ts";
-import type { ClusterState, Framework, FrameworkSpec, Offer } from "../model.ts";
+import { after, frameworkOf, offersOf } from "../lookups.ts";
+import type { ClusterState, Framework, FrameworkSpec } from "../model.ts";
 import { adoptVolumes } from "../named-volumes/decide.ts";
 import { checkFrameworkLimit } from "../namespaces/count-limits.ts";
 import { opaqueEqual } from "../opaque.ts";
 import { unlistedRoles } from "../policy.ts";
 import { accepted, type Decision, dropped, partiallyAccepted, rejected } from "./decision.ts";
 import { decideFrameworkRemoval } from "./framework-removal.ts";
-
-type CommandOf<Kind extends Command["kind"]> = Extract<Command, { kind: Kind }>;
+import { rescind } from "./offers/rescind.ts";
 
 /** Returns the connected framework, or a rejection (400 if unknown, 403 if not connected). */
 export function connectedFramework(
@@ -85,9 +84,7 @@ function validateSubscription(
 
 /** Rescinds offers in the roles that the framework leaves. Other offers stay, including those in suppressed roles. */
 export function decideUpdateFramework(state: ClusterState, command: UpdateFramework): Decision {
-  const found = connectedFramework(state, command.frameworkId);
-  if ("rejection" in found) return found.rejection;
-  const { framework } = found;
+  const framework = frameworkOf(state, command.frameworkId);
   const { frameworkId, spec, suppressedRoles } = command;
   const suppressedError = validateSuppressedRoles(spec, suppressedRoles);
   if (suppressedError !== null)
@@ -100,11 +97,9 @@ export function decideUpdateFramework(state: ClusterState, command: UpdateFramew
     validateUnchanged("checkpoint", framework.spec, spec);
   if (change !== null) return invalidUpdate(`FrameworkInfo update is not valid: ${change}`);
   if (isRepeated(state, framework, command)) return dropped();
-  const offers = offersIn(state, framework, ({ role }) => !spec.roles.includes(role));
-  const rescission: readonly Event[] =
-    offers.length === 0 ? [] : [{ kind: "OffersRescinded", cause: "role-left", offers }];
+  const left = offersOf(state, framework).filter(({ role }) => !spec.roles.includes(role));
   return accepted([
-    ...rescission,
+    ...rescind(left, "role-left"),
     { kind: "FrameworkUpdated", frameworkId, spec, suppressedRoles, ...constraintsOf(command) },
   ]);
 }
@@ -124,19 +119,6 @@ function isRepeated(state: ClusterState, framework: Framework, update: UpdateFra
 
 function invalidUpdate(message: string): Decision {
   return rejected("subscription-invalid", message);
-}
-
-function offersIn(
-  state: ClusterState,
-  { id, offers }: Framework,
-  matches: (offer: Offer) => boolean,
-): { readonly frameworkId: FrameworkId; readonly offerId: OfferId }[] {
-  return [...offers.keys()]
-    .filter((offerId) => {
-      const offer = state.offers.get(offerId);
-      return offer !== undefined && matches(offer);
-    })
-    .map((offerId) => ({ frameworkId: id, offerId }));
 }
 
 function constraintsOf({
@@ -206,9 +188,7 @@ export function decideTeardown(
 
 /** Drops the whole call if it names a role that the framework does not have. */
 export function decideRevive(state: ClusterState, command: CommandOf<"revive">, context: Context): Decision {
-  const found = connectedFramework(state, command.frameworkId);
-  if ("rejection" in found) return found.rejection;
-  const roles = resolveRoles(found.framework, command.roles);
+  const roles = resolveRoles(frameworkOf(state, command.frameworkId), command.roles);
   if (roles.length === 0) return dropped();
   context.samples?.onRevive(command.frameworkId, roles, command.samples ?? [], context.now);
   return accepted([{ kind: "FrameworkRevived", frameworkId: command.frameworkId, roles }]);
@@ -216,10 +196,9 @@ export function decideRevive(state: ClusterState, command: CommandOf<"revive">, 
 
 /** Outstanding offers are not rescinded. */
 export function decideSuppress(state: ClusterState, command: CommandOf<"suppress">): Decision {
-  const found = connectedFramework(state, command.frameworkId);
-  if ("rejection" in found) return found.rejection;
-  const { suppressedRoles } = found.framework;
-  const roles = resolveRoles(found.framework, command.roles);
+  const framework = frameworkOf(state, command.frameworkId);
+  const { suppressedRoles } = framework;
+  const roles = resolveRoles(framework, command.roles);
   const newlySuppressed = roles.filter((role) => !suppressedRoles.includes(role));
   if (newlySuppressed.length === 0) return dropped();
   return accepted([

@@ -1,7 +1,7 @@
 // The first command of a new leader. It bootstraps the cluster if the log is empty and records the leader's configured
 // policy.
 
-import type { Command, Context } from "../commands.ts";
+import type { CommandOf, Context } from "../commands.ts";
 import type { Event } from "../events.ts";
 import { REREGISTRATION_MS_PER_THOUSAND_AGENTS } from "../limits.ts";
 import { after } from "../lookups.ts";
@@ -11,14 +11,11 @@ import { type Policy, policyChanges } from "../policy.ts";
 import { counterEvents } from "../restore/decide.ts";
 import { RESTORED_FRAMEWORK_TIMEOUT_MS } from "../restore/limits.ts";
 import { accepted, type Decision } from "./decision.ts";
+import { rescind } from "./offers/rescind.ts";
 import { agedTokens, missedMs } from "./token-expiry.ts";
 import { initialWeights } from "./weights.ts";
 
-export function decideLead(
-  state: ClusterState,
-  command: Extract<Command, { kind: "lead" }>,
-  context: Context,
-): Decision {
+export function decideLead(state: ClusterState, command: CommandOf<"lead">, context: Context): Decision {
   const { now, newClusterId, settings } = context;
   const counters = counterEvents(state, context);
   const frameworkTimeoutMs = Math.max(
@@ -57,10 +54,7 @@ export function decideSetPolicy(state: ClusterState, policy: Policy): Decision {
   const changes = policyChanged(state, policy);
   if (policy.optimisticAfterMs !== null || state.policy.optimisticAfterMs === null) return accepted(changes);
   const optimistic = [...state.offers.values()].filter((offer) => offer.optimistic === true);
-  const offers = optimistic.map(({ id, frameworkId }) => ({ frameworkId, offerId: id }));
-  const rescinded: Event[] =
-    offers.length === 0 ? [] : [{ kind: "OffersRescinded", cause: "policy-changed", offers }];
-  return accepted([...rescinded, ...changes]);
+  return accepted([...rescind(optimistic, "policy-changed"), ...changes]);
 }
 
 /** Records the settings that changed. Offers made under the previous policy stay valid. */

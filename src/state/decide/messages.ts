@@ -1,16 +1,11 @@
 // Best-effort messages. They are forwarded if the receiver is connected and dropped otherwise. Nothing is logged.
-import type { Command } from "../commands.ts";
+import type { CommandOf } from "../commands.ts";
 import { isConnected } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
 import { type Decision, dropped, responded } from "./decision.ts";
-import { connectedFramework } from "./frameworks.ts";
-
-type CommandOf<Kind extends Command["kind"]> = Extract<Command, { kind: Kind }>;
 
 export function messageExecutor(state: ClusterState, command: CommandOf<"message-executor">): Decision {
   const { frameworkId, agentId, executorId, data } = command;
-  const found = connectedFramework(state, frameworkId);
-  if ("rejection" in found) return found.rejection;
   if (!isConnected(state.agents.get(agentId))) return dropped();
   const message = { kind: "framework-message", frameworkId, executorId, data } as const;
   return responded([{ to: "agent", agentId, message }]);
@@ -18,8 +13,6 @@ export function messageExecutor(state: ClusterState, command: CommandOf<"message
 
 export function shutdownExecutor(state: ClusterState, command: CommandOf<"shutdown-executor">): Decision {
   const { frameworkId, agentId, executorId } = command;
-  const found = connectedFramework(state, frameworkId);
-  if ("rejection" in found) return found.rejection;
   if (!isConnected(state.agents.get(agentId))) return dropped();
   const message = { kind: "shutdown-executor", frameworkId, executorId } as const;
   return responded([{ to: "agent", agentId, message }]);

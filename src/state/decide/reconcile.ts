@@ -2,24 +2,22 @@
 // task, so there is no "recovered" state, and except after a restore every request gets a response.
 
 import type { AgentId, Millis, TaskId, WallMillis } from "../../kernel/ids.ts";
-import type { Command, Context } from "../commands.ts";
+import type { CommandOf, Context } from "../commands.ts";
 import type { Effect } from "../effects.ts";
 import { RECONCILED_AT_ONCE_MAX } from "../limits.ts";
+import { frameworkOf } from "../lookups.ts";
 import type { ClusterState, Framework, Task, TaskStatus } from "../model.ts";
 import { isRestoring } from "../restore/model.ts";
 import { withPreemptionReason } from "../scheduling/grants/status.ts";
 import { masterStatus, orLost, sentState, statusOfTask } from "../statuses.ts";
 import { type Decision, partiallyAccepted, responded } from "./decision.ts";
-import { connectedFramework } from "./frameworks.ts";
 
 export function decideReconcile(
   state: ClusterState,
-  command: Extract<Command, { kind: "reconcile" }>,
+  command: CommandOf<"reconcile">,
   { wall }: Context,
 ): Decision {
-  const found = connectedFramework(state, command.frameworkId);
-  if ("rejection" in found) return found.rejection;
-  const { framework } = found;
+  const framework = frameworkOf(state, command.frameworkId);
   const implicit = command.implicit === true || command.tasks.length === 0;
   const tasks = command.tasks.length === 0 ? allTasks(framework) : command.tasks;
   // After a restore, an agent may yet report an unknown task. Like Mesos after a failover, the master stays silent.
@@ -33,7 +31,7 @@ export function decideReconcile(
   return partiallyAccepted([], { ...command, tasks: rest, ...(implicit ? { implicit } : {}) }, effects);
 }
 
-function allTasks(framework: Framework): Extract<Command, { kind: "reconcile" }>["tasks"] {
+function allTasks(framework: Framework): CommandOf<"reconcile">["tasks"] {
   return [...framework.tasks.values()].map(({ id, agentId }) => ({ taskId: id, agentId }));
 }
 

@@ -6,9 +6,8 @@ import { mountsSharedStorage } from "../../kernel/declarations/shared-storage.ts
 import type { AgentId, FrameworkId } from "../../kernel/ids.ts";
 import { findBuiltInStore, isBuiltInFramework } from "../built-in/principal.ts";
 import { BUILT_IN_FAILOVER_MS_MIN } from "../limits.ts";
-import { frameworkOf, taskOf } from "../lookups.ts";
+import { frameworkOf, tasksOn } from "../lookups.ts";
 import type { Agent, ClusterState, Task } from "../model.ts";
-import { pairsOf } from "../pairs.ts";
 
 /**
  * An unreachable agent may have volumes, a container with a persistent layer, or a task that still writes to shared storage.
@@ -18,18 +17,14 @@ export function retainsAgent(state: ClusterState, id: AgentId): boolean {
   const agent = state.agents.get(id);
   if (agent?.connection.kind !== "unreachable") return false;
   const hasLayer = ({ wire, kill }: Task) => kill === null && hasPersistentLayer(wire);
-  return mayWriteData(state, agent) || someTask(state, agent, hasLayer);
+  return mayWriteData(state, agent) || tasksOn(state, agent).some(hasLayer);
 }
 
 /** Whether the agent has volumes, or a task with shared storage. */
 export function mayWriteData(state: ClusterState, agent: Agent): boolean {
-  return (agent.volumes?.length ?? 0) > 0 || someTask(state, agent, ({ wire }) => mountsSharedStorage(wire));
-}
-
-function someTask(state: ClusterState, agent: Agent, test: (task: Task) => boolean): boolean {
-  for (const [frameworkId, taskId] of pairsOf(agent.tasks))
-    if (test(taskOf(state, frameworkId, taskId))) return true;
-  return false;
+  return (
+    (agent.volumes?.length ?? 0) > 0 || tasksOn(state, agent).some(({ wire }) => mountsSharedStorage(wire))
+  );
 }
 
 /** The removal of a framework kills its tasks, and the reservations and layers in its store belong to its id. */

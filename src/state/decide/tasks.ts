@@ -3,11 +3,11 @@
 import type { Millis } from "../../kernel/ids.ts";
 import { pushAll } from "../../kernel/lists.ts";
 import { PlannedStops, takesHealthy } from "../budgets/planned-stops.ts";
-import type { Command, Context, StatusUpdate } from "../commands.ts";
+import type { CommandOf, Context, StatusUpdate } from "../commands.ts";
 import { withKillReason } from "../declarations/kills.ts";
 import type { Effect } from "../effects.ts";
 import type { Event } from "../events.ts";
-import { findExecutor, findTask, isConnected } from "../lookups.ts";
+import { findExecutor, findTask, frameworkOf, isConnected } from "../lookups.ts";
 import type { ClusterState, Task } from "../model.ts";
 import { initializedVolumes } from "../named-volumes/launch.ts";
 import { liftTaskFence } from "../network/fences.ts";
@@ -16,10 +16,7 @@ import { launchFailure } from "../scheduling/demand/failed-launches.ts";
 import { withPreemptionReason } from "../scheduling/grants/status.ts";
 import { isTerminal } from "../statuses.ts";
 import { accepted, type Decision, dropped, rejected, responded } from "./decision.ts";
-import { connectedFramework } from "./frameworks.ts";
 import { reconcileTask } from "./reconcile.ts";
-
-type CommandOf<Kind extends Command["kind"]> = Extract<Command, { kind: Kind }>;
 
 /**
  * As in Mesos, killing an unknown task triggers reconciliation, and a wrong agent id drops the call. The kill is stored
@@ -30,9 +27,7 @@ export function decideKill(
   { frameworkId, taskId, agentId, policy, reason }: CommandOf<"kill">,
   { wall }: Context,
 ): Decision {
-  const found = connectedFramework(state, frameworkId);
-  if ("rejection" in found) return found.rejection;
-  const { framework } = found;
+  const framework = frameworkOf(state, frameworkId);
   const task = findTask(state, frameworkId, taskId);
   if (task === undefined && isRestoring(state)) return dropped();
   if (task === undefined) return responded([reconcileTask(state, framework, taskId, agentId, wall)]);
@@ -59,8 +54,6 @@ export function decideAcknowledge(
   state: ClusterState,
   { frameworkId, agentId, taskId, uuid }: CommandOf<"acknowledge">,
 ): Decision {
-  const found = connectedFramework(state, frameworkId);
-  if ("rejection" in found) return found.rejection;
   const task = findTask(state, frameworkId, taskId);
   if (task === undefined || task.agentId !== agentId || task.unacknowledged?.uuid !== uuid) return dropped();
   return accepted([{ kind: "TaskStatusAcknowledged", frameworkId, taskId, agentId, uuid }]);

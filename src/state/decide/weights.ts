@@ -1,4 +1,5 @@
 // Role weights, set by an operator or, if none was ever set, by the master's flag.
+
 import { hasFrameworks, WEIGHT_MILLIS_DEFAULT } from "../../allocator/index.ts";
 import type { UpdateWeights } from "../commands.ts";
 import type { Event, RoleWeight } from "../events.ts";
@@ -6,6 +7,7 @@ import { RESCINDED_OFFERS_MAX, WEIGHTS_MAX } from "../limits.ts";
 import type { ClusterState } from "../model.ts";
 import { unlistedRoles } from "../policy.ts";
 import { accepted, type Decision, dropped, rejected } from "./decision.ts";
+import { rescind } from "./offers/rescind.ts";
 
 /**
  * Sets the weights. If any affected role or descendant has a framework, all offers are rescinded so that resources are
@@ -41,10 +43,5 @@ export function initialWeights(state: ClusterState, weights: readonly RoleWeight
 }
 
 function rescindAll(state: ClusterState): readonly Event[] {
-  const offers = [];
-  for (const { id, frameworkId } of state.offers.values()) {
-    if (offers.length === RESCINDED_OFFERS_MAX) break;
-    offers.push({ frameworkId, offerId: id });
-  }
-  return offers.length === 0 ? [] : [{ kind: "OffersRescinded", cause: "weights-updated", offers }];
+  return rescind(state.offers.values().take(RESCINDED_OFFERS_MAX).toArray(), "weights-updated");
 }

@@ -11,17 +11,14 @@ import { assertDefined } from "../../kernel/assert.ts";
 import type { WallMillis } from "../../kernel/ids.ts";
 import { drainText, preserveAgent } from "../event-kinds/agents.ts";
 import { type EventKinds, preserveNothing } from "../event-kinds/event-kind.ts";
-import { noEffects } from "../event-kinds/receivers.ts";
 import type { EventOf } from "../events.ts";
 import { agentOf } from "../lookups.ts";
 import { machineKey, machineText } from "../machines.ts";
 import type { ClusterState } from "../model.ts";
 
-const COMMON = { since: 15, effects: noEffects };
-
 export const DRAIN_EVENTS = {
   DrainRequested: {
-    ...COMMON,
+    since: 15,
     evolve: drainRequested,
     preserve: (cow, { agentId }) => preserveAgent(cow, agentId),
     text: ({ agentId, order, window }) =>
@@ -30,7 +27,7 @@ export const DRAIN_EVENTS = {
     subjects: ({ agentId }) => [agentId],
   },
   DrainAdvanced: {
-    ...COMMON,
+    since: 15,
     evolve: (state, { agentId, change, moveId }) => {
       const agent = agentOf(state, agentId);
       const run = assertDefined(agent.drainRun, "DrainAdvanced without a drain");
@@ -44,7 +41,7 @@ export const DRAIN_EVENTS = {
     }),
   },
   WindowDrainSet: {
-    ...COMMON,
+    since: 15,
     evolve: windowDrainSet,
     preserve: preserveNothing,
     text: ({ machines, drain }) =>

@@ -37,7 +37,7 @@ import { lostHolderEffects, rbdEffects } from "../named-volumes/rbd/lists.ts";
 import { firstPairs, pairsOf } from "../pairs.ts";
 import { groupsOn } from "../task-groups.ts";
 import type { EventKinds } from "./event-kind.ts";
-import { NO_EFFECTS, noEffects, toAgent, toFramework } from "./receivers.ts";
+import { NO_EFFECTS, toAgent, toFramework } from "./receivers.ts";
 import { extensionEffects, toRunGroupMessages, toRunMessage } from "./tasks.ts";
 import { timeText } from "./texts.ts";
 
@@ -88,7 +88,6 @@ export const AGENT_EVENTS = {
     since: 1,
     evolve: agentDisconnected,
     preserve: (cow, { agentId }) => preserveAgent(cow, agentId),
-    effects: noEffects,
     text: (e) => `${e.agentId}, reconnect deadline ${timeText(e.deadline)}`,
     onWallClock: (event, toWall) => ({ ...event, deadline: toWall(event.deadline) }),
   },
@@ -125,14 +124,12 @@ export const AGENT_EVENTS = {
     since: 3,
     evolve: agentHistoryForgotten,
     preserve: (cow, { agentId, tasks, executors }) => preserveHistory(cow, agentId, tasks, executors),
-    effects: noEffects,
     text: (e) => `${e.agentId}: ${e.tasks} tasks, ${e.executors} executors`,
   },
   AgentDeactivated: {
     since: 3,
     evolve: agentDeactivated,
     preserve: (cow, { agentId }) => preserveAgent(cow, agentId),
-    effects: noEffects,
     text: (e) => `${e.agentId}${e.isByAgent ? ", because it leaves" : ""}`,
     subjects: ({ agentId }) => [agentId],
   },
@@ -156,7 +153,6 @@ export const AGENT_EVENTS = {
     since: 3,
     evolve: agentDrained,
     preserve: (cow, { agentId }) => preserveAgent(cow, agentId),
-    effects: noEffects,
     text: (e) => e.agentId,
   },
   ExecutorExited: {

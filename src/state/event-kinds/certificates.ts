@@ -5,14 +5,12 @@ import { agentClaimed, agentReleased, certificateRevoked, certificateSeen } from
 import { agentOf } from "../lookups.ts";
 import { preserveAgent } from "./agents.ts";
 import type { EventKinds } from "./event-kind.ts";
-import { noEffects } from "./receivers.ts";
 
 export const CERTIFICATE_EVENTS = {
   CertificateSeen: {
     since: 6,
     evolve: certificateSeen,
     preserve: (cow) => cow.certificates(),
-    effects: noEffects,
     text: certificateText,
   },
   CertificateRevoked: {
@@ -27,14 +25,12 @@ export const CERTIFICATE_EVENTS = {
     since: 6,
     evolve: agentClaimed,
     preserve: (cow, { agentId }) => preserveAgent(cow, agentId),
-    effects: noEffects,
     text: (e) => `${e.agentId} by ${e.holder}`,
   },
   AgentReleased: {
     since: 6,
     evolve: agentReleased,
     preserve: (cow, { agentId }) => preserveAgent(cow, agentId),
-    effects: noEffects,
     text: (e) => e.agentId,
     subjects: ({ agentId }) => [agentId],
   },
@@ -46,7 +42,6 @@ export const CERTIFICATE_EVENTS = {
         diskChoice: { disk, isUsed },
       }),
     preserve: (cow, { agentId }) => preserveAgent(cow, agentId),
-    effects: noEffects,
     text: (e) => `${e.agentId} ${e.isUsed ? "uses" : "rejects"} the disk ${e.disk}`,
     subjects: ({ agentId, disk, isUsed }) => [agentId, disk, isUsed ? "used" : "rejected"],
   },

@@ -16,7 +16,6 @@ import { weightsUpdated } from "../evolve/weights.ts";
 import { preserveAgent } from "./agents.ts";
 import { type EventKinds, preserveNothing } from "./event-kind.ts";
 import { preserveDisconnected } from "./frameworks.ts";
-import { noEffects } from "./receivers.ts";
 import { settingsText, timeText } from "./texts.ts";
 
 export const CLUSTER_EVENTS = {
@@ -24,14 +23,12 @@ export const CLUSTER_EVENTS = {
     since: 1,
     evolve: clusterFounded,
     preserve: preserveNothing,
-    effects: noEffects,
     text: (e) => `cluster ${e.clusterId}`,
   },
   LeaderElected: {
     since: 1,
     evolve: leaderElected,
     preserve: preserveLeaderElected,
-    effects: noEffects,
     text: (e) =>
       `${e.memberId} leads in term ${e.term}${e.domain === undefined ? "" : `, in region ${e.domain.region}`}`,
     onWallClock: (event, toWall) => ({
@@ -44,7 +41,6 @@ export const CLUSTER_EVENTS = {
     since: 4,
     evolve: formatRaised,
     preserve: preserveNothing,
-    effects: noEffects,
     text: (e) => `format ${e.format}`,
     subjects: (e) => [`format ${e.format}`],
   },
@@ -52,7 +48,6 @@ export const CLUSTER_EVENTS = {
     since: 3,
     evolve: policyChanged,
     preserve: preservePolicyChanged,
-    effects: noEffects,
     text: (e) => settingsText(e.changes),
   },
   WeightsUpdated: {
@@ -62,7 +57,6 @@ export const CLUSTER_EVENTS = {
       cow.weights();
       cow.allocator.policies(weights.map(({ role }) => role));
     },
-    effects: noEffects,
     text: (e) => e.weights.map(({ role, weightMillis }) => `${role} ${weightMillis / 1_000}`).join(", "),
     subjects: ({ weights }) => weights.map(({ role }) => role),
   },
@@ -70,7 +64,6 @@ export const CLUSTER_EVENTS = {
     since: 3,
     evolve: quotasUpdated,
     preserve: (cow, { quotas }) => cow.allocator.policies(quotas.map(({ role }) => role)),
-    effects: noEffects,
     text: (e) => e.quotas.map(quotaText).join(", "),
     subjects: ({ quotas }) => quotas.map(({ role }) => role),
   },
@@ -78,7 +71,6 @@ export const CLUSTER_EVENTS = {
     since: 5,
     evolve: tokenCreated,
     preserve: (cow) => cow.tokens(),
-    effects: noEffects,
     text: ({ token: { id, principal, role, onlyAt } }) =>
       `${id} for ${principal}${role === null ? "" : `, role ${role}`}${onlyAt === undefined ? "" : `, at ${onlyAt}`}`,
     onWallClock: (event, toWall) => {
@@ -91,7 +83,6 @@ export const CLUSTER_EVENTS = {
     since: 5,
     evolve: tokenRevoked,
     preserve: (cow) => cow.tokens(),
-    effects: noEffects,
     text: (e) => e.tokenId,
     subjects: ({ tokenId }) => [tokenId],
   },
@@ -99,14 +90,12 @@ export const CLUSTER_EVENTS = {
     since: 11,
     evolve: tokensAged,
     preserve: (cow) => cow.tokens(),
-    effects: noEffects,
     text: (e) => `by ${e.byMs} ms`,
   },
   FiltersExpired: {
     since: 1,
     evolve: (state, event) => expireFilters(state.allocator, event.until),
     preserve: (cow, { until }) => cow.allocator.expired(until),
-    effects: noEffects,
     text: (e) => `until ${timeText(e.until)}`,
     onWallClock: (event, toWall) => ({ ...event, until: toWall(event.until) }),
   },
@@ -114,7 +103,6 @@ export const CLUSTER_EVENTS = {
     since: 1,
     evolve: digestRecorded,
     preserve: preserveNothing,
-    effects: noEffects,
     text: (e) => `entry ${e.index}: ${e.digest.slice(0, 16)}`,
   },
 } satisfies Partial<EventKinds>;

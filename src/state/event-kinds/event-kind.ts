@@ -18,8 +18,8 @@ export type EventKind<E extends Event> = {
    * event kind.
    */
   readonly preserve: (cow: CopyOnWrite, event: E) => void;
-  /** The messages that the leader sends, derived from the state right after `evolve`. Each must be idempotent. */
-  readonly effects: (event: E, state: ClusterState) => readonly Effect[];
+  /** The messages that the leader sends, if any, derived from the state right after `evolve`. Each must be idempotent. */
+  readonly effects?: (event: E, state: ClusterState) => readonly Effect[];
   /** A one-line description for users, printed after the event's name. */
   readonly text: (event: E) => string;
   /**

@@ -16,7 +16,7 @@ import { frameworkOf } from "../lookups.ts";
 import type { ClusterState, Framework, Task } from "../model.ts";
 import type { EventKinds } from "./event-kind.ts";
 import { operationFinished } from "./operations.ts";
-import { noEffects, toAgent, toUpdateEvent } from "./receivers.ts";
+import { toAgent, toUpdateEvent } from "./receivers.ts";
 import { timeText } from "./texts.ts";
 
 export const FRAMEWORK_EVENTS = {
@@ -42,7 +42,6 @@ export const FRAMEWORK_EVENTS = {
       cow.allocator.filtersOfFramework(frameworkId);
       preserveDisconnected(cow, frameworkId);
     },
-    effects: noEffects,
     text: (e) => `${e.frameworkId}, failover deadline ${timeText(e.deadline)}`,
     onWallClock: (event, toWall) => ({ ...event, deadline: toWall(event.deadline) }),
   },
@@ -58,7 +57,6 @@ export const FRAMEWORK_EVENTS = {
     since: 1,
     evolve: frameworkSuppressed,
     preserve: (cow, { frameworkId }) => preserveSuppression(cow, frameworkId),
-    effects: noEffects,
     text: (e) => `${e.frameworkId} suppressed offers for ${rolesText(e.roles)}`,
   },
   FrameworkRevived: {
@@ -68,7 +66,6 @@ export const FRAMEWORK_EVENTS = {
       preserveSuppression(cow, frameworkId);
       cow.allocator.filtersOfFramework(frameworkId);
     },
-    effects: noEffects,
     text: (e) => `${e.frameworkId} revived offers for ${rolesText(e.roles)}`,
   },
 } satisfies Partial<EventKinds>;

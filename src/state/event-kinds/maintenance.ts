@@ -12,7 +12,7 @@ import { agentOf } from "../lookups.ts";
 import { findMaintenance, machineText } from "../machines.ts";
 import type { ClusterState, MachineId, MaintenanceWindow } from "../model.ts";
 import { type EventKinds, preserveNothing } from "./event-kind.ts";
-import { noEffects, toFramework } from "./receivers.ts";
+import { toFramework } from "./receivers.ts";
 import { refuseUntilOnWallClock, untilText } from "./texts.ts";
 
 export const MAINTENANCE_EVENTS = {
@@ -20,7 +20,6 @@ export const MAINTENANCE_EVENTS = {
     since: 3,
     evolve: maintenanceScheduled,
     preserve: preserveNothing,
-    effects: noEffects,
     text: (e) => e.windows.map(windowText).join("; ") || "nothing",
     subjects: ({ windows }) => windows.flatMap(({ machines }) => machines.map(nameOf)),
   },
@@ -28,7 +27,6 @@ export const MAINTENANCE_EVENTS = {
     since: 3,
     evolve: maintenanceStarted,
     preserve: preserveNothing,
-    effects: noEffects,
     text: (e) => machinesText(e.machines),
     subjects: ({ machines }) => machines.map(nameOf),
   },
@@ -36,7 +34,6 @@ export const MAINTENANCE_EVENTS = {
     since: 3,
     evolve: maintenanceStopped,
     preserve: preserveNothing,
-    effects: noEffects,
     text: (e) => machinesText(e.machines),
     subjects: ({ machines }) => machines.map(nameOf),
   },
@@ -51,7 +48,6 @@ export const MAINTENANCE_EVENTS = {
     since: 3,
     evolve: inverseOffersAnswered,
     preserve: preserveNothing,
-    effects: noEffects,
     text: (e) =>
       `${e.frameworkId}: ${e.status} ${e.offers.map(({ offerId }) => offerId).join(", ")}${untilText(e.refuseUntil)}`,
     onWallClock: refuseUntilOnWallClock,

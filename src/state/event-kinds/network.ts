@@ -21,9 +21,8 @@ import { fenceRaised, fencesLifted } from "../network/fences.ts";
 import { virtualAddressNames } from "../network/model.ts";
 import { preserveAgent } from "./agents.ts";
 import type { EventKinds } from "./event-kind.ts";
-import { noEffects } from "./receivers.ts";
 
-const COMMON = { since: 8, preserve: (cow: CopyOnWrite) => cow.network(), effects: noEffects };
+const COMMON = { since: 8, preserve: (cow: CopyOnWrite) => cow.network() };
 
 export const NETWORK_EVENTS = {
   NetworkRangesSet: {

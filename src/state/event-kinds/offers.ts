@@ -22,7 +22,7 @@ import { addedAttributesOf } from "../placement/sites.ts";
 import { withGrantOnWallClock } from "../scheduling/log/queue-events.ts";
 import { prospectsOf } from "../scheduling/prospects.ts";
 import type { EventKinds } from "./event-kind.ts";
-import { noEffects, toFramework } from "./receivers.ts";
+import { toFramework } from "./receivers.ts";
 import { refuseUntilOnWallClock, untilText } from "./texts.ts";
 
 export const OFFER_EVENTS = {
@@ -50,7 +50,6 @@ export const OFFER_EVENTS = {
       const { frameworkId, role, agentId, refuseUntil } = event;
       if (refuseUntil !== null) cow.allocator.filtersOfRole(frameworkId, role, agentId, refuseUntil);
     },
-    effects: noEffects,
     text: (e) => `${e.frameworkId}: ${e.offerIds.join(", ")}${unusedText(e.unused, e.refuseUntil)}`,
     onWallClock: refuseUntilOnWallClock,
   },
@@ -62,7 +61,6 @@ export const OFFER_EVENTS = {
         if (refuseUntil !== null) cow.allocator.filtersOfRole(frameworkId, role, agentId, refuseUntil);
       }
     },
-    effects: noEffects,
     text: (e) => `${e.frameworkId}: ${e.offerIds.join(", ")}${untilText(e.refuseUntil)}`,
     onWallClock: refuseUntilOnWallClock,
   },
@@ -70,7 +68,6 @@ export const OFFER_EVENTS = {
     since: 1,
     evolve: offersDiscarded,
     preserve: (cow, { offerIds }) => void preserveOffers(cow, offerIds),
-    effects: noEffects,
     text: (e) => `${e.frameworkId}: ${e.offerIds.join(", ")}`,
   },
   OffersRescinded: {

@@ -9,7 +9,7 @@ import type { ClusterState } from "../model.ts";
 import { uuidOf } from "../operation-uuids.ts";
 import { preserveAgent, volumesEffects } from "./agents.ts";
 import { changesNothing, type EventKinds, preserveNothing } from "./event-kind.ts";
-import { NO_EFFECTS, noEffects, toFramework } from "./receivers.ts";
+import { NO_EFFECTS, toFramework } from "./receivers.ts";
 import { quote } from "./texts.ts";
 
 export const OPERATION_EVENTS = {
@@ -36,7 +36,6 @@ export const OPERATION_EVENTS = {
     since: 3,
     evolve: operationAcknowledged,
     preserve: (cow) => cow.operations(),
-    effects: noEffects,
     text: (e) => `${e.operationId} of ${e.frameworkId}`,
   },
   OperationsTold: {

@@ -1,6 +1,7 @@
 // Key-value store events.
 
 import { holdsKubernetesObjects } from "../../kernel/built-in/frameworks.ts";
+import { listSome } from "../../kernel/text/list-names.ts";
 import { formatUserRequest } from "../../kernel/user-request.ts";
 import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
 import type { Effect } from "../effects.ts";
@@ -89,6 +90,5 @@ function valueText({ key, value, secret, redacted }: StoreValue): string {
 }
 
 function formatList(texts: readonly string[]): string {
-  const more = texts.length - KEYS_LISTED_MAX;
-  return `${texts.slice(0, KEYS_LISTED_MAX).join(", ")}${more > 0 ? ` and ${more} more` : ""}`;
+  return listSome(texts.slice(0, KEYS_LISTED_MAX), texts.length);
 }

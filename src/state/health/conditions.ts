@@ -5,7 +5,6 @@ import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
 import { rescissionEvents } from "../decide/agents/removal.ts";
 import { accepted, type Decision } from "../decide/decision.ts";
 import type { EventKinds } from "../event-kinds/event-kind.ts";
-import { noEffects } from "../event-kinds/receivers.ts";
 import type { ClusterState } from "../model.ts";
 import type { Condition, ConditionEvent, SetCondition } from "./types.ts";
 
@@ -50,7 +49,6 @@ export function decideSetCondition(state: ClusterState, { condition, isRaised }:
 const CONDITION_EVENT = {
   since: 10,
   preserve: (cow: CopyOnWrite) => cow.conditions(),
-  effects: noEffects,
   text: ({ condition: { subject, id, type } }: ConditionEvent) => `${subject} ${id}: ${type}`,
 };
 

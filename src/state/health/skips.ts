@@ -3,7 +3,6 @@ import { isSkipDue, skipAction, skipAt, withSkip } from "../../kernel/declaratio
 import { putRecord } from "../backups/records.ts";
 import { accepted, type Decision } from "../decide/decision.ts";
 import type { EventKinds } from "../event-kinds/event-kind.ts";
-import { noEffects } from "../event-kinds/receivers.ts";
 import type { ClusterState } from "../model.ts";
 import { findNamedVolume } from "../named-volumes/model.ts";
 import type { RecordSkip } from "./types.ts";
@@ -36,7 +35,6 @@ export const SKIP_EVENTS = {
         });
     },
     preserve: (cow) => cow.namedVolumes(),
-    effects: noEffects,
     text: (e) => `${e.volume === undefined ? "the leader" : `volume ${e.volume.name}`} ${skipAction(e)}`,
   },
 } satisfies Partial<EventKinds>;

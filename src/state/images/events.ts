@@ -2,7 +2,6 @@
 import type { WallMillis } from "../../kernel/ids.ts";
 import type { CopyOnWrite } from "../checkpoint/copy-on-write.ts";
 import type { EventKinds } from "../event-kinds/event-kind.ts";
-import { noEffects } from "../event-kinds/receivers.ts";
 import type { ClusterState } from "../model.ts";
 import { applyImageEvent, imagesOf } from "./catalog.ts";
 import type { ImageEvent } from "./types.ts";
@@ -11,7 +10,6 @@ const IMAGE_EVENT = {
   since: 10,
   evolve,
   preserve: (cow: CopyOnWrite) => cow.imageCatalogs(),
-  effects: noEffects,
   text: label,
   subjects: (event: ImageEvent) => [label(event)],
 };

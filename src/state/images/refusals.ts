@@ -3,7 +3,6 @@
 import type { Millis } from "../../kernel/ids.ts";
 import { accepted, type Decision, dropped } from "../decide/decision.ts";
 import type { EventKinds } from "../event-kinds/event-kind.ts";
-import { noEffects } from "../event-kinds/receivers.ts";
 import { after, agentOf } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
 import { invalidateArchitectures } from "../placement/architectures.ts";
@@ -24,7 +23,6 @@ export const IMAGE_REFUSAL_EVENTS = {
     since: 13,
     evolve: imageRefused,
     preserve: (cow, { agentId }) => cow.agent(agentOf(cow.state, agentId)),
-    effects: noEffects,
     text: ({ name, agentId }) => `${name} is not built for the architecture of ${agentId}`,
     onWallClock: (event, toWall) => ({ ...event, until: toWall(event.until) }),
   },

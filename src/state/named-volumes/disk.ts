@@ -4,6 +4,7 @@ import { availableOn, type Resources } from "../../allocator/index.ts";
 import { serializeMeta } from "../../placement/resources/metadata.ts";
 import type { AgentResourcesConverted } from "../events.ts";
 import { AGENT_RESOURCES_MAX } from "../limits.ts";
+import { offersOf } from "../lookups.ts";
 import type { Agent, ClusterState } from "../model.ts";
 import { NAMED_VOLUMES_MAX, NAMED_VOLUMES_ROLE, persistentVolumeOf } from "./model.ts";
 import type { VolumePlace, VolumeSpec } from "./types.ts";
@@ -55,10 +56,8 @@ export function checkVolumeLimits(state: ClusterState, total: Resources, added: 
 /** Includes offered space, because offers can be rescinded. */
 export function freeDiskMb(state: ClusterState, agent: Agent): number {
   let freeMb = unreservedDiskMb(availableOn(state.allocator, agent.id));
-  for (const offerId of agent.offers.keys()) {
-    const offer = state.offers.get(offerId);
-    if (offer !== undefined && offer.optimistic !== true) freeMb += unreservedDiskMb(offer.resources);
-  }
+  for (const offer of offersOf(state, agent))
+    if (offer.optimistic !== true) freeMb += unreservedDiskMb(offer.resources);
   return freeMb;
 }
 

@@ -3,7 +3,6 @@
 import type { WallMillis } from "../../kernel/ids.ts";
 import { preserveAgent } from "../event-kinds/agents.ts";
 import type { EventKinds } from "../event-kinds/event-kind.ts";
-import { noEffects } from "../event-kinds/receivers.ts";
 import type { EventOf } from "../events.ts";
 import { agentResourcesConverted } from "../evolve/agents.ts";
 import { agentOf } from "../lookups.ts";
@@ -40,7 +39,6 @@ export const VOLUME_EVENTS = {
     since: 8,
     evolve: volumeMounted,
     preserve: (cow) => cow.namedVolumes(),
-    effects: noEffects,
     text: (e) => `${label(e)} by ${e.users.map(({ taskId }) => taskId).join(", ")}`,
   },
   VolumeInitialized: {
@@ -72,7 +70,6 @@ export const VOLUME_EVENTS = {
       state.namedVolumes.set(volume.id, event.isNearlyFull ? { ...volume, fullAtMb: volume.sizeMb } : volume);
     },
     preserve: (cow) => cow.namedVolumes(),
-    effects: noEffects,
     text: (e) => `${label(e)} ${e.isNearlyFull ? "is nearly full" : "has room again"}`,
   },
   VolumeReclaimed: {
@@ -99,7 +96,6 @@ export const VOLUME_EVENTS = {
     since: 8,
     evolve: (state, event) => deleteVolume(state, namedVolumeId(event)),
     preserve: preserveVolume,
-    effects: noEffects,
     text: label,
     subjects: (e) => [label(e)],
   },
@@ -147,7 +143,8 @@ function volumeReclaimed(state: ClusterState, event: EventOf<"VolumeReclaimed">)
     ...disk,
     by: null,
   });
-  const [agent, created] = [agentOf(state, agentId), persistentVolumeOf(state, volume)];
+  const agent = agentOf(state, agentId);
+  const created = persistentVolumeOf(state, volume);
   agent.volumes = (agent.volumes ?? []).map((each) =>
     each === created ? { ...each, since, isAdopted: true } : each,
   );

@@ -3,7 +3,6 @@
 import { formatMember } from "../../access/namespaces.ts";
 import { describePolicy } from "../../access/policy-rules.ts";
 import { type EventKinds, preserveNothing } from "../event-kinds/event-kind.ts";
-import { noEffects } from "../event-kinds/receivers.ts";
 import {
   changeNamespace,
   confine,
@@ -14,7 +13,7 @@ import {
   removeMember,
 } from "./evolve.ts";
 
-const COMMON = { since: 9, preserve: preserveNothing, effects: noEffects };
+const COMMON = { since: 9, preserve: preserveNothing };
 
 export const NAMESPACE_EVENTS = {
   NamespaceCreated: {

@@ -1,12 +1,13 @@
 // Records that an agent's gate has opened or closed, and adds or removes its revocable resources in the allocator.
+
 import { formatResources, scalarOf, updateAgent } from "../../allocator/index.ts";
 import { isSameOversubscription } from "../../kernel/agents/oversubscription.ts";
 import { isRevocable } from "../../placement/resources/revocable.ts";
 import { allocatableTotal, openRevocable, revocableTotal } from "../agent-resources.ts";
 import { accepted, type Decision, dropped } from "../decide/decision.ts";
+import { rescind } from "../decide/offers/rescind.ts";
 import type { EventKinds } from "../event-kinds/event-kind.ts";
-import { noEffects } from "../event-kinds/receivers.ts";
-import { agentOf } from "../lookups.ts";
+import { agentOf, offersOf } from "../lookups.ts";
 import type { ClusterState } from "../model.ts";
 import type { OversubscriptionChanged, ReportOversubscription } from "./types.ts";
 
@@ -26,12 +27,11 @@ function changesOversubscription(state: ClusterState, report: ReportOversubscrip
 export function decideOversubscription(state: ClusterState, report: ReportOversubscription): Decision {
   if (!changesOversubscription(state, report)) return dropped();
   const { agentId, oversubscription } = report;
-  const offers = [...agentOf(state, agentId).offers.keys()].flatMap((offerId) => {
-    const offer = state.offers.get(offerId);
-    return offer?.resources.some(isRevocable) ? [{ frameworkId: offer.frameworkId, offerId }] : [];
-  });
+  const offers = offersOf(state, agentOf(state, agentId)).filter(({ resources }) =>
+    resources.some(isRevocable),
+  );
   return accepted([
-    ...(offers.length === 0 ? [] : [{ kind: "OffersRescinded", cause: "agent-changed", offers } as const]),
+    ...rescind(offers, "agent-changed"),
     { kind: "OversubscriptionChanged", agentId, ...(oversubscription && { oversubscription }) },
   ]);
 }
@@ -45,7 +45,6 @@ export const OVERSUBSCRIPTION_EVENTS = {
       cow.allocator.agents();
       cow.allocator.agent(agentId);
     },
-    effects: noEffects,
     text: (event) => `${event.agentId}: ${gateText(event)}`,
   },
 } satisfies Partial<EventKinds>;

@@ -1,4 +1,5 @@
 // States an agent's reserve for its free GPUs in offers.
+
 import {
   type AgentEntry,
   ConstraintCache,
@@ -10,7 +11,7 @@ import {
 import type { AgentId, FrameworkId } from "../../kernel/ids.ts";
 import { type GpuReserve, gpusIn, reservePerGpu, withoutGpuReserve } from "../../placement/gpu-reserve.ts";
 import { regularScalarOf } from "../../placement/resources/revocable.ts";
-import { agentOf, frameworkOf } from "../lookups.ts";
+import { agentOf, frameworkOf, offersOf } from "../lookups.ts";
 import type { ClusterState, Offer } from "../model.ts";
 import { DemandFit } from "../scheduling/demand/fit.ts";
 import type { Demand } from "../scheduling/model.ts";
@@ -100,8 +101,7 @@ function newPlacement(state: ClusterState, frameworkId: FrameworkId, demand: Dem
 
 /** Omits optimistic offers, whose resources are free or in other offers. */
 export function offersOn(state: ClusterState, agentId: AgentId): readonly Offer[] {
-  const offers = [...agentOf(state, agentId).offers.keys()].flatMap((id) => state.offers.get(id) ?? []);
-  return offers.filter(({ optimistic }) => optimistic !== true);
+  return offersOf(state, agentOf(state, agentId)).filter(({ optimistic }) => optimistic !== true);
 }
 
 export function unusedIn({ free }: AgentEntry, offers: readonly Offer[]): Resources {

@@ -2,12 +2,11 @@
 
 import { clearFiltersOfAgent } from "../../allocator/index.ts";
 import { type EventKinds, preserveNothing } from "../event-kinds/event-kind.ts";
-import { noEffects } from "../event-kinds/receivers.ts";
 import type { ClusterState } from "../model.ts";
 import { agentsWithOtherRules } from "./queries.ts";
 import type { Pool } from "./types.ts";
 
-const COMMON = { since: 16, preserve: preserveNothing, effects: noEffects };
+const COMMON = { since: 16, preserve: preserveNothing };
 
 export const POOL_EVENTS = {
   PoolConfigured: {

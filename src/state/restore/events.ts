@@ -7,7 +7,6 @@ import { SECRET_VERSIONS_SINCE, secretVersionOf } from "../../kernel/secret-vers
 import { RESTORE_SINCE } from "../../migrations/state/old-formats.ts";
 import { preserveAgent } from "../event-kinds/agents.ts";
 import { type EventKinds, preserveNothing } from "../event-kinds/event-kind.ts";
-import { noEffects } from "../event-kinds/receivers.ts";
 import type { EventOf } from "../events.ts";
 import { startExecutor } from "../evolve/executors.ts";
 import { tokenRevoked } from "../evolve/tokens.ts";
@@ -20,11 +19,9 @@ import { volumeKey } from "../volumes.ts";
 import { afterBackup } from "./model.ts";
 import type { Restore } from "./types.ts";
 
-const COMMON = { since: 11, effects: noEffects };
-
 export const RESTORE_EVENTS = {
   ClusterRestored: {
-    ...COMMON,
+    since: 11,
     evolve: clusterRestored,
     preserve: (cow) => {
       cow.tokens();
@@ -34,7 +31,7 @@ export const RESTORE_EVENTS = {
     text: (e) => (e.revokesTokens ? "all tokens are revoked" : "tokens stay valid"),
   },
   CountersAdvanced: {
-    ...COMMON,
+    since: 11,
     evolve: countersAdvanced,
     preserve: (cow) => {
       for (const id of ["", ...cow.state.stores.all.keys()]) cow.store(id);
@@ -43,7 +40,7 @@ export const RESTORE_EVENTS = {
     onWallClock: (event, toWall) => ({ ...event, resumesAt: toWall(event.resumesAt) }),
   },
   AgentInventoryChanged: {
-    ...COMMON,
+    since: 11,
     evolve: inventoryChanged,
     preserve: (cow, { agentId }) => preserveAgent(cow, agentId),
     text: ({ agentId, inventory }) =>
@@ -51,7 +48,7 @@ export const RESTORE_EVENTS = {
     onWallClock: (event, toWall) => ({ ...event, resumesAt: event.resumesAt && toWall(event.resumesAt) }),
   },
   ExecutorAdopted: {
-    ...COMMON,
+    since: 11,
     evolve: (state, { frameworkId, agentId, role, executorId, ...starts }) => {
       const framework = frameworkOf(state, frameworkId);
       const executor = startExecutor(state, framework, { agentId, role, executor: { executorId, starts } });
@@ -64,7 +61,7 @@ export const RESTORE_EVENTS = {
     text: (e) => `${e.executorId} of ${e.frameworkId} on ${e.agentId} with ${formatResources(e.resources)}`,
   },
   RestoreCompleted: {
-    ...COMMON,
+    since: 11,
     evolve: (state) => changeRestore(state, { resumesAt: null }),
     preserve: preserveNothing,
     text: () => "offers resume",

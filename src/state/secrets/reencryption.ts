@@ -3,7 +3,6 @@
 import { type EncodedMessage, encodedMessageBytes, toEncodedMessage } from "../../kernel/encoded-message.ts";
 import { accepted, type Decision } from "../decide/decision.ts";
 import type { EventKinds } from "../event-kinds/event-kind.ts";
-import { noEffects } from "../event-kinds/receivers.ts";
 import { findExecutor } from "../lookups.ts";
 import type { ClusterState, Executor, Task } from "../model.ts";
 import { detachEntry, setEntry } from "../stores.ts";
@@ -48,7 +47,6 @@ export const REENCRYPTION_EVENTS = {
       if ("statuses" in launch) cow.task(framework, launch);
       else cow.executor(framework, launch);
     },
-    effects: noEffects,
     text: ({ secret }) => {
       if ("sealed" in secret) return "the backup repository, Ceph or the log collector";
       return "storeId" in secret

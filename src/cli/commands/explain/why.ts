@@ -104,7 +104,8 @@ async function explain(name: string, flags: WhyFlags, history: HistoryClient): P
   const hasDefinition =
     diagnoses.length + pods.length > 0 || reports.some(({ framework }) => isBuiltIn(framework));
   const last = hasDefinition ? await fetchLastChange(history, flags.master, subject) : undefined;
-  const [changed, changeLines] = [lastChangeFields(last), lastChangeLines(last, diagnoses.length > 0)];
+  const changed = lastChangeFields(last);
+  const changeLines = lastChangeLines(last, diagnoses.length > 0);
   // Ended tasks of that name belonged to earlier pods.
   if (unstated.length > 0 && reports.every(({ task }) => task !== null && isTerminal(task.state)))
     return flags.json === true

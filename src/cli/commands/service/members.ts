@@ -58,7 +58,8 @@ export function addReplace(parent: Command): void {
 }
 
 async function replaceInstance(name: string, flags: MemberFlags): Promise<void> {
-  const [client, instance] = [await createServicesClient(flags), encodeURIComponent(flags.instance ?? "")];
+  const client = await createServicesClient(flags);
+  const instance = encodeURIComponent(flags.instance ?? "");
   const path = `/v2/volumes${absolutePath(name)}/${instance}/replace?force=${flags.force === true}`;
   const response = await client.send<object>("POST", path);
   if (flags.json === true) printJson(response);
@@ -70,7 +71,8 @@ export async function changeMember(
   action: "restart" | "replace",
   flags: MemberFlags,
 ): Promise<void> {
-  const [client, id] = [await createServicesClient(flags), absolutePath(name)];
+  const client = await createServicesClient(flags);
+  const id = absolutePath(name);
   const path = `/v2/members${id}/${flags.member}/${action}?force=${flags.force === true}`;
   const { member: before } = await client.send<{ readonly member: MemberView }>("POST", path);
   for (const volume of action === "replace" ? before.volumes : [])

@@ -5,7 +5,7 @@ import type { AgentId, WallMillis } from "../../../kernel/ids.ts";
 import { pushAll } from "../../../kernel/lists.ts";
 import { drainVerdict } from "../../budgets/drains.ts";
 import { shortfallText } from "../../budgets/planned-stops.ts";
-import type { Command, Context, MarkAgentGone } from "../../commands.ts";
+import type { CommandOf, Context, MarkAgentGone } from "../../commands.ts";
 import type { Event } from "../../events.ts";
 import { TASKS_AT_ONCE_MAX } from "../../limits.ts";
 import { agentOf } from "../../lookups.ts";
@@ -15,8 +15,6 @@ import { findNamedVolume } from "../../named-volumes/model.ts";
 import { decideCancel } from "../../named-volumes/moves/decide.ts";
 import { accepted, type Decision, dropped, partiallyAccepted, rejected } from "../decision.ts";
 import { disconnectionEvents, planAgentRemoval, type RemovalNotice, rescissionEvents } from "./removal.ts";
-
-type CommandOf<Kind extends Command["kind"]> = Extract<Command, { kind: Kind }>;
 
 const GONE: RemovalNotice = { cause: "gone", message: "Agent has been marked gone" };
 

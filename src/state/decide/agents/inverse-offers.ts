@@ -1,7 +1,8 @@
 // Inverse offers for agents with scheduled maintenance. Every framework with an allocation or an offer on such an agent
 // gets one, unless it has one outstanding or its filter has not expired. Also records the frameworks' responses.
+
 import type { AgentId, FrameworkId, Millis, OfferId } from "../../../kernel/ids.ts";
-import type { Command, Context } from "../../commands.ts";
+import type { CommandOf, Context } from "../../commands.ts";
 import type { Event } from "../../events.ts";
 import { isOfferable } from "../../evolve/availability.ts";
 import { INVERSE_OFFERS_MAX, INVERSE_OFFERS_TRACKED_MAX, OFFERS_PER_CALL_MAX } from "../../limits.ts";
@@ -10,7 +11,6 @@ import type { ClusterState } from "../../model.ts";
 import { countPairs, pairsOf } from "../../pairs.ts";
 import { acceptedNotices } from "../../scheduling/grants/advance.ts";
 import { accepted, type Decision, partiallyAccepted } from "../decision.ts";
-import { connectedFramework } from "../frameworks.ts";
 import { refuseUntil } from "../offers/accept.ts";
 
 interface DueInverseOffer {
@@ -58,12 +58,10 @@ function* findDueInverseOffers(state: ClusterState, now: Millis): Generator<DueI
 /** Skips inverse offers that are not outstanding for the framework. */
 export function decideInverseOfferResponse(
   state: ClusterState,
-  command: Extract<Command, { kind: "answer-inverse-offers" }>,
+  command: CommandOf<"answer-inverse-offers">,
   { now }: Context,
 ): Decision {
   const { frameworkId, offerIds, status, refuseMs } = command;
-  const found = connectedFramework(state, frameworkId);
-  if ("rejection" in found) return found.rejection;
   const requestedIds = new Set(offerIds.slice(0, OFFERS_PER_CALL_MAX));
   const offers = [];
   for (const [agentId, ownerId, { offerId }] of pairsOf(state.maintenance.inverse)) {

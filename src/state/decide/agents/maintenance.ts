@@ -2,7 +2,7 @@
 
 import { isCalled } from "../../../kernel/agents/name.ts";
 import { pushAll } from "../../../kernel/lists.ts";
-import type { Command, Context, StartMaintenance } from "../../commands.ts";
+import type { CommandOf, Context, StartMaintenance } from "../../commands.ts";
 import type { Event } from "../../events.ts";
 import { MACHINES_MAX, RESCINDED_OFFERS_MAX, TASKS_AT_ONCE_MAX } from "../../limits.ts";
 import { agentsOn, machineJson, machineKey, machineNames, machineOf } from "../../machines.ts";
@@ -41,7 +41,7 @@ export function decideSchedule(state: ClusterState, windows: readonly Maintenanc
 /** Changes the window of some hosts, and keeps the rest of the schedule. A scheduled host may have lost its agents. */
 export function decideWindow(
   state: ClusterState,
-  { hosts, unavailability, drain }: Extract<Command, { kind: "set-maintenance-window" }>,
+  { hosts, unavailability, drain }: CommandOf<"set-maintenance-window">,
 ): Decision {
   const { windows } = state.maintenance;
   const wanted = new Set(hosts.map((host) => host.toLowerCase()));

@@ -9,11 +9,19 @@ import type { RegisterAgent } from "../../commands.ts";
 import { withKillReason } from "../../declarations/kills.ts";
 import type { AgentCorrections, Event, ExecutorRef, TaskRef } from "../../events.ts";
 import { executorsOn } from "../../evolve/executors.ts";
-import { frameworkOf, taskOf } from "../../lookups.ts";
+import { frameworkOf, taskOf, tasksOn } from "../../lookups.ts";
 import type { Agent, ClusterState, Framework, Task, TaskStateName } from "../../model.ts";
 import { pairsOf, setPair } from "../../pairs.ts";
 import { mayBeLost } from "../../restore/model.ts";
-import { isTerminal, type MasterReason, orLost, sentState, statusOfTask, taskRef } from "../../statuses.ts";
+import {
+  isTerminal,
+  type MasterReason,
+  masterUpdate,
+  orLost,
+  sentState,
+  statusOfTask,
+  taskRef,
+} from "../../statuses.ts";
 import { subtractUses } from "../../usage.ts";
 import { type UndeliveredGroup, undeliveredGroups } from "./undelivered-groups.ts";
 
@@ -151,7 +159,7 @@ function taskGoneEvent(framework: Framework, task: Task, wall: WallMillis): Even
   const taskState = orLost(framework, "TASK_GONE");
   const message = "Task was reported as terminated, and its resources are now in use by other tasks";
   const status = statusOfTask(task, { state: taskState, reason: "AGENT_REREGISTERED", message }, wall);
-  return { kind: "TaskStatusUpdated", ...taskRef(framework, task), status, latestState: taskState };
+  return masterUpdate(task, status);
 }
 
 /** Yields the resources already held on the agent, and those its executors will hold once it has reregistered. */
@@ -160,10 +168,7 @@ function* heldAfterReregistration(
   agent: Agent,
   lost: readonly ExecutorRef[],
 ): Generator<Resources> {
-  for (const [frameworkId, taskId] of pairsOf(agent.tasks)) {
-    const task = taskOf(state, frameworkId, taskId);
-    if (task.holdsResources) yield task.resources;
-  }
+  for (const task of tasksOn(state, agent)) if (task.holdsResources) yield task.resources;
   const gone = new Map<FrameworkId, Map<ExecutorId, true>>();
   for (const { frameworkId, executorId } of lost) setPair(gone, frameworkId, executorId, true);
   for (const [framework, executor] of executorsOn(state, agent)) {
@@ -181,7 +186,7 @@ function reconcileMissingTask(framework: Framework, task: Task, draft: Draft, wa
     return;
   }
   const message = "Task is unknown to the agent that re-registered";
-  terminateTask(framework, task, orLost(framework, "TASK_GONE"), "AGENT_REREGISTERED", message, draft, wall);
+  terminateTask(task, orLost(framework, "TASK_GONE"), "AGENT_REREGISTERED", message, draft, wall);
 }
 
 /**
@@ -197,13 +202,13 @@ function reconcileUndeliveredTask(
 ): void {
   if (task.kill !== null || group?.isKilled === true) {
     const message = "Killed before delivery to the agent";
-    terminateTask(framework, task, "TASK_KILLED", "TASK_KILLED_DURING_LAUNCH", message, draft, wall);
+    terminateTask(task, "TASK_KILLED", "TASK_KILLED_DURING_LAUNCH", message, draft, wall);
   } else if (draft.isDraining) {
     const message = "Task was received while agent was already draining";
-    terminateTask(framework, task, orLost(framework, "TASK_DROPPED"), "AGENT_DRAINING", message, draft, wall);
+    terminateTask(task, orLost(framework, "TASK_DROPPED"), "AGENT_DRAINING", message, draft, wall);
   } else if (group !== null && group.error !== null) {
     const { reason, message } = group.error;
-    terminateTask(framework, task, orLost(framework, "TASK_DROPPED"), reason, message, draft, wall);
+    terminateTask(task, orLost(framework, "TASK_DROPPED"), reason, message, draft, wall);
   } else {
     requireExecutor(draft, framework, task);
     if (group === null || group.first === task.id)
@@ -212,7 +217,6 @@ function reconcileUndeliveredTask(
 }
 
 function terminateTask(
-  framework: Framework,
   task: Task,
   taskState: TaskStateName,
   reason: MasterReason,
@@ -221,12 +225,7 @@ function terminateTask(
   wall: WallMillis,
 ): void {
   const status = withKillReason(task, statusOfTask(task, { state: taskState, reason, message }, wall));
-  draft.events.push({
-    kind: "TaskStatusUpdated",
-    ...taskRef(framework, task),
-    status,
-    latestState: taskState,
-  });
+  draft.events.push(masterUpdate(task, status));
 }
 
 function requireExecutor(draft: Draft, framework: Framework, task: Task): void {

@@ -4,7 +4,7 @@ import { canAddToTotals, equal, formatResources } from "../../../allocator/index
 import { agentName } from "../../../kernel/agents/name.ts";
 import type { AgentId, FrameworkId, TaskId } from "../../../kernel/ids.ts";
 import { agentTotalWith } from "../../agent-resources.ts";
-import type { Command, Context, RegisterAgent } from "../../commands.ts";
+import type { CommandOf, Context, RegisterAgent } from "../../commands.ts";
 import { returnEvents } from "../../drains/leave.ts";
 import type { Event } from "../../events.ts";
 import { AGENTS_MAX, ID_CHARACTERS_MAX, TASKS_AT_ONCE_MAX, UNREACHABLE_AGENT_MS_MAX } from "../../limits.ts";
@@ -33,8 +33,6 @@ import {
   pruneHistoryEvent,
   rescissionEvents,
 } from "./removal.ts";
-
-type CommandOf<Kind extends Command["kind"]> = Extract<Command, { kind: Kind }>;
 
 /** As in Mesos, an unknown agent id is accepted unless the agent was removed. */
 export function decideRegister(state: ClusterState, command: RegisterAgent, context: Context): Decision {

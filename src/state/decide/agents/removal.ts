@@ -1,14 +1,23 @@
 // Permanent removal of an agent that unregisters, is marked gone, or whose machine goes down. Builds the task status
 // updates in the right order and limits them to what fits in one entry.
+
 import type { WallMillis } from "../../../kernel/ids.ts";
 import type { Context } from "../../commands.ts";
 import type { AgentRemoved, Event, EventOf } from "../../events.ts";
 import { TASKS_AT_ONCE_MAX } from "../../limits.ts";
-import { after, frameworkOf } from "../../lookups.ts";
+import { after, frameworkOf, offersOf } from "../../lookups.ts";
 import type { Agent, ClusterState, Framework, Task } from "../../model.ts";
 import { fenceAgent } from "../../network/fences.ts";
 import { countPairs, pairsOf } from "../../pairs.ts";
-import { isTerminal, type MasterStatus, orLost, sentState, statusOfTask, taskRef } from "../../statuses.ts";
+import {
+  isTerminal,
+  type MasterStatus,
+  masterUpdate,
+  orLost,
+  sentState,
+  statusOfTask,
+} from "../../statuses.ts";
+import { rescind } from "../offers/rescind.ts";
 
 export interface RemovalNotice {
   readonly cause: AgentRemoved["cause"];
@@ -47,13 +56,7 @@ export function planAgentRemoval(
     const task = findTaskToTerminate(framework, taskId, notice);
     if (task === undefined) continue;
     if (losses.length >= maxEvents) return { events: [...fence, ...losses], isComplete: false };
-    const status = statusOfTask(task, lostTaskStatus(framework, notice), wall);
-    losses.push({
-      kind: "TaskStatusUpdated",
-      ...taskRef(framework, task),
-      status,
-      latestState: status.state,
-    });
+    losses.push(masterUpdate(task, statusOfTask(task, lostTaskStatus(framework, notice), wall)));
   }
   if (countTasksAndExecutors(agent) - losses.length > TASKS_AT_ONCE_MAX) {
     const partial = losses.length > 0 ? losses : [pruneHistoryEvent(agent, TASKS_AT_ONCE_MAX)];
@@ -121,17 +124,12 @@ export function rescissionEvents(
   agent: Agent,
   cause: EventOf<"OffersRescinded">["cause"],
 ): readonly Event[] {
-  const offers = [];
-  for (const offerId of agent.offers.keys()) {
-    const offer = state.offers.get(offerId);
-    if (offer !== undefined) offers.push({ frameworkId: offer.frameworkId, offerId });
-  }
   const inverseOffers = [];
   for (const [frameworkId, { offerId }] of state.maintenance.inverse.get(agent.id) ?? []) {
     if (offerId !== null) inverseOffers.push({ offerId, frameworkId, agentId: agent.id });
   }
   return [
-    ...(offers.length === 0 ? [] : [{ kind: "OffersRescinded", cause, offers } as const]),
+    ...rescind(offersOf(state, agent), cause),
     ...(inverseOffers.length === 0
       ? []
       : [{ kind: "InverseOffersRescinded", offers: inverseOffers } as const]),

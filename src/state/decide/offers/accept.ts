@@ -16,7 +16,7 @@ import { agentTotal } from "../../agent-resources.ts";
 import { maxPackedBytes } from "../../codec/packed-size.ts";
 import type {
   Accept,
-  Command,
+  CommandOf,
   Context,
   Conversion,
   LaunchGroup,
@@ -31,7 +31,7 @@ import {
   OPERATION_BYTES_MAX,
   REFUSE_MS_MAX,
 } from "../../limits.ts";
-import { after, agentOf } from "../../lookups.ts";
+import { after, agentOf, frameworkOf } from "../../lookups.ts";
 import type { ClusterState, Framework, Offer } from "../../model.ts";
 import { checkReservationShare } from "../../named-volumes/agent-share.ts";
 import { launchWithVolumes, type VolumeUnavailable } from "../../named-volumes/launch.ts";
@@ -41,7 +41,6 @@ import { launchAttached } from "../../network/attach.ts";
 import { type MasterReason, type MasterStatus, masterStatus, orLost } from "../../statuses.ts";
 import { usesOf } from "../../usage.ts";
 import { accepted, type Decision, dropped, partiallyAccepted } from "../decision.ts";
-import { connectedFramework } from "../frameworks.ts";
 import {
   type ConversionOutcome,
   convert,
@@ -56,9 +55,7 @@ import { launchGroup } from "./launch-group.ts";
 type Refusal = string | VolumeUnavailable | LimitReached;
 
 export function decideAccept(state: ClusterState, command: Accept, { now, wall }: Context): Decision {
-  const found = connectedFramework(state, command.frameworkId);
-  if ("rejection" in found) return found.rejection;
-  const { framework } = found;
+  const framework = frameworkOf(state, command.frameworkId);
   const offers = resolveOffers(state, framework, command.offerIds);
   if (typeof offers === "string") return accepted(rejectOperations(framework, command, offers, wall));
   const [first] = offers;
@@ -117,13 +114,11 @@ function untouchedOf({ remaining, untouched }: LaunchContext): Resources {
 /** Skips offers that the framework does not hold. */
 export function decideDecline(
   state: ClusterState,
-  command: Extract<Command, { kind: "decline" }>,
+  command: CommandOf<"decline">,
   { now }: Context,
 ): Decision {
-  const found = connectedFramework(state, command.frameworkId);
-  if ("rejection" in found) return found.rejection;
   const { frameworkId, refuseMs } = command;
-  const offerIds = ownOffers(found.framework, command.offerIds);
+  const offerIds = ownOffers(frameworkOf(state, command.frameworkId), command.offerIds);
   const declined = { kind: "OffersDeclined", frameworkId, offerIds } as const;
   const events =
     offerIds.length === 0 ? [] : [{ ...declined, refuseUntil: refuseUntil(state, now, refuseMs) }];

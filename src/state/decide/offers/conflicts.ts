@@ -1,5 +1,6 @@
 // Rescinds offers whose resources were just used by another framework: the first ACCEPT in the log wins. Offers overlap
 // only on an agent with optimistic offers or through a shared volume; all other offers are disjoint.
+
 import {
   add,
   availableOn,
@@ -13,7 +14,9 @@ import {
 } from "../../../allocator/index.ts";
 import type { FrameworkId, OfferId } from "../../../kernel/ids.ts";
 import type { Event } from "../../events.ts";
+import { offersOf } from "../../lookups.ts";
 import type { Agent, ClusterState, Offer } from "../../model.ts";
+import { rescind } from "./rescind.ts";
 
 /**
  * Returns the rescinds to log before the events that use or convert the agent's resources.
@@ -30,16 +33,14 @@ export function rescindConflictingOffers(
 ): readonly Event[] {
   const gone = sharedOf(before).filter((resource) => !hasResource(after, resource));
   if (gone.length === 0 && !hasOptimistic(state, agent)) return [];
-  const offers = [...offersOn(state, agent)].filter(({ id }) => !removedIds.includes(id));
+  const offers = offersOf(state, agent).filter(({ id }) => !removedIds.includes(id));
   const remaining = add(without(unusedOn(state, agent), exclusiveOf(before)), exclusiveOf(after));
   const surviving = selectSurvivingOffers(
     offers.filter(({ resources }) => !gone.some((resource) => hasResource(resources, resource))),
     remaining,
   );
   const lost = offers.filter((offer) => !surviving.has(offer.id));
-  if (lost.length === 0) return [];
-  const refs = lost.map(({ frameworkId, id }) => ({ frameworkId, offerId: id }));
-  return [{ kind: "OffersRescinded", cause: "taken", offers: refs }];
+  return rescind(lost, "taken");
 }
 
 function hasOptimistic(state: ClusterState, agent: Agent): boolean {
@@ -52,7 +53,7 @@ function hasOptimistic(state: ClusterState, agent: Agent): boolean {
 /** Returns the non-shared resources that no task or executor uses, whether free or offered. */
 function unusedOn(state: ClusterState, agent: Agent): Resources {
   let unused = exclusiveOf(availableOn(state.allocator, agent.id));
-  for (const { optimistic, resources } of offersOn(state, agent)) {
+  for (const { optimistic, resources } of offersOf(state, agent)) {
     if (optimistic !== true) unused = add(unused, exclusiveOf(resources));
   }
   return unused;
@@ -82,11 +83,4 @@ function selectSurvivingOffers(offers: readonly Offer[], remaining: Resources): 
     surviving.add(id);
   }
   return surviving;
-}
-
-function* offersOn(state: ClusterState, agent: Agent): Generator<Offer> {
-  for (const offerId of agent.offers.keys()) {
-    const offer = state.offers.get(offerId);
-    if (offer !== undefined) yield offer;
-  }
 }

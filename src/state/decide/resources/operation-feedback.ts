@@ -1,7 +1,8 @@
 // Operation feedback: acknowledgement, retries and reconciliation. The event that changes the agent's resources also
 // completes the operation, so an operation is only ever reported as finished or rejected.
+
 import type { AgentId, Millis } from "../../../kernel/ids.ts";
-import type { Command } from "../../commands.ts";
+import type { CommandOf } from "../../commands.ts";
 import type { Effect, FrameworkEvent } from "../../effects.ts";
 import type { Event } from "../../events.ts";
 import {
@@ -12,21 +13,16 @@ import {
   OPERATIONS_PER_FRAMEWORK_MAX,
   RECONCILED_OPERATIONS_MAX,
 } from "../../limits.ts";
-import { after, isConnected } from "../../lookups.ts";
+import { after, frameworkOf, isConnected } from "../../lookups.ts";
 import type { ClusterState, FinishedOperation, Framework } from "../../model.ts";
 import { numberOfStatus } from "../../operation-uuids.ts";
 import { accepted, type Decision, dropped, responded } from "../decision.ts";
-import { connectedFramework } from "../frameworks.ts";
-
-type CommandOf<Kind extends Command["kind"]> = Extract<Command, { kind: Kind }>;
 
 /** Ignores an acknowledgement for an operation that is not pending, as Mesos does. */
 export function decideAcknowledgeOperation(
   state: ClusterState,
   { frameworkId, operationId, uuid }: CommandOf<"acknowledge-operation">,
 ): Decision {
-  const found = connectedFramework(state, frameworkId);
-  if ("rejection" in found) return found.rejection;
   const number = numberOfStatus(uuid);
   const known = number === null ? undefined : state.operations.get(number);
   if (number === null || known?.frameworkId !== frameworkId || known.operationId !== operationId) {
@@ -39,9 +35,7 @@ export function decideReconcileOperations(
   state: ClusterState,
   { frameworkId, operations }: CommandOf<"reconcile-operations">,
 ): Decision {
-  const found = connectedFramework(state, frameworkId);
-  if ("rejection" in found) return found.rejection;
-  const { framework } = found;
+  const framework = frameworkOf(state, frameworkId);
   const own = [...operationsOf(state, framework)];
   if (operations.length === 0) return responded(own.map((operation) => finishedEffect(framework, operation)));
   const byId = new Map(own.map((operation) => [operation.operationId, operation]));

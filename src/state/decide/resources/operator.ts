@@ -8,7 +8,7 @@ import { agentTotal } from "../../agent-resources.ts";
 import type { Context, Operate } from "../../commands.ts";
 import type { Event } from "../../events.ts";
 import { RESCINDED_REFUSE_MS } from "../../limits.ts";
-import { after } from "../../lookups.ts";
+import { after, offersOf } from "../../lookups.ts";
 import type { Agent, ClusterState, Offer } from "../../model.ts";
 import { checkReservationShare } from "../../named-volumes/agent-share.ts";
 import { subtractUses, usesOf } from "../../usage.ts";
@@ -95,10 +95,9 @@ function selectOffersToRescind(
   let available = free;
   let outcome = convert(available, operation, null);
   let missing = without(neededBy(operation), free);
-  for (const offerId of agent.offers.keys()) {
+  for (const offer of offersOf(state, agent)) {
     if (typeof outcome !== "string") break;
-    const offer = state.offers.get(offerId);
-    if (offer === undefined || offer.optimistic === true) continue;
+    if (offer.optimistic === true) continue;
     const rest = without(missing, offer.resources);
     if (equal(rest, missing)) continue;
     missing = rest;

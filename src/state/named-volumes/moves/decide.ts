@@ -6,7 +6,7 @@ import type { AgentId } from "../../../kernel/ids.ts";
 import type { MoveReport } from "../../../kernel/volumes/moves.ts";
 import { shortfallText } from "../../budgets/planned-stops.ts";
 import { moveShortfall } from "../../budgets/volumes.ts";
-import type { Context } from "../../commands.ts";
+import type { CommandOf, Context } from "../../commands.ts";
 import { accepted, type Decision, dropped, rejected, responded } from "../../decide/decision.ts";
 import { convertOnAgent } from "../../decide/resources/operator.ts";
 import { toAgent } from "../../event-kinds/receivers.ts";
@@ -28,8 +28,6 @@ import {
   volumesOfMove,
 } from "./model.ts";
 import { needsFailover, planMove, sizeMbOf, withCompanions } from "./plan.ts";
-
-type CommandOf<Kind> = Extract<MoveCommand, { kind: Kind }>;
 
 export function decideMove(state: ClusterState, command: MoveCommand, context: Context): Decision {
   if (command.kind === "report-move") return decideReport(state, command);

@@ -135,7 +135,8 @@ function checkTarget(
   const local = volumes.filter(({ rbd }) => rbd === undefined);
   const unsupported = local.length < volumes.length ? checkRbdSupport(state, agent) : null;
   if (unsupported !== null || local.length === 0) return unsupported;
-  const [neededMb, freeMb] = [sizeMbOf(volumes), freeDiskMb(state, agent)];
+  const neededMb = sizeMbOf(volumes);
+  const freeMb = freeDiskMb(state, agent);
   if (freeMb < neededMb)
     return `The move needs ${neededMb} MB of disk, but agent ${name} has ${freeMb} MB free`;
   return checkAgent(agent, owner) ?? checkVolumeCount(state, agent, owner, local.length);

@@ -4,7 +4,6 @@ import { assertDefined } from "../../../kernel/assert.ts";
 import { mountHealthOf } from "../../../kernel/volumes/rbd.ts";
 import { preserveAgent } from "../../event-kinds/agents.ts";
 import { type EventKinds, preserveNothing } from "../../event-kinds/event-kind.ts";
-import { noEffects } from "../../event-kinds/receivers.ts";
 import type { EventOf } from "../../events.ts";
 import { agentOf } from "../../lookups.ts";
 import type { ClusterState } from "../../model.ts";
@@ -34,7 +33,6 @@ export const RBD_EVENTS = {
       state.ceph = { ...assertDefined(state.ceph, "configuration of Ceph"), health };
     },
     preserve: preserveNothing,
-    effects: noEffects,
     text: ({ health }) =>
       `pool ${health.space}, excluded agents: ${health.excludedAgentIds.join(", ") || "none"}`,
   },
@@ -66,7 +64,6 @@ export const RBD_EVENTS = {
         rbd: { ...withoutProblem(rbd), ...(problem !== null && { problem }), ...mountHealthOf(image) },
       })),
     preserve: preserveVolume,
-    effects: noEffects,
     text: (e) => `${label(e)}: ${e.problem ?? (e.isOutdated ? "mounted with earlier settings" : "resolved")}`,
   },
   RbdImageDiscarded: {
@@ -89,7 +86,6 @@ export const RBD_EVENTS = {
           : all.map((each) => (each.image === image ? { ...each, problem } : each)),
       ),
     preserve: preserveNothing,
-    effects: noEffects,
     text: (e) => `${e.image}: ${e.problem ?? "deleted"}`,
   },
 } satisfies Partial<EventKinds>;

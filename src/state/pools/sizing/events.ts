@@ -2,14 +2,13 @@
 
 import { assertDefined } from "../../../kernel/assert.ts";
 import { type EventKinds, preserveNothing } from "../../event-kinds/event-kind.ts";
-import { noEffects } from "../../event-kinds/receivers.ts";
 import type { EventOf } from "../../events.ts";
 import type { ClusterState } from "../../model.ts";
 import { putPool } from "../events.ts";
 import { sizingOf } from "./machines.ts";
 import { MACHINE_STATES_SINCE, type MachineCause, type Sizing } from "./types.ts";
 
-const COMMON = { since: 16, preserve: preserveNothing, effects: noEffects };
+const COMMON = { since: 16, preserve: preserveNothing };
 
 export const MACHINE_CAUSES: Readonly<Record<MachineCause, string>> = {
   needed: "waiting work or the pool's minimum needs it",

@@ -36,7 +36,8 @@ function describe(state: ClusterState, reason: QueueStatus): WaitReport {
       };
     }
     case "held": {
-      const [ahead, startAt] = [visibleWork(state, reason.hold), startOf(state, reason.hold)];
+      const ahead = visibleWork(state, reason.hold);
+      const startAt = startOf(state, reason.hold);
       return {
         kind,
         ahead,

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { secondServicesProblems } from "../../../../src/explain/problems/frameworks.ts";
+import { frameworkProblems } from "../../../../src/explain/problems/frameworks.ts";
 import { declareGauges, declareObject } from "../../../../src/kernel/declarations/objects.ts";
 import { asId } from "../../../../src/kernel/ids.ts";
 import {
@@ -109,9 +109,9 @@ test("the task ids of a namesake put its tasks in no namespace, and a second ser
   write(cluster, "etl", "marathon");
   const task = { id: asId("shop_web.instance-0123abcd-1"), role: asId("*") } as never;
   expect(namespaceOfTask(cluster.state, subscribe(cluster, "marathon", "services")(), task)).toBe("shop");
-  expect(secondServicesProblems(cluster.state)).toEqual([]);
+  expect(frameworkProblems(cluster.state, 0)).toEqual([]);
   expect(namespaceOfTask(cluster.state, subscribe(cluster, "marathon", "etl")(), task)).toBeUndefined();
-  expect(secondServicesProblems(cluster.state)).toMatchObject([{ text: expect.stringContaining("etl") }]);
+  expect(frameworkProblems(cluster.state, 0)).toMatchObject([{ text: expect.stringContaining("etl") }]);
 });
 
 test("remains, limits and gauges come from declarations, whatever the keys and values are", () => {

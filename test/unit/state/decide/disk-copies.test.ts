@@ -1,8 +1,8 @@
 // A disk whose volumes may be stale gets its agent's id only by an operator's decision.
 // Guards: data.
 import { expect, test } from "vitest";
+import { agentProblems } from "../../../../src/explain/problems/agents.ts";
 import { absentVolumeReasons } from "../../../../src/explain/stores/volume-causes.ts";
-import { joinProblems } from "../../../../src/history/views/pool/join-problems.ts";
 import { assertDefined } from "../../../../src/kernel/assert.ts";
 import { digestOf, latestRegistration } from "../../../../src/state/decide/agents/resumption.ts";
 import { FORMAT_VERSION } from "../../../../src/state/format.ts";
@@ -48,13 +48,13 @@ test.each([
   becomeUnreachable();
   expect(claim(cluster, id, disk, more)).toBe("disk-in-doubt");
   const commands = new RegExp(`use-disk ${id} d1.*reject-disk ${id} d1`);
-  expect(joinProblems(cluster.state)).toMatchObject([
+  expect(agentProblems(cluster.state, 0).filter(({ kind }) => kind === "disk-in-doubt")).toMatchObject([
     { severity: "critical", text: expect.stringMatching(commands) },
   ]);
   expect(absentVolumeReasons(cluster.state, [`on-${id}`], undefined).join()).toMatch(commands);
 
   expect(claim(cluster, id, { id: "original" })).toBe("registered");
-  expect(joinProblems(cluster.state)).toEqual([]);
+  expect(agentProblems(cluster.state, 0).filter(({ kind }) => kind === "disk-in-doubt")).toEqual([]);
   expect(choose("d1", true)).toBe("rejected");
 });
 
