@@ -24,6 +24,7 @@ function addFramework(
     connection,
     registeredAt: 5,
     tasks,
+    unreachableTasks: new Map(),
     completedTasks: [],
   } as unknown as Framework;
   state.frameworks.set(framework.id, framework);
