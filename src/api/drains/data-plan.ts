@@ -57,11 +57,18 @@ export class DataPlanner {
     this.#options = options;
   }
 
-  /** Each move is checked as if it were the only one, so a later one may get another target. */
-  async plan(): Promise<DataPlan | DrainWait> {
+  /**
+   * Each move is checked as if it were the only one, so a later one may get another target.
+   * @param isOverdue once it is true, the call returns its progress instead of checking the next volume
+   */
+  async plan(isOverdue = () => false): Promise<DataPlan | DrainWait> {
     const { keepVolumes = false, markGone = false } = this.#options;
-    for (const volume of await this.#agent.volumes()) {
-      if (!isHeldBy(this.#agent, volume) || this.#planned.has(idOf(volume))) continue;
+    const volumes = (await this.#agent.volumes()).filter((each) => isHeldBy(this.#agent, each));
+    const plannedBefore = this.#planned.size;
+    for (const [at, volume] of volumes.entries()) {
+      if (this.#planned.has(idOf(volume))) continue;
+      if (this.#planned.size > plannedBefore && isOverdue())
+        return { kind: "check", subject: "the volumes", detail: `${at} of ${volumes.length} are checked` };
       const checked = keepVolumes ? "" : await this.check(volume);
       if (typeof checked === "string") this.#staying.push(namedVolume(volume, checked && ` ${checked}`));
       else if ("kind" in checked) return checked;

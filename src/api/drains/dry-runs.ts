@@ -1,7 +1,7 @@
 // Continues a drain's dry run across its client's requests. A check can take minutes, and one that started afresh each time
 // would try the targets that fail slowly in turn, without end.
 
-import { DRY_RUN_IDLE_MS_MAX } from "../../contract/drains/limits.ts";
+import { DRY_RUN_IDLE_MS_MAX, DRY_RUN_PROGRESS_MS } from "../../contract/drains/limits.ts";
 import type { DrainWait } from "../../kernel/agents/drain-run.ts";
 import type { Clock } from "../../kernel/ports.ts";
 import { type DataOptions, type DataPlan, DataPlanner, type DrainedAgent } from "./data-plan.ts";
@@ -25,7 +25,8 @@ export class DryRuns {
   async plan(agent: DrainedAgent, options: DataOptions): Promise<DataPlan | DrainWait> {
     const terms = JSON.stringify(options);
     const planner = this.#take(agent.id, terms) ?? new DataPlanner(agent, options);
-    const planned = await planner.plan();
+    const reportAtMs = this.#clock.monotonicMs() + DRY_RUN_PROGRESS_MS;
+    const planned = await planner.plan(() => this.#clock.monotonicMs() >= reportAtMs);
     if ("kind" in planned) this.#waiting.set(agent.id, { planner, terms, atMs: this.#clock.monotonicMs() });
     return planned;
   }

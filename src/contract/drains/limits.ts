@@ -12,6 +12,9 @@ export const DRAIN_NAMES_MAX = 5;
 /** How often a drain checks what it waits for. */
 export const DRAIN_POLL_MS = 250;
 
+/** A dry run that is still checking volumes after this time responds with its progress. */
+export const DRY_RUN_PROGRESS_MS = 3_000;
+
 /** How long the leader keeps the progress of a dry run whose client has stopped asking. */
 export const DRY_RUN_IDLE_MS_MAX = 10_000;
 

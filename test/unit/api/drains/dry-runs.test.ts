@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import type { DrainedAgent } from "../../../../src/api/drains/data-plan.ts";
 import { DryRuns } from "../../../../src/api/drains/dry-runs.ts";
-import { DRY_RUN_IDLE_MS_MAX } from "../../../../src/contract/drains/limits.ts";
+import { DRY_RUN_IDLE_MS_MAX, DRY_RUN_PROGRESS_MS } from "../../../../src/contract/drains/limits.ts";
 import type { VolumeInfo } from "../../../../src/contract/named-volumes.ts";
 import { asMillis } from "../../../../src/kernel/ids.ts";
 
@@ -47,4 +47,23 @@ test("a dry run starts afresh with other options, after a pause, and after its r
   await runs.plan(agent, { markGone: true });
   await runs.plan(agent, { markGone: true });
   expect(rig.pulls).toBe(4);
+});
+
+test("a dry run with many volumes reports its progress, and checks each volume once", async () => {
+  const { rig, agent, runs } = slowlyFailing();
+  const volumes = Array.from({ length: 25 }, (_, at) => ({ name: `db${at}`, owner: "", agentId: "here" }));
+  const checked: string[] = [];
+  const full: DrainedAgent = {
+    ...agent,
+    volumes: async () => volumes as VolumeInfo[],
+    async checkMove(key) {
+      rig.nowMs += DRY_RUN_PROGRESS_MS / 10;
+      checked.push(key.name);
+      return { volumes: [key], agentId: "there", hostname: "there" };
+    },
+  };
+  expect(await runs.plan(full, {})).toMatchObject({ kind: "check", detail: "10 of 25 are checked" });
+  expect(await runs.plan(full, {})).toMatchObject({ kind: "check", detail: "20 of 25 are checked" });
+  expect(await runs.plan(full, {})).toMatchObject({ moves: { length: 25 } });
+  expect(checked).toEqual(volumes.map(({ name }) => name));
 });
