@@ -87,6 +87,12 @@ export const BENCHMARKS: readonly Benchmark[] = [
     runsOtherSources: true,
   },
   { name: "startup", about: "the startup of commands and daemons", seconds: 20, tables: ["startup"] },
+  {
+    name: "commands",
+    about: "ordinary commands with 100 and 1,000 objects",
+    seconds: 80,
+    tables: ["commands"],
+  },
   { name: "allocator", about: "allocation cycles, against Mesos", seconds: 40, tables: ["allocator"] },
   {
     name: "victims",
