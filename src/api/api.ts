@@ -45,6 +45,7 @@ import { DrainRunner } from "./drains/runner.ts";
 import { EndpointDispatcher, type PathExchange } from "./endpoints/dispatcher.ts";
 import { findRoute, isPublicRoute, type Route } from "./endpoints/routes.ts";
 import { MASTER_LOG_PATH } from "./endpoints/system.ts";
+import { NamespaceWaiters } from "./endpoints/tepui/namespaces/waiters.ts";
 import { issueProxyToken } from "./endpoints/tepui/tokens.ts";
 import { redirectToUi } from "./endpoints/ui/files.ts";
 import { LiveUpdates } from "./endpoints/ui/live-updates.ts";
@@ -233,6 +234,7 @@ class HttpApi implements Api {
         break;
       case "policy":
         this.agents.deliverPolicy(effect.namespace);
+        this.context.namespaceWaiters.wake();
         break;
       case "connection":
         this.agents.deliverToConnection(effect.connectionId, effect.message);
@@ -268,6 +270,7 @@ class HttpApi implements Api {
     this.context.imageHolders.stop();
     this.frameworks.endAll();
     this.operators.endLeaderStreams();
+    this.context.namespaceWaiters.wake();
     this.context.watchers.endAll();
     this.context.reads.close();
     this.agents.redirectAll(leader);
@@ -357,6 +360,7 @@ class HttpApi implements Api {
           : { cache: new ResponseCache(history), liveUpdates: new LiveUpdates(history, base, backlog) },
       ui: options.ui ?? (async () => null),
       leaderReports: new LeaderReports(base),
+      namespaceWaiters: new NamespaceWaiters(clock),
       sessions: new TerminalSessions(base.date),
       downloads: new Downloads(),
       tickets: new Tickets((principal) => issueProxyToken(base, principal)),

@@ -19,6 +19,7 @@ import type { CallObserver, Gate } from "./auth/gate.ts";
 import type { StateAge } from "./auth/state-age.ts";
 import type { VolumeBackupParts } from "./backups/volume-backups.ts";
 import type { BaseContext } from "./base-context.ts";
+import type { NamespaceWaiters } from "./endpoints/tepui/namespaces/waiters.ts";
 import type { LiveUpdates } from "./endpoints/ui/live-updates.ts";
 import type { ResponseCache } from "./endpoints/ui/response-cache.ts";
 import type { Backlog } from "./http/backlog.ts";
@@ -73,6 +74,7 @@ export interface ApiContext extends BaseContext {
   disk(): DiskStatus | null;
   readonly ui: UiFiles;
   readonly leaderReports: LeaderReports;
+  readonly namespaceWaiters: NamespaceWaiters;
   /** The web UI's terminal sessions in containers. */
   readonly sessions: TerminalSessions;
   readonly downloads: Downloads;

@@ -195,3 +195,6 @@ export const REFUSAL_MS = 30_000;
 /** Shorter, because an operator must not choose a disk that no longer waits. Its agent retries within 2 s. */
 export const DISK_CLAIM_MS = 10_000;
 export const REFUSALS_MAX = 1_000;
+
+/** How long a request waits for a change of the namespaces. It is below the SDK's timeout of a call. Milliseconds. */
+export const NAMESPACES_HOLD_MS = 45_000;

@@ -9,6 +9,8 @@ import { FLAG, list, type MasterRoutes, onlyFields } from "./fields.ts";
 export interface NamespaceList {
   readonly namespaces: readonly NamespaceInfo[];
   readonly localNetworks?: readonly string[];
+  /** Only with `after`. */
+  readonly version?: string;
 }
 
 const ROLE = z.enum(MEMBER_ROLES);
@@ -26,8 +28,13 @@ const NOT_FOUND = { 404: "No such namespace." };
 export const NAMESPACE_ROUTES = {
   /** List the namespaces that the client may view. */
   "GET /tepui/v1/namespaces": {
-    query: { details: "`false` leaves out the members, the quota and the usage." },
+    query: {
+      details: "`false` leaves out the members, the quota and the usage.",
+      after:
+        "The `version` of an earlier response, or empty. Waits for up to 45 s until a namespace is created, changed or deleted.",
+    },
     response: json<NamespaceList>(),
+    statuses: { 304: "The list still has the version `after`." },
   },
   /** Get a namespace. */
   "GET /tepui/v1/namespaces/{name}": { response: json<NamespaceInfo>("Namespace"), statuses: NOT_FOUND },

@@ -17,6 +17,7 @@ import { type Namespaces, NO_NAMESPACES } from "../shared/definitions/namespaces
 import { NAMESPACES_TIMEOUT_MS } from "./limits.ts";
 
 const CAN_I = { method: "POST", path: "/tepui/v1/can-i", body: '{"words":["run_tasks"]}' } as const;
+const NAMESPACES_AFTER = "/tepui/v1/namespaces?details=false&after=";
 const STORES = { method: "GET", path: "/tepui/v1/stores" } as const;
 
 /** The principal of this process; undefined if authentication is off. @throws Error if the masters reject the credential */
@@ -225,22 +226,41 @@ export function namespacesFetcher(masters: readonly string[], platform: Platform
   // The listing of networks includes every agent, so it is not requested again once the cluster network is on.
   let hasClusterNetwork = false;
   return async () => {
-    const { namespaces = [], localNetworks = [] } =
-      (await get<NamespaceListing>("/tepui/v1/namespaces?details=false")) ?? {};
-    if (namespaces.length === 0) return NO_NAMESPACES;
+    const {
+      namespaces = [],
+      localNetworks = [],
+      version,
+    } = (await get<NamespaceListing>(NAMESPACES_AFTER)) ?? {};
+    if (namespaces.length === 0) return { ...NO_NAMESPACES, version };
     hasClusterNetwork ||= typeof (await get<NetworkListing>("/tepui/v1/networks"))?.range === "string";
     return {
       policies: new Map(namespaces.map(({ name, policy }) => [name, policy])),
       since: new Map(namespaces.flatMap(({ name, since }) => (since === undefined ? [] : [[name, since]]))),
       hasClusterNetwork,
       localNetworks,
+      version,
     };
+  };
+}
+
+/** Returns a function that waits for a while, and tells whether the list of namespaces still has a version. */
+export function namespacesWaiter(masters: readonly string[], platform: Platform) {
+  const transport = platform.connect(identityTrust({}));
+  return async (version: string, signal: AbortSignal): Promise<boolean> => {
+    const options = { masters, headers: identityHeaders({}), transport, platform };
+    const client = new LeaderClient({ ...options, timeoutMs: NAMESPACES_TIMEOUT_MS });
+    const path = NAMESPACES_AFTER + encodeURIComponent(version);
+    const response = await client
+      .requestText({ method: "GET", path, isSlow: true, signal })
+      .catch(() => null);
+    return response?.status === 304;
   };
 }
 
 interface NamespaceListing {
   readonly namespaces: readonly NamespaceInfo[];
   readonly localNetworks?: readonly string[];
+  readonly version?: string;
 }
 
 async function query(

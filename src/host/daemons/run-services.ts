@@ -29,6 +29,7 @@ import {
   fetchWhy,
   findVolume,
   namespacesFetcher,
+  namespacesWaiter,
   removeVolume,
   setVolumeAside,
 } from "../../frameworks/runtime/master-queries.ts";
@@ -121,6 +122,7 @@ export async function runServices(config: ServicesConfig): Promise<RunningServic
   const store = new ServicesStore({ masters, name: SERVICES_STORE, clientVersion: version });
   const namespaces = new NamespaceCache({
     fetch: namespacesFetcher(masters, platform),
+    isUnchanged: namespacesWaiter(masters, platform),
     clock: nodeClock,
     logger,
   });

@@ -4,7 +4,7 @@ import { customFramework, type Workloads } from "../../frameworks/custom/framewo
 import type { AnyCore, StoredEntry } from "../../frameworks/custom/model.ts";
 import { parseSpec } from "../../frameworks/custom/requests.ts";
 import type { Core, ManagedWorkload, WorkloadSpec } from "../../frameworks/custom/types.ts";
-import { fetchDenial, namespacesFetcher } from "../../frameworks/runtime/master-queries.ts";
+import { fetchDenial, namespacesFetcher, namespacesWaiter } from "../../frameworks/runtime/master-queries.ts";
 import { FrameworkRuntime } from "../../frameworks/runtime/runtime.ts";
 import { isSimulated, resolvePlatform } from "../../frameworks/sdk/default-platform.ts";
 import { type PlatformClock, Store } from "../../frameworks/sdk/index.ts";
@@ -35,7 +35,12 @@ export async function startFramework<Spec extends WorkloadSpec, State>(
   const isInSimulation = isSimulated();
   const isStrict = isInSimulation && options.logger === undefined;
   const logger = options.logger ?? (isStrict ? silentLogger : await defaultLogger(core.name));
-  const namespaces = new NamespaceCache({ fetch: namespacesFetcher(masters, platform), clock, logger });
+  const namespaces = new NamespaceCache({
+    fetch: namespacesFetcher(masters, platform),
+    isUnchanged: namespacesWaiter(masters, platform),
+    clock,
+    logger,
+  });
   let runtime: FrameworkRuntime<StoredEntry, Workloads> | undefined;
   const api =
     options.api === undefined || isInSimulation

@@ -10,6 +10,7 @@ import {
   fetchAgents,
   findVolume,
   namespacesFetcher,
+  namespacesWaiter,
   removeVolume,
   setVolumeAside,
 } from "../../frameworks/runtime/master-queries.ts";
@@ -97,7 +98,12 @@ export class ServicesMachine extends Machine {
       onClose: () => undefined,
     }));
     const logger = this.logger();
-    const namespaces = new NamespaceCache({ fetch: namespacesFetcher(masters, platform), logger, clock });
+    const namespaces = new NamespaceCache({
+      fetch: namespacesFetcher(masters, platform),
+      isUnchanged: namespacesWaiter(masters, platform),
+      logger,
+      clock,
+    });
     namespaces.start();
     const ports = { masters, platform, clock, network, logger, namespaces };
     this.ports = ports;

@@ -1,4 +1,5 @@
-// A cache of the cluster's namespaces, for services and jobs. It is refreshed periodically and before each change.
+// A cache of the cluster's namespaces, for services and jobs. It is refreshed when they change, and before each request
+// that changes something.
 
 import { isDeepEqual } from "../../../kernel/deep-equal.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
@@ -9,6 +10,8 @@ import { NAMESPACES_POLL_MS } from "./limits.ts";
 export interface NamespaceCacheOptions {
   /** @throws Error if no master responds */
   readonly fetch: () => Promise<Namespaces>;
+  /** Resolves when the list changes, or after a while. True if it still has this version. */
+  readonly isUnchanged: (version: string, signal: AbortSignal) => Promise<boolean>;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -22,7 +25,7 @@ export class NamespaceCache {
   #requests = 0;
   #newestResponse = 0;
   #timer: Timer | undefined;
-  #isStopped = false;
+  readonly #stopping = new AbortController();
   #onReady: () => void = () => undefined;
 
   constructor(options: NamespaceCacheOptions) {
@@ -62,15 +65,17 @@ export class NamespaceCache {
   }
 
   stop(): void {
-    this.#isStopped = true;
+    this.#stopping.abort();
     this.#timer?.cancel();
     this.#onReady();
   }
 
   async #poll(): Promise<void> {
-    await this.refresh();
-    if (!this.#isStopped)
-      this.#timer = this.#options.clock.after(NAMESPACES_POLL_MS, () => void this.#poll());
+    const { signal } = this.#stopping;
+    const { version } = this.#current;
+    const isUnchanged = version !== undefined && (await this.#options.isUnchanged(version, signal));
+    if (!isUnchanged && !signal.aborted) await this.refresh();
+    if (!signal.aborted) this.#timer = this.#options.clock.after(NAMESPACES_POLL_MS, () => void this.#poll());
   }
 }
 

@@ -10,6 +10,8 @@ export interface Namespaces {
   readonly hasClusterNetwork: boolean;
   /** The bridge and the CNI networks that the agents report. */
   readonly localNetworks?: readonly string[] | undefined;
+  /** Identifies this list to the masters. Absent if they cannot wait for its change. */
+  readonly version?: string | undefined;
   /** During a request: the client, if one of its namespaces binds it to a Unix user. */
   readonly boundPrincipal?: string;
 }

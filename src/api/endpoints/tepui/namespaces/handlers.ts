@@ -1,6 +1,7 @@
 // /tepui/v1/namespaces, /namespaces/NAME, and its /members/MEMBER and /remains. Requests are authorized before the
 // namespace is looked up, so that a member cannot tell another namespace from a missing one.
 
+import { hash } from "node:crypto";
 import { canBeConfined, ownRefsOf } from "../../../../access/memberships.ts";
 import { formatMember, type MemberRef, parseMember } from "../../../../access/namespaces.ts";
 import { parseBindingChange } from "../../../../access/unix-users.ts";
@@ -17,17 +18,36 @@ import type { Handler, PathRequest } from "../../request.ts";
 import { normalizeName, parseMembers, parseMemberWithRole, parseSettings, validateName } from "./request.ts";
 import { quotaOf, viewNamespaces } from "./view.ts";
 
-export const listNamespaces: Handler<"GET /tepui/v1/namespaces"> = (
+export const listNamespaces: Handler<"GET /tepui/v1/namespaces"> = async (
   context,
   { principal, query, target },
+  { response },
 ) => {
+  const after = query.get("after");
+  const read = () => {
+    const list = listFor(context, principal, query.get("details") !== "false");
+    return after === null ? list : { ...list, version: versionOf(context, list) };
+  };
+  let list: NamespaceList = read();
+  if (list.version === after) {
+    await context.namespaceWaiters.wait(response);
+    list = read();
+  }
+  const reply = list.version === after ? empty(304) : typedJson<NamespaceList>(list);
+  return await confirmReply<NamespaceList>(context, { ...reply, isPolled: true }, target);
+};
+
+function listFor(context: ApiContext, principal: Principal | null, hasDetails: boolean): NamespaceList {
   const state = context.master.state();
-  const hasDetails = query.get("details") !== "false";
   const namespaces = viewNamespaces(context, principal, [...state.namespaces.values()], hasDetails);
   const localNetworks = namespaces.length === 0 ? [] : localNetworkNames(state);
-  const reply = typedJson<NamespaceList>({ namespaces, ...(localNetworks.length > 0 && { localNetworks }) });
-  return confirmReply(context, { ...reply, isPolled: true }, target);
-};
+  return { namespaces, ...(localNetworks.length > 0 && { localNetworks }) };
+}
+
+/** Includes the term, because a new leader may have other settings, which clients read together with the list. */
+function versionOf({ master }: ApiContext, list: NamespaceList): string {
+  return hash("sha1", JSON.stringify([master.status().term, list]), "base64url");
+}
 
 export const getNamespace: Handler<"GET /tepui/v1/namespaces/{name}"> = (
   context,
