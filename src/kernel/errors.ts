@@ -28,3 +28,8 @@ export function errorStack(error: unknown): string {
 export function toError(error: unknown): Error {
   return error instanceof Error ? error : new Error(String(error));
 }
+
+/** For the failure of a file operation: rethrows any error but that of a path that does not exist. */
+export function ifMissing(error: unknown): undefined {
+  if (!hasCode(error, "ENOENT", "ENOTDIR")) throw error;
+}

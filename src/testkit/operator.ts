@@ -1,5 +1,4 @@
 // The client with which a simulation acts as the cluster's operator. No fault affects its machine.
-
 import type { Platform } from "../frameworks/sdk/platform.ts";
 import { connectToLeader } from "../frameworks/sdk/transport/leader-client.ts";
 import { delay } from "../kernel/concurrency/timers.ts";

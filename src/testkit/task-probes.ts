@@ -1,5 +1,4 @@
 // Responds to health checks, readiness checks and usage queries according to the behavior of the simulated containers.
-
 import type { CheckOutcome } from "../agents/checks/outcome.ts";
 import type { ServerProbe } from "../agents/checks/probe.ts";
 import type { TaskUsage } from "../contract/usage/frames.ts";

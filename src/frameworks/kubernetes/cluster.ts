@@ -15,7 +15,7 @@ import { type ClientCredentials, KubernetesClient } from "./client/client.ts";
 import { endpointsForPods } from "./control-plane/api-endpoints.ts";
 import type { CoreStatus } from "./core/status.ts";
 import type { PendingPods } from "./core/summary.ts";
-import { type Driver, startDriver } from "./driver/driver.ts";
+import { Driver } from "./driver/driver.ts";
 import { ApiServers } from "./hosting/api-servers.ts";
 import { Configurator } from "./hosting/configurator.ts";
 import type { InternalEndpoint } from "./hosting/gateway.ts";
@@ -126,7 +126,7 @@ async function recover(context: TermContext): Promise<Recovered<ActiveCluster>> 
     },
   });
   const claims = new PortClaims(pathOfCluster(spec()), context);
-  const driver: Driver = startDriver({
+  const driver: Driver = new Driver({
     ...context,
     spec: spec(),
     client,

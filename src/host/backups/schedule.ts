@@ -1,5 +1,4 @@
 // Decides when a master backs up its log, and which backups it retains.
-
 import { join } from "node:path";
 import type { BackupStatus } from "../../contract/metrics/backup-status.ts";
 import { repeat } from "../../kernel/concurrency/timers.ts";

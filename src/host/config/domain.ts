@@ -1,6 +1,7 @@
 // Parses the `--domain` flag of a master or agent: the machine's fault domain, as JSON.
 import type { DomainInfo } from "../../contract/types.ts";
 import { isObject } from "../../kernel/is-object.ts";
+import { parseJson } from "../../kernel/text/json.ts";
 import type { FaultDomain } from "../../state/model.ts";
 
 export const DOMAIN_NAME_CHARACTERS_MAX = 256;
@@ -23,12 +24,8 @@ export function domainInfo({ region, zone }: FaultDomain): DomainInfo {
 type Fields = { readonly [field: string]: unknown };
 
 function parseObject(json: string): Fields {
-  try {
-    const parsed: unknown = JSON.parse(json);
-    if (isObject(parsed)) return parsed;
-  } catch {
-    // Reported below.
-  }
+  const parsed = parseJson(json);
+  if (isObject(parsed)) return parsed;
   throw new Error(`--domain is not a JSON object; expected ${EXAMPLE}`);
 }
 

@@ -1,5 +1,4 @@
 // Removes unused images, least recently used first, when containerd's disk is short of space or inodes.
-
 import type { Agent } from "../../agents/agent-types.ts";
 import { DISK_RECOVERY_FACTOR } from "../../contract/limits.ts";
 import { freeFractionOf, measureDisk } from "../../contract/metrics/disk-space.ts";

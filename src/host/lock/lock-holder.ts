@@ -6,6 +6,8 @@ import { connect, createServer } from "node:net";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { hasCode } from "../../kernel/errors.ts";
+import { isObject } from "../../kernel/is-object.ts";
+import { parseJson } from "../../kernel/text/json.ts";
 
 export interface LockHolder {
   readonly pid: number;
@@ -34,13 +36,8 @@ export async function currentProcessHolder(socket: string | null): Promise<LockH
 
 /** Returns null if the file is missing or invalid. */
 export async function readHolder(path: string): Promise<LockHolder | null> {
-  try {
-    const value: unknown = JSON.parse(await readFile(path, "utf8"));
-    if (typeof value !== "object" || value === null || !("pid" in value) || !("host" in value)) return null;
-    return value as LockHolder;
-  } catch {
-    return null;
-  }
+  const value = parseJson(await readFile(path, "utf8").catch(() => ""));
+  return isObject(value) && "pid" in value && "host" in value ? (value as unknown as LockHolder) : null;
 }
 
 /** Also true if the holder cannot be checked: it is on another machine, or in another container without a socket. */

@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, readdir, rename, rm, stat } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
-import { hasCode } from "../../kernel/errors.ts";
+import { ifMissing } from "../../kernel/errors.ts";
 import { HARD_STATE_FILE_NAME, LogCorruptionError } from "../../log/index.ts";
 import { isLockedOnThisHost } from "../lock/dir-lock.ts";
 import { unpackExport } from "../log-tools/export-import.ts";
@@ -65,7 +65,7 @@ export async function withLogSource<Value>(
  * @returns null if the path is a file
  */
 export async function findDataDirectory(path: string): Promise<string | null> {
-  const found = await stat(path).catch(ignoreMissing);
+  const found = await stat(path).catch(ifMissing);
   if (found === undefined) throw new Error(`no such file or directory: ${path}`);
   if (found.isFile()) return null;
   if (!found.isDirectory()) throw new Error(`${path} is a pipe or a device; save the log to a file first`);
@@ -75,14 +75,8 @@ export async function findDataDirectory(path: string): Promise<string | null> {
 }
 
 async function holdsLog(directory: string): Promise<boolean> {
-  const names = (await readdir(directory).catch(ignoreMissing)) ?? [];
+  const names = (await readdir(directory).catch(ifMissing)) ?? [];
   return names.some((name) => name === HARD_STATE_FILE_NAME || SEGMENT_OR_SNAPSHOT.test(name));
-}
-
-/** Any other error, such as a missing permission, is the cause that the user needs to see. */
-function ignoreMissing(error: unknown): undefined {
-  if (hasCode(error, "ENOENT") || hasCode(error, "ENOTDIR")) return undefined;
-  throw error;
 }
 
 async function openFile(

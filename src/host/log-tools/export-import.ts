@@ -10,8 +10,10 @@ import { once } from "node:events";
 import { fchmodSync, fstatSync } from "node:fs";
 import { type FileHandle, lstat, mkdir, open, readdir, rename, rm, stat } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { ByteReader } from "../../contract/uploads/byte-reader.ts";
 import { moveIntoPlace, syncDir } from "../../files/replace.ts";
 import { hasCode } from "../../kernel/errors.ts";
+import { isObject } from "../../kernel/is-object.ts";
 import {
   ChunkCompressor,
   type Compressor,
@@ -195,11 +197,14 @@ export async function unpackExport(file: string, dir: string, signal?: AbortSign
       return buffer.subarray(0, bytesRead);
     };
     const compressor = decodeHeader(file, await readAt(0, HEADER_BYTES));
-    const content = new ContentReader(file, decompressChunks(file, readAt, compressor, HEADER_BYTES));
+    const mismatch = (how: string) =>
+      new LogCorruptionError(file, 0, `the content is ${how} than its manifest states`);
+    const chunks = decompressChunks(file, readAt, compressor, HEADER_BYTES);
+    const content = new ByteReader(chunks, () => mismatch("shorter"));
     const manifest = await readManifest(file, content);
     await mkdir(join(dir, "archive"), { recursive: true, mode: PRIVATE_DIR_MODE });
     for (const each of manifest.files) await unpackFile(content, join(dir, each.path), each.bytes);
-    await content.end();
+    if (!(await content.isAtEnd())) throw mismatch("longer");
     await syncDir(join(dir, "archive"));
     await syncDir(dir);
     return manifest;
@@ -208,63 +213,11 @@ export async function unpackExport(file: string, dir: string, signal?: AbortSign
   }
 }
 
-/** Reads the decompressed content as one byte stream. */
-class ContentReader {
-  readonly #file: string;
-  readonly #chunks: AsyncIterator<Uint8Array>;
-  #rest: Uint8Array = new Uint8Array(0);
-
-  constructor(file: string, chunks: AsyncIterable<Uint8Array>) {
-    this.#file = file;
-    this.#chunks = chunks[Symbol.asyncIterator]();
-  }
-
-  /**
-   * Yields the next `length` bytes in chunks.
-   * @throws LogCorruptionError if there are fewer
-   */
-  async *take(length: number): AsyncGenerator<Uint8Array> {
-    for (let left = length; left > 0;) {
-      if (this.#rest.length === 0 && !(await this.#refill()))
-        throw new LogCorruptionError(this.#file, 0, "the content is shorter than its manifest states");
-      const part = this.#rest.subarray(0, left);
-      this.#rest = this.#rest.subarray(part.length);
-      left -= part.length;
-      yield part;
-    }
-  }
-
-  async read(length: number): Promise<Uint8Array> {
-    const bytes = new Uint8Array(length);
-    let at = 0;
-    for await (const part of this.take(length)) {
-      bytes.set(part, at);
-      at += part.length;
-    }
-    return bytes;
-  }
-
-  async end(): Promise<void> {
-    if (this.#rest.length > 0 || (await this.#refill()))
-      throw new LogCorruptionError(this.#file, 0, "the content is longer than its manifest states");
-  }
-
-  async #refill(): Promise<boolean> {
-    const next = await this.#chunks.next();
-    if (next.done !== true) this.#rest = next.value;
-    return next.done !== true;
-  }
-}
-
-async function readManifest(file: string, content: ContentReader): Promise<Manifest> {
-  const head = await content.read(4);
-  const length = new DataView(head.buffer).getUint32(0, true);
+async function readManifest(file: string, content: ByteReader): Promise<Manifest> {
+  const length = (await content.whole(4)).readUInt32LE();
   if (length > MANIFEST_BYTES_MAX) throw new LogCorruptionError(file, 0, "the manifest is too long");
-  const value: unknown = JSON.parse(new TextDecoder().decode(await content.read(length)));
-  const { files, id, isLive } = (typeof value === "object" && value !== null ? value : {}) as Record<
-    string,
-    unknown
-  >;
+  const value: unknown = JSON.parse(new TextDecoder().decode(await content.whole(length)));
+  const { files, id, isLive } = isObject(value) ? value : {};
   if (!Array.isArray(files) || !files.every(isManifestFile))
     throw new LogCorruptionError(file, 0, "the manifest is malformed");
   return { files, ...(typeof id === "string" ? { id } : {}), isLive: isLive === true };
@@ -275,8 +228,7 @@ function isBundle({ files }: Manifest): boolean {
 }
 
 function isManifestFile(value: unknown): value is ManifestFile {
-  if (typeof value !== "object" || value === null || !("path" in value) || !("bytes" in value)) return false;
-  const { path, bytes } = value;
+  const { path, bytes } = isObject(value) ? value : {};
   return (
     typeof path === "string" && VALID_PATH.test(path) && Number.isSafeInteger(bytes) && Number(bytes) >= 0
   );
@@ -304,10 +256,10 @@ async function packFile(chunkCompressor: ChunkCompressor, { path, bytes, handle 
   }
 }
 
-async function unpackFile(content: ContentReader, path: string, bytes: number): Promise<void> {
+async function unpackFile(content: ByteReader, path: string, bytes: number): Promise<void> {
   const file = await open(path, "wx", PRIVATE_FILE_MODE);
   try {
-    for await (const part of content.take(bytes)) await file.writeFile(part);
+    for await (const part of content.parts(bytes)) await file.writeFile(part);
     await file.sync();
   } finally {
     await file.close();
@@ -385,7 +337,7 @@ function restrictStdout(): void {
     if (fstatSync(process.stdout.fd).isFile()) fchmodSync(process.stdout.fd, PRIVATE_FILE_MODE);
   } catch (error) {
     // Another user's file, or a file system without modes.
-    if (!hasCode(error, "EPERM") && !hasCode(error, "ENOTSUP")) throw error;
+    if (!hasCode(error, "EPERM", "ENOTSUP")) throw error;
   }
 }
 

@@ -4,7 +4,7 @@
 import { readFile, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { applyEntry, decodeLogEntry, stateFromSnapshot } from "../../debugger/index.ts";
-import { hasCode } from "../../kernel/errors.ts";
+import { ifMissing } from "../../kernel/errors.ts";
 import { maxOf } from "../../kernel/lists.ts";
 import {
   LogCorruptionError,
@@ -42,10 +42,7 @@ export async function* logRecords(dataDirectory: string, from = 0): AsyncGenerat
 
 /** Undefined unless the log is that of a support bundle. */
 export function readBundleFile(dataDirectory: string): Promise<string | undefined> {
-  return readFile(join(dataDirectory, LOG_DIR, BUNDLE_FILE), "utf8").catch((error: unknown) => {
-    if (hasCode(error, "ENOENT") || hasCode(error, "ENOTDIR")) return undefined;
-    throw error;
-  });
+  return readFile(join(dataDirectory, LOG_DIR, BUNDLE_FILE), "utf8").catch(ifMissing);
 }
 
 /** The options for the readers in src/log. */

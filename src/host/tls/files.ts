@@ -67,13 +67,10 @@ export async function readTlsFiles(
  */
 export function requireAllTlsPaths({ cert, key, ca }: Partial<TlsPaths>, flags: TlsFlags): TlsPaths | null {
   if (cert !== undefined && key !== undefined && ca !== undefined) return { cert, key, ca };
-  const names = [
-    { name: `--${flags}-cert`, path: cert },
-    { name: `--${flags}-key`, path: key },
-    { name: `--${flags}-ca`, path: ca },
-  ];
-  const missing = names.filter(({ path }) => path === undefined).map(({ name }) => name);
-  if (missing.length === names.length) return null;
+  if ((cert ?? key ?? ca) === undefined) return null;
+  const missing = Object.entries({ cert, key, ca }).flatMap(([name, path]) =>
+    path === undefined ? `--${flags}-${name}` : [],
+  );
   throw new Error(
     `--${flags}-cert, --${flags}-key and --${flags}-ca must be used together; missing: ${missing.join(" and ")}`,
   );

@@ -50,10 +50,7 @@ function lifeOf(
   lives: Map<string, TaskLife>,
   task: { readonly frameworkId: string; readonly taskId: string },
 ): TaskLife {
-  const key = taskKey(task.frameworkId, task.taskId);
-  const life = lives.get(key) ?? { health: [] };
-  lives.set(key, life);
-  return life;
+  return lives.getOrInsert(taskKey(task.frameworkId, task.taskId), { health: [] });
 }
 
 function readEvent(lives: Map<string, TaskLife>, event: Event, at: Millis): void {

@@ -57,11 +57,7 @@ export class OfferBehaviorReader {
   }
 
   #observationsFor(frameworkId: FrameworkId) {
-    const existing = this.#observations.get(frameworkId);
-    if (existing !== undefined) return existing;
-    const fresh = { delays: [], declines: [], accepts: [], held: 0 };
-    this.#observations.set(frameworkId, fresh);
-    return fresh;
+    return this.#observations.getOrInsert(frameworkId, { delays: [], declines: [], accepts: [], held: 0 });
   }
 }
 

@@ -234,11 +234,9 @@ export class OutsideTaskReader {
   }
 
   #recordDecline(frameworkId: FrameworkId, role: RoleName, resources: Resources, at: Millis): void {
-    const key = keyOf(frameworkId, role);
-    const list = this.#declines.get(key) ?? [];
+    const list = this.#declines.getOrInsert(keyOf(frameworkId, role), []);
     list.push({ at, resources });
     if (list.length > DECLINES_RETAINED_MAX) list.shift();
-    this.#declines.set(key, list);
   }
 
   #readTasks(event: Event, time: Millis): void {

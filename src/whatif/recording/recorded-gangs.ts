@@ -24,8 +24,7 @@ export class RecordedGangs {
     const { gang, id } = task.demand;
     if (gang === undefined || id === undefined || this.#byTask.has(task)) return;
     const key = JSON.stringify([task.frameworkId, task.role, id]);
-    const attempts = this.#attempts.get(key) ?? [];
-    this.#attempts.set(key, attempts);
+    const attempts = this.#attempts.getOrInsert(key, []);
     const last = attempts.at(-1);
     const isMember = last !== undefined && !last.hasEnded && Math.abs(at - last.at) <= GANG_LAUNCH_MS_MAX;
     const attempt: Attempt = isMember ? last : { id, at, tasks: [], hasEnded: false };

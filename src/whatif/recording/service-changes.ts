@@ -73,16 +73,16 @@ export class ServiceChangeReader {
   }
 
   #readInstance({ specId, specVersion, tasks, condition, goal, notice }: Instance, at: Millis): void {
-    const [spec, desired] = [this.#versions.get(`${specId}@${specVersion}`), this.#desired.get(specId)];
+    const spec = this.#versions.get(`${specId}@${specVersion}`);
+    const desired = this.#desired.get(specId);
     if (spec === undefined) return;
     const isCurrent = desired !== undefined && configVersionOf(desired) === configVersionOf(spec);
     for (const [container, { id, health, isReady }] of Object.entries(tasks)) {
-      const task = this.tasks.get(id) ?? {
+      const task = this.tasks.getOrInsertComputed(id, () => ({
         version: versionKey(spec, container),
         health: [],
         isRestarted: false,
-      };
-      this.tasks.set(id, task);
+      }));
       task.isRestarted ||= condition === "Killing" && goal === "Running" && notice === undefined && isCurrent;
       const awaitsHealth = health === undefined && containerHasHealthCheck(spec, container);
       if (isReady !== false && !awaitsHealth) addHealth(task.health, health?.isHealthy ?? isReady, at);

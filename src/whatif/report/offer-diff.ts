@@ -28,10 +28,7 @@ export interface OfferDifferences {
   readonly first: readonly OfferDifference[];
 }
 
-interface OfferSlot {
-  readonly at: number;
-  readonly agentId: AgentId;
-  readonly hostname: string;
+interface OfferSlot extends OfferDifference {
   readonly before: OfferHolder[];
   readonly after: OfferHolder[];
 }
@@ -51,10 +48,7 @@ export function diffOffers(before: readonly OfferRecord[], after: readonly Offer
 }
 
 function slotFor(slots: Map<string, OfferSlot>, { at, agentId, hostname }: OfferRecord): OfferSlot {
-  const key = `${at} ${agentId}`;
-  const slot = slots.get(key) ?? { at, agentId, hostname, before: [], after: [] };
-  slots.set(key, slot);
-  return slot;
+  return slots.getOrInsert(`${at} ${agentId}`, { at, agentId, hostname, before: [], after: [] });
 }
 
 function holderOf({ frameworkId, role }: OfferRecord): OfferHolder {

@@ -176,7 +176,8 @@ export class StatsCollector {
       tally[outcome] += 1;
       tally.waits.push(Math.min(until, this.#until) - requestedAt);
     }
-    const [first, last] = [this.#sampleAt(requestedAt), this.#sampleAt(until)];
+    const first = this.#sampleAt(requestedAt);
+    const last = this.#sampleAt(until);
     for (const { waitingChanges } of this.#roleAndFrameworkCounts(owner)) {
       waitingChanges[first] = (waitingChanges[first] ?? 0) + 1;
       waitingChanges[last] = (waitingChanges[last] ?? 0) - 1;
@@ -236,13 +237,10 @@ export class StatsCollector {
   }
 
   #countsFor(role: RoleName, frameworkId: FrameworkId | null): Counts {
-    const key = keyOf({ role, frameworkId });
-    const existing = this.#counts.get(key);
-    if (existing !== undefined) return existing;
-    const lists = { shares: [], offered: [], waitingChanges: [] };
-    const counts = { role, frameworkId, name: null, offers: 0, ...newTally(), ...lists };
-    this.#counts.set(key, counts);
-    return counts;
+    return this.#counts.getOrInsertComputed(keyOf({ role, frameworkId }), () => {
+      const lists = { shares: [], offered: [], waitingChanges: [] };
+      return { role, frameworkId, name: null, offers: 0, ...newTally(), ...lists };
+    });
   }
 }
 
@@ -279,13 +277,7 @@ function dominantShare({ allocator, policy }: ClusterState, amounts: ReadonlyMap
   return largest;
 }
 
-function keyOf({
-  role,
-  frameworkId,
-}: {
-  readonly role: string;
-  readonly frameworkId: string | null;
-}): string {
+function keyOf({ role, frameworkId }: Pick<Counts, "role" | "frameworkId">): string {
   // A role has no spaces.
   return `${role} ${frameworkId ?? ""}`;
 }

@@ -7,6 +7,7 @@ import { join, resolve } from "node:path";
 import { writePrivately } from "../../../files/replace.ts";
 import { hasCode } from "../../../kernel/errors.ts";
 import { isObject } from "../../../kernel/is-object.ts";
+import { parseJson } from "../../../kernel/text/json.ts";
 import { type ProxyPaths, proxyDirectory, proxyPaths } from "./proxy/control.ts";
 import { MASTERS_FILE, SERVER_FILE } from "./proxy/upstream.ts";
 
@@ -108,11 +109,8 @@ async function readJson(path: string): Promise<Readonly<Record<string, unknown>>
     if (!hasCode(error, "ENOENT")) throw error;
   });
   if (text === undefined) return undefined;
-  try {
-    const value: unknown = JSON.parse(text.trim() || "{}");
-    if (isObject(value)) return value;
-  } catch {
-    // The parser's message would quote the file, which holds registry passwords.
-  }
+  // The parser's message would quote the file, which holds registry passwords.
+  const value = parseJson(text.trim() || "{}");
+  if (isObject(value)) return value;
   throw new Error(`cannot update ${path}: it is not a JSON object`);
 }

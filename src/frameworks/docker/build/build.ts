@@ -1,9 +1,9 @@
 // POST /build with buildah. The engine puts the context and the base images into a builder, runs it, and loads the resulting image.
 import { Readable } from "node:stream";
 import type { ImageDetails, ImageInfo } from "../../../contract/images/api.ts";
-import { EngineError } from "../http/errors.ts";
+import { EngineError, hasStatus } from "../http/errors.ts";
 import type { Call } from "../http/route.ts";
-import { emitImageEvent, hasStatus, scopeOf } from "../images/catalog.ts";
+import { emitImageEvent, scopeOf } from "../images/catalog.ts";
 import { familiarName, qualifiedName, shortId } from "../images/names.ts";
 import { pullImage, requirePlatform } from "../images/pull.ts";
 import { buildCredentials } from "../images/registry-auth.ts";

@@ -1,9 +1,7 @@
 // Reads a build's context after the builder's agent has validated and extracted it.
-
 import { createHash } from "node:crypto";
 import { buffer } from "node:stream/consumers";
-import { EngineError, invalid } from "../http/errors.ts";
-import { hasStatus } from "../images/catalog.ts";
+import { EngineError, hasStatus, invalid } from "../http/errors.ts";
 import type { Builder } from "./builder.ts";
 import { DOCKERFILE_BYTES_MAX } from "./limits.ts";
 import { CONTEXT_DIRECTORY } from "./script.ts";

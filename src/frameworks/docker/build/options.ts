@@ -1,5 +1,4 @@
 // Parses the query of a build request. Every parameter takes effect, is refused, or causes a warning.
-
 import { posix } from "node:path";
 import { isObject } from "../../../kernel/is-object.ts";
 import { parseJson } from "../../../kernel/text/json.ts";

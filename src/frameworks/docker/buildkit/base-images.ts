@@ -2,8 +2,9 @@
 // finds or pulls the image, and converts the source to an OCI layout, whose blobs BuildKit then reads from the session.
 import type { Readable } from "node:stream";
 import type { ImageDetails, ImageInfo } from "../../../contract/images/api.ts";
+import { hasStatus } from "../http/errors.ts";
 import type { Call } from "../http/route.ts";
-import { hasStatus, scopeOf } from "../images/catalog.ts";
+import { scopeOf } from "../images/catalog.ts";
 import { pullImage, requirePlatform } from "../images/pull.ts";
 import { GrpcError, type Rpc, receive, STATUS, send } from "./grpc.ts";
 import { encode, mapFields } from "./protobuf.ts";

@@ -1,5 +1,4 @@
 // Checks that the user may launch a container, and that the namespace's workload policy allows it.
-
 import { taskUser } from "../../../contract/auth/service-rules.ts";
 import { TIME_LIMIT_LABEL } from "../../../contract/batch-tasks.ts";
 import { labelError } from "../../../contract/labels.ts";

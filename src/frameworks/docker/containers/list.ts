@@ -2,10 +2,9 @@
 
 import { listLayers } from "../../sdk/agent/index.ts";
 import type { Engine } from "../engine.ts";
-import { invalid } from "../http/errors.ts";
+import { hasStatus, invalid } from "../http/errors.ts";
 import { booleanParam, type Filters, filtersParam, integerParam } from "../http/query.ts";
 import type { Call, Reply } from "../http/route.ts";
-import { hasStatus } from "../images/catalog.ts";
 import type { Container } from "../model.ts";
 import { parsePortRange } from "../ports/ranges.ts";
 import { exposedPortsOf } from "../ports/requests.ts";

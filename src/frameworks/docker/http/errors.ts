@@ -14,3 +14,13 @@ export class EngineError extends Error {
 export function invalid(message: string): EngineError {
   return new EngineError(400, message);
 }
+
+/** Also for the errors of masters and agents. */
+export function hasStatus(error: unknown, status: number): boolean {
+  return error instanceof Error && "status" in error && error.status === status;
+}
+
+/** Rethrows any error but a 404. */
+export function ifNotFound(error: unknown): undefined {
+  if (!hasStatus(error, 404)) throw error;
+}

@@ -1,6 +1,5 @@
 // Attach, exec start and BuildKit's endpoints take over their connection, even without an Upgrade header. Node's HTTP parser
 // releases a connection only for an upgrade, so this module reports exactly those requests as upgrades and reads their bodies.
-
 import type { Socket } from "node:net";
 import { IncomingMessage, ServerResponse } from "../../../http/node-http.ts";
 import { invalid } from "./errors.ts";

@@ -1,5 +1,4 @@
 // Reads and parses the JSON body of a request.
-
 import type { IncomingMessage } from "node:http";
 import { decodeText } from "../../../contract/decode-text.ts";
 import { readBody } from "../../../http/request-body.ts";

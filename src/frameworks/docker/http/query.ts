@@ -1,5 +1,4 @@
 // Parses query parameters in all the forms that Docker's clients send.
-
 import { isObject } from "../../../kernel/is-object.ts";
 import { parseJson } from "../../../kernel/text/json.ts";
 import { type EngineError, invalid } from "./errors.ts";

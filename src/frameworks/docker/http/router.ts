@@ -1,5 +1,4 @@
 // The Engine API's rules for matching a request to a route.
-
 import { createRouter as createSharedRouter } from "../../shared/api/routing.ts";
 import { EngineError, invalid } from "./errors.ts";
 import type { Route } from "./route.ts";

@@ -3,7 +3,7 @@ import type { ImageDetails, ImageInfo } from "../../../contract/images/api.ts";
 import { AgentError } from "../../sdk/agent/index.ts";
 import { Images as ClusterImages, FrameworkError, type ImageScope } from "../../sdk/index.ts";
 import type { Engine, EngineBase, Images, ResolvedImage } from "../engine.ts";
-import { EngineError } from "../http/errors.ts";
+import { EngineError, hasStatus } from "../http/errors.ts";
 import type { Call } from "../http/route.ts";
 import { familiarName, qualifiedName } from "./names.ts";
 
@@ -40,10 +40,6 @@ export function runConfigOf({ config }: ImageDetails): ResolvedImage["config"] {
 
 export function scopeOf({ caller, signal }: Pick<Call, "caller" | "signal">): ImageScope {
   return { namespace: caller.namespace, user: caller.principal, signal };
-}
-
-export function hasStatus(error: unknown, status: number): boolean {
-  return error instanceof Error && "status" in error && error.status === status;
 }
 
 /** Keeps the status with which a master or an agent refused the request. */

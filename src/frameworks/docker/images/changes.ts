@@ -1,6 +1,5 @@
 // Applies the Dockerfile instructions of `docker commit --change` and `docker import --change` to an image's
 // configuration.
-
 import { posix } from "node:path";
 import { isObject } from "../../../kernel/is-object.ts";
 import { parseJson } from "../../../kernel/text/json.ts";

@@ -1,5 +1,4 @@
 // Makes an image of one layer from a client's archive (docker import) or from a container's files (docker commit).
-
 import type { Readable } from "node:stream";
 import type { ImageInfo } from "../../../contract/images/api.ts";
 import { exportFiles } from "../../sdk/agent/index.ts";

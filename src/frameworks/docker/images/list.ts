@@ -1,5 +1,4 @@
 // Lists images, with Docker's filters.
-
 import { RE2JS } from "re2js";
 import type { ImageInfo } from "../../../contract/images/api.ts";
 import { invalid } from "../http/errors.ts";

@@ -1,5 +1,4 @@
 // Converts between the short image names of Docker's clients and the fully qualified ones of the catalog.
-
 import {
   normalizeReference,
   parseReference,

@@ -1,5 +1,4 @@
 // POST /images/NAME/push, with Docker's progress messages.
-
 import type { ImageProgress } from "../../../contract/images/api.ts";
 import { invalid } from "../http/errors.ts";
 import { textParam } from "../http/query.ts";

@@ -1,5 +1,4 @@
 // Converts the registry credentials in a request's headers to a Docker config.json, which agents understand.
-
 import type { IncomingMessage } from "node:http";
 import { isObject } from "../../../kernel/is-object.ts";
 import { parseJson } from "../../../kernel/text/json.ts";

@@ -1,10 +1,10 @@
 // Removes and prunes images, with Docker's rules for tags and conflicts.
 import type { ImageInfo } from "../../../contract/images/api.ts";
-import { EngineError } from "../http/errors.ts";
+import { EngineError, hasStatus } from "../http/errors.ts";
 import { booleanParam, filtersParam } from "../http/query.ts";
 import type { Call, Reply } from "../http/route.ts";
 import type { Container } from "../model.ts";
-import { emitImageEvent, hasStatus, scopeOf } from "./catalog.ts";
+import { emitImageEvent, scopeOf } from "./catalog.ts";
 import { matchingImages } from "./list.ts";
 import { familiarName, qualifiedName, repositoryOf, shortId } from "./names.ts";
 

@@ -1,5 +1,4 @@
 // The Engine API's routes for images.
-
 import { pipeline } from "node:stream/promises";
 import { invalid } from "../http/errors.ts";
 import { textParam } from "../http/query.ts";

@@ -1,5 +1,4 @@
 // The containers as the store has them. Clients never see a change that a failover could undo.
-
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Logger } from "../../../kernel/ports.ts";
 import { ContainerIndex } from "../core/container-index.ts";

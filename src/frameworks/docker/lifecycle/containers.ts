@@ -1,6 +1,5 @@
 // Carries out users' requests on containers: authorizes them, passes them to the core, and keeps published ports,
 // anonymous volumes and the agents in step with it.
-
 import { parseSignal } from "../../../contract/container-options/signals.ts";
 import { enqueue } from "../../../kernel/concurrency/enqueue.ts";
 import { errorMessage } from "../../../kernel/errors.ts";

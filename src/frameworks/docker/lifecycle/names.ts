@@ -1,5 +1,4 @@
 // Validates and generates container names.
-
 import type { Random } from "../../../kernel/ports.ts";
 import { below, pick } from "../../../kernel/random.ts";
 import { invalid } from "../http/errors.ts";

@@ -1,5 +1,4 @@
 // Validates a container's membership of networks, for create and connect.
-
 import { isDnsName } from "../../../contract/cluster-network.ts";
 import type { EndpointSettings } from "../containers/api-types.ts";
 import {

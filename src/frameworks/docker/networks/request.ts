@@ -1,5 +1,4 @@
 // Validates the body of `POST /networks/create`.
-
 import type { NetworkListing } from "../../../contract/network-listing.ts";
 import {
   flag,

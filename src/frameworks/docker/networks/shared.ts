@@ -1,5 +1,4 @@
 // The network mode `container:NAME`, which Compose's `network_mode: service:NAME` becomes.
-
 import { SHARED_PREFIX } from "../../../contract/container-options/network-spec.ts";
 import type { ContainerConfig, HostConfig } from "../containers/api-types.ts";
 import type { Containers } from "../engine.ts";

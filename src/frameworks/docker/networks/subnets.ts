@@ -1,5 +1,4 @@
 // Validates a network's `IPAM.Config`, and the static address of an endpoint.
-
 import { isStaticAddress } from "../../../contract/cluster-network.ts";
 import { ipVersionOf } from "../../../kernel/address.ts";
 import { cidrOf, ipv4ToNumber, numberToIpv4, overlaps, subnetOf } from "../../../kernel/cidr.ts";

@@ -1,6 +1,5 @@
 // Chooses the container for each connection to a published port, in turn. Unlike the ingress, it never probes a
 // container, because a program that serves a single connection would exit.
-
 import { EventEmitter, once } from "node:events";
 import type { Duplex } from "node:stream";
 import { connectToFirst, inTurn } from "../../../http/tcp-proxy.ts";

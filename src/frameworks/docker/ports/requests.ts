@@ -1,5 +1,4 @@
 // Reads the ports that a container exposes and publishes.
-
 import { isIP } from "node:net";
 import { invalid } from "../http/errors.ts";
 import type { ContainerDefinition, PublishedPort } from "../model.ts";

@@ -2,6 +2,7 @@
 
 import type { CommandInfo, ContainerInfo } from "../../../contract/types.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
+import { toShellExitCode } from "../../../kernel/wait-status.ts";
 import {
   AgentError,
   agentCall,
@@ -109,9 +110,7 @@ function launchOf(config: ProcessConfig): {
 }
 
 function exitCodeOf(waitStatus: number | null): number {
-  if (waitStatus === null) return KILLED;
-  const signal = waitStatus & 0x7f;
-  return signal === 0 ? waitStatus >> 8 : 128 + signal;
+  return waitStatus === null ? KILLED : toShellExitCode(waitStatus);
 }
 
 function rethrowLaunchError(error: unknown, config: ProcessConfig): never {

@@ -1,5 +1,4 @@
 // Parses the bodies of the requests that create and start an exec.
-
 import type { TerminalWindow } from "../../sdk/agent/index.ts";
 import { flag, honored, objectOf, opaque, text, texts, words } from "../containers/request/decode.ts";
 import { invalid } from "../http/errors.ts";

@@ -1,5 +1,4 @@
 // A client's hijacked connection: its stdin in one direction, and a process's output in the other.
-
 import { type Duplex, PassThrough } from "node:stream";
 import type { LogStream } from "../../../contract/task-logs.ts";
 import { DetachKeyDetector, parseDetachKeys } from "../../sdk/agent/index.ts";

@@ -1,5 +1,4 @@
 // Reads a task's output from its agent, and continues at the same byte after the agent has restarted.
-
 import { LOGS_PATH, type LogOffsets, type LogStream } from "../../../contract/task-logs.ts";
 import { delay } from "../../../kernel/concurrency/timers.ts";
 import { errorMessage } from "../../../kernel/errors.ts";

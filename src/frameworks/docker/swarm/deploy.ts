@@ -11,7 +11,7 @@ import { sharesVolumes } from "../../shared/definitions/one-writer.ts";
 import { writesOf } from "../../shared/definitions/writes.ts";
 import type { Engine } from "../engine.ts";
 import type { Caller } from "../http/caller.ts";
-import { hasStatus } from "../images/catalog.ts";
+import { hasStatus } from "../http/errors.ts";
 import { driverField } from "../volumes/model.ts";
 import { swarmIdOf } from "./find.ts";
 import { REVISION_LABEL, type Revision, SERVICE_ID_LABEL, type ServiceRecord } from "./model.ts";

@@ -1,5 +1,4 @@
 // The routes under /secrets and /configs, which differ only in their store.
-
 import { isDeepStrictEqual } from "node:util";
 import { EngineError, invalid } from "../http/errors.ts";
 import { filtersParam, integerParam } from "../http/query.ts";

@@ -1,6 +1,5 @@
 // Where secrets and configs are kept. A secret's value is a secret of Tepui's services. A config is copied into the
 // definition of each app that uses it.
-
 import { isUtf8 } from "node:buffer";
 import { EngineError, invalid } from "../http/errors.ts";
 import type { Call } from "../http/route.ts";

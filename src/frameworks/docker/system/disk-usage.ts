@@ -1,5 +1,4 @@
 // GET /system/df: the disk space of the namespace's images, containers and volumes.
-
 import { sizesOf } from "../containers/list.ts";
 import { summaryView } from "../containers/views.ts";
 import { invalid } from "../http/errors.ts";

@@ -2,9 +2,9 @@
 
 import { errorMessage } from "../../../kernel/errors.ts";
 import { FrameworkError } from "../../sdk/index.ts";
-import { EngineError, invalid } from "../http/errors.ts";
+import { EngineError, hasStatus, invalid } from "../http/errors.ts";
 import type { Call, Reply } from "../http/route.ts";
-import { hasStatus, scopeOf } from "../images/catalog.ts";
+import { scopeOf } from "../images/catalog.ts";
 import { qualifiedName } from "../images/names.ts";
 import { dockerConfigOf } from "../images/registry-auth.ts";
 

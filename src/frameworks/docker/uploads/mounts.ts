@@ -1,5 +1,4 @@
 // The mounts of a container whose files come from its client. To the client they remain bind mounts.
-
 import { posix } from "node:path";
 import { configFileVolume } from "../../../contract/config-file.ts";
 import type { Volume } from "../../../contract/types.ts";

@@ -1,5 +1,4 @@
 // Tells a client where each of its paths is in the cluster.
-
 import { posix } from "node:path";
 import { isWithinAny } from "../../../contract/workload-policy/host-paths.ts";
 import { shellWord } from "../../../kernel/text/shell-word.ts";

@@ -1,5 +1,4 @@
 // Replaces the content of a small read-only file, which is stored with its container.
-
 import { UPLOAD_PATHS } from "../../../contract/uploads/api.ts";
 import { invalid } from "../http/errors.ts";
 import type { Call, Reply } from "../http/route.ts";

@@ -1,5 +1,4 @@
 // The name and the labels of a volume stand for a user, a project and a path, so that a restored master still leads to it.
-
 import { createHash } from "node:crypto";
 import { posix } from "node:path";
 import { invalid } from "../http/errors.ts";

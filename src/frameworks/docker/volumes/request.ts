@@ -1,5 +1,4 @@
 // Validates the name and the options of a new volume.
-
 import { parseBytes } from "../../../contract/container-options/docker-values.ts";
 import {
   parseVolumeSize,

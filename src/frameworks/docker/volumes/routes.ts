@@ -1,5 +1,4 @@
 // The Engine API's routes for volumes.
-
 import { namePatterns } from "../containers/name-patterns.ts";
 import { type Caller, visibleTo } from "../http/caller.ts";
 import { EngineError, invalid } from "../http/errors.ts";

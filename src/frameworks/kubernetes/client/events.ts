@@ -11,16 +11,23 @@ export interface EventText {
 export function eventOf(
   kind: string,
   { metadata: { namespace = "default", name, uid } }: KubernetesObject,
-  { type, reason, message }: EventText,
+  text: EventText,
   wallMs: number,
   suffix = "",
 ): Manifest {
+  return {
+    ...eventFields({ apiVersion: "v1", kind, namespace, name, uid }, text, wallMs),
+    metadata: { namespace, name: `tepui.${uid}${suffix}` },
+  };
+}
+
+/** An event without its metadata. */
+export function eventFields(involvedObject: object, { type, reason, message }: EventText, wallMs: number) {
   const time = new Date(wallMs).toISOString();
   return {
     apiVersion: "v1",
     kind: "Event",
-    metadata: { namespace, name: `tepui.${uid}${suffix}` },
-    involvedObject: { apiVersion: "v1", kind, namespace, name, uid },
+    involvedObject,
     type,
     reason,
     message,

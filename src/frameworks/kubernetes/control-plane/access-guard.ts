@@ -1,6 +1,5 @@
 // An authorization webhook beside each API server. An API server that is cut off goes on deciding by the bindings that it
 // has cached, so a revoked kubeconfig could read its caches. The webhook denies kubeconfigs while that may be the case.
-
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import { createHttpServer } from "../../../http/server.ts";

@@ -6,6 +6,7 @@ import { formatAddress, ipVersionOf } from "../../../kernel/address.ts";
 import { serverNameOf } from "../model.ts";
 import { CLUSTER_DOMAIN } from "../network/pod-network.ts";
 import { FRONT_PROXY_USER, GRANT_GROUP_PREFIX } from "../pki/identities.ts";
+import { singleKubeconfig } from "../pki/single-kubeconfig.ts";
 import type { Configure, ExecutorData } from "../protocol.ts";
 import { BETA_POLICY_API, hasStableMutatingPolicies } from "./admission.ts";
 import {
@@ -173,9 +174,9 @@ export function configurationFiles(replica: Replica): Record<string, string> {
     "scheduler.json": JSON.stringify(schedulerConfiguration(replica)),
     "authorization.json": JSON.stringify(authorizationConfiguration(replica)),
     "audit-policy.json": JSON.stringify(AUDIT_POLICY),
-    "audit.kubeconfig": JSON.stringify(kubeconfig("audit", { server: replica.auditUrl }, {})),
+    "audit.kubeconfig": JSON.stringify(singleKubeconfig("audit", { server: replica.auditUrl }, {})),
     "guard.kubeconfig": JSON.stringify(
-      kubeconfig("guard", { server: `http://127.0.0.1:${replica.guardPort}` }, {}),
+      singleKubeconfig("guard", { server: `http://127.0.0.1:${replica.guardPort}` }, {}),
     ),
   };
 }
@@ -212,21 +213,10 @@ function kubeconfigOf(replica: Replica, name: string): object {
     "tls-server-name": serverNameOf("api", replica.spec.name),
     "certificate-authority": file("ca.crt"),
   };
-  return kubeconfig(name, cluster, {
+  return singleKubeconfig(name, cluster, {
     "client-certificate": file(`${name}.crt`),
     "client-key": file(`${name}.key`),
   });
-}
-
-function kubeconfig(name: string, cluster: object, user: object): object {
-  return {
-    apiVersion: "v1",
-    kind: "Config",
-    clusters: [{ name, cluster }],
-    users: [{ name, user }],
-    contexts: [{ name, context: { cluster: name, user: name } }],
-    "current-context": name,
-  };
 }
 
 function schedulerConfiguration({ spec, directory, extenderPort }: Replica): object {

@@ -1,7 +1,6 @@
 // Ends the streams of a revoked kubeconfig that were opened directly on an API server's port. Kubernetes authorizes a stream
 // only once and cannot close one, so the API server must restart. The services processes close the connections that pass through
 // them, and an audit webhook shows whether a stream is left, so an ordinary revocation restarts nothing.
-
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";

@@ -1,5 +1,6 @@
 // The Node objects. A Node is deleted with its node, unless a user has changed it: then it stays, not ready, and the next
 // node on its agent takes it over.
+import { parseJson } from "../../../kernel/text/json.ts";
 import type { Node, Pod } from "../client/types.ts";
 import type { Labels } from "./selectors.ts";
 import { tolerates } from "./taints.ts";
@@ -61,7 +62,8 @@ export function userLabelsOf(node: Node): Labels {
 export function agentLabelsPatch(node: Node, labels: Labels): object | undefined {
   const annotation = JSON.stringify(labels);
   if (node.metadata.annotations?.[AGENT_LABELS_ANNOTATION] === annotation) return undefined;
-  const [before = labels, users] = [agentLabelsOf(node), userLabelsOf(node)];
+  const before = agentLabelsOf(node) ?? labels;
+  const users = userLabelsOf(node);
   const changed = Object.keys({ ...before, ...labels }).filter(
     (key) => before[key] !== labels[key] && users[key] === undefined,
   );
@@ -72,11 +74,9 @@ export function agentLabelsPatch(node: Node, labels: Labels): object | undefined
 }
 
 function agentLabelsOf({ metadata }: Node): Labels | undefined {
-  try {
-    return JSON.parse(metadata.annotations?.[AGENT_LABELS_ANNOTATION] ?? "") ?? undefined;
-  } catch {
-    return undefined;
-  }
+  return (parseJson(metadata.annotations?.[AGENT_LABELS_ANNOTATION] ?? "") ?? undefined) as
+    | Labels
+    | undefined;
 }
 
 function userTaintsOf(node: Node) {

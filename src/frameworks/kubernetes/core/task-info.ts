@@ -18,7 +18,7 @@ import {
 } from "../control-plane/definition.ts";
 import { type ClusterSpec, CREATOR_ANNOTATION, FORWARD_LOGS_ANNOTATION, nodeNameOf } from "../model.ts";
 import { networkLabel } from "../network/labels.ts";
-import { NODE_RESOURCES, nodeExecutorDefinition } from "../node/definition.ts";
+import { NODE_EXECUTOR, NODE_RESOURCES } from "../node/definition.ts";
 import type { ExecutorData, ExecutorKind, TaskData } from "../protocol.ts";
 import { type PodVolume, volumesContainer } from "../storage/claims.ts";
 import { agentConstraintsOf, placementOf } from "./constraints.ts";
@@ -62,7 +62,7 @@ export function executorInfoOf(
   resources: readonly Resource[],
 ): ExecutorRecord["info"] {
   const { command, labels } =
-    kind === "node" ? nodeExecutorDefinition() : { command: CONTROL_PLANE_COMMAND, labels: {} };
+    kind === "node" ? NODE_EXECUTOR : { command: CONTROL_PLANE_COMMAND, labels: {} };
   return {
     type: "CUSTOM",
     executor_id: { value: id },

@@ -1,6 +1,7 @@
 // Connects the core to Kubernetes: informers and the extender's requests become inputs, and actions become API calls.
 
 import type { Duplex } from "node:stream";
+import { repeat } from "../../../kernel/concurrency/timers.ts";
 import type { Skip } from "../../../kernel/declarations/skips.ts";
 import { type Deferred, deferred } from "../../../kernel/deferred.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
@@ -49,10 +50,6 @@ export interface DriverOptions extends Pick<HostPortClaimsOptions, "claims" | "o
   /** The other cluster's name, for each agent that runs a node of another cluster. */
   foreignNodes?(): ReadonlyMap<string, string>;
   readonly explain?: Explain;
-}
-
-export function startDriver(options: DriverOptions): Driver {
-  return new Driver(options);
 }
 
 export class Driver implements RunningCore {
@@ -140,7 +137,11 @@ export class Driver implements RunningCore {
         synced: () => this.#input({ kind: "listed", collection: "nodes" }),
       }),
     ];
-    if (explain !== undefined) this.#explainLater(new WaitingEvents(client, ports.clock, explain));
+    if (explain === undefined) return;
+    const events = new WaitingEvents(client, ports.clock, explain);
+    this.#explainTimer = repeat(ports.clock, EXPLAIN_INTERVAL_MS, () =>
+      events.update(waitingPodsOf(this.#core.state)).catch((error) => this.#report("explain", error)),
+    );
   }
 
   handle(input: SchedulerInput): Promise<void> {
@@ -246,12 +247,5 @@ export class Driver implements RunningCore {
     if (this.#isStopped || hasStatus(error, 404, 409)) return;
     const { logger, spec } = this.#options;
     logger.warn("a Kubernetes API call failed", { cluster: spec.name, action, error: errorMessage(error) });
-  }
-
-  #explainLater(events: WaitingEvents): void {
-    this.#explainTimer = this.#options.ports.clock.after(EXPLAIN_INTERVAL_MS, async () => {
-      await events.update(waitingPodsOf(this.#core.state)).catch((error) => this.#report("explain", error));
-      if (!this.#isStopped) this.#explainLater(events);
-    });
   }
 }

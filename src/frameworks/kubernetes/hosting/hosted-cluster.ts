@@ -1,5 +1,4 @@
 // One Kubernetes cluster while this process is the leader: runs its framework, or deletes it.
-
 import { isDeepStrictEqual } from "node:util";
 import { delay, repeat } from "../../../kernel/concurrency/timers.ts";
 import { errorMessage } from "../../../kernel/errors.ts";

@@ -8,6 +8,7 @@ import { isAtLeast, type Versions } from "../executors/versions.ts";
 import type { ClusterSpec } from "../model.ts";
 import { PODS_PER_NODE_MAX } from "../network/labels.ts";
 import { CLUSTER_DOMAIN } from "../network/pod-network.ts";
+import { singleKubeconfig } from "../pki/single-kubeconfig.ts";
 import { POD_PIDS_MAX, UNUSED_IMAGE_HOURS_MAX } from "./limits.ts";
 import { CONTAINERD_ROOT, CONTAINERD_SOCKET, CONTAINERD_STATE, KUBELET_PORT, KUBELET_ROOT } from "./paths.ts";
 
@@ -139,14 +140,7 @@ export function kubeconfigOf(identity: string, { pkiDir, apiPort }: NodeSettings
   const file = (name: string) => join(pkiDir, name);
   const cluster = { server: `https://127.0.0.1:${apiPort}`, "certificate-authority": file("ca.crt") };
   const user = { "client-certificate": file(`${identity}.crt`), "client-key": file(`${identity}.key`) };
-  return {
-    apiVersion: "v1",
-    kind: "Config",
-    clusters: [{ name: "default", cluster }],
-    users: [{ name: "default", user }],
-    contexts: [{ name: "default", context: { cluster: "default", user: "default" } }],
-    "current-context": "default",
-  };
+  return singleKubeconfig("default", cluster, user);
 }
 
 /** Tasks do not inherit the agent's proxy and CA variables, so image pulls take them from its environment file. */

@@ -11,13 +11,6 @@ import {
 /** Resources of the node's own task: the executor, containerd, the kubelet, kube-proxy and CoreDNS. */
 export const NODE_RESOURCES = { cpus: 0.25, mem: 512 } as const;
 
-export interface NodeExecutorDefinition {
-  /** `ExecutorInfo.command`. */
-  readonly command: { readonly shell: true; readonly value: string; readonly user: string };
-  /** `ExecutorInfo.labels`. */
-  readonly labels: Readonly<Record<string, string>>;
-}
-
 const EXECUTOR = `"$${COMMAND_VARIABLE}" kubernetes-executor`;
 
 /**
@@ -32,15 +25,14 @@ const COMMAND = [
   `exec unshare "$@" --mount --propagation slave ${EXECUTOR} node`,
 ].join("; ");
 
-export function nodeExecutorDefinition(): NodeExecutorDefinition {
-  return {
-    command: { shell: true, value: COMMAND, user: "root" },
-    labels: {
-      [DELEGATE_CGROUP_LABEL]: "true",
-      [SHRINK_LIMITS_LABEL]: "true",
-      // The kubelet limits each pod.
-      [PIDS_LIMIT_LABEL]: "max",
-      [CLEANUP_COMMAND_LABEL]: `exec ${EXECUTOR} node-cleanup`,
-    },
-  };
-}
+/** The `command` and the `labels` of its ExecutorInfo. */
+export const NODE_EXECUTOR = {
+  command: { shell: true, value: COMMAND, user: "root" },
+  labels: {
+    [DELEGATE_CGROUP_LABEL]: "true",
+    [SHRINK_LIMITS_LABEL]: "true",
+    // The kubelet limits each pod.
+    [PIDS_LIMIT_LABEL]: "max",
+    [CLEANUP_COMMAND_LABEL]: `exec ${EXECUTOR} node-cleanup`,
+  },
+};

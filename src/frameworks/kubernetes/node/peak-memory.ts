@@ -1,6 +1,5 @@
 // Keeps the peak memory of each pod. The kernel measures it, but the kubelet may remove the pod's cgroup before the API
 // server shows that the pod has ended, so the executor reads the counter periodically.
-
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { repeat } from "../../../kernel/concurrency/timers.ts";

@@ -2,6 +2,7 @@
 import type { PlatformClock } from "../../sdk/index.ts";
 import { hasStatus, type KubernetesClient, podPath, withQuery } from "../client/client.ts";
 import { disruptionCondition } from "../client/disruption.ts";
+import { eventFields } from "../client/events.ts";
 import type { Pod } from "../client/types.ts";
 import type { PodApi, PodId } from "./pod-tasks.ts";
 
@@ -39,17 +40,11 @@ export function createPodApi(client: KubernetesClient, nodeName: string, clock: 
         .catch(ignoreGone);
     },
     async recordEvent({ namespace, name, uid }, reason, message) {
-      const now = new Date(clock.wallMs()).toISOString();
+      const pod = { apiVersion: "v1", kind: "Pod", namespace, name, uid };
       await client.create(`/api/v1/namespaces/${namespace}/events`, {
+        ...eventFields(pod, { type: "Warning", reason, message }, clock.wallMs()),
         metadata: { generateName: `${uid}.` },
-        involvedObject: { apiVersion: "v1", kind: "Pod", namespace, name, uid },
         source: { component: "tepui", host: nodeName },
-        type: "Warning",
-        reason,
-        message,
-        count: 1,
-        firstTimestamp: now,
-        lastTimestamp: now,
       });
     },
   };

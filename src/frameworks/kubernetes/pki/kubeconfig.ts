@@ -5,6 +5,7 @@ import { serverNameOf } from "../model.ts";
 import { USERS_GROUP } from "./identities.ts";
 import { DAY_MS, KUBECONFIG_DAYS } from "./limits.ts";
 import { caExpiryOf, type Pki } from "./pki.ts";
+import { singleKubeconfig } from "./single-kubeconfig.ts";
 
 export interface KubeconfigRequest {
   readonly cluster: string;
@@ -33,20 +34,13 @@ export async function issueKubeconfig(
   const subject = { name: principal, group, hosts: [], days: KUBECONFIG_DAYS };
   const { cert, key } = await issueCertificate(pki.clusterCa, subject, nowMs);
   const name = `tepui-${cluster}`;
-  const user = `${principal}@${name}`;
   const server = {
     server: `https://${gateway}`,
     "tls-server-name": serverNameOf("api", cluster),
     "certificate-authority-data": btoa(pki.clusterCa.cert),
   };
-  const config = {
-    apiVersion: "v1",
-    kind: "Config",
-    clusters: [{ name, cluster: server }],
-    users: [{ name: user, user: { "client-certificate-data": btoa(cert), "client-key-data": btoa(key) } }],
-    contexts: [{ name, context: { cluster: name, user } }],
-    "current-context": name,
-  };
+  const user = { "client-certificate-data": btoa(cert), "client-key-data": btoa(key) };
+  const config = singleKubeconfig(name, server, user, `${principal}@${name}`);
   return {
     // Kubernetes reads YAML 1.1, in which unquoted words such as `no` are booleans.
     kubeconfig: stringify(config, { version: "1.1", lineWidth: 0 }),

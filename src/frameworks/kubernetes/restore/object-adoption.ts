@@ -9,6 +9,7 @@ import type { SteadyClock } from "../../runtime/steady-time.ts";
 import { StoreWriter } from "../../runtime/store-writer.ts";
 import type { Restore } from "../../runtime/survivors.ts";
 import type { KeyStore } from "../../sdk/index.ts";
+import { eventFields } from "../client/events.ts";
 import type { Manifest, Pod } from "../client/types.ts";
 import type { ExecutorStatus } from "../core/status.ts";
 import { nameOf } from "../etcd/keyspace.ts";
@@ -70,10 +71,9 @@ export class ObjectAdoption {
   onMessage(from: ExecutorRef, data: Uint8Array): void {
     const message = parseReport(data);
     if (message === undefined) return;
-    const report = this.#reports.get(reporterOf(from)) ?? { count: 0, pods: new Map() };
+    const report = this.#reports.getOrInsert(reporterOf(from), { count: 0, pods: new Map() });
     report.count = message.count;
     if (message.pod !== undefined) report.pods.set(message.pod.metadata.uid, message.pod);
-    this.#reports.set(reporterOf(from), report);
   }
 
   stop(): void {
@@ -204,19 +204,14 @@ function parseReport(data: Uint8Array): PodReport | undefined {
 function orphanEventOf({ apiVersion, kind, metadata }: Manifest, wallMs: number): Manifest | undefined {
   const { namespace, name, uid, labels } = metadata;
   if (labels?.[ORPHAN_LABEL] === undefined || namespace === undefined) return undefined;
-  const time = new Date(wallMs).toISOString();
+  const message =
+    "The restored backup has no owner for this object. Create its owner again, or delete the object.";
   return {
-    apiVersion: "v1",
-    kind: "Event",
+    ...eventFields(
+      { apiVersion, kind, namespace, name, uid },
+      { type: "Warning", reason: "Orphaned", message },
+      wallMs,
+    ),
     metadata: { namespace, name: `${uid}.orphan`, uid: `orphan-${uid}` },
-    involvedObject: { apiVersion, kind, namespace, name, uid },
-    source: { component: "tepui" },
-    type: "Warning",
-    reason: "Orphaned",
-    count: 1,
-    firstTimestamp: time,
-    lastTimestamp: time,
-    message:
-      "The restored backup has no owner for this object. Create its owner again, or delete the object.",
   };
 }

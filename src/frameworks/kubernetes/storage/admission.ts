@@ -1,5 +1,4 @@
 // Refuses the claims and classes that named volumes cannot satisfy, when they are created.
-
 import { validatingPolicy } from "../client/policies.ts";
 import type { Manifest } from "../client/types.ts";
 import { STORAGE_CLASS } from "./claims.ts";

@@ -101,10 +101,8 @@ export class Storage {
       changed: (each) => classes.set(each.metadata.name, each),
       deleted: ({ metadata }) => classes.delete(metadata.name),
     });
-    let synced = () => {};
-    this.synced = new Promise((resolve) => {
-      synced = resolve;
-    });
+    const { promise, resolve: synced } = Promise.withResolvers<void>();
+    this.synced = promise;
     this.#persistentVolumes = new Informer<ProvisionedVolume>(client, PERSISTENT_VOLUMES, {
       changed: (volume) => {
         volumes.set(volume.metadata.name, volume);
@@ -162,7 +160,8 @@ export class Storage {
         byName.get(metadata.annotations?.[VOLUME_ANNOTATION] ?? ""),
       );
       for (const [i, each] of persistent.entries()) {
-        const [volume, { name, annotations }] = [named[i], each.metadata];
+        const volume = named[i];
+        const { name, annotations } = each.metadata;
         if (volume?.status !== "available" || volume.agentId === annotations?.[AGENT_ANNOTATION]) continue;
         await followVolume(client, name, volume);
         await this.#reportMove(each, volume.hostname);

@@ -1,5 +1,6 @@
 // Parses `traefik.http.*` labels into a tree of typed options. As in Traefik, option names are case-insensitive.
 import { err, ok, type Result } from "../../../kernel/result.ts";
+import { splitList } from "../../../kernel/split-list.ts";
 import { closestMatch } from "../../../kernel/suggest.ts";
 import type { LabelError } from "./ports.ts";
 import { HTTP_OPTIONS, type OptionType, type Section, SWITCHES } from "./traefik-options.ts";
@@ -113,12 +114,7 @@ function parseValue(type: OptionType, raw: string): Result<unknown, string> {
     case "string":
       return ok(text);
     case "list":
-      return ok(
-        text
-          .split(",")
-          .map((item) => item.trim())
-          .filter((item) => item !== ""),
-      );
+      return ok(splitList(text));
     case "integer":
       return /^[+-]?\d{1,15}$/.test(text) ? ok(Number(text)) : err("must be a whole number");
     case "duration":

@@ -124,14 +124,10 @@ function conflictingClaims(
   state: ServicesState,
   exposed: ReadonlyMap<AppDefinition, AppRoutes>,
 ): readonly Claim[] {
-  const byRule = new Map<string, Claim[]>();
-  for (const [app, { routers }] of exposed) {
-    for (const [name, router] of routers) {
-      const claims = byRule.get(ruleKey(router)) ?? [];
-      byRule.set(ruleKey(router), claims);
-      claims.push({ app, name, router });
-    }
-  }
+  const all = [...exposed].flatMap(([app, { routers }]) =>
+    [...routers].map(([name, router]) => ({ app, name, router })),
+  );
+  const byRule = Map.groupBy(all, ({ router }) => ruleKey(router));
   return [...byRule].flatMap(([rule, claims]) => {
     if (claims.every(({ app }) => app === claims[0]?.app)) return [];
     const oldestFirst = claims

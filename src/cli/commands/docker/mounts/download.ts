@@ -5,8 +5,8 @@ import { existsSync } from "node:fs";
 import { access, constants, cp, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import type { Command } from "commander";
-import { isAtOrBelow, isKeepFile, STALE_STATUS, type Version } from "../../../../contract/uploads/api.ts";
-import { EngineError } from "../../../../frameworks/docker/http/errors.ts";
+import { isAtOrBelow, isKeepFile, type Version } from "../../../../contract/uploads/api.ts";
+import { ifNotFound } from "../../../../frameworks/docker/http/errors.ts";
 import { KINDS, type MountState, UPLOAD_ROUTES } from "../../../../frameworks/docker/uploads/api.ts";
 import { errorMessage, hasCode } from "../../../../kernel/errors.ts";
 import { pushAll } from "../../../../kernel/lists.ts";
@@ -25,9 +25,8 @@ import {
   scan,
   UPLOAD_LIMITS,
 } from "../proxy/copies/scan.ts";
-import { requireState, sendBaseline } from "../proxy/copies/send.ts";
+import { requireState, retryWhileStale, sendBaseline } from "../proxy/copies/send.ts";
 import { namePaths } from "../proxy/copies/warnings.ts";
-import { PROXY_UPLOAD_ATTEMPTS_MAX } from "../proxy/limits.ts";
 import { wasReturned } from "../proxy/returned.ts";
 import type { Workstation } from "../proxy/workstation.ts";
 import { extractAs } from "./extract.ts";
@@ -66,7 +65,8 @@ export function addDownloadCommand(parent: Command): void {
     .argument("[destination]", "the directory or file to write (default: the path itself)");
   withSettings(command, settings).action(
     async (path: string, destination: string | undefined, flags: DownloadFlags) => {
-      const [session, source] = [await openSession(flags), await absolutePath(path)];
+      const session = await openSession(flags);
+      const source = await absolutePath(path);
       print(await download(session, source, await resolveLinks(resolve(destination ?? source)), flags));
     },
   );
@@ -74,11 +74,12 @@ export function addDownloadCommand(parent: Command): void {
 
 /** @returns the lines to print */
 export async function download(session: Session, source: string, to: string, flags: DownloadFlags) {
-  const [real, workingDirectory] = [await resolveLinks(source), process.cwd()];
+  const real = await resolveLinks(source);
+  const workingDirectory = process.cwd();
   const isRecorded = flags.project === undefined && wasReturned(session, real) && existsSync(real);
   if (!isRecorded) checkVacant(to, flags);
   const copy = await locate(session, source, flags.project).catch((error: unknown) =>
-    isRecorded && error instanceof EngineError && error.status === 404 ? undefined : Promise.reject(error),
+    isRecorded ? ifNotFound(error) : Promise.reject(error),
   );
   const isReturned = isRecorded && (copy === undefined || (await partsOf(session, copy)).every(isSettled));
   const lines = isReturned ? [`The output of docker run was already returned to ${source}.`] : [];
@@ -182,10 +183,8 @@ async function stage(to: string) {
     () => true,
     (error: unknown) => hasCode(error, "ENOENT"),
   );
-  const [fresh, former] = [
-    join(work, ".new", basename(to)),
-    isMovable ? join(work, basename(to)) : `${work}-former`,
-  ];
+  const fresh = join(work, ".new", basename(to));
+  const former = isMovable ? join(work, basename(to)) : `${work}-former`;
   await writeFile(join(work, ".gitignore"), "*\n");
   async function cleanUp(): Promise<void> {
     await rm(dirname(fresh), { recursive: true, force: true });
@@ -325,20 +324,8 @@ async function rebase(
   { source }: Located,
   { part, ...fields }: { part: Part; versions: readonly Version[]; skipped: readonly string[] },
 ) {
-  for (let attempt = 1; ; attempt++) {
+  await retryWhileStale(async () => {
     const { revision } = await requireState(workstation, part);
-    try {
-      return await sendBaseline(
-        workstation,
-        { ...part, source: source + part.rest },
-        { ...fields, revision },
-      );
-    } catch (error) {
-      if (
-        !(error instanceof EngineError && error.status === STALE_STATUS) ||
-        attempt === PROXY_UPLOAD_ATTEMPTS_MAX
-      )
-        throw error;
-    }
-  }
+    await sendBaseline(workstation, { ...part, source: source + part.rest }, { ...fields, revision });
+  });
 }

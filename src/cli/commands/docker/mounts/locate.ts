@@ -7,10 +7,11 @@ import {
   type ResolveRequest,
   UPLOAD_ROUTES,
 } from "../../../../frameworks/docker/uploads/api.ts";
+import { ifMissing } from "../../../../kernel/errors.ts";
 import type { Setting } from "../../../flags/settings.ts";
 import { printNotice } from "../../../output/terminal.ts";
 import { CONTEXT_NAME, proxiedContext } from "../context-name.ts";
-import { directLength, ifMissing, resolveLinks } from "../proxy/binds.ts";
+import { directLength, resolveLinks } from "../proxy/binds.ts";
 import { askProxy, type ProxyPaths, proxyPaths } from "../proxy/control.ts";
 import { guessProject } from "../proxy/project.ts";
 import type { VolumeUpload } from "../proxy/upload.ts";

@@ -2,7 +2,7 @@
 
 import type { Command } from "commander";
 import { isAtOrBelow } from "../../../../contract/uploads/api.ts";
-import { EngineError } from "../../../../frameworks/docker/http/errors.ts";
+import { ifNotFound } from "../../../../frameworks/docker/http/errors.ts";
 import { type CopyInfo, KINDS, UPLOAD_ROUTES } from "../../../../frameworks/docker/uploads/api.ts";
 import { errorMessage } from "../../../../kernel/errors.ts";
 import { type Setting, withSettings } from "../../../flags/settings.ts";
@@ -65,9 +65,7 @@ export async function chooseKind(
   kind: "source" | "data",
   project?: string,
 ): Promise<void> {
-  const before = await locate(workstation, source, project).catch((error: unknown) => {
-    if (!(error instanceof EngineError && error.status === 404)) throw error;
-  });
+  const before = await locate(workstation, source, project).catch(ifNotFound);
   const state = before && (await readState(workstation, before));
   const former = state?.reason === undefined ? "undecided" : KINDS[state.reason];
   if (before !== undefined && state !== undefined) {

@@ -1,17 +1,15 @@
 // `tepui docker upload`: replaces the cluster's copy of a bind mount with the local one.
 import type { Command } from "commander";
-import { DIRECTORY, hasFiles, STALE_STATUS } from "../../../../contract/uploads/api.ts";
-import { EngineError } from "../../../../frameworks/docker/http/errors.ts";
+import { DIRECTORY, hasFiles } from "../../../../contract/uploads/api.ts";
 import { KINDS, type MountState } from "../../../../frameworks/docker/uploads/api.ts";
 import { shellWord } from "../../../../kernel/text/shell-word.ts";
 import { type Setting, withSettings } from "../../../flags/settings.ts";
 import { confirm } from "../../../output/confirm.ts";
 import { print } from "../../../output/terminal.ts";
 import { rootOf } from "../proxy/copies/data.ts";
-import { originOf, requireState, sendChanges } from "../proxy/copies/send.ts";
+import { originOf, requireState, retryWhileStale, sendChanges } from "../proxy/copies/send.ts";
 import { viewOf } from "../proxy/copies/view.ts";
 import { nameKeys, namePaths } from "../proxy/copies/warnings.ts";
-import { PROXY_UPLOAD_ATTEMPTS_MAX } from "../proxy/limits.ts";
 import { uploadError } from "../proxy/upload.ts";
 import type { Workstation } from "../proxy/workstation.ts";
 import {
@@ -45,7 +43,8 @@ export function addUploadCommand(parent: Command): void {
     )
     .argument("<path>", "the mount's source on this machine, or a path in a source");
   withSettings(command, settings).action(async (path: string, flags: UploadFlags) => {
-    const [session, source] = [await openSession(flags), await absolutePath(path)];
+    const session = await openSession(flags);
+    const source = await absolutePath(path);
     const copy = await locate(session, source, flags.project);
     const isReplaced = await replaceCopy(session, copy, (loss) => flags.yes === true || ask(loss));
     await refreshProxy(session);
@@ -73,17 +72,9 @@ export async function replaceCopy(
   copy: Located,
   mayLose: MayLose,
 ): Promise<boolean> {
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return await replaceOnce(workstation, copy, mayLose);
-    } catch (error) {
-      if (
-        !(error instanceof EngineError && error.status === STALE_STATUS) ||
-        attempt === PROXY_UPLOAD_ATTEMPTS_MAX
-      )
-        throw uploadError(copy.source, error);
-    }
-  }
+  return await retryWhileStale(() => replaceOnce(workstation, copy, mayLose)).catch((error: unknown) =>
+    Promise.reject(uploadError(copy.source, error)),
+  );
 }
 
 async function replaceOnce(workstation: Workstation, copy: Located, mayLose: MayLose): Promise<boolean> {

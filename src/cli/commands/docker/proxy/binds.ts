@@ -3,7 +3,7 @@ import type { Stats } from "node:fs";
 import { lstat, realpath, stat } from "node:fs/promises";
 import { posix } from "node:path";
 import { isSystemPath } from "../../../../frameworks/docker/uploads/system-paths.ts";
-import { hasCode } from "../../../../kernel/errors.ts";
+import { ifMissing } from "../../../../kernel/errors.ts";
 import { isObject } from "../../../../kernel/is-object.ts";
 
 export interface Bind {
@@ -108,9 +108,4 @@ export async function resolveParents(path: string): Promise<string> {
 export async function resolveLinks(path: string): Promise<string> {
   const real = await realpath(path).catch(ifMissing);
   return real ?? (await resolveParents(path));
-}
-
-export function ifMissing(error: unknown): undefined {
-  if (!hasCode(error, "ENOENT", "ENOTDIR")) throw error;
-  return undefined;
 }

@@ -43,13 +43,14 @@ export function proxyDirectory(config: string, name: string): string {
 
 export function proxyPaths(config: string, name: string): ProxyPaths {
   const directory = proxyDirectory(config, name);
-  const [containers, log, socket] = [
-    join(directory, "containers.json"),
-    join(directory, "proxy.log"),
-    join(directory, "docker.sock"),
-  ];
-  const [reports, machine] = [join(directory, "reports.json"), join(dirname(directory), ".machine-id")];
-  return { certificates: directory, containers, reports, machine, log, socket };
+  return {
+    certificates: directory,
+    containers: join(directory, "containers.json"),
+    reports: join(directory, "reports.json"),
+    machine: join(dirname(directory), ".machine-id"),
+    log: join(directory, "proxy.log"),
+    socket: join(directory, "docker.sock"),
+  };
 }
 
 /** Returns why the proxy cannot run, or undefined. */

@@ -10,6 +10,7 @@ import { readBody } from "../../../../http/request-body.ts";
 import { splice, withoutHalfClose } from "../../../../http/tcp-proxy.ts";
 import type { Semaphore } from "../../../../kernel/concurrency/semaphore.ts";
 import { errorMessage } from "../../../../kernel/errors.ts";
+import { parseJson } from "../../../../kernel/text/json.ts";
 import { fieldsOf } from "./binds.ts";
 import type { Reports } from "./reports.ts";
 import type { Tracker } from "./tracker.ts";
@@ -37,11 +38,7 @@ export interface ProxyContext extends Workstation {
 export async function readObject({ request }: Exchange) {
   const read = await readBody(request, DOCKER_JSON_BYTES_MAX);
   if (read.kind !== "whole") throw bodyTooLarge();
-  try {
-    return { bytes: read.bytes, body: fieldsOf(JSON.parse(Buffer.from(read.bytes).toString())) };
-  } catch {
-    return { bytes: read.bytes, body: fieldsOf({}) };
-  }
+  return { bytes: read.bytes, body: fieldsOf(parseJson(Buffer.from(read.bytes).toString())) };
 }
 
 /** Node frames the body again. The proxy's server has answered an Expect header. */

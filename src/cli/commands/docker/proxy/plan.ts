@@ -3,7 +3,7 @@ import { stat } from "node:fs/promises";
 import { posix } from "node:path";
 import { isAtOrBelow, isUploadPath } from "../../../../contract/uploads/api.ts";
 import { SECRET_FILE_BYTES_MAX, SECRET_FILES_BYTES_MAX } from "../../../../contract/uploads/limits.ts";
-import { EngineError } from "../../../../frameworks/docker/http/errors.ts";
+import { invalid } from "../../../../frameworks/docker/http/errors.ts";
 import {
   type ClientPath,
   KINDS,
@@ -14,8 +14,9 @@ import {
   type UploadedMount,
 } from "../../../../frameworks/docker/uploads/api.ts";
 import { TIME_FILES, TIMEZONE } from "../../../../frameworks/docker/uploads/system-paths.ts";
+import { ifMissing } from "../../../../kernel/errors.ts";
 import { pushAll } from "../../../../kernel/lists.ts";
-import { directLength, ifMissing, type LocalBind, resolveLinks } from "./binds.ts";
+import { directLength, type LocalBind, resolveLinks } from "./binds.ts";
 import { hasTaskChanges, isUsedByServices } from "./copies/data.ts";
 import { readIgnoreList } from "./copies/ignore.ts";
 import { observe } from "./copies/observe.ts";
@@ -144,10 +145,7 @@ async function addBind(
   if (resolution === undefined || resolution.IsOnAgent) return;
   const { source, real, stats, kind, mustExist, isReadOnly } = bind;
   if (stats === undefined && mustExist && kind !== "secret")
-    throw new EngineError(
-      400,
-      `invalid mount config for type "bind": bind source path does not exist: ${source}`,
-    );
+    throw invalid(`invalid mount config for type "bind": bind source path does not exist: ${source}`);
   try {
     if (kind === "secret" && !(await isWrittenElsewhere(workstation, bind, resolution)))
       addSecret(plan, bind);
@@ -240,7 +238,8 @@ async function addVolume(plan: Plan, bind: Observed, resolution: Resolution): Pr
   plan.mounts.push({ Source: source, Target: target, Volume, Subpath, IsFile: isFile });
   const below = (rest: string, paths: readonly string[]) =>
     paths.flatMap((path) => (path.startsWith(`${rest}/`) ? path.slice(rest.length + 1) : []));
-  const [hidden, rests] = [bind.hidden.map((path) => `${own}/${path}`), Nested.map(({ Rest }) => Rest)];
+  const hidden = bind.hidden.map((path) => `${own}/${path}`);
+  const rests = Nested.map(({ Rest }) => Rest);
   const uploadAt = (rest: string) => ({ hidden: below(rest, hidden), nested: below(rest, rests) });
   plan.volumes.push({
     source: own === "" ? source : Root,
@@ -262,7 +261,8 @@ async function addVolume(plan: Plan, bind: Observed, resolution: Resolution): Pr
       continue;
     const found = await stat(real).catch(ifMissing);
     if (found === undefined && KINDS[Reason] === "source") continue;
-    const [rest, IsFile] = [Rest.slice(own.length), found?.isFile() === true];
+    const rest = Rest.slice(own.length);
+    const IsFile = found?.isFile() === true;
     if (NeedsMount)
       plan.mounts.push({
         Source: source + rest,

@@ -1,7 +1,7 @@
 // Turns the bind mounts of a Swarm service into volumes, and fills them before its first task starts.
 import { posix } from "node:path";
 import { finished } from "node:stream/promises";
-import { EngineError } from "../../../../frameworks/docker/http/errors.ts";
+import { hasStatus } from "../../../../frameworks/docker/http/errors.ts";
 import { TIME_FILES } from "../../../../frameworks/docker/uploads/system-paths.ts";
 import { bindsOf, fieldsOf, listOf, lookUp } from "./binds.ts";
 import { isSuccess, sendWithUploads, syncPlanned } from "./create.ts";
@@ -95,7 +95,7 @@ async function fillVolumes(call: Call, spec: Fields, plan: Plan): Promise<void> 
   const json = { Image, User, Cmd: ["true"], HostConfig: { Mounts }, TepuiUploads: plan.mounts };
   const create = () => upstream.json<{ Id: string }>("POST", "/containers/create", { json });
   const { Id } = await create().catch(async (error: unknown) => {
-    if (!(error instanceof EngineError && error.status === 404)) throw error;
+    if (!hasStatus(error, 404)) throw error;
     const headers = { "X-Registry-Auth": call.request.headers["x-registry-auth"] ?? "" };
     const query = { fromImage: /[:@][^/]*$/.test(String(Image)) ? String(Image) : `${Image}:latest` };
     await finished((await upstream.stream("POST", "/images/create", { query, headers })).resume());

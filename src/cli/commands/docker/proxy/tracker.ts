@@ -157,9 +157,7 @@ export class Tracker {
   }
 
   #syncsOf(volume: string): Semaphore {
-    const syncs = this.#syncs.get(volume) ?? new Semaphore(1);
-    this.#syncs.set(volume, syncs);
-    return syncs;
+    return this.#syncs.getOrInsertComputed(volume, () => new Semaphore(1));
   }
 
   #followerOf(upload: Upload): Follower {

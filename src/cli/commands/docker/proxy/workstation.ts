@@ -2,8 +2,8 @@
 import { randomUUID } from "node:crypto";
 import { link, readFile, rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { hasCode } from "../../../../kernel/errors.ts";
-import { ifMissing } from "./binds.ts";
+import { hasCode, ifMissing } from "../../../../kernel/errors.ts";
+
 import { Digests } from "./copies/digests.ts";
 import { Upstream } from "./upstream.ts";
 
@@ -30,7 +30,8 @@ export async function openWorkstation(paths: {
 async function machineId(file: string): Promise<string> {
   const found = await readFile(file, "utf8").catch(ifMissing);
   if (found !== undefined) return found.trim();
-  const [id, temporary] = [randomUUID(), `${file}.${process.pid}`];
+  const id = randomUUID();
+  const temporary = `${file}.${process.pid}`;
   await writeFile(temporary, id, { flush: true });
   try {
     await link(temporary, file);

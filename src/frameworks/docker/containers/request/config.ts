@@ -1,5 +1,4 @@
 // Validates the Config of a create request, and completes it with the image's.
-
 import { posix } from "node:path";
 import { HOSTNAME } from "../../../../contract/container-options/hostname.ts";
 import { parseSignal } from "../../../../contract/container-options/signals.ts";

@@ -1,5 +1,4 @@
 // Validates the HostConfig of a create or update request, with Docker's messages where Docker has the same rule.
-
 import { parseCapability } from "../../../../contract/container-options/capabilities.ts";
 import { parseDockerParameters } from "../../../../contract/container-options/docker-parameters.ts";
 import { newDraft } from "../../../../contract/container-options/draft.ts";

@@ -1,5 +1,4 @@
 // Combines Binds, Mounts, VolumesFrom, Tmpfs and the configuration's Volumes into the mounts of a container.
-
 import { posix } from "node:path";
 import { invalid } from "../../http/errors.ts";
 import type { Container, ContainerMount } from "../../model.ts";

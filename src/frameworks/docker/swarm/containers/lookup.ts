@@ -1,8 +1,7 @@
 // Lets the routes of containers find the containers of tasks too.
-
 import { checkSpecPolicy } from "../../../services/public.ts";
 import type { Engine } from "../../engine.ts";
-import { EngineError, invalid } from "../../http/errors.ts";
+import { EngineError, hasStatus, invalid } from "../../http/errors.ts";
 import type { Call } from "../../http/route.ts";
 import type { Container } from "../../model.ts";
 import type { TaskContainer } from "../model.ts";
@@ -26,8 +25,7 @@ export async function findContainerOrTask(call: Call, access: "view" | "change")
   try {
     return engine.containers.find(caller.namespace, params.id ?? "");
   } catch (error) {
-    const isMissing = error instanceof EngineError && error.status === 404;
-    const task = isMissing ? matchTask(await visibleTasks(call), params.id ?? "") : undefined;
+    const task = hasStatus(error, 404) ? matchTask(await visibleTasks(call), params.id ?? "") : undefined;
     if (task === undefined) throw error;
     const rejection = access === "change" ? caller.rights?.checkChange(task.service.app.id) : undefined;
     if (rejection !== undefined) throw new EngineError(rejection.status, rejection.body.message);

@@ -1,5 +1,4 @@
 // Stops and signals the containers of tasks. As in Swarm, the service's restart policy then applies to the exit.
-
 import { parseSignal } from "../../../../contract/container-options/signals.ts";
 import { delay } from "../../../../kernel/concurrency/timers.ts";
 import { signalContainer } from "../../../sdk/agent/index.ts";

@@ -52,14 +52,13 @@ export class ServiceContainers implements TaskContainers {
 
   /** Callers pass the current state, so running the refreshes in order never returns to an older one. */
   refresh(service: Service): Promise<void> {
-    const entries = this.#entries.get(service.namespace) ?? new Map<string, Entry>();
-    const entry = entries.get(service.id) ?? {
+    const entries = this.#entries.getOrInsertComputed(service.namespace, () => new Map());
+    const entry = entries.getOrInsert(service.id, {
       inputs: [],
       containers: [],
       images: new Map(),
       refreshed: Promise.resolve(),
-    };
-    this.#entries.set(service.namespace, entries.set(service.id, entry));
+    });
     // Without the masters, the containers stay as they were.
     entry.refreshed = entry.refreshed.then(() => this.#derive(service, entry)).catch(() => undefined);
     return entry.refreshed;

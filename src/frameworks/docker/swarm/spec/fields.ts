@@ -1,5 +1,4 @@
 // Every field of the Engine API 1.45's ServiceSpec, SecretSpec and ConfigSpec, and what happens to it.
-
 import {
   type Fields,
   flag,

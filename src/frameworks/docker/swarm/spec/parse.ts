@@ -1,5 +1,4 @@
 // Decodes a ServiceSpec, fills in its defaults, and replaces the names of networks with their ids.
-
 import type { Warn } from "../../containers/request/decode.ts";
 import type { Engine } from "../../engine.ts";
 import { invalid } from "../../http/errors.ts";

@@ -1,5 +1,4 @@
 // Converts a service's resources, placement and update settings to the fields of its app.
-
 import type { UpgradeStrategy } from "../../../services/public.ts";
 import { CONTAINER_CPUS_DEFAULT, CONTAINER_MEMORY_MB_DEFAULT } from "../../containers/limits.ts";
 import type { Warn } from "../../containers/request/decode.ts";

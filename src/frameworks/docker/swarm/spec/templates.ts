@@ -1,6 +1,5 @@
 // Swarm's Go templates in a service's host name, variables and mounts. The values of the service are filled in here. Those of
 // a task are left in a normal form, which the services fill in at each launch.
-
 import { NUMBER_PLACEHOLDER } from "../../../services/public.ts";
 import { invalid } from "../../http/errors.ts";
 import { isGlobal, isJob } from "./mode.ts";

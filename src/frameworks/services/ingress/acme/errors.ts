@@ -1,5 +1,6 @@
 // The errors of an ACME server (RFC 8555, section 6.7), their causes, and what a user can do about them.
 import { errorMessage } from "../../../../kernel/errors.ts";
+import { parseJson } from "../../../../kernel/text/json.ts";
 import type { AcmeFailure } from "../http/acme.ts";
 import type { FailureCause } from "./failure-cause.ts";
 import { ACME_REASON_CHARACTERS_MAX, RETRY_AFTER_MS_MAX } from "./limits.ts";
@@ -44,7 +45,8 @@ export function errorOfChallenge(problem: Problem): AcmeError {
 }
 
 export function errorOfResponse(status: number, body: string, retryAfterMs: number): AcmeError {
-  const problem = parseProblem(body);
+  // A load balancer in front of the server responds with HTML.
+  const problem: Problem = parseJson(body) ?? {};
   const type = typeOf(problem);
   const message =
     problem.detail === undefined ? `the ACME server responded with status ${status}` : quote(problem);
@@ -53,15 +55,6 @@ export function errorOfResponse(status: number, body: string, retryAfterMs: numb
   const isContact = type === "invalidContact" || type === "unsupportedContact";
   const cause = isTemporary ? "unavailable" : isContact ? "contact" : "other";
   return new AcmeError(message, { cause, type, status, retryAfterMs });
-}
-
-/** A load balancer in front of the server responds with HTML. */
-function parseProblem(body: string): Problem {
-  try {
-    return JSON.parse(body) ?? {};
-  } catch {
-    return {};
-  }
 }
 
 function typeOf({ type }: Problem): string {

@@ -2,6 +2,7 @@
 // certificates current, and records the status of each site.
 
 import { createHash, timingSafeEqual } from "node:crypto";
+import { Semaphore } from "../../../../kernel/concurrency/semaphore.ts";
 import { repeat } from "../../../../kernel/concurrency/timers.ts";
 import { errorMessage } from "../../../../kernel/errors.ts";
 import type { KeyStore, PlatformTimer } from "../../../sdk/index.ts";
@@ -73,8 +74,7 @@ export class IngressController {
   #term: Term | undefined;
   #timer: PlatformTimer | undefined;
   #lastError = "";
-  /** Settles when the records have no writer. */
-  #idle: Promise<unknown> = Promise.resolve();
+  readonly #writer = new Semaphore(1);
 
   constructor(ports: ControllerPorts) {
     this.#ports = ports;
@@ -139,7 +139,7 @@ export class IngressController {
   #exclusively<Value>(
     action: (term: Term, records: RecordCache) => Promise<Value>,
   ): Promise<Value | undefined> {
-    const result = this.#idle.then(async () => {
+    return this.#writer.run(async () => {
       const term = this.#currentTerm();
       if (term === undefined) return undefined;
       await term.secrets.ready;
@@ -147,8 +147,6 @@ export class IngressController {
       // Stop if the term has ended meanwhile, because its cache may be empty.
       return term === this.#currentTerm() ? await action(term, term.records) : undefined;
     });
-    this.#idle = result.catch(() => undefined);
-    return result;
   }
 
   #currentTerm(): Term | undefined {

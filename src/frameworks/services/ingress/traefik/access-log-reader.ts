@@ -1,5 +1,6 @@
 // Reads one service's lines from the output of the proxies, which no team may read itself.
 import { LOGS_PATH, type LogOwner, linePrefixOf } from "../../../../contract/task-logs.ts";
+import { parseJson } from "../../../../kernel/text/json.ts";
 import type { ListedSandbox } from "../../../runtime/master-queries.ts";
 import { type AgentClient, AgentError, readLogMessages } from "../../../sdk/agent/index.ts";
 import type { AccessLogEntry } from "./access-log.ts";
@@ -95,20 +96,12 @@ async function search(
     part.offset = message.offset - rest.length + end;
     rest = bytes.subarray(end);
     for (const line of bytes.toString("utf8", 0, end).split("\n")) {
-      const entry = line.startsWith(prefix) ? parseEntry(line) : undefined;
+      // A full disk can cut a line, and join it with another service's.
+      const entry = line.startsWith(prefix) ? (parseJson(line) as AccessLogEntry | undefined) : undefined;
       if (entry !== undefined && Date.parse(entry.time) >= since) part.entries.push(entry);
     }
     searched += end;
     part.hasMore = searched >= bytesMax;
     if (part.hasMore) return;
-  }
-}
-
-/** A full disk can cut a line, and join it with another service's. */
-function parseEntry(line: string): AccessLogEntry | undefined {
-  try {
-    return JSON.parse(line);
-  } catch {
-    return undefined;
   }
 }

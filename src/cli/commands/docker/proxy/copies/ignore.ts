@@ -1,7 +1,7 @@
 // The list of paths that a mounted directory keeps out of its uploads, in the syntax of .dockerignore.
 import { readFileSync } from "node:fs";
 import { posix } from "node:path";
-import { ifMissing } from "../binds.ts";
+import { ifMissing } from "../../../../../kernel/errors.ts";
 
 export const IGNORE_FILE = ".tepuiignore";
 

@@ -18,8 +18,8 @@ import {
   UPLOAD_ENTRIES_MAX,
 } from "../../../../../contract/uploads/limits.ts";
 import { pacer } from "../../../../../contract/uploads/pacer.ts";
-import { hasCode } from "../../../../../kernel/errors.ts";
-import { ifMissing } from "../binds.ts";
+import { hasCode, ifMissing } from "../../../../../kernel/errors.ts";
+
 import { PROXY_RACY_MS } from "../limits.ts";
 
 export interface LocalFile {
@@ -71,7 +71,8 @@ export async function scan(
   advice = ADVICE,
 ): Promise<Listing> {
   const files = new Map<string, LocalFile>();
-  const [pause, racyMs] = [pacer(), Date.now() - PROXY_RACY_MS];
+  const pause = pacer();
+  const racyMs = Date.now() - PROXY_RACY_MS;
   let bytes = 0;
   const pending = [{ path: real, key }];
   for (const { path, key } of pending) {

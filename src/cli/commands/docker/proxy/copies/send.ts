@@ -4,6 +4,7 @@ import { dirname } from "node:path";
 import {
   FRAME_HEADER_BYTES,
   FRAME_OMITTED,
+  STALE_STATUS,
   type UploadEntry,
   type UploadManifest,
   type UploadMode,
@@ -11,9 +12,10 @@ import {
 } from "../../../../../contract/uploads/api.ts";
 import { UPLOAD_BYTES_MAX, UPLOAD_ENTRIES_MAX } from "../../../../../contract/uploads/limits.ts";
 import { pacer } from "../../../../../contract/uploads/pacer.ts";
-import { EngineError } from "../../../../../frameworks/docker/http/errors.ts";
+import { hasStatus, ifNotFound } from "../../../../../frameworks/docker/http/errors.ts";
 import { type MountState, UPLOAD_ROUTES } from "../../../../../frameworks/docker/uploads/api.ts";
 import { resolveParents } from "../binds.ts";
+import { PROXY_UPLOAD_ATTEMPTS_MAX } from "../limits.ts";
 import type { VolumeUpload } from "../upload.ts";
 import type { Workstation } from "../workstation.ts";
 import { isSmall, readLarge, readSmall } from "./content.ts";
@@ -43,10 +45,25 @@ export function readState(
   location: Location,
   query: StateQuery = {},
 ): Promise<MountState | undefined> {
-  return requireState(workstation, location, query).catch((error: unknown) => {
-    if (error instanceof EngineError && error.status === 404) return undefined;
-    throw error;
-  });
+  return requireState(workstation, location, query).catch(ifNotFound);
+}
+
+/** Repeats an attempt that has failed because the copy has changed since its state was read. */
+export async function retryWhileStale<Result>(
+  attempt: () => Promise<Result>,
+  isStale = isStaleRevision,
+): Promise<Result> {
+  for (let count = 1; ; count++) {
+    try {
+      return await attempt();
+    } catch (error) {
+      if (!isStale(error) || count === PROXY_UPLOAD_ATTEMPTS_MAX) throw error;
+    }
+  }
+}
+
+export function isStaleRevision(error: unknown): boolean {
+  return hasStatus(error, STALE_STATUS);
 }
 
 /** Identifies a path on this machine. */

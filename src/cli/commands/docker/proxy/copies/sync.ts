@@ -1,16 +1,13 @@
 // Brings the cluster's copy of one mounted path up to date, by the rules of its kind.
-import { STALE_STATUS } from "../../../../../contract/uploads/api.ts";
-import { EngineError } from "../../../../../frameworks/docker/http/errors.ts";
 import { KINDS, type MountState, type Reason } from "../../../../../frameworks/docker/uploads/api.ts";
 import { errorMessage } from "../../../../../kernel/errors.ts";
-import { PROXY_UPLOAD_ATTEMPTS_MAX } from "../limits.ts";
 import { currentPath, type VolumeUpload } from "../upload.ts";
 import type { Workstation } from "../workstation.ts";
 import { describeData, followUndecided, hasTaskChanges, isSeeded, rootOf, seedData } from "./data.ts";
 import { observe } from "./observe.ts";
 import type { Occasion, Round } from "./round.ts";
 import { ChangedError } from "./scan.ts";
-import { requireState, sendChanges } from "./send.ts";
+import { isStaleRevision, requireState, retryWhileStale, sendChanges } from "./send.ts";
 import { mirrorSource } from "./source.ts";
 import { modeOf, type View, viewOf, visibleState } from "./view.ts";
 import { inDoubt, type Notice } from "./warnings.ts";
@@ -33,19 +30,11 @@ export async function syncCopy(
   upload: VolumeUpload,
   occasion: Occasion,
 ): Promise<Synced> {
-  for (let attempt = 1; ; attempt++) {
-    try {
-      return await syncOnce(
-        workstation,
-        { ...upload, real: await currentPath(upload, upload.isFile) },
-        occasion,
-      );
-    } catch (error) {
-      const isStale =
-        error instanceof ChangedError || (error instanceof EngineError && error.status === STALE_STATUS);
-      if (!isStale || attempt === PROXY_UPLOAD_ATTEMPTS_MAX) throw error;
-    }
-  }
+  return await retryWhileStale(
+    async () =>
+      syncOnce(workstation, { ...upload, real: await currentPath(upload, upload.isFile) }, occasion),
+    (error) => error instanceof ChangedError || isStaleRevision(error),
+  );
 }
 
 /** The state is read before the files. If a download replaces both in between, the revision refuses the upload. */
@@ -60,7 +49,8 @@ async function syncOnce(workstation: Workstation, upload: VolumeUpload, occasion
     round = await roundOf(workstation, await viewOf(upload, kind, found.inner), found, reason, occasion);
   } catch (error) {
     // A local Docker may have given a database's directory to another user, or it has outgrown the limits.
-    const [root, why] = [rootOf(upload, found), `cannot be compared: ${errorMessage(error)}`];
+    const root = rootOf(upload, found);
+    const why = `cannot be compared: ${errorMessage(error)}`;
     if (kind === "data" && hadFiles)
       return {
         notices: [{ text: describeData(root, reason, `your files, which ${why}`) }],

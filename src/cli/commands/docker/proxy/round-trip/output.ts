@@ -3,7 +3,7 @@ import { constants } from "node:fs";
 import { mkdir, mkdtemp, rm } from "node:fs/promises";
 import { dirname, join, posix } from "node:path";
 import { DIRECTORY, isAtOrBelowAny, type Version } from "../../../../../contract/uploads/api.ts";
-import { EngineError } from "../../../../../frameworks/docker/http/errors.ts";
+import { ifNotFound } from "../../../../../frameworks/docker/http/errors.ts";
 import { KINDS, type MountState, UPLOAD_ROUTES } from "../../../../../frameworks/docker/uploads/api.ts";
 import { hasRunningService, hasTaskChanges } from "../copies/data.ts";
 import { DOWNLOAD_PREFIX } from "../copies/scan.ts";
@@ -124,9 +124,7 @@ async function fetchAll(
   for (const path of paths) {
     const archive = await upstream
       .stream("GET", UPLOAD_ROUTES.files, { query: { volume, path, ...(listed && { listed: "true" }) } })
-      .catch((error: unknown) =>
-        error instanceof EngineError && error.status === 404 ? undefined : Promise.reject(error),
-      );
+      .catch(ifNotFound);
     for (const [name, remote] of archive ? await readArchive(archive, work) : [])
       files.set(path + name.slice(posix.basename(path).length), remote);
   }
@@ -141,7 +139,8 @@ function withContent(
   files: ReadonlyMap<string, Remote>,
 ): readonly Change[] {
   return listed.flatMap((change) => {
-    const [{ key, remote }, fetched] = [change, files.get(change.key)];
+    const { key, remote } = change;
+    const fetched = files.get(change.key);
     if (remote === undefined || !needsContent(change)) return change;
     if (fetched && (fetched.mode & constants.S_IFMT) === (remote.mode & constants.S_IFMT))
       return { ...change, remote: { ...fetched, mtimeMs: remote.mtimeMs } };
