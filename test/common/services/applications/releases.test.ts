@@ -251,3 +251,26 @@ test("a prune and a removal leave a copy inside the group alone, and a rollback 
   await remove("g");
   expect(await versionsOf("g/copy")).toBe("copy copy copy");
 });
+
+test("while a service is quarantined, no application is removed or expires, and its volume stays", async (cluster) => {
+  const mounting = (name: string) => appOf(name, "v1", { container: { type: "MESOS", ...volume("lent") } });
+  const options = { application: "/shop/pr-8", expiresAfterSeconds: 60 };
+  await release(requestOf([mounting("pr-8/db")], [], options));
+  await kim.run("service scale pr-8/db 0");
+  await kim.run("service apply -", [{ ...mounting("borrower"), instances: 0 }]);
+  const [key] = /spec\/\/shop\/borrower@\S+/.exec(await storedKeys(cluster.admin)) ?? [];
+  const record = await cluster.admin.run(`store get marathon ${key} --owner services`);
+  const put = (text: string) => cluster.admin.run(`store put marathon ${key} --owner services`, text);
+  await put(JSON.stringify({ recordVersion: 9 }));
+  await cluster.restart(cluster.services);
+  await until(async () => expect(await refusal("GET", "/v2/apps/shop/borrower")).toContain("quarantined"));
+
+  const removal = await refusal("DELETE", "/v2/applications/shop/pr-8?volumes=true");
+  expect(removal).toContain("No application can be removed while a service is quarantined");
+  await sleep(90_000);
+  expect(await releasesOf(kim, "/shop/pr-8")).toMatchObject([{ status: "finished" }]);
+
+  await put(record);
+  await until(async () => expect(await storedKeys(cluster.admin)).not.toContain("pr-8"), 120_000);
+  expect(await kim.run("volume ls")).toContain("lent");
+});
