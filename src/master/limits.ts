@@ -26,6 +26,13 @@ export const YIELD_AFTER_MS = 8;
 export const YIELD_AFTER_STEPS = 64;
 /** Local digests retained until the leader's digest for the same index arrives. */
 export const OWN_DIGESTS_MAX = 16;
+/** A leader that delays a command or a timer by this much is overloaded. See leader/own-delay.ts. */
+export const OWN_DELAY_MS_MIN = 150;
+/** How long it remembers such a delay. */
+export const OWN_DELAY_MEMORY_MS = 10_000;
+/** It then extends the timeouts of offers by this multiple of that delay, up to this time. */
+export const GRACE_FACTOR = 6;
+export const GRACE_MS_MAX = 30_000;
 /** How often deadlines are checked. */
 export const DEADLINE_CHECK_MS = 100;
 /** The queue's index is rebuilt this often, in case a change that could start it was missed. */

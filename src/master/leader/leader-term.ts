@@ -43,6 +43,7 @@ import type { AgentLossGuard } from "./agent-loss.ts";
 import { AllocationSchedule } from "./allocation-schedule.ts";
 import { allocationGapMs, countOffers, passPauseMs } from "./allocation-triggers.ts";
 import { DiskOutageGate } from "./disk-outage.ts";
+import { OwnDelay } from "./own-delay.ts";
 import { Pipeline } from "./pipeline.ts";
 
 export interface LeaderTermOptions {
@@ -73,6 +74,7 @@ export class LeaderTerm {
   private readonly outageGate = new DiskOutageGate(() => this.options.members());
   private readonly pipeline: Pipeline;
   private readonly timers: TimerGroup;
+  private readonly ownDelay: OwnDelay;
   private readonly allocation: AllocationSchedule;
   private readonly cycles: SlicedCycles = new SlicedCycles();
   private readonly queue: QueueIndex = new QueueIndex();
@@ -94,6 +96,7 @@ export class LeaderTerm {
     this.options = options;
     const { clock } = options.master;
     this.timers = new TimerGroup(clock);
+    this.ownDelay = new OwnDelay(clock);
     this.allocation = new AllocationSchedule(
       clock,
       () => this.state().policy.allocationIntervalMs,
@@ -116,7 +119,7 @@ export class LeaderTerm {
 
   submit(command: Command, done: (outcome: Outcome) => void): void {
     this.sizing.observe(command, this.options.replica.now());
-    this.pipeline.submit(command, done);
+    this.pipeline.submit(command, this.ownDelay.timed(done));
   }
 
   /** Submits an internal command. */
@@ -218,6 +221,7 @@ export class LeaderTerm {
     this.raiseFormat();
     this.recordDigest();
     this.timers.every(DEADLINE_CHECK_MS, () => {
+      this.queue.searches.setGrace(this.ownDelay.tick());
       this.syncPolicy();
       this.raiseFormat();
       this.expire();

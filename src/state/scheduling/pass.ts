@@ -116,7 +116,7 @@ function runPass(state: ClusterState, context: PassContext, schedule: SearchSche
   // Steps 3 and 7 may have skipped a demand.
   if (isHalfFull(pass) && state.preemption.restartHolds.size > 0) schedule.wake();
   if (isHalfFull(pass) || preempted.length > 0) repeatSearches(pass, unserved);
-  return [...pass.grants.events(pass.isPaced), ...pass.holds.events, ...reviewed, ...preempted];
+  return [...pass.grants.events(pass.isPaced, pass.graceMs), ...pass.holds.events, ...reviewed, ...preempted];
 }
 
 function listWaiting(state: ClusterState, { now, searches }: PassContext, schedule: SearchSchedule) {
@@ -142,7 +142,7 @@ function openPass(
 ): Pass {
   const { now, searches } = context;
   const isPaced = searches !== undefined;
-  const { review } = schedule;
+  const { review, graceMs } = schedule;
   if (review !== undefined) {
     review.holds = Math.max(review.holds, state.preemption.holds.size);
     if (isContested(state)) review.usage ??= new RecentUsage(state, now);
@@ -152,6 +152,7 @@ function openPass(
   return {
     now,
     isPaced,
+    graceMs,
     round: schedule.round,
     review,
     cache: schedule.constraints,
@@ -166,7 +167,7 @@ function openPass(
     misses: new Misses(shares),
     recentOffersFor: (grantee) => {
       return known.getOrInsertComputed(grantee, () =>
-        isPaced ? recentOffers(state, now, grantee) : new Map(),
+        isPaced ? recentOffers(state, now - graceMs, grantee) : new Map(),
       );
     },
     searchWork: 0,

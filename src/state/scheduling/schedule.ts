@@ -68,6 +68,8 @@ export class SearchSchedule {
   plansValidUntil: number = Number.POSITIVE_INFINITY;
   /** Without it, a pass retains nothing, and every turn is a full one. */
   review: Review | undefined;
+  /** Extends the time that frameworks get for ordinary offers and their responses, while the leader is overloaded. */
+  graceMs = 0;
   #previous = new Map<string, SearchProgress>();
   #current = new Map<string, SearchProgress>();
 
@@ -97,6 +99,12 @@ export class SearchSchedule {
     this.roundStartedAt = Number.POSITIVE_INFINITY;
     this.hasSeenOffers = false;
     this.plansValidUntil = Number.POSITIVE_INFINITY;
+  }
+
+  /** A shorter one may end timeouts that the last round has waited for. */
+  setGrace(graceMs: number): void {
+    if (graceMs < this.graceMs && this.size > 0) this.wake();
+    this.graceMs = graceMs;
   }
 
   startReview(agents: AgentIndex): void {

@@ -25,6 +25,8 @@ export interface Pass {
   readonly now: Millis;
   /** False without a schedule: the pass then searches all agents, and does not wait for ordinary offers. */
   readonly isPaced: boolean;
+  /** See `SearchSchedule.graceMs`. */
+  readonly graceMs: number;
   /** See `SearchSchedule.round`. */
   readonly round: number;
   readonly review: Review | undefined;
@@ -222,7 +224,7 @@ export class Turn {
       !this.#pass.holds.order.ranks(this.#waiting);
     this.#search.restrict(this.#pass.holds.all);
     const tasks = usesOffers ? this.#search.placeInUnused(count) : [];
-    const unservedMs = this.#unservedMs(tasks.length > 0);
+    const unservedMs = this.#unservedMs(tasks.length > 0) - this.#pass.graceMs;
     const isOverdue = this.#isEntitled && (!this.#pass.isPaced || unservedMs >= ORDINARY_OFFER_WAIT_MS);
     if (usesOffers && !isOverdue)
       return { tasks, isExhaustive: true, isPromising: tasks.length > 0 && unservedMs < UNSERVED_MS_MAX };
@@ -381,7 +383,11 @@ export function retryGang(pass: Pass, waiting: Due): boolean {
  */
 export function launchesFromOffers(pass: Pass, waiting: Due): boolean {
   const { framework, demand, count } = waiting;
-  if (!pass.isPaced || isRun(demand) || pass.now - stalledAt(demand, pass.now) >= ORDINARY_OFFER_WAIT_MS)
+  if (
+    !pass.isPaced ||
+    isRun(demand) ||
+    pass.now - stalledAt(demand, pass.now) >= ORDINARY_OFFER_WAIT_MS + pass.graceMs
+  )
     return false;
   const whole = { ...demand, resources: multiply(demand.resources, count) };
   if (new Claimant(pass.shares, framework, whole, { withheld: pass.holds.all }).debts.length > 0)

@@ -91,7 +91,7 @@ class AdvancePass {
       ([{ gang, count }, own]) => gang === undefined || own.length === count || own[0]?.phase !== "notice",
     );
     this.#demanded = new Map(assigned.flatMap(([demand, own]) => own.map(({ id }) => [id, demand])));
-    this.offers = new HoldOffers(state, context.now);
+    this.offers = new HoldOffers(state, context.now, context.searches?.graceMs ?? 0);
   }
 
   run(): void {

@@ -95,7 +95,7 @@ export class Grants {
   }
 
   /** Other frameworks must not launch into the held resources, so their offers are rescinded first. */
-  events(sparesRecent: boolean): readonly Event[] {
+  events(sparesRecent: boolean, graceMs = 0): readonly Event[] {
     const state = this.#state;
     const offerIds: OfferId[] = [];
     const all = Map.groupBy(
@@ -110,7 +110,8 @@ export class Grants {
         sparesRecent &&
         own.every(
           (each) =>
-            each.grant?.hasVictims === false && isRecentOffer(offer, this.#now, patientGranteeOf(each)),
+            each.grant?.hasVictims === false &&
+            isRecentOffer(offer, this.#now - graceMs, patientGranteeOf(each)),
         );
       const offers = ordinaryOffersOn(state, agentId, preemptions).filter(
         (offer) => offer.optimistic || !(isFree || isSpared(offer)),

@@ -92,6 +92,7 @@ interface Draft {
 export class HoldOffers {
   readonly #state: ClusterState;
   readonly #now: Millis;
+  readonly #graceMs: number;
   readonly #rescinded = new Set<OfferId>();
   readonly #offers: Offer[] = [];
   readonly #advanced: Event[] = [];
@@ -100,7 +101,9 @@ export class HoldOffers {
   /** By role. A share is computed from all demand and all lost agents. */
   readonly #limits = new Map<RoleName, ReadonlyMap<string, number>>();
 
-  constructor(state: ClusterState, now: Millis) {
+  /** @param graceMs see `SearchSchedule.graceMs` */
+  constructor(state: ClusterState, now: Millis, graceMs: number) {
+    this.#graceMs = graceMs;
     this.#state = state;
     this.#now = now;
   }
@@ -153,7 +156,7 @@ export class HoldOffers {
     const ordinary = isEnough ? [] : ordinaryOffersOn(state, agentId, open);
     // After a kill, only an offer in which the framework may be launching this very task is worth the wait.
     const isAwaited = (offer: Offer) =>
-      isRecentOffer(offer, this.#now, patientGranteeOf(first)) &&
+      isRecentOffer(offer, this.#now - this.#graceMs, patientGranteeOf(first)) &&
       (first.grant?.hasVictims === false || (offer.frameworkId === frameworkId && offer.role === role));
     if (awaitsResponses(first, this.#now, responseWaitMsOf(state, first)) && ordinary.some(isAwaited))
       return null;
@@ -177,7 +180,7 @@ export class HoldOffers {
       ...(grant !== undefined && (grant.demandId ?? grant.heldFor) !== undefined && { grant }),
     });
     for (const { id, deadline: known, offer: previous } of served) {
-      const deadline = previous === null ? after(this.#now, HOLD_TIMEOUT_MS) : known;
+      const deadline = previous === null ? after(this.#now, HOLD_TIMEOUT_MS + this.#graceMs) : known;
       this.#advanced.push({ kind: "PreemptionAdvanced", id, phase: "holding", deadline, offer });
     }
   }

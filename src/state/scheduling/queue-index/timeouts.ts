@@ -23,7 +23,10 @@ import { nextReorderAt } from "./usage-order.ts";
 /** Returns the first timeout after which a demand may wait or have room, and that this round may have missed, or infinity. */
 export function nextRoomTimeout(state: ClusterState, searches: SearchSchedule): number {
   const sources = [ofBackoffs(state), ofRestartHolds(state), ofUnserved(searches)];
-  return firstAfter(searches.roundStartedAt, searches.size === 0 ? sources : [...sources, ofOffers(state)]);
+  return firstAfter(
+    searches.roundStartedAt,
+    searches.size === 0 ? sources : [...sources, ofOffers(state, searches)],
+  );
 }
 
 /** The same for the timeouts that change only the order, the victims or the holds. */
@@ -41,7 +44,8 @@ function firstAfter(after: number, sources: readonly Iterable<number>[]): number
 
 function* ofUnserved(searches: SearchSchedule): Generator<number> {
   for (const { fits } of searches.all())
-    if (fits !== null) yield* [fits.since + ORDINARY_OFFER_WAIT_MS, fits.since + UNSERVED_MS_MAX];
+    if (fits !== null)
+      for (const ms of [ORDINARY_OFFER_WAIT_MS, UNSERVED_MS_MAX]) yield fits.since + searches.graceMs + ms;
 }
 
 function* ofBackoffs(state: ClusterState): Generator<number> {
@@ -70,9 +74,9 @@ function* ofRestartHolds({ preemption }: ClusterState): Generator<number> {
   }
 }
 
-function* ofOffers({ offers }: ClusterState): Generator<number> {
+function* ofOffers({ offers }: ClusterState, { graceMs }: SearchSchedule): Generator<number> {
   for (const { madeAt } of offers.values())
-    yield* [madeAt + OFFER_RESPONSE_MS, madeAt + OWN_OFFER_RESPONSE_MS];
+    yield* [madeAt + graceMs + OFFER_RESPONSE_MS, madeAt + graceMs + OWN_OFFER_RESPONSE_MS];
 }
 
 /** A hold ceases to be distant, and is then overdue. */

@@ -1,7 +1,7 @@
 // Finds room for the tasks of one demand, from the cheapest to the dearest: free resources, resources in recent offers,
 // and those of victims.
 import { add, exclusiveOf, NO_RESOURCES, type Resources } from "../../../allocator/index.ts";
-import type { AgentId, FrameworkId, Millis } from "../../../kernel/ids.ts";
+import type { AgentId, FrameworkId } from "../../../kernel/ids.ts";
 import type { ClusterState, Offer } from "../../model.ts";
 import { OFFER_RESPONSE_MS, OWN_OFFER_RESPONSE_MS } from "../limits.ts";
 import type { Withheld } from "../shares/withheld.ts";
@@ -65,7 +65,7 @@ export function fittingTasks(search: Search, max: number): number {
  */
 export function isRecentOffer(
   { madeAt, frameworkId }: Offer,
-  now: Millis,
+  now: number,
   grantee: FrameworkId | null,
 ): boolean {
   return now - madeAt < (frameworkId === grantee ? OWN_OFFER_RESPONSE_MS : OFFER_RESPONSE_MS);
@@ -74,7 +74,7 @@ export function isRecentOffer(
 /** Returns the resources in recent offers by agent, except for those that preemptions hold. */
 export function recentOffers(
   state: ClusterState,
-  now: Millis,
+  now: number,
   grantee: FrameworkId | null,
 ): ReadonlyMap<AgentId, Resources> {
   const held = new Set(
