@@ -11,7 +11,7 @@ import type { MemberId, StreamId } from "../kernel/ids.ts";
 import { asId } from "../kernel/ids.ts";
 import { randomUuid } from "../kernel/random.ts";
 import type { Outcome } from "../master/types.ts";
-import type { Rejection } from "../state/commands.ts";
+import type { Command, Rejection } from "../state/commands.ts";
 import type { Expiry } from "../state/health/expiries.ts";
 import type { RestoreAdmission } from "./admission/restores.ts";
 import type { ReturningAgents } from "./agents/returning-agents.ts";
@@ -23,7 +23,7 @@ import type { NamespaceWaiters } from "./endpoints/tepui/namespaces/waiters.ts";
 import type { LiveUpdates } from "./endpoints/ui/live-updates.ts";
 import type { ResponseCache } from "./endpoints/ui/response-cache.ts";
 import type { Backlog } from "./http/backlog.ts";
-import { badRequest, type Reply, redirect, text } from "./http/reply.ts";
+import { badRequest, empty, type Reply, redirect, text } from "./http/reply.ts";
 import type { ImageHolders } from "./images/holders.ts";
 import type { LeaderReports } from "./leader-reports.ts";
 import type { BuildResult } from "./lists/build-queue.ts";
@@ -176,6 +176,16 @@ export async function replyToOutcome<Json = never>(
         OUTCOME_UNKNOWN,
       ]);
   }
+}
+
+/** @param done the reply on success */
+export async function submitCommand<Json = never>(
+  context: BaseContext,
+  command: Command,
+  path: string,
+  done: Reply<Json> = empty(200),
+): Promise<Reply<Json>> {
+  return await replyToOutcome(context, await context.master.submit(command), done, path);
 }
 
 function replyToRejection({ code, message }: Rejection): Reply {

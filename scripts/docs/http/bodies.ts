@@ -2,6 +2,7 @@
 // its response inline, the fields are repeated here, and the compiler does not compare them with the handler.
 
 import type { DestroyedVersions, SecretRollout, SecretView } from "../../../src/contract/calls/secrets.ts";
+import type { NetworkMembership } from "../../../src/contract/cluster-network.ts";
 import type { NamespaceChanges, NewNamespace } from "../../../src/contract/namespace-listing.ts";
 import type { LogCollector } from "../../../src/contract/task-logs.ts";
 import type { IssuedCertificate } from "../../../src/frameworks/docker/hosting/issuer.ts";
@@ -64,6 +65,7 @@ import type { ReachabilityReport } from "../../../src/http/reachability.ts";
 import type { DrainPlan } from "../../../src/kernel/agents/drain-plan.ts";
 import type { DrainRequestBody } from "../../../src/kernel/agents/drain-run.ts";
 import type { PoolListing, PoolRequest } from "../../../src/kernel/agents/pools.ts";
+import type { BackupPolicy } from "../../../src/kernel/volumes/backup-policy.ts";
 import type { WaitReason } from "../../../src/placement/reason.ts";
 import type { WaitReport } from "../../../src/state/scheduling/reports/queue-report-model.ts";
 
@@ -85,6 +87,8 @@ export interface Bodies {
   PoolRequest: PoolRequest;
   DrainRequest: DrainRequestBody;
   LogForwardingRequest: LogCollector;
+  NetworkMembership: NetworkMembership;
+  BackupPolicyChanges: Partial<Omit<BackupPolicy, "isExempt">>;
 
   Reachability: ReachabilityReport;
   Version: { version: string };

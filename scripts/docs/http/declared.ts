@@ -91,5 +91,9 @@ function fromZod(schema: z.ZodType): Schema {
         if (Math.abs(node[key] ?? 0) === Number.MAX_SAFE_INTEGER) delete node[key];
     },
   });
-  return converted;
+  return JSON.parse(JSON.stringify(converted), (_key, node) =>
+    Array.isArray(node?.type)
+      ? { ...node, type: undefined, anyOf: node.type.map((type: string) => ({ type })) }
+      : node,
+  );
 }

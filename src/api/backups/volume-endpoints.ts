@@ -8,12 +8,18 @@ import { err, ok, type Result } from "../../kernel/result.ts";
 import { sizeDropText } from "../../kernel/volumes/backup-texts.ts";
 import { backupDueAt, NO_REPOSITORY } from "../../state/backups/model.ts";
 import { isBuiltInPrincipal } from "../../state/built-in/principal.ts";
-import type { ClusterState } from "../../state/model.ts";
 import { findNamedVolume, volumeStatus } from "../../state/named-volumes/model.ts";
 import type { VolumeName } from "../../state/named-volumes/types.ts";
 import { type ApiContext, confirmReply } from "../context.ts";
 import type { Handler, PathRequest } from "../endpoints/request.ts";
-import { authorize, canViewVolume, findAgent, parseName } from "../endpoints/tepui/volumes.ts";
+import {
+  authorize,
+  authorizedName,
+  canViewVolume,
+  findAgent,
+  parseName,
+  requestedName,
+} from "../endpoints/tepui/volumes.ts";
 import { badRequest, forbidden, type Reply, text, typedJson } from "../http/reply.ts";
 import type { ParsedBody } from "../routes/index.ts";
 import { type Listing, listingOf, type Selection, selectBackup } from "./choice.ts";
@@ -289,21 +295,8 @@ function isAdmin({ gate }: ApiContext, { principal }: PathRequest): boolean {
   return gate.authorize(principal, [{ permission: "change_members", object: {} }]) === null;
 }
 
-function nameIn(state: ClusterState, request: PathRequest): VolumeName | Reply {
-  return parseName(state, request.query.get("name") ?? "", request);
-}
-
 function visibleName(context: ApiContext, request: PathRequest): VolumeName | Reply {
-  const volume = nameIn(context.master.state(), request);
+  const volume = requestedName(context, request);
   if ("status" in volume || canViewVolume(context, request.principal, volume)) return volume;
   return forbidden(`You may not view volume "${volume.name}"`);
-}
-
-function authorizedName(
-  context: ApiContext,
-  request: PathRequest,
-  action: "back up" | "restore" | "remove",
-): VolumeName | Reply {
-  const volume = nameIn(context.master.state(), request);
-  return "status" in volume ? volume : (authorize(context, request.principal, volume, action) ?? volume);
 }

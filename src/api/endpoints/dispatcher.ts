@@ -14,7 +14,7 @@ import { withPrincipal } from "../auth/with-principal.ts";
 import { type ApiContext, rejectUnlessLeader } from "../context.ts";
 import { rejectInvalidUtf8 } from "../http/calls.ts";
 import { acceptsGzip } from "../http/compressor.ts";
-import { forbidden, methodNotAllowed, notFound, type Reply, tooLarge } from "../http/reply.ts";
+import { forbidden, methodNotAllowed, type Reply, text, tooLarge } from "../http/reply.ts";
 import { filterIfRestricted, filterJsonReply } from "../lists/filter-reply.ts";
 import { parseMaxAge, withFreshness } from "../lists/follower-reads.ts";
 import type { OperatorEndpoint } from "../operator/endpoint.ts";
@@ -65,7 +65,7 @@ export class EndpointDispatcher {
     if (redirect !== null) return redirect;
     if (name === undefined) return methodNotAllowed([...route.byMethod.keys()].join(", "), method);
     const declared = findDeclaration(name, rest);
-    if (declared === undefined) return notFound();
+    if (declared === undefined) return text(404, "No such route");
     const { requestBodyBytesMax } = this.#context.limits;
     const body = await readBody(exchange.request, requestBodyBytesMax);
     if (body.kind === "aborted") return null;

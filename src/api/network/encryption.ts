@@ -2,9 +2,9 @@
 
 import { agentNames } from "../../kernel/agents/name.ts";
 import { encryptionOf, whyCannotEncrypt } from "../../state/network/encryption.ts";
-import { confirmReply, replyToOutcome } from "../context.ts";
+import { confirmReply, submitCommand } from "../context.ts";
 import type { Handler } from "../endpoints/request.ts";
-import { empty, typedJson } from "../http/reply.ts";
+import { typedJson } from "../http/reply.ts";
 import { encryptionProgress } from "./encryption-progress.ts";
 
 export const getNetworkEncryption: Handler<"GET /tepui/v1/network-encryption"> = (context, request) => {
@@ -26,6 +26,5 @@ export const changeNetworkEncryption: Handler<"POST /tepui/v1/network-encryption
 ) => {
   const body = request.parse();
   if (!body.ok) return body.error;
-  const outcome = await context.master.submit({ kind: "change-network-encryption", ...body.value });
-  return await replyToOutcome(context, outcome, empty(200), request.target);
+  return await submitCommand(context, { kind: "change-network-encryption", ...body.value }, request.target);
 };

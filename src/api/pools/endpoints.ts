@@ -8,7 +8,7 @@ import { unknownPoolText } from "../../state/pools/queries.ts";
 import type { MachineShape, PoolCommand, PoolSettings } from "../../state/pools/types.ts";
 import { poolInfo, poolInfos } from "../../state/pools/view.ts";
 import { visibleState } from "../../state/read-filter.ts";
-import { type ApiContext, confirmReply, replyToOutcome } from "../context.ts";
+import { type ApiContext, confirmReply, replyToOutcome, submitCommand } from "../context.ts";
 import type { Handler, PathRequest } from "../endpoints/request.ts";
 import { badRequest, type Reply, text, typedJson } from "../http/reply.ts";
 
@@ -43,16 +43,14 @@ export const updatePool: Handler<"PUT /tepui/v1/pools/{name}"> = (context, reque
 };
 
 export const deletePool: Handler<"DELETE /tepui/v1/pools/{name}"> = async (context, { params, target }) => {
-  const outcome = await context.master.submit({ kind: "remove-pool", name: params.name });
-  return await replyToOutcome(context, outcome, typedJson({}), target);
+  return await submitCommand(context, { kind: "remove-pool", name: params.name }, target, typedJson({}));
 };
 
 export const deleteMachine: Handler<"DELETE /tepui/v1/pools/{name}/machines/{machine}"> = async (
   context,
   { params: { name: pool, machine: name }, target },
 ) => {
-  const outcome = await context.master.submit({ kind: "delete-pool-machine", pool, name });
-  return await replyToOutcome(context, outcome, typedJson({}), target);
+  return await submitCommand(context, { kind: "delete-pool-machine", pool, name }, target, typedJson({}));
 };
 
 async function putPool(

@@ -28,12 +28,18 @@ export type RouteName = keyof Routes;
 
 type Declared<Name extends RouteName> = Routes[Name] extends { readonly body: infer Body } ? Body : never;
 
-type Immutable<Value> = unknown extends Value
+/** JSON omits an optional field whose value is undefined. */
+type Sendable<Value> = unknown extends Value
   ? Value
-  : { readonly [Key in keyof Value]: Immutable<Value[Key]> };
+  : { readonly [Key in keyof Value]: Sendable<Value[Key]> | Unset<Value, Key> };
+type Unset<Value, Key extends keyof Value> = Value extends readonly unknown[]
+  ? never
+  : Record<never, never> extends Pick<Value, Key>
+    ? undefined
+    : never;
 
 /** The body that a client sends. */
-export type SentBody<Name extends RouteName> = Immutable<z.input<Declared<Name>>>;
+export type SentBody<Name extends RouteName> = Sendable<z.input<Declared<Name>>>;
 
 /** The body that a handler gets, after validation. */
 export type ParsedBody<Name extends RouteName> = z.output<Declared<Name>>;

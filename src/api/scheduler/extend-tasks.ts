@@ -1,8 +1,7 @@
 // PUT /tepui/v1/task-time-limits: gives running tasks a longer time limit.
 import { findAnyFramework, frameworkAclObject } from "../../state/visibility/acl-objects.ts";
-import { replyToOutcome } from "../context.ts";
+import { submitCommand } from "../context.ts";
 import type { Handler } from "../endpoints/request.ts";
-import { empty } from "../http/reply.ts";
 
 export const extendTasks: Handler<"PUT /tepui/v1/task-time-limits"> = async (context, request) => {
   const body = request.parse();
@@ -19,5 +18,5 @@ export const extendTasks: Handler<"PUT /tepui/v1/task-time-limits"> = async (con
     taskIds,
     timeLimitMs: timeLimitSeconds * 1_000,
   } as const;
-  return await replyToOutcome(context, await context.master.submit(command), empty(200), request.target);
+  return await submitCommand(context, command, request.target);
 };

@@ -1,6 +1,7 @@
 // Reads and changes the Raft membership of the masters.
+
+import type { Input, Output } from "../../contract/calls/route-request.ts";
 import { expectOk, Retry } from "./http.ts";
-import type { MasterStatus } from "./master-status.ts";
 import {
   type ClusterTarget,
   hasLostLeadership,
@@ -16,26 +17,10 @@ const BUSY = new Retry(
   "another membership change is still in progress; check that a majority of the voters are up",
 );
 
-export interface Member extends Required<MasterStatus["members"][number]> {
-  readonly progress: { readonly match: number; readonly state: string; readonly healing: boolean } | null;
-}
-
-export interface MembersView {
-  readonly leader: string;
-  readonly lastIndex: number;
-  readonly groupId: string | null;
-  readonly members: readonly Member[];
-}
-
-export type MembershipChange =
-  | {
-      readonly kind: "add-learner";
-      readonly id: string;
-      readonly raftAddress: string;
-      readonly apiAddress: string;
-    }
-  | { readonly kind: "promote" | "remove"; readonly id: string }
-  | { readonly kind: "transfer"; readonly id?: string };
+type Listing = Output<"GET /tepui/v1/members">;
+export type Member = Omit<Listing["members"][number], "id"> & { readonly id: string };
+export type MembersView = Omit<Listing, "members"> & { readonly members: readonly Member[] };
+export type MembershipChange = Input<"POST /tepui/v1/members">["body"];
 
 export type MembershipResult =
   { readonly kind: "done" } | { readonly kind: "rejected"; readonly reason: string };

@@ -16,7 +16,7 @@ import {
   RejectedError,
   type RequestOptions,
 } from "./http.ts";
-import { type ClusterTarget, queryLeader } from "./masters.ts";
+import { type ClusterTarget, callLeader, queryLeader } from "./masters.ts";
 import { ReplacedError, requestUnlessReplaced, respondsToPing } from "./services-failover.ts";
 
 /** A write is never retried, so a shorter timeout would not speed up a failover. */
@@ -163,8 +163,7 @@ async function withoutNamesakes(
   const fromSetup = named.filter(({ principal }) => principal === SETUP_PRINCIPAL);
   if (fromSetup.length > 0) return fromSetup;
   if (named.every(({ principal }) => principal === undefined)) return named;
-  const listing = await queryLeader("/tepui/v1/networks", target).catch(() => ({}));
-  const { servicesOwners: owners = [] } = listing as { readonly servicesOwners?: readonly string[] };
+  const owners = (await callLeader(target, "GET /tepui/v1/networks").catch(() => null))?.servicesOwners ?? [];
   const isOpen = owners.length === 0 || owners.includes("");
   return named.filter(({ principal = "" }) => isOpen || owners.includes(principal));
 }

@@ -7,7 +7,7 @@ import {
 } from "../../contract/named-volumes.ts";
 import { printNotice } from "../output/terminal.ts";
 import { RejectedError } from "./http.ts";
-import { electionTarget, queryLeader } from "./masters.ts";
+import { callLeader, electionTarget } from "./masters.ts";
 
 /**
  * @param requests of a service or a job, with their full names
@@ -21,9 +21,9 @@ export async function checkVolumeDrivers(
 ): Promise<void> {
   if (requests.length === 0) return;
   // A client may reach only the services.
-  const listing = await queryLeader("/tepui/v1/volumes", electionTarget(masters)).catch(() => undefined);
+  const listing = await callLeader(electionTarget(masters), "GET /tepui/v1/volumes").catch(() => undefined);
   if (listing === undefined) return;
-  const { volumes = [], servicesOwners = [], rbd } = listing as Partial<VolumeListing>;
+  const { volumes = [], servicesOwners = [], rbd } = listing;
   const mountable = volumes.filter(({ namespace, owner }) => namespace ?? servicesOwners.includes(owner));
   for (const request of requests) {
     const volume = mountable.find(({ name }) => name === request.name);

@@ -1,13 +1,12 @@
 // Starts the move of a named volume and follows it to its end.
 
 import { setTimeout as sleep } from "node:timers/promises";
+import { routeRequest } from "../../contract/calls/route-request.ts";
 import { moveStateOf } from "../../contract/drains/move-state.ts";
 import type { VolumeInfo, VolumeListing, VolumeMovePlan } from "../../contract/named-volumes.ts";
 import { namesOf } from "../../kernel/agents/drain-run.ts";
 import { printNotice } from "../output/terminal.ts";
-import { clusterTarget, queryLeader } from "./masters.ts";
-
-export const MOVE_PATH = "/tepui/v1/volumes/move";
+import { callLeader, clusterTarget, queryLeader } from "./masters.ts";
 
 const POLL_MS = 250;
 /** How often a pass that goes on is shown. */
@@ -16,7 +15,7 @@ export const PROGRESS_MS = 5_000;
 type Flags = Parameters<typeof clusterTarget>[0];
 
 export async function listVolumes(flags: Flags): Promise<readonly VolumeInfo[]> {
-  return ((await queryLeader("/tepui/v1/volumes", clusterTarget(flags))) as VolumeListing).volumes;
+  return (await callLeader(clusterTarget(flags), "GET /tepui/v1/volumes")).volumes;
 }
 
 /** Repeating the request changes nothing while the volume moves, so it is retried across leader changes. */
@@ -25,7 +24,7 @@ export async function requestMove(
   body: { readonly agent?: string | undefined; readonly dryRun: boolean; readonly force?: boolean },
   flags: Flags,
 ): Promise<VolumeMovePlan> {
-  const path = `${MOVE_PATH}?${new URLSearchParams(volume)}`;
+  const { path } = routeRequest("POST /tepui/v1/volumes/move", { query: volume });
   return (await queryLeader(path, clusterTarget(flags), body)) as VolumeMovePlan;
 }
 

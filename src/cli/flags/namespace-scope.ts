@@ -1,11 +1,11 @@
 // `--namespace`: resolves the relative names that a client command is given. A member's only namespace is the default.
 
 import { type Command, InvalidArgumentError } from "commander";
-import { type Membership, namespaceNameOf } from "../../contract/auth/namespaces.ts";
+import { namespaceNameOf } from "../../contract/auth/namespaces.ts";
 import type { NamespaceInfo } from "../../contract/namespace-listing.ts";
 import type { NamespaceFlags } from "../../host/definitions/namespace-scope.ts";
 import { closestMatch } from "../../kernel/suggest.ts";
-import { electionTarget, queryLeader } from "../client/masters.ts";
+import { callLeader, electionTarget } from "../client/masters.ts";
 import { toOption } from "./setting-values.ts";
 
 export type { NamespaceFlags };
@@ -61,8 +61,7 @@ export async function fetchNamespaces(
   masters: readonly string[],
 ): Promise<readonly NamespaceInfo[] | undefined> {
   const target = electionTarget(masters);
-  const listing = await queryLeader("/tepui/v1/namespaces", target).catch(() => ({}));
-  return (listing as { readonly namespaces?: readonly NamespaceInfo[] }).namespaces;
+  return (await callLeader(target, "GET /tepui/v1/namespaces").catch(() => undefined))?.namespaces;
 }
 
 function needsNoMaster(command: Command): boolean {
@@ -84,10 +83,8 @@ async function fetchOwnNamespaces(command: Command): Promise<readonly string[]> 
   const { master } = command.opts();
   if (!(TEPUI_TOKEN || TEPUI_PRINCIPAL || TEPUI_CERT) || needsNoMaster(command)) return [];
   const target = electionTarget(master);
-  const { role, memberships = [] } = (await queryLeader("/tepui/v1/whoami", target).catch(() => ({}))) as {
-    readonly role?: string;
-    readonly memberships?: readonly Membership[];
-  };
+  const { role, memberships = [] } =
+    (await callLeader(target, "GET /tepui/v1/whoami").catch(() => null)) ?? {};
   return role === "member" ? memberships.map(({ namespace }) => namespace) : [];
 }
 

@@ -27,6 +27,12 @@ export type Output<Name extends RouteName> = [ResponseOf<Routes[Name]>] extends 
   ? undefined
   : ResponseOf<Routes[Name]>;
 
+/** The type of the items of a list in a response. */
+export type ItemOf<
+  Name extends RouteName,
+  Field extends keyof Output<Name>,
+> = Output<Name>[Field] extends readonly (infer Item)[] ? Item : never;
+
 interface AnyInput {
   readonly params?: Readonly<Record<string, string>>;
   readonly query?: Readonly<Record<string, QueryValue | undefined>>;

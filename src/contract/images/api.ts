@@ -59,20 +59,6 @@ export interface RegistryImage {
   readonly platforms: readonly Readonly<Record<string, unknown>>[];
 }
 
-/** The body of `POST /tepui/v1/images/tickets`. */
-export type TicketRequest =
-  /** An agent of this CPU architecture pulls, if there is one. */
-  | { readonly action: "pull"; readonly reference: string; readonly architecture?: string }
-  | { readonly action: "look-up" | "push" | "fetch"; readonly reference: string }
-  /** `tags` replace those in the archive, which may omit the layers of the images `bases`. */
-  | {
-      readonly action: "load" | "import";
-      readonly tags?: readonly string[];
-      readonly bases?: readonly string[];
-    }
-  | { readonly action: "upload" }
-  | { readonly action: "save"; readonly references: readonly string[] };
-
 export interface TicketResponse {
   /** `host:port` */
   readonly agent: string;

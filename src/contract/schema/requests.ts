@@ -51,11 +51,6 @@ export function nullable<Value>(schema: Schema<Value>): Schema<Value | null> {
 /** Any JSON value. A missing one is null. */
 export const anyValue: Schema<unknown> = { read: (json) => json ?? null };
 
-/** Unlike `oneOf`, it does not ignore case. */
-export function literal<const Value>(values: readonly Value[]): Schema<Value> {
-  return converted(anyValue, (json) => values.find((value) => value === json));
-}
-
 /** A number, or a number as text. */
 export const numeric: Schema<number> = converted(anyValue, (json) =>
   typeof json === "number" || typeof json === "string" ? Number(json) : undefined,

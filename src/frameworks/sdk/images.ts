@@ -1,6 +1,7 @@
 // The client of the cluster's images. It does not need a subscribed framework.
 
 import type { Readable } from "node:stream";
+import type { Call, Input, Output, RouteName } from "../../contract/calls/route-request.ts";
 import { uploadUri } from "../../contract/container-options/upload-uri.ts";
 import type {
   AddedImage,
@@ -8,16 +9,16 @@ import type {
   ImageInfo,
   ImageProgress,
   RegistryImage,
-  TicketRequest,
   TicketResponse,
 } from "../../contract/images/api.ts";
 import type { Trust } from "../../http/client.ts";
 import { FrameworkError } from "./errors.ts";
 import { type Identity, identityTrust } from "./identity.ts";
 import type { Platform } from "./platform.ts";
-import { type BeforeRetry, retryWhileSame } from "./transport/deletion.ts";
+import { retryWhileSame } from "./transport/deletion.ts";
 import { readResult, startTransfer } from "./transport/image-transfer.ts";
 import { connectToLeader, type LeaderClient } from "./transport/leader-client.ts";
+import { type CallOptions, callRoute } from "./transport/resource-request.ts";
 
 /** Options of an `Images` client. */
 export interface ImagesOptions extends Identity {
@@ -76,12 +77,12 @@ export class Images {
 
   /** Lists the images, without their configurations. */
   async list(scope: ImageScope = {}): Promise<readonly ImageInfo[]> {
-    return (await this.#request<{ images: ImageInfo[] }>("GET", "", scope)).images;
+    return (await this.#call(scope, "GET /tepui/v1/images")).images;
   }
 
   /** Returns one image with its configuration. */
   inspect(reference: string, scope: ImageScope = {}): Promise<ImageDetails> {
-    return this.#request("GET", "/inspect", scope, { reference });
+    return this.#call(scope, "GET /tepui/v1/images/inspect", { query: { reference } });
   }
 
   /** Pulls an image from its registry on one agent, and adds it to the catalog. */
@@ -151,20 +152,20 @@ export class Images {
 
   /** Gives the image a tag, which is taken from any other image that has it. */
   tag(reference: string, tag: string, scope: ImageScope = {}): Promise<ImageInfo> {
-    return this.#request("PUT", "/tags", scope, { reference, tag });
+    return this.#call({ ...scope, isSentOnce: true }, "PUT /tepui/v1/images/tags", {
+      query: { reference, tag },
+    });
   }
 
   /** Removes a tag and keeps the image. */
   async untag(tag: string, scope: ImageScope = {}): Promise<void> {
-    await this.#request("DELETE", "/tags", await this.#guarded(tag, scope), { tag });
+    await this.#call(await this.#guarded(tag, scope), "DELETE /tepui/v1/images/tags", { query: { tag } });
   }
 
   /** Removes an image with all its tags, and frees the agents' disks. Fails with 409 while a task runs it, unless forced. */
   async remove(reference: string, options: ImageScope & { readonly force?: boolean } = {}): Promise<void> {
-    await this.#request("DELETE", "", await this.#guarded(reference, options), {
-      reference,
-      force: `${options.force === true}`,
-    });
+    const query = { reference, force: options.force === true };
+    await this.#call(await this.#guarded(reference, options), "DELETE /tepui/v1/images", { query });
   }
 
   /**
@@ -176,7 +177,8 @@ export class Images {
     options: ImageScope & { readonly all?: boolean; readonly only?: readonly string[] } = {},
   ): Promise<readonly ImageInfo[]> {
     const body = { all: options.all === true, only: options.only };
-    return (await this.#request<{ images: ImageInfo[] }>("POST", "/prune", options, {}, body)).images;
+    return (await this.#call({ ...options, isSentOnce: true }, "POST /tepui/v1/images/prune", { body }))
+      .images;
   }
 
   /** Aborts the requests to the masters. Optional: an idle client does not keep the process alive. */
@@ -207,17 +209,17 @@ export class Images {
 
   async #awaitCopy(added: AddedImage, scope: ImageScope): Promise<AddedImage> {
     let { image } = added;
-    while (image.isCopying)
-      image = await this.#request<ImageInfo>("GET", "/inspect", scope, { reference: image.id, wait: "true" });
+    const query = { reference: image.id, wait: true };
+    while (image.isCopying) image = await this.#call(scope, "GET /tepui/v1/images/inspect", { query });
     return { ...added, image };
   }
 
   #ticket(request: TicketRequest, scope: ImageScope): Promise<TicketResponse> {
-    return this.#request("POST", "/tickets", scope, {}, request);
+    return this.#call(scope, "POST /tepui/v1/images/tickets", { body: request });
   }
 
   async #register(receipt: string | undefined, scope: ImageScope): Promise<readonly AddedImage[]> {
-    return (await this.#request<{ added: AddedImage[] }>("POST", "", scope, {}, { receipt })).added;
+    return (await this.#call(scope, "POST /tepui/v1/images", { body: { receipt: receipt ?? "" } })).added;
   }
 
   /** A tag may move to another image before a deletion is retried. */
@@ -226,30 +228,20 @@ export class Images {
     return { ...scope, beforeRetry: await retryWhileSame(`image ${reference}`, identify) };
   }
 
-  async #request<Response>(
-    method: "GET" | "POST" | "PUT" | "DELETE",
-    path: string,
-    { namespace, owner, user, signal, beforeRetry }: ImageScope & { readonly beforeRetry?: BeforeRetry },
-    parameters: Readonly<Record<string, string>> = {},
-    body?: object,
-  ): Promise<Response> {
-    const query = new URLSearchParams(parameters);
-    if (namespace) query.set("namespace", namespace);
-    if (owner !== undefined) query.set("owner", owner);
-    if (user) query.set("user", user);
-    const { status, text } = await this.#client.requestText({
-      method,
-      path: `/tepui/v1/images${path}?${query}`,
-      mayBeMissing: true,
-      beforeRetry,
-      isSentOnce: method === "PUT" || path === "/prune",
-      ...(signal === undefined ? {} : { signal }),
-      ...(body === undefined ? {} : { body: JSON.stringify(body) }),
-    });
-    if (status !== 200) throw new FrameworkError("refused", text, status);
-    return JSON.parse(text) as Response;
+  #call<Name extends RouteName>(
+    scope: ImageScope & CallOptions,
+    ...[name, input]: Call<Name>
+  ): Promise<Output<Name>> {
+    const { namespace, owner, user, signal, beforeRetry, isSentOnce = false } = scope;
+    const query = { ...input?.query, namespace: namespace || undefined, owner, user: user || undefined };
+    const options = { mayBeMissing: true, beforeRetry, isSentOnce, ...(signal && { signal }) };
+    return callRoute<RouteName>(this.#client, options, name, { ...input, query } as never) as Promise<
+      Output<Name>
+    >;
   }
 }
+
+type TicketRequest = Input<"POST /tepui/v1/images/tickets">["body"];
 
 function only<Item>([item]: readonly Item[]): Item {
   if (item === undefined) throw new FrameworkError("connection-lost", "the response contains no image");

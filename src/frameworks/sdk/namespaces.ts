@@ -10,7 +10,9 @@ import type { Identity } from "./identity.ts";
 import type { Platform } from "./platform.ts";
 import { retryWhileSame } from "./transport/deletion.ts";
 import { connectToLeader, type LeaderClient } from "./transport/leader-client.ts";
-import { type ResourceRequest, requestResource } from "./transport/resource-request.ts";
+import { callRoute } from "./transport/resource-request.ts";
+
+const ONCE = { isSentOnce: true };
 
 /** Options of a `Namespaces` client. */
 export interface NamespacesOptions extends Identity {
@@ -36,23 +38,25 @@ export class Namespaces {
 
   /** Lists the namespaces that the client may view. */
   async list(): Promise<readonly NamespaceInfo[]> {
-    return (JSON.parse(await this.#request("GET", [])) as { readonly namespaces: readonly NamespaceInfo[] })
-      .namespaces;
+    return (await callRoute(this.#client, {}, "GET /tepui/v1/namespaces")).namespaces;
   }
 
   /** Returns one namespace. Fails with status 404 if it does not exist or the client may not view it. */
   async get(name: string): Promise<NamespaceInfo> {
-    return JSON.parse(await this.#request("GET", [name])) as NamespaceInfo;
+    return await callRoute(this.#client, {}, "GET /tepui/v1/namespaces/{name}", { params: { name } });
   }
 
   /** Creates a namespace with its quota, policy and members, or nothing. Fails with status 409 if it exists. */
   async create(namespace: NewNamespace): Promise<void> {
-    await this.#request("POST", [], namespace);
+    await callRoute(this.#client, ONCE, "POST /tepui/v1/namespaces", { body: namespace });
   }
 
   /** Changes a namespace's quota and workload policy. */
   async update(name: string, changes: NamespaceChanges): Promise<void> {
-    await this.#request("PUT", [name], changes);
+    await callRoute(this.#client, ONCE, "PUT /tepui/v1/namespaces/{name}", {
+      params: { name },
+      body: changes,
+    });
   }
 
   /** Deletes a namespace with its quotas and tokens. Fails with status 409 unless it is empty. */
@@ -61,8 +65,9 @@ export class Namespaces {
       `namespace ${name}`,
       async () => (await this.get(name)).since ?? 0,
     );
-    const resource = `namespaces/${encodeURIComponent(name)}`;
-    await requestResource(this.#client, { method: "DELETE", resource, query: {}, beforeRetry });
+    await callRoute(this.#client, { beforeRetry }, "DELETE /tepui/v1/namespaces/{name}", {
+      params: { name },
+    });
   }
 
   /**
@@ -70,22 +75,18 @@ export class Namespaces {
    * @param member a principal, `token:ID` or `group:NAME`
    */
   async addMember(name: string, member: string, role: MemberRole): Promise<void> {
-    await this.#request("PUT", [name, "members", member], { role });
+    const input = { params: { name, member }, body: { role } };
+    await callRoute(this.#client, ONCE, "PUT /tepui/v1/namespaces/{name}/members/{member+}", input);
   }
 
   /** Removes a member. Fails with status 404 if it is not one. */
   async removeMember(name: string, member: string): Promise<void> {
-    await this.#request("DELETE", [name, "members", member]);
+    const params = { name, member };
+    await callRoute(this.#client, ONCE, "DELETE /tepui/v1/namespaces/{name}/members/{member+}", { params });
   }
 
   /** Aborts the requests in flight. Optional: an idle client does not keep the process alive. */
   close(): void {
     this.#client.close();
-  }
-
-  #request(method: ResourceRequest["method"], segments: readonly string[], json?: object): Promise<string> {
-    const resource = ["namespaces", ...segments.map(encodeURIComponent)].join("/");
-    const body = json === undefined ? undefined : JSON.stringify(json);
-    return requestResource(this.#client, { method, resource, query: {}, body, isSentOnce: method !== "GET" });
   }
 }

@@ -6,7 +6,7 @@ import type { Identity } from "./identity.ts";
 import type { Platform } from "./platform.ts";
 import { retryWhileSame } from "./transport/deletion.ts";
 import { connectToLeader, type LeaderClient } from "./transport/leader-client.ts";
-import { requestResource } from "./transport/resource-request.ts";
+import { callRoute } from "./transport/resource-request.ts";
 
 /** Options of a `Networks` client. */
 export interface NetworksOptions extends Identity {
@@ -32,7 +32,7 @@ export class Networks {
 
   /** Returns the ranges, the named networks and each agent's status. */
   async list(): Promise<NetworkListing> {
-    return JSON.parse(await this.#request("GET", "networks")) as NetworkListing;
+    return await callRoute(this.#client, {}, "GET /tepui/v1/networks");
   }
 
   /**
@@ -40,7 +40,7 @@ export class Networks {
    * @param owner the principal whose frameworks may use it; by default the authenticated principal
    */
   async create(name: string, owner?: string): Promise<void> {
-    await this.#request("POST", "networks", owner === undefined ? {} : { owner }, JSON.stringify({ name }));
+    await callRoute(this.#client, {}, "POST /tepui/v1/networks", { query: { owner }, body: { name } });
   }
 
   /** Deletes a named network. Fails with status 409 while a task is on it, and 404 if it does not exist. */
@@ -49,12 +49,7 @@ export class Networks {
       `network ${name}`,
       async () => (await this.list()).networks.find((each) => each.name === name)?.createdAt,
     );
-    await requestResource(this.#client, {
-      method: "DELETE",
-      resource: "networks",
-      query: { name },
-      beforeRetry,
-    });
+    await callRoute(this.#client, { beforeRetry }, "DELETE /tepui/v1/networks", { query: { name } });
   }
 
   /**
@@ -67,13 +62,14 @@ export class Networks {
     taskId: string,
     networks: readonly NetworkMembership[],
   ): Promise<void> {
-    await this.#request("PUT", "task-networks", {}, JSON.stringify({ frameworkId, taskId, networks }));
+    await callRoute(this.#client, {}, "PUT /tepui/v1/task-networks", {
+      body: { frameworkId, taskId, networks },
+    });
   }
 
   /** Lists the virtual addresses that the client may view. */
   async addresses(): Promise<readonly VirtualAddressInfo[]> {
-    const text = await this.#request("GET", "virtual-addresses");
-    return (JSON.parse(text) as { readonly addresses: readonly VirtualAddressInfo[] }).addresses;
+    return (await callRoute(this.#client, {}, "GET /tepui/v1/virtual-addresses")).addresses;
   }
 
   /**
@@ -82,8 +78,8 @@ export class Networks {
    * @param name such as `db.shop`, which resolves as `db.shop.svc.mesos`
    */
   async declareBackends(name: string, ports: readonly VirtualPort[]): Promise<void> {
-    const request = { method: "POST", resource: "virtual-addresses", query: {}, isSentOnce: true } as const;
-    await requestResource(this.#client, { ...request, body: JSON.stringify({ name, ports }) });
+    const body = { name, ports };
+    await callRoute(this.#client, { isSentOnce: true }, "POST /tepui/v1/virtual-addresses", { body });
   }
 
   /**
@@ -97,25 +93,11 @@ export class Networks {
     const beforeRetry = await retryWhileSame(`virtual address ${name}`, async () =>
       JSON.stringify((await this.addresses()).find(isNamed)),
     );
-    await requestResource(this.#client, {
-      method: "DELETE",
-      resource: "virtual-addresses",
-      query: { name },
-      beforeRetry,
-    });
+    await callRoute(this.#client, { beforeRetry }, "DELETE /tepui/v1/virtual-addresses", { query: { name } });
   }
 
   /** Aborts the requests in flight. Optional: an idle client does not keep the process alive. */
   close(): void {
     this.#client.close();
-  }
-
-  #request(
-    method: "GET" | "POST" | "PUT",
-    resource: string,
-    query: Record<string, string> = {},
-    body?: string,
-  ): Promise<string> {
-    return requestResource(this.#client, { method, resource, query, body });
   }
 }

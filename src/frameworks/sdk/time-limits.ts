@@ -1,7 +1,7 @@
 // Extends the time limits of running tasks. It does not need a subscribed framework.
 import type { NetworksOptions } from "./networks.ts";
 import { connectToLeader } from "./transport/leader-client.ts";
-import { requestResource } from "./transport/resource-request.ts";
+import { callRoute } from "./transport/resource-request.ts";
 
 /** The argument of `extendTasks`. */
 export interface TaskExtension {
@@ -19,9 +19,8 @@ export interface TaskExtension {
  */
 export async function extendTasks(options: NetworksOptions, extension: TaskExtension): Promise<void> {
   const client = connectToLeader(options);
-  const body = JSON.stringify(extension);
   try {
-    await requestResource(client, { method: "PUT", resource: "task-time-limits", query: {}, body });
+    await callRoute(client, {}, "PUT /tepui/v1/task-time-limits", { body: extension });
   } finally {
     client.close();
   }

@@ -6,9 +6,7 @@ import type { Identity } from "./identity.ts";
 import type { Platform } from "./platform.ts";
 import { neverRetry } from "./transport/deletion.ts";
 import { connectToLeader, type LeaderClient } from "./transport/leader-client.ts";
-import { requestResource } from "./transport/resource-request.ts";
-
-const MOVE = "volumes/move";
+import { callRoute } from "./transport/resource-request.ts";
 
 /** Options of a `Volumes` client. */
 export interface VolumesOptions extends Identity {
@@ -24,20 +22,20 @@ export interface VolumesOptions extends Identity {
 
 /** Manages named volumes. Its methods throw a FrameworkError if the masters reject the request or no leader responds. */
 export class Volumes {
-  readonly #owner: Readonly<Record<string, string>>;
+  readonly #owner: string | undefined;
   readonly #client: LeaderClient;
 
   /** @throws Error if `masters` is empty or contains an invalid address */
   constructor(options: VolumesOptions) {
-    this.#owner = options.owner === undefined ? {} : { owner: options.owner };
+    this.#owner = options.owner;
     this.#client = connectToLeader(options);
   }
 
   /** @param frameworkId lists only the volumes that this framework can mount */
   async list(frameworkId?: string): Promise<VolumeListing> {
-    return JSON.parse(
-      await this.#request("GET", frameworkId === undefined ? {} : { frameworkId }),
-    ) as VolumeListing;
+    return await callRoute(this.#client, {}, "GET /tepui/v1/volumes", {
+      query: { frameworkId, owner: this.#owner },
+    });
   }
 
   /**
@@ -49,15 +47,17 @@ export class Volumes {
     name: string,
     options: { readonly size?: number | string; readonly agent?: string; readonly driver?: "rbd" } = {},
   ): Promise<VolumeInfo> {
-    const resource = options.driver === "rbd" ? "rbd-volumes" : "volumes";
-    return JSON.parse(
-      await this.#request("POST", {}, JSON.stringify({ name, ...options }), resource),
-    ) as VolumeInfo;
+    const route = options.driver === "rbd" ? "POST /tepui/v1/rbd-volumes" : "POST /tepui/v1/volumes";
+    return await callRoute(this.#client, {}, route, {
+      query: { owner: this.#owner },
+      body: { name, ...options },
+    });
   }
 
   /** Changes the size, also while tasks use the volume, and deletes no data. @param size in MB, or with a unit */
   async resize(name: string, size: number | string): Promise<VolumeInfo> {
-    return JSON.parse(await this.#request("PUT", { name }, JSON.stringify({ size }))) as VolumeInfo;
+    const input = { query: { name, owner: this.#owner }, body: { size } };
+    return await callRoute(this.#client, { isSentOnce: true }, "PUT /tepui/v1/volumes", input);
   }
 
   /**
@@ -65,8 +65,8 @@ export class Volumes {
    * @param agent an id or a hostname, by default an agent with room for the volume's tasks
    */
   async move(name: string, agent?: string): Promise<VolumeMovePlan> {
-    const text = await this.#request("POST", { name }, JSON.stringify({ agent }), MOVE);
-    return JSON.parse(text) as VolumeMovePlan;
+    const input = { query: { name, owner: this.#owner }, body: { agent } };
+    return await callRoute(this.#client, { isSentOnce: true }, "POST /tepui/v1/volumes/move", input);
   }
 
   /**
@@ -104,40 +104,23 @@ export class Volumes {
 
   /** Says that the volume needs no scheduled backups, for example because it is a cache. Ends its schedule. */
   async exemptFromBackups(name: string): Promise<void> {
-    await this.#request("POST", { name }, JSON.stringify({ policy: { intervalMs: null } }), "volume-backups");
+    const input = { query: { name, owner: this.#owner }, body: { policy: { intervalMs: null } } };
+    await callRoute(this.#client, {}, "POST /tepui/v1/volume-backups", input);
   }
 
   /** Deletes the volume and its data. Fails with status 409 while a task uses it, and 404 if it does not exist. */
   async remove(name: string): Promise<void> {
-    const { volumes } = JSON.parse(await this.#request("GET", { name })) as VolumeListing;
+    const named = { name, owner: this.#owner };
+    const [volume] = (await callRoute(this.#client, {}, "GET /tepui/v1/volumes", { query: named })).volumes;
     // Without the condition, a retry could delete a new volume of the same name.
-    const [volume] = volumes;
-    await requestResource(this.#client, {
-      method: "DELETE",
-      resource: "volumes",
-      query: { name, ...(volume && { createdAt: `${volume.createdAt}` }), ...this.#owner },
-      // A client may have the right to delete a volume that it may not view.
-      beforeRetry: volume === undefined ? neverRetry(`volume ${name}`) : undefined,
-    });
+    const query = { ...named, createdAt: volume?.createdAt };
+    // A client may have the right to delete a volume that it may not view.
+    const beforeRetry = volume === undefined ? neverRetry(`volume ${name}`) : undefined;
+    await callRoute(this.#client, { beforeRetry }, "DELETE /tepui/v1/volumes", { query });
   }
 
   /** Aborts the requests in flight. Optional: an idle client does not keep the process alive. */
   close(): void {
     this.#client.close();
-  }
-
-  #request(
-    method: "GET" | "POST" | "PUT",
-    query: Record<string, string>,
-    body?: string,
-    resource = "volumes",
-  ): Promise<string> {
-    return requestResource(this.#client, {
-      method,
-      resource,
-      query: { ...query, ...this.#owner },
-      body,
-      isSentOnce: method === "PUT" || resource === MOVE,
-    });
   }
 }

@@ -16,7 +16,7 @@ import { type AgentId, asId, asWallMillis } from "../../../kernel/ids.ts";
 import { FIRST_CERTIFICATE_MS } from "../../../state/limits.ts";
 import type { CertificateInfo, ClusterState } from "../../../state/model.ts";
 import { checkOrder, isHeld } from "../../../state/pools/credentials.ts";
-import { type ApiContext, confirmReply, replyToOutcome } from "../../context.ts";
+import { type ApiContext, confirmReply, replyToOutcome, submitCommand } from "../../context.ts";
 import { badRequest, empty, type Reply, text, typedJson } from "../../http/reply.ts";
 import { AUTHORITY_POLLS_PER_SECOND_MAX, ID_CHARACTERS_MAX } from "../../limits.ts";
 import { invitedTo } from "../../pools/access.ts";
@@ -142,8 +142,7 @@ export const revokeCertificates: Handler<"POST /tepui/v1/revoked-certificates"> 
 
 export const releaseAgent: Handler<"DELETE /tepui/v1/agent-holder"> = async (context, { query, target }) => {
   const agentId = asId<AgentId>(query.get("agent") ?? "");
-  const outcome = await context.master.submit({ kind: "release-agent", agentId });
-  return await replyToOutcome(context, outcome, empty(200), target);
+  return await submitCommand(context, { kind: "release-agent", agentId }, target);
 };
 
 export const decideAboutDisk: Handler<"POST /tepui/v1/agent-disk"> = async (context, { parse, target }) => {

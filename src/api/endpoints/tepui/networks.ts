@@ -29,8 +29,8 @@ import {
 } from "../../../state/network/subnets.ts";
 import { namespaceOfAddress } from "../../../state/network/task-namespace.ts";
 import { attachedTasks } from "../../../state/network/usage.ts";
-import { type ApiContext, confirmReply, replyToOutcome } from "../../context.ts";
-import { badRequest, empty, type Reply, text, typedJson } from "../../http/reply.ts";
+import { type ApiContext, confirmReply, submitCommand } from "../../context.ts";
+import { badRequest, type Reply, text, typedJson } from "../../http/reply.ts";
 import { ID_CHARACTERS_MAX } from "../../limits.ts";
 import { parseDeclaredPorts } from "../../network/declared-ports.ts";
 import { withDefaultNamespace } from "../../network/default-namespace.ts";
@@ -178,8 +178,7 @@ export const declareBackends: Handler<"POST /tepui/v1/virtual-addresses"> = asyn
     { permission: "manage_networks", object },
   ]);
   if (denial !== null) return denial;
-  const outcome = await context.master.submit({ kind: "declare-backends", name, owner, ports });
-  return await replyToOutcome(context, outcome, empty(200), request.target);
+  return await submitCommand(context, { kind: "declare-backends", name, owner, ports }, request.target);
 };
 
 export const releaseVirtualAddress: Handler<"DELETE /tepui/v1/virtual-addresses"> = async (
@@ -211,8 +210,7 @@ async function submitAsOwner(
   const principal = withFrameworkRights(context.gate, request.principal, namespace);
   const denial = context.gate.authorize(principal, [{ permission: "manage_networks", object }]);
   if (denial !== null) return denial;
-  const outcome = await context.master.submit({ kind, name, owner });
-  return await replyToOutcome(context, outcome, empty(200), request.target);
+  return await submitCommand(context, { kind, name, owner }, request.target);
 }
 
 function aclObject(namespace: string | undefined, owner: string): AclObject {

@@ -25,8 +25,8 @@ import { isConnected } from "../../../state/lookups.ts";
 import type { AccessToken, ClusterState } from "../../../state/model.ts";
 import { CREDENTIAL_CHANGED } from "../../auth/gate.ts";
 import type { BaseContext } from "../../base-context.ts";
-import { type ApiContext, confirmReply, replyToOutcome } from "../../context.ts";
-import { badRequest, empty, type Reply, text, typedJson } from "../../http/reply.ts";
+import { type ApiContext, confirmReply, replyToOutcome, submitCommand } from "../../context.ts";
+import { badRequest, type Reply, text, typedJson } from "../../http/reply.ts";
 import { ID_CHARACTERS_MAX, TICKET_TTL_MS } from "../../limits.ts";
 import type { NewToken } from "../../routes/access.ts";
 import type { Handler } from "../request.ts";
@@ -58,8 +58,7 @@ export const login: Handler<"POST /tepui/v1/login"> = async (
 export const logout: Handler<"DELETE /tepui/v1/login"> = async (context, { principal, target }) => {
   if (principal?.tokenId === undefined)
     return badRequest("The request has no token from this cluster to revoke");
-  const outcome = await context.master.submit({ kind: "revoke-token", tokenId: principal.tokenId });
-  return await replyToOutcome(context, outcome, empty(200), target);
+  return await submitCommand(context, { kind: "revoke-token", tokenId: principal.tokenId }, target);
 };
 
 export const listTokens: Handler<"GET /tepui/v1/tokens"> = async (context, { principal, target }) => {
@@ -228,8 +227,7 @@ export const revokeToken: Handler<"DELETE /tepui/v1/tokens"> = async (
   const namespace = context.master.state().tokens.get(tokenId)?.claims?.tokenNamespace;
   if (authorize(context, principal, namespace) !== null)
     return await confirmReply(context, text(404, `Token ${tokenId} not found`), target);
-  const outcome = await context.master.submit({ kind: "revoke-token", tokenId });
-  return await replyToOutcome(context, outcome, empty(200), target);
+  return await submitCommand(context, { kind: "revoke-token", tokenId }, target);
 };
 
 /** @param namespace undefined for all tokens */

@@ -10,10 +10,10 @@ import { isDestination, isMoving, sidesOf } from "../../../state/named-volumes/m
 import { needsDrain, withCompanions } from "../../../state/named-volumes/moves/plan.ts";
 import type { NamedVolume, VolumeName } from "../../../state/named-volumes/types.ts";
 import { chooseMoveTarget } from "../../admission/moves.ts";
-import { type ApiContext, confirmReply, replyToOutcome } from "../../context.ts";
-import { empty, type Reply, text, typedJson } from "../../http/reply.ts";
+import { type ApiContext, confirmReply, replyToOutcome, submitCommand } from "../../context.ts";
+import { type Reply, text, typedJson } from "../../http/reply.ts";
 import type { Handler, PathRequest } from "../request.ts";
-import { authorize, findAgent, parseName } from "./volumes.ts";
+import { authorize, findAgent, requestedName } from "./volumes.ts";
 
 export const moveVolume: Handler<"POST /tepui/v1/volumes/move"> = async (context, request) => {
   const name = authorizedName(context, request);
@@ -44,12 +44,11 @@ export const moveVolume: Handler<"POST /tepui/v1/volumes/move"> = async (context
 export const cancelMove: Handler<"DELETE /tepui/v1/volumes/move"> = async (context, request) => {
   const name = authorizedName(context, request);
   if ("status" in name) return name;
-  const outcome = await context.master.submit({ kind: "cancel-move", ...name });
-  return await replyToOutcome(context, outcome, empty(200), request.target);
+  return await submitCommand(context, { kind: "cancel-move", ...name }, request.target);
 };
 
 function authorizedName(context: ApiContext, request: PathRequest): VolumeName | Reply {
-  const name = parseName(context.master.state(), request.query.get("name") ?? "", request);
+  const name = requestedName(context, request);
   return "status" in name ? name : (authorizeMove(context, request.principal, name) ?? name);
 }
 

@@ -39,14 +39,16 @@ import { findNamespaceVolume, namespaceOfVolume } from "../../../state/named-vol
 import { mountObstacle } from "../../../state/named-volumes/rbd/model.ts";
 import type { NamedVolume, VolumeCommand, VolumeName } from "../../../state/named-volumes/types.ts";
 import type { MoveProgressReports } from "../../agents/move-progress.ts";
-import { type ApiContext, confirmReply, replyToOutcome } from "../../context.ts";
+import { type ApiContext, confirmReply, replyToOutcome, submitCommand } from "../../context.ts";
 import { sharedStorageOf } from "../../convert/shared-storage.ts";
-import { badRequest, empty, forbidden, type Reply, text, typedJson } from "../../http/reply.ts";
+import { badRequest, forbidden, type Reply, text, typedJson } from "../../http/reply.ts";
 import { ID_CHARACTERS_MAX } from "../../limits.ts";
 import { withDefaultNamespace } from "../../network/default-namespace.ts";
 import { withFrameworkRights } from "../../network/framework-rights.ts";
 import { resolveOwner } from "../../store/request.ts";
 import type { Handler, PathRequest, RouteRequest } from "../request.ts";
+
+type Action = "create" | "resize" | "move" | "back up" | "restore" | "remove";
 
 export const listVolumes: Handler<"GET /tepui/v1/volumes"> = (context, request) => {
   const { query, principal, target } = request;
@@ -84,7 +86,7 @@ export const listVolumes: Handler<"GET /tepui/v1/volumes"> = (context, request) 
 /** Resolves the name as the other requests do, and omits what the listing says about agents. */
 async function listOneVolume(context: ApiContext, request: PathRequest): Promise<Reply<VolumeListing>> {
   const state = context.master.state();
-  const name = parseName(state, request.query.get("name") ?? "", request);
+  const name = requestedName(context, request);
   if ("status" in name) return name;
   const volume = findNamedVolume(state, name);
   const volumes =
@@ -165,10 +167,8 @@ async function create(
 }
 
 export const resizeVolume: Handler<"PUT /tepui/v1/volumes"> = async (context, request) => {
-  const volume = parseName(context.master.state(), request.query.get("name") ?? "", request);
+  const volume = authorizedName(context, request, "resize");
   if ("status" in volume) return volume;
-  const denial = authorize(context, request.principal, volume, "resize");
-  if (denial !== null) return denial;
   const body = request.parse();
   if (!body.ok) return body.error;
   return await submit(context, request, { kind: "resize-volume", ...volume, sizeMb: body.value.size });
@@ -191,26 +191,33 @@ async function submit(
 }
 
 export const removeVolume: Handler<"DELETE /tepui/v1/volumes"> = async (context, request) => {
-  const volume = parseName(context.master.state(), request.query.get("name") ?? "", request);
+  const volume = authorizedName(context, request, "remove");
   if ("status" in volume) return volume;
-  const denial = authorize(context, request.principal, volume, "remove");
-  if (denial !== null) return denial;
   const createdAt = request.query.get("createdAt")?.trim();
   if (createdAt !== undefined && !/^\d+(\.\d+)?$/.test(createdAt))
     return badRequest('"createdAt" must be the number in the list of volumes');
   const condition = createdAt === undefined ? {} : { createdAt: Number(createdAt) };
-  const outcome = await context.master.submit({ kind: "remove-volume", ...volume, ...condition });
-  return await replyToOutcome(context, outcome, empty(200), request.target);
+  return await submitCommand(context, { kind: "remove-volume", ...volume, ...condition }, request.target);
 };
 
 export const setVolumeAside: Handler<"POST /tepui/v1/volumes/set-aside"> = async (context, request) => {
-  const volume = parseName(context.master.state(), request.query.get("name") ?? "", request);
+  const volume = authorizedName(context, request, "remove");
   if ("status" in volume) return volume;
-  const denial = authorize(context, request.principal, volume, "remove");
-  if (denial !== null) return denial;
-  const outcome = await context.master.submit({ kind: "set-volume-aside", ...volume });
-  return await replyToOutcome(context, outcome, empty(200), request.target);
+  return await submitCommand(context, { kind: "set-volume-aside", ...volume }, request.target);
 };
+
+export function requestedName({ master }: ApiContext, request: PathRequest): VolumeName | Reply {
+  return parseName(master.state(), request.query.get("name") ?? "", request);
+}
+
+export function authorizedName(
+  context: ApiContext,
+  request: PathRequest,
+  action: Action,
+): VolumeName | Reply {
+  const volume = requestedName(context, request);
+  return "status" in volume ? volume : (authorize(context, request.principal, volume, action) ?? volume);
+}
 
 /** A name in a namespace needs no owner, unless it means an older volume of another principal than the services. */
 export function parseName(
@@ -247,7 +254,7 @@ export function authorize(
   { gate, master }: ApiContext,
   principal: Principal | null,
   { owner, name }: VolumeName,
-  action: "create" | "resize" | "move" | "back up" | "restore" | "remove",
+  action: Action,
 ): Reply | null {
   // A member gets the same response whether or not the namespace exists.
   const isByPath = principal?.role === "member" || namespacesOfOwner(owner).length > 0;

@@ -1,17 +1,10 @@
 // `tepui can-i`: checks a permission and prints the rule that grants or denies it.
 import { Command } from "commander";
 import { EXIT } from "../../../host/exit-codes.ts";
-import { clusterTarget, sendToLeader } from "../../client/masters.ts";
+import { callLeader, clusterTarget } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { print, printJson } from "../../output/terminal.ts";
-
-interface AccessDecision {
-  readonly name: string | null;
-  readonly permission: string;
-  readonly isAllowed: boolean;
-  readonly reason: string;
-}
 
 export function canICommand(): Command {
   const command = new Command("can-i")
@@ -23,9 +16,8 @@ export function canICommand(): Command {
 }
 
 async function canI(args: readonly string[], flags: OperatorFlags): Promise<void> {
-  const terms = args.flatMap((word) => word.trim().split(/\s+/));
-  const text = await sendToLeader(clusterTarget(flags), "POST", "/tepui/v1/can-i", { words: terms });
-  const decision = JSON.parse(text) as AccessDecision;
+  const words = args.flatMap((word) => word.trim().split(/\s+/));
+  const decision = await callLeader(clusterTarget(flags), "POST /tepui/v1/can-i", { body: { words } });
   if (flags.json === true) printJson(decision);
   else {
     const principal = decision.name === null ? "an anonymous user" : decision.name;

@@ -2,8 +2,9 @@
 
 import { readFile } from "node:fs/promises";
 import { Command } from "commander";
+import type { ItemOf } from "../../../contract/calls/route-request.ts";
 import { pushAll } from "../../../kernel/lists.ts";
-import { clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
+import { callLeader, clusterTarget } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
@@ -12,16 +13,7 @@ import { addShow } from "../show.ts";
 
 const DAY_MS = 86_400_000;
 
-interface CertificateView {
-  readonly id: string;
-  readonly name: string;
-  readonly role: string;
-  /** Milliseconds since the epoch, like the other times. */
-  readonly expiresAt: number;
-  readonly seenAt?: number;
-  readonly revokedAt?: number;
-  readonly agentId: string | null;
-}
+type CertificateView = ItemOf<"GET /tepui/v1/certificates", "certificates">;
 
 export function certificatesCommand(): Command {
   const command = new Command("certificates").description("list and revoke client certificates");
@@ -47,8 +39,7 @@ function showCommand(group: Command): Command {
 }
 
 async function fetchCertificates(flags: OperatorFlags): Promise<readonly CertificateView[]> {
-  const listing = await queryLeader("/tepui/v1/certificates", clusterTarget(flags));
-  return (listing as { readonly certificates: readonly CertificateView[] }).certificates;
+  return (await callLeader(clusterTarget(flags), "GET /tepui/v1/certificates")).certificates;
 }
 
 async function list(flags: OperatorFlags): Promise<void> {
@@ -58,19 +49,20 @@ async function list(flags: OperatorFlags): Promise<void> {
   else print(table(["ID", "NAME", "ROLE", "AGENT", "EXPIRES", "STATE"], certificates.map(toRow)));
 }
 
-function toRow({ id, name, role, agentId, expiresAt, revokedAt }: CertificateView): readonly string[] {
+function toRow({ id, name, role, agentId, expiresAt, ...rest }: CertificateView): readonly string[] {
   const expires = `in ${Math.ceil((expiresAt - Date.now()) / DAY_MS)} days`;
-  const state = revokedAt === undefined ? "valid" : `revoked ${new Date(revokedAt).toISOString()}`;
+  const state = "revokedAt" in rest ? `revoked ${new Date(rest.revokedAt).toISOString()}` : "valid";
   return [id, name, role, agentId ?? "", expires, state];
 }
 
 async function revoke(certificates: readonly string[], flags: OperatorFlags): Promise<void> {
-  const revoked: CertificateView[] = [];
+  const revoked: object[] = [];
   const lines: string[] = [];
   for (const certificate of certificates) {
     const body = { certificate: await readIfFile(certificate) };
-    const response = await sendToLeader(clusterTarget(flags), "POST", "/tepui/v1/revoked-certificates", body);
-    const views = (JSON.parse(response) as { readonly revoked: readonly CertificateView[] }).revoked;
+    const { revoked: views } = await callLeader(clusterTarget(flags), "POST /tepui/v1/revoked-certificates", {
+      body,
+    });
     pushAll(revoked, views);
     // Several machines have certificates with the same name.
     const file = body.certificate === certificate ? "" : ` (${certificate})`;

@@ -1,19 +1,11 @@
 // `tepui login` and `tepui logout`. A login saves a revocable, expiring token and never the password.
 
 import { Command } from "commander";
-import type { Membership } from "../../../access/namespaces.ts";
 import { isToken } from "../../../access/tokens.ts";
 import { knownMasters } from "../../../contract/known-masters.ts";
 import { trustFromEnvironment } from "../../../http/client.ts";
 import { AccessDeniedError, requestJson } from "../../client/http.ts";
-import {
-  type ClusterTarget,
-  electionTarget,
-  fetchAnyStatus,
-  findLeader,
-  queryLeader,
-  sendToLeader,
-} from "../../client/masters.ts";
+import { callLeader, electionTarget, fetchAnyStatus, findLeader } from "../../client/masters.ts";
 import { findLogin, loginsFile, saveLogin } from "../../client/saved-logins.ts";
 import { mastersSetting } from "../../flags/common-settings.ts";
 import { type Setting, wholeNumber, withSettings } from "../../flags/settings.ts";
@@ -46,12 +38,6 @@ const SSO_SETTINGS: readonly Setting[] = [
   },
 ];
 
-interface Identity {
-  readonly name: string | null;
-  readonly role: string | null;
-  readonly memberships?: readonly Membership[];
-}
-
 export function loginCommand(): Command {
   const command = new Command("login")
     .description("Log in to a cluster and save a token for later commands.")
@@ -80,9 +66,11 @@ async function login(principal: string | undefined, flags: LoginFlags): Promise<
   });
   const status = await fetchAnyStatus([leader]);
   const reusesToken = flags.sso !== true && credential.token !== undefined;
-  const token = reusesToken ? credential.token : await createLoginToken(target);
+  const token = reusesToken
+    ? credential.token
+    : (await callLeader(target, "POST /tepui/v1/login", { body: {} })).token;
   useCredential({ token });
-  const { name, role, memberships = [] } = (await queryLeader("/tepui/v1/whoami", target)) as Identity;
+  const { name, role, memberships = [] } = await callLeader(target, "GET /tepui/v1/whoami");
   if (name === null) throw new Error("login failed: the cluster did not recognize the password or token");
   const masters = [...new Set([...master, ...status.members.map(({ apiAddress }) => apiAddress)])];
   const ca = trustFromEnvironment()?.ca;
@@ -141,7 +129,7 @@ async function logout({ master }: LoginFlags): Promise<void> {
   await saveLogin(found.cluster, null);
   // The request revokes its own credential, and one in the environment would take precedence over the saved token.
   useCredential({ token: found.login.token });
-  const isRevoked = await sendToLeader(electionTarget(master), "DELETE", "/tepui/v1/login").then(
+  const isRevoked = await callLeader(electionTarget(master), "DELETE /tepui/v1/login").then(
     () => true,
     () => false,
   );
@@ -160,9 +148,4 @@ interface Credential {
 function useCredential(credential: Credential): void {
   const { token = "", principal = "", secret = "" } = credential;
   Object.assign(process.env, { TEPUI_TOKEN: token, TEPUI_PRINCIPAL: principal, TEPUI_SECRET: secret });
-}
-
-async function createLoginToken(target: ClusterTarget): Promise<string> {
-  return (JSON.parse(await sendToLeader(target, "POST", "/tepui/v1/login", {})) as { readonly token: string })
-    .token;
 }

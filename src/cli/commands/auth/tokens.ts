@@ -4,8 +4,9 @@
 import { Command } from "commander";
 import { TOKEN_SECONDS_DEFAULT } from "../../../access/limits.ts";
 import { PRINCIPAL_ROLES } from "../../../access/principal.ts";
+import type { ItemOf } from "../../../contract/calls/route-request.ts";
 import { isScoped, requireNamespace } from "../../../host/definitions/namespace-scope.ts";
-import { clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
+import { callLeader, clusterTarget } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { type NamespaceFlags, withNamespace } from "../../flags/namespace-scope.ts";
 import { wholeNumber, withSettings } from "../../flags/settings.ts";
@@ -14,22 +15,12 @@ import { print, printJson } from "../../output/terminal.ts";
 import { watchSetting, withWatch } from "../../output/watch.ts";
 import { addShow } from "../show.ts";
 
-const PATH = "/tepui/v1/tokens";
 const HOUR_SECONDS = 3_600;
 const DAY_SECONDS = 24 * HOUR_SECONDS;
 const HOURS_MAX = 1_000;
 const DAYS_MAX = 3_650;
 
-interface TokenView {
-  readonly id: string;
-  readonly principal: string;
-  readonly role: string | null;
-  readonly namespace?: string;
-  readonly memberRole?: string;
-  readonly createdAt: number;
-  readonly createdBy?: string;
-  readonly expiresInMs: number | null;
-}
+type TokenView = ItemOf<"GET /tepui/v1/tokens", "tokens">;
 
 interface CreateFlags extends OperatorFlags, NamespaceFlags {
   readonly role?: string;
@@ -105,13 +96,10 @@ async function create(principal: string, flags: CreateFlags): Promise<void> {
   if (role === "developer" && namespace === undefined)
     throw new Error("the role developer needs --namespace");
   const body = { principal, role, seconds, namespace };
-  const created = JSON.parse(await sendToLeader(clusterTarget(flags), "POST", PATH, body)) as {
-    readonly token: string;
-    readonly expiresInMs?: number | null;
-  };
+  const created = await callLeader(clusterTarget(flags), "POST /tepui/v1/tokens", { body });
   if (flags.json === true) printJson(created);
   else print(created.token);
-  const { expiresInMs = null } = created;
+  const { expiresInMs } = created;
   if (seconds === undefined && expiresInMs !== null && process.stderr.isTTY)
     print(
       `The token expires ${formatExpiry({ expiresInMs })}. --days or --never-expires changes that.`,
@@ -120,8 +108,7 @@ async function create(principal: string, flags: CreateFlags): Promise<void> {
 }
 
 async function fetchTokens(flags: OperatorFlags): Promise<readonly TokenView[]> {
-  const listing = await queryLeader(PATH, clusterTarget(flags));
-  return (listing as { readonly tokens: readonly TokenView[] }).tokens;
+  return (await callLeader(clusterTarget(flags), "GET /tepui/v1/tokens")).tokens;
 }
 
 async function list(flags: OperatorFlags): Promise<void> {
@@ -154,7 +141,7 @@ async function revoke(ids: readonly string[], flags: OperatorFlags): Promise<voi
   for (const id of ids) {
     // Accepts a whole token too, such as one that has leaked.
     const tokenId = id.replace(/^tepui_/, "").replace(/_.*/, "");
-    await sendToLeader(clusterTarget(flags), "DELETE", `${PATH}?${new URLSearchParams({ id: tokenId })}`);
+    await callLeader(clusterTarget(flags), "DELETE /tepui/v1/tokens", { query: { id: tokenId } });
     print(`${tokenId} is revoked`);
   }
 }

@@ -2,11 +2,11 @@
 
 import { Command } from "commander";
 import { formatAddress } from "../../../kernel/address.ts";
-import { DRAINS_PATH, type DrainStatus, isPreparing, waitText } from "../../../kernel/agents/drain-run.ts";
+import { isPreparing, waitText } from "../../../kernel/agents/drain-run.ts";
 import { GPU_TYPE_ATTRIBUTE } from "../../../kernel/agents/gpu-type.ts";
 import { agentName, declaredName } from "../../../kernel/agents/name.ts";
 import { GATE_TEXTS } from "../../../kernel/agents/oversubscription.ts";
-import { clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
+import { callLeader, clusterTarget, sendToLeader } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
@@ -94,7 +94,7 @@ export function agentsCommand(): Command {
       .argument("<disk>", "ID of the disk, from tepui doctor cluster")
       .action(async (given: string, disk: string, flags: OperatorFlags) => {
         const agent = resolveAgentId(given, await fetchAgentsState(flags));
-        await sendToLeader(clusterTarget(flags), "POST", "/tepui/v1/agent-disk", { agent, disk, use });
+        await callLeader(clusterTarget(flags), "POST /tepui/v1/agent-disk", { body: { agent, disk, use } });
         print(`Recorded the decision about disk ${disk}: ${effect}.`);
       });
   addGpuCommands(command);
@@ -130,9 +130,9 @@ function showCommand(group: Command): Command {
 /** A user who may list agents need not have the right to list drains. */
 async function fetchAgents(flags: OperatorFlags): Promise<AgentsState> {
   const state = await withUnreachable(await fetchAgentsState(flags), flags);
-  const { drains = [] } = (await queryLeader(DRAINS_PATH, clusterTarget(flags)).catch(() => ({}))) as {
-    readonly drains?: readonly DrainStatus[];
-  };
+  const { drains } = await callLeader(clusterTarget(flags), "GET /tepui/v1/drains").catch(() => ({
+    drains: [],
+  }));
   const byAgent = new Map(drains.map((drain) => [drain.agentId, { drain }]));
   return { ...state, slaves: state.slaves.map((agent) => ({ ...agent, ...byAgent.get(agent.id) })) };
 }
@@ -265,7 +265,6 @@ async function updateAndList(
 
 async function release(given: string, flags: OperatorFlags): Promise<void> {
   const id = resolveAgentId(given, await fetchAgentsState(flags));
-  const query = new URLSearchParams({ agent: id });
-  await sendToLeader(clusterTarget(flags), "DELETE", `/tepui/v1/agent-holder?${query}`);
+  await callLeader(clusterTarget(flags), "DELETE /tepui/v1/agent-holder", { query: { agent: id } });
   print(`Released ${id}. It will be bound to the next certificate that registers with this ID.`);
 }

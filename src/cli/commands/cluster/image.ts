@@ -6,10 +6,9 @@ import { Command } from "commander";
 import { normalizeReference } from "../../../contract/container-options/image-reference.ts";
 import type { AddedImage, ImageInfo } from "../../../contract/images/api.ts";
 import { familiarName } from "../../../contract/images/references.ts";
-import type { VolumeListing } from "../../../contract/named-volumes.ts";
 import { type ImageScope, Images } from "../../../frameworks/sdk/images.ts";
 import { isScoped, requireNamespace } from "../../../host/definitions/namespace-scope.ts";
-import { clusterTarget, queryLeader } from "../../client/masters.ts";
+import { callLeader, clusterTarget } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { type NamespaceFlags, withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
@@ -95,10 +94,7 @@ async function connect(flags: ImageFlags): Promise<Client> {
 /** Without services, the masters default to the client's own principal. */
 export async function ownerOf(flags: Pick<ImageFlags, "owner" | "master" | "timeout">): Promise<ImageScope> {
   if (flags.owner !== undefined) return { owner: flags.owner };
-  const { servicesOwners = [] } = (await queryLeader(
-    "/tepui/v1/volumes",
-    clusterTarget(flags),
-  )) as VolumeListing;
+  const { servicesOwners = [] } = await callLeader(clusterTarget(flags), "GET /tepui/v1/volumes");
   if (servicesOwners.length > 1)
     throw new Error(
       `several principals run services (${servicesOwners.join(", ")}): choose one with --owner`,

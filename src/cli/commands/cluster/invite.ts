@@ -5,6 +5,7 @@ import type { DomainInfo } from "../../../contract/types.ts";
 import { certificateDigest } from "../../../host/tls/certificates.ts";
 import { formatInvitation } from "../../../host/tls/invitation.ts";
 import {
+  callLeader,
   clusterTarget,
   fetchAnyStatus,
   findLeader,
@@ -33,10 +34,8 @@ export async function invite(flags: InviteFlags): Promise<void> {
   const toUserData = userDataFor(flags);
   const target = clusterTarget(flags);
   const authority = certificateDigest(await sendToLeader(target, "GET", "/tepui/v1/authority"));
-  const tokenRequest = { principal: INVITED_AGENTS, role: "agent", seconds: flags.hours * HOUR_SECONDS };
-  const { token } = JSON.parse(await sendToLeader(target, "POST", "/tepui/v1/tokens", tokenRequest)) as {
-    readonly token: string;
-  };
+  const body = { principal: INVITED_AGENTS, role: "agent", seconds: flags.hours * HOUR_SECONDS };
+  const { token } = await callLeader(target, "POST /tepui/v1/tokens", { body });
   const { members } = await fetchAnyStatus([await findLeader(target)]);
   const masters = members.flatMap(({ apiAddress }) => apiAddress || []);
   const invitation = formatInvitation({ masters, authority, token, region: await mastersRegion(flags) });

@@ -6,8 +6,7 @@ import { formatInZone } from "../../../host/log-position/typed-time.ts";
 import { localTimeZone } from "../../../host/node/time-zone.ts";
 import type { DrainConsent } from "../../../kernel/agents/drain-run.ts";
 import { isMachineOf, machineKey } from "../../../state/machines.ts";
-import { expectOk } from "../../client/http.ts";
-import { clusterTarget, queryLeader, requestLeader, sendToLeader } from "../../client/masters.ts";
+import { callLeader, clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { FUTURE_TIME_FORMATS, parseFutureTime } from "../../flags/future-time.ts";
 import { type Setting, withSettings } from "../../flags/settings.ts";
@@ -91,12 +90,13 @@ async function schedule(hosts: readonly string[], flags: ScheduleFlags): Promise
   if (start === undefined) throw new Error(`--start is required: ${FUTURE_TIME_FORMATS}`);
   if (drain === undefined && (keepVolumes || stopContainers))
     throw new Error("--keep-volumes and --stop-containers need --drain");
-  await change(flags, "PUT", "", {
+  const body = {
     hosts,
     startMs: start,
     ...(duration && { durationMs: duration * 1_000 }),
     ...(drain !== undefined && { drain: { leadMs: drain * 1_000, keepVolumes, stopContainers } }),
-  });
+  };
+  await callLeader(clusterTarget(flags), "PUT /tepui/v1/maintenance", { body });
   await list(flags);
   printNotice(EFFECT);
   if (drain !== undefined)
@@ -109,15 +109,11 @@ async function schedule(hosts: readonly string[], flags: ScheduleFlags): Promise
 async function end(hosts: readonly string[], flags: OperatorFlags): Promise<void> {
   const down = (await fetchDown(flags)).filter((id) => hosts.some((host) => isMachineOf(host, id)));
   const others = hosts.filter((host) => !down.some((id) => isMachineOf(host, id)));
-  const query = others.map((host) => `host=${encodeURIComponent(host)}`).join("&");
-  if (others.length > 0) await change(flags, "DELETE", `?${query}`);
+  if (others.length > 0)
+    await callLeader(clusterTarget(flags), "DELETE /tepui/v1/maintenance", { query: { host: others } });
   if (down.length > 0) await sendToLeader(clusterTarget(flags), "POST", "/machine/up", down);
   printNotice(`ended the maintenance of ${hosts.join(", ")}`);
   await list(flags);
-}
-
-async function change(flags: OperatorFlags, method: string, query: string, body?: object): Promise<void> {
-  expectOk(await requestLeader(clusterTarget(flags), `/tepui/v1/maintenance${query}`, { method, body }));
 }
 
 async function list(flags: OperatorFlags): Promise<void> {

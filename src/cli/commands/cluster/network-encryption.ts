@@ -6,13 +6,12 @@ import { WIREGUARD_PORT } from "../../../contract/cluster-network.ts";
 import type { NetworkEncryption } from "../../../contract/network-listing.ts";
 import { shownName } from "../../../kernel/agents/name.ts";
 import type { EncryptionAction } from "../../../state/network/commands.ts";
-import { clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
+import { callLeader, clusterTarget } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson } from "../../output/terminal.ts";
 
-const PATH = "/tepui/v1/network-encryption";
 const POLL_MS = 500;
 /** How long the command waits for the next stage. WireGuard repeats a handshake every five seconds. */
 const STAGE_MS_MAX = 60_000;
@@ -39,11 +38,11 @@ export function encryptionCommand(): Command {
 }
 
 async function fetchStatus(flags: OperatorFlags): Promise<NetworkEncryption> {
-  return (await queryLeader(PATH, clusterTarget(flags))) as NetworkEncryption;
+  return await callLeader(clusterTarget(flags), "GET /tepui/v1/network-encryption");
 }
 
 async function change(action: EncryptionAction, flags: OperatorFlags): Promise<void> {
-  await sendToLeader(clusterTarget(flags), "POST", PATH, { action });
+  await callLeader(clusterTarget(flags), "POST /tepui/v1/network-encryption", { body: { action } });
   const status = await waitForAgents(flags);
   show(status, flags);
   if (!isSettled(status))

@@ -2,12 +2,12 @@
 
 import { Command, Option } from "commander";
 import { CLUSTER_NETWORK } from "../../../contract/cluster-network.ts";
-import type { NetworkListing, VirtualAddressInfo } from "../../../contract/network-listing.ts";
+import type { NetworkListing } from "../../../contract/network-listing.ts";
 import { qualifyScopedName } from "../../../host/definitions/namespace-scope.ts";
 import { shownName } from "../../../kernel/agents/name.ts";
 import { namespaceOwner } from "../../../kernel/namespaced-names.ts";
 import { splitList } from "../../../kernel/split-list.ts";
-import { clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
+import { callLeader, clusterTarget } from "../../client/masters.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { withNamespace } from "../../flags/namespace-scope.ts";
 import { withSettings } from "../../flags/settings.ts";
@@ -16,8 +16,6 @@ import { print, printJson, printNotice } from "../../output/terminal.ts";
 import { addShow } from "../show.ts";
 import { encryptionCommand } from "./network-encryption.ts";
 
-const NETWORKS = "/tepui/v1/networks";
-const ADDRESSES = "/tepui/v1/virtual-addresses";
 const NO_OWNER = "(anyone)";
 
 export function networkCommand(): Command {
@@ -48,7 +46,7 @@ export function networkCommand(): Command {
       .description("delete named networks; fails while a task is on them")
       .argument("<name...>", "the networks' names")
       .action((names: readonly string[], flags: OperatorFlags) =>
-        removeAll(NETWORKS, "Removed network", names, flags),
+        removeAll("DELETE /tepui/v1/networks", "Removed network", names, flags),
       ),
     command.command("addresses").description("list the virtual addresses").action(listAddresses),
     command
@@ -56,7 +54,7 @@ export function networkCommand(): Command {
       .description("release virtual addresses; fails while a task names them")
       .argument("<name...>", "service names, DNS names or addresses")
       .action((names: readonly string[], flags: OperatorFlags) =>
-        removeAll(ADDRESSES, "Released", names, flags),
+        removeAll("DELETE /tepui/v1/virtual-addresses", "Released", names, flags),
       ),
   ];
   for (const subcommand of subcommands) withSettings(subcommand, operatorSettings);
@@ -76,7 +74,7 @@ function showCommand(group: Command): Command {
 }
 
 export async function fetchNetworks(flags: OperatorFlags): Promise<NetworkListing> {
-  return (await queryLeader(NETWORKS, clusterTarget(flags))) as NetworkListing;
+  return await callLeader(clusterTarget(flags), "GET /tepui/v1/networks");
 }
 
 async function list(flags: OperatorFlags): Promise<void> {
@@ -124,29 +122,29 @@ async function create(
   const owners = owner === undefined ? (await fetchNetworks(flags)).servicesOwners : [owner];
   if (owners.length > 1)
     throw new Error(`several principals run services (${owners.join(", ")}): choose one with --owner`);
-  const query = new URLSearchParams(owners.map((each): [string, string] => ["owner", each]));
-  await sendToLeader(clusterTarget(flags), "POST", `${NETWORKS}?${query}`, { name });
+  await callLeader(clusterTarget(flags), "POST /tepui/v1/networks", {
+    query: { owner: owners[0] },
+    body: { name },
+  });
   if (flags.json === true) printJson({ created: name });
   else print(`Created network ${name}.`);
 }
 
 async function removeAll(
-  path: string,
+  route: "DELETE /tepui/v1/networks" | "DELETE /tepui/v1/virtual-addresses",
   done: string,
   names: readonly string[],
   flags: OperatorFlags,
 ): Promise<void> {
   for (const name of names) {
-    await sendToLeader(clusterTarget(flags), "DELETE", `${path}?${new URLSearchParams({ name })}`);
+    await callLeader(clusterTarget(flags), route, { query: { name } });
     if (flags.json !== true) print(`${done} ${name}.`);
   }
   if (flags.json === true) printJson({ removed: names });
 }
 
 async function listAddresses(flags: OperatorFlags): Promise<void> {
-  const { addresses } = (await queryLeader(ADDRESSES, clusterTarget(flags))) as {
-    readonly addresses: readonly VirtualAddressInfo[];
-  };
+  const { addresses } = await callLeader(clusterTarget(flags), "GET /tepui/v1/virtual-addresses");
   const rows = addresses.map((each) => [
     each.dnsName ?? "-",
     each.address,

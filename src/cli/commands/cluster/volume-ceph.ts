@@ -6,14 +6,12 @@ import { type Command, Option } from "commander";
 import type { CephInfo } from "../../../contract/named-volumes.ts";
 import { formatCount } from "../../../kernel/text/format-count.ts";
 import { outdatedMountsText, poolSpaceText } from "../../../kernel/volumes/rbd.ts";
-import { clusterTarget, queryLeader } from "../../client/masters.ts";
+import { callLeader, clusterTarget } from "../../client/masters.ts";
 import { sendChange } from "../../client/volume-backups.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
 import { describeOrphans, ORPHANS_ADVICE } from "../../output/ceph-orphans.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
-
-const PATH = "/tepui/v1/ceph";
 
 interface CephFlags extends OperatorFlags {
   readonly namespaceLimit?: string;
@@ -52,7 +50,7 @@ export function addCephCommand(parent: Command): void {
 }
 
 async function run(monitors: string | undefined, flags: CephFlags): Promise<void> {
-  const info = (await send(monitors, flags)) as CephInfo;
+  const info = await send(monitors, flags);
   if (flags.json === true) return printJson(info);
   const { config, volumes, pendingDeletions, orphans, space = "available", outdatedMounts = [] } = info;
   if (config === null) return print("Ceph is not configured.");
@@ -71,13 +69,14 @@ async function run(monitors: string | undefined, flags: CephFlags): Promise<void
   if (warnings.length > 0) printNotice([...warnings, ORPHANS_ADVICE].join("\n"));
 }
 
-async function send(list: string | undefined, flags: CephFlags): Promise<unknown> {
+async function send(list: string | undefined, flags: CephFlags): Promise<CephInfo> {
   const { pool, cephUser, keyFile, encrypt, namespaceLimit, remove } = flags;
   if ((list ?? pool ?? cephUser ?? keyFile ?? encrypt) === undefined) {
-    if (namespaceLimit !== undefined) return await sendChange(flags, "PUT", PATH, { namespaceLimit });
+    if (namespaceLimit !== undefined)
+      return await sendChange(flags, "PUT /tepui/v1/ceph", { body: { namespaceLimit } });
     return await (remove
-      ? sendChange(flags, "DELETE", PATH)
-      : queryLeader(`${PATH}?orphans=true`, clusterTarget(flags)));
+      ? sendChange(flags, "DELETE /tepui/v1/ceph")
+      : callLeader(clusterTarget(flags), "GET /tepui/v1/ceph", { query: { orphans: true } }));
   }
   if (remove) throw new Error("--remove takes no monitors");
   if (list === undefined || pool === undefined || cephUser === undefined || keyFile === undefined)
@@ -90,14 +89,8 @@ async function send(list: string | undefined, flags: CephFlags): Promise<unknown
       .replace(/\[(v[12]:\S*?\d)\](?!:)/g, "$1")
       .replaceAll("/0", "")
       .match(/[^\s,;]+/g) ?? [];
-  return await sendChange(flags, "PUT", PATH, {
-    monitors,
-    pool,
-    user,
-    key,
-    namespaceLimit,
-    isEncrypted: encrypt,
-  });
+  const body = { monitors, pool, user, key, namespaceLimit, isEncrypted: encrypt };
+  return await sendChange(flags, "PUT /tepui/v1/ceph", { body });
 }
 
 /** @param file the output of `ceph auth get-key`, or a keyring, which may have other users too */

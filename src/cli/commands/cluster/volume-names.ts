@@ -1,10 +1,9 @@
 // What the subcommands of `tepui volume` share: how an argument and `--owner` name a volume.
 import type { VolumeListing } from "../../../contract/named-volumes.ts";
-import { clusterTarget, queryLeader } from "../../client/masters.ts";
+import { callLeader, clusterTarget } from "../../client/masters.ts";
 import type { OperatorFlags } from "../../flags/client-settings.ts";
 import type { NamespaceFlags } from "../../flags/namespace-scope.ts";
 
-export const PATH = "/tepui/v1/volumes";
 export const NAME_HELP =
   "NAME, or GROUP/NAME for a volume of a namespace or of the services and jobs in a top-level group";
 export const OWNER_HELP = "the principal that owns the volume (default: the principal of the services)";
@@ -27,9 +26,8 @@ export function ownerQuery(flags: VolumeFlags, { servicesOwners = [] }: VolumeLi
 }
 
 export async function fetchListing(flags: VolumeFlags, hasShared = false): Promise<VolumeListing> {
-  const query = new URLSearchParams(flags.owner === undefined ? {} : { owner: flags.owner });
-  if (hasShared) query.set("shared", "true");
-  return (await queryLeader(`${PATH}?${query}`, clusterTarget(flags))) as VolumeListing;
+  const query = { owner: flags.owner, shared: hasShared || undefined };
+  return await callLeader(clusterTarget(flags), "GET /tepui/v1/volumes", { query });
 }
 
 /** Accepts `/shop/pgdata`, as services' paths are written. */
@@ -37,6 +35,8 @@ export function normalize(name: string): string {
   return name.trim().replace(/^\//, "");
 }
 
-export async function volumeQuery(name: string, flags: VolumeFlags): Promise<URLSearchParams> {
-  return new URLSearchParams({ name: normalize(name), ...ownerQuery(flags, await fetchListing(flags)) });
+export type VolumeQuery = { readonly name: string; readonly owner?: string };
+
+export async function volumeQuery(name: string, flags: VolumeFlags): Promise<VolumeQuery> {
+  return { name: normalize(name), ...ownerQuery(flags, await fetchListing(flags)) };
 }

@@ -7,9 +7,9 @@ import { qualifyScopedName } from "../../../host/definitions/namespace-scope.ts"
 import { namesOf } from "../../../kernel/agents/drain-run.ts";
 import { shownName } from "../../../kernel/agents/name.ts";
 import { describeUsage } from "../../../kernel/volumes/usage.ts";
-import { clusterTarget, sendToLeader } from "../../client/masters.ts";
+import { callLeader, clusterTarget } from "../../client/masters.ts";
 import { requireDriver } from "../../client/volume-drivers.ts";
-import { checkMove, followMove, isAtTarget, MOVE_PATH, requestMove } from "../../client/volume-moves.ts";
+import { checkMove, followMove, isAtTarget, requestMove } from "../../client/volume-moves.ts";
 import { operatorSettings } from "../../flags/client-settings.ts";
 import { parseVolumeDriver } from "../../flags/container-flags.ts";
 import { isInScope, withNamespace } from "../../flags/namespace-scope.ts";
@@ -26,7 +26,6 @@ import {
   normalize,
   OWNER_HELP,
   ownerQuery,
-  PATH,
   type VolumeFlags,
   volumeQuery,
 } from "./volume-names.ts";
@@ -194,22 +193,25 @@ function toSharedRow({ name, owner, device, users }: SharedStorageInfo): readonl
 async function create(name: string, flags: VolumeFlags): Promise<void> {
   const listing = await fetchListing(flags);
   requireDriver(normalize(name), flags.driver, listing);
-  const query = new URLSearchParams(ownerQuery(flags, listing));
-  const path = isOnCeph(flags) ? "/tepui/v1/rbd-volumes" : PATH;
+  const query = ownerQuery(flags, listing);
+  const route = isOnCeph(flags) ? "POST /tepui/v1/rbd-volumes" : "POST /tepui/v1/volumes";
   const body = { name: normalize(name), size: flags.size, agent: flags.agent, driver: flags.driver };
-  printVolume(await sendToLeader(clusterTarget(flags), "POST", `${path}?${query}`, body), flags);
+  printVolume(await callLeader(clusterTarget(flags), route, { query, body }), flags);
 }
 
 async function resize(name: string, size: string, flags: VolumeFlags): Promise<void> {
   const query = await volumeQuery(name, flags);
-  printVolume(await sendToLeader(clusterTarget(flags), "PUT", `${PATH}?${query}`, { size }), flags);
+  printVolume(
+    await callLeader(clusterTarget(flags), "PUT /tepui/v1/volumes", { query, body: { size } }),
+    flags,
+  );
 }
 
 async function move(name: string, flags: MoveFlags): Promise<void> {
   const listing = await fetchListing(flags);
   const volume = { name: normalize(name), ...ownerQuery(flags, listing) };
   if (flags.cancel === true) {
-    await sendToLeader(clusterTarget(flags), "DELETE", `${MOVE_PATH}?${new URLSearchParams(volume)}`);
+    await callLeader(clusterTarget(flags), "DELETE /tepui/v1/volumes/move", { query: volume });
     if (flags.json === true) printJson({ canceled: volume.name });
     else print(`Volume ${volume.name} is not moving.`);
     return;
@@ -225,8 +227,7 @@ async function move(name: string, flags: MoveFlags): Promise<void> {
   else print(`${flags.wait ? "Moved" : "Moving"} ${namesOf(plan)} to ${shownName(plan)}.`);
 }
 
-function printVolume(json: string, flags: VolumeFlags): void {
-  const volume = JSON.parse(json) as VolumeInfo;
+function printVolume(volume: VolumeInfo, flags: VolumeFlags): void {
   if (flags.json === true) printJson(volume);
   else
     print(
@@ -244,7 +245,7 @@ async function remove(names: readonly string[], flags: VolumeFlags): Promise<voi
       .map((volume) => (volume.namespace === undefined ? volume.owner : owner.owner));
     if (owner.owner !== undefined && owners.length > 0 && !owners.includes(owner.owner))
       throw new Error(`volume ${name} does not belong to the services: add --owner "${owners[0]}"`);
-    await sendToLeader(clusterTarget(flags), "DELETE", `${PATH}?${new URLSearchParams({ name, ...owner })}`);
+    await callLeader(clusterTarget(flags), "DELETE /tepui/v1/volumes", { query: { name, ...owner } });
     if (flags.json !== true) print(`Removed volume ${name}.`);
   }
   if (flags.json === true) printJson({ removed });

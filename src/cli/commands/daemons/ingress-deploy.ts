@@ -14,7 +14,7 @@ import { trustFromEnvironment } from "../../../http/client.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { request } from "../../client/http.ts";
 import { INGRESS_HEALTH_CHECK, INGRESS_ID } from "../../client/ingress.ts";
-import { clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
+import { callLeader, clusterTarget } from "../../client/masters.ts";
 import { createServicesClient, type ServicesClient } from "../../client/services.ts";
 import type { OperatorFlags, ServiceFlags } from "../../flags/client-settings.ts";
 import { printNotice } from "../../output/terminal.ts";
@@ -24,7 +24,6 @@ import type { FollowFlags } from "../service/follow-deployment.ts";
 const IDENTITY: Identity = { principal: "tepui-ingress", secret: "ingress/token" };
 /** Holds the token's ID, so that a new token restarts the instances. */
 const TOKEN_LABEL = "TEPUI_INGRESS_TOKEN_ID";
-const TOKENS_PATH = "/tepui/v1/tokens";
 const LEADER_TIMEOUT_SECONDS = 10;
 
 export interface DeployFlags extends FollowFlags {
@@ -149,14 +148,13 @@ async function storeNewToken(
   flags: OperatorFlags,
 ): Promise<string> {
   const body = { principal, role: "viewer", seconds: null };
-  const response = await sendToLeader(clusterTarget(flags), "POST", TOKENS_PATH, body).catch(
+  const { id, token } = await callLeader(clusterTarget(flags), "POST /tepui/v1/tokens", { body }).catch(
     (error: unknown) => {
       throw new Error(
         `cannot create a token for the ingress (requires the admin role): ${errorMessage(error)}`,
       );
     },
   );
-  const { id, token } = JSON.parse(response) as { readonly id: string; readonly token: string };
   try {
     await client.send("PUT", `/v2/secrets/${secret}`, { value: token });
   } catch (error) {
@@ -168,12 +166,10 @@ async function storeNewToken(
 
 /** @returns their IDs */
 async function listTokens(identity: Identity, flags: OperatorFlags): Promise<readonly string[]> {
-  const { tokens } = (await queryLeader(TOKENS_PATH, clusterTarget(flags))) as {
-    readonly tokens: readonly { readonly id: string; readonly principal: string }[];
-  };
+  const { tokens } = await callLeader(clusterTarget(flags), "GET /tepui/v1/tokens");
   return tokens.filter(({ principal }) => principal === identity.principal).map(({ id }) => id);
 }
 
 async function revoke(id: string, flags: OperatorFlags): Promise<void> {
-  await sendToLeader(clusterTarget(flags), "DELETE", `${TOKENS_PATH}?${new URLSearchParams({ id })}`);
+  await callLeader(clusterTarget(flags), "DELETE /tepui/v1/tokens", { query: { id } });
 }

@@ -1,11 +1,11 @@
 // The items of the production checklist that concern backups. They pass by what the repository holds.
+import type { BackupRepositoryInfo, VolumeBackupStatus } from "../../../contract/backups/views.ts";
 import {
-  BACKUP_PATHS,
-  type BackupRepositoryInfo,
-  type VolumeBackupListing,
-  type VolumeBackupStatus,
-} from "../../../contract/backups/views.ts";
-import type { VolumeListing } from "../../../contract/named-volumes.ts";
+  type Call,
+  type Output,
+  type RouteName,
+  routeRequest,
+} from "../../../contract/calls/route-request.ts";
 import { type Finding, finding, orOk, warnOfNames } from "../../../host/doctor/finding.ts";
 import { PARALLEL_REQUESTS_MAX } from "../../../host/doctor/limits.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
@@ -27,38 +27,37 @@ export interface RepositoryReport {
   readonly volumes: Result<readonly VolumeHealth[], string>;
 }
 
+type Get = <Name extends RouteName>(...call: Call<Name>) => Promise<Output<Name>>;
+
 export async function collectRepository(leader: string): Promise<RepositoryReport> {
-  const get = async <Body>(path: string): Promise<Body> =>
-    JSON.parse(expectOk(await request(`http://${leader}${path}`, { timeoutMs: REPOSITORY_TIMEOUT_MS })));
+  const get = async <Name extends RouteName>(...call: Call<Name>) => {
+    const { path, read } = routeRequest<Name>(...call);
+    return read(expectOk(await request(`http://${leader}${path}`, { timeoutMs: REPOSITORY_TIMEOUT_MS })));
+  };
   const failed = (error: unknown) => err(errorMessage(error));
-  const repository = await get<BackupRepositoryInfo>(`${BACKUP_PATHS.repository}?masters=true`).then(
-    ok,
-    failed,
-  );
+  const query = { masters: true };
+  const repository = await get("GET /tepui/v1/backup-repository", { query }).then(ok, failed);
   if (!repository.ok) return { repository, volumes: repository };
   return { repository, volumes: await readVolumes(get, repository.value.location !== null).then(ok, failed) };
 }
 
-async function readVolumes(
-  get: <Body>(path: string) => Promise<Body>,
-  hasRepository: boolean,
-): Promise<readonly VolumeHealth[]> {
-  const { volumes } = await get<VolumeListing>("/tepui/v1/volumes");
-  const queryOf = ({ name, owner }: { name: string; owner: string }) =>
-    `${new URLSearchParams({ name, owner })}`;
+async function readVolumes(get: Get, hasRepository: boolean): Promise<readonly VolumeHealth[]> {
+  const { volumes } = await get("GET /tepui/v1/volumes");
+  const keyOf = ({ name, owner }: { name: string; owner: string }) => JSON.stringify([name, owner]);
   const statuses: VolumeBackupStatus[] = [];
   for (let at = 0; at < volumes.length; at += PARALLEL_REQUESTS_MAX) {
-    const batch = volumes.slice(at, at + PARALLEL_REQUESTS_MAX).map(queryOf);
-    const read = (query: string) => get<VolumeBackupStatus>(`${BACKUP_PATHS.backups}/status?${query}`);
-    for (const status of await Promise.all(batch.map(read))) statuses.push(status);
+    const batch = volumes
+      .slice(at, at + PARALLEL_REQUESTS_MAX)
+      .map(({ name, owner }) => get("GET /tepui/v1/volume-backups/status", { query: { name, owner } }));
+    for (const status of await Promise.all(batch)) statuses.push(status);
   }
-  const list = async (query: string) =>
-    hasRepository ? (await get<VolumeBackupListing>(`${BACKUP_PATHS.backups}?${query}`)).backups : [];
-  const listed = new Set((await list("")).map(queryOf));
+  const list = async (query = {}) =>
+    hasRepository ? (await get("GET /tepui/v1/volume-backups", { query })).backups : [];
+  const listed = new Set((await list()).map(keyOf));
   // The list of all volumes has only the newest backups.
-  for (const query of statuses.filter(({ newest }) => newest !== null).map(queryOf))
-    if (!listed.has(query) && (await list(query)).length > 0) listed.add(query);
-  return statuses.map((status) => ({ ...status, isInRepository: listed.has(queryOf(status)) }));
+  for (const { name, owner } of statuses.filter((each) => each.newest !== null && !listed.has(keyOf(each))))
+    if ((await list({ name, owner })).length > 0) listed.add(keyOf({ name, owner }));
+  return statuses.map((status) => ({ ...status, isInRepository: listed.has(keyOf(status)) }));
 }
 
 type Report = RepositoryReport & { readonly statuses: readonly Pick<MasterStatus, "backup">[] };

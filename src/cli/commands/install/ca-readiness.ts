@@ -6,9 +6,8 @@ import { findByDigest } from "../../../host/tls/certificates.ts";
 import { CA_REPORT_HEADER, type CaReport } from "../../../http/ca-report.ts";
 import { DEFAULT_PORTS, formatAddress } from "../../../kernel/address.ts";
 import { errorMessage, hasCode } from "../../../kernel/errors.ts";
-import type { AccessToken } from "../../../state/model.ts";
 import { request, requestStream } from "../../client/http.ts";
-import { clusterTarget, findLeader, queryLeader } from "../../client/masters.ts";
+import { callLeader, clusterTarget, findLeader, queryLeader } from "../../client/masters.ts";
 import { fetchMembers } from "../../client/members.ts";
 import { createServicesClient } from "../../client/services.ts";
 import type { Rotation } from "./rotation.ts";
@@ -111,9 +110,7 @@ async function outdatedServices({ client }: Rotation, { ca }: Requirement): Prom
 }
 
 async function outdatedInvitations({ client }: Rotation, { ca }: Requirement): Promise<readonly string[]> {
-  const { tokens } = (await queryLeader("/tepui/v1/tokens", clusterTarget(client))) as {
-    readonly tokens: readonly AccessToken[];
-  };
+  const { tokens } = await callLeader(clusterTarget(client), "GET /tepui/v1/tokens");
   return tokens
     .filter(({ invitation }) => invitation?.authorities.includes(ca) === false)
     .map(

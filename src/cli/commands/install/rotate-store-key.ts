@@ -3,7 +3,7 @@ import { appendFile, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { StoreKeysView } from "../../../contract/calls/store-keys.ts";
 import { newStoreKey, parseStoreKeys, storeKeyId } from "../../../host/auth/store-key.ts";
-import { clusterTarget, queryLeader } from "../../client/masters.ts";
+import { callLeader, clusterTarget } from "../../client/masters.ts";
 import { type Rotation, type RotationStep, waitUntilReady } from "./rotation.ts";
 import { write } from "./setup.ts";
 
@@ -73,5 +73,5 @@ function toLines(keys: readonly string[]): string {
 }
 
 async function fetchView({ client }: Rotation): Promise<StoreKeysView> {
-  return (await queryLeader("/tepui/v1/store-keys", clusterTarget(client))) as StoreKeysView;
+  return await callLeader(clusterTarget(client), "GET /tepui/v1/store-keys");
 }

@@ -8,9 +8,10 @@ import {
   DEFAULT_WORKLOAD_POLICY,
   type WorkloadPolicy,
 } from "../../../access/workload-policy.ts";
+import type { Call, RouteName } from "../../../contract/calls/route-request.ts";
 import type { NamespaceChanges, NamespaceInfo, NewNamespace } from "../../../contract/namespace-listing.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
-import { clusterTarget, queryLeader, sendToLeader } from "../../client/masters.ts";
+import { callLeader, clusterTarget } from "../../client/masters.ts";
 import { fetchTasks } from "../../client/tasks.ts";
 import { type OperatorFlags, operatorSettings, serviceSettings } from "../../flags/client-settings.ts";
 import { type NamespaceFlags, withNamespace } from "../../flags/namespace-scope.ts";
@@ -35,7 +36,6 @@ import { policyWarnings } from "./policy-warnings.ts";
 import { removeNamespace } from "./remove.ts";
 import { bindingChange, bindingNotes, exposureWarnings, uncheckedNameNotes } from "./unix-users.ts";
 
-const PATH = "/tepui/v1/namespaces";
 const NAME_HELP = "name of the namespace";
 const MEMBER_HELP = "a principal, token:ID or group:NAME";
 
@@ -219,7 +219,7 @@ async function create(name: string, flags: CreateFlags): Promise<void> {
     ...(flags.adopt === true && { adopt: true }),
     ...changesOf({ ...DEFAULT_WORKLOAD_POLICY, max: DEFAULT_MAXIMA }, flags),
   };
-  await sendChanges(flags, "POST", PATH, namespace);
+  await sendChanges(flags, "POST /tepui/v1/namespaces", { body: namespace });
   const created = await fetchNamespace(name, flags);
   printResult(created, flags);
   for (const warning of await policyWarnings(created.name, flags)) print(warning, process.stderr);
@@ -227,9 +227,7 @@ async function create(name: string, flags: CreateFlags): Promise<void> {
     print(unboundedQuotaNote(created.name, created.policy.max?.share), process.stderr);
   await warnAboutStore(flags);
   if (flags.allow !== undefined) await warnAboutExposure(created.name, flags);
-  const client = (await queryLeader("/tepui/v1/whoami", clusterTarget(flags))) as {
-    readonly name: string | null;
-  };
+  const client = await callLeader(clusterTarget(flags), "GET /tepui/v1/whoami");
   if (client.name === null) print(NOT_ENFORCED_WARNING, process.stderr);
 }
 
@@ -250,7 +248,10 @@ async function update(name: string, flags: ChangeFlags): Promise<void> {
       "specify --guarantee, --limit, --max, --default-time-limit, --max-time-limit, --max-priority, --allow or --deny",
     );
   const before = await fetchNamespace(name, flags);
-  await sendChanges(flags, "PUT", pathOf(name), changesOf(before.policy, flags));
+  await sendChanges(flags, "PUT /tepui/v1/namespaces/{name}", {
+    params: { name },
+    body: changesOf(before.policy, flags),
+  });
   await show(name, flags);
   if (flags.allow !== undefined) await warnAboutExposure(before.name, flags);
   if (flags.max !== undefined) await warnAboutStore(flags);
@@ -276,8 +277,8 @@ function changesOf(policy: WorkloadPolicy, flags: ChangeFlags): NamespaceChanges
   };
 }
 
-async function sendChanges(flags: OperatorFlags, method: string, path: string, body: object): Promise<void> {
-  await sendToLeader(clusterTarget(flags), method, path, body).catch((error: unknown) => {
+async function sendChanges<Name extends RouteName>(flags: OperatorFlags, ...call: Call<Name>): Promise<void> {
+  await callLeader<Name>(clusterTarget(flags), ...call).catch((error: unknown) => {
     // The error keeps its class, which decides the exit code.
     if (error instanceof Error) error.message = formatQuotaError(errorMessage(error));
     throw error;
@@ -285,9 +286,7 @@ async function sendChanges(flags: OperatorFlags, method: string, path: string, b
 }
 
 async function fetchAll(flags: OperatorFlags): Promise<readonly NamespaceInfo[]> {
-  const { namespaces } = (await queryLeader(PATH, clusterTarget(flags))) as {
-    readonly namespaces: readonly NamespaceInfo[];
-  };
+  const { namespaces } = await callLeader(clusterTarget(flags), "GET /tepui/v1/namespaces");
   return namespaces;
 }
 
@@ -316,13 +315,15 @@ async function addMember(
   flags: OperatorFlags & { readonly role: MemberRole },
 ): Promise<void> {
   const { role } = flags;
-  await sendToLeader(clusterTarget(flags), "PUT", pathOf(name, "members", member), { role });
+  const input = { params: { name, member }, body: { role } };
+  await callLeader(clusterTarget(flags), "PUT /tepui/v1/namespaces/{name}/members/{member+}", input);
   report(flags, { namespace: name, member, role }, `${member} has the role ${role} in namespace ${name}.`);
 }
 
 async function removeMember(name: string, text: string, flags: OperatorFlags): Promise<void> {
   const member = resolveMember(await fetchNamespace(name, flags), text);
-  await sendToLeader(clusterTarget(flags), "DELETE", pathOf(name, "members", member));
+  const params = { name, member };
+  await callLeader(clusterTarget(flags), "DELETE /tepui/v1/namespaces/{name}/members/{member+}", { params });
   report(flags, { namespace: name, removed: member }, `Removed ${member} from namespace ${name}.`);
 }
 
@@ -334,7 +335,7 @@ async function bindUser(
 ): Promise<void> {
   const before = await fetchNamespace(name, flags);
   const unixUser = bindingChange(before, member, user);
-  await sendChanges(flags, "PUT", pathOf(name), { unixUser });
+  await sendChanges(flags, "PUT /tepui/v1/namespaces/{name}", { params: { name }, body: { unixUser } });
   const after = await fetchNamespace(name, flags);
   const outcome = user === undefined ? "has no Unix user" : `runs tasks as ${user}`;
   report(
@@ -358,11 +359,7 @@ async function warnAboutExposure(name: string, flags: OperatorFlags): Promise<vo
 }
 
 async function release(member: string, flags: OperatorFlags): Promise<void> {
-  await sendToLeader(
-    clusterTarget(flags),
-    "DELETE",
-    `/tepui/v1/confined-principals?${new URLSearchParams({ name: member })}`,
-  );
+  await callLeader(clusterTarget(flags), "DELETE /tepui/v1/confined-principals", { query: { name: member } });
   report(flags, { released: member }, `${member} is no longer confined to its namespaces.`);
 }
 
@@ -372,9 +369,5 @@ function report({ json }: OperatorFlags, result: object, message: string): void 
 }
 
 async function fetchNamespace(name: string, flags: OperatorFlags): Promise<NamespaceInfo> {
-  return (await queryLeader(pathOf(name), clusterTarget(flags))) as NamespaceInfo;
-}
-
-function pathOf(...segments: readonly string[]): string {
-  return [PATH, ...segments.map(encodeURIComponent)].join("/");
+  return await callLeader(clusterTarget(flags), "GET /tepui/v1/namespaces/{name}", { params: { name } });
 }

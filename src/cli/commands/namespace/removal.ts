@@ -1,5 +1,5 @@
 import type { RemainsListing } from "../../../kernel/declarations/remains.ts";
-import { clusterTarget, queryLeader } from "../../client/masters.ts";
+import { callLeader, clusterTarget } from "../../client/masters.ts";
 import type { OperatorFlags, ServiceFlags } from "../../flags/client-settings.ts";
 
 export type RemoveFlags = OperatorFlags &
@@ -7,6 +7,7 @@ export type RemoveFlags = OperatorFlags &
 
 /** @throws RejectedError if no such namespace ever existed */
 export async function fetchRemains(name: string, flags: OperatorFlags): Promise<RemainsListing> {
-  const path = `/tepui/v1/namespaces/${encodeURIComponent(name)}/remains`;
-  return (await queryLeader(path, clusterTarget(flags))) as RemainsListing;
+  return await callLeader(clusterTarget(flags), "GET /tepui/v1/namespaces/{name}/remains", {
+    params: { name },
+  });
 }

@@ -1,12 +1,10 @@
 // `tepui namespace rm`: deletes a namespace, and lists or purges what it owns.
 import { describeRemains, type Remain, type RemainsListing } from "../../../kernel/declarations/remains.ts";
-import { clusterTarget, sendToLeader } from "../../client/masters.ts";
+import { callLeader, clusterTarget } from "../../client/masters.ts";
 import { confirmDeletion } from "../../output/confirm.ts";
 import { print, printJson } from "../../output/terminal.ts";
 import { purge } from "./purge.ts";
 import { fetchRemains, type RemoveFlags } from "./removal.ts";
-
-const PATH = "/tepui/v1/namespaces";
 
 /** Without `--force` or `--purge`, these prevent the deletion. */
 const DEFINITIONS: ReadonlySet<Remain["kind"]> = new Set([
@@ -30,12 +28,12 @@ export async function removeNamespace(given: string, flags: RemoveFlags): Promis
   if (flags.force === true && flags.purge === true)
     throw new Error("--force keeps what the namespace owns and --purge deletes it: choose one");
   const name = given.trim().toLowerCase().replace(/^\//, "");
-  const path = `${PATH}/${encodeURIComponent(name)}`;
   const listing = await fetchRemains(name, flags);
   if (flags.purge === true) await purgeListed(name, listing, flags);
   else assertRemovable(name, listing, flags);
   const { isDeleted, remains } = listing;
-  if (!isDeleted || remains.length > 0) await sendToLeader(clusterTarget(flags), "DELETE", path);
+  if (!isDeleted || remains.length > 0)
+    await callLeader(clusterTarget(flags), "DELETE /tepui/v1/namespaces/{name}", { params: { name } });
   report(name, flags.purge === true ? [] : remains, flags);
 }
 
@@ -66,7 +64,8 @@ async function purgeListed(name: string, { isDeleted, remains, newer }: RemainsL
   );
   await confirmDeletion([], flags);
   // The frameworks find a namespace's objects only while it exists.
-  if (isDeleted) await sendToLeader(clusterTarget(flags), "POST", PATH, { name, adopt: true });
+  if (isDeleted)
+    await callLeader(clusterTarget(flags), "POST /tepui/v1/namespaces", { body: { name, adopt: true } });
   await purge(name, flags);
 }
 

@@ -1,7 +1,7 @@
 // `tepui pool invite` and `tepui pool token`: create the credentials of a pool.
 
 import { parseInvitation } from "../../../host/tls/invitation.ts";
-import { clusterTarget, sendToLeader } from "../../client/masters.ts";
+import { callLeader, clusterTarget } from "../../client/masters.ts";
 import type { OperatorFlags } from "../../flags/client-settings.ts";
 import type { Setting } from "../../flags/settings.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
@@ -22,21 +22,23 @@ export const inviteSettings: readonly Setting[] = [
   ...cloudInitSettings,
 ];
 
-export async function invite(path: string, flags: InviteFlags): Promise<void> {
+export async function invite(name: string, flags: InviteFlags): Promise<void> {
   const toUserData = userDataFor(flags);
-  const { id, invitation } = await create(`${path}/invitations`, flags, { masters: flags.address });
+  const input = { params: { name }, body: { masters: flags.address } };
+  const { id, invitation } = await callLeader(
+    clusterTarget(flags),
+    "POST /tepui/v1/pools/{name}/invitations",
+    input,
+  );
   const userData = await toUserData(parseInvitation(invitation).masters, { invitation });
   printCredential({ id, invitation, userData }, userData ?? invitation, flags);
 }
 
-export async function createToken(path: string, flags: OperatorFlags): Promise<void> {
-  const created = await create(`${path}/tokens`, flags, {});
+export async function createToken(name: string, flags: OperatorFlags): Promise<void> {
+  const created = await callLeader(clusterTarget(flags), "POST /tepui/v1/pools/{name}/tokens", {
+    params: { name },
+  });
   printCredential(created, created.token, flags);
-}
-
-async function create(path: string, flags: OperatorFlags, body: object) {
-  const response = await sendToLeader(clusterTarget(flags), "POST", path, body);
-  return JSON.parse(response) as Record<"id" | "invitation" | "token", string>;
 }
 
 function printCredential<T extends { readonly id: string }>(

@@ -2,16 +2,10 @@
 
 import { Command } from "commander";
 import { parseAttributes } from "../../../host/config/agent-resources.ts";
-import {
-  POOLS_PATH,
-  type PoolInfo,
-  type PoolListing,
-  type PoolRequest,
-  runnerText,
-} from "../../../kernel/agents/pools.ts";
+import { type PoolInfo, type PoolRequest, runnerText } from "../../../kernel/agents/pools.ts";
 import { toTextAttribute } from "../../../placement/attributes.ts";
 import { POOL_MACHINES_MAX, POOL_ORDER_MAX, POOL_TIMEOUT_MS_MAX } from "../../../state/pools/limits.ts";
-import { clusterTarget, queryLeader } from "../../client/masters.ts";
+import { callLeader, clusterTarget } from "../../client/masters.ts";
 import { sendChange } from "../../client/volume-backups.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { parseRequirements } from "../../flags/resource-amounts.ts";
@@ -82,7 +76,7 @@ export function poolCommand(): Command {
     .argument(...NAME)
     .action(async (name: string, flags: PoolFlags) => {
       const body = { name: name.trim(), ...requestOf(flags) };
-      printPool(await sendChange(flags, "POST", POOLS_PATH, body), flags);
+      printPool(await sendChange(flags, "POST /tepui/v1/pools", { body }), flags);
     });
   add("update", "change the given settings of a pool; running tasks stay", SETTINGS)
     .argument(...NAME)
@@ -96,12 +90,17 @@ export function poolCommand(): Command {
   add("show", "show a pool and its machines")
     .argument(...NAME)
     .action(async (name: string, flags: OperatorFlags) =>
-      printPool((await queryLeader(pathOf(name), clusterTarget(flags))) as PoolInfo, flags),
+      printPool(
+        await callLeader(clusterTarget(flags), "GET /tepui/v1/pools/{name}", {
+          params: { name: nameOf(name) },
+        }),
+        flags,
+      ),
     );
   add("delete", "delete a pool that has no machines")
     .argument(...NAME)
     .action(async (name: string, flags: OperatorFlags) => {
-      await sendChange(flags, "DELETE", pathOf(name));
+      await sendChange(flags, "DELETE /tepui/v1/pools/{name}", { params: { name: nameOf(name) } });
       printResult({ json: { deleted: name.trim() }, lines: [`Deleted pool ${name.trim()}.`] }, flags);
     });
   add("delete-machine", "delete a machine that the pool keeps without an agent, with the data on it")
@@ -110,19 +109,19 @@ export function poolCommand(): Command {
     .action(deleteMachine);
   add("invite", "create an invitation that admits agents to the pool until you revoke it", inviteSettings)
     .argument(...NAME)
-    .action((name: string, flags: OperatorFlags) => invite(pathOf(name), flags));
+    .action((name: string, flags: OperatorFlags) => invite(nameOf(name), flags));
   add("token", "create a token that can only run this pool")
     .argument(...NAME)
-    .action((name: string, flags: OperatorFlags) => createToken(pathOf(name), flags));
+    .action((name: string, flags: OperatorFlags) => createToken(nameOf(name), flags));
   add("run", "create and delete the machines that the leader orders, until it is stopped", runSettings)
     .argument(...NAME)
-    .action((name: string, flags: RunFlags) => run(pathOf(name), flags));
+    .action((name: string, flags: RunFlags) => run(nameOf(name), flags));
   return command;
 }
 
-function pathOf(name: string): string {
+function nameOf(name: string): string {
   if (name.trim() === "") throw new Error("the pool's name is empty");
-  return `${POOLS_PATH}/${encodeURIComponent(name.trim())}`;
+  return name.trim();
 }
 
 function requestOf(flags: PoolFlags): object {
@@ -145,19 +144,23 @@ async function update(name: string, flags: PoolFlags): Promise<void> {
   const body = requestOf(flags);
   if (Object.values(body).every((value) => value === undefined))
     throw new Error("nothing to change; pass a setting, such as --max 10");
-  printPool(await sendChange(flags, "PUT", pathOf(name), body), flags);
+  printPool(
+    await sendChange(flags, "PUT /tepui/v1/pools/{name}", { params: { name: nameOf(name) }, body }),
+    flags,
+  );
 }
 
 async function deleteMachine(name: string, given: string, flags: OperatorFlags): Promise<void> {
   const machine = given.trim();
   if (machine === "") throw new Error("the machine's name is empty");
-  await sendChange(flags, "DELETE", `${pathOf(name)}/machines/${encodeURIComponent(machine)}`);
+  const params = { name: nameOf(name), machine };
+  await sendChange(flags, "DELETE /tepui/v1/pools/{name}/machines/{machine}", { params });
   const lines = [`Ordered the deletion of ${machine}, which tepui pool run carries out.`];
   printResult({ json: { deleting: machine }, lines }, flags);
 }
 
 async function list(flags: OperatorFlags): Promise<void> {
-  const { pools } = (await queryLeader(POOLS_PATH, clusterTarget(flags))) as PoolListing;
+  const { pools } = await callLeader(clusterTarget(flags), "GET /tepui/v1/pools");
   if (flags.json === true) return printJson(pools);
   if (pools.length === 0) return print("There are no pools. Create one with: tepui pool create NAME");
   const rows = pools.map((pool) => [

@@ -7,14 +7,7 @@ import { runPool } from "../../../contract/pools/runner.ts";
 import type { LogLevel } from "../../../host/logging/levels.ts";
 import { nodeClock } from "../../../host/node/clock.ts";
 import { CLOUD_PROGRAM_SECONDS_DEFAULT, CLOUD_PROGRAM_SECONDS_MAX } from "../../../host/pools/limits.ts";
-import type { PoolInfo } from "../../../kernel/agents/pools.ts";
-import {
-  clusterTarget,
-  fetchAnyStatus,
-  findLeader,
-  queryLeader,
-  sendToLeader,
-} from "../../client/masters.ts";
+import { callLeader, clusterTarget, fetchAnyStatus, findLeader } from "../../client/masters.ts";
 import type { OperatorFlags } from "../../flags/client-settings.ts";
 import { logSettings } from "../../flags/common-settings.ts";
 import { type Setting, wholeNumber } from "../../flags/settings.ts";
@@ -43,12 +36,12 @@ export const runSettings: readonly Setting[] = [
   ...logSettings,
 ];
 
-/** @param poolPath the pool's route in the API */
-export async function run(poolPath: string, flags: RunFlags): Promise<void> {
+export async function run(pool: string, flags: RunFlags): Promise<void> {
   const shutdown = watchShutdown();
   const install = toInstallOptions(flags);
   const path = await findExecutable(flags.program);
-  const { name: pool, machine } = (await queryLeader(poolPath, clusterTarget(flags))) as PoolInfo;
+  const params = { name: pool };
+  const { machine } = await callLeader(clusterTarget(flags), "GET /tepui/v1/pools/{name}", { params });
   if (machine === null)
     throw new Error(
       `the leader does not size pool ${pool}: run tepui pool update ${pool} --machine RESOURCES`,
@@ -65,16 +58,22 @@ export async function run(poolPath: string, flags: RunFlags): Promise<void> {
   });
   const calls = new AbortController();
   const bounds = { timeoutMs: flags.programTimeout * 1_000, signal: calls.signal };
-  const post = async (route: string, body: object) =>
-    JSON.parse(await sendToLeader(clusterTarget(flags), "POST", `${poolPath}/${route}`, body));
+  const invite = (machine: string) =>
+    callLeader(clusterTarget(flags), "POST /tepui/v1/pools/{name}/machines/{machine}/invitation", {
+      params: { ...params, machine },
+    });
   const id = randomUUID();
   logger.info("started", { program: path, clusterId });
   const runner = runPool({
     cloud: programCloud({ path, pool, clusterId, install, env: process.env, logger, ...bounds }),
     clock: nodeClock,
     logger,
-    sync: (report) => post("sync", { ...report, runner: id }),
-    invite: async (name) => (await post(`machines/${encodeURIComponent(name)}/invitation`, {})).invitation,
+    sync: (report) =>
+      callLeader(clusterTarget(flags), "POST /tepui/v1/pools/{name}/sync", {
+        params,
+        body: { ...report, runner: id },
+      }),
+    invite: async (name) => (await invite(name)).invitation,
   });
   await shutdown.requested();
   runner.stop();

@@ -7,7 +7,7 @@ import {
   VIP_DOMAIN,
   VIP_LABEL_PREFIX,
 } from "../../../contract/cluster-network.ts";
-import type { NetworkListing, VirtualAddressInfo } from "../../../contract/network-listing.ts";
+import type { VirtualAddressInfo } from "../../../contract/network-listing.ts";
 import {
   hasMembersLabel,
   memberPathOf,
@@ -20,7 +20,7 @@ import { absolutePath, hostNameOf } from "../../../frameworks/shared/definitions
 import type { Network } from "../../../frameworks/shared/definitions/types.ts";
 import { fetchCurrentDefinitions } from "../../../host/definitions/preview.ts";
 import { ipVersionOf } from "../../../kernel/address.ts";
-import { electionTarget, queryLeader } from "../../client/masters.ts";
+import { callLeader, electionTarget } from "../../client/masters.ts";
 import { createServicesClient } from "../../client/services.ts";
 import type { ServiceFlags } from "../../flags/client-settings.ts";
 import type { PortFlags } from "../../flags/port-flags.ts";
@@ -56,7 +56,9 @@ export async function networksOfRun(
 }
 
 export async function canAllAgentsJoin(flags: ServiceFlags): Promise<boolean> {
-  const agents = (await queryMasters<NetworkListing>("/tepui/v1/networks", flags))?.agents ?? [];
+  const agents =
+    (await callLeader(electionTarget(flags.master), "GET /tepui/v1/networks").catch(() => null))?.agents ??
+    [];
   return agents.length > 0 && agents.every(({ problem }) => problem === null);
 }
 
@@ -88,9 +90,8 @@ export async function fetchVirtualAddresses(
 ): Promise<readonly VirtualAddressInfo[]> {
   const names = virtualAddressNamesOf(definition);
   if (names.length === 0) return [];
-  const listing = await queryMasters<{ readonly addresses: readonly VirtualAddressInfo[] }>(
-    "/tepui/v1/virtual-addresses",
-    flags,
+  const listing = await callLeader(electionTarget(flags.master), "GET /tepui/v1/virtual-addresses").catch(
+    () => null,
   );
   return (listing?.addresses ?? []).filter(({ name }) => names.includes(name));
 }
@@ -117,10 +118,4 @@ export function virtualAddressNamesOf(definition: Definition): readonly string[]
 function vipName(label: string): string {
   const host = label.trim().toLowerCase().replace(/:\d+$/, "");
   return ipVersionOf(host) === 4 ? host : `${host.replaceAll("/", "")}.marathon.${VIP_DOMAIN}`;
-}
-
-/** Undefined if the masters do not respond or deny the request. */
-async function queryMasters<Body>(path: string, { master }: ServiceFlags): Promise<Body | undefined> {
-  const target = electionTarget(master);
-  return (await queryLeader(path, target).catch(() => undefined)) as Body | undefined;
 }

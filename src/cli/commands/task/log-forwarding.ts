@@ -2,8 +2,8 @@
 import { readFile } from "node:fs/promises";
 import { text } from "node:stream/consumers";
 import { Command } from "commander";
-import { LOG_FORWARDING_PATH, type LogForwardingInfo } from "../../../contract/task-logs.ts";
-import { clusterTarget, queryLeader } from "../../client/masters.ts";
+import type { LogForwardingInfo } from "../../../contract/task-logs.ts";
+import { callLeader, clusterTarget } from "../../client/masters.ts";
 import { sendChange } from "../../client/volume-backups.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
@@ -33,27 +33,27 @@ export function logForwardingCommand(): Command {
 }
 
 async function run(url: string | undefined, flags: ForwardingFlags): Promise<void> {
-  const info = (await send(url, flags)) as LogForwardingInfo;
+  const info = await send(url, flags);
   if (flags.json === true) return printJson(info);
   print(info.url === null ? "Log forwarding is off." : `Agents forward the output of tasks to ${info.url}.`);
   for (const problem of info.problems) print(problem.text);
 }
 
-async function send(url: string | undefined, flags: ForwardingFlags): Promise<unknown> {
+async function send(url: string | undefined, flags: ForwardingFlags): Promise<LogForwardingInfo> {
   const paths = [flags.headersFile, flags.collectorCa, flags.collectorCert, flags.collectorKey];
   if (url === undefined) {
     if (paths.some(Boolean))
       throw new Error("pass the URL too, because the command replaces the whole setting");
     return await (flags.remove
-      ? sendChange(flags, "DELETE", LOG_FORWARDING_PATH)
-      : queryLeader(LOG_FORWARDING_PATH, clusterTarget(flags)));
+      ? sendChange(flags, "DELETE /tepui/v1/log-forwarding")
+      : callLeader(clusterTarget(flags), "GET /tepui/v1/log-forwarding"));
   }
   if (flags.remove) throw new Error("--remove takes no URL");
   const [headers = "", ca, cert, key] = await Promise.all(
     paths.map((path) => (path === "-" ? text(process.stdin) : path && readFile(path, "utf8"))),
   );
-  const collector = { url, headers: parseHeaders(headers), ca, cert, key };
-  return await sendChange(flags, "PUT", `${LOG_FORWARDING_PATH}?force=${flags.force === true}`, collector);
+  const body = { url, headers: parseHeaders(headers), ca, cert, key };
+  return await sendChange(flags, "PUT /tepui/v1/log-forwarding", { query: { force: flags.force }, body });
 }
 
 function parseHeaders(file: string): Record<string, string> {

@@ -6,10 +6,9 @@ import {
   namespaceNameOf,
 } from "../../../contract/auth/namespaces.ts";
 import { CLUSTER_NETWORK } from "../../../contract/cluster-network.ts";
-import type { NetworkListing } from "../../../contract/network-listing.ts";
 import type { TaskRequest } from "../../../frameworks/sdk/index.ts";
 import { isScoped, qualifyPath, requireNamespace } from "../../../host/definitions/namespace-scope.ts";
-import { type ClusterTarget, electionTarget, queryLeader } from "../../client/masters.ts";
+import { type ClusterTarget, callLeader, electionTarget } from "../../client/masters.ts";
 import { isInScope, type NamespaceFlags } from "../../flags/namespace-scope.ts";
 import type { Setting } from "../../flags/settings.ts";
 
@@ -43,16 +42,14 @@ export async function withNamespaceDefaults<Flags extends NamespacedRunFlags>(fl
   const user = flags.user ?? (await fetchBoundUser(target, role));
   const scoped = { ...flags, role, ...(user && { user }) };
   if (flags.image === undefined || flags.network !== undefined) return scoped;
-  const { range } = (await queryLeader("/tepui/v1/networks", target)) as NetworkListing;
+  const { range } = await callLeader(target, "GET /tepui/v1/networks");
   return { ...scoped, network: range === null ? "bridge" : CLUSTER_NETWORK };
 }
 
 /** The command itself waits for masters that do not respond. */
 async function fetchBoundUser(target: ClusterTarget, role: string): Promise<Membership["unixUser"]> {
-  const { memberships } = (await queryLeader("/tepui/v1/whoami", target).catch(() => ({}))) as {
-    readonly memberships?: readonly Membership[];
-  };
-  return memberships?.find(({ namespace }) => namespace === namespaceNameOf(role))?.unixUser;
+  const client = await callLeader(target, "GET /tepui/v1/whoami").catch(() => undefined);
+  return client?.memberships?.find(({ namespace }) => namespace === namespaceNameOf(role))?.unixUser;
 }
 
 export function toSecretFields(flags: NamespacedRunFlags): Pick<TaskRequest, "secrets"> {

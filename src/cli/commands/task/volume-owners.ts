@@ -3,7 +3,7 @@ import type { VolumeListing } from "../../../contract/named-volumes.ts";
 import type { Framework, Offer } from "../../../frameworks/sdk/index.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import { RejectedError } from "../../client/http.ts";
-import { clusterTarget, queryLeader } from "../../client/masters.ts";
+import { callLeader, clusterTarget } from "../../client/masters.ts";
 import { printNotice } from "../../output/terminal.ts";
 
 const TIMEOUT_SECONDS = 10;
@@ -23,7 +23,7 @@ export async function requireOwnVolumes(
   try {
     const target = clusterTarget({ master, timeout: TIMEOUT_SECONDS });
     // In this order, so that an own volume that is created in between does not look like another owner's.
-    visible = (await queryLeader("/tepui/v1/volumes", target)) as VolumeListing;
+    visible = await callLeader(target, "GET /tepui/v1/volumes");
     own = await framework.volumes();
   } catch (error) {
     return printNotice(`cannot check who owns the named volumes: ${errorMessage(error)}`);

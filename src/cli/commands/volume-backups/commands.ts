@@ -1,6 +1,6 @@
 // `tepui volume backup`, `backups` and `restore`.
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { BACKUP_PATHS, type VolumeBackupStatus } from "../../../contract/backups/views.ts";
+import type { VolumeBackupStatus } from "../../../contract/backups/views.ts";
 import { qualifyScopedName } from "../../../host/definitions/namespace-scope.ts";
 import { CONSISTENCIES, type Consistency, type Retention } from "../../../kernel/volumes/backup-policy.ts";
 import { sendChange } from "../../client/volume-backups.ts";
@@ -160,7 +160,7 @@ async function backUp(name: string, flags: BackupFlags): Promise<void> {
   const changes = Object.values(policy).some((value) => value !== undefined);
   const query = await volumeQuery(name, flags);
   const send = (now: boolean) =>
-    sendChange<VolumeBackupStatus>(flags, "POST", `${BACKUP_PATHS.backups}?${query}`, { policy, now });
+    sendChange(flags, "POST /tepui/v1/volume-backups", { query, body: { policy, now } });
   let now = flags.now ?? !changes;
   let status = await send(now);
   // The command has said how to back up, and no schedule would do it.
@@ -182,8 +182,8 @@ async function backUp(name: string, flags: BackupFlags): Promise<void> {
 
 async function dismiss(name: string, flags: BackupFlags): Promise<void> {
   const { cancel, acceptSize } = flags;
-  const path = `${BACKUP_PATHS.backups}?${await volumeQuery(name, flags)}`;
-  const status = await sendChange<VolumeBackupStatus>(flags, "POST", path, { cancel, acceptSize });
+  const input = { query: await volumeQuery(name, flags), body: { cancel, acceptSize } };
+  const status = await sendChange(flags, "POST /tepui/v1/volume-backups", input);
   if (flags.json === true) return printJson(status);
   if (acceptSize) return print(`Accepted the size of volume ${status.name}.`);
   const isScheduled = status.policy?.intervalMs != null;
@@ -195,18 +195,10 @@ async function restoreVolume(name: string, flags: RestoreFlags): Promise<void> {
   if (driver !== undefined) await checkDriver(normalize(name), flags);
   const query = await volumeQuery(name, flags);
   const from = flags.from && normalize(qualifyScopedName(flags.from, flags));
-  const path = `${BACKUP_PATHS.restores}?${query}`;
+  const body = { at, id, from, agent, driver, replace, skipCheck };
   const started = await (cancel
-    ? sendChange<VolumeBackupStatus>(flags, "DELETE", path)
-    : sendChange<VolumeBackupStatus>(flags, "POST", path, {
-        at,
-        id,
-        from,
-        agent,
-        driver,
-        replace,
-        skipCheck,
-      }));
+    ? sendChange(flags, "DELETE /tepui/v1/volume-restores", { query })
+    : sendChange(flags, "POST /tepui/v1/volume-restores", { query, body }));
   const { chosenBackup, restore } = started;
   const { backupId, hostname } = restore ?? {};
   if (json !== true)

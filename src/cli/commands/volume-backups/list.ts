@@ -1,11 +1,6 @@
 // `tepui volume backups`: lists, verifies and deletes the backups in the repository.
 
-import {
-  BACKUP_PATHS,
-  type VolumeBackupInfo,
-  type VolumeBackupListing,
-  type VolumeBackupStatus,
-} from "../../../contract/backups/views.ts";
+import type { VolumeBackupInfo, VolumeBackupListing } from "../../../contract/backups/views.ts";
 import { damagedSnapshotsText, formatSize } from "../../../kernel/volumes/backup-texts.ts";
 import { RejectedError } from "../../client/http.ts";
 import { readRepository, sendChange } from "../../client/volume-backups.ts";
@@ -13,7 +8,7 @@ import { isInScope } from "../../flags/namespace-scope.ts";
 import { confirmDeletion } from "../../output/confirm.ts";
 import { table } from "../../output/table.ts";
 import { print, printJson, printNotice } from "../../output/terminal.ts";
-import { type VolumeFlags, volumeQuery } from "../cluster/volume-names.ts";
+import { type VolumeFlags, type VolumeQuery, volumeQuery } from "../cluster/volume-names.ts";
 import { awaitStatus, formatSeconds, formatTime, printHealth, printPolicy } from "./status.ts";
 
 interface ListFlags extends VolumeFlags {
@@ -35,18 +30,19 @@ export async function runBackups(name: string | undefined, flags: ListFlags): Pr
 }
 
 async function list(name: string | undefined, flags: ListFlags): Promise<void> {
-  const query = name === undefined ? new URLSearchParams() : await volumeQuery(name, flags);
-  if (flags.foreign) query.set("foreign", "true");
-  const listing = await readRepository<VolumeBackupListing>(flags, `${BACKUP_PATHS.backups}?${query}`);
+  const volume = name === undefined ? undefined : await volumeQuery(name, flags);
+  const query = { ...volume, foreign: flags.foreign };
+  const listing = await readRepository(flags, "GET /tepui/v1/volume-backups", { query });
   const isShown = (each: VolumeBackupInfo) => name !== undefined || isInScope(each.name, flags);
-  const [backups, damaged] = [listing.backups.filter(isShown), listing.damaged?.filter(isShown) ?? []];
+  const backups = listing.backups.filter(isShown);
+  const damaged = listing.damaged?.filter(isShown) ?? [];
   if (damaged.length > 0)
     printNotice(`These backups need damaged data, and are not listed: ${damaged.map(describe).join(", ")}`);
   if (listing.unreadableIds?.length)
     printNotice(`The list may be incomplete, because ${damagedSnapshotsText(listing.unreadableIds)}.`);
   if (flags.json === true) return printJson(backups);
-  if (name === undefined) return printBackups(backups);
-  const status = await awaitStatus(flags, query, "backup", () => true).catch((error: unknown) => {
+  if (volume === undefined) return printBackups(backups);
+  const status = await awaitStatus(flags, volume, "backup", () => true).catch((error: unknown) => {
     // A removed volume may have backups. A name with neither is a typo, which must not look like lost backups.
     const isKnown = backups.length + damaged.length > 0 || flags.foreign === true;
     if (!(error instanceof RejectedError) || !isKnown) throw error;
@@ -76,34 +72,27 @@ function toRow({
   bytes,
   pausedMs,
 }: VolumeBackupInfo): readonly string[] {
-  const [size, pause] = [
-    bytes === undefined ? "-" : formatSize(bytes),
-    pausedMs ? formatSeconds(pausedMs) : "-",
-  ];
+  const size = bytes === undefined ? "-" : formatSize(bytes);
+  const pause = pausedMs ? formatSeconds(pausedMs) : "-";
   return [id, formatTime(at), name, isForeign ? `${owner} (foreign)` : owner, size, pause, consistency];
 }
 
-async function remove(query: URLSearchParams, ids: readonly string[], flags: ListFlags): Promise<void> {
-  if (/\ball\b/i.test(ids.join()))
-    await confirmDeletion([`all backups of volume ${query.get("name")}`], flags);
-  query.set("ids", ids.join());
-  const { backups } = await sendChange<VolumeBackupListing>(
-    flags,
-    "DELETE",
-    `${BACKUP_PATHS.backups}?${query}`,
-  );
+async function remove(query: VolumeQuery, ids: readonly string[], flags: ListFlags): Promise<void> {
+  if (/\ball\b/i.test(ids.join())) await confirmDeletion([`all backups of volume ${query.name}`], flags);
+  const input = { query: { ...query, ids: ids.join() } };
+  const { backups } = await sendChange(flags, "DELETE /tepui/v1/volume-backups", input);
   if (flags.json === true) printJson(backups);
   else print(backups.length === 0 ? "No backups." : backups.map(({ id }) => `Deleted backup ${id}.`));
 }
 
-async function verify(query: URLSearchParams, flags: ListFlags): Promise<void> {
-  const path = `${BACKUP_PATHS.verifications}?${query}`;
+async function verify(query: VolumeQuery, flags: ListFlags): Promise<void> {
   if (flags.cancel) {
-    const status = await sendChange<VolumeBackupStatus>(flags, "DELETE", path);
+    const status = await sendChange(flags, "DELETE /tepui/v1/volume-verifications", { query });
     return flags.json === true ? printJson(status) : print("Canceled the verification.");
   }
   const body = { id: flags.verify === true ? undefined : flags.verify };
-  const { backupId } = (await sendChange<VolumeBackupStatus>(flags, "POST", path, body)).verification ?? {};
+  const started = await sendChange(flags, "POST /tepui/v1/volume-verifications", { query, body });
+  const { backupId } = started.verification ?? {};
   const status = await awaitStatus(
     flags,
     query,

@@ -2,7 +2,8 @@
 import { readFile } from "node:fs/promises";
 import { text } from "node:stream/consumers";
 import { type Command, Option } from "commander";
-import { BACKUP_PATHS, type BackupRepositoryInfo } from "../../../contract/backups/views.ts";
+import type { BackupRepositoryInfo } from "../../../contract/backups/views.ts";
+import { callLeader, clusterTarget } from "../../client/masters.ts";
 import { pollUntil, readRepository, sendChange } from "../../client/volume-backups.ts";
 import { type OperatorFlags, operatorSettings } from "../../flags/client-settings.ts";
 import { withSettings } from "../../flags/settings.ts";
@@ -72,16 +73,16 @@ async function run(location: string | undefined, flags: RepositoryFlags): Promis
 }
 
 async function act(flags: RepositoryFlags): Promise<BackupRepositoryInfo> {
-  if (flags.remove) return await sendChange(flags, "DELETE", BACKUP_PATHS.repository);
+  if (flags.remove) return await sendChange(flags, "DELETE /tepui/v1/backup-repository");
   if (flags.check) return await check(flags);
-  if (!flags.prune) return await readRepository(flags, BACKUP_PATHS.repository);
-  const info = await perform(flags, BACKUP_PATHS.prune, (each) => !each.isPruneRequested);
+  if (!flags.prune) return await readRepository(flags, "GET /tepui/v1/backup-repository");
+  const info = await perform(flags, "POST /tepui/v1/backup-prune", (each) => !each.isPruneRequested);
   if (info.pruneError !== null) throw new Error(`the prune failed: ${info.pruneError}`);
   return info;
 }
 
 async function check(flags: RepositoryFlags): Promise<BackupRepositoryInfo> {
-  const info = await perform(flags, BACKUP_PATHS.check, (each) => each.isCheckRequested !== true);
+  const info = await perform(flags, "POST /tepui/v1/backup-check", (each) => each.isCheckRequested !== true);
   if (info.check?.error != null) throw new Error(`the check failed: ${info.check.error}`);
   if (info.damage) throw new Error(damageText(info.damage.error));
   return info;
@@ -89,11 +90,12 @@ async function check(flags: RepositoryFlags): Promise<BackupRepositoryInfo> {
 
 async function perform(
   flags: RepositoryFlags,
-  path: string,
+  route: "POST /tepui/v1/backup-prune" | "POST /tepui/v1/backup-check",
   isDone: (info: BackupRepositoryInfo) => boolean,
 ): Promise<BackupRepositoryInfo> {
-  await sendChange(flags, "POST", path);
-  return await pollUntil(flags, BACKUP_PATHS.repository, isDone, ({ activity }) => activity);
+  await sendChange(flags, route);
+  const fetch = () => callLeader(clusterTarget(flags), "GET /tepui/v1/backup-repository");
+  return await pollUntil(fetch, isDone, ({ activity }) => activity);
 }
 
 function damageText(error: string): string {
@@ -114,10 +116,6 @@ async function set(location: string, flags: RepositoryFlags): Promise<BackupRepo
     (name) => process.env[`AWS_${name}`]?.trim(),
   );
   const s3 = location.trim().startsWith("/") ? {} : { accessKeyId, secretAccessKey, region };
-  return await sendChange(flags, "PUT", BACKUP_PATHS.repository, {
-    location,
-    password,
-    ...s3,
-    hasMasters: includeMasters,
-  });
+  const body = { location, password, ...s3, hasMasters: includeMasters };
+  return await sendChange(flags, "PUT /tepui/v1/backup-repository", { body });
 }

@@ -1,25 +1,23 @@
 // Waits for a job on a volume, and prints the state of its backups.
 
-import {
-  BACKUP_PATHS,
-  type BackupActivity,
-  type VolumeBackupStatus,
-} from "../../../contract/backups/views.ts";
+import type { BackupActivity, VolumeBackupStatus } from "../../../contract/backups/views.ts";
 import { sizeDropText } from "../../../kernel/volumes/backup-texts.ts";
+import { callLeader, clusterTarget } from "../../client/masters.ts";
 import { pollUntil } from "../../client/volume-backups.ts";
 import { print, printNotice } from "../../output/terminal.ts";
-import type { VolumeFlags } from "../cluster/volume-names.ts";
+import type { VolumeFlags, VolumeQuery } from "../cluster/volume-names.ts";
 import { describePolicy } from "./policy.ts";
 
 /** Says why the task waits, whenever the reason changes. */
 export function awaitStatus(
   flags: VolumeFlags,
-  query: URLSearchParams,
+  query: VolumeQuery,
   task: keyof BackupActivity,
   isDone: (status: VolumeBackupStatus) => boolean,
 ): Promise<VolumeBackupStatus> {
   const reasonOf = (status: VolumeBackupStatus) => waitText(status, task);
-  return pollUntil(flags, `${BACKUP_PATHS.backups}/status?${query}`, isDone, reasonOf);
+  const fetch = () => callLeader(clusterTarget(flags), "GET /tepui/v1/volume-backups/status", { query });
+  return pollUntil(fetch, isDone, reasonOf);
 }
 
 function waitText({ activity }: VolumeBackupStatus, task: keyof BackupActivity): string | null {

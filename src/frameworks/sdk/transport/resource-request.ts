@@ -1,28 +1,26 @@
-// Requests to the masters' resources below /tepui/v1, such as networks and volumes.
+// Calls the masters' own routes, such as those of networks and volumes.
+import {
+  type Call,
+  type Output,
+  type RouteName,
+  routeRequest,
+} from "../../../contract/calls/route-request.ts";
 import { FrameworkError } from "../errors.ts";
 import type { LeaderClient, LeaderRequest } from "./leader-client.ts";
 
-export interface ResourceRequest extends Pick<LeaderRequest, "beforeRetry" | "isSentOnce"> {
-  readonly method: "GET" | "POST" | "PUT" | "DELETE";
-  readonly resource: string;
-  readonly query: Record<string, string>;
-  readonly body?: string | undefined;
-}
+export type CallOptions = Pick<LeaderRequest, "beforeRetry" | "isSentOnce" | "mayBeMissing" | "signal">;
 
-/** @returns the response's body @throws FrameworkError unless the status is 200 */
-export async function requestResource(
+/** @throws FrameworkError unless the status is 200 */
+export async function callRoute<Name extends RouteName>(
   client: LeaderClient,
-  { method, resource, query, body, beforeRetry, isSentOnce = false }: ResourceRequest,
-): Promise<string> {
-  const { status, text } = await client.requestText({
-    method,
-    beforeRetry,
-    isSentOnce,
-    path: `/tepui/v1/${resource}?${new URLSearchParams(query)}`,
-    // Only a list cannot be missing. Its 404 comes from a server that is no Tepui master, so another address is tried.
-    mayBeMissing: method !== "GET" || resource.includes("/"),
-    ...(body === undefined ? {} : { body }),
-  });
+  options: CallOptions,
+  ...call: Call<Name>
+): Promise<Output<Name>> {
+  const { method, path, body, read } = routeRequest<Name>(...call);
+  // Only a list cannot be missing. Its 404 comes from a server that is no Tepui master, so another address is tried.
+  const mayBeMissing = !/^GET \/tepui\/v1\/[^/]+$/.test(call[0]);
+  const content = body && { body: JSON.stringify(body) };
+  const { status, text } = await client.requestText({ method, path, mayBeMissing, ...content, ...options });
   if (status !== 200) throw new FrameworkError("refused", text, status);
-  return text;
+  return read(text);
 }

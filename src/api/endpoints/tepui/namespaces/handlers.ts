@@ -11,7 +11,7 @@ import { isSameMember } from "../../../../state/namespaces/evolve.ts";
 import { listRemains } from "../../../../state/namespaces/remains.ts";
 import type { NamespaceCommand } from "../../../../state/namespaces/types.ts";
 import { localNetworkNames } from "../../../../state/network/task-namespace.ts";
-import { type ApiContext, confirmReply, replyToOutcome } from "../../../context.ts";
+import { type ApiContext, confirmReply, submitCommand } from "../../../context.ts";
 import { badRequest, empty, type Reply, text, typedJson } from "../../../http/reply.ts";
 import type { NamespaceList } from "../../../routes/namespaces.ts";
 import type { Handler, PathRequest } from "../../request.ts";
@@ -186,10 +186,6 @@ function rejectSelfConfinement(principal: Principal | null, members: readonly Me
     : null;
 }
 
-async function submit(
-  context: ApiContext,
-  { target }: PathRequest,
-  command: NamespaceCommand,
-): Promise<Reply> {
-  return await replyToOutcome(context, await context.master.submit(command), empty(200), target);
+function submit(context: ApiContext, { target }: PathRequest, command: NamespaceCommand): Promise<Reply> {
+  return submitCommand(context, command, target);
 }

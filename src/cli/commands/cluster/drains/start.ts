@@ -1,28 +1,28 @@
 // Asks the leader to check a drain, and to start it.
 
+import { routeRequest } from "../../../../contract/calls/route-request.ts";
 import type { DrainPreview } from "../../../../kernel/agents/drain-plan.ts";
-import { DRAINS_PATH, type DrainRequestBody, type DrainStatus } from "../../../../kernel/agents/drain-run.ts";
-import { AccessDeniedError, expectOk, isAccessDenied, RejectedError } from "../../../client/http.ts";
-import { clusterTarget, queryLeader, READ_TIMEOUT_MS, requestLeader } from "../../../client/masters.ts";
+import type { DrainRequestBody } from "../../../../kernel/agents/drain-run.ts";
+import { AccessDeniedError, expectOk, RejectedError } from "../../../client/http.ts";
+import { callLeader, clusterTarget, READ_TIMEOUT_MS, requestLeader } from "../../../client/masters.ts";
 import type { OperatorFlags } from "../../../flags/client-settings.ts";
 import { LIST_COMMAND } from "../agent-calls.ts";
 import type { FollowedDrain, Progress } from "./follow.ts";
 
 const HANDED_OVER: Progress = { step: "tasks", moves: [] };
 
-type Listing = { readonly drains: readonly DrainStatus[] };
-
 export async function startDrain(body: DrainRequestBody, flags: OperatorFlags): Promise<FollowedDrain> {
-  const options = { method: "POST", body, timeoutMs: READ_TIMEOUT_MS };
-  const response = await requestLeader(clusterTarget(flags), DRAINS_PATH, options);
-  const [first = HANDED_OVER] = (JSON.parse(expectOk(response)) as Listing).drains;
-  const path = `${DRAINS_PATH}?${new URLSearchParams({ agent: body.agent })}`;
+  const response = await post(body, flags);
+  const [first = HANDED_OVER] = "drains" in response ? response.drains : [];
+  const query = { agent: body.agent };
   const poll = async (): Promise<Progress> => {
-    const listing = await queryLeader(path, clusterTarget(flags)).catch((error: unknown) => {
-      if (error instanceof RejectedError && body.markGone === true) return { drains: [HANDED_OVER] };
-      throw error;
-    });
-    const [status] = (listing as Listing).drains;
+    const listing = await callLeader(clusterTarget(flags), "GET /tepui/v1/drains", { query }).catch(
+      (error: unknown) => {
+        if (error instanceof RejectedError && body.markGone === true) return { drains: [HANDED_OVER] };
+        throw error;
+      },
+    );
+    const [status] = listing.drains;
     if (status === undefined) throw new RejectedError(`the drain was canceled; see ${LIST_COMMAND}`);
     return status;
   };
@@ -34,9 +34,17 @@ export async function previewDrain(
   body: DrainRequestBody,
   flags: OperatorFlags,
 ): Promise<DrainPreview | undefined> {
-  const options = { method: "POST", body: { ...body, dryRun: true }, timeoutMs: READ_TIMEOUT_MS };
-  const response = await requestLeader(clusterTarget(flags), DRAINS_PATH, options);
-  return isAccessDenied(response.status) ? undefined : (JSON.parse(expectOk(response)) as DrainPreview);
+  const response = await post({ ...body, dryRun: true }, flags).catch((error: unknown) => {
+    if (!(error instanceof AccessDeniedError)) throw error;
+  });
+  return response && "moves" in response ? response : undefined;
+}
+
+async function post(body: DrainRequestBody, flags: OperatorFlags) {
+  const { method, path, read } = routeRequest("POST /tepui/v1/drains", { body });
+  return read(
+    expectOk(await requestLeader(clusterTarget(flags), path, { method, body, timeoutMs: READ_TIMEOUT_MS })),
+  );
 }
 
 /** A cluster's only master refuses connections while it restarts. */
