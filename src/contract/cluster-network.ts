@@ -160,12 +160,6 @@ export const NETWORK_CHANGES_PER_FRAME_MAX = 200;
 
 /** Each row replaces the row of the same kind and key. Removing an unknown row is not an error. */
 export type NetworkChange =
-  /**
-   * Starts a snapshot, which may span many frames. The agent collects the following changes in an empty table and keeps
-   * using its current table until `complete`. Another `begin` discards an incomplete snapshot.
-   */
-  | { readonly kind: "begin" }
-  | { readonly kind: "complete" }
   /** Keyed by subnet; includes the receiving agent. `address` is the agent's VXLAN endpoint; null removes the row. */
   | {
       readonly kind: "peer";
@@ -178,8 +172,6 @@ export type NetworkChange =
   /** Keyed by container address. */
   | { readonly kind: "member"; readonly address: string; readonly value: Member | null }
   | { readonly kind: "fence"; readonly id: string; readonly value: FencedTargets | null };
-
-export type NetworkRow = Exclude<NetworkChange, { readonly kind: "begin" | "complete" }>;
 
 /** Where tasks that were declared gone may still run. Agents reset the connections to them. */
 export interface FencedTargets {

@@ -123,7 +123,7 @@ export class NetworkLab {
     };
     await host.agent.call("receive", { kind: "network-config", config, takesWatches: true });
     const rows = peers.map(({ subnet, address }): NetworkChange => ({ kind: "peer", subnet, address }));
-    await this.send([{ kind: "begin" }, ...rows, { kind: "complete" }], [host]);
+    await this.send(rows, [host]);
   }
 
   /** Registers the hosts with encryption on, and waits for their handshakes. */

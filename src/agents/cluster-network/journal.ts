@@ -42,18 +42,13 @@ export class Journal {
 
   /** Changes the table. The next `flush` writes the change. */
   apply(frame: NetworkFrame): void {
-    const wasInSnapshot = this.#table.isReceivingSnapshot;
     this.#change(frame);
-    const isSnapshot =
-      wasInSnapshot ||
-      (frame.kind === "network-changes" && frame.changes.some(({ kind }) => kind === "begin"));
-    if (isSnapshot) this.#room = -1;
-    this.#pending += isSnapshot ? "\n" : `${JSON.stringify(frame)}\n`;
+    this.#pending += `${JSON.stringify(frame)}\n`;
   }
 
   /** Calls must not overlap. */
   async flush(): Promise<void> {
-    if (this.#pending === "" || this.#table.isReceivingSnapshot) return;
+    if (this.#pending === "") return;
     const text = this.#pending;
     this.#pending = "";
     this.#room -= text.length;

@@ -1,6 +1,6 @@
 // The agent's side of the table's protocol. It turns the leader's entries into the rows that have changed. The digest is
 // computed from the content, so it is right after a crash or with a damaged journal.
-import type { NetworkChangesFrame, NetworkRow } from "../../contract/cluster-network.ts";
+import type { NetworkChange, NetworkChangesFrame } from "../../contract/cluster-network.ts";
 import { AGENT_FRAME_BYTES_MAX } from "../../contract/limits.ts";
 import type {
   Entry,
@@ -37,7 +37,6 @@ export class TableReceiver {
 
   /** Discards what the previous connection left incomplete. */
   reset(): void {
-    this.#table.discardSnapshot();
     this.#transfer = null;
     this.#wantsSnapshot = false;
     this.#barriers = [];
@@ -49,7 +48,7 @@ export class TableReceiver {
 
   /** Whether the table lacks changes that the leader has announced. */
   get isBehind(): boolean {
-    return this.#transfer !== null || this.#wantsSnapshot || this.#table.isReceivingSnapshot;
+    return this.#transfer !== null || this.#wantsSnapshot;
   }
 
   /** @returns the barriers whose changes are now in the table */
@@ -120,7 +119,7 @@ export class TableReceiver {
   }
 }
 
-function contentOf(rows: readonly NetworkRow[]): Content {
+function contentOf(rows: readonly NetworkChange[]): Content {
   const tree = new HashTree();
   const assembler = new RowAssembler();
   for (const entry of rows.flatMap(entriesOf)) tree.set(entry);

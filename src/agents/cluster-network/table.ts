@@ -12,7 +12,6 @@ import {
   type NetworkChange,
   type NetworkConfig,
   type NetworkMembership,
-  type NetworkRow as Row,
   SCOPE_LABEL,
   TOP_SCOPE_LABEL,
   type VirtualAddress,
@@ -61,8 +60,6 @@ export class NetworkTable {
   readonly #local = new Map<string, LocalMember>();
   /** Member addresses by `NETWORK` and by `NETWORK ALIAS`. */
   readonly #index = new Map<string, Set<string>>();
-  /** The rows of an incomplete snapshot. */
-  #snapshot: Row[] | null = null;
   #changed = noChanges();
   #watched: Topics = null;
   #wasLarge = false;
@@ -105,10 +102,6 @@ export class NetworkTable {
   /** By id. */
   get fences(): ReadonlyMap<string, FencedTargets> {
     return this.#fences;
-  }
-
-  get isReceivingSnapshot(): boolean {
-    return this.#snapshot !== null;
   }
 
   virtualAddressAt(address: string): VirtualAddress | undefined {
@@ -171,17 +164,6 @@ export class NetworkTable {
     return isStaticAddress(address) && overlaps(subnetOf(own), host) ? host : undefined;
   }
 
-  discardSnapshot(): void {
-    this.#snapshot = null;
-  }
-
-  apply(change: NetworkChange): void {
-    if (change.kind === "begin") this.#snapshot = [];
-    else if (change.kind === "complete") this.#completeSnapshot();
-    else if (this.#snapshot !== null) this.#snapshot.push(change);
-    else this.#setRow(change);
-  }
-
   /** @param infos the container's NetworkInfos on the cluster network; null removes the container */
   setLocal(address: string, infos: readonly NetworkInfo[] | null, scope?: TaskScope, owner?: string): void {
     const published = infos?.some(hasPorts) ? ({ isPublished: true } as const) : {};
@@ -190,15 +172,15 @@ export class NetworkTable {
   }
 
   /** The leader's rows. */
-  rows(): readonly Row[] {
+  rows(): readonly NetworkChange[] {
     return [
-      ...[...this.#peers].map(([subnet, address]): Row => {
+      ...[...this.#peers].map(([subnet, address]): NetworkChange => {
         const publicKey = this.#publicKeys.get(subnet);
         return { kind: "peer", subnet, address, ...(publicKey !== undefined && { publicKey }) };
       }),
-      ...[...this.#members].map(([address, value]): Row => ({ kind: "member", address, value })),
-      ...[...this.#byName].map(([name, value]): Row => ({ kind: "virtual-address", name, value })),
-      ...[...this.#fences].map(([id, value]): Row => ({ kind: "fence", id, value })),
+      ...[...this.#members].map(([address, value]): NetworkChange => ({ kind: "member", address, value })),
+      ...[...this.#byName].map(([name, value]): NetworkChange => ({ kind: "virtual-address", name, value })),
+      ...[...this.#fences].map(([id, value]): NetworkChange => ({ kind: "fence", id, value })),
     ];
   }
 
@@ -209,15 +191,7 @@ export class NetworkTable {
     return changed;
   }
 
-  #completeSnapshot(): void {
-    if (this.#snapshot === null) return;
-    for (const row of this.rows())
-      this.#setRow(row.kind === "peer" ? { ...row, address: null } : { ...row, value: null });
-    for (const row of this.#snapshot) this.#setRow(row);
-    this.#snapshot = null;
-  }
-
-  #setRow(row: Row): void {
+  apply(row: NetworkChange): void {
     if (row.kind === "peer") {
       setOrDelete(this.#peers, row.subnet, row.address);
       setOrDelete(this.#publicKeys, row.subnet, row.address === null ? null : (row.publicKey ?? null));

@@ -9,7 +9,13 @@
 //   backend PROTOCOL,PORT,ADDRESS,PORT NAME       true
 //   stable NAME                                   addresses of backends
 import { setOrDelete } from "../../kernel/lists.ts";
-import type { FencedTargets, Member, NetworkRow, VirtualAddress, VirtualPort } from "../cluster-network.ts";
+import type {
+  FencedTargets,
+  Member,
+  NetworkChange,
+  VirtualAddress,
+  VirtualPort,
+} from "../cluster-network.ts";
 import { BACKENDS_PER_ADDRESS_MAX } from "../limits.ts";
 import type { Entry } from "./frames.ts";
 
@@ -28,7 +34,7 @@ export function parseTarget(target: string): { readonly pool: string; readonly a
 }
 
 /** The removal of a virtual address does not include its backends. */
-export function entriesOf(row: NetworkRow): readonly Entry[] {
+export function entriesOf(row: NetworkChange): readonly Entry[] {
   if (row.kind === "member") return [[`member ${row.address}`, row.value]];
   if (row.kind === "fence") return [[`fence ${row.id}`, row.value]];
   if (row.kind === "peer") {
@@ -46,7 +52,7 @@ export function entriesOf(row: NetworkRow): readonly Entry[] {
 }
 
 type Head = Omit<VirtualAddress, "backends" | "ports" | "stable">;
-type FenceRow = Extract<NetworkRow, { readonly kind: "fence" }>;
+type FenceRow = Extract<NetworkChange, { readonly kind: "fence" }>;
 
 /** Must be given every change of a table's entries. It ignores the kinds of keys that a later release adds. */
 export class RowAssembler {
@@ -56,7 +62,7 @@ export class RowAssembler {
   readonly #targets = new Map<string, readonly string[]>();
 
   /** Yields the rows that the entries change. A member precedes the addresses that lead to it. */
-  *apply(entries: Iterable<Entry>): Generator<NetworkRow> {
+  *apply(entries: Iterable<Entry>): Generator<NetworkChange> {
     const addresses = new Map<string, Map<string, boolean>>();
     const fences: FenceRow[] = [];
     for (const [key, value] of entries) {

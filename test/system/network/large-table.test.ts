@@ -35,7 +35,7 @@ beforeAll(async () => {
     }),
   );
   const services = Array.from({ length: SERVICES }, (_, i) => serviceRow(`198.18.1.${i}`, backendsOf(i)));
-  await lab.send([{ kind: "begin" }, ...peers, ...services, { kind: "complete" }]);
+  await lab.send([...peers, ...services]);
 }, TIMEOUT_MS);
 
 afterAll(() => lab.destroy());

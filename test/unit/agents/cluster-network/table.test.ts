@@ -18,20 +18,6 @@ function tableOf(changes: readonly NetworkChange[]): NetworkTable {
   return table;
 }
 
-test("a snapshot replaces the table only when it is complete", () => {
-  const table = tableOf([
-    service("old", "198.18.0.1", []),
-    { kind: "begin" },
-    service("lost", "198.18.0.2", []),
-  ]);
-  table.apply({ kind: "begin" });
-  table.apply(service("new", "198.18.0.1", ["10.240.0.2"]));
-  expect([...table.virtualAddresses.keys()]).toEqual(["old"]);
-  table.apply({ kind: "complete" });
-  expect([...table.virtualAddresses.keys()]).toEqual(["new"]);
-  expect(table.virtualAddressAt("198.18.0.1")?.backends).toEqual(["10.240.0.2"]);
-});
-
 test("a local container overrides the leader's row of an earlier container with its address", () => {
   const value = { networks: [{ name: "front", aliases: ["web"] }], isReady: true };
   const table = tableOf([{ kind: "member", address: "10.240.0.2", value }]);
@@ -57,14 +43,14 @@ test("the leader's row replaces a container's networks only if it was changed fo
   ]);
 });
 
-test("the commands for a change cover only the changed backend, and an equal snapshot needs none", () => {
+test("the commands for a change cover only the changed backend, and equal rows need none", () => {
   const rows = Array.from({ length: 200 }, (_, i) =>
     service(`s${i}`, `198.18.0.${i}`, ["10.240.0.2", "10.240.0.3"]),
   );
   const table = tableOf(rows);
   const elements = new Elements(table);
   elements.initial();
-  for (const change of [{ kind: "begin" }, ...rows, { kind: "complete" }] as const) table.apply(change);
+  for (const change of rows) table.apply(change);
   expect(elements.update(table.takeChanges()).script).toBe("");
   table.apply(service("s7", "198.18.0.7", ["10.240.0.2", "10.240.0.4"]));
   expect(elements.update(table.takeChanges()).script.split("\n")).toEqual([
@@ -79,10 +65,8 @@ test("the journal restores the last complete state", async () => {
   const journal = new Journal(dir, new NetworkTable());
   const frames: readonly (readonly NetworkChange[])[] = [
     [service("replaced", "198.18.0.1", [])],
-    [{ kind: "begin" }, service("a", "198.18.0.2", [])],
-    [{ kind: "complete" }],
+    [{ kind: "virtual-address", name: "replaced", value: null }, service("a", "198.18.0.2", [])],
     [service("b", "198.18.0.3", [])],
-    [{ kind: "begin" }, service("incomplete", "198.18.0.4", [])],
   ];
   for (const changes of frames) {
     journal.apply({ kind: "network-changes", changes });
