@@ -28,6 +28,7 @@ import { toIncomingVolume } from "./sandboxes/destinations.ts";
 import { MEBIBYTE } from "./sandboxes/disk-consumers.ts";
 import type { DiskRoom } from "./sandboxes/disk-room.ts";
 import type { Core } from "./supervisor/core.ts";
+import { untilTimeout } from "./until-aborted.ts";
 import { runCephTask } from "./volumes/rbd/images.ts";
 import { findNamedVolume } from "./volumes/volumes.ts";
 
@@ -127,13 +128,11 @@ export class AgentAdmission {
   /** Passes if the measurement is slow, because the write checks the room again. */
   async #checkRoom(incoming: NonNullable<AdmissionQuery["incoming"]>): Promise<string | null> {
     const destination = toIncomingVolume(this.#core, incoming, { path: "" });
-    return await new Promise((resolve, reject) => {
-      const timer = this.#options.clock.after(ADMISSION_WAIT_MS, () => resolve(null));
-      void this.#room
-        .check(destination, incoming.bytes)
-        .then(resolve, reject)
-        .then(() => timer.cancel());
-    });
+    return await untilTimeout(
+      this.#room.check(destination, incoming.bytes),
+      this.#options.clock,
+      ADMISSION_WAIT_MS,
+    );
   }
 
   /** The data must not leave the disk too full for a launch. */
@@ -200,10 +199,7 @@ export class AgentAdmission {
   async #await(key: string, owner: string, work: () => Promise<Findings>) {
     const job = this.#jobs.get(key) ?? this.#start(key, owner, work);
     if (job === undefined) return null;
-    const result = await new Promise<Result<Findings, string> | null>((resolve) => {
-      const timer = this.#options.clock.after(ADMISSION_WAIT_MS, () => resolve(null));
-      void job.result.then(resolve).then(() => timer.cancel());
-    });
+    const result = await untilTimeout(job.result, this.#options.clock, ADMISSION_WAIT_MS);
     if (result === null) job.isSlow = true;
     else if (!result.ok || !job.isSlow) this.#forget(key, job);
     return result;

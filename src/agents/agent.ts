@@ -5,6 +5,7 @@
 import type { GpuListing } from "../contract/devices/gpu-api.ts";
 import type { ExecutorCall, ResourceStatistics } from "../contract/types.ts";
 import { CHECK_OUTPUT_FILE } from "../kernel/agents/check-output.ts";
+import { delay } from "../kernel/concurrency/timers.ts";
 import { errorMessage } from "../kernel/errors.ts";
 import type { ContainerId } from "../kernel/ids.ts";
 import { replaceAll } from "../kernel/lists.ts";
@@ -608,7 +609,7 @@ class AgentDriver implements Agent {
   #waitForDiskSpace(): Promise<void> {
     const { logger, clock } = this.#options;
     logger.error("the disk is full; waiting for free space", { retryMs: FULL_DISK_RETRY_MS });
-    return new Promise((resolve) => void clock.after(FULL_DISK_RETRY_MS, resolve));
+    return delay(clock, FULL_DISK_RETRY_MS);
   }
 
   async #save(changes: readonly Change[]): Promise<void> {
@@ -757,7 +758,7 @@ class AgentDriver implements Agent {
         );
         break;
       default:
-        this.#performInBackground(effect);
+        this.#runInBackground(effect.do, this.#performRepeatable(effect));
     }
   }
 
@@ -779,28 +780,22 @@ class AgentDriver implements Agent {
   }
 
   /** Performs an effect whose failure is harmless, because it is repeated at the next agent start at the latest. */
-  #performInBackground(
+  async #performRepeatable(
     effect: Extract<
       Effect,
       { do: "signal" | "resize" | "update-gpus" | "remove-container" | "remove-sandbox" }
     >,
-  ): void {
-    const { runtime, sandboxes, networks } = this.#options;
-    const work = {
-      signal: async () => effect.do === "signal" && (await runtime.signal(effect.id, effect.signal)),
-      resize: async () =>
-        effect.do === "resize" && (await runtime.resize?.(effect.id, effect.pid, effect.limits)),
-      "update-gpus": async () =>
-        effect.do === "update-gpus" && (await runtime.updateGpus?.(effect.spec, effect.pid)),
-      "remove-container": async () => {
-        if (effect.do !== "remove-container") return;
-        this.#options.logs?.exited(effect.id);
-        await runtime.remove(effect.id);
-        if (effect.hasNetwork) await networks.leave(effect.id);
-      },
-      "remove-sandbox": async () => effect.do === "remove-sandbox" && (await sandboxes.remove(effect.path)),
-    }[effect.do];
-    this.#runInBackground(effect.do, work());
+  ): Promise<void> {
+    const { runtime, sandboxes, networks, logs } = this.#options;
+    if (effect.do === "signal") await runtime.signal(effect.id, effect.signal);
+    else if (effect.do === "resize") await runtime.resize?.(effect.id, effect.pid, effect.limits);
+    else if (effect.do === "update-gpus") await runtime.updateGpus?.(effect.spec, effect.pid);
+    else if (effect.do === "remove-sandbox") await sandboxes.remove(effect.path);
+    else {
+      logs?.exited(effect.id);
+      await runtime.remove(effect.id);
+      if (effect.hasNetwork) await networks.leave(effect.id);
+    }
   }
 
   #runInBackground(name: string, work: Promise<unknown>): void {

@@ -1,9 +1,9 @@
 // What a job on one volume works with.
 
 import type { BackupJob } from "../../contract/backups/frames.ts";
+import { delay } from "../../kernel/concurrency/timers.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import type { Clock } from "../../kernel/ports.ts";
-import { pause } from "../runtimes/pause.ts";
 import type { DiskRoom } from "../sandboxes/disk-room.ts";
 import type { ContainerCall } from "../supervisor/container-call-types.ts";
 import type { Core } from "../supervisor/core.ts";
@@ -57,6 +57,6 @@ export async function waitUntil(
   while (!(await holds())) {
     signal.throwIfAborted();
     if (clock.monotonicMs() > deadlineMs) throw new Error(message);
-    await pause(clock, BACKUP_POLL_MS);
+    await delay(clock, BACKUP_POLL_MS);
   }
 }

@@ -6,8 +6,8 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { hasCode } from "../../kernel/errors.ts";
 import type { ContainerRecord } from "../checkpoints/records.ts";
+import { orElse } from "../expected-errors.ts";
 import { cgroupPids } from "../runtimes/cgroups/cgroups.ts";
 import { cgroupsOf, textOf } from "../runtimes/cgroups/statistics.ts";
 import { TASK_CGROUP_DEPTH_MAX } from "./limits.ts";
@@ -100,8 +100,6 @@ export async function thawJournal(journal: string): Promise<void> {
 /** A cgroup is gone once its container has ended. */
 async function thaw(files: readonly string[]): Promise<void> {
   const thawOne = (file: string) =>
-    writeFile(file, thawedValue(file), { flag: "r+" }).catch((error: unknown) => {
-      if (!hasCode(error, "ENOENT", "ENODEV")) throw error;
-    });
+    writeFile(file, thawedValue(file), { flag: "r+" }).catch(orElse(undefined, "ENOENT", "ENODEV"));
   await Promise.all(files.map(thawOne));
 }

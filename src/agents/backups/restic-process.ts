@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import type { RepositoryAccess } from "../../contract/backups/frames.ts";
 import type { Clock, Timer } from "../../kernel/ports.ts";
+import { succeeds } from "../expected-errors.ts";
 import { run } from "../programs/run.ts";
 import { taskOomScoreAdj } from "../runtimes/oom-score.ts";
 import { DEFAULT_PATH } from "../runtimes/programs.ts";
@@ -46,10 +47,7 @@ export class ResticProcesses implements ResticProgram {
 
   canSetHostname(): Promise<boolean> {
     const probe = ["--uts", ...WITHOUT_PROCESSES, ...SET_HOSTNAME, "tepui", "true"];
-    this.#canSetHostname ??= run(["unshare", ...probe]).then(
-      () => true,
-      () => false,
-    );
+    this.#canSetHostname ??= succeeds(run(["unshare", ...probe]));
     return this.#canSetHostname;
   }
 

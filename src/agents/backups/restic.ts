@@ -1,9 +1,9 @@
 // Runs restic 0.14 or newer on one repository, and turns its failures into errors.
 
 import type { RepositoryAccess } from "../../contract/backups/frames.ts";
+import { delay } from "../../kernel/concurrency/timers.ts";
 import type { Clock } from "../../kernel/ports.ts";
 import { damagedSnapshotsText } from "../../kernel/volumes/backup-texts.ts";
-import { pause } from "../runtimes/pause.ts";
 import { Findings } from "./findings.ts";
 import {
   BACKUP_ATTEMPT_DELAY_MS,
@@ -123,7 +123,7 @@ export class Restic {
         if (!(error instanceof TransientError) || count === BACKUP_ATTEMPTS_MAX) throw error;
         // Most locks end by themselves within seconds, and reading them takes as long.
         if (error instanceof LockedError && count === 2) await this.#options.locks?.release(this);
-        else await pause(this.#options.clock, BACKUP_ATTEMPT_DELAY_MS);
+        else await delay(this.#options.clock, BACKUP_ATTEMPT_DELAY_MS);
       }
     }
   }

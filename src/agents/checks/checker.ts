@@ -1,13 +1,13 @@
 // Runs the checks that are due: command checks in a debug container inside the task's container, HTTP and TCP checks
 // over the network. Each outcome becomes a supervisor input.
 
+import { delay } from "../../kernel/concurrency/timers.ts";
 import { errorMessage, mentionsFullDisk } from "../../kernel/errors.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import type { Clock } from "../../kernel/ports.ts";
 import { describeWaitStatus } from "../../kernel/wait-status.ts";
 import type { ContainerEndpoint } from "../agent-types.ts";
 import type { Networks, Probes } from "../ports.ts";
-import { pause } from "../runtimes/pause.ts";
 import type { ContainerLaunchRequest } from "../supervisor/container-call-types.ts";
 import type { CallReply, Effect, Input } from "../supervisor/effects.ts";
 import { CHECK_CONNECT_TIMEOUT_MS, CHECK_FAILURE_DELAY_MS, CHECK_GAP_MS } from "./limits.ts";
@@ -193,7 +193,7 @@ export class Checker {
    * failure is ignored.
    */
   #delayFailure(): Promise<void> {
-    return pause(this.#options.clock, CHECK_FAILURE_DELAY_MS);
+    return delay(this.#options.clock, CHECK_FAILURE_DELAY_MS);
   }
 }
 

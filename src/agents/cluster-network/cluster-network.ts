@@ -3,7 +3,7 @@
 // network, a virtual address or a fence, or encrypts the network.
 
 import { once } from "node:events";
-import { type FSWatcher, watch } from "node:fs";
+import type { FSWatcher } from "node:fs";
 import { rm } from "node:fs/promises";
 import { createServer, type Server } from "node:net";
 import { join } from "node:path";
@@ -20,6 +20,7 @@ import { Semaphore } from "../../kernel/concurrency/semaphore.ts";
 import type { TaskScope } from "../../kernel/namespaced-names.ts";
 import { isAtLeast } from "../../kernel/network/encryption-stages.ts";
 import type { Logger } from "../../kernel/ports.ts";
+import { watchPath } from "../files/watch-path.ts";
 import { readConfigurations } from "../networks/configurations.ts";
 import { HostWatcher } from "../networks/host-watcher.ts";
 import { RepairLoop } from "../networks/repair-loop.ts";
@@ -84,7 +85,7 @@ export class ClusterNetwork implements ClusterNetworkLink {
   #nextSync: Promise<void> | null = null;
   /** Held once the host meets the requirements. */
   #hostLock: Server | null = null;
-  #watcher: FSWatcher | null = null;
+  #watcher: FSWatcher | undefined;
   #hostWatcher: HostWatcher | null = null;
   /** They run outside the lock, so that a launch does not delay the changes of the table. */
   readonly #linkRepairs = new RepairLoop(() => this.#repairLinks());
@@ -343,20 +344,11 @@ export class ClusterNetwork implements ClusterNetworkLink {
 
   async #readLocalNetworks(): Promise<void> {
     const dir = this.#options.cniConfigurations;
-    this.#watch(dir);
+    // If the directory does not exist yet, `repair` reads it periodically.
+    if (!this.#isClosed) this.#watcher ??= watchPath(dir, () => void this.#readLocalNetworks());
     const configured = await readConfigurations(dir).catch(() => null);
     this.#localNetworks = [...new Set([BRIDGE, ...(configured?.networks.keys() ?? [])])];
     this.#report();
-  }
-
-  #watch(dir: string): void {
-    if (this.#watcher !== null || this.#isClosed) return;
-    try {
-      this.#watcher = watch(dir, { persistent: false }, () => void this.#readLocalNetworks());
-      this.#watcher.on("error", () => undefined);
-    } catch {
-      // The directory does not exist yet. `repair` reads it periodically.
-    }
   }
 
   #setProblem(problem: string | null): void {

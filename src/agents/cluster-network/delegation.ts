@@ -5,11 +5,13 @@
 import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import type { DelegatedNetwork } from "../../contract/container-options/delegated-network.ts";
+import { numberToIpv4 } from "../../kernel/cidr.ts";
 import { hasCode } from "../../kernel/errors.ts";
-import { detach } from "../networks/attachment.ts";
-import { formatAddress, parseSubnet } from "../networks/default-bridge.ts";
+import { parseSubnet } from "../networks/default-bridge.ts";
 import { readLeases } from "../networks/leases.ts";
+import { removePortmapRules } from "../networks/port-mappings.ts";
 import { findPlugin, runOrThrow, runProgram } from "../networks/programs.ts";
+import { delegatedLeases } from "../networks/stale-state.ts";
 import { CNI_NETWORK, cniConfiguration, gatewayOf, type Layout } from "./layout.ts";
 import { VXLAN_DEVICE } from "./limits.ts";
 
@@ -73,8 +75,10 @@ export async function delegateAddresses(
 
 /** Removes the rules that the executor's containers have left, and the host's addresses. The leases remain. Idempotent. */
 export async function revokeAddresses(leasesDir: string, delegate: Delegate): Promise<void> {
-  for (const { address, holder } of await readLeases(join(delegate.dir, "leases", CNI_NETWORK)))
-    await removeRules(address, holder, delegate.pluginDirs);
+  for (const { address, holder } of await delegatedLeases(delegate.dir)) {
+    const result = { cniVersion: "0.4.0", ips: [{ version: "4", address: `${address}/32` }] };
+    await removePortmapRules(CNI_NETWORK, holder, delegate.pluginDirs, result);
+  }
   const own = (await readLeases(join(leasesDir, CNI_NETWORK))).filter(
     ({ holder }) => holder === delegate.owner,
   );
@@ -90,7 +94,7 @@ async function lease(leasesDir: string, subnet: string, owner: string, count: nu
   const { address: start, prefix } = parseSubnet(subnet);
   const leased: string[] = [];
   for (let next = start + 2 ** (32 - prefix) - 2; leased.length < count; next--) {
-    const address = formatAddress(next);
+    const address = numberToIpv4(next);
     if (address === gatewayOf(subnet))
       throw new Error(
         `the executor needs ${count} addresses, but only ${leased.length} of ${subnet} are free`,
@@ -103,22 +107,4 @@ async function lease(leasesDir: string, subnet: string, owner: string, count: nu
     }
   }
   return leased;
-}
-
-/** The container's interface has disappeared with its network namespace. */
-function removeRules(address: string, containerId: string, pluginFolders: readonly string[]): Promise<void> {
-  const version = "0.4.0";
-  return detach(
-    {
-      interface: "eth0",
-      network: CNI_NETWORK,
-      version,
-      plugins: [{ type: "portmap", capabilities: { portMappings: true } }],
-      pluginFolders,
-      // portmap removes all rules of the container, but only if it is given a mapping.
-      capabilities: { portMappings: [{ hostPort: 1, containerPort: 1, protocol: "tcp" }] },
-      result: { cniVersion: version, ips: [{ version: "4", address: `${address}/32` }] },
-    },
-    { containerId, namespace: "", environment: {} },
-  );
 }

@@ -25,10 +25,8 @@ export async function abortFencedSockets(fenced: Fenced): Promise<void> {
     // Without a filter, ss would abort every socket.
     while (filters.length > 0) {
       const filter = filters.splice(0, SOCKETS_PER_ABORT_MAX).join(" or ");
-      await runProgram(
-        ["nsenter", `--net=/proc/${pid}/ns/net`, "ss", "--kill", "--tcp", "--numeric", filter],
-        {},
-      );
+      const enter = ["nsenter", `--net=/proc/${pid}/ns/net`];
+      await runProgram([...enter, "ss", "--kill", "--tcp", "--numeric", filter]);
     }
   }
 }

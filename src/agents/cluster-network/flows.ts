@@ -105,7 +105,7 @@ export class Flows {
       for (const pair of new Set(Array.from(flows, ([, to, from]) => `${to} ${from}`))) {
         const [to = "", from = ""] = pair.split(" ");
         if (isStale(to, from))
-          await runProgram(["conntrack", "--delete", ...UDP, "--orig-dst", to, "--reply-src", from], {});
+          await runProgram(["conntrack", "--delete", ...UDP, "--orig-dst", to, "--reply-src", from]);
       }
     });
   }
@@ -164,6 +164,6 @@ async function deleteFlows(deletions: readonly Deletion[]): Promise<void> {
     // A list that is too long is cut off.
     if (listed.succeeded && !addresses.every((each) => (isUdpOnly ? inUdp : inAll).has(each))) continue;
     // The exit code is 1 if no flow matches.
-    await runProgram(["conntrack", "--delete", ...(isUdpOnly ? UDP : []), ...filter], {});
+    await runProgram(["conntrack", "--delete", ...(isUdpOnly ? UDP : []), ...filter]);
   }
 }

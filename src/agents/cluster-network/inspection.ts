@@ -59,7 +59,7 @@ export async function inspectHost(
 export async function hasTable(mark?: number): Promise<boolean> {
   // A dry run, because every list command loads all set elements.
   const command = mark === undefined ? `flush chain ${NFT_TABLE} source_nat` : requireMark(mark);
-  return (await runProgram(["nft", "--check", command], {})).succeeded;
+  return (await runProgram(["nft", "--check", command])).succeeded;
 }
 
 /**

@@ -1,7 +1,8 @@
 // The addresses that an agent uses on the cluster network, and the CNI configuration that follows from them.
 import type { NetworkConfig } from "../../contract/cluster-network.ts";
+import { numberToIpv4 } from "../../kernel/cidr.ts";
 import type { NetworkConfiguration } from "../networks/configurations.ts";
-import { formatAddress, parseSubnet } from "../networks/default-bridge.ts";
+import { parseSubnet } from "../networks/default-bridge.ts";
 
 export interface Layout extends Pick<NetworkConfig, "range" | "virtualRange" | "encryption"> {
   readonly subnet: string;
@@ -15,12 +16,12 @@ export const CNI_PLUGINS = ["loopback", "ptp", "host-local", "portmap"];
 
 /** The host's own address in a subnet. */
 export function gatewayOf(subnet: string): string {
-  return formatAddress(parseSubnet(subnet).address + 1);
+  return numberToIpv4(parseSubnet(subnet).address + 1);
 }
 
 /** The address at which an agent receives VXLAN packets inside WireGuard. No container gets a subnet's first address. */
 export function tunnelAddressOf(subnet: string): string {
-  return formatAddress(parseSubnet(subnet).address);
+  return numberToIpv4(parseSubnet(subnet).address);
 }
 
 export function contains(subnet: string, address: string): boolean {

@@ -4,9 +4,10 @@
 // Every supported version of nft must accept both these rules and its own listing of them, which operators save.
 // No set has ranges: on Linux 6.18, such a set is still empty for the first packets after its transaction.
 
+import { numberToIpv4 } from "../../kernel/cidr.ts";
 import { isAtLeast } from "../../kernel/network/encryption-stages.ts";
 import type { PortRange } from "../firewall/open-ports.ts";
-import { formatAddress, parseSubnet } from "../networks/default-bridge.ts";
+import { parseSubnet } from "../networks/default-bridge.ts";
 import { hex } from "./guard.ts";
 import { type Layout, tunnelAddressOf } from "./layout.ts";
 import {
@@ -152,7 +153,7 @@ function chain(name: string, rules: readonly string[], hook?: string): string {
 function sets({ subnet }: Layout): readonly string[] {
   const portKey = "ipv4_addr . inet_proto . inet_service";
   const { address, prefix } = parseSubnet(subnet);
-  const own = Array.from({ length: 2 ** (32 - prefix) }, (_, i) => formatAddress(address + i));
+  const own = Array.from({ length: 2 ** (32 - prefix) }, (_, i) => numberToIpv4(address + i));
   return [
     ...SIGNATURE,
     "set current_mark { type mark; }",
@@ -264,7 +265,7 @@ function failureDetection({ virtualRange }: Layout): readonly string[] {
 
 /** Applies after NAT, and to established connections too. */
 function fences({ subnet }: Layout): readonly string[] {
-  const mask = formatAddress(2 ** 32 - 2 ** (32 - parseSubnet(subnet).prefix));
+  const mask = numberToIpv4(2 ** 32 - 2 ** (32 - parseSubnet(subnet).prefix));
   const containers = ["@fenced_addresses", `& ${mask} @fenced_prefixes`];
   return [
     chain("fence", [
@@ -347,7 +348,7 @@ function filter({ range, virtualRange }: Layout): readonly string[] {
 /** The agent of the container that opens a connection enforces isolation, in the chain `shared` (see elements.ts). */
 function isolation({ range, virtualRange, subnet }: Layout): readonly string[] {
   // The first two addresses of an agent's subnet are its host's.
-  const containerBits = formatAddress(2 ** (32 - parseSubnet(subnet).prefix) - 2);
+  const containerBits = numberToIpv4(2 ** (32 - parseSubnet(subnet).prefix) - 2);
   return [
     chain("admit", [
       // No container has the address, as after a reboot, so no other kernel would tell the client.

@@ -49,7 +49,7 @@ export async function findMissingWireguard(): Promise<string | null> {
     return 'the program "wg" was not found; install the package wireguard-tools';
   if (existsSync("/sys/module/wireguard")) return null;
   if ((await findInstalled("wireguard-go")) !== undefined && existsSync("/dev/net/tun")) return null;
-  const probe = await runProgram(["modprobe", "--dry-run", "--quiet", "wireguard"], {}).catch(() => null);
+  const probe = await runProgram(["modprobe", "--dry-run", "--quiet", "wireguard"]).catch(() => null);
   return probe?.succeeded === true
     ? null
     : "the kernel has no WireGuard module; install the package wireguard-go, which needs /dev/net/tun";

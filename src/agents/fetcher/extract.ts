@@ -47,14 +47,10 @@ const MAGIC: readonly (readonly [Format, string])[] = [
 const MAGIC_BYTES = 6;
 
 async function detectFormat(path: string): Promise<Format> {
-  const file = await open(path);
-  try {
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(MAGIC_BYTES), 0, MAGIC_BYTES, 0);
-    const start = buffer.subarray(0, bytesRead).toString("hex");
-    return MAGIC.find(([, magic]) => start.startsWith(magic))?.[0] ?? "plain";
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path);
+  const { buffer, bytesRead } = await file.read(Buffer.alloc(MAGIC_BYTES), 0, MAGIC_BYTES, 0);
+  const start = buffer.subarray(0, bytesRead).toString("hex");
+  return MAGIC.find(([, magic]) => start.startsWith(magic))?.[0] ?? "plain";
 }
 
 async function decompress(path: string, format: Format, signal: AbortSignal): Promise<Readable> {
@@ -74,12 +70,8 @@ async function* decompressWithProgram(
   path: string,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
-  const file = await open(path);
-  try {
-    yield* streamOutput([program, "-dc"], { env: plainEnvironment(), input: file.fd, signal });
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path);
+  yield* streamOutput([program, "-dc"], { env: plainEnvironment(), input: file.fd, signal });
 }
 
 function throwWrongFormat(expected: string): never {

@@ -151,13 +151,9 @@ class Extractor {
 }
 
 async function createFile(path: string, entry: ArchiveEntry): Promise<void> {
-  const handle = await open(path, "wx", 0o600);
-  try {
-    await writeFile(handle, entry.content());
-    await setAttributes(hostPath({ handle }), entry);
-  } finally {
-    await handle.close();
-  }
+  await using handle = await open(path, "wx", 0o600);
+  await writeFile(handle, entry.content());
+  await setAttributes(hostPath({ handle }), entry);
 }
 
 /** The owner comes first, because changing it clears the setuid bit. */

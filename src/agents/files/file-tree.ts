@@ -4,7 +4,7 @@
 import { type BigIntStats, constants } from "node:fs";
 import { chmod, chown, type FileHandle, mkdir, open, readlink, statfs } from "node:fs/promises";
 import { posix } from "node:path";
-import { hasCode } from "../../kernel/errors.ts";
+import { orElse } from "../expected-errors.ts";
 import { FileError } from "./file-error.ts";
 import { PATH_BYTES, SYMLINKS_FOLLOWED } from "./limits.ts";
 
@@ -71,7 +71,9 @@ export class FileTree {
     await checkResponse?.();
     if (source != null)
       return await this.#node(await open(hostPath({ handle: source }), O_PATH), path, isReadOnly);
-    const handle = await open(hostPath(parent, name), O_PATH | constants.O_NOFOLLOW).catch(ignoreMissing);
+    const handle = await open(hostPath(parent, name), O_PATH | constants.O_NOFOLLOW).catch(
+      orElse(undefined, "ENOENT"),
+    );
     const node = handle && (await this.#node(handle, path, isReadOnly));
     return node && source === null ? { ...node, isHidden: true, isReadOnly: true } : node;
   }
@@ -204,9 +206,4 @@ export function assertWritable({ mounts }: FileTree, { path, isReadOnly }: TreeN
 
 export function concurrentChange(path: string): FileError {
   return new FileError(409, `${path} changed while it was being accessed`);
-}
-
-export function ignoreMissing(error: unknown): undefined {
-  if (!hasCode(error, "ENOENT")) throw error;
-  return undefined;
 }

@@ -7,8 +7,9 @@ import type { HeaderData } from "tar";
 import { TAR_BLOCK_BYTES, TAR_END } from "../../contract/images/tar-entry.ts";
 import { tarHeader } from "../../contract/images/tar-header.ts";
 import type { PathStat } from "../../contract/layers/api.ts";
+import { orElse } from "../expected-errors.ts";
 import { FileError } from "./file-error.ts";
-import { type FileTree, hostPath, ignoreMissing, type TreeNode } from "./file-tree.ts";
+import { type FileTree, hostPath, type TreeNode } from "./file-tree.ts";
 
 const READ_BYTES = 1024 * 1024;
 
@@ -91,7 +92,7 @@ class Packer {
   }
 
   async *children(dir: TreeNode, prefix: string): AsyncGenerator<Uint8Array> {
-    const found = (await readdir(hostPath(dir), "buffer").catch(ignoreMissing)) ?? [];
+    const found = await readdir(hostPath(dir), "buffer").catch(orElse([], "ENOENT"));
     for (const name of found.flatMap((each) => (this.#isLenient && !isUtf8(each) ? [] : `${each}`)).sort()) {
       if (!this.#includesMounts && this.#tree.mounts.get(posix.join(dir.path, name))?.refusal !== undefined) {
         yield header(dir, { path: `${prefix}${name}/`, type: "Directory" });

@@ -72,19 +72,15 @@ export async function withUploadedFile(
   limits = LIMITS,
 ): Promise<void> {
   const path = join(directory, `.upload-${randomUUID()}`);
-  const file = await atPath("the upload", () => open(path, "wx+", 0o600));
-  try {
-    await unlink(path);
-    let size = 0;
-    for await (const chunk of body) {
-      size += chunk.length;
-      assertSize(size, limits);
-      await atPath("the upload", () => file.appendFile(chunk));
-    }
-    await use(file);
-  } finally {
-    await file.close();
+  await using file = await atPath("the upload", () => open(path, "wx+", 0o600));
+  await unlink(path);
+  let size = 0;
+  for await (const chunk of body) {
+    size += chunk.length;
+    assertSize(size, limits);
+    await atPath("the upload", () => file.appendFile(chunk));
   }
+  await use(file);
 }
 
 function assertSize(size: number, { bytes }: UploadLimits): void {

@@ -1,6 +1,6 @@
 // Follows a file as a task appends to it, like `tail -f`.
-import { watch } from "node:fs";
 import type { OpenedFile } from "../../http/file-source.ts";
+import { watchPath } from "../files/watch-path.ts";
 import { FOLLOW_CHUNK_BYTES, FOLLOW_POLL_MS } from "../limits.ts";
 
 /**
@@ -51,7 +51,8 @@ export function watchChanges(
     isChanged = true;
     wake();
   };
-  const watchers = fds.map((fd) => watchDescriptor(fd, notify));
+  // Through the file descriptor, because the path may refer to another file by now.
+  const watchers = fds.map((fd) => watchPath(`/proc/self/fd/${fd}`, notify));
   const timer = setInterval(notify, FOLLOW_POLL_MS);
   signal.addEventListener("abort", notify);
   return {
@@ -68,15 +69,4 @@ export function watchChanges(
       signal.removeEventListener("abort", notify);
     },
   };
-}
-
-/** Watches through the file descriptor: the path may refer to another file by now. */
-function watchDescriptor(fd: number, notify: () => void) {
-  try {
-    const watcher = watch(`/proc/self/fd/${fd}`, { persistent: false }, notify);
-    watcher.on("error", () => watcher.close());
-    return watcher;
-  } catch {
-    return undefined;
-  }
 }

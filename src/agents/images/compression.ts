@@ -43,8 +43,7 @@ export async function* decompress(input: AsyncIterable<Uint8Array>): AsyncGenera
 
 function decompressorFor(compression: string): Transform {
   if (compression === "gzip") return zlib.createGunzip({ chunkSize: 256 * 1024 });
-  // Node has zstd since version 22.15.
-  if (compression === "zstd" && "createZstdDecompress" in zlib) return zlib.createZstdDecompress();
+  if (compression === "zstd") return zlib.createZstdDecompress();
   throw new ImageRefusal(400, `This agent does not support ${compression} compression: use gzip or none`);
 }
 

@@ -1,8 +1,9 @@
 // Reads CNI network configurations from a directory of .conf, .json and .conflist files. Nothing is cached.
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
-import { errorMessage, hasCode } from "../../kernel/errors.ts";
+import { errorMessage } from "../../kernel/errors.ts";
 import { isObject } from "../../kernel/is-object.ts";
+import { orElse } from "../expected-errors.ts";
 
 export type JsonObject = Readonly<Record<string, unknown>>;
 
@@ -35,7 +36,8 @@ export interface LoadedConfigurations {
 export async function readConfigurations(dir: string): Promise<LoadedConfigurations> {
   const networks = new Map<string, NetworkConfiguration>();
   const errors: string[] = [];
-  for (const file of await filesIn(dir)) {
+  const names = await readdir(dir).catch(orElse([], "ENOENT"));
+  for (const file of names.filter((name) => FILE.test(name)).sort()) {
     try {
       const network = parseConfiguration(await readFile(join(dir, file), "utf8"));
       if (!networks.has(network.name)) networks.set(network.name, network);
@@ -44,15 +46,6 @@ export async function readConfigurations(dir: string): Promise<LoadedConfigurati
     }
   }
   return { networks, errors };
-}
-
-async function filesIn(dir: string): Promise<readonly string[]> {
-  try {
-    return (await readdir(dir)).filter((name) => FILE.test(name)).sort();
-  } catch (error) {
-    if (hasCode(error, "ENOENT")) return [];
-    throw error;
-  }
 }
 
 /**

@@ -3,6 +3,7 @@
 import { createHash } from "node:crypto";
 import { readFile } from "node:fs/promises";
 import { ipVersionOf } from "../../kernel/address.ts";
+import { ipv4ToNumber, numberToIpv4 } from "../../kernel/cidr.ts";
 import type { Attachment } from "./attachment.ts";
 import type { NetworkConfiguration } from "./configurations.ts";
 
@@ -58,12 +59,8 @@ function networkOf(address: number, prefix: number): number {
   return Math.floor(address / size) * size;
 }
 
-export function formatAddress(address: number): string {
-  return [24, 16, 8, 0].map((shift) => Math.floor(address / 2 ** shift) % 256).join(".");
-}
-
 export function formatSubnet({ address, prefix }: Subnet): string {
-  return `${formatAddress(address)}/${prefix}`;
+  return `${numberToIpv4(address)}/${prefix}`;
 }
 
 /**
@@ -102,8 +99,7 @@ export function overlaps(a: Subnet, b: Subnet): boolean {
 /** @param subnet in CIDR notation */
 export function isInSubnet(address: string, subnet: string): boolean {
   if (ipVersionOf(address) !== 4) return false;
-  const [a = 0, b = 0, c = 0, d = 0] = address.split(".").map(Number);
-  return overlaps({ address: addressOf(a, b, c, d), prefix: 32 }, parseSubnet(subnet));
+  return overlaps({ address: ipv4ToNumber(address), prefix: 32 }, parseSubnet(subnet));
 }
 
 export async function readRoutes(): Promise<readonly Route[]> {
@@ -146,7 +142,7 @@ export function bridgeOf({ network, plugins }: Attachment): Bridge | null {
   const ipam = plugins[0]?.ipam as { ranges?: { subnet?: string }[][] } | undefined;
   const subnet = ipam?.ranges?.[0]?.[0]?.subnet;
   if (subnet === undefined) return null;
-  return { device: network, subnet, gateway: formatAddress(parseSubnet(subnet).address + 1) };
+  return { device: network, subnet, gateway: numberToIpv4(parseSubnet(subnet).address + 1) };
 }
 
 function bridgeConfiguration(subnet: Subnet, hasPortMappings: boolean, mtu: number): NetworkConfiguration {

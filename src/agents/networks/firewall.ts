@@ -21,7 +21,7 @@ export const ADMIN_CHAIN = "CNI-ADMIN";
 export const MODULES_HINT =
   "Check that the kernel has the netfilter modules; on RHEL 10, install kernel-modules-extra for the running kernel.";
 
-function chainsOf({ device, subnet, gateway }: Bridge): readonly Chain[] {
+export function bridgeChains({ device, subnet, gateway }: Bridge): readonly Chain[] {
   const chain = (table: Chain["table"], parent: string, rules: readonly string[]): Chain => ({
     table,
     parent,
@@ -41,11 +41,6 @@ function chainsOf({ device, subnet, gateway }: Bridge): readonly Chain[] {
     chain("filter", "INPUT", [dns("udp"), dns("tcp")]),
     chain("nat", "POSTROUTING", ["-d 224.0.0.0/4 -j RETURN", `-s ${subnet} ! -d ${subnet} -j MASQUERADE`]),
   ];
-}
-
-/** Like `ensureChains`. */
-export function ensureBridgeRules(bridge: Bridge): Promise<boolean> {
-  return ensureChains(chainsOf(bridge));
 }
 
 /** Rewrites the chains that are not in effect or have other rules. Returns whether there were any. */

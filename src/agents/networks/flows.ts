@@ -3,7 +3,7 @@ import { runProgram } from "./programs.ts";
 
 /** Never rejects: conntrack is optional, and its exit code is 1 if no flow matches. */
 export async function deleteFlows(filter: readonly string[]): Promise<void> {
-  await runProgram(["conntrack", "--delete", ...filter], {}).catch(() => undefined);
+  await runProgram(["conntrack", "--delete", ...filter]).catch(() => undefined);
 }
 
 /** Call it before the address is released, so that the next container does not inherit the flows. */

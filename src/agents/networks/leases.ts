@@ -4,8 +4,8 @@
 import { readdir, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { ipVersionOf } from "../../kernel/address.ts";
-import { hasCode } from "../../kernel/errors.ts";
 import { isObject } from "../../kernel/is-object.ts";
+import { orElse } from "../expected-errors.ts";
 import type { NetworkConfiguration } from "./configurations.ts";
 
 export const DEFAULT_LEASES_DIR = "/var/lib/cni/networks";
@@ -22,7 +22,7 @@ export async function readLeases(dir: string): Promise<readonly Lease[]> {
   return await Promise.all(
     addresses.map(async (address) => {
       const file = join(dir, address);
-      const text = await readFile(file, "utf8").catch((error: unknown) => ifMissing(error, ""));
+      const text = await readFile(file, "utf8").catch(orElse("", "ENOENT"));
       return { address, holder: text.split(/\r?\n/)[0] ?? "", file };
     }),
   );
@@ -39,11 +39,5 @@ export function leasesDirOf({ name, plugins: [first] }: NetworkConfiguration): s
 }
 
 export function listDirectory(dir: string): Promise<readonly string[]> {
-  return readdir(dir).catch((error: unknown) => ifMissing(error, []));
-}
-
-/** Other errors must not read as a missing lease. */
-function ifMissing<Fallback>(error: unknown, fallback: Fallback): Fallback {
-  if (hasCode(error, "ENOENT")) return fallback;
-  throw error;
+  return readdir(dir).catch(orElse([], "ENOENT"));
 }

@@ -42,7 +42,7 @@ import {
 import { type Bridge, bridgeOf, defaultBridge, type Subnet } from "./default-bridge.ts";
 import { type DefaultDns, defaultDnsOf } from "./default-dns.ts";
 import { writeEtcFiles } from "./etc-files.ts";
-import { ensureBridgeRules } from "./firewall.ts";
+import { bridgeChains, ensureChains } from "./firewall.ts";
 import { deleteFlowsOf } from "./flows.ts";
 import { bridgeMtu } from "./host-interfaces.ts";
 import { applyRepairs } from "./host-repairs.ts";
@@ -256,7 +256,7 @@ class CniNetworks implements HostNetworks {
   }
 
   async #ensureBridgeRules(bridge: Bridge): Promise<void> {
-    const added = await this.#firewallLock.run(() => ensureBridgeRules(bridge));
+    const added = await this.#firewallLock.run(() => ensureChains(bridgeChains(bridge)));
     if (added) this.#logger.info("network.firewall-rules-added", { bridge: bridge.device });
   }
 

@@ -71,14 +71,27 @@ export async function removePortMappings(
   { network, containerId, udp }: PortMappings,
   pluginFolders: readonly string[],
 ): Promise<void> {
+  await removePortmapRules(network, containerId, pluginFolders);
+  // A UDP flow has no end, so it would keep its NAT binding while the client sends.
+  for (const { hostPort, address } of udp)
+    await deleteFlows(["--proto", "udp", "--orig-port-dst", hostPort, "--reply-src", address]);
+}
+
+/** For a container whose interface has disappeared with its network namespace. */
+export function removePortmapRules(
+  network: string,
+  containerId: string,
+  pluginFolders: readonly string[],
+  result?: JsonObject,
+): Promise<void> {
   // portmap removes all rules of the container, but only if it is given a mapping.
   const attachment = portmapOnly(network, pluginFolders, [
     { hostPort: 1, containerPort: 1, protocol: "tcp" },
   ]);
-  await detach(attachment, { containerId, namespace: "", environment: {} });
-  // A UDP flow has no end, so it would keep its NAT binding while the client sends.
-  for (const { hostPort, address } of udp)
-    await deleteFlows(["--proto", "udp", "--orig-port-dst", hostPort, "--reply-src", address]);
+  return detach(
+    { ...attachment, ...(result && { result }) },
+    { containerId, namespace: "", environment: {} },
+  );
 }
 
 /** The mappings of a container that an executor has attached through libcni, or null if it has none. */

@@ -1,6 +1,7 @@
 // Finds and runs CNI plugins and Linux networking commands.
 import { access, constants } from "node:fs/promises";
 import { join } from "node:path";
+import { succeeds } from "../expected-errors.ts";
 import { attempt, OutputTooLarge, type ProgramResult, ProgramTimeout } from "../programs/run.ts";
 import { DEFAULT_PATH } from "../runtimes/programs.ts";
 import { PLUGIN_MS_MAX, PLUGIN_OUTPUT_BYTES_MAX } from "./limits.ts";
@@ -14,7 +15,7 @@ export const CNI_RELEASES = "https://github.com/containernetworking/plugins/rele
  */
 export async function runProgram(
   argv: readonly string[],
-  environment: Readonly<Record<string, string>>,
+  environment: Readonly<Record<string, string>> = {},
   input = "",
   outputBytesMax = PLUGIN_OUTPUT_BYTES_MAX,
 ): Promise<ProgramResult> {
@@ -56,7 +57,7 @@ export async function runNft(script: string, options: readonly string[] = []): P
 export async function findPlugin(type: string, dirs: readonly string[]): Promise<string> {
   for (const dir of dirs) {
     const path = join(dir, type);
-    if (await isExecutable(path)) return path;
+    if (await succeeds(access(path, constants.X_OK))) return path;
   }
   throw new Error(
     `CNI plugin not found at ${dirs.map((dir) => join(dir, type)).join(" or ")}; ${installHint(type)}`,
@@ -67,11 +68,4 @@ function installHint(type: string): string {
   return type === "mesos-cni-port-mapper"
     ? 'it ships with Mesos, in libexec/mesos; the standard plugin "portmap" also maps ports'
     : `the standard plugins are in the package ${CNI_PACKAGE}, or at ${CNI_RELEASES}`;
-}
-
-function isExecutable(path: string): Promise<boolean> {
-  return access(path, constants.X_OK).then(
-    () => true,
-    () => false,
-  );
 }

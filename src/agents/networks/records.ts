@@ -5,8 +5,8 @@ import { join } from "node:path";
 import type { DelegatedNetwork } from "../../contract/container-options/delegated-network.ts";
 import type { JoinedNetwork } from "../../contract/container-options/network-types.ts";
 import { replaceFile } from "../../files/replace.ts";
-import { hasCode } from "../../kernel/errors.ts";
 import type { TaskScope } from "../../kernel/namespaced-names.ts";
+import { orElse } from "../expected-errors.ts";
 import type { Attachment } from "./attachment.ts";
 
 export interface NetworkRecord {
@@ -24,12 +24,8 @@ export interface NetworkRecord {
 const FILE = "network.json";
 
 export async function readRecord(dir: string): Promise<NetworkRecord | null> {
-  try {
-    return JSON.parse(await readFile(join(dir, FILE), "utf8")) as NetworkRecord;
-  } catch (error) {
-    if (hasCode(error, "ENOENT")) return null;
-    throw error;
-  }
+  const text = await readFile(join(dir, FILE), "utf8").catch(orElse(null, "ENOENT"));
+  return text === null ? null : (JSON.parse(text) as NetworkRecord);
 }
 
 /** Atomic and durable, because IPAM plugins also persist their address leases. */
@@ -43,8 +39,5 @@ export async function removeRecord(dir: string): Promise<void> {
 }
 
 export async function recordedOwners(dir: string): Promise<readonly string[]> {
-  return readdir(dir).catch((error: unknown) => {
-    if (hasCode(error, "ENOENT")) return [];
-    throw error;
-  });
+  return await readdir(dir).catch(orElse([], "ENOENT"));
 }

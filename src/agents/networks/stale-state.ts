@@ -2,15 +2,16 @@
 // wiped work directory loses its records. Each function reads the host before the leases, so that it never mistakes a
 // container that is just starting for a stale one.
 
-import { readFile, rm } from "node:fs/promises";
+import { rm } from "node:fs/promises";
 import { networkInterfaces } from "node:os";
 import { join } from "node:path";
+import { numberToIpv4 } from "../../kernel/cidr.ts";
 import type { Logger } from "../../kernel/ports.ts";
 import { listPluginRules, removePluginRules } from "../../migrations/agents/firewall-plugin.ts";
 import { CNI_NETWORK } from "../cluster-network/layout.ts";
-import { mountPoints } from "../runtimes/mount-points.ts";
+import { readMountPoints } from "../runtimes/mount-points.ts";
 import { readConfigurations } from "./configurations.ts";
-import { formatAddress, formatSubnet, isDefaultBridge, isInSubnet, readRoutes } from "./default-bridge.ts";
+import { formatSubnet, isDefaultBridge, isInSubnet, readRoutes } from "./default-bridge.ts";
 import { deleteFlowsOf } from "./flows.ts";
 import { DEFAULT_LEASES_DIR, type Lease, leasesDirOf, listDirectory, readLeases } from "./leases.ts";
 import { releaseNamespace } from "./namespace.ts";
@@ -60,13 +61,10 @@ export async function removeStaleAddresses(own: Ownership): Promise<void> {
   const isFree = await freeAddresses(own, CNI_NETWORK, own.cluster.range);
   await removePluginRules(rules, isFree);
   for (const { device, address, prefix } of routes)
-    if (prefix === 32 && /^veth[0-9a-f]{8}$/.test(device) && isFree(formatAddress(address)))
-      await runProgram(["ip", "link", "delete", device], {});
+    if (prefix === 32 && /^veth[0-9a-f]{8}$/.test(device) && isFree(numberToIpv4(address)))
+      await runProgram(["ip", "link", "delete", device]);
   for (const { address } of loopback.filter((each) => isFree(each.address)))
-    await runProgram(
-      ["ip", "-4", "address", "flush", "dev", "lo", "scope", "host", "to", `${address}/32`],
-      {},
-    );
+    await runProgram(["ip", "-4", "address", "flush", "dev", "lo", "scope", "host", "to", `${address}/32`]);
 }
 
 /**
@@ -77,7 +75,7 @@ export async function releaseUnrecorded(own: Ownership, owner: string): Promise<
   // Other ids are chosen by clients, so another agent may have a container with the same one.
   if (!AGENT_CONTAINER_ID.test(owner)) return false;
   // The mount has moved along if the work directory was renamed.
-  for (const path of mountPoints(await readFile("/proc/self/mountinfo", "utf8")))
+  for (const path of await readMountPoints())
     if (path.endsWith(`/networks/${owner}/namespace`)) await releaseNamespace(path, {});
   const bridges = (await listDirectory(DEFAULT_LEASES_DIR)).filter(isDefaultBridge);
   const { networks } = await readConfigurations(own.configurations);

@@ -1,6 +1,7 @@
 // Looks up users and groups in the contents of passwd(5) and group(5): the host's files for the process runtime, the
 // image's for containerd.
 import { userInfo } from "node:os";
+import { unlessFailed } from "../expected-errors.ts";
 
 export interface Account {
   readonly uid: number;
@@ -48,11 +49,7 @@ export function loginVariables(login: Login | undefined): Readonly<Record<string
 
 /** The name of the current user; undefined if the user has no passwd entry. */
 export function currentUserName(): string | undefined {
-  try {
-    return userInfo().username;
-  } catch {
-    return undefined;
-  }
+  return unlessFailed(() => userInfo().username);
 }
 
 interface PasswdEntry {

@@ -1,8 +1,12 @@
 // Lists the host's mount points from /proc/self/mountinfo.
 import { readFile, realpath } from "node:fs/promises";
 
+export async function readMountPoints(): Promise<ReadonlySet<string>> {
+  return mountPoints(await readFile("/proc/self/mountinfo", "utf8"));
+}
+
 export async function isMountPoint(path: string): Promise<boolean> {
-  return mountPoints(await readFile("/proc/self/mountinfo", "utf8")).has(path);
+  return (await readMountPoints()).has(path);
 }
 
 /** Call it before a recursive removal: rm does not follow symlinks, but it would descend into a mounted volume. */
@@ -38,7 +42,7 @@ export function mountEntries(mountinfo: string): readonly MountEntry[] {
     .map((line) => {
       const [, , device = "", , point = "", options = "", ...rest] = line.split(" ");
       return {
-        point: point.replace(/\\([0-7]{3})/g, (_match, octal: string) => byteOf(octal)),
+        point: unescapeOctal(point),
         type: rest[rest.indexOf("-") + 1] ?? "",
         device,
         source: rest[rest.indexOf("-") + 2] ?? "",
@@ -47,6 +51,8 @@ export function mountEntries(mountinfo: string): readonly MountEntry[] {
     });
 }
 
-function byteOf(octal: string): string {
-  return String.fromCharCode(Number.parseInt(octal, 8));
+export function unescapeOctal(path: string): string {
+  return path.replace(/\\([0-7]{3})/g, (_match, octal: string) =>
+    String.fromCharCode(Number.parseInt(octal, 8)),
+  );
 }

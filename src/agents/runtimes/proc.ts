@@ -4,6 +4,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { uptime } from "node:os";
 import { setImmediate as nextTick, setTimeout as pause } from "node:timers/promises";
+import { unless, unlessFailed } from "../expected-errors.ts";
 
 /** Minimum interval between scans of /proc, so that a thousand tasks exiting together share a few scans. */
 const SCAN_INTERVAL_MS_MIN = 100;
@@ -45,8 +46,14 @@ export function parseStat(line: string): ProcessStat | undefined {
   const startTicks = fields[19];
   if (close < 0 || !Number.isInteger(pid) || state === undefined || startTicks === undefined)
     return undefined;
-  const [group, leader] = [Number(processGroup), Number(session)];
-  return { pid, state, startTicks, parent: Number(parent), processGroup: group, session: leader };
+  return {
+    pid,
+    state,
+    startTicks,
+    parent: Number(parent),
+    processGroup: Number(processGroup),
+    session: Number(session),
+  };
 }
 
 /** Returns undefined if the process does not exist. An existence check is cheaper than an exception. */
@@ -59,11 +66,7 @@ export async function readStat(pid: number): Promise<ProcessStat | undefined> {
  * and other encodings in five.
  */
 function statOf(pid: number): ProcessStat | undefined {
-  try {
-    return parseStat(readFileSync(`/proc/${pid}/stat`, "utf8"));
-  } catch {
-    return undefined;
-  }
+  return unlessFailed(() => parseStat(readFileSync(`/proc/${pid}/stat`, "utf8")));
 }
 
 /** Whether a process with this PID exists, including a zombie. Costs one system call. */
@@ -77,13 +80,7 @@ export function pidExists(pid: number): boolean {
 
 /** Ignores processes that no longer exist. */
 export function sendSignal(pids: readonly number[], signal: "SIGTERM" | "SIGKILL" | number): void {
-  for (const pid of pids) {
-    try {
-      process.kill(pid, signal);
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== "ESRCH") throw error;
-    }
-  }
+  for (const pid of pids) unless(["ESRCH"], () => process.kill(pid, signal));
 }
 
 /** Whether this exact process is still running. A zombie counts as exited. */
@@ -136,7 +133,7 @@ export class ProcessTable {
       .catch(() => ({ busyMs: 0 }))
       .then(({ busyMs }) => Math.max(SCAN_INTERVAL_MS_MIN, SCAN_INTERVAL_FACTOR * busyMs))
       .then((delayMs) => pause(delayMs, undefined, { ref: false }));
-    return scan.then(({ live }) => bySession(live));
+    return scan.then(({ live }) => Map.groupBy(live, ({ session }) => session));
   }
 }
 
@@ -167,15 +164,7 @@ function membersOfNewSession(
 
 /** The PID that was allocated last, or 0 if the kernel does not tell. */
 function lastPid(): number {
-  try {
-    return Number(readFileSync("/proc/sys/kernel/ns_last_pid", "utf8"));
-  } catch {
-    return 0;
-  }
-}
-
-function bySession(live: readonly ProcessStat[]): ReadonlyMap<number, readonly ProcessStat[]> {
-  return Map.groupBy(live, ({ session }) => session);
+  return unlessFailed(() => Number(readFileSync("/proc/sys/kernel/ns_last_pid", "utf8"))) ?? 0;
 }
 
 export async function processIds(): Promise<readonly number[]> {

@@ -7,9 +7,10 @@ import { rm } from "node:fs/promises";
 import { Socket } from "node:net";
 import { join } from "node:path";
 import type { Writable } from "node:stream";
+import { delay } from "../../kernel/concurrency/timers.ts";
 import type { Clock } from "../../kernel/ports.ts";
+import { unless } from "../expected-errors.ts";
 import { SETTLE_POLL_MS, TERMINAL_FLUSH_TIMEOUT_MS } from "./limits.ts";
-import { pause } from "./pause.ts";
 import { createFifos } from "./pipes.ts";
 
 export interface TerminalFiles {
@@ -34,17 +35,12 @@ export async function removeTerminalFiles(dir: string): Promise<void> {
 
 /** Returns undefined if there is no open terminal. Closing the stream does not close the terminal. */
 export function openTerminalInput(dir: string): Writable | undefined {
-  try {
-    // Fails with ENXIO if the FIFO has no reader.
-    const fd = openSync(terminalFiles(dir).inputFifo, constants.O_WRONLY | constants.O_NONBLOCK);
-    const input = new Socket({ fd, readable: false, writable: true });
-    // The terminal may close before all input is read.
-    input.on("error", () => undefined);
-    return input;
-  } catch (error) {
-    if (["ENOENT", "ENXIO"].includes((error as NodeJS.ErrnoException).code ?? "")) return undefined;
-    throw error;
-  }
+  const flags = constants.O_WRONLY | constants.O_NONBLOCK;
+  // Fails with ENXIO if the FIFO has no reader.
+  const fd = unless(["ENOENT", "ENXIO"], () => openSync(terminalFiles(dir).inputFifo, flags));
+  if (fd === undefined) return undefined;
+  // The terminal may close before all input is read.
+  return new Socket({ fd, readable: false, writable: true }).on("error", () => undefined);
 }
 
 /** Resolves when an exited container's terminal output has been flushed to its sandbox, or after a timeout. */
@@ -53,6 +49,6 @@ export async function waitUntilFlushed(dir: string, clock: Clock): Promise<void>
   if (!existsSync(inputFifo)) return;
   for (let waitedMs = 0; waitedMs < TERMINAL_FLUSH_TIMEOUT_MS; waitedMs += SETTLE_POLL_MS) {
     if (existsSync(flushed)) return;
-    await pause(clock, SETTLE_POLL_MS);
+    await delay(clock, SETTLE_POLL_MS);
   }
 }

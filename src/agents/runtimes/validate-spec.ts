@@ -1,4 +1,5 @@
 // Validates a container spec before launch, independently of the runtime.
+import { maxOf } from "../../kernel/lists.ts";
 import { type ContainerSpec, RuntimeFailure } from "../runtime.ts";
 import { MAX_ARGUMENT_BYTES, MAX_COMMAND_BYTES } from "./limits.ts";
 
@@ -38,7 +39,7 @@ export function validateCommand({ argv, imageCommand, environment }: ContainerSp
   if (strings.some((word) => word.includes("\0")))
     return "the command or its environment contains a NUL byte";
   const bytes = strings.map((word) => Buffer.byteLength(word));
-  const longest = bytes.reduce((most, each) => Math.max(most, each), 0);
+  const longest = maxOf(bytes, 0);
   if (longest > MAX_ARGUMENT_BYTES) {
     const kind = bytes.indexOf(longest) < argv.length ? "an argument" : "an environment variable";
     return `${kind} of the command has ${longest} bytes, more than ${MAX_ARGUMENT_BYTES} (MAX_ARGUMENT_BYTES)`;

@@ -17,6 +17,7 @@ import { dirname, join } from "node:path";
 import type { SandboxMount, SecretMount } from "../../contract/container-options/types.ts";
 import { isUploadPath } from "../../contract/uploads/api.ts";
 import { errorMessage } from "../../kernel/errors.ts";
+import { orElse } from "../expected-errors.ts";
 import { withMountSource } from "../policy/host-checks.ts";
 import {
   type ContainerSpec,
@@ -28,7 +29,6 @@ import {
 import { withSandbox } from "../sandboxes/untrusted-path.ts";
 import { withVolumePath } from "../volumes/contents/beneath.ts";
 import { type CopyFromImage, fillIfEmpty } from "../volumes/contents/fill.ts";
-import { orElse } from "../volumes/contents/handles.ts";
 import { dirPath } from "../volumes/empty-dir.ts";
 import { ensureVolumeData, exclusively } from "../volumes/named-data.ts";
 import { finishUpload } from "../volumes/uploads/journal.ts";
@@ -93,12 +93,8 @@ function prepareNamed(
 
 async function preparePersistent(volume: VolumeMount, account: Account | undefined): Promise<VolumeMount> {
   if (volume.mounted && !(await isMountPoint(volume.source))) throw new Error("no disk is mounted there");
-  const dir = await open(volume.source, DIR_FLAGS);
-  try {
-    if (volume.owned && account !== undefined && account.uid !== 0) await dir.chown(account.uid, account.gid);
-  } finally {
-    await dir.close();
-  }
+  await using dir = await open(volume.source, DIR_FLAGS);
+  if (volume.owned && account !== undefined && account.uid !== 0) await dir.chown(account.uid, account.gid);
   return volume;
 }
 
@@ -112,12 +108,8 @@ export async function linkVolumes(
     const parts = volume.target.split("/");
     const name = parts.pop() ?? "";
     await withVolumeError(volume, async () => {
-      const dir = await openBelow(sandbox, parts, owner);
-      try {
-        await link(volume.source, `${dirPath(dir)}/${name}`);
-      } finally {
-        await dir.close();
-      }
+      await using dir = await openBelow(sandbox, parts, owner);
+      await link(volume.source, `${dirPath(dir)}/${name}`);
     });
   }
 }
@@ -136,12 +128,8 @@ export async function linkMounts(spec: ContainerSpec, owner: Account | undefined
     await withVolumeError({ source, target: mount.target }, async () => {
       if (mount.kind === "sandbox") await (await openMount(mount, owner, spec.policy)).close();
       await stat(source);
-      const dir = await openBelow(spec.sandbox, parts, owner);
-      try {
-        await link(source, `${dirPath(dir)}/${name}`);
-      } finally {
-        await dir.close();
-      }
+      await using dir = await openBelow(spec.sandbox, parts, owner);
+      await link(source, `${dirPath(dir)}/${name}`);
     });
   }
 }
@@ -155,20 +143,12 @@ async function writeConfigFile(
   const parts = target.split("/");
   const name = parts.pop() ?? "";
   await withVolumeError({ source: `${sandbox}/${target}`, target }, async () => {
-    const dir = await openBelow(sandbox, parts, owner);
-    try {
-      await unlink(`${dirPath(dir)}/${name}`).catch(orElse(undefined, "ENOENT"));
-      const file = await open(`${dirPath(dir)}/${name}`, "wx", 0o400);
-      try {
-        await file.writeFile(Buffer.from(data, "base64"));
-        if (owner !== undefined) await file.chown(owner.uid, owner.gid);
-        await file.chmod(configMode);
-      } finally {
-        await file.close();
-      }
-    } finally {
-      await dir.close();
-    }
+    await using dir = await openBelow(sandbox, parts, owner);
+    await unlink(`${dirPath(dir)}/${name}`).catch(orElse(undefined, "ENOENT"));
+    await using file = await open(`${dirPath(dir)}/${name}`, "wx", 0o400);
+    await file.writeFile(Buffer.from(data, "base64"));
+    if (owner !== undefined) await file.chown(owner.uid, owner.gid);
+    await file.chmod(configMode);
   });
 }
 
@@ -197,15 +177,11 @@ export async function openMount(
   const isPrivate = policy?.boundUser !== undefined;
   const parts = path.split("/");
   const name = parts.pop() ?? "";
-  const parent = await withMountSource(policy, sandbox, (root) => openBelow(root, parts, owner));
-  try {
-    const found = await lstat(`${dirPath(parent)}/${name}`).catch(() => undefined);
-    if (found?.isFile() !== true)
-      return await openOrCreate(`${dirPath(parent)}/${name}`, owner, isPrivate ? PRIVATE_DIR_MODE : DIR_MODE);
-    return await open(`${dirPath(parent)}/${name}`, FILE_FLAGS);
-  } finally {
-    await parent.close();
-  }
+  await using parent = await withMountSource(policy, sandbox, (root) => openBelow(root, parts, owner));
+  const found = await lstat(`${dirPath(parent)}/${name}`).catch(() => undefined);
+  if (found?.isFile() !== true)
+    return await openOrCreate(`${dirPath(parent)}/${name}`, owner, isPrivate ? PRIVATE_DIR_MODE : DIR_MODE);
+  return await open(`${dirPath(parent)}/${name}`, FILE_FLAGS);
 }
 
 /** Opens each component relative to its open parent, like openat(2), and creates missing directories. */
@@ -216,24 +192,14 @@ export async function openBelow(
 ): Promise<FileHandle> {
   let dir = await withSandbox(root, (path) => open(path, constants.O_RDONLY | constants.O_DIRECTORY));
   for (const part of parts) {
-    const parent = dir;
-    try {
-      dir = await openOrCreate(`${dirPath(parent)}/${part}`, owner);
-    } finally {
-      await parent.close();
-    }
+    await using parent = dir;
+    dir = await openOrCreate(`${dirPath(parent)}/${part}`, owner);
   }
   return dir;
 }
 
 async function openOrCreate(path: string, owner: Account | undefined, mode = DIR_MODE): Promise<FileHandle> {
-  const isNew = await mkdir(path, { mode }).then(
-    () => true,
-    (error: NodeJS.ErrnoException) => {
-      if (error.code !== "EEXIST") throw error;
-      return false;
-    },
-  );
+  const isNew = await mkdir(path, { mode }).then(() => true, orElse(false, "EEXIST"));
   const dir = await open(path, DIR_FLAGS);
   if (isNew && owner !== undefined) await dir.chown(owner.uid, owner.gid);
   return dir;

@@ -6,6 +6,7 @@ import type { Clock, Logger } from "../../kernel/ports.ts";
 import type { ContainerRecord } from "../checkpoints/records.ts";
 import { EVICTION_CHECK_MS, EVICTION_HORIZON_MS, EVICTION_MEASURE_MS_MAX } from "../limits.ts";
 import { type Core, tasksIn } from "../supervisor/core.ts";
+import { untilTimeout } from "../until-aborted.ts";
 import { tasksWithin } from "../views/agent-state.ts";
 import {
   allocatedDiskMb,
@@ -123,13 +124,11 @@ function createMeasurer(core: Core, options: EvictionOptions): () => Promise<Map
   }
   return async () => {
     const groups = Map.groupBy(runningContainers(core), (each) => namespaceOfContainer(core, each));
-    await new Promise<void>((resolve) => {
-      const timeout = options.clock.after(EVICTION_MEASURE_MS_MAX, resolve);
-      void Promise.all([...groups].map(measureNamespace)).then(() => {
-        timeout.cancel();
-        resolve();
-      });
-    });
+    await untilTimeout(
+      Promise.all([...groups].map(measureNamespace)),
+      options.clock,
+      EVICTION_MEASURE_MS_MAX,
+    );
     const finished = results;
     results = new Map();
     return finished;

@@ -5,13 +5,13 @@ import { readdir, readFile, realpath, unlink, writeFile } from "node:fs/promises
 import { basename, dirname, join, resolve } from "node:path";
 import { measureDisk } from "../../contract/metrics/disk-space.ts";
 import { assert } from "../../kernel/assert.ts";
+import { orElse } from "../expected-errors.ts";
 import { FORMER_IDS_MAX } from "../limits.ts";
 import type { ContainerLogs, Sandboxes } from "../ports.ts";
 import { currentUserName } from "../runtimes/accounts.ts";
 import { diskUsage } from "../runtimes/disk-usage.ts";
 import { findHostUser } from "../runtimes/host-users.ts";
 import { mountPoints, rejectIfMounted } from "../runtimes/mount-points.ts";
-import { orElse } from "../volumes/contents/handles.ts";
 import { removeAllEmptyParents, removeEmptyParents } from "./empty-parents.ts";
 import { NESTED_SANDBOXES, outermostSandbox, podVolumeLink } from "./layout.ts";
 import { PATH_IS_GONE, withSandbox } from "./untrusted-path.ts";

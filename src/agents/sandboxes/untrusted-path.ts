@@ -6,10 +6,11 @@ import { lstat, mkdir, readlink, realpath } from "node:fs/promises";
 import { basename, dirname, join, relative } from "node:path";
 import { promisify } from "node:util";
 import { isWithinAny } from "../../contract/workload-policy/host-paths.ts";
+import { orElse } from "../expected-errors.ts";
 import { O_PATH } from "../files/file-tree.ts";
 import { leavesForShare } from "../shares/find-share.ts";
 import { assertResponds } from "../shares/probes.ts";
-import { DIR_MODE, orElse } from "../volumes/contents/handles.ts";
+import { DIR_MODE } from "../volumes/contents/handles.ts";
 import { outermostSandbox, podVolumeLink } from "./layout.ts";
 
 const openFd = promisify(open);

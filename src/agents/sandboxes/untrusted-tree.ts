@@ -2,8 +2,8 @@
 // directory. Unlike `emptyDir`, the removal renames nothing, so it needs no free space.
 import { constants } from "node:fs";
 import { lchown, open, readdir, rmdir, unlink } from "node:fs/promises";
+import { orElse } from "../expected-errors.ts";
 import type { Account } from "../runtimes/accounts.ts";
-import { orElse } from "../volumes/contents/handles.ts";
 
 const DIR_FLAGS = constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW;
 /** Each level holds a descriptor. No path of PATH_MAX bytes is deeper. */

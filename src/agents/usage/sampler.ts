@@ -1,6 +1,7 @@
 // Measures the running tasks, and turns their CPU counters into rates.
 
 import { USAGE_FINE_STEP_MS } from "../../contract/usage/limits.ts";
+import { delay } from "../../kernel/concurrency/timers.ts";
 import type { ContainerId } from "../../kernel/ids.ts";
 import type { Clock } from "../../kernel/ports.ts";
 import { type ContainerRecord, isTerminal } from "../checkpoints/records.ts";
@@ -44,7 +45,7 @@ export class Sampler {
     const running = [...state.containers.values()].filter(({ phase, pid }) => phase === "running" && pid > 0);
     const batches: (readonly TaskSample[])[][] = [];
     for (let i = 0; i < running.length; i += BATCH_SIZE) {
-      if (i > 0) await new Promise<void>((resolve) => this.#clock.after(0, resolve));
+      if (i > 0) await delay(this.#clock, 0);
       const batch = running.slice(i, i + BATCH_SIZE);
       batches.push(await Promise.all(batch.map((container) => this.#sampleContainer(state, container))));
     }

@@ -7,6 +7,7 @@ import { pathDigest } from "../../files/path-digest.ts";
 import { syncDir } from "../../files/replace.ts";
 import { errorMessage, hasCode } from "../../kernel/errors.ts";
 import { canSnapshot } from "../backups/source.ts";
+import { orElse } from "../expected-errors.ts";
 import type { Volumes } from "../ports.ts";
 import { diskUsage } from "../runtimes/disk-usage.ts";
 import { isMountPoint } from "../runtimes/mount-points.ts";
@@ -100,9 +101,7 @@ async function emptyDisk(dir: string): Promise<void> {
 }
 
 async function removeVolume(dir: string): Promise<void> {
-  const found = await lstat(dir).catch((error: unknown) => {
-    if (!hasCode(error, "ENOENT", "ENOTDIR")) throw error;
-  });
+  const found = await lstat(dir).catch(orElse(undefined, "ENOENT", "ENOTDIR"));
   if (found === undefined) return;
   if (found.isDirectory()) {
     await emptyDir(dir);

@@ -5,6 +5,7 @@ import { readFile, stat, statfs } from "node:fs/promises";
 import { dirname } from "node:path";
 import { errorMessage } from "../../kernel/errors.ts";
 import type { Logger } from "../../kernel/ports.ts";
+import { succeeds } from "../expected-errors.ts";
 import { run } from "../programs/run.ts";
 import { mountPoints } from "../runtimes/mount-points.ts";
 
@@ -82,10 +83,7 @@ async function isBtrfs(dir: string): Promise<boolean> {
 }
 
 function hasQgroups(dir: string): Promise<boolean> {
-  return run(["btrfs", "qgroup", "show", "-f", dir]).then(
-    () => true,
-    () => false,
-  );
+  return succeeds(run(["btrfs", "qgroup", "show", "-f", dir]));
 }
 
 /** The inode number is unique while the directory exists, so no table of IDs is needed. Only XFS has larger ones. */

@@ -96,9 +96,5 @@ function leafOf(key: string): number {
 }
 
 function hash(content: unknown): string {
-  const text = JSON.stringify(content);
-  // Node has the faster function from 20.12 on.
-  const digest =
-    crypto.hash?.("sha256", text, "base64") ?? crypto.createHash("sha256").update(text).digest("base64");
-  return digest.slice(0, HASH_CHARACTERS);
+  return crypto.hash("sha256", JSON.stringify(content), "base64").slice(0, HASH_CHARACTERS);
 }

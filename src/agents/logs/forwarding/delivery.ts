@@ -1,5 +1,6 @@
 // Sends the backlog to one collector, at least once. Tasks share a batch until a working collector refuses it. Each of them is then
 // isolated: it has requests and a backoff of its own, so that its lines cannot block or drop those of another task.
+import { delay } from "../../../kernel/concurrency/timers.ts";
 import { errorMessage } from "../../../kernel/errors.ts";
 import type { Clock, Logger, Random } from "../../../kernel/ports.ts";
 import type { Backlog, Batch } from "./backlog.ts";
@@ -79,7 +80,7 @@ export class Delivery {
         continue;
       }
       const batch = backlog.nextBatch(backlog.ids.filter((id) => !this.#isolated.has(id)));
-      const pause = batch.isFull && this.#sleep(FORWARD_BATCH_MS_MIN);
+      const pause = batch.isFull && delay(this.#options.clock, FORWARD_BATCH_MS_MIN);
       const failure = await this.#deliver(batch);
       if (failure === null || failure.kind === "invalid") {
         [this.outage, this.#backoff.waits] = [null, 0];
@@ -154,7 +155,7 @@ export class Delivery {
     const [first] = batch.records;
     // All workers together send no more than the shared batches do.
     const pauseMs = batch.share * FORWARD_BATCH_MS_MIN * FORWARD_ISOLATED_REQUESTS_MAX;
-    const pause = first && this.#sleep(Math.max(pauseMs, FORWARD_ISOLATED_REQUEST_MS_MIN));
+    const pause = first && delay(this.#options.clock, Math.max(pauseMs, FORWARD_ISOLATED_REQUEST_MS_MIN));
     if (task.needsProbe && first !== undefined) task.onProbed(await this.#probe(first));
     else {
       const failure = await this.#deliver(batch);
@@ -197,9 +198,5 @@ export class Delivery {
       const kind = this.#ended.signal.aborted ? "throttled" : "unknown";
       return { kind, text: errorMessage(error), retryAfterMs: 0 };
     }
-  }
-
-  #sleep(ms: number): Promise<void> {
-    return new Promise((resolve) => this.#options.clock.after(ms, resolve));
   }
 }

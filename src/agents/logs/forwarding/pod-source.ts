@@ -1,7 +1,8 @@
 // Reads the logs of a Kubernetes pod, which its node writes to `CONTAINER/ATTEMPT.log` in the CRI's format. The kubelet
 // renames, compresses and deletes these files, so they are identified by inode and kept open.
 import { closeSync, constants, fstatSync, openSync, readdirSync, type Stats } from "node:fs";
-import { Cursor, pathOfFd, unless } from "../../volumes/uploads/cursor.ts";
+import { unless } from "../../expected-errors.ts";
+import { Cursor, pathOfFd } from "../../volumes/uploads/cursor.ts";
 import { statOutput } from "../output-file.ts";
 import { POD_DELETED_FILES_MAX, POD_LOG_FILES_MAX } from "./limits.ts";
 import { merge, readLines } from "./lines.ts";

@@ -2,6 +2,7 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { replaceFileSync } from "../../../files/replace.ts";
+import { unlessFailed } from "../../expected-errors.ts";
 
 export class StateFiles<Value> {
   readonly #directory: string;
@@ -15,10 +16,10 @@ export class StateFiles<Value> {
   /** Deletes what a power loss has damaged. */
   load(): ReadonlyMap<string, Value> {
     const values = new Map<string, Value>();
-    for (const name of attempt(() => readdirSync(this.#directory)) ?? []) {
-      const value = attempt(() => JSON.parse(readFileSync(join(this.#directory, name), "utf8")));
+    for (const name of unlessFailed(() => readdirSync(this.#directory)) ?? []) {
+      const value = unlessFailed(() => JSON.parse(readFileSync(join(this.#directory, name), "utf8")));
       if (value && name.endsWith(".json")) values.set(name.slice(0, -".json".length), value);
-      else attempt(() => rmSync(join(this.#directory, name)));
+      else unlessFailed(() => rmSync(join(this.#directory, name)));
     }
     return values;
   }
@@ -30,7 +31,7 @@ export class StateFiles<Value> {
   save(id: string, value: Value | null): void {
     const path = join(this.#directory, `${id}.json`);
     this.saveLater(id, value);
-    attempt(() => {
+    unlessFailed(() => {
       mkdirSync(this.#directory, { recursive: true, mode: 0o700 });
       if (value === null) rmSync(path, { force: true });
       else replaceFileSync(path, JSON.stringify(value), { mode: 0o600, isDurable: false });
@@ -40,13 +41,5 @@ export class StateFiles<Value> {
 
   flush(): void {
     for (const [id, value] of this.#changes) this.save(id, value);
-  }
-}
-
-function attempt<Result>(action: () => Result): Result | undefined {
-  try {
-    return action();
-  } catch {
-    return undefined;
   }
 }

@@ -11,6 +11,7 @@ import {
 } from "node:fs";
 import { rmdir } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { orElse, unless, unlessFailed } from "../../expected-errors.ts";
 import { MOVE_PROCESSES_ROUNDS } from "../limits.ts";
 import { type Controller, findHierarchies, type Hierarchy, parseCgroupMounts } from "./mounts.ts";
 import type { Setting } from "./settings.ts";
@@ -49,13 +50,7 @@ export function moveProcesses(from: string, to: string): void {
     const pids = ownPids(from);
     if (pids.length === 0) return;
     mkdirSync(to, { recursive: true });
-    for (const pid of pids) {
-      try {
-        writeFileSync(join(to, "cgroup.procs"), `${pid}`);
-      } catch (error) {
-        if ((error as NodeJS.ErrnoException).code !== "ESRCH") throw error;
-      }
-    }
+    for (const pid of pids) unless(["ESRCH"], () => writeFileSync(join(to, "cgroup.procs"), `${pid}`));
   }
 }
 
@@ -121,15 +116,7 @@ export function removeEmptyCgroups(dirs: readonly string[]): readonly string[] {
 /** Removes the cgroups and their descendants. Idempotent. Rejects with EBUSY if one still has a process. */
 export async function removeCgroups(dirs: readonly string[]): Promise<void> {
   for (const dir of dirs) {
-    for (const path of withChildren(dir).reverse()) await removeDir(path);
-  }
-}
-
-async function removeDir(path: string): Promise<void> {
-  try {
-    await rmdir(path);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
+    for (const path of withChildren(dir).reverse()) await rmdir(path).catch(orElse(undefined, "ENOENT"));
   }
 }
 
@@ -165,9 +152,5 @@ export async function removeEmptyParents(parent: string): Promise<void> {
 
 /** Synchronous: these files are in kernel memory, and an asynchronous read costs 20 times as much. */
 export function readText(path: string): string {
-  try {
-    return readFileSync(path, "utf8");
-  } catch {
-    return "";
-  }
+  return unlessFailed(() => readFileSync(path, "utf8")) ?? "";
 }

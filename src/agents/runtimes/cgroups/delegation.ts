@@ -2,6 +2,7 @@
 // children: a leaf for the task's processes, which cgroup v2 requires, and the delegated cgroup.
 import { chownSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";
+import { unlessFailed } from "../../expected-errors.ts";
 import { readText } from "./cgroups.ts";
 import { parseCgroupMounts } from "./mounts.ts";
 import { canWrite } from "./placement.ts";
@@ -73,13 +74,9 @@ function createPath(base: string, dir: string, enablesControllers: boolean): voi
 
 /** Has no effect on cgroup v1. */
 function enableAllControllers(dir: string): void {
-  for (const name of readText(join(dir, "cgroup.controllers")).match(/\S+/g) ?? []) {
-    try {
-      writeFileSync(join(dir, "cgroup.subtree_control"), `+${name}`);
-    } catch {
-      // The task gets the other controllers. The agent's own are enabled already.
-    }
-  }
+  // If one fails, the task gets the other controllers. The agent's own are enabled already.
+  for (const name of readText(join(dir, "cgroup.controllers")).match(/\S+/g) ?? [])
+    unlessFailed(() => writeFileSync(join(dir, "cgroup.subtree_control"), `+${name}`));
 }
 
 /** A new cpuset of cgroup v1 is empty, and accepts no process. */

@@ -1,6 +1,7 @@
 // Finds the mount points of the cgroup controllers. A host may use cgroup v1 (one hierarchy per controller), v2 (the
 // unified hierarchy) or both, so each controller is looked up separately.
 import { join, relative } from "node:path";
+import { unescapeOctal } from "../mount-points.ts";
 
 export type Controller = "cpu" | "memory" | "pids";
 export const CONTROLLERS: readonly Controller[] = ["cpu", "memory", "pids"];
@@ -74,10 +75,4 @@ export function parseMembership(text: string, mounts: readonly CgroupMount[]): R
     }
   }
   return found;
-}
-
-function unescapeOctal(path: string): string {
-  return path.replace(/\\([0-7]{3})/g, (_match, digits: string) =>
-    String.fromCharCode(Number.parseInt(digits, 8)),
-  );
 }

@@ -5,6 +5,7 @@ import { constants } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { status } from "@grpc/grpc-js";
 import { isArchivePath } from "../../../contract/container-options/image-reference.ts";
+import { delay } from "../../../kernel/concurrency/timers.ts";
 import { asId, type ContainerId } from "../../../kernel/ids.ts";
 import type { Clock, Timer } from "../../../kernel/ports.ts";
 import type { ContainerFiles } from "../../files/container-files.ts";
@@ -36,7 +37,6 @@ import {
   SHIM_POLL_MS,
   SHIM_RECOVERY_GRACE_MS,
 } from "../limits.ts";
-import { pause } from "../pause.ts";
 import { belongsToContainer, pidExists, sendSignal } from "../proc.ts";
 import { openTerminalInput, waitUntilFlushed } from "../terminals.ts";
 import { assertValidSpec } from "../validate-spec.ts";
@@ -335,7 +335,7 @@ class ContainerdRuntime implements Runtime {
    * newer containerd has removed the shim and the exit recorder may be about to persist the exit.
    */
   async #trackLost(state: RuntimeState, id: ContainerId, pid: number): Promise<ContainerStarted> {
-    await pause(this.#options.clock, SHIM_POLL_MS);
+    await delay(this.#options.clock, SHIM_POLL_MS);
     const record = await state.session.records.read(id);
     return record?.stage === "ended"
       ? this.#reportAgain(state, id, record)
@@ -356,7 +356,7 @@ class ContainerdRuntime implements Runtime {
       const task = waited === 0 ? await this.#findNow(state, id) : await findTask(state.session, id);
       const isStarting = task?.status === "CREATED" && record?.stage === "running";
       if (!isStarting || waited >= SHIM_RECOVERY_GRACE_MS) return task;
-      await pause(this.#options.clock, SETTLE_POLL_MS);
+      await delay(this.#options.clock, SETTLE_POLL_MS);
     }
   }
 
@@ -625,11 +625,11 @@ class ContainerdRuntime implements Runtime {
   ): Promise<Result> {
     let isPending = true;
     const poll = async () => {
-      await pause(this.#options.clock, SHIM_POLL_MS);
+      await delay(this.#options.clock, SHIM_POLL_MS);
       const shims = isPending ? await runningShims() : new Map<string, number>();
       while (isPending && this.#state === state) {
         await Promise.all(running.map(([id, tracked]) => this.#pollShim(state, id, tracked, shims.get(id))));
-        await pause(this.#options.clock, SHIM_POLL_MS);
+        await delay(this.#options.clock, SHIM_POLL_MS);
       }
     };
     void poll();

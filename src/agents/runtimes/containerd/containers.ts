@@ -1,10 +1,14 @@
 // The lifecycle of one container in containerd: snapshot, container object, task and cleanup.
 
 import { access, chmod, readdir, writeFile } from "node:fs/promises";
+import { constants } from "node:os";
 import { dirname, join } from "node:path";
 import { status } from "@grpc/grpc-js";
+import { enqueue } from "../../../kernel/concurrency/enqueue.ts";
+import { delay } from "../../../kernel/concurrency/timers.ts";
 import { asId, type ContainerId } from "../../../kernel/ids.ts";
 import type { Clock } from "../../../kernel/ports.ts";
+import { succeeds } from "../../expected-errors.ts";
 import { logToSandbox } from "../../fetcher/sandbox-files.ts";
 import { assertHostPaths, assertUser } from "../../policy/host-checks.ts";
 import { type ContainerSpec, RuntimeFailure, type TerminalSize, type WithoutSlot } from "../../runtime.ts";
@@ -12,7 +16,6 @@ import { chownContents } from "../../sandboxes/untrusted-tree.ts";
 import { cgroupPids, outOfMemoryKills, peakMemoryIn, readText, removeCgroups } from "../cgroups/cgroups.ts";
 import { outOfMemoryIn } from "../cgroups/oom-cause.ts";
 import { SETTLE_POLL_MS, SETTLE_ROUNDS } from "../limits.ts";
-import { pause } from "../pause.ts";
 import { sendSignal } from "../proc.ts";
 import { removeTerminalFiles } from "../terminals.ts";
 import { ignoreNotFound, ignoreTaskGone, isNotFound, isStatus } from "./client/connection.ts";
@@ -55,7 +58,6 @@ const RUNTIME_NAME = "io.containerd.runc.v2";
 const AGENT_LABEL = "tepui.agent";
 const UPPER_DIR = "upperdir=";
 const HOST_FILES = ["/etc/resolv.conf", "/etc/hosts"];
-const SIGNAL_NUMBERS = { SIGTERM: 15, SIGKILL: 9 } as const;
 
 /** A container's root file system. */
 export interface ContainerRoot {
@@ -179,8 +181,9 @@ export async function resizeTerminalOf(
   session: Session,
   containerId: ContainerId,
   { rows, columns }: TerminalSize,
+  execId = "",
 ): Promise<void> {
-  const request = { containerId, execId: "", width: columns, height: rows };
+  const request = { containerId, execId, width: columns, height: rows };
   await ignoreTaskGone(session.connection.call(resizeTerminal, request));
 }
 
@@ -302,7 +305,7 @@ export async function signalContainer(
 ): Promise<void> {
   const members = await cgroupPids(await ownCgroups(session, id));
   if (members.length > 0) return sendSignal(members, signal);
-  const request = { containerId: id, signal: SIGNAL_NUMBERS[signal], all: true };
+  const request = { containerId: id, signal: constants.signals[signal], all: true };
   await ignoreTaskGone(session.connection.call(killTask, request));
 }
 
@@ -337,14 +340,7 @@ export function failedToFork(session: Session, id: string): boolean {
  * first shuts the shim down, which fails a concurrent one with "ttrpc: closed".
  */
 export async function deleteStoppedTask({ connection, taskDeletions }: Session, id: string): Promise<void> {
-  const send = () => ignoreNotFound(connection.call(deleteTask, { containerId: id }));
-  const deletion = taskDeletions.get(id)?.then(send, send) ?? send();
-  taskDeletions.set(id, deletion);
-  try {
-    await deletion;
-  } finally {
-    if (taskDeletions.get(id) === deletion) taskDeletions.delete(id);
-  }
+  await enqueue(taskDeletions, id, () => ignoreNotFound(connection.call(deleteTask, { containerId: id })));
 }
 
 /** Kills the container if it is running, and removes its task, container object, snapshot and cgroup. */
@@ -377,7 +373,7 @@ async function killAndDeleteTask(session: Session, id: string, clock: Clock): Pr
     } catch (error) {
       ignoreNotStopped(error);
     }
-    await pause(clock, SETTLE_POLL_MS);
+    await delay(clock, SETTLE_POLL_MS);
   }
 }
 
@@ -393,13 +389,6 @@ export async function listAgentContainers(session: Session): Promise<readonly st
 }
 
 async function existing(paths: readonly string[]): Promise<string[]> {
-  const found = await Promise.all(
-    paths.map((path) =>
-      access(path).then(
-        () => [path],
-        () => [],
-      ),
-    ),
-  );
-  return found.flat();
+  const found = await Promise.all(paths.map((path) => succeeds(access(path))));
+  return paths.filter((_, at) => found[at]);
 }

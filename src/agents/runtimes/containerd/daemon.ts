@@ -3,10 +3,10 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { mkdir, open, readFile, writeFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
+import { delay } from "../../../kernel/concurrency/timers.ts";
 import type { Clock, Logger } from "../../../kernel/ports.ts";
 import { RuntimeFailure } from "../../runtime.ts";
 import { DAEMON_POLL_MS, DAEMON_START_TIMEOUT_MS, DAEMON_STOP_TIMEOUT_MS } from "../limits.ts";
-import { pause } from "../pause.ts";
 import { isAlive, type ProcessIdentity, readStat } from "../proc.ts";
 import { findProgram } from "../programs.ts";
 import { connect, unavailable } from "./client/connection.ts";
@@ -100,26 +100,22 @@ function configuration(dir: string, address: string): string {
 }
 
 async function spawnDaemon(program: string, dir: string): Promise<ChildProcess> {
-  const log = await open(join(dir, "containerd.log"), "a");
-  try {
-    const child = spawn(program, ["--config", join(dir, "containerd.toml")], {
-      detached: true,
-      stdio: ["ignore", log.fd, log.fd],
-    });
-    // The caller detects a spawn failure by the missing PID.
-    child.on("error", () => undefined);
-    child.unref();
-    return child;
-  } finally {
-    await log.close();
-  }
+  await using log = await open(join(dir, "containerd.log"), "a");
+  const child = spawn(program, ["--config", join(dir, "containerd.toml")], {
+    detached: true,
+    stdio: ["ignore", log.fd, log.fd],
+  });
+  // The caller detects a spawn failure by the missing PID.
+  child.on("error", () => undefined);
+  child.unref();
+  return child;
 }
 
 async function waitUntilReady(daemon: ProcessIdentity, address: string, clock: Clock): Promise<void> {
   const connection = connect(address, "default");
   let waiting = true;
   const died = async () => {
-    while (waiting && (await isAlive(daemon))) await pause(clock, DAEMON_POLL_MS);
+    while (waiting && (await isAlive(daemon))) await delay(clock, DAEMON_POLL_MS);
     if (waiting)
       throw unavailable(address, "it exited during startup, see containerd.log next to the socket");
   };
@@ -137,6 +133,6 @@ async function stopDaemon(daemon: ProcessIdentity, signal: NodeJS.Signals, clock
   for (let round = 0; await isAlive(daemon); round++) {
     if (round === 0) process.kill(daemon.pid, signal);
     if (round === rounds) process.kill(daemon.pid, "SIGKILL");
-    await pause(clock, DAEMON_POLL_MS);
+    await delay(clock, DAEMON_POLL_MS);
   }
 }

@@ -27,10 +27,10 @@ import {
   execProcess,
   getContainer,
   killProcess,
-  resizeTerminal,
   snapshotMounts,
   startProcess,
 } from "./client/methods.ts";
+import { resizeTerminalOf } from "./containers.ts";
 import { toExecFailure } from "./exec-failure.ts";
 import type { Session } from "./session.ts";
 import { resolveUser } from "./spec/image-accounts.ts";
@@ -241,10 +241,7 @@ export class ExecProcesses {
       stdin,
       stdout: flushedOnExit(readPipe(pipes.stdout), exited),
       stderr: pipes.stderr === "" ? null : flushedOnExit(readPipe(pipes.stderr), exited),
-      resize: async ({ rows, columns }) => {
-        const request = { containerId, execId, width: columns, height: rows };
-        await ignoreTaskGone(connection.call(resizeTerminal, request));
-      },
+      resize: (size) => resizeTerminalOf(this.#options.session, containerId, size, execId),
     };
   }
 

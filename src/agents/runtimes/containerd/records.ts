@@ -5,6 +5,7 @@ import { constants } from "node:fs";
 import { mkdir, open, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { asId, type ContainerId } from "../../../kernel/ids.ts";
+import { orElse } from "../../expected-errors.ts";
 import type { OutOfMemory } from "../../runtime.ts";
 
 export type LifecycleRecord =
@@ -45,7 +46,8 @@ export async function openRecordStore(directory: string): Promise<RecordStore> {
   return {
     create: (id) => createRecord(pathOf(id)),
     write: (id, record) => writeRecord(pathOf(id), constants.O_RDWR | constants.O_CREAT, record),
-    complete: (id, record) => writeRecord(pathOf(id), constants.O_RDWR, record).catch(ignoreMissing),
+    complete: (id, record) =>
+      writeRecord(pathOf(id), constants.O_RDWR, record).catch(orElse(undefined, "ENOENT")),
     read: (id) => readRecord(pathOf(id)),
     remove: (id) => rm(pathOf(id), { force: true }),
     list: async () =>
@@ -56,35 +58,18 @@ export async function openRecordStore(directory: string): Promise<RecordStore> {
 }
 
 async function createRecord(path: string): Promise<boolean> {
-  try {
-    await writeRecord(path, constants.O_RDWR | constants.O_CREAT | constants.O_EXCL, { stage: "preparing" });
-    return true;
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "EEXIST") return false;
-    throw error;
-  }
+  const flags = constants.O_RDWR | constants.O_CREAT | constants.O_EXCL;
+  return await writeRecord(path, flags, { stage: "preparing" }).then(() => true, orElse(false, "EEXIST"));
 }
 
 async function writeRecord(path: string, flags: number, record: LifecycleRecord): Promise<void> {
-  const file = await open(path, flags, 0o600);
-  try {
-    await file.write(JSON.stringify(record).padEnd(RECORD_BYTES), 0);
-  } finally {
-    await file.close();
-  }
-}
-
-function ignoreMissing(error: NodeJS.ErrnoException): void {
-  if (error.code !== "ENOENT") throw error;
+  await using file = await open(path, flags, 0o600);
+  await file.write(JSON.stringify(record).padEnd(RECORD_BYTES), 0);
 }
 
 async function readRecord(path: string): Promise<LifecycleRecord | undefined> {
-  try {
-    // After a power loss, the file may be empty or contain zeros.
-    const text = (await readFile(path, "utf8")).replaceAll("\0", "");
-    return text === "" ? { stage: "launching" } : (JSON.parse(text) as LifecycleRecord);
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
-    throw error;
-  }
+  // After a power loss, the file may be empty or contain zeros.
+  const text = (await readFile(path, "utf8").catch(orElse(undefined, "ENOENT")))?.replaceAll("\0", "");
+  if (text === undefined) return undefined;
+  return text === "" ? { stage: "launching" } : (JSON.parse(text) as LifecycleRecord);
 }

@@ -63,7 +63,7 @@ export interface Session {
   /** Shared IPC resources by pod ID. */
   readonly ipcs: Map<string, Promise<PodIpc>>;
   /** The latest deletion of each task that is being deleted. */
-  readonly taskDeletions: Map<string, Promise<void>>;
+  readonly taskDeletions: Map<string, Promise<unknown>>;
 }
 
 /** The IPC resources that a pod's containers share. */

@@ -2,14 +2,15 @@
 // and containerd 1.7 and later removes the shims of stopped containers when it restarts.
 import { access, readFile, readlink } from "node:fs/promises";
 import { connect } from "node:net";
+import { delay } from "../../../kernel/concurrency/timers.ts";
 import type { Clock } from "../../../kernel/ports.ts";
+import { succeeds } from "../../expected-errors.ts";
 import {
   SETTLE_POLL_MS,
   SETTLE_ROUNDS,
   SHIM_REQUEST_TIMEOUT_MS,
   SHIM_RESPONSE_BYTES_MAX,
 } from "../limits.ts";
-import { pause } from "../pause.ts";
 import { processIds, sendSignal } from "../proc.ts";
 import type { Codec } from "./client/codec.ts";
 import type { TaskProcess } from "./client/methods.ts";
@@ -61,13 +62,8 @@ export async function runningShims(): Promise<ReadonlyMap<string, number>> {
 async function killShim(pid: number, clock: Clock): Promise<void> {
   const bundle = await readlink(`/proc/${pid}/cwd`).catch(() => "");
   sendSignal([pid], "SIGKILL");
-  const bundleExists = () =>
-    access(bundle).then(
-      () => true,
-      () => false,
-    );
-  for (let round = 0; round < SETTLE_ROUNDS && (await bundleExists()); round++)
-    await pause(clock, SETTLE_POLL_MS);
+  for (let round = 0; round < SETTLE_ROUNDS && (await succeeds(access(bundle))); round++)
+    await delay(clock, SETTLE_POLL_MS);
 }
 
 /**

@@ -50,15 +50,11 @@ async function withOutputLink<T>(
   name: string,
   use: () => Promise<T>,
 ): Promise<T> {
-  const file = await withSandbox(sandbox, (path) => open(join(path, name), APPEND_FLAGS, 0o644));
-  try {
-    if (!(await file.stat()).isFile()) throw new Error(`the sandbox's ${name} is not a regular file`);
-    await symlink(sharedPathOf(file), join(dir, name));
-    // The link must be gone before another file gets the descriptor's number.
-    return await use().finally(() => rm(join(dir, name), { force: true }));
-  } finally {
-    await file.close();
-  }
+  await using file = await withSandbox(sandbox, (path) => open(join(path, name), APPEND_FLAGS, 0o644));
+  if (!(await file.stat()).isFile()) throw new Error(`the sandbox's ${name} is not a regular file`);
+  await symlink(sharedPathOf(file), join(dir, name));
+  // The link must be gone before another file gets the descriptor's number.
+  return await use().finally(() => rm(join(dir, name), { force: true }));
 }
 
 async function withStreams<Task>(

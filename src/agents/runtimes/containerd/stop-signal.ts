@@ -3,6 +3,7 @@
 // for which process 1 has no handler (pid_namespaces(7)).
 import { readFileSync } from "node:fs";
 import { basename } from "node:path";
+import { unlessFailed } from "../../expected-errors.ts";
 import { pidExists, sendSignal } from "../proc.ts";
 
 const SIGINT = 2;
@@ -85,9 +86,5 @@ function inspect(pid: number): Process | undefined {
 
 /** A process in sigtimedwait(2), such as tini, shows the signals that it waits for in none of its masks. */
 function mayBeInSigwait(pid: number): boolean {
-  try {
-    return /^0?$|sigtimedwait/.test(readFileSync(`/proc/${pid}/wchan`, "utf8"));
-  } catch {
-    return true;
-  }
+  return unlessFailed(() => /^0?$|sigtimedwait/.test(readFileSync(`/proc/${pid}/wchan`, "utf8"))) ?? true;
 }

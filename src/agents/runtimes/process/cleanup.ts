@@ -2,8 +2,9 @@
 // it has run. An agent that restarts during a cleanup kills it and runs it again.
 import { spawn } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
-import { open, readFile, rm, writeFile } from "node:fs/promises";
+import { readFile, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
+import { syncDir } from "../../../files/replace.ts";
 import type { Clock, Logger } from "../../../kernel/ports.ts";
 import { COPY_FUNCTIONS } from "../copy-functions.ts";
 import { CLEANUP_TIMEOUT_MS } from "../limits.ts";
@@ -31,10 +32,7 @@ export async function saveCleanup(
   const argv = ["/bin/sh", "-c", `${redirect}\n${RUN_WITH_PIPES}`, "sh", command];
   const script = `${commandLines({ ...options, argv }).join("\n")}\n`;
   await writeFile(join(dir, SCRIPT), script, { mode: 0o600, flush: true });
-  for (const path of [dir, dirname(dir)]) {
-    const handle = await open(path);
-    await handle.sync().finally(() => handle.close());
-  }
+  for (const path of [dir, dirname(dir)]) await syncDir(path);
 }
 
 export class Cleanups {

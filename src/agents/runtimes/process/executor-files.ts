@@ -2,7 +2,7 @@
 // `tepui`, and a private directory for each executor.
 
 import { chmodSync, chownSync, existsSync, mkdirSync } from "node:fs";
-import { access, constants, readFile } from "node:fs/promises";
+import { access, constants } from "node:fs/promises";
 import { join } from "node:path";
 import {
   AGENT_PATH_VARIABLE,
@@ -15,7 +15,7 @@ import type { ContainerId } from "../../../kernel/ids.ts";
 import { RuntimeFailure } from "../../runtime.ts";
 import { removeTree } from "../../sandboxes/untrusted-tree.ts";
 import type { Account } from "../accounts.ts";
-import { mountPoints, rejectIfMounted } from "../mount-points.ts";
+import { readMountPoints, rejectIfMounted } from "../mount-points.ts";
 import { quote } from "./shim-script.ts";
 
 export interface ExecutorFilesOptions {
@@ -74,7 +74,7 @@ export function updateCommand(options: ExecutorFilesOptions): void {
 export async function removePrivateDir({ directory }: ExecutorFilesOptions, id: ContainerId): Promise<void> {
   const dir = join(directory, id);
   if (!existsSync(dir)) return;
-  await rejectIfMounted(dir, mountPoints(await readFile("/proc/self/mountinfo", "utf8")), dir);
+  await rejectIfMounted(dir, await readMountPoints(), dir);
   await removeTree(dir);
 }
 

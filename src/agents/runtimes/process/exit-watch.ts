@@ -2,8 +2,8 @@
 // check is triggered by the shim's final message, by its exit if it is a child of the agent, or by a file system event
 // if it was recovered. As a fallback, the shim's PID is polled, which is cheap. Only a task without a shim is fully
 // inspected on every poll.
-import { type FSWatcher, watch } from "node:fs";
 import type { Clock, Timer } from "../../../kernel/ports.ts";
+import { watchPath } from "../../files/watch-path.ts";
 import { ADOPTED_POLL_MS, SHIM_POLLS_PER_INSPECTION } from "../limits.ts";
 
 export interface ExitWatch {
@@ -24,9 +24,12 @@ export interface WatchedTask {
 }
 
 export function watchExit(watched: WatchedTask, clock: Clock): ExitWatch {
-  let [stopped, inspecting, rerun] = [false, false, false];
+  let stopped = false;
+  let inspecting = false;
+  let rerun = false;
   let timer: Timer | undefined;
-  const files = watched.dir === null ? undefined : watchDir(watched.dir, () => run());
+  // Without an inotify watch, the exit is detected only from the shim's exit.
+  const files = watched.dir === null ? undefined : watchPath(watched.dir, () => run());
   const stop = () => {
     stopped = true;
     timer?.cancel();
@@ -61,15 +64,4 @@ export function watchExit(watched: WatchedTask, clock: Clock): ExitWatch {
   };
   run();
   return { inspect: run, stop };
-}
-
-/** Returns undefined if no inotify watches are available. The exit is then detected only from the shim's exit. */
-function watchDir(dir: string, onChange: () => void): FSWatcher | undefined {
-  try {
-    const watcher = watch(dir, { persistent: false }, onChange);
-    watcher.on("error", () => watcher.close());
-    return watcher;
-  } catch {
-    return undefined;
-  }
 }

@@ -2,9 +2,9 @@
 // `echo >/dev/stderr` would reopen and truncate one. The copiers outlive the agent and the shim, and exit on EOF.
 import { closeSync, constants, existsSync, openSync } from "node:fs";
 import { join } from "node:path";
+import { delay } from "../../../kernel/concurrency/timers.ts";
 import type { Clock } from "../../../kernel/ports.ts";
 import { OUTPUT_COPY_TIMEOUT_MS, OUTPUT_EOF_WAIT_MS, SETTLE_POLL_MS } from "../limits.ts";
-import { pause } from "../pause.ts";
 import type { ProcessStat } from "../proc.ts";
 
 /** The FIFOs in a task's state directory. A search for the sandboxes' files must not find them: a reader would take output. */
@@ -31,7 +31,7 @@ export async function waitUntilCopied(
       asleep = found.every(({ state }) => state === "S") ? found.map(({ pid }) => pid).join() : undefined;
       if (asleep !== undefined && asleep === before) return;
     }
-    await pause(clock, SETTLE_POLL_MS);
+    await delay(clock, SETTLE_POLL_MS);
   }
 }
 

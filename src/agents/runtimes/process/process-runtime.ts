@@ -5,6 +5,7 @@ import { ChildProcess } from "node:child_process";
 import { mkdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { CGROUP_VARIABLE } from "../../../contract/executor-labels.ts";
+import { delay } from "../../../kernel/concurrency/timers.ts";
 import { asId, type ContainerId } from "../../../kernel/ids.ts";
 import type { Clock, Logger } from "../../../kernel/ports.ts";
 import { assertHostPaths, assertUser } from "../../policy/host-checks.ts";
@@ -32,7 +33,6 @@ import { outOfMemoryIn } from "../cgroups/oom-cause.ts";
 import { containerStatistics } from "../cgroups/statistics.ts";
 import { diskUsage, inodeUsage } from "../disk-usage.ts";
 import { SETTLE_POLL_MS, SETTLE_ROUNDS, SHIM_RECOVERY_GRACE_MS } from "../limits.ts";
-import { pause } from "../pause.ts";
 import {
   belongsToContainer,
   isAlive,
@@ -598,7 +598,7 @@ class ProcessRuntime implements Runtime {
     this.#includeInScans(task);
     await this.#kill(id, this.#processesOf(task));
     for (let round = 0; round < SETTLE_ROUNDS && (await isAlive(task.started.shim)); round++) {
-      await pause(this.#clock, SETTLE_POLL_MS);
+      await delay(this.#clock, SETTLE_POLL_MS);
     }
   }
 
@@ -609,7 +609,7 @@ class ProcessRuntime implements Runtime {
       if (task !== undefined || waited >= SHIM_RECOVERY_GRACE_MS) return task;
       state.shims ??= runningArguments();
       if (!(await state.shims).has(scriptOf(id, state))) return undefined;
-      await pause(this.#clock, SETTLE_POLL_MS);
+      await delay(this.#clock, SETTLE_POLL_MS);
     }
   }
 }

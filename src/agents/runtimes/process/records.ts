@@ -6,6 +6,7 @@ import { mkdir, readdir, rm, rmdir } from "node:fs/promises";
 import { join } from "node:path";
 import type { ContainerId } from "../../../kernel/ids.ts";
 import { asId } from "../../../kernel/ids.ts";
+import { unless } from "../../expected-errors.ts";
 import { type ProcessIdentity, parseStat, readStat } from "../proc.ts";
 
 export interface LaunchRecord {
@@ -135,10 +136,5 @@ export function parseExit(text: string | undefined): number | undefined {
 
 /** Synchronous: the files are small and recently written, and an asynchronous read costs 10 times as much. */
 function readText(path: string): string | undefined {
-  try {
-    return readFileSync(path, "utf8");
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
-    throw error;
-  }
+  return unless(["ENOENT"], () => readFileSync(path, "utf8"));
 }

@@ -1,8 +1,8 @@
 // Signals all processes of a task: its process group, its session and the members of its cgroups.
+import { delay } from "../../../kernel/concurrency/timers.ts";
 import type { Clock } from "../../../kernel/ports.ts";
 import { cgroupPids } from "../cgroups/cgroups.ts";
 import { SETTLE_POLL_MS, SETTLE_ROUNDS } from "../limits.ts";
-import { pause } from "../pause.ts";
 import { type ProcessIdentity, type ProcessTable, readStat, sendSignal } from "../proc.ts";
 
 export interface TaskProcesses {
@@ -28,7 +28,7 @@ export async function killTask(task: TaskProcesses, clock: Clock): Promise<boole
     const members = await membersOf(task);
     if (members.length === 0) return true;
     sendSignal(members, "SIGKILL");
-    await pause(clock, SETTLE_POLL_MS);
+    await delay(clock, SETTLE_POLL_MS);
   }
   return false;
 }

@@ -1,13 +1,13 @@
 // Removes a task's cgroups once they are empty, and finds the tasks that only their cgroups identify.
 
 import { join } from "node:path";
+import { delay } from "../../../kernel/concurrency/timers.ts";
 import { asId, type ContainerId } from "../../../kernel/ids.ts";
 import type { Clock, Logger } from "../../../kernel/ports.ts";
 import type { AgentCgroups } from "../cgroups/agent-cgroups.ts";
 import { cgroupPids, dirsIn, removeCgroups } from "../cgroups/cgroups.ts";
 import { isNamespaceDir } from "../cgroups/namespace-cgroups.ts";
 import { SETTLE_POLL_MS, SETTLE_ROUNDS } from "../limits.ts";
-import { pause } from "../pause.ts";
 import { sendSignal } from "../proc.ts";
 
 /** Skips a cgroup without visible processes: it may belong to an agent in another PID namespace. */
@@ -28,7 +28,7 @@ export async function killStrayTasks(
       // A process may fork between the scan and the signal.
       for (let round = 0; round < SETTLE_ROUNDS && members.length > 0; round++) {
         sendSignal(members, "SIGKILL");
-        await pause(clock, SETTLE_POLL_MS);
+        await delay(clock, SETTLE_POLL_MS);
         members = await cgroupPids(dirs);
       }
       await removeTaskCgroups(dirs, clock, logger);
@@ -54,7 +54,7 @@ export async function removeTaskCgroups(
     );
     if (failure === undefined) return;
     if (failure.code !== "EBUSY") throw failure;
-    await pause(clock, SETTLE_POLL_MS);
+    await delay(clock, SETTLE_POLL_MS);
   }
   logger.error("runtime.cgroup-not-removed", { cgroups });
 }

@@ -3,9 +3,10 @@
 import { constants } from "node:fs";
 import { chmod, type FileHandle, mkdir, open, readlink, utimes, writeFile } from "node:fs/promises";
 import { hasCode } from "../../../kernel/errors.ts";
+import { orElse } from "../../expected-errors.ts";
 import { O_PATH } from "../../files/file-tree.ts";
 import { SYMLINKS_FOLLOWED } from "../../files/limits.ts";
-import { DIR_MODE, inside, orElse } from "./handles.ts";
+import { DIR_MODE, inside } from "./handles.ts";
 import { PLACEHOLDER_SECONDS } from "./placeholders.ts";
 
 export interface VolumePath {

@@ -6,11 +6,12 @@ import { constants, type Stats } from "node:fs";
 import { type FileHandle, mkdir, mkdtemp, open, readdir, rename, rm, rmdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { hasCode } from "../../../kernel/errors.ts";
+import { orElse } from "../../expected-errors.ts";
 import type { Owner } from "../../files/file-tree.ts";
 import { VOLUME_FILL_ATTEMPTS_MAX } from "../../limits.ts";
 import { BULK, run } from "../../programs/run.ts";
 import { emptyDir } from "../empty-dir.ts";
-import { DIR_MODE, exists, inside, orElse, PERMISSION_BITS } from "./handles.ts";
+import { DIR_MODE, exists, inside, PERMISSION_BITS } from "./handles.ts";
 import { merge, type Ownership, setOwnership } from "./merge.ts";
 import { isUnused } from "./placeholders.ts";
 

@@ -1,7 +1,7 @@
 // Names files relative to open directories, as the *at system calls do. Names are bytes, which need not be UTF-8.
 import { constants } from "node:fs";
 import { type FileHandle, lstat, open } from "node:fs/promises";
-import { hasCode } from "../../../kernel/errors.ts";
+import { orElse } from "../../expected-errors.ts";
 
 export const DIR_MODE = 0o755;
 export const PERMISSION_BITS = 0o7777;
@@ -29,12 +29,4 @@ export async function withDirectory<T>(
 /** An unreadable path is an error, because it must not be taken for a missing one. */
 export function exists(path: string | Buffer): Promise<boolean> {
   return lstat(path).then(() => true, orElse(false, "ENOENT"));
-}
-
-/** An error handler that turns these error codes into a value. */
-export function orElse<T>(value: T, ...codes: readonly string[]): (error: unknown) => T {
-  return (error) => {
-    if (!hasCode(error, ...codes)) throw error;
-    return value;
-  };
 }

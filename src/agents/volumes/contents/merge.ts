@@ -15,7 +15,8 @@ import {
   writeFile,
 } from "node:fs/promises";
 import { hasCode } from "../../../kernel/errors.ts";
-import { childOf, exists, inside, orElse, PERMISSION_BITS, withDirectory } from "./handles.ts";
+import { orElse } from "../../expected-errors.ts";
+import { childOf, exists, inside, PERMISSION_BITS, withDirectory } from "./handles.ts";
 import { isUnused } from "./placeholders.ts";
 
 /** An NFS server that maps root to another user, or an SMB server, has its own idea of owners and modes. */

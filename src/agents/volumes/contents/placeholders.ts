@@ -1,8 +1,9 @@
 // The agent creates missing subpaths and mount points in a volume. They must not keep the image of a task that starts later
 // from filling it, so they get a modification time that marks them until a task writes to them.
 import { type FileHandle, lstat, opendir } from "node:fs/promises";
+import { orElse } from "../../expected-errors.ts";
 import { VOLUME_PLACEHOLDERS_MAX } from "../../limits.ts";
-import { inside, orElse, withDirectory } from "./handles.ts";
+import { inside, withDirectory } from "./handles.ts";
 
 /** 2000-01-01T00:00:02Z, which FAT and SMB can store too. Reproducible builds use other times. */
 export const PLACEHOLDER_SECONDS = 946_684_802;

@@ -3,9 +3,10 @@
 import { createCipheriv, type KeyObject } from "node:crypto";
 import { constants } from "node:fs";
 import { type FileHandle, open, realpath } from "node:fs/promises";
+import { orElse } from "../../expected-errors.ts";
 import { O_PATH } from "../../files/file-tree.ts";
 import { PATH_BYTES } from "../../files/limits.ts";
-import { inside, orElse, withDirectory } from "../contents/handles.ts";
+import { inside, withDirectory } from "../contents/handles.ts";
 import { BLOCK_BYTES, BLOCKS_PER_READ } from "./limits.ts";
 
 export const KEY_BYTES = 16;

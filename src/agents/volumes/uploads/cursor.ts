@@ -1,7 +1,7 @@
 // Names the entries of a tree that tasks may be changing. The kernel resolves only single names, relative to an open
 // directory and without following symlinks, so nothing leads out of the tree.
 import { closeSync, constants, lstatSync, openSync, type Stats } from "node:fs";
-import { hasCode } from "../../../kernel/errors.ts";
+import { unless } from "../../expected-errors.ts";
 
 const DIRECTORY_FLAGS = constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW;
 
@@ -74,14 +74,4 @@ export function lstatAt(hostPath: string | undefined): Stats | undefined {
   if (hostPath === undefined) return undefined;
   // A name that is too long counts as missing, because invalid UTF-8 grows when it is decoded.
   return unless(["ENAMETOOLONG"], () => lstatSync(hostPath, { throwIfNoEntry: false }));
-}
-
-/** Turns these error codes into undefined. */
-export function unless<T>(codes: readonly string[], call: () => T): T | undefined {
-  try {
-    return call();
-  } catch (error) {
-    if (codes.some((code) => hasCode(error, code))) return undefined;
-    throw error;
-  }
 }

@@ -20,11 +20,12 @@ import { isUploadPath, lineageOf, UPLOAD_ROOT, type UploadManifest } from "../..
 import { utimeOf } from "../../../contract/uploads/file-time.ts";
 import { UPLOAD_RECORD_BYTES_MAX } from "../../../contract/uploads/limits.ts";
 import { pacer } from "../../../contract/uploads/pacer.ts";
+import { orElse, unless } from "../../expected-errors.ts";
 import { concurrentChange } from "../../files/file-tree.ts";
 import { BULK, run } from "../../programs/run.ts";
-import { orElse, PERMISSION_BITS } from "../contents/handles.ts";
+import { PERMISSION_BITS } from "../contents/handles.ts";
 import { emptyDir } from "../empty-dir.ts";
-import { Cursor, lstatAt, unless } from "./cursor.ts";
+import { Cursor, lstatAt } from "./cursor.ts";
 import { RECORD_FILE } from "./record.ts";
 import { withRegularFile } from "./regular-file.ts";
 import { namesIn } from "./survey.ts";

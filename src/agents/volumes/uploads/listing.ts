@@ -4,8 +4,9 @@ import { readlinkSync } from "node:fs";
 import { INVALID_ENCODING, isAtOrBelowAny, type ListedEntry } from "../../../contract/uploads/api.ts";
 import { isSameTime } from "../../../contract/uploads/file-time.ts";
 import { pacer } from "../../../contract/uploads/pacer.ts";
+import { unless } from "../../expected-errors.ts";
 import { PERMISSION_BITS } from "../contents/handles.ts";
-import { type Cursor, lstatAt, unless } from "./cursor.ts";
+import { type Cursor, lstatAt } from "./cursor.ts";
 import type { UploadRecord } from "./record.ts";
 import { isLossyName, namesIn, type SurveyScope, type TaskChanges } from "./survey.ts";
 

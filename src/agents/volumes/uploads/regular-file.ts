@@ -1,7 +1,8 @@
 // Opens a file that a task may have replaced with a symlink, a FIFO or a device.
 import { closeSync, constants, fstatSync, openSync, type Stats } from "node:fs";
+import { unless } from "../../expected-errors.ts";
 import { O_PATH } from "../../files/file-tree.ts";
-import { pathOfFd, unless } from "./cursor.ts";
+import { pathOfFd } from "./cursor.ts";
 
 /** `use` gets a path of the inode itself. @returns undefined unless the entry is a regular file */
 export async function withRegularFile<T>(

@@ -12,8 +12,9 @@ import {
 import { bytesDigest, fileDigest, hasSize, linkDigest } from "../../../contract/uploads/file-digest.ts";
 import { UPLOAD_SMALL_FILE_BYTES } from "../../../contract/uploads/limits.ts";
 import { pacer } from "../../../contract/uploads/pacer.ts";
+import { unless } from "../../expected-errors.ts";
 import { isPlaceholderAt } from "../contents/placeholders.ts";
-import { type Cursor, lstatAt, pathOfFd, unless } from "./cursor.ts";
+import { type Cursor, lstatAt, pathOfFd } from "./cursor.ts";
 import type { Recorded, UploadRecord } from "./record.ts";
 import { withRegularFile } from "./regular-file.ts";
 

@@ -59,18 +59,14 @@ async function userOf(pid: number): Promise<DeviceOwner> {
 async function setDeviceNode(pid: number, device: OciDevice, isVisible: boolean): Promise<void> {
   const { path, type, major, minor, fileMode, uid, gid } = device;
   const parts = dirname(path).split("/").filter(Boolean);
-  const dir = await openBelow(`/proc/${pid}/root`, parts, undefined);
-  try {
-    const dirPath = `/proc/${process.pid}/fd/${dir.fd}`;
-    const file = `${dirPath}/${basename(path)}`;
-    const exists = (await readdir(dirPath)).includes(basename(path));
-    if (exists && !isVisible) await unlink(file);
-    if (exists || !isVisible) return;
-    // `mknod -m` sets the mode in a second step, which may follow a symlink.
-    const script = `umask ${(~fileMode & 0o777).toString(8)} && exec mknod "$@"`;
-    await run(["/bin/sh", "-c", script, "sh", file, type, `${major}`, `${minor}`]);
-    await lchown(file, uid, gid);
-  } finally {
-    await dir.close();
-  }
+  await using dir = await openBelow(`/proc/${pid}/root`, parts, undefined);
+  const dirPath = `/proc/${process.pid}/fd/${dir.fd}`;
+  const file = `${dirPath}/${basename(path)}`;
+  const exists = (await readdir(dirPath)).includes(basename(path));
+  if (exists && !isVisible) await unlink(file);
+  if (exists || !isVisible) return;
+  // `mknod -m` sets the mode in a second step, which may follow a symlink.
+  const script = `umask ${(~fileMode & 0o777).toString(8)} && exec mknod "$@"`;
+  await run(["/bin/sh", "-c", script, "sh", file, type, `${major}`, `${minor}`]);
+  await lchown(file, uid, gid);
 }

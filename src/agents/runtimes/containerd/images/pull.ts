@@ -2,6 +2,7 @@
 // downloaded.
 
 import { parseReference } from "../../../../contract/container-options/image-reference.ts";
+import { succeeds } from "../../../expected-errors.ts";
 import { PULL_LEASE_MS } from "../../limits.ts";
 import { type Connection, isAlreadyExists, isNotFound } from "../client/connection.ts";
 import { createImage, type Descriptor, updateImage } from "../client/methods.ts";
@@ -62,10 +63,7 @@ export async function pullImage(
     // Unpack each layer while later layers download. An unpack error is ignored here, because it recurs when the image
     // is used.
     await storeImage(connection, lease, content, { open, access }, async (stored) => {
-      isUnpacked = await unpackLayers(connection, snapshotter, lease, content, stored).then(
-        () => true,
-        () => false,
-      );
+      isUnpacked = await succeeds(unpackLayers(connection, snapshotter, lease, content, stored));
     });
     await verifyDiffIds(connection, content);
     await labelBlob(connection, target.digest, { [SOURCE_LABEL + reference.registry]: reference.repository });

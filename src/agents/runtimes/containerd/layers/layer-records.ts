@@ -2,8 +2,8 @@ import { mkdir, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { replaceFile } from "../../../../files/replace.ts";
 import type { ContainerId } from "../../../../kernel/ids.ts";
+import { orElse } from "../../../expected-errors.ts";
 import type { FileSettings, LayerOwner } from "../../../files/container-files.ts";
-import { ignoreMissing } from "../../../files/file-tree.ts";
 import type { ReadyImage } from "../images/image-store.ts";
 
 export interface LayerRecord {
@@ -49,13 +49,16 @@ export class LayerRecords {
   }
 
   async ids(): Promise<readonly string[]> {
-    const names = (await readdir(this.#directory).catch(ignoreMissing)) ?? [];
+    const names = await readdir(this.#directory).catch(orElse([], "ENOENT"));
     return names.filter((name) => name.endsWith(SUFFIX)).map((name) => name.slice(0, -SUFFIX.length));
   }
 
   async read(id: string): Promise<LayerRecord | undefined> {
     // After a power loss, a record that was not durable may be empty or contain zeros.
-    const text = (await readFile(this.#path(id), "utf8").catch(ignoreMissing))?.replaceAll("\0", "");
+    const text = (await readFile(this.#path(id), "utf8").catch(orElse(undefined, "ENOENT")))?.replaceAll(
+      "\0",
+      "",
+    );
     return text ? (JSON.parse(text) as LayerRecord) : undefined;
   }
 

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { status } from "@grpc/grpc-js";
 import { namespaceNameOf } from "../../../../access/namespaces.ts";
 import type { FileChange, FileSystemId } from "../../../../contract/layers/api.ts";
+import { delay } from "../../../../kernel/concurrency/timers.ts";
 import { asId, type ContainerId } from "../../../../kernel/ids.ts";
 import type { Clock } from "../../../../kernel/ports.ts";
 import type {
@@ -19,7 +20,6 @@ import { FileError, missingLayer } from "../../../files/file-error.ts";
 import type { FileTree } from "../../../files/file-tree.ts";
 import { type ContainerSpec, RuntimeFailure, type WithoutSlot } from "../../../runtime.ts";
 import { SETTLE_POLL_MS, SETTLE_ROUNDS } from "../../limits.ts";
-import { pause } from "../../pause.ts";
 import { ignoreNotFound, isNotFound, isStatus } from "../client/connection.ts";
 import { type Mount, removeSnapshot, snapshotMounts, snapshotUsage } from "../client/methods.ts";
 import {
@@ -216,7 +216,7 @@ export class LayerStore implements ContainerFiles {
         record.stage === "running" ? await openRunningTree(handles, id, record.pid, settings) : undefined;
       if (tree !== undefined) return tree;
       await handles.close();
-      await pause(this.#clock, SETTLE_POLL_MS);
+      await delay(this.#clock, SETTLE_POLL_MS);
     }
     throw new FileError(409, `the container ${id} is starting or stopping`);
   }

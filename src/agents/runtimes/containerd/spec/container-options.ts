@@ -106,12 +106,8 @@ export function workingDirOf(
 /** The agent made a host user the sandbox's owner, but the user may have a different UID in the image. */
 async function chownSandbox(sandbox: string, { uid, gid }: Account): Promise<void> {
   if (uid === 0) return;
-  const dir = await open(sandbox, constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW);
-  try {
-    await dir.chown(uid, gid);
-  } finally {
-    await dir.close();
-  }
+  await using dir = await open(sandbox, constants.O_RDONLY | constants.O_DIRECTORY | constants.O_NOFOLLOW);
+  await dir.chown(uid, gid);
 }
 
 function mountOfCdi({

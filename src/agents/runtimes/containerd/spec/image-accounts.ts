@@ -1,6 +1,6 @@
 // Resolves a user from an image's /etc/passwd and /etc/group.
 
-import { type FileHandle, open, readFile } from "node:fs/promises";
+import { open, readFile } from "node:fs/promises";
 import { errorMessage } from "../../../../kernel/errors.ts";
 import { APPEND_FLAGS } from "../../../fetcher/sandbox-files.ts";
 import { RuntimeFailure } from "../../../runtime.ts";
@@ -54,15 +54,12 @@ export async function readAccountFile(
 
 /** Creates an output file for appending, owned by the user. */
 export async function prepareOutput(path: string, owner: Account): Promise<void> {
-  let file: FileHandle | undefined;
   try {
-    file = await open(path, APPEND_FLAGS, 0o644);
+    await using file = await open(path, APPEND_FLAGS, 0o644);
     await file.chown(owner.uid, owner.gid);
   } catch (error) {
     throw new RuntimeFailure("launch-failed", `cannot write ${path}: ${(error as Error).message}`, {
       cause: error,
     });
-  } finally {
-    await file?.close();
   }
 }

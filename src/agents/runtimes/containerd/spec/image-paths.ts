@@ -3,6 +3,7 @@
 import type { Stats } from "node:fs";
 import { lstat, readlink } from "node:fs/promises";
 import { join } from "node:path";
+import { orElse } from "../../../expected-errors.ts";
 import type { Mount } from "../client/methods.ts";
 
 /** The kernel's limit: path_resolution(7). */
@@ -69,7 +70,7 @@ async function lookUp(parent: Step, name: string): Promise<Step> {
   let entry: ImagePath["entry"];
   for (const layer of parent.layers) {
     const hostPath = join(layer, path);
-    const stats = await lstat(hostPath).catch(ignoreMissing);
+    const stats = await lstat(hostPath).catch(orElse(undefined, "ENOENT"));
     if (stats === undefined) continue;
     const isWhiteout = stats.isCharacterDevice() && stats.rdev === 0;
     if (!isWhiteout) entry ??= { hostPath, stats };
@@ -77,9 +78,4 @@ async function lookUp(parent: Step, name: string): Promise<Step> {
     layers.push(layer);
   }
   return { path, layers, ...(entry === undefined ? {} : { entry }) };
-}
-
-function ignoreMissing(error: NodeJS.ErrnoException): undefined {
-  if (error.code !== "ENOENT") throw error;
-  return undefined;
 }

@@ -1,5 +1,6 @@
 // Adds an init process (PID 1) that forwards signals and reaps zombies to containers that request one.
 import { access } from "node:fs/promises";
+import { succeeds } from "../../../expected-errors.ts";
 import { RuntimeFailure } from "../../../runtime.ts";
 import type { OciMount } from "./mounts.ts";
 
@@ -20,11 +21,7 @@ export async function withInitProcess(
   argv: readonly string[],
 ): Promise<{ readonly argv: readonly string[]; readonly mounts: readonly OciMount[] }> {
   for (const source of PROGRAMS) {
-    const exists = await access(source).then(
-      () => true,
-      () => false,
-    );
-    if (!exists) continue;
+    if (!(await succeeds(access(source)))) continue;
     const mount = { destination: INIT_PATH, type: "bind", source, options: ["rbind", "ro"] };
     return { argv: [INIT_PATH, "--", ...argv], mounts: [mount] };
   }

@@ -1,13 +1,13 @@
 // runc creates missing mount points as root, also those that no task requests, such as /etc/hosts. If the host's
 // directories are not mounted yet, no symlink can lead it there. That matters only for a container that may not be root.
 
-import { readFile, realpath, stat } from "node:fs/promises";
+import { realpath, stat } from "node:fs/promises";
 import { resolve } from "node:path";
 import type { Mount } from "../../../../contract/container-options/types.ts";
 import { isWithinAny } from "../../../../contract/workload-policy/host-paths.ts";
 import { violation } from "../../../../contract/workload-policy/violation.ts";
 import type { ContainerSpec, LaunchPolicy } from "../../../runtime.ts";
-import { mountPoints } from "../../mount-points.ts";
+import { readMountPoints } from "../../mount-points.ts";
 import { type OciMount, pathInContainer } from "./mounts.ts";
 
 /** Returns the destinations to mount after all others. Rejects if runc could still create a file on the host. */
@@ -39,7 +39,7 @@ function isOfHost(mount: Mount, { hostPaths }: LaunchPolicy): boolean {
 async function isWritable({ source, options }: OciMount): Promise<boolean> {
   if (!options.includes("ro")) return true;
   const dir = await realpath(source).catch(() => source);
-  const points = mountPoints(await readFile("/proc/self/mountinfo", "utf8"));
+  const points = await readMountPoints();
   return [...points].some((point) => point !== dir && isWithinAny([dir], point));
 }
 

@@ -12,6 +12,7 @@ import type {
   SecretMount,
 } from "../../../../contract/container-options/types.ts";
 import { pushAll } from "../../../../kernel/lists.ts";
+import { orElse } from "../../../expected-errors.ts";
 import { withMountSource } from "../../../policy/host-checks.ts";
 import { type ContainerSpec, RuntimeFailure } from "../../../runtime.ts";
 import { sharedPathOf, withSandbox } from "../../../sandboxes/untrusted-path.ts";
@@ -103,7 +104,8 @@ async function prepareHostMount(
   const prepareSource = async (path: string) => {
     // A pin would stop the propagation to the host, which only privileged containers may request.
     if (path !== source && propagation !== "shared") return await pinTree(path, pin);
-    if (isMade) await mkdir(path, { recursive: true }).catch(ignoreExisting);
+    // mkdir fails with EEXIST if the source is a file.
+    if (isMade) await mkdir(path, { recursive: true }).catch(orElse(undefined, "EEXIST"));
     await stat(path);
     return source;
   };
@@ -120,11 +122,6 @@ function hasRecursiveReadOnly(): boolean {
     .split(".")
     .map((part) => Number.parseInt(part, 10));
   return major > 5 || (major === 5 && minor >= 12);
-}
-
-/** mkdir fails with EEXIST if the source is a file. */
-function ignoreExisting(error: NodeJS.ErrnoException): void {
-  if (error.code !== "EEXIST") throw error;
 }
 
 function bind(source: string, readOnly: boolean, propagation?: HostMount["propagation"]): Prepared {
@@ -171,13 +168,9 @@ async function prepareSecretMount(
 
 /** Writes in place, because the container has mounted the inode. */
 export async function rewriteSecretMount(session: Session, id: string, index: number, content: Uint8Array) {
-  const file = await open(join(filesDirOf(session, id), `secret-${index}`), "r+");
-  try {
-    await file.writeFile(content);
-    await file.truncate(content.length);
-  } finally {
-    await file.close();
-  }
+  await using file = await open(join(filesDirOf(session, id), `secret-${index}`), "r+");
+  await file.writeFile(content);
+  await file.truncate(content.length);
 }
 
 async function prepareImageMount(

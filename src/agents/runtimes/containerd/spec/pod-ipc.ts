@@ -5,6 +5,7 @@ import { join } from "node:path";
 import type { PodIpcOptions } from "../../../../contract/container-options/types.ts";
 import type { ContainerId } from "../../../../kernel/ids.ts";
 import { shmSize } from "../../../container-spec/shm.ts";
+import { succeeds } from "../../../expected-errors.ts";
 import { run } from "../../../programs/run.ts";
 import { isMountPoint } from "../../mount-points.ts";
 import type { PodIpc, Session } from "../session.ts";
@@ -49,11 +50,7 @@ function ipcOf(session: Session, pod: string): PodIpc {
 export async function removePodIpc(session: Session, pod: ContainerId): Promise<void> {
   session.ipcs.delete(pod);
   const { namespace, memory } = ipcOf(session, pod);
-  const exists = await access(memory).then(
-    () => true,
-    () => false,
-  );
-  if (!exists) return;
+  if (!(await succeeds(access(memory)))) return;
   for (const path of [namespace, memory]) {
     while (await isMountPoint(path)) await run(["umount", "-l", path]);
   }

@@ -70,17 +70,13 @@ export class DockerSockets {
    * path, and nothing can be mounted over an unlinked file, so the socket is renamed.
    */
   async #listen(id: string, path: string): Promise<void> {
-    const directory = await open(this.#pathsOf(id).dir, "r");
-    try {
-      const server = createServer({ allowHalfOpen: true });
-      const temporary = `/proc/self/fd/${directory.fd}/${randomUUID()}`;
-      await once(server.listen(temporary), "listening");
-      this.#listeners.set(id, new SocketListener(server, id));
-      // Only the agent can enter the directory, and the container may run as any user.
-      await chmod(temporary, 0o666);
-      await rename(temporary, path);
-    } finally {
-      await directory.close();
-    }
+    await using directory = await open(this.#pathsOf(id).dir, "r");
+    const server = createServer({ allowHalfOpen: true });
+    const temporary = `/proc/self/fd/${directory.fd}/${randomUUID()}`;
+    await once(server.listen(temporary), "listening");
+    this.#listeners.set(id, new SocketListener(server, id));
+    // Only the agent can enter the directory, and the container may run as any user.
+    await chmod(temporary, 0o666);
+    await rename(temporary, path);
   }
 }

@@ -3,8 +3,8 @@
 import { type FileHandle, mkdir, readdir, rmdir, stat, unlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { hasCode } from "../../../../kernel/errors.ts";
+import { orElse } from "../../../expected-errors.ts";
 import { attempt, plainEnvironment } from "../../../programs/run.ts";
-import { orElse } from "../../../volumes/contents/handles.ts";
 import { exclusively } from "../../../volumes/named-data.ts";
 import { UNMOUNT_TIMEOUT_MS } from "../../limits.ts";
 

@@ -1,6 +1,6 @@
 // Mounts a container's shared storage on the host, for runc to bind.
 import { createHash } from "node:crypto";
-import { readFile, realpath } from "node:fs/promises";
+import { realpath } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { Storage, StorageMount } from "../../../../contract/container-options/types.ts";
 import { checkRoot } from "../../../../contract/workload-policy/check-container.ts";
@@ -9,7 +9,7 @@ import type { Owner } from "../../../files/file-tree.ts";
 import type { ContainerSpec } from "../../../runtime.ts";
 import type { VolumePath } from "../../../volumes/contents/beneath.ts";
 import { exclusively } from "../../../volumes/named-data.ts";
-import { mountPoints } from "../../mount-points.ts";
+import { readMountPoints } from "../../mount-points.ts";
 import type { Mount } from "../client/methods.ts";
 import type { Session } from "../session.ts";
 import { ensureFilesDir, pathInContainer, storagePathOf } from "../spec/mounts.ts";
@@ -70,7 +70,7 @@ async function findTmpfs(
   mount: StorageMount,
 ): Promise<Storage | undefined> {
   const [directory, name] = [await realpath(session.directory), tmpfsName(spec, mount)];
-  const device = [...mountPoints(await readFile("/proc/self/mountinfo", "utf8"))].find(
+  const device = [...(await readMountPoints())].find(
     (path) => dirname(dirname(path)) === directory && basename(path).startsWith(name),
   );
   return device === undefined ? undefined : { type: "bind", device, options: [] };

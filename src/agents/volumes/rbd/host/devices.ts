@@ -4,7 +4,7 @@ import { readdir, readFile, readlink } from "node:fs/promises";
 import { release } from "node:os";
 import { basename } from "node:path";
 import { type CephAccess, protocolOf } from "../../../../kernel/volumes/rbd.ts";
-import { orElse } from "../../contents/handles.ts";
+import { orElse } from "../../../expected-errors.ts";
 import type { BlockImage, BlockStorage } from "../block-storage.ts";
 import type { Commands } from "./commands.ts";
 import { specOf } from "./images.ts";

@@ -2,9 +2,9 @@
 
 import { mkdir, readFile, realpath } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { orElse } from "../../../expected-errors.ts";
 import { UNMOUNT_TIMEOUT_MS } from "../../../runtimes/limits.ts";
 import { type MountEntry, mountEntries } from "../../../runtimes/mount-points.ts";
-import { orElse } from "../../contents/handles.ts";
 import { type BlockStorage, CephTimeoutError } from "../block-storage.ts";
 import type { Commands } from "./commands.ts";
 import { devicesOf, onlyDeviceOf } from "./devices.ts";

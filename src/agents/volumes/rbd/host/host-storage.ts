@@ -1,6 +1,7 @@
 // The `BlockStorage` of a real machine, and what it requires.
 
 import { existsSync } from "node:fs";
+import { succeeds } from "../../../expected-errors.ts";
 import { findInstalled } from "../../../runtimes/programs.ts";
 import type { BlockStorage } from "../block-storage.ts";
 import { Commands } from "./commands.ts";
@@ -36,8 +37,5 @@ export async function missingCephPackages(): Promise<readonly string[]> {
 /** `rbd` loads the module when it attaches the first image. */
 export async function hasKernelClient(): Promise<boolean> {
   if (existsSync(RBD_DEVICES)) return true;
-  return await new Commands().run(["modprobe", "--dry-run", "rbd"]).then(
-    () => true,
-    () => false,
-  );
+  return await succeeds(new Commands().run(["modprobe", "--dry-run", "rbd"]));
 }

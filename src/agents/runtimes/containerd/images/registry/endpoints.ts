@@ -4,6 +4,7 @@ import { access, readFile } from "node:fs/promises";
 import { resolve } from "node:path";
 import { parse } from "smol-toml";
 import type { TlsSettings } from "../../../../../http/outgoing/client.ts";
+import { orElse } from "../../../../expected-errors.ts";
 import { mergeTls, readCertificateFiles } from "./certificate-files.ts";
 
 export interface Endpoint {
@@ -91,13 +92,8 @@ async function existingDirs(roots: readonly string[], names: readonly string[]):
   return (await Promise.all(found)).flat();
 }
 
-async function readOptional(path: string): Promise<string | null> {
-  try {
-    return await readFile(path, "utf8");
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === "ENOENT") return null;
-    throw error;
-  }
+function readOptional(path: string): Promise<string | null> {
+  return readFile(path, "utf8").catch(orElse(null, "ENOENT"));
 }
 
 async function readHosts(registry: string, file: Table, hostDir: string): Promise<readonly Endpoint[]> {
