@@ -52,7 +52,8 @@ export class Flows {
   /** @param addresses of the members that have changed */
   follow(addresses: Iterable<string>): void {
     for (const address of addresses) {
-      const [old, current] = [this.#holders.get(address), this.#holderOf(address)];
+      const old = this.#holders.get(address);
+      const current = this.#holderOf(address);
       const previous = old?.identity ?? this.#removed.get(address);
       if (current === undefined) this.#holders.delete(address);
       else this.#holders.set(address, current);

@@ -135,7 +135,8 @@ export class NetworkTable {
 
   /** The networks of the container with this address, whether it is local or not. */
   networksOf(address: string): Member["networks"] {
-    const [local, reported] = [this.#local.get(address), this.#members.get(address)];
+    const local = this.#local.get(address);
+    const reported = this.#members.get(address);
     const isAdopted = local?.namespace === undefined && reported?.adoptedBy !== undefined;
     const isChanged = local?.owner !== undefined && local.owner === reported?.changedContainer;
     return (isAdopted || isChanged ? reported : (local ?? reported))?.networks ?? [];

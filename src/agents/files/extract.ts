@@ -77,7 +77,8 @@ class Extractor {
   async add(entry: ArchiveEntry): Promise<void> {
     if (entry.name === ".") return;
     const path = posix.join(this.#destination, entry.name);
-    const [parent, name] = [await this.#open(posix.dirname(path)), posix.basename(path)];
+    const parent = await this.#open(posix.dirname(path));
+    const name = posix.basename(path);
     const isMerged = await this.#tree.withChild(parent, name, async (existing) => {
       assertWritable(this.#tree, existing ?? parent);
       if (entry.kind === "directory" && existing?.stats.isDirectory() === true) return true;

@@ -69,9 +69,9 @@ export function restorePortMappings(attachment: Attachment, target: AttachTarget
 
 export async function removePortMappings(
   { network, containerId, udp }: PortMappings,
-  pluginFolders: readonly string[],
+  pluginDirs: readonly string[],
 ): Promise<void> {
-  await removePortmapRules(network, containerId, pluginFolders);
+  await removePortmapRules(network, containerId, pluginDirs);
   // A UDP flow has no end, so it would keep its NAT binding while the client sends.
   for (const { hostPort, address } of udp)
     await deleteFlows(["--proto", "udp", "--orig-port-dst", hostPort, "--reply-src", address]);
@@ -81,13 +81,11 @@ export async function removePortMappings(
 export function removePortmapRules(
   network: string,
   containerId: string,
-  pluginFolders: readonly string[],
+  pluginDirs: readonly string[],
   result?: JsonObject,
 ): Promise<void> {
   // portmap removes all rules of the container, but only if it is given a mapping.
-  const attachment = portmapOnly(network, pluginFolders, [
-    { hostPort: 1, containerPort: 1, protocol: "tcp" },
-  ]);
+  const attachment = portmapOnly(network, pluginDirs, [{ hostPort: 1, containerPort: 1, protocol: "tcp" }]);
   return detach(
     { ...attachment, ...(result && { result }) },
     { containerId, namespace: "", environment: {} },

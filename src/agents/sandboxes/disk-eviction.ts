@@ -54,7 +54,8 @@ export function evictOnDiskPressure(core: Core, options: EvictionOptions): () =>
   }
 
   async function check(): Promise<void> {
-    const [disk, atMs] = [withoutInodes(diskStatus()), clock.monotonicMs()];
+    const disk = withoutInodes(diskStatus());
+    const atMs = clock.monotonicMs();
     if (disk === null) return;
     const mustMeasure = isUrgent(disk, atMs);
     before = { freeBytes: disk.freeBytes, atMs };

@@ -69,7 +69,8 @@ export async function withResolvedPath<T>(
   let fd = await openFd(from, O_PATH);
   try {
     for (const name of relative(from, path).split("/").filter(Boolean)) {
-      const [parent, entry] = [fd, `/proc/self/fd/${fd}/${name}`];
+      const parent = fd;
+      const entry = `/proc/self/fd/${fd}/${name}`;
       fd = await openEntry(entry, creates).catch((error: Error) => {
         // A descriptor's path means nothing to the user.
         throw Object.assign(error, { message: error.message.replace(entry, () => path) });

@@ -27,7 +27,8 @@ export async function waitUntilCopied(
     if (waitedMs >= OUTPUT_COPY_TIMEOUT_MS) return;
     if (waitedMs >= OUTPUT_EOF_WAIT_MS) {
       // Two lists must agree, because one can miss a process that has just been forked.
-      const [before, found] = [asleep, await copiers()];
+      const before = asleep;
+      const found = await copiers();
       asleep = found.every(({ state }) => state === "S") ? found.map(({ pid }) => pid).join() : undefined;
       if (asleep !== undefined && asleep === before) return;
     }

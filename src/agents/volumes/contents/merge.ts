@@ -32,7 +32,8 @@ export async function setOwnership(handle: FileHandle, { uid, gid, mode }: Owner
 /** @param temporaryPath returns an unused path on the volume's file system */
 export async function merge(from: Buffer, to: FileHandle, temporaryPath: () => Buffer): Promise<void> {
   for (const name of await readdir(from, { encoding: "buffer" })) {
-    const [source, target] = [childOf(from, name), inside(to, name)];
+    const source = childOf(from, name);
+    const target = inside(to, name);
     const stats = await lstat(source);
     try {
       if (await place(source, target, stats)) continue;

@@ -33,7 +33,8 @@ import { namesIn } from "./survey.ts";
 /** In the volume's root. It has the new record, and the new entries under their own paths. */
 export const STAGED = ".tepui-upload";
 /** The journal's name before and after its paths have been discarded. Afterwards, they may have new content. */
-const [DISCARDING, INSTALLING] = [`${STAGED}/discarding`, `${STAGED}/installing`];
+const DISCARDING = `${STAGED}/discarding`;
+const INSTALLING = `${STAGED}/installing`;
 /** For more entries, one sync of the file system is faster than one of each. */
 const SYNCED_ENTRIES_MAX = 100;
 
@@ -118,7 +119,8 @@ async function install(move: Move, journal: Journal): Promise<void> {
     if (lstatAt(hostPath)?.isDirectory() !== true) unless(["ENOENT"], () => unlinkSync(hostPath));
     else if (!mounted.has(path)) unless(["ENOENT", "ENOTEMPTY", "EBUSY"], () => rmdirSync(hostPath));
   }
-  const [modes, owners] = [new Set(journal.modes), new Set(journal.owners)];
+  const modes = new Set(journal.modes);
+  const owners = new Set(journal.owners);
   const pending = [UPLOAD_ROOT];
   for (let path = pending.pop(); path !== undefined; path = pending.pop()) {
     await pause();
@@ -135,7 +137,8 @@ async function install(move: Move, journal: Journal): Promise<void> {
   }
   for (const [path, mtimeMs] of journal.times) {
     await pause();
-    const [hostPath, time] = [volume.entry(path), utimeOf(mtimeMs)];
+    const hostPath = volume.entry(path);
+    const time = utimeOf(mtimeMs);
     if (hostPath !== undefined) unless(["ENOENT"], () => lutimesSync(hostPath, time, time));
   }
 }
@@ -173,7 +176,8 @@ async function overwrite({ volume, staging }: Move, path: string): Promise<boole
 }
 
 function moveEntry({ volume, staging }: Move, path: string): void {
-  const [from, to] = [staging.entry(`${STAGED}/${path}`), volume.entry(path)];
+  const from = staging.entry(`${STAGED}/${path}`);
+  const to = volume.entry(path);
   // A task may have removed the directory meanwhile.
   if (from !== undefined && to !== undefined) unless(["ENOENT"], () => renameSync(from, to));
 }

@@ -18,7 +18,8 @@ export async function listChanged(
   { modified, added }: TaskChanges,
   limit: number,
 ): Promise<readonly ListedEntry[] | undefined> {
-  const [skipped, changed] = [new Set(scope.skipped), new Set([...modified, ...added])];
+  const skipped = new Set(scope.skipped);
+  const changed = new Set([...modified, ...added]);
   if (changed.size >= limit) return undefined;
   const listed: ListedEntry[] = [];
   const seen = new Set<string>();

@@ -119,7 +119,8 @@ export async function digestAt(
 }
 
 function smallDigest(file: string, size: number): string {
-  const [fd, buffer] = [openSync(file, "r"), Buffer.allocUnsafe(size + 1)];
+  const fd = openSync(file, "r");
+  const buffer = Buffer.allocUnsafe(size + 1);
   try {
     return bytesDigest(buffer.subarray(0, readSync(fd, buffer)));
   } finally {

@@ -43,13 +43,9 @@ async function setUp(agents: number) {
   onTestFinished(() => void vi.useRealTimers());
   // The feed's last pause ended at a real time.
   vi.advanceTimersByTime(1e9);
-  const sent = { frames: 0, writes: 0 };
-  const written = new Set<number>();
-  const others = Array.from({ length: agents }, (_, at) => {
-    const link = linkOf(user.receiver.digest(), () => {
-      sent.frames += 1 / agents;
-      written.add(at);
-    });
+  const sent = { frames: 0 };
+  const others = Array.from({ length: agents }, () => {
+    const link = linkOf(user.receiver.digest(), () => void sent.frames++);
     links.setSubscribed(Object.assign(link, { topics: new Set(["198.18.200.1"]) }), true);
     return link;
   });
@@ -73,12 +69,11 @@ async function setUp(agents: number) {
     setTimeout(() => end(host), BACKEND_REMOVAL_MS);
   };
   const hasStopped = (address: string) => (stopsAt.get(address) ?? Infinity) <= performance.now() + TICK_MS;
-  /** The frames of one tick share a write. */
+
   const wait = async (ms: number) => {
     for (let waited = 0; waited < ms; waited += TICK_MS) {
       await vi.advanceTimersByTimeAsync(TICK_MS);
-      sent.writes += written.size / agents;
-      written.clear();
+
       for (const agent of tables) agent.read();
       expect(tables.flatMap(usable).filter(hasStopped)).toEqual([]);
     }
@@ -92,7 +87,7 @@ async function setUp(agents: number) {
     await wait(UNWATCHED_DELAY_MS + 2_000);
     connectTo(user);
     await wait(TICK_MS);
-    Object.assign(sent, { frames: 0, writes: 0 });
+    sent.frames = 0;
   };
   return { links, owner, user, bystander, ofRelease16, sent, start, end, kill, wait, connectTo, deploy };
 }
@@ -116,14 +111,14 @@ test.each(SIZES)("batch tasks cost each of %i agents at most 6 frames a minute",
     if (host > 11) end(host - 10);
     await wait(500);
   }
-  expect(sent.frames).toBeLessThanOrEqual(6);
+  expect(sent.frames / agents).toBeLessThanOrEqual(6);
   expect(ofRelease16.table.members.size).toBe(10);
   await wait(UNWATCHED_DELAY_MS);
   expect(bystander.rows()).toEqual(ofRelease16.rows());
 });
 
 test.each(SIZES)(
-  "an update costs each of %i agents that do not use the service at most 6 writes",
+  "an update costs each of %i agents that do not use the service at most 6 frames",
   async (agents) => {
     const { sent, start, kill, wait, deploy, user, bystander, ofRelease16 } = await setUp(agents);
     await deploy(60);
@@ -137,7 +132,7 @@ test.each(SIZES)(
       expect(usable(bystander)).not.toEqual([]);
     }
     await wait(STABLE_BACKENDS_MS + 2 * UNWATCHED_DELAY_MS);
-    expect(Math.round(sent.writes)).toBeLessThanOrEqual(6);
+    expect(sent.frames / agents).toBeLessThanOrEqual(6);
     expect(usable(bystander)).toHaveLength(60);
     expect(bystander.rows()).toEqual(ofRelease16.rows());
   },

@@ -168,7 +168,8 @@ async function openSnapshot(handles: Handles, snapshot: readonly Mount[]): Promi
   // The new mount API, which newer versions of mount(8) prefer, limits an option to 255 bytes.
   const env = { PATH: process.env.PATH, LIBMOUNT_FORCE_MOUNT2: "always" };
   const child = spawn("unshare", ["--mount", ...script], { cwd, env });
-  const [closed, stderr] = [once(child, "close"), text(child.stderr)];
+  const closed = once(child, "close");
+  const stderr = text(child.stderr);
   try {
     const isMounted = await Promise.race([
       once(child.stdout, "data").then(() => true),

@@ -69,7 +69,8 @@ async function findTmpfs(
   { session, spec }: StorageLaunch,
   mount: StorageMount,
 ): Promise<Storage | undefined> {
-  const [directory, name] = [await realpath(session.directory), tmpfsName(spec, mount)];
+  const directory = await realpath(session.directory);
+  const name = tmpfsName(spec, mount);
   const device = [...(await readMountPoints())].find(
     (path) => dirname(dirname(path)) === directory && basename(path).startsWith(name),
   );
