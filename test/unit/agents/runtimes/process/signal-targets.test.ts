@@ -45,7 +45,10 @@ test.each([
 
 test("SIGKILL is repeated a bounded number of times, and a survivor is reported", async () => {
   const { kill, task } = await setUp({ pid: EXITED }, { cgroups: [] });
-  const after = vi.fn((_: number, action: () => void) => setImmediate(action));
+  const after = vi.fn((_: number, action: () => void) => {
+    const immediate = setImmediate(action);
+    return { cancel: () => clearImmediate(immediate) };
+  });
   expect(await killTask(task, { after } as never)).toBe(false);
   expect(kill.mock.calls).toEqual(Array(SETTLE_ROUNDS).fill([IN_SESSION, "SIGKILL"]));
   expect(after).toHaveBeenCalledTimes(SETTLE_ROUNDS);
